@@ -18,5 +18,25 @@
     case droppedFinalizer = "dropped-finalizer"
     /// Pods of a node that is only slow are replaced at once.
     case slowNodeReplaced = "slow-node-replaced"
+    /// A ReplicationController counts only its pods that are ready.
+    case unreadyReplicasUncounted = "unready-replicas-uncounted"
+    /// A StatefulSet starts a pod before its predecessor is ready.
+    case ordinalOutOfTurn = "ordinal-out-of-turn"
+    /// A DaemonSet replaces pods without regard to `maxUnavailable`.
+    case daemonsReplacedAtOnce = "daemons-replaced-at-once"
+    /// A Job does not count pending pods against its parallelism.
+    case pendingPodsUncounted = "pending-pods-uncounted"
+    /// A CronJob that forbids concurrency starts a Job beside a running one.
+    case concurrentRun = "concurrent-run"
+    /// A finished Job is removed before its time to live has passed.
+    case expiredEarly = "expired-early"
+    /// An autoscaler scales down without waiting for its stabilization window.
+    case noStabilization = "no-stabilization"
+    /// A disruption budget counts pods that are being evicted as healthy.
+    case evictedPodsHealthy = "evicted-pods-healthy"
+    /// A certificate is issued for a request that nobody has approved.
+    case signedUnapproved = "signed-unapproved"
+    /// A volume is bound to a claim although another claim has it.
+    case volumeBoundTwice = "volume-bound-twice"
   }
 #endif
