@@ -452,6 +452,8 @@ int clinux_space(const char *path, struct clinux_space *space) {
   if (statfs(path, &system) < 0) return -errno;
   space->total_bytes = (uint64_t)system.f_blocks * system.f_frsize;
   space->available_bytes = (uint64_t)system.f_bavail * system.f_frsize;
+  space->total_inodes = system.f_files;
+  space->free_inodes = system.f_ffree;
   space->filesystem = (uint64_t)system.f_type;
   return 0;
 }

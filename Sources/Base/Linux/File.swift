@@ -69,6 +69,9 @@ public struct FileSystemSpace: Hashable, Sendable {
   public let totalBytes: UInt64
   /// Free to processes without privilege.
   public let availableBytes: UInt64
+  /// Both are zero on a file system that makes inodes as it needs them, such as btrfs.
+  public let totalInodes: UInt64
+  public let freeInodes: UInt64
   /// The magic number that statfs(2) lists: 0x63677270 is cgroup v2, 0x01021994 tmpfs.
   public let fileSystem: UInt64
 }
@@ -196,6 +199,7 @@ public enum Files {
     _ = try check(unsafe clinux_space(path, &space))
     return FileSystemSpace(
       totalBytes: space.total_bytes, availableBytes: space.available_bytes,
+      totalInodes: space.total_inodes, freeInodes: space.free_inodes,
       fileSystem: space.filesystem)
   }
 

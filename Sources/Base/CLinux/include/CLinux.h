@@ -153,6 +153,8 @@ struct clinux_space {
   uint64_t total_bytes;
   // Free to processes without privilege.
   uint64_t available_bytes;
+  uint64_t total_inodes;
+  uint64_t free_inodes;
   uint64_t filesystem;
 };
 
