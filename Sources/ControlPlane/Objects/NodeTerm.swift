@@ -16,6 +16,12 @@ public struct NodeTerm: Hashable, Sendable {
     return labels.allSatisfy { $0.matches(node.labels[$0.key]) }
       && fields.allSatisfy { $0.key == "metadata.name" && $0.matches(node.name) }
   }
+
+  /// The name that the term demands of a node, if it allows exactly one.
+  var onlyName: String? {
+    fields.first { $0.key == "metadata.name" && $0.relation == .isIn && $0.values.count == 1 }?
+      .values.first
+  }
 }
 
 extension NodeTerm {

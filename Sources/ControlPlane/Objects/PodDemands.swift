@@ -58,6 +58,11 @@ public final class PodDemands: Sendable {
   /// Whether the pod minds what labels its node has.
   public var choosesNodes: Bool { !nodeSelector.isEmpty || requiredNodes != nil }
 
+  /// The one node that the pod's affinity allows by name. A DaemonSet pins its pods this way.
+  public var pinnedNode: String? {
+    requiredNodes?.count == 1 ? requiredNodes?.first?.onlyName : nil
+  }
+
   /// Whether the labels (and the name) of a node are such as the pod asks for.
   public func selects(_ node: ObjectMeta) -> Bool {
     nodeSelector.allSatisfy { node.labels[$0.name] == $0.value }

@@ -6,6 +6,9 @@ struct SchedulingRound {
   private var snapshot: ClusterSnapshot
   /// What the nodes are to pods that ask the same.
   private var classes: [PodDemands: DemandClass] = [:]
+  /// The place of each node in the snapshot, by name. Only pinned pods need it.
+  private lazy var places = Dictionary(
+    uniqueKeysWithValues: zip(snapshot.nodes.map(\.name), snapshot.nodes.indices))
 
   private struct DemandClass {
     /// By node; nil where it may do.
@@ -51,12 +54,26 @@ struct SchedulingRound {
   }
 
   private mutating func classify(_ demands: PodDemands) -> DemandClass {
+    if let place = demands.pinnedNode.flatMap({ places[$0] }) {
+      return classify(demands, pinnedTo: place)
+    }
     let refusals = snapshot.nodes.map { StandingFilters.refusal(of: demands, by: $0) }
     let found = DemandClass(
       refusals: refusals, eligible: refusals.indices.filter { refusals[$0] == nil },
       likings: snapshot.nodes.map { NodeScores.Liking(demands, $0) })
     classes[demands] = found
     return found
+  }
+
+  /// Asks only the node that a pod is pinned to. The answer is not kept, because each pod of a
+  /// DaemonSet is pinned to another node.
+  private func classify(_ demands: PodDemands, pinnedTo place: Int) -> DemandClass {
+    let node = snapshot.nodes[place]
+    var refusals = [Refusal?](repeating: .affinity, count: snapshot.nodes.count)
+    refusals[place] = StandingFilters.refusal(of: demands, by: node)
+    return DemandClass(
+      refusals: refusals, eligible: refusals[place] == nil ? [place] : [],
+      likings: Array(repeating: NodeScores.Liking(demands, node), count: refusals.count))
   }
 
   private mutating func refuse(

@@ -153,9 +153,7 @@ extension Validator {
       }
     case "RollingUpdate":
       within("updateStrategy") { validator in
-        validator.within("rollingUpdate") {
-          $0.nonnegative("partition", of: rolling ?? JSONObject())
-        }
+        validator.within("rollingUpdate") { $0.statefulSetRolling(rolling ?? JSONObject()) }
       }
     default:
       report(
@@ -163,6 +161,16 @@ extension Validator {
         value: GoText.structure("apps.StatefulSetUpdateStrategy", .object(strategy)),
         "must be 'RollingUpdate' or 'OnDelete'")
     }
+  }
+
+  private mutating func statefulSetRolling(_ rolling: JSONObject) {
+    nonnegative("partition", of: rolling)
+    guard IntOrString(json: rolling["maxUnavailable"]) != nil else { return }
+    let unavailable = countOrPercent("maxUnavailable", of: rolling)
+    if Self.number(unavailable) == 0 {
+      report(.invalid, "maxUnavailable", value: GoText.intOrString(unavailable), "cannot be 0")
+    }
+    atMostAll("maxUnavailable", unavailable)
   }
 
   private static let statefulSetFixed = """
