@@ -10,57 +10,29 @@ public import Registry
 ///
 /// Stricter than Kubernetes: at every revision of the store the pods of all its ReplicaSets that
 /// are not on their way out are at most `replicas` and the surge.
-public struct DeploymentReconciler: Reconciler {
+public struct DeploymentReconciler: WorkloadController {
   public let name = "deployment"
-  public let electsLeader = true
-  public let collections: [Collection] = [
-    .objects(.deployment), .objects(.pod), .objects(.replicaSet),
-  ]
+  public let kind = Kind.deployment
+  public let owns: [Kind] = [.replicaSet]
+  public let watches: [Kind] = [.pod]
 
   public init() {}
 
   // MARK: - What matters
 
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
-    guard let key = (new ?? old)?.objectKey else { return [] }
-    switch key.kind {
-    case .deployment: return [.object(key)]
-    case .replicaSet: return Self.keys(ofSet: old, new, in: view)
-    case .pod: return Self.keys(ofPod: old, new, in: view)
-    default: return []
-    }
-  }
-
-  private static func keys(
-    ofSet old: StoredObject?, _ new: StoredObject?, in view: ClusterView
-  ) -> [WorkKey] {
-    var keys: [WorkKey] = []
-    for set in [old, new] {
-      guard let set, let deployment = Claim.controller(of: set, .deployment, in: view) else {
-        continue
-      }
-      let key = WorkKey.key(deployment.key)
-      if !keys.contains(key) { keys.append(key) }
-    }
-    if let new, new.meta.controller == nil {
-      keys += selectors(of: new, in: view).filter { !keys.contains($0) }
-    }
-    return keys
-  }
-
   /// A pod matters that gets ready, ceases to be, or ends.
-  private static func keys(
-    ofPod old: StoredObject?, _ new: StoredObject?, in view: ClusterView
-  ) -> [WorkKey] {
+  public func owners(
+    watching old: StoredObject?, _ new: StoredObject?, in view: ClusterView
+  ) -> [StoredObject] {
     guard let pod = new ?? old, let controller = pod.meta.controller,
-      controller.kind == Kind.replicaSet.name, standing(old) != standing(new)
+      controller.kind == Kind.replicaSet.name, Self.standing(old) != Self.standing(new)
     else { return [] }
-    if let set = Claim.controller(of: pod, .replicaSet, in: view) {
-      guard let deployment = Claim.controller(of: set, .deployment, in: view) else { return [] }
-      return [.key(deployment.key)]
+    if let set = Custody.controller(of: pod, .replicaSet, in: view) {
+      guard let deployment = Custody.controller(of: set, .deployment, in: view) else { return [] }
+      return [deployment]
     }
     // A pod whose ReplicaSet is gone takes a place until it goes too.
-    return view.object(uid: controller.uid) == nil ? selectors(of: pod, in: view) : []
+    return view.object(uid: controller.uid) == nil ? owners(selecting: pod, in: view) : []
   }
 
   private enum Standing { case none, ended, leaving, starting, ready }
@@ -72,43 +44,33 @@ public struct DeploymentReconciler: Reconciler {
     return pod.isReady ? .ready : .starting
   }
 
-  private static func selectors(of object: StoredObject, in view: ClusterView) -> [WorkKey] {
-    view.objects(.deployment, in: object.objectKey?.namespace).compactMap { deployment in
-      guard let spec = DeploymentSpec(deployment), spec.selector.matches(object.meta.labels)
-      else { return nil }
-      return .key(deployment.key)
-    }
-  }
-
   // MARK: - Planning
 
-  public func reconcile(
-    _ key: WorkKey, in view: ClusterView, context: inout PlanContext
+  public func plan(
+    for deployment: StoredObject, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
-    guard case .key(let key) = key, let deployment = view[key],
-      let objectKey = deployment.objectKey,
-      let spec = DeploymentSpec(deployment)
+    guard let objectKey = deployment.objectKey, let spec = DeploymentSpec(deployment)
     else { return .nothing }
     func rollout(_ sets: [StoredObject]) -> Rollout {
       Rollout(deployment, objectKey, spec, sets: sets, in: view, now: context.now)
     }
     if deployment.meta.isBeingDeleted {
-      let owned = Claim.controlled(.replicaSet, by: deployment, in: view)
+      let owned = Custody.controlled(.replicaSet, by: deployment, in: view)
       return Plan([rollout(owned).report(.counts).step].compactMap { $0 })
     }
-    let claim = Claim(.replicaSet, by: deployment, matching: spec.selector, in: view)
-    if !claim.steps.isEmpty { return Plan(claim.steps) }
-    return Self.plan(rollout(claim.owned))
+    let custody = Custody(.replicaSet, by: deployment, matching: spec.selector, in: view)
+    if !custody.steps.isEmpty { return Plan(custody.steps) }
+    return Self.plan(rollout(custody.owned))
   }
 
   /// A newest set that the registry refuses: the condition Progressing says why.
   public func explain(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
-    guard case .key(let key) = key, let deployment = view[key], !deployment.meta.isBeingDeleted,
+    guard let deployment = owner(at: key, in: view), !deployment.meta.isBeingDeleted,
       let objectKey = deployment.objectKey, let spec = DeploymentSpec(deployment)
     else { return .nothing }
-    let owned = Claim.controlled(.replicaSet, by: deployment, in: view)
+    let owned = Custody.controlled(.replicaSet, by: deployment, in: view)
     let rollout = Rollout(
       deployment, objectKey, spec, sets: owned, in: view, now: context.now)
     guard rollout.newest == nil, case .forbidden(.replicaSet, let name, _) = rejection,

@@ -22,9 +22,10 @@ struct DeploymentSpec {
   /// Nil for one that no validation lets through: it would make ReplicaSets without end.
   init?(_ deployment: StoredObject) {
     guard let spec = deployment.json["spec"], let template = spec["template"],
-      let selectorJSON = spec["selector"]
+      let selectorJSON = spec["selector"], let selector = LabelSelector(ofWorkload: deployment)
     else { return nil }
     self.template = template
+    self.selector = selector
     self.selectorJSON = selectorJSON
     replicas = spec.count("replicas") ?? 1
     minReadySeconds = spec.count("minReadySeconds") ?? 0
@@ -39,16 +40,6 @@ struct DeploymentSpec {
         surge: IntOrString(json: rolling?["maxSurge"]),
         unavailable: IntOrString(json: rolling?["maxUnavailable"]), of: replicas)
       : (0, 0)
-    do throws(LabelSelectorError) {
-      selector = try LabelSelector(json: selectorJSON)
-    } catch {
-      return nil
-    }
-    let labels = template["metadata"]?["labels"]?.object?.members ?? []
-    let own = Dictionary(
-      labels.compactMap { label in label.value.string.map { (label.name, $0) } }
-    ) { first, _ in first }
-    guard !selector.isEverything, selector.matches(own) else { return nil }
   }
 
   /// Pods of all its ReplicaSets together, never more.

@@ -50,7 +50,7 @@ struct Rollout {
     if set.isBeingDeleted {
       // Its controller does nothing any more: what the view has is all that there is.
       guard view.reached >= set.object.modRevision else { return counted }
-      let pods = Claim.controlled(.pod, by: set.object, in: view)
+      let pods = Custody.controlled(.pod, by: set.object, in: view)
       return Int64(pods.count(where: \.isActivePod))
     }
     return set.isObserved ? counted : nil
@@ -93,7 +93,7 @@ struct Rollout {
   /// have shrunk and grown again since.
   func holding(_ set: OwnedReplicaSet) -> Holding {
     let counts = PodCounts(
-      of: Claim.controlled(.pod, by: set.object, in: view), minReadySeconds: set.minReadySeconds,
+      of: Custody.controlled(.pod, by: set.object, in: view), minReadySeconds: set.minReadySeconds,
       now: now)
     guard set.isObserved else { return Holding(available: 0, ready: set.replicas) }
     return Holding(
@@ -116,7 +116,7 @@ struct Rollout {
   var oldPodsRemain: Bool {
     oldSets.contains { set in
       !set.isObserved || set.status.replicas > 0
-        || Claim.controlled(.pod, by: set.object, in: view).contains { $0.pod?.hasEnded == false }
+        || Custody.controlled(.pod, by: set.object, in: view).contains { $0.pod?.hasEnded == false }
     }
   }
 

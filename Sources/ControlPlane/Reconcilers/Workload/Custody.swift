@@ -5,19 +5,19 @@ import Registry
 /// Which objects an owner controls: those that name it as their controller and that its selector
 /// matches. Matching ones that nobody controls are adopted, own ones that match no longer are
 /// released (kube-controller-manager's ControllerRefManager).
-struct Claim {
+struct Custody {
   /// In the order of their keys; with those whose adoption is among the steps.
   private(set) var owned: [StoredObject] = []
   /// Adoptions and releases; none relies on another.
   private(set) var steps: [Step] = []
 
-  /// `isClaimable` leaves out what is of no concern, such as ended pods.
+  /// `isOfConcern` leaves out what is of no concern, such as ended pods.
   init(
     _ kind: Kind, by owner: StoredObject, matching selector: LabelSelector, in view: ClusterView,
-    where isClaimable: (StoredObject) -> Bool = { _ in true }
+    where isOfConcern: (StoredObject) -> Bool = { _ in true }
   ) {
     guard let ownerKey = owner.objectKey, !owner.meta.uid.isEmpty else { return }
-    for object in Self.controlled(kind, by: owner, in: view) where isClaimable(object) {
+    for object in Self.controlled(kind, by: owner, in: view) where isOfConcern(object) {
       if selector.matches(object.meta.labels) {
         owned.append(object)
       } else {
@@ -27,7 +27,7 @@ struct Claim {
     var adopted: [StoredObject] = []
     for object in view.uncontrolled(kind, in: ownerKey.namespace)
     where !object.meta.isBeingDeleted && selector.matches(object.meta.labels)
-      && isClaimable(object)
+      && isOfConcern(object)
     {
       adopted.append(object)
       // An owner that is being deleted meanwhile adopts nobody.

@@ -1,0 +1,48 @@
+import JSON
+import Objects
+import Registry
+
+/// The steps by which a workload makes and deletes pods, with Kubernetes' events.
+///
+/// Each step compares the owner, so that no pod comes or goes for a wish that holds no longer.
+/// The owner's status is therefore written after these steps, never beside them.
+struct PodControl {
+  /// The most pods that one plan makes or deletes. The next plan goes on from there.
+  static let burst = 500
+
+  let owner: StoredObject
+
+  init(of owner: StoredObject) { self.owner = owner }
+
+  /// Tells whether new pods are of any use: not if the owner or its namespace is being deleted.
+  /// A namespace that is not in the view may come yet.
+  func takesPods(in view: ClusterView) -> Bool {
+    let namespace = view[ObjectKey(.namespace, name: owner.meta.namespace)]
+    return !owner.meta.isBeingDeleted && namespace?.meta.isBeingDeleted != true
+  }
+
+  /// `message` replaces the event's usual text.
+  func create(_ pod: JSONObject, message: String? = nil) -> Step {
+    let name = pod["metadata"]?["name"]?.string ?? ""
+    return step(.create(.pod, pod), "SuccessfulCreate", message ?? "Created pod: \(name)")
+  }
+
+  /// `message` replaces the event's usual text.
+  func delete(_ pod: StoredObject, message: String? = nil) -> Step {
+    step(
+      .delete(pod, DeleteOptions()), "SuccessfulDelete", message ?? "Deleted pod: \(pod.meta.name)")
+  }
+
+  /// Returns the warning that the registry refused to make, or to delete, a pod.
+  func failure(_ rejection: Rejection, creating: Bool = true) -> EventNote {
+    EventNote(
+      regarding: owner, type: .warning, reason: creating ? "FailedCreate" : "FailedDelete",
+      message: "Error \(creating ? "creating" : "deleting"): \(rejection.message)")
+  }
+
+  private func step(_ intent: Intent, _ reason: String, _ message: String) -> Step {
+    Step(
+      [intent], guards: [.unchanged(owner)],
+      event: EventNote(regarding: owner, reason: reason, message: message))
+  }
+}

@@ -1,0 +1,73 @@
+public import Objects
+public import Registry
+
+/// A reconciler that keeps dependents, mostly pods, for each object of one kind. It declares the
+/// kinds once; its collections, and which owner a change concerns, follow from them.
+public protocol WorkloadController: Reconciler {
+  /// The kind of the owners.
+  var kind: Kind { get }
+  /// The kinds that an owner controls. A change of such an object concerns its controller, or,
+  /// if it has none, every owner whose selector matches it.
+  var owns: [Kind] { get }
+  /// Other kinds that decisions read. None by default.
+  var watches: [Kind] { get }
+  /// Returns the owners that a change of a watched object concerns. None by default.
+  func owners(
+    watching old: StoredObject?, _ new: StoredObject?, in view: ClusterView
+  ) -> [StoredObject]
+  /// Plans for an owner that exists, even if it is being deleted.
+  func plan(for owner: StoredObject, in view: ClusterView, context: inout PlanContext) -> Plan
+}
+
+extension WorkloadController {
+  public var electsLeader: Bool { true }
+  public var watches: [Kind] { [] }
+  public var collections: [Collection] {
+    ([kind] + owns + watches).sorted { $0.plural < $1.plural }.map(Collection.objects)
+  }
+
+  public func owners(
+    watching old: StoredObject?, _ new: StoredObject?, in view: ClusterView
+  ) -> [StoredObject] { [] }
+
+  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    guard let key = (new ?? old)?.objectKey else { return [] }
+    if key.kind == kind { return [.object(key)] }
+    var concerned: [StoredObject] = []
+    if owns.contains(key.kind) {
+      concerned = [old, new].compactMap {
+        $0.flatMap { Custody.controller(of: $0, kind, in: view) }
+      }
+      if let new, Self.seeksOwner(new, after: old) { concerned += owners(selecting: new, in: view) }
+    } else if watches.contains(key.kind) {
+      concerned = owners(watching: old, new, in: view)
+    }
+    var seen: Set<StoreKey> = []
+    return concerned.filter { seen.insert($0.key).inserted }.map { .key($0.key) }
+  }
+
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+    owner(at: key, in: view).map { plan(for: $0, in: view, context: &context) } ?? .nothing
+  }
+
+  /// Returns the owner that a key names, if it exists.
+  func owner(at key: WorkKey, in view: ClusterView) -> StoredObject? {
+    guard case .key(.object(let key)) = key, key.kind == kind else { return nil }
+    return view[key]
+  }
+
+  /// Returns the owners whose selector matches an object. This reads all owners of its namespace.
+  func owners(selecting object: StoredObject, in view: ClusterView) -> [StoredObject] {
+    view.objects(kind, in: object.objectKey?.namespace).filter {
+      LabelSelector(ofWorkload: $0)?.matches(object.meta.labels) == true
+    }
+  }
+
+  /// An object that nobody adopted is offered again only if that can end otherwise, so that the
+  /// status updates of a bare pod do not search the owners.
+  private static func seeksOwner(_ object: StoredObject, after old: StoredObject?) -> Bool {
+    guard object.meta.controller == nil, !object.meta.isBeingDeleted else { return false }
+    guard let old, old.meta.uid == object.meta.uid else { return true }
+    return old.meta.controller != nil || old.meta.labels != object.meta.labels
+  }
+}
