@@ -11,6 +11,8 @@ struct CgroupHome: Sendable {
 
   static let path = "/keelson"
   static let controllers = ["memory", "cpu", "pids"]
+  /// Version 1 counts processor time in a controller of its own, which may be mounted apart.
+  static let countingControllers = controllers + ["cpuacct"]
   /// Others may enter: the root of a user namespace is not the host's.
   private static let mode: UInt32 = 0o755
   private static let triesMax = 16
@@ -36,7 +38,7 @@ struct CgroupHome: Sendable {
   /// A group below the home, which need not exist.
   func group(_ name: String) -> ControlGroup {
     var controllerFolders: [String: String] = [:]
-    for controller in Self.controllers {
+    for controller in Self.countingControllers {
       guard let mount = hierarchy.mount(of: controller), mounts.contains(mount) else { continue }
       controllerFolders[controller] = "\(mount)\(Self.path)/\(name)"
     }

@@ -6,7 +6,7 @@ import Node
 struct ControlGroup: Sendable {
   let version: CgroupVersion
   let folders: [String]
-  /// The folders that hold the files of the controllers `memory`, `cpu` and `pids`.
+  /// The folders that hold the files of the controllers `memory`, `cpu`, `cpuacct` and `pids`.
   let controllerFolders: [String: String]
 
   /// How long killed processes may take to leave.
@@ -58,9 +58,30 @@ struct ControlGroup: Sendable {
 
   /// The memory that the kernel cannot free by dropping cached files; on version 2 only.
   private var heldBytes: Int64 {
-    let all = Int64(text(of: "memory.current").prefix { $0.isNumber }) ?? 0
+    let all = number(in: "memory.current") ?? 0
     return all - figure("active_file", in: "memory.stat")
       - figure("inactive_file", in: "memory.stat")
+  }
+
+  // MARK: - Usage
+
+  /// Nil where the group does not exist, or lacks a controller that counts.
+  var counters: UsageSample.Counters? {
+    let (time, bytes, inactive): (Duration?, Int64?, Int64) =
+      switch version {
+      case .v1:
+        (
+          number(in: "cpuacct.usage").map(Duration.nanoseconds),
+          number(in: "memory.usage_in_bytes"), figure("total_inactive_file", in: "memory.stat")
+        )
+      case .v2:
+        (
+          .microseconds(figure("usage_usec", in: "cpu.stat")),
+          number(in: "memory.current"), figure("inactive_file", in: "memory.stat")
+        )
+      }
+    guard let time, let bytes else { return nil }
+    return UsageSample.Counters(cpuTime: time, workingSetBytes: max(0, bytes - inactive))
   }
 
   // MARK: - Members
@@ -134,10 +155,15 @@ struct ControlGroup: Sendable {
 
   private func text(of file: String) -> String { path(of: file).map(Files.kernelText) ?? "" }
 
+  private func number(in file: String) -> Int64? { Int64(text(of: file).prefix { $0.isNumber }) }
+
   /// Reads a line `name number`; 0 where there is none.
   private func figure(_ name: String, in file: String) -> Int64 {
-    let line = text(of: file).split(separator: "\n").first { $0.hasPrefix(name + " ") }
-    return line?.split(separator: " ").last.flatMap { Int64($0) } ?? 0
+    let head = "\(name) ".utf8
+    let line = text(of: file).utf8.split(separator: UInt8(ascii: "\n")).first {
+      $0.starts(with: head)
+    }
+    return line.flatMap { Int64(Substring($0.dropFirst(head.count))) } ?? 0
   }
 
   /// Leaves out members of other process namespaces, which are listed as 0.

@@ -18,7 +18,7 @@ struct PodCgroups {
   init(hierarchy: CgroupHierarchy) {
     var writable: [String] = []
     var missing: [CgroupHierarchy.Undelegated] = []
-    for mount in Set(CgroupHome.controllers.compactMap(hierarchy.mount(of:))) {
+    for mount in Set(CgroupHome.countingControllers.compactMap(hierarchy.mount(of:))) {
       guard let undelegated = CgroupHome(hierarchy, mounts: [mount]).tryOut() else { continue }
       writable.append(mount)
       missing += undelegated

@@ -77,7 +77,8 @@ final class HostProcessDriver: ContainerDriver {
     specification.environment = environment.assignments
     specification.folder = spec.workingFolder ?? "/"
     specification.newSession = true
-    specification.cgroupFiles = cgroups.existing(groupName).processFiles
+    // A process that an earlier release started has no group in `cpuacct`.
+    specification.cgroupFiles = cgroups.existing(groupName).processFiles.filter(Files.exists)
     switch wiring {
     case .descriptors(let streams):
       defer { withExtendedLifetime(streams) {} }

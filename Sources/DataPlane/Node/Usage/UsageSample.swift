@@ -1,0 +1,62 @@
+public import Base
+
+/// The kernel's counters for a node and its running containers at one moment.
+public struct UsageSample: Hashable, Sendable {
+  public var moment: Moment
+  public var node: Counters
+  public var containers: [RunningContainer: Counters]
+
+  public struct Counters: Hashable, Sendable {
+    /// All processor time since the start.
+    public var cpuTime: Duration
+    /// All memory but the cached files that the kernel would drop first.
+    public var workingSetBytes: Int64
+
+    public init(cpuTime: Duration, workingSetBytes: Int64) {
+      self.cpuTime = cpuTime
+      self.workingSetBytes = workingSetBytes
+    }
+  }
+
+  public init(at moment: Moment, node: Counters, containers: [RunningContainer: Counters]) {
+    self.moment = moment
+    self.node = node
+    self.containers = containers
+  }
+
+  /// The working set of each pod in which something runs, by the pod's uid.
+  public var workingSetBytesOfPods: [String: Int64] {
+    containers.reduce(into: [:]) { $0[$1.key.pod, default: 0] += $1.value.workingSetBytes }
+  }
+}
+
+/// One attempt of a container that runs.
+public struct RunningContainer: Hashable, Sendable {
+  /// The pod's uid.
+  public let pod: String
+  public let name: String
+  public let run: RunningProcess
+  public let runtime: RuntimeClass
+
+  public init(pod: String, name: String, run: RunningProcess, runtime: RuntimeClass) {
+    self.pod = pod
+    self.name = name
+    self.run = run
+    self.runtime = runtime
+  }
+}
+
+extension AgentCore {
+  /// The containers that run on the node, in the order of their pods' uids.
+  public var runningContainers: [RunningContainer] {
+    podUIDs.flatMap { uid in
+      (pods[uid]?.record?.containers ?? []).compactMap { container in
+        container.running.map {
+          RunningContainer(
+            pod: uid, name: container.name, run: $0,
+            runtime: container.runtimeID.isEmpty ? .process : .containers)
+        }
+      }
+    }
+  }
+}
