@@ -101,7 +101,10 @@ let table = [
     ["Base", "JSON", "EtcdAPI", "Informers", "Objects", "Registry"]),
   Row(
     "ReconcilerRuntime", "ControlPlane", .shell,
-    ["Base", "Linux", "EventLoop", "StoreClient", "Objects", "Component"]),
+    [
+      "Base", "Linux", "JSON", "HTTP", "EventLoop", "Transport", "StoreClient", "Objects",
+      "Registry", "Component",
+    ]),
 
   Row(
     "API", "ControlPlane", .pure,

@@ -73,6 +73,7 @@ final class Process {
   private(set) var leases: Set<Int64> = []
   /// What the next process in this one's place finds.
   private(set) var savedLease: Int64?
+  var usageTickets: [UsageTicket] = []
   var late: [(StoreCallID, StoreCall)] = []
   /// Calls that the component has given up and that the store may still get.
   private var lost: [StoreCall] = []
@@ -160,6 +161,7 @@ final class Process {
       progressRequests += 1
       watches[id]?.owesProgress = true
     case .saveLease(let lease): savedLease = lease
+    case .askUsage(let ticket, _): usageTickets.append(ticket)
     case .wake(let at): wakeAt = min(wakeAt ?? at, at)
     case .note(let note): notes.append(note)
     case .stopped: hasStopped = true

@@ -57,12 +57,17 @@ extension ControlComponent {
   private mutating func plan(_ index: Int, _ key: WorkKey) {
     var context = PlanContext(now: now.wall, random: random.fork())
     context.manager = hosted[index].fieldManager
+    if let recollection = hosted[index].recollections[key] {
+      context.memory = recollection.memory
+      context.usage = recollection.answer
+    }
     #if PLANTED_BUGS
       context.plantedBug = configuration.plantedBug
     #endif
     view.reached = hosted[index].informers.map { informers[$0].revision }.min() ?? 0
     let plan = hosted[index].reconciler.reconcile(key, in: view, context: &context)
     hosted[index].tally.plans += 1
+    if let question = plan.asks { ask(question, for: key, of: index) }
     var run = PlanRun(plan, context: context)
     if let awaited = plan.awaits, awaited > view.reached {
       run.isPlannedAgain = true
@@ -274,6 +279,7 @@ extension ControlComponent {
   private mutating func finishIfDone(_ index: Int, _ key: WorkKey) {
     guard let run = hosted[index][run: key], run.isFinished else { return }
     hosted[index][run: key] = nil
+    if !run.hasFailed { hosted[index].remember(run.context, for: key) }
     // By now an informer may be there.
     let needs = run.needs.filter { informers[$0.informer].revision < $0.revision }
     if run.isPlannedAgain { hosted[index].queue.add(key) }

@@ -46,6 +46,7 @@ public struct ControlComponent: Core, Sendable {
     /// First and once.
     case start
     case store(StoreEvent)
+    case usage(UsageTicket, UsageAnswer.Outcome)
     case tick
     /// The process is asked to end: candidates are withdrawn, so that a standby acts at once.
     case stop
@@ -55,6 +56,8 @@ public struct ControlComponent: Core, Sendable {
     case store(StoreEffect)
     /// Keep the lease for the next process in this one's place, before anybody stands under it.
     case saveLease(Int64)
+    /// Answered exactly once, by `usage`.
+    case askUsage(UsageTicket, UsageQuestion)
     /// A `tick` is wanted, at this time at the latest.
     case wake(at: Instant)
     case note(Note)
@@ -167,11 +170,13 @@ public struct ControlComponent: Core, Sendable {
       (.stopping, .store(.answered(let id, let answer))):
       answered(id, answer)
     case (.running, .store(.delivered(let id, let delivery))): delivered(id, delivery)
+    case (.running, .usage(let ticket, let outcome)): answered(ticket, outcome)
     case (.running, .stop): stop()
     case (.fresh, .stop), (.stopping, .stop): finishStop()
     // The step's end asks for the next wake, if anything is still awaited.
     case (.running, .tick): wakeAt = nil
-    case (_, .tick), (_, .start), (.fresh, .store), (.stopping, .store), (.stopped, .store),
+    case (_, .tick), (_, .start), (_, .usage), (.fresh, .store), (.stopping, .store),
+      (.stopped, .store),
       (.stopped, .stop):
       break
     }

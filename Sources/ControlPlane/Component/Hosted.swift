@@ -17,6 +17,7 @@ struct Hosted: Sendable {
   private var runs: [WorkKey: PlanRun] = [:]
   /// The keys of runs with steps that are not sent yet, in the order of their plans.
   var unsent: [WorkKey] = []
+  var recollections: [WorkKey: Recollection] = [:]
   var inFlight = 0
   var tally = ReconcilerStatus.Tally()
   private let informerCount: Int
@@ -53,6 +54,7 @@ struct Hosted: Sendable {
     term += 1
     queue.removeAll()
     runs = [:]
+    recollections = [:]
     unsent = []
     inFlight = 0
   }

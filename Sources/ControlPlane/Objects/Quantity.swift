@@ -33,6 +33,10 @@ public struct Quantity: Sendable {
     self.init(nanos: Int128(milli) * Self.nanosPerMilli, format: .decimalSI)
   }
 
+  public init(nano: Int64) {
+    self.init(nanos: Int128(nano), format: .decimalSI)
+  }
+
   /// Nil where the text is no quantity or beyond 10^29. A binary one above 2^63 - 1 counts as that,
   /// as in Kubernetes.
   public init?(_ text: String) {
@@ -58,6 +62,9 @@ public struct Quantity: Sendable {
 
   /// Thousandths, rounded away from zero; the nearest Int64 where it does not fit.
   public var milliValue: Int64 { rounded(by: Self.nanosPerMilli) }
+
+  /// Thousand millionths; the nearest Int64 where it does not fit.
+  public var nanoValue: Int64 { Int64(clamping: nanos) }
 
   public var isZero: Bool { nanos == 0 }
   public var isNegative: Bool { nanos < 0 }

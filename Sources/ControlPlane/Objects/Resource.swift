@@ -54,6 +54,15 @@ public struct ResourceTable: Sendable {
   /// Kubernetes 1.33's, of which Keelson keeps some.
   public static let kubernetes = ResourceTable(reading: KubernetesText.resources)
 
+  /// The resources of `metrics.k8s.io`, which are measured on request and have no schema.
+  public static let metrics = ResourceTable(
+    reading: ArraySlice(
+      """
+      nodes metrics.k8s.io/v1beta1 NodeMetrics cluster verbs=get,list
+      pods metrics.k8s.io/v1beta1 PodMetrics namespaced verbs=get,list
+
+      """.utf8))
+
   /// The resource that a user means by `deployments`, `deployment`, `deploy`, `Deployment`, or one
   /// of these with a group or a version and a group behind it: `deploy.apps`,
   /// `deployments.v1.apps`. Upper and lower case are the same, a group may be cut short

@@ -3,6 +3,7 @@ public import Component
 public import EventLoop
 import Linux
 import Objects
+import Registry
 public import StoreClient
 
 /// Runs one `ControlComponent` on a loop and real connections. Every verb is for the loop's thread.
@@ -11,16 +12,18 @@ public final class ComponentProcess {
   private let host: CoreHost<ControlComponent>
   private let caller: StoreCaller
   private let leaseFile: LeaseFile?
+  private let usage: UsageClient?
   private var onStopped: (() -> Void)?
   public let metrics: ComponentMetrics
 
   /// `leaseFile`: where the lease of the candidates is remembered, and the last one was.
   public init(
     _ configuration: ControlComponent.Configuration, client: StoreClient, loop: EventLoop,
-    logger: Logger, leaseFile: LeaseFile? = nil
+    logger: Logger, leaseFile: LeaseFile? = nil, usage: UsageClient? = nil
   ) {
     self.logger = logger
     self.leaseFile = leaseFile
+    self.usage = usage
     var configuration = configuration
     configuration.formerLease = leaseFile?.former
     let host = CoreHost(ControlComponent(configuration), on: loop)
@@ -58,6 +61,7 @@ public final class ComponentProcess {
     switch effect {
     case .store(let effect): caller.perform(effect)
     case .saveLease(let lease): save(lease: lease)
+    case .askUsage(let ticket, let question): ask(question, ticket)
     case .wake(let due): host.wake(at: due)
     case .note(let note):
       logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
@@ -67,6 +71,14 @@ public final class ComponentProcess {
       onStopped?()
       onStopped = nil
     }
+  }
+
+  private func ask(_ question: UsageQuestion, _ ticket: UsageTicket) {
+    guard let usage else {
+      let reason = "the controller manager knows no API server: start it with --master"
+      return host.take(.usage(ticket, .failed(reason: reason)))
+    }
+    usage.ask(question) { [host] in host.take(.usage(ticket, $0)) }
   }
 
   private func save(lease: Int64) {

@@ -10,6 +10,8 @@ public struct Plan: Hashable, Sendable {
   /// Plan the key again once every collection of the view has reached this revision: for decisions
   /// that rest on something not being there, such as the last of an owner's dependents.
   public var awaits: Int64?
+  /// Plan the key again once this is answered, with the answer in `PlanContext.usage`.
+  public var asks: UsageQuestion?
 
   public enum Order: Hashable, Sendable {
     /// A step waits until the one before it is committed.
@@ -30,6 +32,13 @@ public struct Plan: Hashable, Sendable {
   public static func waiting(for revision: Int64) -> Plan {
     var plan = Plan()
     plan.awaits = revision
+    return plan
+  }
+
+  /// Nothing to write before it is known how much some pods use.
+  public static func asking(_ question: UsageQuestion) -> Plan {
+    var plan = Plan()
+    plan.asks = question
     return plan
   }
 }

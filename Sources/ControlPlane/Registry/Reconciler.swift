@@ -63,6 +63,11 @@ public struct PlanContext: Sendable {
   public var random: PRNG
   /// Whose fields what is written becomes; nil: nobody keeps account of it.
   public var manager: FieldManager?
+  /// The answer to the key's last `Plan.asks`. It is handed in until a plan has been carried out.
+  public var usage: UsageAnswer?
+  /// A plan may leave a value here for the next plan of its key. It is kept only if the plan is
+  /// carried out, and it is lost with the lead, so a reconciler must be safe without it.
+  public var memory: (any Sendable)?
   #if PLANTED_BUGS
     public var plantedBug: PlantedBug?
   #endif

@@ -191,6 +191,7 @@ final class SimulatedProcess {
       caller?.perform(effect)
     // Nobody looks for what a process left: its leases lapse.
     case .saveLease: break
+    case .askUsage(let ticket, _): give(.usage(ticket, .measured([])), in: cluster)
     case .wake(let instant):
       cluster.plan(
         .tick(process: number, life: life),

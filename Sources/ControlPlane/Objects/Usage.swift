@@ -1,0 +1,131 @@
+public import Base
+public import JSON
+
+/// The processor time and the memory that a node or a container uses. Neither is negative.
+public struct Usage: Hashable, Sendable {
+  /// The mean over a window, in thousand millionths of a core.
+  public var cpuNanocores: Int64
+  /// The working set: all memory but the cached files that the kernel would drop first.
+  public var memoryBytes: Int64
+
+  public static let zero = Usage(cpuNanocores: 0, memoryBytes: 0)
+
+  public init(cpuNanocores: Int64, memoryBytes: Int64) {
+    self.cpuNanocores = max(0, cpuNanocores)
+    self.memoryBytes = max(0, memoryBytes)
+  }
+
+  public init(cpu: Quantity, memory: Quantity) {
+    self.init(cpuNanocores: cpu.nanoValue, memoryBytes: memory.value)
+  }
+
+  /// Reads a ResourceList that names both resources.
+  public init?(_ json: JSONValue?) {
+    guard let cpu = Quantity(json: json?["cpu"]), let memory = Quantity(json: json?["memory"])
+    else { return nil }
+    self.init(cpu: cpu, memory: memory)
+  }
+
+  public var cpu: Quantity { Quantity(nano: cpuNanocores) }
+  public var memory: Quantity { Quantity(memoryBytes, format: .binarySI) }
+  public var json: JSONValue { ["cpu": .string("\(cpu)"), "memory": .string("\(memory)")] }
+
+  /// A sum that does not fit stays at the largest number.
+  public static func + (left: Usage, right: Usage) -> Usage {
+    Usage(
+      cpuNanocores: Int64(clamping: Int128(left.cpuNanocores) + Int128(right.cpuNanocores)),
+      memoryBytes: Int64(clamping: Int128(left.memoryBytes) + Int128(right.memoryBytes)))
+  }
+}
+
+/// The time over which a usage was measured.
+public struct UsageWindow: Hashable, Sendable {
+  public var end: WallTime
+  public var length: Duration
+
+  public init(end: WallTime, length: Duration) {
+    self.end = end
+    self.length = length
+  }
+
+  /// Reads the members `timestamp` and `window` of an object.
+  init?(of json: JSONValue) {
+    guard let end = json["timestamp"]?.string.flatMap(WallTime.init(rfc3339:)),
+      let nanoseconds = json["window"]?.string.flatMap(GoDuration.nanoseconds), nanoseconds >= 0
+    else { return nil }
+    self.init(end: end, length: .nanoseconds(nanoseconds))
+  }
+
+  /// The length as Go prints it: `10.5s`.
+  public var lengthText: String { GoDuration.text(nanoseconds: length.nanoseconds) }
+}
+
+/// The usage of the containers that run in one pod.
+public struct PodUsage: Hashable, Sendable {
+  public var uid: String
+  public var window: UsageWindow
+  public var containers: [String: Usage]
+
+  public init(uid: String, window: UsageWindow, containers: [String: Usage]) {
+    self.uid = uid
+    self.window = window
+    self.containers = containers
+  }
+
+  /// Reads a PodMetrics of metrics.k8s.io.
+  public init?(_ json: JSONValue) {
+    guard let uid = json["metadata"]?["uid"]?.string, let window = UsageWindow(of: json),
+      let listed = json["containers"]?.array
+    else { return nil }
+    self.init(uid: uid, window: window, containers: [:])
+    for container in listed {
+      guard let name = container["name"]?.string, let usage = Usage(container["usage"]) else {
+        return nil
+      }
+      containers[name] = usage
+    }
+  }
+
+  public var total: Usage { containers.values.reduce(.zero, +) }
+
+  /// A PodMetrics whose metadata is the uid alone.
+  public var json: JSONValue {
+    let listed = containers.sorted { $0.key < $1.key }.map { name, usage -> JSONValue in
+      ["name": .string(name), "usage": usage.json]
+    }
+    return [
+      "metadata": ["uid": .string(uid)], "timestamp": .string(window.end.rfc3339),
+      "window": .string(window.lengthText), "containers": .array(listed),
+    ]
+  }
+}
+
+/// An agent's answer to the question how much its node and its pods use.
+public struct NodeUsage: Hashable, Sendable {
+  public let window: UsageWindow
+  /// Counts the whole host, also what runs outside of pods.
+  public let total: Usage
+  /// The pods by their uids.
+  public let pods: [String: PodUsage]
+
+  public init(window: UsageWindow, total: Usage, pods: [PodUsage]) {
+    self.window = window
+    self.total = total
+    self.pods = Dictionary(pods.map { ($0.uid, $0) }) { first, _ in first }
+  }
+
+  /// Leaves out the pods that cannot be read.
+  public init?(_ json: JSONValue) {
+    guard let window = UsageWindow(of: json), let total = Usage(json["usage"]),
+      let pods = json["pods"]?.array
+    else { return nil }
+    self.init(window: window, total: total, pods: pods.compactMap(PodUsage.init))
+  }
+
+  public var json: JSONValue {
+    [
+      "timestamp": .string(window.end.rfc3339), "window": .string(window.lengthText),
+      "usage": total.json, "pods": .array(pods.sorted { $0.key < $1.key }.map(\.value.json)),
+    ]
+  }
+}
