@@ -187,6 +187,7 @@ public struct HollowNode: Core, Sendable {
     switch command {
     case .keep(let uid, let desired):
       disk[uid, default: KeptPod(uid: uid, desired: desired)].desired = desired
+      runtime.expect(HollowEnding(pod: desired.value), in: uid)
       answer = kept(uid).map(PodEvent.kept)
     case .order(let uid, let orders):
       disk[uid]?.orders = orders

@@ -1,3 +1,5 @@
+import Base
+
 /// All that a hollow runtime has of one pod: its supervisor, its files and its processes.
 struct HollowPod: Sendable {
   var supervision: PodSupervision?
@@ -5,6 +7,7 @@ struct HollowPod: Sendable {
   var record: PodRecord?
   /// The containers that the others wait for.
   var workers: Set<String> = []
+  var ending: HollowEnding?
   /// Each container's process, from its spawn to its sweep.
   var processes: [String: Process] = [:]
   /// Each container's last end that somebody saw.
@@ -17,6 +20,8 @@ struct HollowPod: Sendable {
     let attempt: Int
     let isContainer: Bool
     var stage = Stage.spawning
+    /// The time at which its program began; nil until then.
+    var began: Instant?
     /// The supervisor that made it was lost.
     var isOrphan = false
   }

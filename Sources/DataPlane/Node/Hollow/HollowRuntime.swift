@@ -70,6 +70,7 @@ public struct HollowRuntime: Sendable {
   private enum Happening: Hashable, Sendable {
     case spawned(container: String, ProcessIdentity)
     case exited(container: String, ProcessIdentity, ProcessEnd)
+    case ranOut(container: String, ProcessIdentity, HollowEnding)
     case tick
   }
 
@@ -108,6 +109,13 @@ public struct HollowRuntime: Sendable {
   /// These containers of a pod do their work and end; it takes them as long as a start.
   public mutating func expectEnds(of containers: Set<String>, in uid: String) {
     pods[uid, default: HollowPod()].workers = containers
+  }
+
+  /// Replaces the pod's ending, also for the containers that run already.
+  mutating func expect(_ ending: HollowEnding?, in uid: String) {
+    guard ending != pods[uid]?.ending else { return }
+    pods[uid, default: HollowPod()].ending = ending
+    for name in ending?.containers ?? [] { planEnding(of: name, in: uid) }
   }
 
   /// A supervisor begins and reads the orders that are kept.
@@ -249,6 +257,9 @@ public struct HollowRuntime: Sendable {
       let isSeen = !(process.isOrphan && strikes(settings.unseenExits))
       if isSeen { pods[uid]?.notes[name] = ExitNote(process: identity, end: end) }
       event = .exited(name: name, isSeen ? end : nil)
+    case .ranOut(let name, let identity, let ending):
+      guard ending == pods[uid]?.ending else { return }
+      return add(.exited(container: name, identity, ending.end), of: uid, due: timed.due)
     case .tick: event = .tick
     }
     step(uid, event, at: moment, into: &changes)
@@ -270,6 +281,8 @@ public struct HollowRuntime: Sendable {
   private mutating func open(_ name: String, of uid: String, at moment: Moment) {
     guard let process = pods[uid]?.processes[name], process.stage == .held else { return }
     pods[uid]?.processes[name]?.stage = .running
+    pods[uid]?.processes[name]?.began = moment.instant
+    planEnding(of: name, in: uid)
     if begunAttempts(of: name, in: uid).contains(process.attempt) {
       begunTwice += running.filter { $0.pid == process.identity.pid }
     }
@@ -280,6 +293,13 @@ public struct HollowRuntime: Sendable {
     let end = ProcessEnd(code: isChosen && random.chance(settings.failures) ? 1 : 0)
     let longest = isWorker ? settings.startMillisecondsMax : settings.runMillisecondsMax
     expect(end, of: name, in: uid, within: longest, at: moment)
+  }
+
+  private mutating func planEnding(of name: String, in uid: String) {
+    guard let ending = pods[uid]?.ending, ending.containers.contains(name),
+      let process = pods[uid]?.processes[name], let began = process.began
+    else { return }
+    add(.ranOut(container: name, process.identity, ending), of: uid, due: began + ending.runTime)
   }
 
   private mutating func expect(

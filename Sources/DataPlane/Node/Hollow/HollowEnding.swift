@@ -1,0 +1,32 @@
+import Base
+import JSON
+
+/// Says when and how the hollow containers of a pod end, as the pod's annotations ask.
+struct HollowEnding: Hashable, Sendable {
+  /// The pod's main containers. Sidecars run on, and init containers succeed at once.
+  let containers: [String]
+  /// Counts from each start of a container.
+  let runTime: Duration
+  let end: ProcessEnd
+
+  private static let runTimes = Duration.zero ... .seconds(365 * 86_400)
+
+  /// Returns nil where the pod names no valid run time: its containers run until they are stopped.
+  init?(pod value: Bytes) {
+    let pod: JSONValue
+    do throws(JSONError) {
+      pod = try JSONValue(parsing: value)
+    } catch {
+      // The agent refuses such a pod, and says why.
+      return nil
+    }
+    let annotations = pod["metadata"]?["annotations"]
+    guard let text = annotations?["keelson.dev/hollow-run-time"]?.string,
+      let runTime = Duration(goText: text), Self.runTimes.contains(runTime)
+    else { return nil }
+    self.runTime = runTime
+    let code = annotations?["keelson.dev/hollow-exit-code"]?.string.flatMap { UInt8($0) }
+    end = ProcessEnd(code: Int32(code ?? 0))
+    containers = (pod["spec"]?["containers"]?.array ?? []).compactMap { $0["name"]?.string }
+  }
+}
