@@ -13,6 +13,8 @@ public struct SimulationCommand: Sendable {
     self.complain = complain
   }
 
+  private static var stories: String { WorkloadSimulation.storyNames.joined(separator: ", ") }
+
   public static func flags(command: String) -> FlagSet {
     var flags = FlagSet(command: command, environmentPrefixes: [])
     flags.declare("seeds", .integer, default: "100", help: "how many seeds to run")
@@ -20,7 +22,9 @@ public struct SimulationCommand: Sendable {
     flags.declare(
       "scenario", .text, default: "all",
       help: "store: the members alone; control-plane: reconcilers and nodes on them; "
+        + "workloads: one controller in each seed; "
         + "pod-life: one pod, with a kill behind every effect; or all")
+    flags.declare("story", .text, help: "only this story of the scenario workloads: \(stories)")
     flags.declare("undisturbed", .boolean, default: "false", help: "without any fault")
     flags.declare("verbose", .boolean, default: "false", help: "tell every revision and note")
     #if PLANTED_BUGS
@@ -37,7 +41,12 @@ public struct SimulationCommand: Sendable {
     else {
       complain(
         "--seeds: at least 1; --first: at least 0; "
-          + "--scenario: store, control-plane, pod-life, all")
+          + "--scenario: store, control-plane, workloads, pod-life, all")
+      return 2
+    }
+    let story = values.isGiven("story") ? values.text("story") : nil
+    if let story, !scenario.includes(.workloads) || !WorkloadSimulation.storyNames.contains(story) {
+      complain("--story: one of \(Self.stories), in the scenario workloads")
       return 2
     }
     #if PLANTED_BUGS
@@ -47,12 +56,12 @@ public struct SimulationCommand: Sendable {
     var options = ControlSimulation.Options()
     options.isUndisturbed = values.boolean("undisturbed")
     if values.boolean("verbose") { options.log = { say($0) } }
-    return runSimulations(scenario, range, options)
+    return runSimulations(story == nil ? scenario : .workloads, story: story, range, options)
   }
 
   /// Exit codes: 0 where every seed keeps every promise, 1 where one does not.
   private func runSimulations(
-    _ scenario: Scenario, _ range: SeedRange, _ options: ControlSimulation.Options
+    _ scenario: Scenario, story: String?, _ range: SeedRange, _ options: ControlSimulation.Options
   ) -> Int32 {
     var failed = 0
     for seed in range.seeds where scenario.includes(.store) {
@@ -62,6 +71,11 @@ public struct SimulationCommand: Sendable {
     for seed in range.seeds where scenario.includes(.controlPlane) {
       let report = ControlSimulation.run(seed: seed, options: options)
       if tell(report.violations, "control-plane", seed, report.trace) { failed += 1 }
+    }
+    for seed in range.seeds where scenario.includes(.workloads) {
+      let story = story ?? WorkloadSimulation.story(of: seed)
+      let report = WorkloadSimulation.run(story: story, seed: seed, options: options)
+      if tell(report.violations, "workloads story \(story)", seed, report.trace) { failed += 1 }
     }
     for seed in range.seeds where scenario.includes(.podLife) {
       let report = PodLifeSimulation.run(seed: seed)
@@ -84,7 +98,8 @@ public struct SimulationCommand: Sendable {
   #if PLANTED_BUGS
     /// Exit codes: 0 where each bug is found, 1 where one is not, 2 for a name that none bears.
     private func findPlanted(_ name: String, _ range: SeedRange) -> Int32 {
-      let known = Simulation.plantedBugs + ControlSimulation.plantedBugs
+      let known =
+        Simulation.plantedBugs + ControlSimulation.plantedBugs + WorkloadSimulation.plantedBugs
       let bugs = known.filter { name == "all" || $0 == name }
       guard !bugs.isEmpty else {
         complain("--planted: all, or one of \(known.joined(separator: ", "))")
@@ -115,6 +130,9 @@ public struct SimulationCommand: Sendable {
       }
       var options = ControlSimulation.Options()
       options.plant(bug)
+      if let story = WorkloadSimulation.story(finding: bug) {
+        return WorkloadSimulation.run(story: story, seed: seed, options: options).violations.first
+      }
       return ControlSimulation.run(seed: seed, options: options).violations.first
     }
   #endif
@@ -123,6 +141,7 @@ public struct SimulationCommand: Sendable {
 private enum Scenario: String {
   case store
   case controlPlane = "control-plane"
+  case workloads
   case podLife = "pod-life"
   case all
 

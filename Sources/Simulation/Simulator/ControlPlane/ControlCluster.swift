@@ -26,6 +26,9 @@ final class ControlCluster {
   let plan: ControlPlan
   private(set) var processes: [SimulatedProcess] = []
   private(set) var nodes: [SimulatedNode] = []
+  private let story: any Story
+  /// The milestones that no revision has reached yet.
+  private var milestones: [Milestone]
   let user: SimulatedUser
   var observer = Observer()
   var ledger = CallLedger()
@@ -43,23 +46,21 @@ final class ControlCluster {
   private let log: ((String) -> Void)?
 
   init(
-    world: World, plan: ControlPlan, random: inout PRNG, log: ((String) -> Void)?
+    world: World, plan: ControlPlan, story: any Story, random: inout PRNG, log: ((String) -> Void)?
   ) {
     self.world = world
     self.plan = plan
     self.log = log
-    user = SimulatedUser(
-      script: UserScript(
-        random: &random, actionCount: plan.actionCount,
-        scope: UserScript.Scope(
-          reconcilers: Self.controllerManager(plan).map(\.name), hasQuotas: plan.hasQuotas)),
-      random: random.fork())
-    for group in plan.groups where !Self.reconcilers(group, plan).isEmpty {
+    self.story = story
+    milestones = story.milestones
+    checkers += story.checkers
+    user = SimulatedUser(actions: story.actions, random: random.fork())
+    for group in plan.groups where !reconcilers(of: group).isEmpty {
       for copy in 1...2 {
         processes.append(
           SimulatedProcess(
             number: processes.count, identity: "\(group[0])-\(copy)",
-            reconcilers: Self.reconcilers(group, plan), random: &random))
+            reconcilers: reconcilers(of: group), random: &random))
       }
     }
     for (number, name) in plan.nodes.enumerated() {
@@ -67,21 +68,16 @@ final class ControlCluster {
         SimulatedNode(
           number: number, name: name, hasExits: plan.hasExits, random: &random))
     }
-    if plan.faults.isEmpty { checkers.append(BudgetChecker()) }
   }
 
-  /// Those that the script and the reconcilers make objects of; nothing of others ever exists here.
-  private static func controllerManager(_ plan: ControlPlan) -> [any Reconciler] {
-    var kinds: [Kind] = [.deployment, .event, .lease, .namespace, .node, .pod, .replicaSet]
-    if plan.hasQuotas { kinds.append(.resourceQuota) }
-    return ReconcilerTable.controllerManager(of: kinds.sorted())
-  }
+  /// The store's content, as far as the observer has seen it.
+  var view: ClusterView { observer.view }
+
+  var now: WallTime { world.queue.now.wall }
 
   /// As `--only` takes them; `others` are those that no group names.
-  private static func reconcilers(
-    _ group: [String], _ plan: ControlPlan
-  ) -> [any Reconciler] {
-    let controllerManager = controllerManager(plan)
+  private func reconcilers(of group: [String]) -> [any Reconciler] {
+    let controllerManager = story.reconcilers
     return group.flatMap { name -> [any Reconciler] in
       switch name {
       case "controller-manager": return controllerManager
@@ -206,6 +202,7 @@ final class ControlCluster {
         if moment.changes.count(where: { $0.kind == .resourceQuota }) > 1 {
           counters.sharedCharges += 1
         }
+        milestones.removeAll { moment.changes.contains(where: $0.isReached) }
         for number in checkers.indices {
           guard let problem = checkers[number].check(moment) else { continue }
           world.violations.append(
@@ -226,11 +223,8 @@ final class ControlCluster {
 
   /// What the end lacks or has too much of.
   var differences: [String] {
-    var running: [String: [String]] = [:]
-    for node in nodes { running[node.name] = node.runningPods }
-    return EndState.differences(
-      expected: EndState.expected(user.script, nodes: plan.nodes),
-      found: EndState.found(in: observer.view, running: running))
+    story.differences(in: self) + EndState.leftovers(on: nodes, in: view)
+      + milestones.map { "it never happened that \($0.name)" }
   }
 
   /// No fault begins from here on.

@@ -12,22 +12,22 @@ struct ControlPlan {
   }
 
   /// One group is one process; two copies of each run.
-  let groups: [[String]]
-  let nodes: [String]
+  var groups: [[String]]
+  var nodes: [String]
   let leaseSeconds: Int64
   let actionCount: Int
   /// The longest wait between two of the user's turns, in milliseconds.
   let userPause: Int
-  let faults: [Fault]
+  var faults: [Fault]
   let pauseBetweenFaults: Int
-  let faultTime: Duration
+  var faultTime: Duration
   /// How long everything may take to come to rest behind the last fault.
-  let settlingTime: Duration
+  var settlingTime: Duration
   /// Every life of a component's process ends right before its n-th write but candidates' keys; 0:
   /// it does not.
   let killEach: Int
   /// Containers end by themselves now and then, and are started again: then it never comes to rest.
-  let hasExits: Bool
+  var hasExits: Bool
   /// Two quotas count the pods of one namespace; they never limit them.
   let hasQuotas: Bool
   #if PLANTED_BUGS

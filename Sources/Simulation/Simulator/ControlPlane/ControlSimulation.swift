@@ -44,7 +44,7 @@ public enum ControlSimulation {
     /// Hears what happens, in words.
     public var log: ((String) -> Void)?
     #if PLANTED_BUGS
-      fileprivate var plantedBug: PlantedBug?
+      private(set) var plantedBug: PlantedBug?
 
       /// One of `plantedBugs`.
       public mutating func plant(_ name: String) {
@@ -58,10 +58,18 @@ public enum ControlSimulation {
   #if PLANTED_BUGS
     /// The names of the mistakes that checkers must find.
     public static let plantedBugs = PlantedBug.allCases.map(\.rawValue)
+      .filter { !WorkloadSimulation.plantedBugs.contains($0) }
   #endif
 
   /// Runs one seed to its end. Deterministic.
   public static func run(seed: UInt64, options: Options = Options()) -> Report {
+    run(seed: seed, options: options) { ScriptedStory(random: &$0, plan: $1) }
+  }
+
+  /// Runs the story that `tell` draws from the seed; it may change the plan to suit the story.
+  static func run(
+    seed: UInt64, options: Options, tell: (inout PRNG, inout ControlPlan) -> any Story
+  ) -> Report {
     var random = PRNG(seed: seed ^ 0x5EED_C0DE)
     var plan = ControlPlan(
       random: &random, isUndisturbed: options.isUndisturbed, hasQuotas: seed % 8 == 3)
@@ -70,7 +78,9 @@ public enum ControlSimulation {
     #endif
     let store = FaultPlan(controlPlane: &random, isUndisturbed: options.isUndisturbed)
     let world = World(plan: store, random: random.fork(), sabotage: nil)
-    let cluster = ControlCluster(world: world, plan: plan, random: &random, log: options.log)
+    let story = tell(&random, &plan)
+    let cluster = ControlCluster(
+      world: world, plan: plan, story: story, random: &random, log: options.log)
     world.control = cluster
     cluster.run()
     cluster.counters.revisions = cluster.observer.momentCount
@@ -95,8 +105,8 @@ extension ControlCluster {
       world.runUntil(world.queue.now + .milliseconds(500)) { false }
       guard !user.isDone || !differences.isEmpty else { break }
       guard world.queue.now > deadline else { continue }
-      world.violations += user.isDone ? differences.map { "end: \($0)" } : ["end: user waits"]
-      world.violations += user.isDone ? [] : ["end: user waits with \(user.waitingFor)"]
+      if !user.isDone { world.violations.append("end: the user is stuck at: \(user.waitingFor)") }
+      world.violations += differences.map { "end: \($0)" }
     }
     rest()
     if world.violations.isEmpty { world.checkRetention() }

@@ -37,8 +37,8 @@ enum EndState {
     return lines.sorted()
   }
 
-  /// `running`: the uids of the pods whose containers run, on each node.
-  static func found(in view: ClusterView, running: [String: [String]]) -> [String] {
+  /// `running`: the uids of the pods whose containers run.
+  static func found(in view: ClusterView, running: [String]) -> [String] {
     var lines: [String] = []
     for namespace in view.objects(.namespace) {
       lines.append("Namespace \(namespace.meta.name)" + ending(namespace))
@@ -61,7 +61,10 @@ enum EndState {
         "Node \(node.meta.name)" + (node.node?.isReady == true ? " ready" : " not ready")
           + taints.compactMap { $0["key"]?.string }.map { " \($0)" }.joined() + ending(node))
     }
-    return (lines + linesOfNodes(view, running)).sorted()
+    for pod in running.compactMap(view.object(uid:)) {
+      lines.append("container of \(whose(pod, view).replacing("of ", with: ""))")
+    }
+    return lines.sorted()
   }
 
   private static func line(ofRoot root: StoredObject, counting names: [String]) -> String {
@@ -97,9 +100,8 @@ enum EndState {
       + (pod.pod?.isReady == true ? " ready" : "") + ending(pod)
   }
 
-  private static func linesOfNodes(
-    _ view: ClusterView, _ running: [String: [String]]
-  ) -> [String] {
+  /// Lists what nodes keep or run although no pod asks for it. No story may end with any.
+  static func leftovers(on nodes: [SimulatedNode], in view: ClusterView) -> [String] {
     var lines: [String] = []
     for entry in view.objects(in: .nodes) {
       switch entry.key {
@@ -116,13 +118,9 @@ enum EndState {
         break
       }
     }
-    for (node, uids) in running.sorted(by: { $0.key < $1.key }) {
-      for uid in uids {
-        guard let pod = view.object(uid: uid), pod.pod?.node == node else {
-          lines.append("a container of no pod on \(node)")
-          continue
-        }
-        lines.append("container of \(whose(pod, view).replacing("of ", with: ""))")
+    for node in nodes {
+      for uid in node.runningPods where view.object(uid: uid)?.pod?.node != node.name {
+        lines.append("a container of no pod on \(node.name)")
       }
     }
     return lines

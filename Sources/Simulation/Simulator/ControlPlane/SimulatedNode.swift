@@ -28,7 +28,7 @@ final class SimulatedNode {
     configuration.runtime.exits = hasExits ? Ratio(1, in: 6) : .never
     configuration.runtime.runMillisecondsMax = 20_000
     node = HollowNode(configuration)
-    wallOffset = 1_767_225_600_000 + Int64(random.below(500))
+    wallOffset = Int64(random.below(500))
     clockOffset = .milliseconds(random.below(1_000_000))
   }
 
@@ -36,7 +36,7 @@ final class SimulatedNode {
     let now = cluster.world.queue.now
     return Moment(
       instant: now + clockOffset,
-      wall: WallTime(milliseconds: wallOffset + now.milliseconds))
+      wall: WallTime(milliseconds: wallOffset + now.wall.milliseconds))
   }
 
   var isAgentRunning: Bool { node.isAgentRunning }

@@ -33,7 +33,7 @@ final class SimulatedProcess {
     self.number = number
     self.identity = identity
     self.reconcilers = reconcilers
-    wallOffset = 1_767_225_600_000 + Int64(random.below(500))
+    wallOffset = Int64(random.below(500))
     clockOffset = .milliseconds(random.below(1_000_000))
   }
 
@@ -43,7 +43,7 @@ final class SimulatedProcess {
     let now = cluster.world.queue.now
     return Moment(
       instant: now + clockOffset,
-      wall: WallTime(milliseconds: wallOffset + now.nanoseconds / 1_000_000))
+      wall: WallTime(milliseconds: wallOffset + now.wall.milliseconds))
   }
 
   // MARK: - Lives

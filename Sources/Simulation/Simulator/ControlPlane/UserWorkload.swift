@@ -65,15 +65,15 @@ struct UserWorkload: Hashable {
     }
   }
 
-  /// `old` with what this wants of it; the rest is as it is.
-  func changed(_ old: JSONObject) -> JSONObject {
-    var object = old
-    var wanted = old["spec"]?.object ?? JSONObject()
+  /// Writes what is wanted into a stored spec, and leaves the rest as it is.
+  func change(_ stored: inout JSONObject) {
     for member in spec.members where kind == .deployment || member.name == "replicas" {
-      wanted[member.name] = member.value
+      stored[member.name] = member.value
     }
-    object["spec"] = .object(wanted)
-    return object
+  }
+
+  func selects(_ pod: StoredObject) -> Bool {
+    pod.meta.namespace == namespace && pod.meta.labels["app"] == name
   }
 
   static func podSpec(image: String) -> JSONValue {
