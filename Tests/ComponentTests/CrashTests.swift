@@ -217,6 +217,7 @@ private struct Story {
           if event.type == .delete { pods -= 1 }
           judge(writer, at: revision)
         case .object, .grant, .actualPod, .actualNode, .heartbeat, .allocation, .actualProxy,
+          .desiredVolume, .actualVolume,
           .record, .drain:
           break
         }

@@ -19,7 +19,8 @@ struct Filler: Reconciler {
     switch (new ?? old)?.key {
     case .actualNode(let node), .desiredPod(let node, _):
       node.hasPrefix(prefix) ? [.key(.actualNode(node))] : []
-    case .object, .grant, .actualPod, .heartbeat, .candidate, .allocation, .actualProxy, .record,
+    case .object, .grant, .actualPod, .heartbeat, .candidate, .allocation, .actualProxy,
+      .desiredVolume, .actualVolume, .record,
       .drain, nil:
       []
     }

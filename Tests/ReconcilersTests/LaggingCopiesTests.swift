@@ -117,6 +117,7 @@ import Testing
         switch entry.key {
         case .desiredPod(_, let uid), .actualPod(_, let uid): uid
         case .object, .grant, .actualNode, .heartbeat, .candidate, .allocation, .actualProxy,
+          .desiredVolume, .actualVolume,
           .record, .drain:
           nil
         }
@@ -172,6 +173,7 @@ import Testing
         #expect(report?.pod?.hasEnded == true, "a pod was removed that its node still runs")
         #expect(desired?.meta.isBeingDeleted == true, "a pod's node never heard of its deletion")
       case .grant, .actualPod, .actualNode, .heartbeat, .candidate, .allocation, .actualProxy,
+        .desiredVolume, .actualVolume,
         .record, .drain:
         return
       }

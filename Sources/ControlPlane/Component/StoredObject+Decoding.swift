@@ -75,7 +75,8 @@ extension StoredObject {
         return JSONObject()
       }
     // The registry writes an object without members as no bytes.
-    case .desiredPod, .actualPod, .actualNode, .actualProxy, .allocation, .drain:
+    case .desiredPod, .actualPod, .actualNode, .actualProxy, .desiredVolume, .actualVolume,
+      .allocation, .drain:
       if kv.value.isEmpty { return JSONObject() }
     case .object: break
     }

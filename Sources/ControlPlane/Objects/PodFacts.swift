@@ -20,6 +20,8 @@ public struct PodFacts: Hashable, Sendable {
   public let demands: PodDemands
   /// Nil for a pod that minds no other.
   public let neighbours: PodNeighbours?
+  /// The names of its PersistentVolumeClaims, in order.
+  public let claims: [String]
 
   /// core/v1 PodPhase.
   public enum Phase: String, Sendable {
@@ -39,6 +41,7 @@ public struct PodFacts: Hashable, Sendable {
     demands = spec.map(PodDemands.init) ?? .none
     let minds = spec?["affinity"] != nil || spec?["topologySpreadConstraints"] != nil
     neighbours = minds ? PodNeighbours(spec, of: ObjectMeta(of: pod)) : nil
+    claims = PodReferences.claims(of: pod).sorted()
     let status = pod["status"]
     phase = status?["phase"]?.string.flatMap(Phase.init(rawValue:)) ?? .pending
     let ready = status?["conditions"]?.array?.first { $0["type"]?.string == "Ready" }

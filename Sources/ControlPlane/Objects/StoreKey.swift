@@ -27,6 +27,10 @@ public enum StoreKey: Hashable, Sendable {
   case grant(node: String, key: Bytes)
   /// `/nodes/<node>/actual/pods/<uid>`
   case actualPod(node: String, uid: String)
+  /// `/nodes/<node>/desired/volumes/<name>`
+  case desiredVolume(node: String, name: String)
+  /// `/nodes/<node>/actual/volumes/<name>`
+  case actualVolume(node: String, name: String)
   /// `/nodes/<node>/actual/node`
   case actualNode(String)
   /// `/nodes/<node>/actual/proxy`
@@ -61,6 +65,8 @@ extension StoreKey {
     case .desiredPod(let node, let uid): Bytes("/nodes/\(node)/desired/pods/\(uid)")
     case .grant(let node, let key): Bytes("/nodes/\(node)/grants\(key.text)")
     case .actualPod(let node, let uid): Bytes("/nodes/\(node)/actual/pods/\(uid)")
+    case .desiredVolume(let node, let name): Bytes("/nodes/\(node)/desired/volumes/\(name)")
+    case .actualVolume(let node, let name): Bytes("/nodes/\(node)/actual/volumes/\(name)")
     case .actualNode(let node): Bytes("/nodes/\(node)/actual/node")
     case .actualProxy(let node): Bytes("/nodes/\(node)/actual/proxy")
     case .heartbeat(let node): Bytes("/nodes/\(node)/heartbeat")
@@ -112,6 +118,10 @@ extension StoreKey {
       self = .desiredPod(node: node, uid: parts[2])
     case "actual" where parts.count == 3 && parts[1] == "pods" && !parts[2].isEmpty:
       self = .actualPod(node: node, uid: parts[2])
+    case "desired" where parts.count == 3 && parts[1] == "volumes" && !parts[2].isEmpty:
+      self = .desiredVolume(node: node, name: parts[2])
+    case "actual" where parts.count == 3 && parts[1] == "volumes" && !parts[2].isEmpty:
+      self = .actualVolume(node: node, name: parts[2])
     case "actual" where parts == ["actual", "node"]: self = .actualNode(node)
     case "actual" where parts == ["actual", "proxy"]: self = .actualProxy(node)
     case "heartbeat" where parts.count == 1: self = .heartbeat(node)
@@ -158,7 +168,9 @@ extension StoreKey {
   public var collection: Collection {
     switch self {
     case .object(let key): .objects(key.kind)
-    case .desiredPod, .grant, .actualPod, .actualNode, .actualProxy, .heartbeat: .nodes
+    case .desiredPod, .grant, .actualPod, .actualNode, .actualProxy, .desiredVolume, .actualVolume,
+      .heartbeat:
+      .nodes
     case .candidate: .candidates
     case .allocation: .allocations
     case .record, .drain: .network

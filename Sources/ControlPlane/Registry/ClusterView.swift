@@ -14,6 +14,8 @@ public struct ClusterView: Sendable {
   private var podsByNode: [String: SortedObjects] = [:]
   private var entriesByNode: [String: SortedObjects] = [:]
   private var uncontrolledByKind: [Kind: SortedObjects] = [:]
+  private var byStorageGroup: [StorageGroup: SortedObjects] = [:]
+  private var groupsStorage = true
   /// Every collection holds all changes up to this revision. What a component's informers say; a
   /// view made of objects is complete.
   public var reached: Int64 = .max
@@ -21,6 +23,11 @@ public struct ClusterView: Sendable {
   private var renewals: [String: WallTime] = [:]
 
   public init() {}
+
+  /// A view without storage groups takes objects without parsing them.
+  public init(groupsStorage: Bool) {
+    self.groupsStorage = groupsStorage
+  }
 
   /// For tests and tools: a view of just these.
   public init(_ objects: [StoredObject]) {
@@ -67,6 +74,17 @@ public struct ClusterView: Sendable {
     entriesByNode[node]?.items[...] ?? []
   }
 
+  public func members(of group: StorageGroup) -> ArraySlice<StoredObject> {
+    precondition(groupsStorage, "this view keeps no storage groups")
+    return byStorageGroup[group]?.items[...] ?? []
+  }
+
+  /// The Events about objects of this name, and perhaps a few more.
+  func events(about name: String, in namespace: String) -> ArraySlice<StoredObject> {
+    let first = ObjectKey(.event, namespace: namespace, name: ObjectNames.eventPrefix(of: name))
+    return byCollection[.objects(.event)]?.range(below: StoreKey.object(first).bytes) ?? []
+  }
+
   /// The records of a Service's EndpointSlices.
   public func endpointsRecords(of service: ServiceName) -> ArraySlice<StoredObject> {
     byCollection[.network]?.range(below: NetworkKey.endpoints(service, slice: "").bytes) ?? []
@@ -95,8 +113,10 @@ public struct ClusterView: Sendable {
     switch object.key {
     case .object(let key):
       putIntoIndexes(object, bytes, key, replacing: old)
+      regroup(from: old, to: object, bytes, key)
     case .desiredPod(let node, _), .grant(let node, _), .actualPod(let node, _),
-      .actualNode(let node), .actualProxy(let node), .heartbeat(let node):
+      .actualNode(let node), .actualProxy(let node), .heartbeat(let node),
+      .desiredVolume(let node, _), .actualVolume(let node, _):
       entriesByNode[node, default: SortedObjects()].put(object, bytes)
     case .candidate, .allocation, .record, .drain: break
     }
@@ -141,6 +161,19 @@ public struct ClusterView: Sendable {
     podsByNode[ties.node, default: SortedObjects()].put(object, bytes)
   }
 
+  private mutating func regroup(
+    from old: StoredObject?, to new: StoredObject?, _ bytes: Bytes, _ key: ObjectKey
+  ) {
+    guard groupsStorage else { return }
+    for group in old.map({ StorageGroup.all(of: $0, at: key) }) ?? [] {
+      Self.remove(bytes, from: &byStorageGroup, group)
+    }
+    guard let new else { return }
+    for group in StorageGroup.all(of: new, at: key) {
+      byStorageGroup[group, default: SortedObjects()].put(new, bytes)
+    }
+  }
+
   /// Forgets a key; gives what it held.
   public mutating func remove(_ key: StoreKey) -> StoredObject? {
     guard let old = objects.removeValue(forKey: key) else { return nil }
@@ -148,6 +181,7 @@ public struct ClusterView: Sendable {
     byCollection[key.collection]?.remove(bytes)
     switch key {
     case .object(let key):
+      regroup(from: old, to: nil, bytes, key)
       let ties = old.ties
       if key.kind == .lease, key.namespace == Self.nodeLeases { renewals[key.name] = nil }
       if key.kind.isNamespaced, !ties.isControlled { uncontrolledByKind[key.kind]?.remove(bytes) }
@@ -155,15 +189,16 @@ public struct ClusterView: Sendable {
       for owner in ties.owners { Self.remove(bytes, from: &byOwner, owner.uid) }
       if key.kind == .pod { Self.remove(bytes, from: &podsByNode, ties.node) }
     case .desiredPod(let node, _), .grant(let node, _), .actualPod(let node, _),
-      .actualNode(let node), .actualProxy(let node), .heartbeat(let node):
+      .actualNode(let node), .actualProxy(let node), .heartbeat(let node),
+      .desiredVolume(let node, _), .actualVolume(let node, _):
       Self.remove(bytes, from: &entriesByNode, node)
     case .candidate, .allocation, .record, .drain: break
     }
     return old
   }
 
-  private static func remove(
-    _ key: Bytes, from index: inout [String: SortedObjects], _ name: String
+  private static func remove<Name>(
+    _ key: Bytes, from index: inout [Name: SortedObjects], _ name: Name
   ) {
     index[name]?.remove(key)
     if index[name]?.items.isEmpty == true { index[name] = nil }
@@ -193,9 +228,9 @@ private struct SortedObjects: Sendable {
     keys.remove(at: place)
   }
 
-  /// Those whose key begins so; `prefix` ends with a slash.
+  /// Those whose key begins so. No key holds the byte 0xFF, since keys are UTF-8.
   func range(below prefix: Bytes) -> ArraySlice<StoredObject> {
-    items[place(of: prefix)..<place(of: Bytes(prefix.array.dropLast() + [UInt8(ascii: "/") + 1]))]
+    items[place(of: prefix)..<place(of: Bytes(prefix.array + [0xFF]))]
   }
 
   /// The first place whose key is not below this one.

@@ -31,10 +31,15 @@ public enum ObjectNames {
 
   /// `<object>.<16 hexadecimal digits>`, within the 253 characters of a name.
   static func event(of object: String, _ random: inout PRNG) -> String {
+    eventPrefix(of: object) + Hex.digits(random.next())
+  }
+
+  /// The names of all events about objects of this name begin so.
+  static func eventPrefix(of object: String) -> String {
     var base = Array(object.utf8.prefix(253 - 17))
     while let last = base.last, last == UInt8(ascii: ".") || last == UInt8(ascii: "-") {
       base.removeLast()
     }
-    return String(decoding: base, as: UTF8.self) + "." + Hex.digits(random.next())
+    return String(decoding: base, as: UTF8.self) + "."
   }
 }

@@ -46,7 +46,7 @@ extension ObjectRegistry {
   }
 
   /// Whole characters only.
-  private static func cut(_ message: String) -> String {
+  fileprivate static func cut(_ message: String) -> String {
     guard message.utf8.count > messageBytesMax else { return message }
     var text = ""
     var bytes = 0
@@ -56,5 +56,22 @@ extension ObjectRegistry {
       text.unicodeScalars.append(scalar)
     }
     return text + "..."
+  }
+}
+
+extension EventNote {
+  /// Tells whether recording the note would add anything. A reconciler that follows Events can so
+  /// say once why something waits, without a write to the object itself.
+  public func isNews(in view: ClusterView) -> Bool {
+    let key = ObjectRegistry.objectKey(of: regarding)
+    let name = key.namespace.isEmpty ? "default" : key.namespace
+    guard let namespace = view[ObjectKey(.namespace, name: name)],
+      !ObjectRegistry.isTerminating(namespace)
+    else { return false }
+    let text = ObjectRegistry.cut(message)
+    return !view.events(about: key.name, in: name).lazy.map(\.json).contains {
+      $0["involvedObject"]?["uid"]?.string == regarding.meta.uid && $0["reason"]?.string == reason
+        && $0["message"]?.string == text
+    }
   }
 }

@@ -12,7 +12,7 @@ import Registry
 ///
 /// Nobody sees the view before it is whole. A list that is begun anew fills another one.
 struct FirstList: Sendable {
-  private(set) var view = ClusterView()
+  private(set) var view = ClusterView(groupsStorage: false)
   private(set) var changes: [ObjectChange] = []
   /// Pages are numbered on through all lists that a server begins, so that a late page of an
   /// earlier list is told from this one's.

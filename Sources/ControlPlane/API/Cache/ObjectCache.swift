@@ -32,7 +32,7 @@ struct ObjectCache: Sendable {
     var changeBytesMax = 32 << 20
   }
 
-  private(set) var view = ClusterView()
+  private(set) var view = ClusterView(groupsStorage: false)
   private(set) var window: ChangeWindow
   private let limits: Limits
   private var informer = Informer(Collection.registry.prefix)

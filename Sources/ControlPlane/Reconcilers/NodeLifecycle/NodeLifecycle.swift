@@ -50,7 +50,9 @@ public struct NodeLifecycle: Reconciler {
       // What nodes leave behind goes with them.
       return view[Self.key(of: node)] == nil ? [.object(Self.key(of: node))] : []
     case .actualProxy(let node): return [.object(Self.key(of: node))]
-    case .object, .desiredPod, .grant, .candidate, .allocation, .record, .drain: return []
+    case .object, .desiredPod, .grant, .candidate, .allocation, .record, .drain, .desiredVolume,
+      .actualVolume:
+      return []
     }
   }
 
@@ -137,7 +139,8 @@ public struct NodeLifecycle: Reconciler {
     let steps = view.entries(ofNode: key.name).compactMap { entry -> Step? in
       switch entry.key {
       case .actualNode, .actualPod: Step([.remove(entry)], guards: guards)
-      case .object, .desiredPod, .grant, .heartbeat, .candidate, .allocation, .actualProxy, .record,
+      case .object, .desiredPod, .grant, .heartbeat, .candidate, .allocation, .actualProxy,
+        .desiredVolume, .actualVolume, .record,
         .drain:
         nil
       }

@@ -49,7 +49,7 @@ public struct PodGarbage: Reconciler {
     case .actualNode(let node):
       return old == nil || new == nil ? Self.podKeys(of: node, in: view) : []
     case .object, .desiredPod, .grant, .actualPod, .heartbeat, .candidate, .allocation,
-      .actualProxy, .record, .drain:
+      .actualProxy, .desiredVolume, .actualVolume, .record, .drain:
       return []
     }
   }

@@ -34,7 +34,9 @@ public struct PodStatusReconciler: Reconciler {
       return view.entries(ofNode: node).compactMap { entry in
         if case .actualPod = entry.key { .key(entry.key) } else { nil }
       }
-    case .grant, .actualNode, .candidate, .allocation, .actualProxy, .record, .drain: return []
+    case .grant, .actualNode, .candidate, .allocation, .actualProxy, .desiredVolume, .actualVolume,
+      .record, .drain:
+      return []
     }
   }
 

@@ -32,7 +32,7 @@ public struct ServiceAddressReconciler: Reconciler {
       [.object(ObjectKey(.ipAddress, name: address))]
     case .object(let key) where key == Self.range || key.kind == .ipAddress: [.object(key)]
     case .object, .desiredPod, .grant, .actualPod, .actualNode, .heartbeat, .candidate,
-      .allocation, .actualProxy, .record, .drain, nil:
+      .allocation, .actualProxy, .desiredVolume, .actualVolume, .record, .drain, nil:
       []
     }
   }

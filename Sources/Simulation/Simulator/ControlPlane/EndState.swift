@@ -113,7 +113,8 @@ enum EndState {
         if view.object(uid: uid)?.pod?.node != node {
           lines.append("a pod reported by \(node) that is not bound to it")
         }
-      case .actualNode, .heartbeat, .grant, .object, .candidate, .allocation, .actualProxy, .record,
+      case .actualNode, .heartbeat, .grant, .object, .candidate, .allocation, .actualProxy,
+        .desiredVolume, .actualVolume, .record,
         .drain:
         break
       }

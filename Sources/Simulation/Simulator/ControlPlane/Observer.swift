@@ -52,7 +52,9 @@ struct Observer {
     switch key {
     case .object, .desiredPod, .actualPod, .actualNode:
       json = try JSONValue(parsing: kv.value).object
-    case .grant, .heartbeat, .candidate, .allocation, .actualProxy, .record, .drain: break
+    case .grant, .heartbeat, .candidate, .allocation, .actualProxy, .desiredVolume, .actualVolume,
+      .record, .drain:
+      break
     }
     let object = StoredObject(
       key: key, json: json ?? JSONObject(), createRevision: kv.createRevision,

@@ -51,7 +51,8 @@ struct BudgetChecker: HistoryChecker {
     case .object(let key) where key.kind == .event:
       return object.json["involvedObject"]?["kind"]?.string == "Pod"
         ? object.json["involvedObject"]?["uid"]?.string : nil
-    case .object, .grant, .actualNode, .heartbeat, .candidate, .allocation, .actualProxy, .record,
+    case .object, .grant, .actualNode, .heartbeat, .candidate, .allocation, .actualProxy,
+      .desiredVolume, .actualVolume, .record,
       .drain:
       return nil
     }

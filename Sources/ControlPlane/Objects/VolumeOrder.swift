@@ -1,0 +1,37 @@
+public import JSON
+
+/// Tells a node what to do about one local volume. It is the value of
+/// `/nodes/<node>/desired/volumes/<name>`. A volume without an order is left as it is.
+public enum VolumeOrder: Hashable, Sendable {
+  /// Make the volume. No PersistentVolume stands for it yet, so it holds nobody's data.
+  case make(bytes: Int64)
+  /// Keep the volume mounted and at least so large. One that is missing is not made again, since
+  /// an empty volume would hide the loss.
+  case keep(bytes: Int64)
+  /// Delete the volume with its data.
+  case delete
+
+  /// Returns nil for a value that orders nothing.
+  public init?(_ json: JSONObject) {
+    let bytes = json["bytes"]?.int64 ?? 0
+    switch json["action"]?.string {
+    case "make" where bytes > 0: self = .make(bytes: bytes)
+    case "keep" where bytes > 0: self = .keep(bytes: bytes)
+    case "delete": self = .delete
+    case _: return nil
+    }
+  }
+
+  public var json: JSONObject {
+    let (action, bytes): (String, Int64?) =
+      switch self {
+      case .make(let bytes): ("make", bytes)
+      case .keep(let bytes): ("keep", bytes)
+      case .delete: ("delete", nil)
+      }
+    var json = JSONObject()
+    json["action"] = .string(action)
+    json["bytes"] = bytes.map { .number(JSONNumber($0)) }
+    return json
+  }
+}

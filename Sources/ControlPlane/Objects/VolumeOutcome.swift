@@ -1,0 +1,44 @@
+public import JSON
+
+/// A node's answer to a `VolumeOrder`. It is the value of `/nodes/<node>/actual/volumes/<name>`,
+/// together with the revision of the order that it answers.
+public enum VolumeOutcome: Hashable, Sendable {
+  /// The volume is as ordered, and its files are at `path`. If it is a plain folder, whose size
+  /// nothing limits, `unlimitedBecause` says why.
+  case ready(path: String, unlimitedBecause: String? = nil)
+  /// The volume can grow only while no pod uses it.
+  case awaitsRestart
+  case deleted
+  /// The node will try again.
+  case failed(String)
+
+  /// Returns nil for a report that cannot be read, or that answers another revision of the order.
+  public init?(_ report: JSONObject, answering revision: Int64) {
+    guard report["revision"]?.int64 == revision else { return nil }
+    let reason = report["reason"]?.string
+    switch (report["state"]?.string, report["path"]?.string) {
+    case ("ready", let path?): self = .ready(path: path, unlimitedBecause: reason)
+    case ("awaitsRestart", _): self = .awaitsRestart
+    case ("deleted", _): self = .deleted
+    case ("failed", _): self = .failed(reason ?? "")
+    case _: return nil
+    }
+  }
+
+  public func report(answering revision: Int64) -> JSONObject {
+    var report = JSONObject()
+    report["revision"] = .number(JSONNumber(revision))
+    switch self {
+    case .ready(let path, let reason):
+      report["state"] = "ready"
+      report["path"] = .string(path)
+      report["reason"] = reason.map(JSONValue.string)
+    case .awaitsRestart: report["state"] = "awaitsRestart"
+    case .deleted: report["state"] = "deleted"
+    case .failed(let reason):
+      report["state"] = "failed"
+      report["reason"] = .string(reason)
+    }
+    return report
+  }
+}
