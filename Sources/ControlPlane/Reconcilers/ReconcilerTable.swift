@@ -17,6 +17,7 @@ public enum ReconcilerTable {
       AuthenticationTrustReconciler(certificates: apiServers.clientCertificates),
       BootstrapPolicyReconciler(),
       RoleAggregation(),
+      DaemonSetReconciler(),
       DeploymentReconciler(),
       Dispatcher(kinds: kinds),
       DrainReconciler(),
@@ -42,6 +43,7 @@ public enum ReconcilerTable {
       RootCertificatePublisher(certificates: apiServers.rootCertificates),
       ServiceAccountReconciler(),
       ServiceAddressReconciler(),
+      StatefulSetReconciler(),
       StorageProtection(),
     ]
     let others = Set(Kind.all).subtracting(kinds).map(Collection.objects)

@@ -1,0 +1,76 @@
+import JSON
+import Objects
+import Registry
+
+/// The templates that a StatefulSet or a DaemonSet has had.
+struct RevisionHistory {
+  private let set: StoredObject
+  /// The set's present template, in the order of members that revisions have.
+  private let template: JSONValue
+  /// The oldest comes first.
+  private let revisions: [ControllerRevision]
+
+  init(of set: StoredObject, revisions: [StoredObject]) {
+    self.set = set
+    template = set.json["spec"]?["template"]?.sorted ?? .null
+    self.revisions = revisions.map { ControllerRevision($0, of: set) }.sorted {
+      ($0.number, $0.object.createRevision) < ($1.number, $1.object.createRevision)
+    }
+  }
+
+  subscript(label: String) -> ControllerRevision? { revisions.last { $0.label == label } }
+
+  /// The newest revision, provided that it holds the set's present template.
+  var head: ControllerRevision? { revisions.last.flatMap { isUpToDate($0) ? $0 : nil } }
+
+  /// Returns those of the labels whose pods need no update. Users can make revisions too, so
+  /// several may hold the present template.
+  func upToDate(among labels: Set<String>) -> Set<String> {
+    labels.filter { self[$0].map(isUpToDate) == true }
+  }
+
+  private func isUpToDate(_ revision: ControllerRevision) -> Bool {
+    TemplateHash.areAlike(revision.template.json, template)
+  }
+
+  /// Returns the next write towards a `head`. A template that returns keeps its revision under a
+  /// new number. If the name of a new revision is taken, the collision is counted, which gives
+  /// another name.
+  func advance(in view: ClusterView) -> Step {
+    let number = (revisions.last?.number ?? 0) + 1
+    if let known = revisions.last(where: isUpToDate)?.object {
+      var renumbered = known.json
+      renumbered["revision"] = .number(number)
+      return Step([.update(from: known, to: renumbered)], guards: [.unchanged(set)])
+    }
+    let collisions = set.json["status"]?.count("collisionCount") ?? 0
+    let hash = TemplateHash.text(of: template, collisions: collisions)
+    let name = ControllerRevision.name(of: set, hash: hash)
+    if let other = view[set.neighbour(.controllerRevision, name)] {
+      var counted = set.json
+      counted.edit("status") { $0.setCount("collisionCount", collisions + 1) }
+      return Step([.updateStatus(from: set, to: counted)], guards: [.unchanged(other)])
+    }
+    let revision = ControllerRevision.record(template, of: set, hash: hash, number: number)
+    return Step([.create(.controllerRevision, revision)], guards: [.unchanged(set)])
+  }
+
+  /// Deletes the oldest revisions beyond `revisionHistoryLimit`. The newest and those whose label
+  /// is in use stay, and do not count.
+  func trim(keeping labelsInUse: Set<String>) -> [Step] {
+    let limit = set.json["spec"]?.count("revisionHistoryLimit") ?? 10
+    let unused = revisions.dropLast().filter {
+      !labelsInUse.contains($0.label) && !$0.object.meta.isBeingDeleted
+    }
+    return unused.dropLast(Int(limit)).map {
+      Step([.delete($0.object, DeleteOptions())], guards: [.unchanged(set)])
+    }
+  }
+}
+
+extension StoredObject {
+  /// Returns the key of another object in this object's namespace.
+  func neighbour(_ kind: Kind, _ name: String) -> ObjectKey {
+    ObjectKey(kind, namespace: objectKey?.namespace ?? "", name: name)
+  }
+}

@@ -1,0 +1,92 @@
+import JSON
+import Objects
+import Registry
+
+/// A controller that keeps its templates as ControllerRevisions and updates its pods itself.
+///
+/// A plan holds the first of these stages that has anything to write:
+///
+///     adopt and release --> record the template --> pods --> status --> trim the history
+protocol SetController: WorkloadController {
+  /// Tells whether a pod whose labels match can belong to the set.
+  func admits(_ pod: StoredObject, to set: StoredObject) -> Bool
+  func decide(for set: RevisedSet, in view: ClusterView, context: inout PlanContext) -> SetDecision
+  /// Returns the event which says that the registry refused a step.
+  func warning(of rejection: Rejection, for set: StoredObject) -> EventNote
+}
+
+/// The answer of a `SetController` for one set.
+struct SetDecision {
+  /// No step relies on another.
+  var steps: [Step] = []
+  /// The set's `status` before these steps.
+  var status = JSONObject()
+  /// The times after which the decision may change although nothing else does.
+  var waits: [Duration] = []
+}
+
+extension SetController {
+  var owns: [Kind] { [.controllerRevision, .pod] }
+
+  func plan(for owner: StoredObject, in view: ClusterView, context: inout PlanContext) -> Plan {
+    guard let (revisions, pods) = custody(by: owner, in: view) else { return .nothing }
+    // A view that is behind would miss the orphans of a predecessor, and make them a second time.
+    guard view.reached >= owner.createRevision else { return .waiting(for: owner.createRevision) }
+    let transfers = revisions.steps + pods.steps
+    guard transfers.isEmpty else { return burst(of: transfers) }
+    let history = RevisionHistory(of: owner, revisions: revisions.owned)
+    guard let set = RevisedSet(owner, history: history, pods: pods.owned, now: context.now) else {
+      return Plan([history.advance(in: view)])
+    }
+    let decision = decide(for: set, in: view, context: &context)
+    var steps = decision.steps
+    if steps.isEmpty { steps = report(decision.status, of: owner) }
+    if steps.isEmpty {
+      let current = decision.status["currentRevision"]?.string ?? ""
+      steps = history.trim(keeping: Set(pods.owned.lazy.map(\.revisionLabel)).union([current]))
+    }
+    var plan = burst(of: steps)
+    let waits = decision.waits + set.pods.compactMap(\.untilAvailable)
+    plan.lookAgain = waits.filter { $0 > .zero }.min()
+    return plan
+  }
+
+  /// Warns of the refusal, and writes the status, which no plan reaches while a step is refused.
+  func explain(
+    _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
+  ) -> Plan {
+    guard let owner = owner(at: key, in: view),
+      let (revisions, pods) = custody(by: owner, in: view)
+    else { return .nothing }
+    var steps = [Step([], event: warning(of: rejection, for: owner))]
+    let history = RevisionHistory(of: owner, revisions: revisions.owned)
+    if let set = RevisedSet(owner, history: history, pods: pods.owned, now: context.now) {
+      steps += report(decide(for: set, in: view, context: &context).status, of: owner)
+    }
+    return Plan(steps)
+  }
+
+  /// Returns nil for a set that is malformed or on its way out.
+  private func custody(
+    by set: StoredObject, in view: ClusterView
+  ) -> (revisions: Custody, pods: Custody)? {
+    guard PodControl(of: set).takesPods(in: view), let selector = LabelSelector(ofWorkload: set)
+    else { return nil }
+    return (
+      Custody(.controllerRevision, by: set, matching: selector, in: view),
+      Custody(.pod, by: set, matching: selector, in: view) { admits($0, to: set) }
+    )
+  }
+
+  private func burst(of steps: [Step]) -> Plan {
+    Plan(Array(steps.prefix(PodControl.burst)), order: .independent)
+  }
+
+  private func report(_ status: JSONObject, of set: StoredObject) -> [Step] {
+    var status = status
+    status.setCount("observedGeneration", set.meta.generation)
+    var changed = set.json
+    changed["status"] = .object(status)
+    return set.isSame(as: changed) ? [] : [Step([.updateStatus(from: set, to: changed)])]
+  }
+}

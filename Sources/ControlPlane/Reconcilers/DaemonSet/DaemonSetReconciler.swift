@@ -1,0 +1,43 @@
+import Base
+import Objects
+import Registry
+
+/// Keeps one pod of a DaemonSet on each node that suits its template.
+///
+/// Each pod is pinned to its node by affinity and bound by the scheduler. A pod that finds no room
+/// there waits and says why, like any other.
+struct DaemonSetReconciler: SetController {
+  let name = "daemonset"
+  let kind = Kind.daemonSet
+  let watches: [Kind] = [.node]
+
+  /// A change of a node concerns only the sets for which it changes the node's fitness.
+  func owners(
+    watching old: StoredObject?, _ new: StoredObject?, in view: ClusterView
+  ) -> [StoredObject] {
+    guard let old, let new else { return Array(view.objects(kind)) }
+    guard old.meta.labels != new.meta.labels || old.node?.taints != new.node?.taints else {
+      return []
+    }
+    return view.objects(kind).filter { set in
+      let template = DaemonTemplate(of: set)
+      return template.fitness(of: old) != template.fitness(of: new)
+    }
+  }
+
+  func admits(_ pod: StoredObject, to set: StoredObject) -> Bool { true }
+
+  func decide(
+    for set: RevisedSet, in view: ClusterView, context: inout PlanContext
+  ) -> SetDecision {
+    var rollout = DaemonRollout(set, in: view, random: context.random.fork())
+    #if PLANTED_BUGS
+      if context.plantedBug == .daemonsReplacedAtOnce { rollout.strategy = .replace(downMax: .max) }
+    #endif
+    return rollout.decide()
+  }
+
+  func warning(of rejection: Rejection, for set: StoredObject) -> EventNote {
+    PodControl(of: set).failure(rejection)
+  }
+}

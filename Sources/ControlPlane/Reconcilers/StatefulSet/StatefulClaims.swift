@@ -1,0 +1,100 @@
+import JSON
+import Objects
+import Registry
+
+/// Makes the claims of a StatefulSet and applies its `persistentVolumeClaimRetentionPolicy`.
+///
+/// No claim is deleted here. One that is to go gets the set or its pod as owner, and the garbage
+/// collector removes it after that owner.
+struct StatefulClaims {
+  private let members: StatefulMembers
+  private let view: ClusterView
+  private let templates: [JSONValue]
+  private let goesWithSet: Bool
+  private let goesWhenScaled: Bool
+
+  private var statefulSet: StoredObject { members.set.object }
+
+  init(_ members: StatefulMembers, in view: ClusterView) {
+    self.members = members
+    self.view = view
+    templates = members.set.spec["volumeClaimTemplates"]?.array ?? []
+    let policy = members.set.spec["persistentVolumeClaimRetentionPolicy"]
+    goesWithSet = policy?["whenDeleted"] == "Delete"
+    goesWhenScaled = policy?["whenScaled"] == "Delete"
+  }
+
+  /// Returns the claims for a new pod, or nil while one is missing or about to vanish.
+  func usable(by identity: StatefulIdentity) -> [StoredObject]? {
+    let claims = templates.compactMap { claim(from: $0, of: identity) }.filter { claim in
+      !claim.meta.isBeingDeleted
+        && !claim.meta.owners.contains { isOwn($0, identity) && $0.uid != statefulSet.meta.uid }
+    }
+    return claims.count == templates.count ? claims : nil
+  }
+
+  /// Makes the claims that an ordinal lacks.
+  func creations(for identity: StatefulIdentity) -> [Step] {
+    templates.filter { claim(from: $0, of: identity) == nil }.map { template in
+      let name = identity.claimName(for: template)
+      var claim = (template.object ?? JSONObject()).without("apiVersion", "kind", "status")
+      claim.edit("metadata") { meta in
+        meta["name"] = .string(name)
+        meta["namespace"] = .string(statefulSet.meta.namespace)
+        for label in members.set.spec["selector"]?["matchLabels"]?.object?.members ?? [] {
+          meta.edit("labels") { $0[label.name] = label.value }
+        }
+      }
+      if goesWithSet, let owner = reference(to: statefulSet) { claim = claim.adding(owner: owner) }
+      let message =
+        "Create Claim \(name) Pod \(identity.podName) in StatefulSet \(statefulSet.meta.name) success"
+      return Step(
+        [.create(.persistentVolumeClaim, claim)], guards: [.unchanged(statefulSet)],
+        event: EventNote(regarding: statefulSet, reason: "SuccessfulCreate", message: message))
+    }
+  }
+
+  /// Gives the claims the owner that the policy asks for. This includes the set's claims that have
+  /// no pod, so that a change to `Retain` saves them too.
+  func ownerChanges() -> [Step] {
+    guard !templates.isEmpty else { return [] }
+    let held = Custody.controlled(.persistentVolumeClaim, by: statefulSet, in: view)
+    let ordinals = Set(held.compactMap { OrdinalName($0.meta.name)?.ordinal }).union(
+      members.pods.keys)
+    return ordinals.sorted().map(members.identity).flatMap { identity in
+      templates.compactMap { claim(from: $0, of: identity) }.compactMap {
+        ownerChange(of: $0, identity)
+      }
+    }
+  }
+
+  private func ownerChange(of claim: StoredObject, _ identity: StatefulIdentity) -> Step? {
+    guard !claim.meta.isBeingDeleted else { return nil }
+    var owner = goesWithSet ? statefulSet : nil
+    if goesWhenScaled, !members.wanted.contains(identity.ordinal) {
+      owner = members.pods[identity.ordinal]?.object ?? owner
+    }
+    // A claim that something else controls is not for this set to dispose of.
+    if let controller = claim.meta.controller, !isOwn(controller, identity) { owner = nil }
+    let wanted = owner.flatMap(reference)
+    let present = claim.meta.owners.filter { isOwn($0, identity) }
+    guard present.first != wanted || present.count > 1 else { return nil }
+    var changed = present.reduce(claim.json) { $0.without(owner: $1.uid) }
+    if let wanted { changed = changed.adding(owner: wanted) }
+    return Step([.update(from: claim, to: changed)], guards: [.unchanged(statefulSet)])
+  }
+
+  private func claim(from template: JSONValue, of identity: StatefulIdentity) -> StoredObject? {
+    view[statefulSet.neighbour(.persistentVolumeClaim, identity.claimName(for: template))]
+  }
+
+  /// Tells whether an owner is the set or the ordinal's pod, or an earlier one of the same name.
+  private func isOwn(_ owner: OwnerReference, _ identity: StatefulIdentity) -> Bool {
+    (owner.kind, owner.name) == (Kind.pod.name, identity.podName)
+      || (owner.kind, owner.name) == (Kind.statefulSet.name, statefulSet.meta.name)
+  }
+
+  private func reference(to owner: StoredObject) -> OwnerReference? {
+    owner.objectKey.map { .controller(owner, $0) }
+  }
+}

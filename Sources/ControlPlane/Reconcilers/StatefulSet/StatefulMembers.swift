@@ -1,0 +1,81 @@
+import Base
+import JSON
+import Objects
+import Registry
+
+/// The pods of a StatefulSet by their ordinals, beside the ordinals and revisions that it wants.
+struct StatefulMembers {
+  let set: RevisedSet
+  let wanted: Range<Int64>
+  /// Pods below this ordinal stay at the `current` revision.
+  let firstUpdated: Int64
+  /// The revision that was last rolled out to all pods, or else the first one.
+  let current: ControllerRevision
+  let pods: [Int64: SetPod]
+
+  init(_ set: RevisedSet) {
+    self.set = set
+    let start = set.spec["ordinals"]?.count("start") ?? 0
+    wanted = start..<start + (set.spec.count("replicas") ?? 1)
+    firstUpdated = start + (set.rollingUpdate?.count("partition") ?? 0)
+    current = set.history[set.object.json["status"]?["currentRevision"]?.string ?? ""] ?? set.head
+    pods = set.pods.reduce(into: [:]) { pods, pod in
+      if let name = OrdinalName(pod.object.meta.name) { pods[name.ordinal] = pod }
+    }
+  }
+
+  /// The pods in the order in which they are updated and removed.
+  var descending: [(ordinal: Int64, pod: SetPod)] {
+    pods.map { ($0.key, $0.value) }.sorted { $0.0 > $1.0 }
+  }
+
+  func identity(_ ordinal: Int64) -> StatefulIdentity {
+    StatefulIdentity(set: set.object, ordinal: ordinal)
+  }
+
+  /// Returns the ordinals whose pod was never ready in a broken revision that is wanted no longer.
+  /// Kubernetes waits for such a pod for ever (kubernetes/kubernetes#67250).
+  ///
+  /// A revision counts as broken if its rollout was abandoned, or if none of its pods was ever
+  /// ready. A pod that is merely slow to start in a proven revision is thus left alone.
+  func stuckOrdinals() -> Set<Int64> {
+    guard set.rollingUpdate != nil else { return [] }
+    let suspects = pods.filter {
+      $0.key >= firstUpdated && !$0.value.isUpdated && $0.value.wasNeverReady
+    }
+    guard !suspects.isEmpty else { return [] }
+    let isProven = set.pods.contains { isCurrent($0) && !$0.wasNeverReady }
+    return Set(suspects.filter { !isCurrent($0.value) || !isProven }.keys)
+  }
+
+  private func isCurrent(_ pod: SetPod) -> Bool { pod.object.revisionLabel == current.label }
+
+  /// The set's status (apps/v1 StatefulSetStatus).
+  var status: JSONObject {
+    let staying = set.pods.filter { !$0.isLeaving }
+    let ready = set.pods.count(where: \.isReady)
+    let updated = staying.count(where: \.isUpdated)
+    let isRolledOut = [set.pods.count, ready, updated].allSatisfy { $0 == wanted.count }
+    var status = set.object.json["status"]?.object ?? JSONObject()
+    status["replicas"] = .number(Int64(set.pods.count))
+    status.setCount("readyReplicas", Int64(ready))
+    status["availableReplicas"] = .number(Int64(set.pods.count(where: \.isAvailable)))
+    status.setCount(
+      "currentReplicas", Int64(isRolledOut ? updated : staying.count(where: isCurrent)))
+    status.setCount("updatedReplicas", Int64(updated))
+    status["currentRevision"] = .string(isRolledOut ? set.head.label : current.label)
+    status["updateRevision"] = .string(set.head.label)
+    status["collisionCount"] = status["collisionCount"] ?? 0
+    return status
+  }
+}
+
+extension SetPod {
+  /// The condition Ready is false and has not changed since the node took the pod.
+  fileprivate var wasNeverReady: Bool {
+    guard let facts = object.pod, !facts.isReady else { return false }
+    guard let changed = facts.readySince else { return true }
+    let start = object.json["status"]?["startTime"]?.string.flatMap(WallTime.init(rfc3339:))
+    return start.map { changed <= $0 } ?? (facts.phase == .pending)
+  }
+}

@@ -1,0 +1,132 @@
+import JSON
+import Objects
+import Registry
+
+/// Decides which pods of a StatefulSet come and go next.
+///
+///     fill the ordinals upwards --> remove surplus pods downwards --> update downwards
+///
+/// With `OrderedReady`, the first pod that is not healthy holds up everything after it. With
+/// `Parallel`, only the update waits.
+struct StatefulRollout {
+  var isOrdered: Bool
+  private let members: StatefulMembers
+  private let claims: StatefulClaims
+  private let control: PodControl
+  private let stuck: Set<Int64>
+  private var decision = SetDecision()
+  /// The ordinals whose pod this plan deletes.
+  private var deleted: Set<Int64> = []
+
+  /// An ended pod is replaced at this age at the earliest, so that a node which refuses the pod
+  /// again and again does not keep the store busy.
+  private static let lifeMin = Duration.seconds(1)
+
+  init(_ members: StatefulMembers, in view: ClusterView) {
+    self.members = members
+    isOrdered = members.set.spec["podManagementPolicy"] != "Parallel"
+    claims = StatefulClaims(members, in: view)
+    control = PodControl(of: members.set.object)
+    stuck = members.stuckOrdinals()
+  }
+
+  mutating func decide() -> SetDecision {
+    decision.status = members.status
+    let pods = members.descending
+    // Claims must have the right owner before their pod goes.
+    decision.steps =
+      claims.ownerChanges()
+      + pods.compactMap { members.identity($0.ordinal).relabel($0.pod.object) }
+    guard decision.steps.isEmpty else { return decision }
+    let replicas = pods.filter { members.wanted.contains($0.ordinal) }
+    let surplus = pods.filter { !members.wanted.contains($0.ordinal) }
+    let unhealthy = members.wanted.count - replicas.count(where: \.pod.isHealthy)
+    fill()
+    if isOrdered, unhealthy > 0 { return decision }
+    remove(surplus)
+    if isOrdered, !surplus.isEmpty { return decision }
+    update(replicas, unhealthy: unhealthy)
+    return decision
+  }
+
+  private mutating func fill() {
+    for ordinal in members.wanted {
+      let pod = members.pods[ordinal]
+      if pod?.isHealthy == true { continue }
+      if let pod { mend(pod, at: ordinal) } else { create(ordinal) }
+      if isOrdered || decision.steps.count >= PodControl.burst { return }
+    }
+  }
+
+  private mutating func create(_ ordinal: Int64) {
+    let identity = members.identity(ordinal)
+    guard let usable = claims.usable(by: identity) else {
+      decision.steps += claims.creations(for: identity)
+      return
+    }
+    let revision = ordinal < members.firstUpdated ? members.current : members.set.head
+    var step = control.create(identity.pod(of: revision), message: success("Create", ordinal))
+    step.guards += usable.map(Guard.exists)
+    if isOrdered, let predecessor = members.pods[ordinal - 1] {
+      step.guards.append(.unchanged(predecessor.object))
+    }
+    decision.steps.append(step)
+  }
+
+  private mutating func mend(_ pod: SetPod, at ordinal: Int64) {
+    if pod.hasEnded {
+      let wait = Self.lifeMin - pod.age(at: members.set.now)
+      if wait > .zero { decision.waits.append(wait) } else { delete(pod, at: ordinal) }
+    } else if stuck.contains(ordinal) {
+      delete(pod, at: ordinal)
+    } else if pod.object.pod?.phase == .pending, !pod.isLeaving {
+      // A claim may have been deleted before the pod came to a node.
+      decision.steps += claims.creations(for: members.identity(ordinal))
+    }
+  }
+
+  /// In order, a pod that is not healthy goes only if no other one is in trouble.
+  private mutating func remove(_ surplus: [(ordinal: Int64, pod: SetPod)]) {
+    for (ordinal, pod) in isOrdered ? surplus.prefix(1) : surplus[...] {
+      let isHopeless = pod.hasEnded || stuck.contains(ordinal)
+      if !isOrdered || pod.isHealthy || isHopeless
+        || surplus.dropFirst().allSatisfy(\.pod.isHealthy)
+      {
+        delete(pod, at: ordinal)
+      }
+    }
+  }
+
+  /// A pod's turn has come when fewer than `maxUnavailable` ordinals above it are down. Where that
+  /// field is given, a healthy pod also waits while so many are down in the whole set.
+  private mutating func update(_ replicas: [(ordinal: Int64, pod: SetPod)], unhealthy: Int) {
+    guard let rolling = members.set.rollingUpdate else { return }
+    let given = IntOrString(json: rolling["maxUnavailable"])?
+      .scaled(of: Int64(members.wanted.count), rounding: .down)
+    let downMax = max(1, given ?? 1)
+    var down = unhealthy
+    var doneAbove: Int64 = 0
+    for (ordinal, pod) in replicas where ordinal >= members.firstUpdated {
+      guard members.wanted.upperBound - 1 - ordinal - doneAbove < downMax else { return }
+      if pod.isUpdated {
+        if pod.isHealthy { doneAbove += 1 }
+        continue
+      }
+      if pod.isHealthy {
+        guard given == nil || down < downMax else { return }
+        down += 1
+      }
+      delete(pod, at: ordinal)
+    }
+  }
+
+  private mutating func delete(_ pod: SetPod, at ordinal: Int64) {
+    guard !pod.isLeaving, deleted.insert(ordinal).inserted else { return }
+    decision.steps.append(control.delete(pod.object, message: success("Delete", ordinal)))
+  }
+
+  private func success(_ verb: String, _ ordinal: Int64) -> String {
+    let identity = members.identity(ordinal)
+    return "\(verb) Pod \(identity.podName) in StatefulSet \(identity.set.meta.name) successful"
+  }
+}

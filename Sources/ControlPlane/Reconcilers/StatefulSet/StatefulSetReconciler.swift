@@ -1,0 +1,55 @@
+import Objects
+import Registry
+
+/// Keeps one pod with a stable name and stable claims for each ordinal of a StatefulSet.
+///
+/// No ordinal runs twice, because its pod has one key in the store and is never deleted by force
+/// here. The key is free again only when the node has reported the pod's end, or when somebody
+/// has vouched that the node is off.
+struct StatefulSetReconciler: SetController {
+  let name = "statefulset"
+  let kind = Kind.statefulSet
+  let watches: [Kind] = [.persistentVolumeClaim]
+
+  /// Most claims have no owner, so their set is found by their name, `<template>-<set>-<ordinal>`.
+  /// Any dash may be the one that ends the template's name.
+  func owners(
+    watching old: StoredObject?, _ new: StoredObject?, in view: ClusterView
+  ) -> [StoredObject] {
+    guard let claim = new ?? old,
+      old?.meta.owners != new?.meta.owners || old?.meta.uid != new?.meta.uid,
+      let stem = OrdinalName(claim.meta.name)?.stem
+    else { return [] }
+    return stem.indices.filter { stem[$0] == "-" }.compactMap { dash in
+      view[claim.neighbour(kind, String(stem[dash...].dropFirst()))]
+    }
+  }
+
+  func admits(_ pod: StoredObject, to set: StoredObject) -> Bool {
+    OrdinalName(pod.meta.name)?.stem == set.meta.name
+  }
+
+  func decide(
+    for set: RevisedSet, in view: ClusterView, context: inout PlanContext
+  ) -> SetDecision {
+    let members = StatefulMembers(set)
+    var rollout = StatefulRollout(members, in: view)
+    #if PLANTED_BUGS
+      if context.plantedBug == .ordinalOutOfTurn { rollout.isOrdered = false }
+    #endif
+    return rollout.decide()
+  }
+
+  func warning(of rejection: Rejection, for set: StoredObject) -> EventNote {
+    var note = PodControl(of: set).failure(rejection)
+    switch rejection {
+    case .invalid(let kind, let name, _), .forbidden(let kind, let name, _),
+      .alreadyExists(let kind, let name), .beingDeleted(let kind, let name):
+      let noun = kind == .persistentVolumeClaim ? "Claim" : kind.name
+      note.message =
+        "Create \(noun) \(name) in StatefulSet \(set.meta.name) failed error: \(rejection.message)"
+    case .badRequest, .namespaceTerminating, .notFound, .conflict, .failed: break
+    }
+    return note
+  }
+}
