@@ -84,6 +84,9 @@ struct HostSupply: Sendable {
     case .sandbox(let made): sandbox = made
     case .addresses(let told): addresses = told
     case .excess(let text): excess = text
+    case .signalled(let outcomes):
+      turn.remarks += outcomes.map(\.remark)
+      fallthrough
     case .done:
       if case .writeVolumes(let contents, _) = step { volumes = contents }
       if case .removing(let parts) = phase {

@@ -27,6 +27,8 @@ public enum HostStep: Hashable, Sendable {
 
   public enum Answer: Hashable, Sendable {
     case done
+    /// The volumes are written, and there is something to tell of signals.
+    case signalled([ChangeSignal.Outcome])
     case sandbox(Sandbox)
     case addresses([String])
     /// The pod uses more storage than it may; the text says where.

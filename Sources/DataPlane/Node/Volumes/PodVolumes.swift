@@ -7,6 +7,7 @@ import Objects
 struct PodVolumes: Hashable, Sendable {
   private let volumes: [Volume]
   private let group: UInt32?
+  private let signals: [ChangeSignal]
   /// The ConfigMaps and Secrets that `contents` needs, each once.
   private(set) var sources: [ObjectKey] = []
   /// The tokens that `contents` needs, each once.
@@ -17,6 +18,15 @@ struct PodVolumes: Hashable, Sendable {
     let source: VolumeSource
     /// No container may write it, whatever its mount says.
     let isReadOnly: Bool
+
+    /// It has files of a ConfigMap or Secret. The root certificates do not count, since they share
+    /// a volume with the token that every pod has and that is renewed all the time.
+    var isConfiguration: Bool {
+      source.projections.contains { projection in
+        guard case .entries(let entries) = projection else { return false }
+        return entries.source.name != PodSources.rootCertificates
+      }
+    }
 
     init(_ reader: PodReader, of pod: JSONValue, name podName: PodName) throws(PodError) {
       name = try reader.required("name")
@@ -45,6 +55,8 @@ struct PodVolumes: Hashable, Sendable {
     let mounted = Self.mountedNames(spec.value)
     volumes = all.filter { mounted.contains($0.name) }
     group = try spec.reader("securityContext").count("fsGroup").map { UInt32($0) }
+    signals = ChangeSignal.all(
+      of: pod, followed: Set(volumes.filter(\.isConfiguration).map(\.name)))
     for projection in volumes.flatMap(\.source.projections) {
       switch projection {
       case .entries(let entries) where !sources.contains(entries.source):
@@ -86,6 +98,7 @@ struct PodVolumes: Hashable, Sendable {
       }
     }
     var contents = VolumeContents(group: group)
+    contents.signals = signals
     for volume in volumes {
       // A socket of the host may be away for a moment; no folder must be made in its place.
       if isRefresh, case .fixed(.host) = volume.source { continue }

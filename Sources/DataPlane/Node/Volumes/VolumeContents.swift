@@ -6,6 +6,8 @@ public struct VolumeContents: Hashable, Sendable {
   public var volumes: [Volume]
   /// The pod's `fsGroup`, which the files of its volumes belong to.
   public var group: UInt32?
+  /// The signals that follow a change of files.
+  public var signals: [ChangeSignal] = []
 
   public struct Volume: Hashable, Sendable {
     public var name: String

@@ -12,6 +12,9 @@ struct HostWork: Sendable {
         return .addresses(try network.attach(folder, spec, in: sandbox))
       case .writeVolumes(let contents, let sandbox):
         try VolumeFolders(folder).ensure(contents, in: sandbox)
+        let outcomes = try contents.signals.map(ChangeSignaller(pod: folder).deliver).compactMap(
+          \.self)
+        if !outcomes.isEmpty { return .signalled(outcomes) }
       case .measureStorage(let limits):
         if let excess = VolumeFolders(folder).excess(over: limits) { return .excess(excess) }
       case .remove(let part): try remove(part, in: folder)

@@ -16,9 +16,15 @@ struct ProjectedFolder {
 
   private static let current = "..data"
 
+  /// Names the version of the files that a folder shows now.
+  static func version(at path: String) throws(Errno) -> String {
+    let link = "\(path)/\(current)"
+    return Files.exists(link) ? try Files.linkTarget(link) : "..0"
+  }
+
   func ensure(_ files: [String: VolumeContents.File]) throws(Errno) {
     let link = "\(path)/\(Self.current)"
-    var version = Files.exists(link) ? try Files.linkTarget(link) : "..0"
+    var version = try Self.version(at: path)
     if try !holds(files, in: "\(path)/\(version)") {
       version = "..\((Int(version.dropFirst(2)) ?? 0) &+ 1)"
       try write(files, to: "\(path)/\(version)")

@@ -1,0 +1,62 @@
+import JSON
+
+/// A signal that a container gets whenever files of its ConfigMaps and Secrets have changed.
+public struct ChangeSignal: Hashable, Sendable {
+  public let container: String
+  /// The signal as the user wrote it, which may name none.
+  public let signal: String
+  /// The volumes whose changes the container sees.
+  public let volumes: [String]
+
+  /// The pod's annotation: `SIGHUP` for all containers, or `web=SIGHUP,logs=SIGUSR1`.
+  public static let annotation = "keelson.dev/signal-on-change"
+
+  /// The result of one signal that was due, or that can never be sent.
+  public enum Outcome: Hashable, Sendable {
+    case sent(ChangeSignal)
+    case failed(ChangeSignal, cause: String)
+  }
+
+  /// Reads a pod's annotation. `followed` names the volumes that hold configuration.
+  ///
+  /// Nothing is refused here: a slip in an annotation must not stop a pod that runs.
+  static func all(of pod: JSONValue, followed: Set<String>) -> [ChangeSignal] {
+    guard let text = pod["metadata"]?["annotations"]?[annotation]?.string else { return [] }
+    var mounted: [String: [String]] = [:]
+    for container in ["initContainers", "containers"].flatMap({ pod["spec"]?[$0]?.array ?? [] }) {
+      // A subPath keeps the file of the container's start.
+      let whole = (container["volumeMounts"]?.array ?? []).filter { mount in
+        ["subPath", "subPathExpr"].allSatisfy { mount[$0]?.string ?? "" == "" }
+      }
+      let volumes = whole.compactMap { $0["name"]?.string }.filter(followed.contains)
+      if let name = container["name"]?.string, !volumes.isEmpty { mounted[name] = volumes }
+    }
+    var signals: [String: String] = [:]
+    for entry in text.filter({ !$0.isWhitespace }).split(separator: ",") {
+      let parts = entry.split(separator: "=", maxSplits: 1).map(String.init)
+      if parts.count == 2 {
+        signals[parts[0]] = parts[1]
+      } else {
+        signals.merge(mounted.mapValues { _ in String(entry) }) { own, _ in own }
+      }
+    }
+    return signals.sorted { $0.key < $1.key }.map {
+      ChangeSignal(container: $0.key, signal: $0.value, volumes: mounted[$0.key] ?? [])
+    }
+  }
+}
+
+extension ChangeSignal.Outcome {
+  var remark: Remark {
+    switch self {
+    case .sent(let wish):
+      .normal(
+        "Signalled", "Sent \(wish.signal) to container \(wish.container): its files changed",
+        container: wish.container)
+    case .failed(let wish, let cause):
+      .warning(
+        "FailedSignal", "Cannot send \(wish.signal) to container \(wish.container): \(cause)",
+        container: wish.container)
+    }
+  }
+}
