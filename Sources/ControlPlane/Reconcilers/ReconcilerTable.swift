@@ -18,7 +18,7 @@ public enum ReconcilerTable {
       BootstrapPolicyReconciler(),
       RoleAggregation(),
       DaemonSetReconciler(),
-      DeploymentReconciler(),
+      DeploymentReconciler(kinds: kinds),
       Dispatcher(kinds: kinds),
       DrainReconciler(),
       EndpointSliceReconciler(),

@@ -1,3 +1,4 @@
+import Base
 import JSON
 public import Objects
 public import Registry
@@ -14,15 +15,31 @@ public struct DeploymentReconciler: WorkloadController {
   public let name = "deployment"
   public let kind = Kind.deployment
   public let owns: [Kind] = [.replicaSet]
-  public let watches: [Kind] = [.pod]
+  public let watches: [Kind]
 
-  public init() {}
+  /// A simulation whose `kinds` lack ConfigMaps and Secrets is spared their watches.
+  public init(kinds: [Kind] = Kind.all) {
+    watches = [.pod] + ConfigurationPins.kinds.filter(kinds.contains)
+  }
 
   // MARK: - What matters
 
-  /// A pod matters that gets ready, ceases to be, or ends.
   public func owners(
     watching old: StoredObject?, _ new: StoredObject?, in view: ClusterView
+  ) -> [StoredObject] {
+    guard let object = new ?? old, let key = object.objectKey else { return [] }
+    if key.kind == .pod { return owners(ofPod: old, new, in: view) }
+    let readers = view.objects(.deployment, in: key.namespace).filter { deployment in
+      RolloutWishes(of: deployment).rollsOnChange
+        && ConfigurationPins.sources(of: deployment.json["spec"]?["template"] ?? .null)
+          .contains(.init(kind: key.kind, name: key.name))
+    }
+    return readers + [Custody.controller(of: object, kind, in: view)].compactMap(\.self)
+  }
+
+  /// A pod matters that gets ready, ceases to be, or ends.
+  private func owners(
+    ofPod old: StoredObject?, _ new: StoredObject?, in view: ClusterView
   ) -> [StoredObject] {
     guard let pod = new ?? old, let controller = pod.meta.controller,
       controller.kind == Kind.replicaSet.name, Self.standing(old) != Self.standing(new)
@@ -60,10 +77,11 @@ public struct DeploymentReconciler: WorkloadController {
     }
     let custody = Custody(.replicaSet, by: deployment, matching: spec.selector, in: view)
     if !custody.steps.isEmpty { return Plan(custody.steps) }
-    return Self.plan(rollout(custody.owned))
+    let present = rollout(custody.owned)
+    return Self.grantWishes(present, &context.random) ?? Self.plan(present)
   }
 
-  /// A newest set that the registry refuses: the condition Progressing says why.
+  /// A newest set or a copy that the registry refuses: the condition Progressing says why.
   public func explain(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
@@ -73,10 +91,26 @@ public struct DeploymentReconciler: WorkloadController {
     let owned = Custody.controlled(.replicaSet, by: deployment, in: view)
     let rollout = Rollout(
       deployment, objectKey, spec, sets: owned, in: view, now: context.now)
+    if case .forbidden(let kind, _, _) = rejection, ConfigurationPins.kinds.contains(kind) {
+      // The template has to wait for its copy, but the number of pods need not.
+      let steps = rollout.isScaled ? rollout.resizing() : []
+      return Self.finish(rollout, steps, .counts, news: rollout.refusalOfCopy(rejection))
+    }
     guard rollout.newest == nil, case .forbidden(.replicaSet, let name, _) = rejection,
       let news = rollout.refusal(of: name, rejection)
     else { return .nothing }
     return Plan([rollout.report(.counts, news: news).step].compactMap { $0 })
+  }
+
+  /// These writes may change the template, so they come before a set is made for it.
+  private static func grantWishes(_ rollout: Rollout, _ random: inout PRNG) -> Plan? {
+    // A source that was written just before the Deployment belongs to the same revision.
+    let written = rollout.deployment.modRevision
+    if rollout.spec.wishes.rollsOnChange, !rollout.isObserved, rollout.view.reached < written {
+      return .waiting(for: written)
+    }
+    let step = rollout.fallbackNote() ?? rollout.revert() ?? rollout.configuration(&random)
+    return step.map { Plan([$0]) }
   }
 
   private static func plan(_ rollout: Rollout) -> Plan {

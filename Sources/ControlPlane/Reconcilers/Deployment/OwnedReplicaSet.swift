@@ -82,10 +82,14 @@ enum RolloutAnnotation {
   static let revisionHistory = "deployment.kubernetes.io/revision-history"
   static let desiredReplicas = "deployment.kubernetes.io/desired-replicas"
   static let maxReplicas = "deployment.kubernetes.io/max-replicas"
+  static let changeCause = "kubernetes.io/change-cause"
+  /// Marks the set that an automatic revert returns to.
+  static let fallback = "keelson.dev/last-complete"
 
   /// Those of a Deployment that its ReplicaSets do not get.
   static let kept: Set<String> = [
-    revision, revisionHistory, desiredReplicas, maxReplicas, RestartOnChange.noteAnnotation,
+    revision, revisionHistory, desiredReplicas, maxReplicas, fallback,
+    RestartOnChange.noteAnnotation,
     "kubectl.kubernetes.io/last-applied-configuration",
     "deprecated.deployment.rollback.to",
   ]

@@ -48,23 +48,22 @@ public struct RestartOnChange: Reconciler {
     // A source that was made just before the Deployment must not be noted as missing.
     if view.reached < deployment.modRevision { return .waiting(for: deployment.modRevision) }
 
-    func annotate(_ object: inout JSONObject) {
-      object.edit("metadata") { $0.edit("annotations") { $0[Self.noteAnnotation] = .string(note) } }
-    }
     var json = deployment.json
-    annotate(&json)
+    json.annotate(Self.noteAnnotation, note)
     if changed.isEmpty { return Plan([Step([.update(from: deployment, to: json)])]) }
-    json.edit("spec") { $0.edit("template", annotate) }
+    json.edit("spec") { $0.edit("template") { $0.annotate(Self.noteAnnotation, note) } }
     let event = EventNote(
       regarding: deployment, reason: "SourceChanged",
       message: "Restarting pods: \(changed.joined(separator: ", ")) changed")
     return Plan([Step([.update(from: deployment, to: json)], event: event)])
   }
 
-  /// Empty for a Deployment that has not asked for restarts.
+  /// Empty for a Deployment that has not asked for restarts, or whose changes are rolled out anyway.
   private static func sources(of deployment: StoredObject) -> [ObjectKey] {
     let meta = deployment.meta
-    guard meta.annotations[wishAnnotation] == "true", !meta.isBeingDeleted else { return [] }
+    guard meta.annotations[wishAnnotation] == "true", !meta.isBeingDeleted,
+      !RolloutWishes(of: deployment).rollsOnChange
+    else { return [] }
     return PodSources.keys(of: deployment.json["spec"]?["template"]?["spec"], in: meta.namespace)
   }
 

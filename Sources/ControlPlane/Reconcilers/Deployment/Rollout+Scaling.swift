@@ -99,7 +99,7 @@ extension Rollout {
     if set.replicas > spec.replicas {
       if let step = scaling(set, to: spec.replicas) { steps.append(step) }
     } else if set.replicas < spec.replicas, let room = room(for: newest) {
-      let reachable = min(spec.replicas, room)
+      let reachable = min(growthMax, room)
       if reachable > set.replicas, let step = scaling(set, to: reachable) { steps.append(step) }
     }
     return steps + shrinking(beside: set)
@@ -111,12 +111,16 @@ extension Rollout {
   /// Kubernetes counts what the sets' statuses call available, so that pods count that a set is
   /// about to delete. Here those count that stay for sure.
   private func shrinking(beside new: OwnedReplicaSet) -> [Step] {
-    let old = oldSets.filter { $0.isActive }
+    var old = oldSets.filter { $0.isActive }
     guard !old.isEmpty else { return [] }
     let total = sets.reduce(0) { $0 + $1.replicas }
-    let newKept = holding(new).kept(at: min(new.replicas, spec.replicas))
+    // A canary replaces no pod but an earlier canary, unless there is no surge to give it a place.
+    let isTrial = canary != nil
+    if isTrial { old.sort { $0.revision > $1.revision } }
+    let availableMin = isTrial ? min(spec.replicas, spec.podsMax - 1) : spec.availableMin
+    let newKept = isTrial ? 0 : holding(new).kept(at: min(new.replicas, spec.replicas))
     let newUnavailable = new.replicas - min(newKept, new.replicas)
-    let mostTaken = total - spec.availableMin - newUnavailable
+    let mostTaken = total - availableMin - newUnavailable
     guard mostTaken > 0 else { return [] }
     let pods = old.map(holding)
     var sizes: [Int64] = []
@@ -128,7 +132,7 @@ extension Rollout {
     }
     var kept = zip(pods, sizes).reduce(newKept) { $0 + $1.0.kept(at: $1.1) }
     for place in old.indices {
-      let spare = kept - spec.availableMin
+      let spare = kept - availableMin
       guard spare > 0 else { break }
       // Each pod less costs one available pod at most.
       let size = max(0, sizes[place] - spare)

@@ -40,11 +40,33 @@ extension Rollout {
       && counts.available == spec.replicas
   }
 
+  /// The condition Progressing as it was written last.
+  var progress: JSONValue? { Conditions(deployment.json["status"])[Self.progressing] }
+
+  /// Names the present rollout in messages.
+  var subject: String { newSet.map { "ReplicaSet \"\($0.name)\"" } ?? "Deployment \"\(key.name)\"" }
+
+  /// The status is of the present spec.
+  var isObserved: Bool {
+    deployment.json["status"]?["observedGeneration"]?.int64 == deployment.meta.generation
+  }
+
+  /// The status says that this very rollout has passed its deadline.
+  var hasTimedOut: Bool {
+    isObserved && progress?["reason"] == "ProgressDeadlineExceeded" && !tellsOfEarlierRollout
+  }
+
+  /// The condition still says how the rollout of another set ended.
+  private var tellsOfEarlierRollout: Bool {
+    ["NewReplicaSetAvailable", "ProgressDeadlineExceeded"].contains(progress?["reason"]?.string)
+      && progress?["message"]?.string?.hasPrefix(subject) != true
+  }
+
   /// A condition to say before anything else: the rollout was paused or resumed, so that its time
   /// is not counted (checkPausedConditions).
   var pauseNews: Conditions.Statement? {
     guard spec.progressDeadlineSeconds != nil else { return nil }
-    let reason = Conditions(deployment.json["status"])[Self.progressing]?["reason"]?.string
+    let reason = progress?["reason"]?.string
     if reason == "ProgressDeadlineExceeded" { return nil }
     if spec.isPaused, reason != "DeploymentPaused" {
       return .init(Self.progressing, "Unknown", "DeploymentPaused", "Deployment is paused")
@@ -55,10 +77,11 @@ extension Rollout {
     return nil
   }
 
-  /// The newest set is there, and nothing has been said of the rollout yet.
+  /// The newest set is there, and nothing has been said of the rollout yet. Kubernetes lets
+  /// an earlier verdict stand when an old set comes back; a revert needs the deadline to run.
   var foundNews: Conditions.Statement? {
     guard spec.progressDeadlineSeconds != nil, let newSet,
-      Conditions(deployment.json["status"])[Self.progressing] == nil
+      progress == nil || spec.wishes.reverts && tellsOfEarlierRollout
     else { return nil }
     return .init(
       Self.progressing, "True", "FoundNewReplicaSet", "Found new replica set \"\(newSet.name)\"")
@@ -98,7 +121,7 @@ extension Rollout {
     if scope == .rollout {
       note(counts, in: &conditions)
       noteFailure(in: &conditions)
-      lookAgain = deadline(conditions)
+      lookAgain = [deadline(conditions), canary?.remaining].compactMap(\.self).min()
     }
     let object = written(counts, conditions, collisions)
     let step =
@@ -131,8 +154,10 @@ extension Rollout {
     let current = conditions[Self.progressing]
     let reason = current?["reason"]?.string
     if counts.replicas == counts.updated, reason == "NewReplicaSetAvailable" { return }
-    let subject = newSet.map { "ReplicaSet \"\($0.name)\"" } ?? "Deployment \"\(key.name)\""
     let last = lastCounts
+    // A canary that keeps crashing gets ready again and again, which must not put the deadline off.
+    let isReadier =
+      (counts.ready > last.ready || counts.available > last.available) && canary == nil
     if isComplete {
       conditions.set(
         .init(
@@ -140,7 +165,7 @@ extension Rollout {
           "\(subject) has successfully progressed."), at: now)
     } else if counts.updated > last.updated
       || counts.replicas - counts.updated < last.replicas - last.updated
-      || counts.ready > last.ready || counts.available > last.available
+      || isReadier
     {
       conditions.set(
         .init(Self.progressing, "True", "ReplicaSetUpdated", "\(subject) is progressing."),
@@ -173,6 +198,13 @@ extension Rollout {
     return .init(
       Self.progressing, "False", "ReplicaSetCreateError",
       "Failed to create new replica set \"\(set)\": \(rejection.message)")
+  }
+
+  /// A copy of a ConfigMap or Secret could not be made.
+  func refusalOfCopy(_ rejection: Rejection) -> Conditions.Statement {
+    .init(
+      Self.progressing, "False", "ConfigurationCopyError",
+      "Failed to copy the configuration: \(rejection.message)")
   }
 
   private func isLate(_ condition: JSONValue, _ deadlineSeconds: Int64) -> Bool {

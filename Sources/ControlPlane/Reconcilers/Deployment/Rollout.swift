@@ -12,6 +12,7 @@ struct Rollout {
   let sets: [OwnedReplicaSet]
   /// The place of the set whose template is the Deployment's: of several the oldest.
   let newest: Int?
+  let copies: [ConfigurationCopy]
   let view: ClusterView
   let now: WallTime
 
@@ -25,6 +26,7 @@ struct Rollout {
     self.view = view
     self.now = now
     self.sets = sets.compactMap(OwnedReplicaSet.init).sorted(by: OwnedReplicaSet.isOlder)
+    copies = ConfigurationCopy.all(of: deployment, in: view)
     newest = self.sets.firstIndex { TemplateHash.areAlike($0.template, spec.template) }
   }
 
@@ -152,10 +154,6 @@ struct Rollout {
   static func annotate(
     _ object: inout JSONObject, _ annotations: [(name: String, value: String)]
   ) {
-    object.edit("metadata") { meta in
-      meta.edit("annotations") { given in
-        for (name, value) in annotations { given[name] = .string(value) }
-      }
-    }
+    for (name, value) in annotations { object.annotate(name, value) }
   }
 }

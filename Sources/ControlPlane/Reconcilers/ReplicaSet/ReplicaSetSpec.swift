@@ -13,7 +13,7 @@ struct ReplicaSetSpec {
     guard let spec = set.json["spec"], let template = spec["template"],
       let selector = LabelSelector(ofWorkload: set)
     else { return nil }
-    self.template = PodTemplate(template)
+    self.template = PodTemplate(ConfigurationPins.resolved(template))
     self.selector = selector
     replicas = spec.count("replicas") ?? 1
     minReadySeconds = spec.count("minReadySeconds") ?? 0

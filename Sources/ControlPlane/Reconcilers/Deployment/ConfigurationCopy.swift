@@ -1,0 +1,55 @@
+import JSON
+import Objects
+import Registry
+
+/// An immutable copy of a ConfigMap or Secret, which a Deployment owns and its pods read.
+struct ConfigurationCopy {
+  let object: StoredObject
+  let source: ConfigurationPins.Source
+  /// Counts the source's changes. The copy with the highest number is the source as last seen,
+  /// which a rollback must not forget; it would, if that were noted on the Deployment.
+  let version: Int64
+
+  private static let sourceAnnotation = "keelson.dev/copy-of"
+  static let versionAnnotation = "keelson.dev/copy-version"
+  private static let dataFields = ["data", "binaryData"]
+
+  /// Lists a Deployment's copies, those of one source in the order of their versions.
+  static func all(of deployment: StoredObject, in view: ClusterView) -> [ConfigurationCopy] {
+    let copies = ConfigurationPins.kinds.flatMap { kind in
+      Custody.controlled(kind, by: deployment, in: view).compactMap { object -> Self? in
+        let notes = object.meta.annotations
+        guard !object.meta.isBeingDeleted, let name = notes[sourceAnnotation],
+          let version = notes[versionAnnotation].flatMap({ Int32($0) })
+        else { return nil }
+        return Self(object: object, source: .init(kind: kind, name: name), version: Int64(version))
+      }
+    }
+    return copies.sorted { $0.version < $1.version }
+  }
+
+  var name: String { object.meta.name }
+
+  func hasData(of original: StoredObject) -> Bool {
+    Self.dataFields.allSatisfy {
+      (object.json[$0] ?? [:]).sorted == (original.json[$0] ?? [:]).sorted
+    }
+  }
+
+  /// Returns a new copy. It has neither the labels nor the type of the original, so that nothing
+  /// that acts on those, such as `kubectl apply --prune`, takes it for its own.
+  static func json(
+    of original: StoredObject, named name: String, version: Int64, owner: OwnerReference
+  ) -> JSONObject {
+    var copy = JSONObject()
+    copy["metadata"] = [
+      "name": .string(name), "namespace": .string(original.meta.namespace),
+      "ownerReferences": [owner.json],
+    ]
+    copy.annotate(sourceAnnotation, original.meta.name)
+    copy.annotate(versionAnnotation, String(version))
+    copy["immutable"] = true
+    for field in dataFields { copy[field] = original.json[field] }
+    return copy
+  }
+}

@@ -1,0 +1,99 @@
+import JSON
+import Objects
+import Registry
+
+/// Names the copy of each ConfigMap and Secret that a template's pods read in its place.
+///
+/// The pins are one annotation of the template: `ConfigMap/settings=settings-x7k2p,Secret/db=...`.
+/// So they belong to a revision and come back with it, while the fields of the user's manifest stay
+/// as they were applied. Only the pods name the copies.
+struct ConfigurationPins: Equatable {
+  var copies: [Source: String] = [:]
+
+  /// A ConfigMap or Secret in the template's namespace.
+  struct Source: Hashable, CustomStringConvertible {
+    let kind: Kind
+    let name: String
+
+    var description: String { "\(kind.name)/\(name)" }
+  }
+
+  static let annotation = "keelson.dev/configuration"
+  static let kinds: [Kind] = [.configMap, .secret]
+
+  /// The fields of a PodSpec that name a source of variables or files. Secrets for pulling images
+  /// and for drivers are credentials, of which only the newest is of use.
+  private static let places: [(kind: Kind, path: [String])] =
+    ["initContainers", "containers"].flatMap { list -> [(kind: Kind, path: [String])] in
+      [
+        (.configMap, [list, "envFrom", "configMapRef", "name"]),
+        (.configMap, [list, "env", "valueFrom", "configMapKeyRef", "name"]),
+        (.secret, [list, "envFrom", "secretRef", "name"]),
+        (.secret, [list, "env", "valueFrom", "secretKeyRef", "name"]),
+      ]
+    } + [
+      (.configMap, ["volumes", "configMap", "name"]),
+      (.configMap, ["volumes", "projected", "sources", "configMap", "name"]),
+      (.secret, ["volumes", "secret", "secretName"]),
+      (.secret, ["volumes", "projected", "sources", "secret", "name"]),
+    ]
+
+  init() {}
+
+  init(of template: JSONValue) {
+    let text = template["metadata"]?["annotations"]?[Self.annotation]?.string ?? ""
+    for entry in text.split(separator: ",") {
+      let parts = entry.split { $0 == "/" || $0 == "=" }.map(String.init)
+      guard parts.count == 3, let kind = Self.kinds.first(where: { $0.name == parts[0] }) else {
+        continue
+      }
+      copies[Source(kind: kind, name: parts[1])] = parts[2]
+    }
+  }
+
+  /// Lists the sources that a template can pin, each once.
+  static func sources(of template: JSONValue) -> [Source] {
+    var sources: [Source] = []
+    _ = renaming(template) { source in
+      let isName = !source.name.isEmpty && !source.name.contains(where: "/=,".contains)
+      if isName, source.name != PodSources.rootCertificates, !sources.contains(source) {
+        sources.append(source)
+      }
+      return nil
+    }
+    return sources
+  }
+
+  /// Returns the template with its pinned copies in the places of their sources.
+  static func resolved(_ template: JSONValue) -> JSONValue {
+    let copies = ConfigurationPins(of: template).copies
+    return copies.isEmpty ? template : renaming(template) { copies[$0] }
+  }
+
+  /// Replaces the pins of a template by these.
+  func write(into template: inout JSONObject) {
+    let text = copies.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ",")
+    template.annotate(Self.annotation, text.isEmpty ? nil : text)
+  }
+
+  private static func renaming(_ template: JSONValue, by name: (Source) -> String?) -> JSONValue {
+    places.reduce(template) { template, place in
+      replacing(["spec"] + place.path[...], in: template) {
+        name(Source(kind: place.kind, name: $0))
+      }
+    }
+  }
+
+  /// Follows a path through objects, and through every element of the lists on its way.
+  private static func replacing(
+    _ path: ArraySlice<String>, in value: JSONValue, by text: (String) -> String?
+  ) -> JSONValue {
+    guard let field = path.first else {
+      return value.string.flatMap(text).map(JSONValue.string) ?? value
+    }
+    if let list = value.array { return .array(list.map { replacing(path, in: $0, by: text) }) }
+    guard var object = value.object, let member = object[field] else { return value }
+    object[field] = replacing(path.dropFirst(), in: member, by: text)
+    return .object(object)
+  }
+}

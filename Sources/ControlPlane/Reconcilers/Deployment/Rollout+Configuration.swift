@@ -1,0 +1,98 @@
+import Base
+import JSON
+import Objects
+import Registry
+
+/// Makes a change of configuration a revision, for a Deployment that asks for it.
+///
+///     a source changes --> one Txn: a copy of it, and its pin in the template --> a rollout
+///
+/// A pin moves only when its source changes, not whenever the two differ. So a rollback, which
+/// brings older pins back, holds.
+extension Rollout {
+  private typealias Source = ConfigurationPins.Source
+
+  private var sources: [Source] {
+    spec.wishes.rollsOnChange ? ConfigurationPins.sources(of: spec.template) : []
+  }
+
+  /// Pins each source to the copy of its latest data.
+  var latestPins: ConfigurationPins {
+    var pins = ConfigurationPins()
+    for copy in copies { pins.copies[copy.source] = copy.name }
+    return pins
+  }
+
+  /// Returns the next write that copies and pins need; nil once the template may be rolled out.
+  func configuration(_ random: inout PRNG) -> Step? {
+    for source in sources {
+      if let step = change(of: source, &random) { return step }
+    }
+    return repinning()
+      ?? unusedCopy.map {
+        Step([.delete($0.object, DeleteOptions())], guards: [.unchanged(deployment)])
+      }
+  }
+
+  /// A source that is gone is no change: pods go on with its last copy.
+  private func change(of source: Source, _ random: inout PRNG) -> Step? {
+    let own = copies.filter { $0.source == source }
+    guard let original = view[ObjectKey(source.kind, namespace: key.namespace, name: source.name)],
+      own.last?.hasData(of: original) != true
+    else { return nil }
+    let version = (own.last?.version ?? 0) + 1
+    let name: String
+    let intent: Intent
+    // Data that comes back finds its copy again, and with it its ReplicaSet.
+    if let known = own.first(where: { $0.hasData(of: original) }) {
+      var json = known.object.json
+      json.annotate(ConfigurationCopy.versionAnnotation, String(version))
+      (name, intent) = (known.name, .update(from: known.object, to: json))
+    } else {
+      // A name made from the data would let readers of the Deployment test guesses at a Secret.
+      name = ObjectNames.generated(source.name + "-", &random)
+      let json = ConfigurationCopy.json(
+        of: original, named: name, version: version, owner: .controller(deployment, key))
+      intent = .create(source.kind, json)
+    }
+    var pins = ConfigurationPins(of: spec.template)
+    guard pins.copies.updateValue(name, forKey: source) != name else {
+      return Step([intent], guards: [.unchanged(original), .unchanged(deployment)])
+    }
+    let event = EventNote(
+      regarding: deployment, reason: "SourceChanged",
+      message: "Rolling out \(source) as its copy \(name)")
+    return Step([intent, writing(pins)], guards: [.unchanged(original)], event: event)
+  }
+
+  /// Drops the pins of sources that are used no longer, and replaces those that name no copy.
+  /// A source that has never been there is pinned to itself, which a rollback can return to.
+  private func repinning() -> Step? {
+    let (present, latest) = (ConfigurationPins(of: spec.template), latestPins)
+    var pins = ConfigurationPins()
+    for source in sources {
+      let pin = present.copies[source]
+      let holds = pin == source.name || copies.contains { $0.source == source && $0.name == pin }
+      pins.copies[source] = holds ? pin : latest.copies[source] ?? source.name
+    }
+    return pins == present ? nil : Step([writing(pins)])
+  }
+
+  private func writing(_ pins: ConfigurationPins) -> Intent {
+    var json = deployment.json
+    json.edit("spec") { $0.edit("template") { pins.write(into: &$0) } }
+    return .update(from: deployment, to: json)
+  }
+
+  /// A copy stays while a revision pins it, or while it is the latest of a pinned source.
+  private var unusedCopy: ConfigurationCopy? {
+    if copies.isEmpty { return nil }
+    let revisions = ([spec.template] + sets.map(\.template)).map(ConfigurationPins.init(of:))
+    let latest = latestPins
+    return copies.first { copy in
+      let pinned = revisions.compactMap { $0.copies[copy.source] }
+      return pinned.isEmpty
+        || !pinned.contains(copy.name) && latest.copies[copy.source] != copy.name
+    }
+  }
+}

@@ -1,0 +1,56 @@
+import JSON
+import Objects
+import Registry
+
+/// Takes back a rollout that is late, for a Deployment that asks for it.
+///
+/// The set whose rollout was complete last bears a mark. A revert takes that mark off in its own
+/// Txn, and only a complete rollout gives it again: two broken revisions never take turns.
+extension Rollout {
+  private var fallbacks: [OwnedReplicaSet] {
+    sets.filter { $0.object.meta.annotations[RolloutAnnotation.fallback] != nil }
+  }
+
+  /// Moves the mark by one write; nil where it is in its place.
+  func fallbackNote() -> Step? {
+    guard spec.wishes.reverts else { return fallbacks.first.map { Step([marking($0, false)]) } }
+    guard let proven else { return nil }
+    if let other = fallbacks.first(where: { $0.key != proven.key }) {
+      return Step([marking(other, false)], guards: [.unchanged(proven.object)])
+    }
+    return fallbacks.isEmpty ? Step([marking(proven, true)], guards: [.unchanged(deployment)]) : nil
+  }
+
+  /// The set that has all pods while no rollout is under way. It need not be the newest: the wish
+  /// for reverts may come together with a new template.
+  private var proven: OwnedReplicaSet? {
+    let active = sets.filter(\.isActive)
+    guard ["NewReplicaSetAvailable", "DeploymentPaused"].contains(progress?["reason"]?.string),
+      active.count == 1, let set = active.first,
+      set.status.available >= set.desired ?? set.replicas
+    else { return nil }
+    return set
+  }
+
+  /// Gives the Deployment the marked set's template, as `kubectl rollout undo` would.
+  func revert() -> Step? {
+    guard spec.wishes.reverts, !spec.isPaused, hasTimedOut, let set = fallbacks.first,
+      set.key != newSet?.key, !set.isBeingDeleted, var template = set.template.object
+    else { return nil }
+    template.edit("metadata") { $0.edit("labels") { $0[TemplateHash.label] = nil } }
+    var json = deployment.json
+    json.edit("spec") { $0["template"] = .object(template) }
+    let cause = RolloutAnnotation.changeCause
+    json.annotate(cause, set.object.meta.annotations[cause])
+    let event = EventNote(
+      regarding: deployment, type: .warning, reason: "RolloutReverted",
+      message: "\(subject) has timed out progressing: rolled back to revision \(set.revision)")
+    return Step([.update(from: deployment, to: json), marking(set, false)], event: event)
+  }
+
+  private func marking(_ set: OwnedReplicaSet, _ isFallback: Bool) -> Intent {
+    var json = set.object.json
+    json.annotate(RolloutAnnotation.fallback, isFallback ? "true" : nil)
+    return .update(from: set.object, to: json)
+  }
+}
