@@ -151,7 +151,7 @@ import Testing
   }
 
   @Test func `a disruption is spent with the pod`() {
-    let harness = guarded(status(1))
+    let harness = guarded(status(1).with("desiredHealthy", 0))
     let revision = harness.store.revision
     #expect(evict(harness).code == 201)
     #expect(harness.store.revision == revision + 1)
@@ -161,6 +161,10 @@ import Testing
     // What is on its way out needs no budget any more.
     #expect(evict(harness, "up", ["gracePeriodSeconds": 0]).code == 201)
     #expect(harness.send("GET", "\(pods)/up").code == 404)
+  }
+
+  @Test func `a status that is out of date lets no needed pod go`() {
+    #expect(evict(guarded(status(1).with("currentHealthy", 2))).code == 429)
   }
 
   @Test func `an unhealthy pod goes where its budget is met, or lets it`() {

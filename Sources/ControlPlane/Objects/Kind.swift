@@ -66,6 +66,7 @@ extension Kind {
   public static let replicaSet = kept("replicasets")
   public static let deployment = kept("deployments")
   public static let lease = kept("leases")
+  public static let certificateSigningRequest = kept("certificatesigningrequests")
   public static let clusterRole = kept("clusterroles")
   public static let clusterRoleBinding = kept("clusterrolebindings")
   public static let configMap = kept("configmaps")

@@ -48,6 +48,8 @@ public struct DeleteOptions: Hashable, Sendable {
   public var graceSeconds: Int64?
   /// Nil: as the object's finalizers say already, else in the background.
   public var propagation: Propagation?
+  /// Becomes a pod's condition in the same write. Users cannot send it.
+  public var disruption: Disruption?
 
   public enum Propagation: String, Sendable {
     /// Dependents go after the object.

@@ -67,9 +67,9 @@ extension KindRules {
       name: NameSyntax.pathSegmentComplaints, defaults: ClusterDefaults.roleBinding,
       content: { $0.roleBinding($1, isNamespaced: false) },
       update: { $0.roleBindingUpdate($1, replacing: $2) }),
-    kind("certificatesigningrequests"): KindRules(
+    .certificateSigningRequest: KindRules(
       newStatus: emptyStatus, content: { $0.signingRequest($1) },
-      update: { $0.signingRequestUpdate($1, replacing: $2) }),
+      update: { $0.signingRequestUpdate($1, replacing: $2) }, status: { $0.signingStatus($1) }),
   ]
 
   // MARK: - Bounds

@@ -34,6 +34,7 @@ extension ObjectRegistry {
       Defaults.pod(&object)
     case .approval:
       object.edit("status") { $0["conditions"] = json["status"]?["conditions"] }
+      SigningRequest.dateConditions(of: &object, after: current, at: context.now)
     }
     if subresource == .finalize || subresource == .approval {
       SubresourceMetadata.take(from: json, into: &object)

@@ -68,6 +68,10 @@ extension ObjectRegistry {
     let current = old.json.inWrittenForm(of: key.kind)
     var object = current
     object["status"] = json["status"]
+    if key.kind == .certificateSigningRequest {
+      SigningRequest.keepApproval(of: current, in: &object)
+      SigningRequest.dateConditions(of: &object, after: current, at: context.now)
+    }
     SubresourceMetadata.take(
       from: json, into: &object, keeping: SubresourceMetadata.keptByStatus(of: key.kind))
     if key.kind == .namespace { Defaults.namespaceLabel(&object) }

@@ -108,7 +108,7 @@ public struct CertificateAuthority: Sendable {
   }
 
   /// 128 random bits, positive (RFC 5280 section 4.1.2.2).
-  private static func setSerialNumber(_ certificate: Certificate) throws(CryptoError) {
+  static func setSerialNumber(_ certificate: Certificate) throws(CryptoError) {
     guard let number = unsafe BN_new() else { throw .library(reason: takeLibraryReason()) }
     defer { unsafe BN_free(number) }
     // The top bit is set, so that the number is never zero.
@@ -130,12 +130,12 @@ public struct CertificateAuthority: Sendable {
     guard added == 1 else { throw .invalidProfile(reason: "\(field): \(takeLibraryReason())") }
   }
 
-  private static func setIssuer(_ leaf: Certificate, _ issuer: Certificate) throws(CryptoError) {
+  static func setIssuer(_ leaf: Certificate, _ issuer: Certificate) throws(CryptoError) {
     guard unsafe X509_set_issuer_name(leaf.pointer, X509_get_subject_name(issuer.pointer)) == 1
     else { throw .library(reason: takeLibraryReason()) }
   }
 
-  private static func extend(
+  static func extend(
     _ leaf: Certificate, _ issuer: Certificate, _ kind: Int32, _ text: String
   ) throws(CryptoError) {
     guard unsafe copenssl_add_extension(leaf.pointer, issuer.pointer, kind, text) == 1 else {
@@ -143,7 +143,7 @@ public struct CertificateAuthority: Sendable {
     }
   }
 
-  private static func sign(_ leaf: Certificate, with key: PrivateKey) throws(CryptoError) {
+  static func sign(_ leaf: Certificate, with key: PrivateKey) throws(CryptoError) {
     guard unsafe copenssl_sign(leaf.pointer, key.pointer) > 0 else {
       throw .library(reason: takeLibraryReason())
     }
@@ -151,7 +151,7 @@ public struct CertificateAuthority: Sendable {
 }
 
 extension CertificateProfile.Usage {
-  fileprivate var text: String {
+  var text: String {
     switch self {
     case .client: "clientAuth"
     case .server: "serverAuth"

@@ -73,82 +73,47 @@ extension WriteRequest {
 
   // MARK: - Eviction
 
-  /// Deletes a pod if its disruption budget allows it (registry/core/pod/storage/eviction.go). The
-  /// budget and the pod change in one Txn, so that no two evictions can spend the same disruption.
+  /// Deletes a pod if its disruption budget allows it.
   mutating func evict(_ exchange: inout Exchange) throws(APIStatus) -> Verdict {
     let options = try WriteOptions(exchange)
     let eviction = try action(.eviction, &exchange, options)
     let request = try DeleteRequest(eviction["deleteOptions"]?.object ?? JSONObject())
+    // No Txn can compare that a pod has no budget, so the view must know of every budget.
+    guard exchange.isFresh else { return .refresh }
     let pod = try existing()
     try check(request, pod)
-    var intents: [Intent] = []
-    if let budget = try budgetToSpend(on: pod) {
-      intents.append(.updateStatus(from: budget, to: spent(budget, on: pod)))
+    let step: Step
+    do throws(VoluntaryEviction.Refusal) {
+      step = try VoluntaryEviction.step(
+        evicting: pod, request.options, in: serving.view, at: serving.now)
+    } catch {
+      throw Self.status(of: error)
     }
-    intents.append(.delete(pod, request.options))
-    let transaction = try transaction(intents, manager: nil)
+    let transaction = try transaction(step.intents, guards: step.guards, manager: nil)
     return done(exchange, transaction, isDryRun: options.isDryRun || request.isDryRun)
   }
 
-  /// Nil where the pod's end disrupts nothing.
-  private func budgetToSpend(on pod: StoredObject) throws(APIStatus) -> StoredObject? {
-    guard let facts = pod.pod, !facts.hasEnded, facts.phase != .pending, !pod.meta.isBeingDeleted
-    else { return nil }
-    let budgets = serving.view.objects(.podDisruptionBudget, in: target.namespace)
-      .filter { Self.covers($0, pod) }
-    guard let budget = budgets.first else { return nil }
-    guard budgets.count == 1 else {
-      throw APIStatus(
+  private static func status(of refusal: VoluntaryEviction.Refusal) -> APIStatus {
+    switch refusal {
+    case .severalBudgets:
+      APIStatus(
         500, "",
         "This pod has more than one PodDisruptionBudget, which the eviction subresource does not "
           + "support.")
-    }
-    let status = budget.json["status"]
-    let healthy = status?["currentHealthy"]?.int64 ?? 0
-    let desired = status?["desiredHealthy"]?.int64 ?? 0
-    if !facts.isReady {
-      let policy = budget.json["spec"]?["unhealthyPodEvictionPolicy"]?.string
-      if policy == "AlwaysAllow" { return nil }
-      if healthy >= desired, desired > 0 { return nil }
-    }
-    try checkBudget(budget, healthy: healthy, desired: desired)
-    return budget
-  }
-
-  private static func covers(_ budget: StoredObject, _ pod: StoredObject) -> Bool {
-    do throws(LabelSelectorError) {
-      return try LabelSelector(json: budget.json["spec"]?["selector"]).matches(pod.meta.labels)
-    } catch {
-      return false
-    }
-  }
-
-  /// Evictions that a budget's controller has not seen yet.
-  private static let disruptedPodsMax = 2000
-
-  private func checkBudget(
-    _ budget: StoredObject, healthy: Int64, desired: Int64
-  ) throws(APIStatus) {
-    let status = budget.json["status"]
-    let name = budget.meta.name
-    if (status?["observedGeneration"]?.int64 ?? 0) < budget.meta.generation {
-      throw Self.tooManyRequests(
+    case .unprocessed(let name):
+      tooManyRequests(
         "The disruption budget \(name) is still being processed by the server.", after: 10)
-    }
-    let allowed = status?["disruptionsAllowed"]?.int64 ?? 0
-    if allowed < 0 {
-      throw APIStatus(
-        .forbidden(
-          .podDisruptionBudget, name: name, reason: "pdb disruptions allowed is negative"))
-    }
-    if (status?["disruptedPods"]?.object?.count ?? 0) > Self.disruptedPodsMax {
-      throw APIStatus(
+    case .uncounted(let name, let reason):
+      tooManyRequests(
+        "The disruption budget \(name) does not allow evicting pods currently because it failed "
+          + "sync: \(reason)", after: 0)
+    case .backlog(let name):
+      APIStatus(
         .forbidden(
           .podDisruptionBudget, name: name,
           reason: "DisruptedPods map too big - too many evictions not confirmed by PDB controller"))
-    }
-    guard allowed > 0 else {
-      throw Self.tooManyRequests(
+    case .exhausted(let name, let desired, let healthy):
+      tooManyRequests(
         "The disruption budget \(name) needs \(desired) healthy pods and has \(healthy) currently",
         after: 0)
     }
@@ -161,17 +126,6 @@ extension WriteRequest {
     return APIStatus(
       429, "TooManyRequests",
       "Cannot evict pod as it would violate the pod's disruption budget.", details)
-  }
-
-  /// One disruption less, and the pod on record until the budget's controller has seen it go.
-  private func spent(_ budget: StoredObject, on pod: StoredObject) -> JSONObject {
-    var object = budget.json
-    object.edit("status") { status in
-      let allowed = status["disruptionsAllowed"]?.int64 ?? 0
-      status["disruptionsAllowed"] = .number(max(0, allowed - 1))
-      status.edit("disruptedPods") { $0[pod.meta.name] = .string(serving.now.rfc3339) }
-    }
-    return object
   }
 }
 

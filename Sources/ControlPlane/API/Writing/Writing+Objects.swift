@@ -34,7 +34,7 @@ extension WriteRequest {
   /// says (registry/certificates/certificates PrepareForCreate).
   func creation(of object: JSONObject, _ exchange: Exchange) -> Intent {
     var object = KindVersion.stored(object, of: target.kind)
-    if target.kind.plural == "certificatesigningrequests", let user = exchange.user {
+    if target.kind == .certificateSigningRequest, let user = exchange.user {
       object.edit("spec") { spec in
         spec["username"] = .string(user.name)
         spec["uid"] = user.uid.isEmpty ? Optional.none : .string(user.uid)

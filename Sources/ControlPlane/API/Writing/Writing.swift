@@ -96,12 +96,12 @@ struct WriteRequest {
 
   /// The registry's Txn for these intents, in the name of a field manager.
   mutating func transaction(
-    _ intents: [Intent], manager: FieldManager?
+    _ intents: [Intent], guards: [Guard] = [], manager: FieldManager?
   ) throws(APIStatus) -> ObjectTransaction {
     context.manager = manager
     do throws(Rejection) {
       let transaction = try Writing.registry(serving.settings).transaction(
-        for: Step(intents), in: serving.view, context: &context)
+        for: Step(intents, guards: guards), in: serving.view, context: &context)
       for intent in intents { warnings += WriteWarnings.content(of: intent) }
       return transaction
     } catch {
@@ -130,6 +130,9 @@ struct WriteRequest {
     if exchange.info.verb != .delete, let user = exchange.user {
       try Escalation.check(transaction, by: user, serving)
       try NodeRestriction(user, serving)?.check(transaction)
+      if target.kind == .certificateSigningRequest {
+        try SigningAdmission(user: user, serving: serving).check(written.json, written.key, aspect)
+      }
     }
     if isDryRun {
       guard exchange.isFresh else { return .refresh }

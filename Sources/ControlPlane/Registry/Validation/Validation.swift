@@ -52,7 +52,7 @@ enum Validation {
     case .finalize: validator.namespaceFinalizers(object)
     case .ephemeralContainers: validator.ephemeralContainers(object, replacing: old)
     case .resize: validator.resize(object, replacing: old)
-    case .approval: break
+    case .approval: return errors(inStatusOf: object, replacing: old, of: kind)
     }
     return validator.errors
   }

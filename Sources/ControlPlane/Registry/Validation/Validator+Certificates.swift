@@ -61,4 +61,29 @@ extension Validator {
     guard object["spec"] != old["spec"] else { return }
     report(.invalid, "spec", value: "…", "field is immutable")
   }
+
+  /// A decision and a certificate stay once they are there.
+  mutating func signingStatus(_ status: JSONObject) {
+    var seen: Set<String> = []
+    each("conditions", of: status) { validator, condition, _ in
+      let type = condition["type"]?.string ?? ""
+      if type.isEmpty { validator.required("type") }
+      let isDecision = SigningRequest.Decision(rawValue: type) != nil
+      validator.requiredOneOf(
+        isDecision ? ["True"] : ["False", "True", "Unknown"], "status", of: condition)
+      if let opposite = ["Approved": "Denied", "Denied": "Approved"][type], seen.contains(opposite)
+      {
+        validator.invalid("type", type, "Approved and Denied conditions are mutually exclusive")
+      }
+      if !seen.insert(type).inserted { validator.duplicate("type", type) }
+    }
+    let former = SigningRequest(old ?? JSONObject())
+    for decision in SigningRequest.Decision.allCases
+    where former[decision] != nil && !seen.contains(decision.rawValue) {
+      forbidden("conditions", "updates may not remove a condition of type \"\(decision.rawValue)\"")
+    }
+    if !former.certificate.isEmpty, status["certificate"]?.string != former.certificate {
+      forbidden("certificate", "updates may not modify existing certificate content")
+    }
+  }
 }

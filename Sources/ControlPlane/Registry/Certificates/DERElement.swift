@@ -1,0 +1,54 @@
+import Base
+
+/// One element of ASN.1 in its distinguished encoding (X.690 sections 8.1 and 10.1).
+struct DERElement {
+  let tag: UInt8
+  let content: Bytes
+
+  struct Malformed: Error {}
+
+  static let octets: UInt8 = 0x04
+  static let identifier: UInt8 = 0x06
+  static let sequence: UInt8 = 0x30
+  static let set: UInt8 = 0x31
+
+  /// Reads the members of the one SEQUENCE that the bytes are.
+  static func sequence(_ bytes: Bytes) throws(Malformed) -> [DERElement] {
+    let elements = try list(bytes)
+    guard elements.count == 1 else { throw Malformed() }
+    return try elements[0].members(of: sequence)
+  }
+
+  /// Reads the elements within this one, which must have the tag.
+  func members(of expected: UInt8) throws(Malformed) -> [DERElement] {
+    guard tag == expected else { throw Malformed() }
+    return try Self.list(content)
+  }
+
+  /// Reads a SEQUENCE that begins with an object identifier and ends with a value.
+  func typedValue() throws(Malformed) -> (type: [UInt8], value: DERElement) {
+    let members = try members(of: Self.sequence)
+    guard members.count >= 2, members[0].tag == Self.identifier else { throw Malformed() }
+    return (members[0].content.array, members[members.count - 1])
+  }
+
+  private static func list(_ bytes: Bytes) throws(Malformed) -> [DERElement] {
+    var elements: [DERElement] = []
+    var rest = bytes
+    while !rest.isEmpty {
+      // Requests have no tags of several bytes.
+      guard rest.count >= 2, rest[0] & 0x1F != 0x1F else { throw Malformed() }
+      var (start, length) = (2, Int(rest[1]))
+      if length >= 0x80 {
+        // The low bits count the bytes of the length. Two of them bound an element to 64 KiB.
+        start += length - 0x80
+        guard (3...4).contains(start), start <= rest.count else { throw Malformed() }
+        length = rest[2..<start].array.reduce(0) { $0 << 8 | Int($1) }
+      }
+      guard start + length <= rest.count else { throw Malformed() }
+      elements.append(DERElement(tag: rest[0], content: rest[start..<start + length]))
+      rest = rest.dropFirst(start + length)
+    }
+    return elements
+  }
+}

@@ -1,0 +1,80 @@
+public import Base
+import JSON
+public import Objects
+
+/// Deletes a pod if its disruption budget allows it: the decision behind `pods/NAME/eviction`.
+///
+/// The budget and the pod change in one Txn, so no two evictions spend the same disruption. The
+/// budget's status may be out of date, so the Txn also compares the pods that must stay healthy.
+public enum VoluntaryEviction {
+  public enum Refusal: Error, Hashable, Sendable {
+    case severalBudgets
+    /// The reconciler has not seen the budget's newest spec.
+    case unprocessed(budget: String)
+    /// The reconciler cannot count the budget's pods, for this reason.
+    case uncounted(budget: String, reason: String)
+    /// Too many evictions wait for the reconciler to see them.
+    case backlog(budget: String)
+    case exhausted(budget: String, desired: Int64, healthy: Int64)
+  }
+
+  private static let disruptedPodsMax = 2000
+  /// The store takes 128 compares in a Txn. Further pods are counted, but not compared.
+  private static let comparedPodsMax = 100
+
+  public static func step(
+    evicting pod: StoredObject, _ options: DeleteOptions = DeleteOptions(), in view: ClusterView,
+    at now: WallTime
+  ) throws(Refusal) -> Step {
+    var options = options
+    options.disruption = Disruption(
+      reason: "EvictionByEvictionAPI", message: "Eviction API: evicting")
+    let deletion = Intent.delete(pod, options)
+    guard var budget = try budgetToSpend(on: pod, in: view) else { return Step([deletion]) }
+    try checkStatus(of: budget)
+    let (allowed, desired) = (budget.count("disruptionsAllowed"), budget.count("desiredHealthy"))
+    let healthy = budget.pods(in: view).filter(DisruptionBudget.isHealthy)
+    let staying = healthy.filter { $0.key != pod.key }
+    guard allowed > 0, staying.count >= desired else {
+      throw .exhausted(
+        budget: budget.stored.meta.name, desired: desired,
+        healthy: min(Int64(healthy.count), budget.count("currentHealthy")))
+    }
+    budget.allow(allowed - 1, at: now)
+    budget.status.edit("disruptedPods") { $0[pod.meta.name] = .string(now.rfc3339) }
+    let compared = staying.prefix(min(Int(desired), comparedPodsMax))
+    return Step([budget.update, deletion], guards: compared.map(Guard.unchanged))
+  }
+
+  /// Returns nil where the pod's end disrupts nothing.
+  private static func budgetToSpend(
+    on pod: StoredObject, in view: ClusterView
+  ) throws(Refusal) -> DisruptionBudget? {
+    guard let facts = pod.pod, !facts.hasEnded, facts.phase != .pending, !pod.meta.isBeingDeleted
+    else { return nil }
+    let budgets = DisruptionBudget.covering([pod], in: view)
+    guard let budget = budgets.first else { return nil }
+    guard budgets.count == 1 else { throw .severalBudgets }
+    if facts.isReady { return budget }
+    let desired = budget.count("desiredHealthy")
+    let isMet = desired > 0 && budget.count("currentHealthy") >= desired
+    return isMet || budget.spec["unhealthyPodEvictionPolicy"] == "AlwaysAllow" ? nil : budget
+  }
+
+  private static func checkStatus(of budget: DisruptionBudget) throws(Refusal) {
+    let name = budget.stored.meta.name
+    if budget.count("observedGeneration") < budget.stored.meta.generation {
+      throw .unprocessed(budget: name)
+    }
+    if (budget.status["disruptedPods"]?.object?.count ?? 0) > disruptedPodsMax {
+      throw .backlog(budget: name)
+    }
+    if let condition = budget.condition, condition["reason"] == "SyncFailed" {
+      throw .uncounted(budget: name, reason: condition["message"]?.string ?? "")
+    }
+  }
+}
+
+extension DisruptionBudget {
+  fileprivate func count(_ field: String) -> Int64 { max(0, status[field]?.int64 ?? 0) }
+}
