@@ -114,7 +114,10 @@ let table = [
     ]),
   Row(
     "APIServer", "ControlPlane", .shell,
-    ["Base", "Linux", "Deflate", "HTTP", "Crypto", "EventLoop", "Transport", "StoreClient", "API"]),
+    [
+      "Base", "Linux", "JSON", "Deflate", "HTTP", "Crypto", "EventLoop", "Transport", "StoreClient",
+      "Objects", "API",
+    ]),
 
   Row("Images", "DataPlane", .pure, ["Base", "JSON", "HTTP"]),
   Row(
@@ -130,7 +133,7 @@ let table = [
     [
       "Base", "IP", "Netlink", "Linux", "JSON", "DNS", "Protobuf", "HTTP", "Crypto", "EventLoop",
       "Transport",
-      "StoreClient", "Images", "ImageStore", "Node", "PodStreams",
+      "StoreClient", "Objects", "Images", "ImageStore", "Node", "PodStreams",
     ]),
 
   Row(

@@ -79,12 +79,17 @@ private func runHollowAgents(_ values: FlagValues) -> Int32 {
     let client = try StoreClient(
       endpoints: endpoints(values), credentials: credentials(values),
       options: StoreClientOptions(), loop: loop)
-    let agents = HollowAgents(nodes, client: client, loop: loop, logger: logger)
+    let agents = try HollowAgents(
+      nodes, port: try AgentFlags(values: values).agentPort(), client: client, loop: loop,
+      logger: logger)
     ending.stop = agents.stop
     agents.start()
     loop.run()
     signals.close()
     return 0
+  } catch let error as BadFlag {
+    complain(error.message)
+    return 2
   } catch {
     complain("agent: \(error)")
     return 1

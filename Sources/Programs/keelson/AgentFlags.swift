@@ -1,12 +1,9 @@
 import Base
 import Crypto
-import EventLoop
-import HTTP
 import IP
 import Linux
 import Node
 import NodeAgent
-import Transport
 
 /// The flags of `keelson agent`, and the configuration that they spell.
 struct AgentFlags {
@@ -123,7 +120,9 @@ struct AgentFlags {
     configuration.pullNetwork = try path("pull-network")
     configuration.network = try network()
     configuration.agentPort = try agentPort()
-    configuration.apiServers = try apiServers()
+    configuration.apiServers = try values.apiAccess(servers: "api-servers").map {
+      APIServers($0.endpoints, settings: $0.settings)
+    }
     return configuration
   }
 
@@ -161,7 +160,7 @@ struct AgentFlags {
     return network
   }
 
-  private func agentPort() throws -> AgentPortConfiguration? {
+  func agentPort() throws -> AgentPortConfiguration? {
     let files = ["tls-cert-file", "tls-private-key-file", "client-ca-file"].map { values.text($0) }
     if files.allSatisfy(\.isEmpty) { return nil }
     guard !files.contains(where: \.isEmpty) else {
@@ -179,33 +178,6 @@ struct AgentFlags {
     return AgentPortConfiguration(
       address: SocketAddress(host, port: port), tls: tls,
       clients: [ClusterCertificates.agentClient])
-  }
-
-  private func apiServers() throws -> APIServers? {
-    let endpoints = try values.list("api-servers").map(Self.endpoint)
-    let files = ["api-cert", "api-key", "api-cacert"].map { values.text($0) }
-    if endpoints.isEmpty, files.allSatisfy(\.isEmpty) { return nil }
-    guard !endpoints.isEmpty, !files.contains(where: \.isEmpty) else {
-      throw BadFlag("--api-servers, --api-cacert, --api-cert and --api-key belong together")
-    }
-    let credentials = TLSCredentials(certificateFile: files[0], privateKeyFile: files[1])
-    let tls = try TLSContext(.client(credentials, trustedFile: files[2], protocols: ["http/1.1"]))
-    // Looking a name up blocks, and must not hold up the node's heartbeat.
-    let hasNames = endpoints.contains { IPAddress($0.host) == nil }
-    let workers = hasNames ? try WorkerPool(threads: 1) : nil
-    return APIServers(endpoints, settings: ChannelSettings(tls: tls, workers: workers))
-  }
-
-  private static func endpoint(_ text: String) throws(BadFlag) -> Endpoint {
-    let refusal = BadFlag("--api-servers: expected hosts and ports, such as 192.0.2.10:6443")
-    let url: URL
-    do {
-      url = try URL(text.hasPrefix("https://") ? text : "https://" + text)
-    } catch {
-      throw refusal
-    }
-    guard url.target == "/", let port = url.effectivePort else { throw refusal }
-    return Endpoint(host: url.host, port: port)
   }
 
   /// The path is made absolute, since supervisors and plugins run in other folders.

@@ -13,6 +13,8 @@ public struct HollowNode: Core, Sendable {
     public var runtime = HollowRuntime.Settings()
     public var host = HollowHost.Settings()
     public var address = "127.0.0.1"
+    /// Nil for a node that serves no usage.
+    public var port: Int?
     public var processors = 8
     public var memoryKibibytes: Int64 = 32 << 20
     public var seed: UInt64
@@ -235,6 +237,7 @@ public struct HollowNode: Core, Sendable {
       pressures: Pressures(),
       isolation: NodeReport.Isolation(
         runtime: "hollow", cgroupMode: "none", keptLimits: ["cpu", "memory"]))
+    report.port = configuration.port
     for (type, _) in NodeReport.states(report.pressures, report.isolation) {
       report.since[type] = moment.wall
     }

@@ -1,4 +1,5 @@
 public import EventLoop
+public import Linux
 public import Node
 public import StoreClient
 
@@ -9,14 +10,23 @@ import Base
 public final class HollowAgents {
   private let logger: Logger
   private let agents: [HollowAgent]
+  private let port: HollowPort?
 
   /// Each node has a heartbeat under a lease of its own; the client's certificate must allow the
-  /// keys of all of them.
+  /// keys of all of them, and the certificate of the port must name them all.
   public init(
-    _ nodes: [HollowNode.Configuration], client: StoreClient, loop: EventLoop, logger: Logger
-  ) {
+    _ nodes: [HollowNode.Configuration], port wanted: AgentPortConfiguration?, client: StoreClient,
+    loop: EventLoop, logger: Logger
+  ) throws(Errno) {
     self.logger = logger
-    agents = nodes.map { HollowAgent($0, client: client, loop: loop, logger: logger) }
+    port = if let wanted { try HollowPort(wanted, loop: loop, logger: logger) } else { nil }
+    agents = nodes.map { [port] node in
+      var node = node
+      node.port = port.map { Int($0.address.port) }
+      return HollowAgent(node, client: client, loop: loop, logger: logger)
+    }
+    let named = Dictionary(uniqueKeysWithValues: zip(nodes.map(\.agent.node), agents))
+    port?.usage = { named[$0]?.host.core.usage(at: Machine.wallTime()) }
   }
 
   public func start() {
@@ -26,6 +36,7 @@ public final class HollowAgents {
 
   /// What ran is gone once `body` runs.
   public func stop(then body: @escaping () -> Void) {
+    port?.close()
     var left = agents.count
     for agent in agents {
       agent.onStopped = {

@@ -116,8 +116,13 @@ public final class NodeAgent {
     guard let wanted = configuration.agentPort else { return }
     do throws(Errno) {
       let places = OwnPods(host: host)
+      let usage = try UsageSampler(podsFolder: configuration.podsFolder, loop: loop, logger: logger)
+      {
+        [host] in host.core.runningContainers
+      }
       let port = try AgentPort(
-        wanted, agent: configuration, places: places, loop: loop, logger: logger.named("logs"))
+        wanted, agent: configuration, places: places, usage: usage, loop: loop,
+        logger: logger.named("logs"))
       agentPort = port
       logger.info("agent serves logs", ["address": port.address])
     } catch {

@@ -10,6 +10,7 @@ import Transport
 /// The port of a node agent, as a kubelet has it: for API servers only, by mutual TLS.
 ///
 ///     GET       /healthz
+///     GET       /usage/<node>
 ///     GET       /containerLogs/<namespace>/<pod>/<container>
 ///     GET|POST  /exec/<namespace>/<pod>/<container>
 ///     GET|POST  /attach/<namespace>/<pod>/<container>
@@ -17,7 +18,8 @@ import Transport
 ///
 /// On the loop's thread only.
 final class AgentPort {
-  private let clients: Set<String>
+  private let configuration: AgentPortConfiguration
+  private let usage: UsageSampler
   private let loop: EventLoop
   private let logger: Logger
   private let podsFolder: String
@@ -29,32 +31,32 @@ final class AgentPort {
 
   init(
     _ configuration: AgentPortConfiguration, agent: AgentConfiguration, places: any LogPlaces,
-    loop: EventLoop, logger: Logger
+    usage: UsageSampler, loop: EventLoop, logger: Logger
   ) throws(Errno) {
     self.places = places
     self.loop = loop
     self.logger = logger
-    clients = configuration.clients
+    self.configuration = configuration
+    self.usage = usage
     podsFolder = agent.podsFolder
     address = configuration.address
     logs = try LogDesk(
       server: server, podsFolder: podsFolder, places: places, loop: loop, logger: logger)
-    address = try server.listen(
-      on: configuration.address,
-      settings: ChannelSettings(tls: configuration.tls, workers: try WorkerPool(threads: 1)))
+    address = try server.listen(as: configuration)
   }
 
   func close() {
     for session in sessions.values { session.take(.interrupted(reason: "the node's agent stops")) }
     server.close()
     logs?.close()
+    usage.close()
   }
 
   /// Somebody's record changed: containers may have ended.
   func recordsChanged() { logs?.recordsChanged() }
 
   private func route(_ request: HTTPRequest, on id: HTTPStreamID) throws(StreamRefusal) {
-    guard let name = request.peer.identity?.commonName, clients.contains(name) else {
+    guard configuration.admits(request.peer) else {
       throw StreamRefusal(.forbidden, "Forbidden\n")
     }
     guard request.method == "GET" || request.method == "POST" && !request.fields.upgrades.isEmpty
@@ -66,6 +68,7 @@ final class AgentPort {
     let purpose: StreamPurpose
     switch (parts.first, parts.count) {
     case ("healthz", 1): return server.respond(.ok, text: "ok", on: id)
+    case ("usage", 2): return usage.measure { [server] in server.respond(with: $0, on: id) }
     case ("containerLogs", 4):
       logs?.begin(request, namespace: parts[1], pod: parts[2], container: parts[3], on: id)
       return
@@ -97,7 +100,7 @@ final class AgentPort {
   }
 }
 
-extension AgentPort: HTTPServerDelegate {
+extension AgentPort: AgentPortDelegate {
   func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
     do {
       try route(request, on: stream)
@@ -109,23 +112,4 @@ extension AgentPort: HTTPServerDelegate {
   func requestClosed(on stream: HTTPStreamID) { logs?.forget(stream) }
 
   func requestWritable(on stream: HTTPStreamID) { logs?.pump(stream) }
-
-  // MARK: - No calls
-
-  func callOpened(
-    _ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer
-  ) -> CallAdmission {
-    .refuse(GRPCStatus(.unimplemented, "this port serves logs and streams"))
-  }
-
-  func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}
-  func callHalfClosed(on stream: HTTPStreamID, tag: UInt32) {}
-  func callClosed(on stream: HTTPStreamID, tag: UInt32) {}
-  func callWritable(on stream: HTTPStreamID, tag: UInt32) {}
-}
-
-extension HTTPServer {
-  func respond(_ status: StatusCode, text: String, on id: HTTPStreamID) {
-    respond(status, ["content-type": "text/plain; charset=utf-8"], body: Bytes(text), on: id)
-  }
 }

@@ -1,0 +1,42 @@
+public import Base
+import JSON
+public import Objects
+
+extension HollowNode {
+  /// Says what each running container of a pod uses: `cpu=250m,memory=64Mi`.
+  public static let usageAnnotation = "keelson.dev/hollow-usage"
+
+  /// The node uses exactly as much as its pods' annotations say.
+  public func usage(at now: WallTime) -> NodeUsage {
+    let window = UsageWindow(end: now, length: .seconds(1))
+    let pods = podUIDs.compactMap { uid -> PodUsage? in
+      let running = (runtime.record(of: uid)?.containers ?? []).filter { $0.running != nil }
+      guard !running.isEmpty, let pod = desired(uid) else { return nil }
+      let usage = Self.usage(of: pod)
+      return PodUsage(
+        uid: uid, window: window, containers: running.reduce(into: [:]) { $0[$1.name] = usage })
+    }
+    return NodeUsage(window: window, total: pods.map(\.total).reduce(.zero, +), pods: pods)
+  }
+
+  private static func usage(of pod: DesiredPodFile) -> Usage {
+    do throws(JSONError) {
+      let annotations = try JSONValue(parsing: pod.value)["metadata"]?["annotations"]
+      return Usage(annotation: annotations?[usageAnnotation]?.string ?? "")
+    } catch {
+      return .zero
+    }
+  }
+}
+
+extension Usage {
+  /// An amount that is left out or cannot be read counts as zero.
+  init(annotation: String) {
+    var amounts: [Substring: Quantity] = [:]
+    for part in annotation.filter({ $0 != " " }).split(separator: ",") {
+      let sides = part.split(separator: "=")
+      if sides.count == 2 { amounts[sides[0]] = Quantity(String(sides[1])) }
+    }
+    self.init(cpu: amounts["cpu"] ?? .zero, memory: amounts["memory"] ?? .zero)
+  }
+}

@@ -1,0 +1,68 @@
+public import Base
+public import Objects
+
+/// Turns samples of counters into usage: processor time per time, between the newest sample and one
+/// that was taken at least five seconds before it.
+public struct UsageMeter: Sendable {
+  /// Oldest first. Only the first is a whole window older than the last.
+  private var samples: [UsageSample] = []
+
+  private static let windowMin = Duration.seconds(5)
+  /// A shorter time says little, and a sample that is younger is as good as a new one.
+  private static let resolution = Duration.seconds(1)
+
+  public init() {}
+
+  public func wantsSample(at now: Instant) -> Bool {
+    samples.last.map { now - $0.moment.instant >= Self.resolution } ?? true
+  }
+
+  public mutating func add(_ sample: UsageSample) {
+    let now = sample.moment.instant
+    guard wantsSample(at: now) else { return }
+    samples.removeFirst(samples.lastIndex { now - $0.moment.instant >= Self.windowMin } ?? 0)
+    samples.append(sample)
+  }
+
+  /// Nil before the second sample.
+  public var usage: NodeUsage? {
+    guard samples.count > 1, let old = samples.first, let new = samples.last else { return nil }
+    let length = new.moment.instant - old.moment.instant
+    return NodeUsage(
+      window: UsageWindow(end: new.moment.wall, length: .milliseconds(length.milliseconds)),
+      total: new.node.usage(since: old.node.cpuTime, over: length),
+      pods: Dictionary(grouping: new.containers.keys, by: \.pod).compactMap {
+        Self.usage(of: $0, $1, from: old, to: new)
+      })
+  }
+
+  /// Nil while one of the containers is too young, since a part would be taken for the whole pod.
+  private static func usage(
+    of uid: String, _ containers: [RunningContainer], from old: UsageSample, to new: UsageSample
+  ) -> PodUsage? {
+    var pod = PodUsage(
+      uid: uid, window: UsageWindow(end: new.moment.wall, length: .zero), containers: [:])
+    for container in containers {
+      // The counters of a container that the old sample lacks stood at zero when it started.
+      let before = old.containers[container]?.cpuTime
+      let length =
+        before == nil
+        ? new.moment.elapsed(since: container.run.startedAt)
+        : new.moment.instant - old.moment.instant
+      guard length >= resolution else { return nil }
+      pod.containers[container.name] =
+        new.containers[container]?.usage(since: before ?? .zero, over: length)
+      pod.window.length = max(pod.window.length, .milliseconds(length.milliseconds))
+    }
+    return pod
+  }
+}
+
+extension UsageSample.Counters {
+  fileprivate func usage(since before: Duration, over length: Duration) -> Usage {
+    let spent = Int128((cpuTime - before).nanoseconds)
+    return Usage(
+      cpuNanocores: Int64(clamping: spent * 1_000_000_000 / Int128(length.nanoseconds)),
+      memoryBytes: workingSetBytes)
+  }
+}

@@ -1,0 +1,49 @@
+import Base
+import Crypto
+import EventLoop
+import HTTP
+import JSON
+import Linux
+import Objects
+import Transport
+
+/// The port of a real or a hollow agent, which takes plain requests and no gRPC.
+protocol AgentPortDelegate: HTTPServerDelegate {}
+
+extension AgentPortDelegate {
+  func callOpened(
+    _ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer
+  ) -> CallAdmission {
+    .refuse(GRPCStatus(.unimplemented, "this port serves logs, streams and usage"))
+  }
+
+  func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}
+  func callHalfClosed(on stream: HTTPStreamID, tag: UInt32) {}
+  func callClosed(on stream: HTTPStreamID, tag: UInt32) {}
+  func callWritable(on stream: HTTPStreamID, tag: UInt32) {}
+}
+
+extension AgentPortConfiguration {
+  func admits(_ peer: HTTPPeer) -> Bool {
+    (peer.identity?.commonName).map(clients.contains) ?? false
+  }
+}
+
+extension HTTPServer {
+  func listen(as port: AgentPortConfiguration) throws(Errno) -> SocketAddress {
+    try listen(
+      on: port.address,
+      settings: ChannelSettings(tls: port.tls, workers: try WorkerPool(threads: 1)))
+  }
+
+  func respond(_ status: StatusCode, text: String, on id: HTTPStreamID) {
+    respond(status, ["content-type": "text/plain; charset=utf-8"], body: Bytes(text), on: id)
+  }
+
+  func respond(with usage: NodeUsage?, on id: HTTPStreamID) {
+    guard let usage else {
+      return respond(.serviceUnavailable, text: "the node has not been measured", on: id)
+    }
+    respond(.ok, ["content-type": "application/json"], body: Bytes(usage.json.text()), on: id)
+  }
+}

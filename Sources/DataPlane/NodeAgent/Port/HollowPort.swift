@@ -1,0 +1,43 @@
+import Base
+import EventLoop
+import HTTP
+import Linux
+import Objects
+import Transport
+
+/// The one port of all hollow nodes of a process. They have neither logs nor streams.
+///
+///     GET  /usage/<node>
+///
+/// On the loop's thread only.
+final class HollowPort: AgentPortDelegate {
+  /// Answers nil for a node that is not here.
+  var usage: (_ node: String) -> NodeUsage? = { _ in nil }
+  private(set) var address: SocketAddress
+  private let configuration: AgentPortConfiguration
+  private var server: HTTPServer?
+
+  init(_ configuration: AgentPortConfiguration, loop: EventLoop, logger: Logger) throws(Errno) {
+    self.configuration = configuration
+    address = configuration.address
+    let server = HTTPServer(loop: loop, delegate: self, logger: logger)
+    self.server = server
+    address = try server.listen(as: configuration)
+  }
+
+  func close() { server?.close() }
+
+  func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
+    let parts = request.path.text.split(separator: "/")
+    if !configuration.admits(request.peer) {
+      server?.respond(.forbidden, text: "Forbidden\n", on: stream)
+    } else if request.method == "GET", parts.count == 2, parts[0] == "usage" {
+      server?.respond(with: usage(String(parts[1])), on: stream)
+    } else {
+      server?.respond(.badRequest, text: "a hollow node serves no logs and no streams", on: stream)
+    }
+  }
+
+  func requestClosed(on stream: HTTPStreamID) {}
+  func requestWritable(on stream: HTTPStreamID) {}
+}
