@@ -111,7 +111,8 @@ def lists(versions):
     kinds = 0
     for version in versions:
         for resource in servers[0].get(version)["resources"]:
-            if "list" not in resource["verbs"]:
+            # Metrics are measured anew for each request.
+            if "list" not in resource["verbs"] or "metrics.k8s.io" in version:
                 continue
             kinds += 1
             path = f"{version}/{resource['name']}"

@@ -38,7 +38,7 @@ import Testing
   }
 
   @Test func `every reference leads to a schema of the same document`() throws {
-    for version in GroupVersion.all {
+    for version in GroupVersion.published {
       let path = version.group.isEmpty ? "api/v1" : "apis/\(version.name)"
       let document = try Self.document("/openapi/v3/\(path)")
       let schemas = try #require(document["components"]?["schemas"]?.object)

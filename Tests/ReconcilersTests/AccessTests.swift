@@ -20,7 +20,7 @@ import Testing
 
   @Test func `are made once, marked as the defaults`() throws {
     let world = world()
-    #expect(world.truth.objects(.clusterRole).count == 66)
+    #expect(world.truth.objects(.clusterRole).count == 67)
     #expect(world.truth.objects(.clusterRoleBinding).count == 47)
     #expect(world.truth.objects(.role).count == 7 && world.truth.objects(.roleBinding).count == 7)
     #expect(world.rejections.isEmpty)
@@ -58,7 +58,8 @@ import Testing
     let policy = BootstrapPolicy.kubernetes
     let own = (policy.roles + policy.bindings).filter { $0.key.kind.plural == file }
     let wanted = try FreshCluster.objects(file)
-    #expect(own.count == wanted.count)
+    // Kubernetes has system:aggregated-metrics-reader only with a metrics-server.
+    #expect(own.count == wanted.count + (file == "clusterroles" ? 1 : 0))
     for (name, json) in wanted {
       let found = own.first { key, _ in
         (key.namespace.isEmpty ? "" : key.namespace + "/") + key.name == name

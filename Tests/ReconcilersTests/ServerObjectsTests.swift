@@ -16,7 +16,9 @@ import Testing
 
   private func expect(_ world: World, has kind: Kind, as fixture: String) throws {
     let wanted = try FreshCluster.objects(fixture)
-    #expect(world.truth.objects(kind).count == wanted.count)
+    let others = world.truth.objects(kind).map(\.meta.name).filter { !wanted.map(\.0).contains($0) }
+    // Kubernetes has this one only with a metrics-server.
+    #expect(others == (kind == .apiService ? ["v1beta1.metrics.k8s.io"] : []))
     for (name, json) in wanted {
       let object = try #require(world.truth[ObjectKey(kind, name: name)], "\(name)")
       #expect(FreshCluster.shown(object) == json, "\(name)")

@@ -1,6 +1,7 @@
 public import Base
 public import EtcdAPI
 public import HTTP
+public import Objects
 public import Registry
 
 /// One request from its arrival to its answer, and what has been learned for it meanwhile.
@@ -136,6 +137,8 @@ public enum ShellQuestion: Hashable, Sendable {
   case sign(claims: Bytes)
   /// The page of `/metrics`: what the shell counts.
   case metrics
+  /// How much the nodes of these agents and their pods use.
+  case usage([AgentRequest])
 }
 
 public enum ShellAnswer: Hashable, Sendable {
@@ -143,6 +146,8 @@ public enum ShellAnswer: Hashable, Sendable {
   case verified(claims: Bytes?)
   case signed(token: String)
   case metrics(Bytes)
+  /// By node; those whose agent did not answer are missing.
+  case usage([String: NodeUsage])
   case failed(String)
 }
 

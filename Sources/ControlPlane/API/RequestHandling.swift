@@ -52,7 +52,9 @@ enum RequestHandling {
       if exchange.info.target.path == "/metrics" { return try metrics(exchange) }
       return try Documents.verdict(&exchange, serving)
     }
-    guard let served = resource.resource else { throw .noSuchPath }
+    guard let served = resource.resource else {
+      return try ResourceMetrics.verdict(exchange, resource, serving)
+    }
     exchange.warnings = WriteWarnings.deprecation(served.kind)
     if let verdict = try Reviews.verdict(&exchange, serving, &context) { return verdict }
     if resource.plural == "pods", let connection = PodConnection(rawValue: resource.subresource) {
@@ -81,7 +83,7 @@ enum RequestHandling {
       return .respond(
         APIResponse(.ok, ["content-type": "text/plain; version=0.0.4; charset=utf-8"], body: page))
     case .failed(let text): throw .internalError(text)
-    case .verified, .signed: preconditionFailure("who asks for figures is told figures")
+    case .verified, .signed, .usage: preconditionFailure("who asks for figures is told figures")
     }
   }
 

@@ -22,6 +22,7 @@ public final class APIServer {
   private let tokens: TokenKeys?
   private let metrics: APIServerMetrics
   private let host: CoreHost<APICore>
+  private let usage: AgentUsage
   private var caller: StoreCaller?
   private var desk: RequestDesk?
   private var answers: GzipAnswers?
@@ -52,6 +53,10 @@ public final class APIServer {
     metrics = APIServerMetrics()
     let host = CoreHost(APICore(configuration.coreWithKeys), on: loop)
     self.host = host
+    usage = AgentUsage(
+      settings: configuration.agents.map { ChannelSettings(tls: $0, workers: workers) }, loop: loop,
+      logger: logger
+    ) { host.take(.answered($0, .usage($1))) }
     address = configuration.address
     caller = StoreCaller(client: client) { host.take(.store($0)) }
     host.onStep = { [stepSeconds = metrics.stepSeconds] in stepSeconds.observe($0) }
@@ -126,6 +131,7 @@ public final class APIServer {
     switch question {
     case .verify(let token): ask(.verify(token), of: id)
     case .sign(let claims): ask(.sign(claims), of: id)
+    case .usage(let agents): usage.ask(agents, for: id)
     case .metrics:
       let page = metrics.page(revision: host.core.revision, watches: host.core.watchCount)
       host.take(.answered(id, .metrics(Bytes(page))))
@@ -149,6 +155,7 @@ public final class APIServer {
   private func finish() {
     guard let caller else { return }
     host.close()
+    usage.close()
     caller.close()
     self.caller = nil
     desk?.close()

@@ -54,7 +54,7 @@ public struct ResourceTable: Sendable {
   /// Kubernetes 1.33's, of which Keelson keeps some.
   public static let kubernetes = ResourceTable(reading: KubernetesText.resources)
 
-  /// The resources of `metrics.k8s.io`, which are measured on request and have no schema.
+  /// The resources of `metrics.k8s.io`, which are measured on request and never stored.
   public static let metrics = ResourceTable(
     reading: ArraySlice(
       """

@@ -2,6 +2,7 @@ import Base
 import EtcdAPI
 import HTTP
 import JSON
+import Objects
 import Testing
 
 @testable import API
@@ -20,6 +21,9 @@ final class APIHarness {
   static let epoch: Int64 = 1_704_164_645_000
   /// What service account tokens have been signed, by token.
   var tokens: [String: Bytes] = [:]
+  /// The agents' answers by node, and the nodes that were asked last.
+  var usage: [String: NodeUsage] = [:]
+  var askedAgents: [String] = []
   private var started: UInt64 = 0
 
   /// Starts the first server and lets it fill its view.
@@ -350,6 +354,9 @@ final class APIHarnessServer {
       harness.tokens[token] = claims
       return .signed(token: token)
     case .metrics: return .metrics("requests 1\n")
+    case .usage(let agents):
+      harness.askedAgents = agents.map(\.node)
+      return .usage(harness.usage.filter { harness.askedAgents.contains($0.key) })
     }
   }
 }

@@ -22,7 +22,7 @@ enum TokenAuthentication {
       case nil: return .verdict(.ask(question))
       // Where there are no keys to check with, nobody is believed.
       case .verified, .failed: return .refused
-      case .signed, .metrics: preconditionFailure("who asks about a token is told of it")
+      case .signed, .metrics, .usage: preconditionFailure("who asks about a token is told of it")
       }
     }
     let now = serving.now.milliseconds / 1000

@@ -69,21 +69,26 @@ struct GroupVersion: Sendable {
   /// As `apiVersion:` spells it.
   var name: String { group.isEmpty ? version : "\(group)/\(version)" }
 
-  /// Every one that the API serves; of a group the preferred version first.
-  static let all: [GroupVersion] = {
+  /// Those that OpenAPI describes; of a group the preferred version first.
+  static let published = versions(in: .kubernetes)
+
+  /// Metrics come last, so that clients take `pods` and `nodes` for the core group's.
+  static let all = published + versions(in: .metrics)
+
+  private static func versions(in table: ResourceTable) -> [GroupVersion] {
     var names: [(group: String, version: String)] = []
-    for resource in ResourceTable.kubernetes.resources {
+    for resource in table.resources {
       let name = (group: resource.kind.group, version: resource.kind.version)
       if !names.contains(where: { $0 == name }) { names.append(name) }
     }
     return names.map { name in
       GroupVersion(
         group: name.group, version: name.version,
-        resources: ResourceTable.kubernetes.resources.filter {
+        resources: table.resources.filter {
           $0.kind.group == name.group && $0.kind.version == name.version
         })
     }
-  }()
+  }
 
   /// Groups in the order in which they come first, each with its versions.
   static let groups: [(name: String, versions: [GroupVersion])] = {

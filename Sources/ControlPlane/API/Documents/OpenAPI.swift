@@ -45,7 +45,7 @@ enum OpenAPI {
   private static let documents: [String: Document] = {
     var texts: [String: String] = [:]
     return Dictionary(
-      uniqueKeysWithValues: GroupVersion.all.map { version in
+      uniqueKeysWithValues: GroupVersion.published.map { version in
         (path(of: version), Document(body(of: version, &texts)))
       })
   }()
@@ -77,7 +77,7 @@ enum OpenAPI {
 
   private static let root: Document = {
     var paths = JSONObject()
-    for version in GroupVersion.all {
+    for version in GroupVersion.published {
       let path = path(of: version)
       let hash = documents[path].map(hash) ?? ""
       paths[path] = ["serverRelativeURL": .string("/openapi/v3/\(path)?hash=\(hash)")]

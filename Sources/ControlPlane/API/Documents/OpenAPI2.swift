@@ -45,7 +45,7 @@ enum OpenAPI2 {
   private static var document: JSONObject {
     var paths = JSONObject()
     var names: [String] = []
-    for version in GroupVersion.all {
+    for version in GroupVersion.published {
       let own = OpenAPIPaths(schemas: .v2, version: version)
       for path in own.paths.members { paths[path.name] = path.value }
       names += own.types

@@ -95,7 +95,7 @@ struct OpenAPISchemas: Sendable {
       let (group, version, kind) = KindText.parts(text)
       return [Self.groupVersionKind(group, version, kind)]
     }
-    return GroupVersion.all.map {
+    return GroupVersion.published.map {
       Self.groupVersionKind($0.group, $0.version, String(text.dropFirst(2)))
     }
   }

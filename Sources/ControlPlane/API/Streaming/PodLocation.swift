@@ -36,15 +36,20 @@ enum PodLocation {
     guard let object = view[ObjectKey(.node, namespace: "", name: node)] else {
       throw APIStatus(.notFound(.node, name: node))
     }
-    let status = object.json["status"]
+    guard let place = agent(of: object) else {
+      throw APIStatus(501, "NotImplemented", "the agent of node \"\(node)\" serves no \(offer)")
+    }
+    return place
+  }
+
+  /// Nil for an agent that has no port.
+  static func agent(of node: StoredObject) -> (address: String, port: Int)? {
+    let status = node.json["status"]
     let addresses = status?["addresses"]?.array ?? []
     let port = status?["daemonEndpoints"]?["kubeletEndpoint"]?["Port"]?.int64 ?? 0
     guard let address = addresses.first(where: { $0["type"]?.string == "InternalIP" })?["address"],
       let text = address.string, (1...65_535).contains(port)
-    else {
-      // Hollow nodes have no port.
-      throw APIStatus(501, "NotImplemented", "the agent of node \"\(node)\" serves no \(offer)")
-    }
+    else { return nil }
     return (text, Int(port))
   }
 }

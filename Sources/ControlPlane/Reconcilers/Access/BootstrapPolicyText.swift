@@ -11,6 +11,8 @@
 ///
 /// `system:aggregate-to-edit` lets nobody write Endpoints: who can do so leads others' traffic
 /// wherever he likes (CVE-2021-25740).
+///
+/// `system:aggregated-metrics-reader` is the role that metrics-server brings along.
 let bootstrapPolicyText: StaticString = """
   role cluster-admin
    * * *
@@ -18,6 +20,8 @@ let bootstrapPolicyText: StaticString = """
   role admin gathers=admin
   role edit into=admin gathers=edit
   role view into=edit gathers=view
+  role system:aggregated-metrics-reader into=admin into=edit into=view
+   read metrics.k8s.io pods,nodes
   role system:aggregate-to-admin into=admin
    create authorization.k8s.io localsubjectaccessreviews
    write,read rbac.authorization.k8s.io rolebindings,roles

@@ -25,6 +25,7 @@ public struct APIServiceReconciler: Reconciler {
     ("v1", "node.k8s.io", 16300, 15), ("v1", "policy", 17100, 15),
     ("v1", "rbac.authorization.k8s.io", 17000, 15), ("v1", "scheduling.k8s.io", 16600, 15),
     ("v1", "storage.k8s.io", 16800, 15), ("v2", "autoscaling", 17500, 30),
+    ("v1beta1", "metrics.k8s.io", 100, 100),
   ]
 
   /// The objects, in the order of their rows.

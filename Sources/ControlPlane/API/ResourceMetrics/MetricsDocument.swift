@@ -1,0 +1,100 @@
+import Base
+import JSON
+import Objects
+
+/// One NodeMetrics or PodMetrics.
+struct MetricsItem {
+  /// The object without its kind.
+  let json: JSONObject
+  let cells: [String]
+
+  /// Nil for a pod of which its node tells nothing.
+  init?(_ subject: StoredObject, on node: NodeUsage, now: WallTime) {
+    let pod = subject.pod == nil ? nil : node.pods[subject.meta.uid]
+    if subject.pod != nil, pod == nil { return nil }
+    let (total, window) = (pod?.total ?? node.total, pod?.window ?? node.window)
+    var metadata = JSONObject()
+    let own = subject.json["metadata"]
+    for name in ["name", "namespace", "uid", "labels"] { metadata[name] = own?[name] }
+    metadata["creationTimestamp"] = .string(now.rfc3339)
+    var json = JSONObject()
+    json["metadata"] = .object(metadata)
+    json["timestamp"] = .string(window.end.rfc3339)
+    json["window"] = .string(window.lengthText)
+    if let pod { json["containers"] = pod.json["containers"] } else { json["usage"] = total.json }
+    self.json = json
+    cells = [subject.meta.name, "\(total.cpu)", "\(total.memory)", window.lengthText]
+  }
+}
+
+/// Gives metrics the form that a client has asked for.
+struct MetricsDocument {
+  let kind: Kind
+  let representation: Representation
+
+  private static let columns: [JSONValue] = [
+    ("Name", "name", "The name of the node or the pod."),
+    ("cpu", "quantity", "The cores in use, as a mean over the window."),
+    ("memory", "quantity", "The working set at the end of the window."),
+    ("Window", "duration", "The time over which it was measured."),
+  ].map { name, format, description in
+    [
+      "name": .string(name), "type": "string", "format": .string(format),
+      "description": .string(description), "priority": 0,
+    ]
+  }
+
+  func object(_ item: MetricsItem) -> JSONValue {
+    switch representation.form {
+    case .whole: whole(item)
+    case .partial(let version): partial(item, version)
+    case .table(let version): table([item], version)
+    }
+  }
+
+  func list(_ items: [MetricsItem]) -> JSONValue {
+    switch representation.form {
+    case .whole:
+      [
+        "kind": .string(kind.name + "List"), "apiVersion": .string(kind.apiVersion),
+        "metadata": [:], "items": .array(items.map { .object($0.json) }),
+      ]
+    case .partial(let version):
+      [
+        "kind": "PartialObjectMetadataList", "apiVersion": .string("meta.k8s.io/\(version)"),
+        "metadata": [:], "items": .array(items.map { partial($0, version) }),
+      ]
+    case .table(let version): table(items, version)
+    }
+  }
+
+  private func whole(_ item: MetricsItem) -> JSONValue {
+    let type: [JSONObject.Member] = [
+      .init(name: "kind", value: .string(kind.name)),
+      .init(name: "apiVersion", value: .string(kind.apiVersion)),
+    ]
+    return .object(JSONObject(type + item.json.members))
+  }
+
+  private func partial(_ item: MetricsItem, _ version: String) -> JSONValue {
+    [
+      "kind": "PartialObjectMetadata", "apiVersion": .string("meta.k8s.io/\(version)"),
+      "metadata": item.json["metadata"] ?? [:],
+    ]
+  }
+
+  private func table(_ items: [MetricsItem], _ version: String) -> JSONValue {
+    let rows = items.map { item -> JSONValue in
+      let cells = JSONValue.array(item.cells.map(JSONValue.string))
+      return switch representation.rowObject {
+      case .none: ["cells": cells]
+      case .metadata: ["cells": cells, "object": partial(item, version)]
+      case .whole: ["cells": cells, "object": whole(item)]
+      }
+    }
+    return [
+      "kind": "Table", "apiVersion": .string("meta.k8s.io/\(version)"), "metadata": [:],
+      "columnDefinitions": .array(Self.columns), "rows": .array(rows),
+    ]
+  }
+}
