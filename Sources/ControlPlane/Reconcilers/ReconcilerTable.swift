@@ -10,7 +10,9 @@ public enum ReconcilerTable {
   ///
   /// `apiServers`: what the cluster is told of them. `hasDNS`: the nodes run name servers.
   public static func controllerManager(
-    of kinds: [Kind] = Kind.all, apiServers: APIServerFacts = APIServerFacts(), hasDNS: Bool = false
+    of kinds: [Kind] = Kind.all, apiServers: APIServerFacts = APIServerFacts(),
+    hasDNS: Bool = false,
+    autoscaling: AutoscalerSettings = AutoscalerSettings()
   ) -> [any Reconciler] {
     let reconcilers: [any Reconciler] = [
       APIServiceReconciler(),
@@ -26,6 +28,7 @@ public enum ReconcilerTable {
       EndpointsReconciler(),
       FlowControlReconciler(),
       GarbageCollector(kinds: kinds),
+      AutoscalerReconciler(autoscaling, kinds: kinds),
       DNSServiceReconciler(isEnabled: hasDNS),
       KubernetesServiceReconciler(endpoints: apiServers.endpoints),
       NamespaceReconciler(kinds: kinds),

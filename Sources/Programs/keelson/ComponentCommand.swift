@@ -14,34 +14,16 @@ struct ComponentCommand: Sendable {
   let name: String
   /// Where health and metrics are served: the port that Kubernetes gives the component.
   let metricsAddress: String
-  /// Makes the reconcilers, given what flags say of the API servers and of name servers.
-  let reconcilers: @Sendable (APIServerFacts, _ hasDNS: Bool) -> [any Reconciler]
+  /// Makes the reconcilers, given what flags say of the API servers, name servers and autoscalers.
+  let reconcilers:
+    @Sendable (APIServerFacts, _ hasDNS: Bool, AutoscalerSettings) -> [any Reconciler]
   /// It makes pods and what every namespace holds, and `--only` chooses among its reconcilers.
   let isControllerManager: Bool
 
   func run(_ arguments: [String]) -> Int32 {
     var flags = FlagSet(command: "keelson \(name)", environmentPrefixes: ["KEELSON_"])
     flags.declareStoreFlags()
-    if isControllerManager {
-      let names = reconcilers(APIServerFacts(), false).map(\.name).joined(separator: ", ")
-      flags.declare("only", .repeated, help: "these reconcilers, comma-separated, of: \(names)")
-      flags.declare(
-        "root-ca-file", .text,
-        help: "PEM certificates of whoever vouches for the API servers: every namespace gets them "
-          + "in the ConfigMap kube-root-ca.crt")
-      flags.declare(
-        "client-ca-file", .text,
-        help:
-          "PEM certificates of whoever vouches for the API servers' clients, for API servers of "
-          + "others: the ConfigMap kube-system/extension-apiserver-authentication")
-      flags.declare(
-        "api-servers", .repeated,
-        help: "where each API server serves, comma-separated, such as 192.0.2.10:6443: the "
-          + "endpoints of the Service kubernetes")
-      flags.declare(
-        "kube-dns-service", .boolean,
-        help: "keep the Service kube-system/kube-dns, for a cluster whose nodes run `keelson dns`")
-    }
+    if isControllerManager { declareControllerManager(in: &flags) }
     flags.declare(
       "metrics-address", .text, default: metricsAddress,
       help: "where /healthz, /livez, /readyz and /metrics are served; port 0 takes a free one")
@@ -55,15 +37,18 @@ struct ComponentCommand: Sendable {
     flags.declare("log-level", .text, default: "info", help: "debug, info, warn or error")
     return runCommand(flags, arguments, environment: environmentVariables()) { values in
       let hasDNS = isControllerManager && values.boolean("kube-dns-service")
-      guard let servers = apiServers(values),
-        let chosen = choose(reconcilers(servers, hasDNS), values)
-      else { return 2 }
+      guard let servers = apiServers(values) else { return 2 }
       let lease = values.duration("leader-elect-lease-duration")
       guard lease >= .seconds(2), lease <= .seconds(600) else {
         complain("--leader-elect-lease-duration: 2s to 10m")
         return 2
       }
       do throws(BadFlag) {
+        let autoscaling =
+          isControllerManager ? try AutoscalerFlags.settings(values) : AutoscalerSettings()
+        guard let chosen = choose(reconcilers(servers, hasDNS, autoscaling), values) else {
+          return 2
+        }
         let address = try values.socketAddress("metrics-address")
         let logger = Logger(name, minimum: try values.logLevel())
         return serve(values, chosen, on: address, logger: logger)
@@ -72,6 +57,36 @@ struct ComponentCommand: Sendable {
         return 2
       }
     }
+  }
+
+  private func declareControllerManager(in flags: inout FlagSet) {
+    let names = reconcilers(APIServerFacts(), false, AutoscalerSettings()).map(\.name).joined(
+      separator: ", ")
+    flags.declare("only", .repeated, help: "these reconcilers, comma-separated, of: \(names)")
+    flags.declare(
+      "root-ca-file", .text,
+      help: "PEM certificates of whoever vouches for the API servers: every namespace gets them "
+        + "in the ConfigMap kube-root-ca.crt")
+    flags.declare(
+      "client-ca-file", .text,
+      help:
+        "PEM certificates of whoever vouches for the API servers' clients, for API servers of "
+        + "others: the ConfigMap kube-system/extension-apiserver-authentication")
+    flags.declare(
+      "api-servers", .repeated,
+      help: "where each API server serves, comma-separated, such as 192.0.2.10:6443: the "
+        + "endpoints of the Service kubernetes")
+    flags.declare(
+      "kube-dns-service", .boolean,
+      help: "keep the Service kube-system/kube-dns, for a cluster whose nodes run `keelson dns`")
+    flags.declare(
+      "master", .repeated,
+      help: "HOST:PORT of API servers, comma-separated, that autoscalers ask how much pods use")
+    flags.declare("api-cacert", .text, help: "PEM certificates of those API servers' authority")
+    flags.declare(
+      "api-cert", .text, help: "PEM certificate for them: CN is system:kube-controller-manager")
+    flags.declare("api-key", .text, help: "PEM key of that certificate")
+    AutoscalerFlags.declare(in: &flags)
   }
 
   /// nil, said why, where `--only` names what is not there.
@@ -161,9 +176,11 @@ struct ComponentCommand: Sendable {
       configuration.hasServiceAccounts = isControllerManager
       configuration.leaseSeconds =
         values.duration("leader-elect-lease-duration").milliseconds / 1000
+      let api = isControllerManager ? try values.apiAccess(servers: "master") : nil
       let process = ComponentProcess(
         configuration, client: client, loop: loop, logger: logger,
-        leaseFile: try leaseFile(values, logger))
+        leaseFile: try leaseFile(values, logger),
+        usage: api.map { UsageClient(servers: $0.endpoints, settings: $0.settings, loop: loop) })
       let port = try HealthPort(
         on: address, loop: loop, logger: logger, metrics: { process.metricsPage },
         obstacles: { process.obstacles })
@@ -179,6 +196,9 @@ struct ComponentCommand: Sendable {
       port.close()
       signals.close()
       return 0
+    } catch let error as BadFlag {
+      complain(error.message)
+      return 2
     } catch {
       complain("\(name): \(error)")
       return 1

@@ -6,7 +6,9 @@ extension Command {
   ) { arguments in
     ComponentCommand(
       name: "controller-manager", metricsAddress: "127.0.0.1:10257",
-      reconcilers: { ReconcilerTable.controllerManager(apiServers: $0, hasDNS: $1) },
+      reconcilers: {
+        ReconcilerTable.controllerManager(apiServers: $0, hasDNS: $1, autoscaling: $2)
+      },
       isControllerManager: true
     ).run(arguments)
   }

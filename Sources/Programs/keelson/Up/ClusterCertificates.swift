@@ -61,6 +61,8 @@ struct ClusterCertificates {
   static let serviceAccounts = "service-accounts"
   /// Who may ask agents: the CN that kubeadm gives API servers.
   static let agentClient = "kube-apiserver-kubelet-client"
+  /// A cluster without nodes gets one certificate for the port that so many hollow ones share.
+  private static let hollowNodesMax = 1000
 
   /// The API servers' side: a CA for their port, one for the agents' ports, the key of tokens.
   private func makeForAPI(_ plan: ClusterPlan) throws(Failure) -> Int {
@@ -75,6 +77,13 @@ struct ClusterCertificates {
     }
     let administrator = profile("kubernetes-admin", ["system:masters"], .client)
     made += try issue("api/kubernetes-admin", administrator, by: clients)
+    let controllers = profile("system:kube-controller-manager", [], .client)
+    made += try issue("api/controller-manager", controllers, by: clients)
+    if plan.nodes.isEmpty {
+      var hollow = profile("hollow", [], .server)
+      hollow.hostNames = (1...Self.hollowNodesMax).map { "hollow-\($0)" }
+      made += try issue("agents/hollow", hollow, by: agents)
+    }
     for node in plan.nodes {
       var own = profile(node, [], .server)
       // API servers ask for the node by name, wherever its agent listens.

@@ -126,10 +126,14 @@ struct ClusterCommands {
       ]
     switch component.role {
     case .controllerManager:
-      return flags + [
+      let wishes = plan.controllerFlags.map { "--\($0)=\($1)" }.sorted()
+      return flags + wishes + [
         "--root-ca-file", folder.certificate("api-ca"),
         "--client-ca-file", folder.certificate("api-ca"),
         "--api-servers", apiServers(at: outerHost),
+        "--master", apiServers(at: Self.loopback), "--api-cacert", folder.certificate("api-ca"),
+        "--api-cert", folder.certificate("api/controller-manager"),
+        "--api-key", folder.key("api/controller-manager"),
       ] + (network == nil ? [] : ["--kube-dns-service"])
     case .scheduler: return flags
     }

@@ -12,6 +12,8 @@ struct ClusterPlan: Hashable, Sendable {
   var apiServers: [ClusterAPIServer] = []
   var nodeSettings = NodeSettings()
   var network = NetworkPlan()
+  /// The user's own flags of the controller managers: values by name.
+  var controllerFlags: [String: String] = [:]
 
   struct Member: Hashable, Sendable {
     var name: String
@@ -89,6 +91,8 @@ struct ClusterPlan: Hashable, Sendable {
       "components": .array(components.map(\.json)),
       "apiServers": .array(apiServers.map(\.json)),
       "nodeSettings": nodeSettings.json, "network": network.json,
+      "controllerFlags": .object(
+        JSONObject(controllerFlags.sorted(by: <).map { .init(name: $0, value: .string($1)) })),
     ]
     return Bytes(value.text(.indented) + "\n")
   }
@@ -127,6 +131,9 @@ struct ClusterPlan: Hashable, Sendable {
     if let stored = value["network"] {
       guard let network = NetworkPlan(stored) else { throw .invalid(field: "network") }
       self.network = network
+    }
+    for flag in value["controllerFlags"]?.object?.members ?? [] {
+      controllerFlags[flag.name] = flag.value.string
     }
     for element in value["components"]?.array ?? [] {
       guard let component = ClusterComponent(element) else { throw .invalid(field: "components") }

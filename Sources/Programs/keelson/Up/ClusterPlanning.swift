@@ -19,6 +19,7 @@ struct ClusterPlanning {
     try addComponents(to: &plan)
     try addAPIServers(to: &plan)
     wishes.apply(to: &plan.nodeSettings)
+    plan.controllerFlags.merge(wishes.controllerFlags) { _, wished in wished }
     settleRuntime(&plan.nodeSettings.runtime, isOpen: earlier == nil && wishes.runtime == nil)
     var recorded = earlier
     let network = NetworkPlanning(folder: folder, wishes: wishes, earlier: earlier, steps: steps)

@@ -101,10 +101,13 @@ struct ClusterStart {
 
   // MARK: - Running
 
-  /// Ends the processes whose flags change with the settings of the nodes or the network. The
-  /// supervisor starts them again, and pods go on meanwhile.
+  /// Ends the processes whose flags change with the user's settings. The supervisor
+  /// starts them again, and pods go on meanwhile.
   private func endOutdated(from earlier: ClusterPlan, to plan: ClusterPlan) throws {
-    guard earlier.nodeSettings != plan.nodeSettings || earlier.network != plan.network else {
+    guard
+      earlier.nodeSettings != plan.nodeSettings || earlier.network != plan.network
+        || earlier.controllerFlags != plan.controllerFlags
+    else {
       return
     }
     let processes = try ClusterProcesses(folder: folder)

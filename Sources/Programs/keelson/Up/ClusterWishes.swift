@@ -10,6 +10,7 @@ struct ClusterWishes {
   let runtime: RuntimeClass?
   let clusterRange: IPv4Range?
   let agentFlags: [String]?
+  let controllerFlags: [String: String]
   let network: NetworkWishes
 
   /// Flags of the agent that `up`, `down`, `status` and `image` count on.
@@ -36,6 +37,7 @@ struct ClusterWishes {
     flags.declare(
       "agent-flag", .repeated,
       help: "NAME=VALUE, a flag for every agent; kept until others are given, or an empty one")
+    AutoscalerFlags.declare(in: &flags)
   }
 
   init(_ values: FlagValues) throws {
@@ -49,6 +51,7 @@ struct ClusterWishes {
       ? try values.range("cluster-cidr", prefixLengthMax: NodeSettings.prefixLengthMax) : nil
     agentFlags =
       values.isGiven("agent-flag") ? try Self.agentFlags(values.repeated("agent-flag")) : nil
+    controllerFlags = try AutoscalerFlags.given(values)
     network = try NetworkWishes(values)
     if let members, ![1, 3, 5].contains(members) {
       throw BadFlag("--members: 1, 3 or 5; an even number survives no more losses")

@@ -1,0 +1,126 @@
+import Base
+import JSON
+public import Objects
+public import Registry
+
+/// Sets the replicas of each HorizontalPodAutoscaler's target by how much its pods use.
+///
+///     a period is over, or the spec is new --> ask for usage --> decide and write --> wait
+///
+/// Usage is in no view, so this reconciler alone goes by the clock. Changes of pods and targets
+/// wait for the next period.
+public struct AutoscalerReconciler: Reconciler {
+  public let name = "horizontal-pod-autoscaler"
+  public let eventSource = "horizontal-pod-autoscaler"
+  public let electsLeader = true
+  public let collections: [Collection]
+  private let settings: AutoscalerSettings
+
+  /// The leader keeps this for each autoscaler.
+  private struct Memory: Sendable {
+    let uid: String
+    var decided: (at: WallTime, spec: JSONValue?)?
+    var history: (target: String, past: ScalingHistory)?
+    var warnings: [AutoscalerFailure] = []
+  }
+
+  /// It scales those of Deployment, ReplicaSet, ReplicationController and StatefulSet that are among
+  /// `kinds`.
+  public init(_ settings: AutoscalerSettings = AutoscalerSettings(), kinds: [Kind] = Kind.all) {
+    self.settings = settings
+    collections = ([.horizontalPodAutoscaler, .pod] + ScaleTarget.kinds.filter(kinds.contains))
+      .map(Collection.objects)
+  }
+
+  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    guard let key = (new ?? old)?.objectKey, key.kind == .horizontalPodAutoscaler else { return [] }
+    return [.object(key)]
+  }
+
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+    guard let autoscaler = autoscaler(at: key, in: view),
+      let spec = AutoscalerSpec(autoscaler, settings)
+    else {
+      context.memory = nil
+      return .nothing
+    }
+    var memory = Memory(uid: autoscaler.meta.uid)
+    if let kept = context.memory as? Memory, kept.uid == memory.uid { memory = kept }
+    if let last = memory.decided, last.spec == autoscaler.json["spec"],
+      last.at.isWithin(settings.syncPeriod, before: context.now)
+    {
+      return Plan(lookAgain: settings.syncPeriod - last.at.distance(to: context.now))
+    }
+    let target: ScaleTarget
+    do {
+      target = try ScaleTarget(of: autoscaler, in: view)
+    } catch {
+      // A target that was made just before its autoscaler may still be on its way into the view.
+      if view.reached < autoscaler.modRevision { return .waiting(for: autoscaler.modRevision) }
+      var report = AutoscalerReport(autoscaler, at: context.now)
+      report.stateUnable(to: "get the target's current scale", error)
+      report.warnings = [error]
+      return conclude(report.steps(told: memory.warnings), report, memory, &context)
+    }
+    var decision = ScalingDecision(
+      spec: spec, settings: settings, target: target,
+      history: history(of: target, in: memory, context),
+      report: AutoscalerReport(autoscaler, at: context.now))
+    guard let usage = decision.needsUsage ? usage(of: target, context) : .measured([]) else {
+      return .asking(target.question)
+    }
+    let steps = decision.steps(by: usage, in: view, told: memory.warnings)
+    memory.history = (target.object.meta.uid, decision.history)
+    return conclude(steps, decision.report, memory, &context)
+  }
+
+  public func explain(
+    _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
+  ) -> Plan {
+    guard let autoscaler = autoscaler(at: key, in: view) else { return .nothing }
+    var report = AutoscalerReport(autoscaler, at: context.now)
+    report.stateUnable(
+      to: "update the target scale", AutoscalerFailure("FailedUpdateScale", "\(rejection)"))
+    guard var step = report.steps(told: []).first else { return .nothing }
+    step.event = EventNote(
+      regarding: autoscaler, type: .warning, reason: "FailedRescale", message: "\(rejection)")
+    return Plan([step])
+  }
+
+  private func autoscaler(at key: WorkKey, in view: ClusterView) -> StoredObject? {
+    guard case .key(.object(let key)) = key, key.kind == .horizontalPodAutoscaler,
+      let autoscaler = view[key], !autoscaler.meta.isBeingDeleted
+    else { return nil }
+    return autoscaler
+  }
+
+  private func history(
+    of target: ScaleTarget, in memory: Memory, _ context: PlanContext
+  ) -> ScalingHistory {
+    #if PLANTED_BUGS
+      if context.plantedBug == .noStabilization {
+        return ScalingHistory(replicas: 0, at: context.now)
+      }
+    #endif
+    if let kept = memory.history, kept.target == target.object.meta.uid { return kept.past }
+    return ScalingHistory(replicas: target.replicas, at: context.now)
+  }
+
+  /// Nil unless the answer at hand is recent and about this target's pods.
+  private func usage(of target: ScaleTarget, _ context: PlanContext) -> UsageAnswer.Outcome? {
+    guard let answer = context.usage, answer.question == target.question,
+      answer.received.isWithin(settings.syncPeriod, before: context.now)
+    else { return nil }
+    return answer.outcome
+  }
+
+  private func conclude(
+    _ steps: [Step], _ report: AutoscalerReport, _ memory: consuming Memory,
+    _ context: inout PlanContext
+  ) -> Plan {
+    memory.decided = (context.now, report.autoscaler.json["spec"])
+    memory.warnings = report.warnings
+    context.memory = memory
+    return Plan(steps, lookAgain: settings.syncPeriod)
+  }
+}

@@ -1,0 +1,72 @@
+import Base
+import JSON
+import Objects
+import Registry
+
+/// Gathers the status and the warnings of one decision, and turns them into steps.
+struct AutoscalerReport {
+  let autoscaler: StoredObject
+  let now: WallTime
+  var status: JSONObject
+  var warnings: [AutoscalerFailure] = []
+
+  enum Condition: String {
+    case ableToScale = "AbleToScale"
+    case scalingActive = "ScalingActive"
+    case scalingLimited = "ScalingLimited"
+  }
+
+  init(_ autoscaler: StoredObject, at now: WallTime) {
+    self.autoscaler = autoscaler
+    self.now = now
+    status = autoscaler.json["status"]?.object ?? JSONObject()
+  }
+
+  mutating func state(_ type: Condition, _ isTrue: Bool, _ reason: String, _ message: String) {
+    var conditions = Conditions(.object(status))
+    conditions.state(.init(type.rawValue, isTrue ? "True" : "False", reason, message), at: now)
+    status["conditions"] = .array(conditions.list)
+  }
+
+  /// `deed` completes "the HPA controller was unable to".
+  mutating func stateUnable(to deed: String, _ failure: AutoscalerFailure) {
+    state(
+      .ableToScale, false, failure.reason,
+      "the HPA controller was unable to \(deed): \(failure.message)")
+  }
+
+  /// Writes the status if it has changed. Warnings become events unless they were `told` before.
+  func steps(told: [AutoscalerFailure]) -> [Step] {
+    let isChanged = autoscaler.json["status"]?.object != status
+    return (isChanged ? [Step([update])] : []) + events(told: told)
+  }
+
+  /// Writes the target, the status and the event at once, so that none is seen without the others.
+  func steps(
+    scaling target: ScaleTarget, to replicas: Int64, because reason: String,
+    told: [AutoscalerFailure]
+  ) -> [Step] {
+    let event = EventNote(
+      regarding: autoscaler, reason: "SuccessfulRescale",
+      message: "New size: \(replicas); reason: \(reason)")
+    // It comes last: a plan that fails forgets its history, and a change must not be forgotten.
+    return events(told: told) + [
+      Step([target.scaling(to: replicas), update], guards: [.unchanged(autoscaler)], event: event)
+    ]
+  }
+
+  private var update: Intent {
+    var json = autoscaler.json
+    json["status"] = .object(status)
+    return .updateStatus(from: autoscaler, to: json)
+  }
+
+  private func events(told: [AutoscalerFailure]) -> [Step] {
+    warnings.filter { !told.contains($0) }.map {
+      Step(
+        [],
+        event: EventNote(
+          regarding: autoscaler, type: .warning, reason: $0.reason, message: $0.message))
+    }
+  }
+}

@@ -1,0 +1,69 @@
+import JSON
+import Objects
+
+/// The spec of a HorizontalPodAutoscaler (autoscaling/v2), but for its target.
+struct AutoscalerSpec {
+  let minReplicas: Int64
+  let maxReplicas: Int64
+  let metrics: [JSONValue]
+  /// Without `behavior`, Kubernetes follows older rules than the defaults of `behavior`.
+  let hasBehavior: Bool
+  let up: ScalingRules
+  let down: ScalingRules
+
+  /// Nil for bounds that make no sense.
+  init?(_ autoscaler: StoredObject, _ settings: AutoscalerSettings) {
+    guard let spec = autoscaler.json["spec"] else { return nil }
+    minReplicas = max(1, spec.count("minReplicas") ?? 1)
+    maxReplicas = spec.count("maxReplicas") ?? 0
+    guard minReplicas <= maxReplicas else { return nil }
+    metrics = spec["metrics"]?.array ?? []
+    let behavior = spec["behavior"]?.object
+    hasBehavior = behavior != nil
+    up = ScalingRules(behavior?["scaleUp"], window: .zero, tolerance: settings.tolerance)
+    down = ScalingRules(
+      behavior?["scaleDown"], window: settings.downscaleStabilization, tolerance: settings.tolerance
+    )
+  }
+
+  /// Whether the ratio of usage to its target is near enough to 1.
+  func tolerates(_ ratio: Double) -> Bool {
+    1 - down.tolerance <= ratio && ratio <= 1 + up.tolerance
+  }
+}
+
+/// The behaviour in one direction.
+struct ScalingRules {
+  let window: Duration
+  let tolerance: Double
+  private let policies: [JSONValue]
+  private let selection: String
+
+  enum Direction { case up, down }
+
+  /// `window` and `tolerance` hold where the rules name none.
+  init(_ json: JSONValue?, window: Duration, tolerance: Double) {
+    self.window = json?.count("stabilizationWindowSeconds").map(Duration.seconds) ?? window
+    self.tolerance =
+      Quantity(json: json?["tolerance"]).map { Double($0.nanoValue) / 1e9 } ?? tolerance
+    policies = json?["policies"]?.array ?? []
+    selection = json?["selectPolicy"]?.string ?? "Max"
+  }
+
+  /// Returns how many replicas the policies allow to be added or removed now. `past` tells the
+  /// number of replicas some time ago.
+  func allowance(_ direction: Direction, from current: Int64, past: (Duration) -> Int64) -> Int64 {
+    let allowances = policies.map { policy in
+      let start = past(.seconds(policy.count("periodSeconds") ?? 0))
+      let value = policy.count("value") ?? 0
+      let change = policy["type"]?.string == "Percent" ? (start * value + 99) / 100 : value
+      let spent = direction == .up ? current - start : start - current
+      return max(0, change - spent)
+    }
+    switch selection {
+    case "Disabled": return 0
+    case "Min": return allowances.min() ?? 0
+    default: return allowances.max() ?? 0
+    }
+  }
+}

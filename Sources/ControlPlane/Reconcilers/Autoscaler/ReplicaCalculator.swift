@@ -1,0 +1,153 @@
+import Base
+import JSON
+import Objects
+import Registry
+
+/// Finds the number of replicas at which a metric would meet its target: the number of pods times
+/// the ratio of usage to target, rounded up. Pods whose usage is not known always count against a
+/// change (Kubernetes' documentation, "Horizontal Pod Autoscaling", "Algorithm details").
+struct ReplicaCalculator {
+  let spec: AutoscalerSpec
+  let settings: AutoscalerSettings
+  let current: Int64
+  let pods: [StoredObject]
+  let usage: UsageAnswer.Outcome
+  let now: WallTime
+
+  struct Proposal {
+    let replicas: Int64
+    let title: String
+    let status: JSONValue
+  }
+
+  /// The sums over a group of pods, in thousandths.
+  private struct Load {
+    var pods: Int128 = 0
+    var used: Int128 = 0
+    var requested: Int128 = 0
+
+    var average: Int64 { Int64(clamping: used / max(1, pods)) }
+    var utilization: Int64 { Int64(Int32(clamping: used * 100 / max(1, requested))) }
+
+    mutating func add(_ other: Load) {
+      pods += other.pods
+      used += other.used
+      requested += other.requested
+    }
+
+    func ratio(to target: ResourceMetric.Target) -> Double {
+      switch target {
+      case .utilization(let percent): Double(utilization) / Double(percent)
+      case .average(let milli): Double(average) / Double(milli)
+      }
+    }
+
+    /// Whole numbers keep an exact fit from being rounded up.
+    func replicas(for target: ResourceMetric.Target) -> Int64 {
+      let (level, aim) =
+        switch target {
+        case .utilization(let percent): (Int128(utilization), Int128(percent))
+        case .average(let milli): (Int128(average), Int128(milli))
+        }
+      return Int64(Int32(clamping: (level * pods + aim - 1) / aim))
+    }
+
+    /// The same pods, had they used all that they request, and at least their target.
+    func busy(for target: ResourceMetric.Target) -> Load {
+      let used =
+        switch target {
+        case .utilization(let percent): requested * Int128(max(100, percent)) / 100
+        case .average(let milli): pods * Int128(milli)
+        }
+      return Load(pods: pods, used: used, requested: requested)
+    }
+  }
+
+  /// Only the pods that are ready and measured have a usage here.
+  private struct Census {
+    var ready = Load()
+    var unready = Load()
+    var missing = Load()
+  }
+
+  func proposal(for metric: ResourceMetric) throws(AutoscalerFailure) -> Proposal {
+    let census = try census(for: metric)
+    guard census.ready.pods > 0 else {
+      throw metric.failure("did not receive metrics for targeted pods (pods might be unready)")
+    }
+    if case .utilization = metric.target, census.ready.requested == 0 {
+      throw metric.failure("no metrics returned matched known pods")
+    }
+    return Proposal(
+      replicas: replicas(census, for: metric.target), title: metric.title,
+      status: metric.status(
+        averageMilli: census.ready.average, utilization: census.ready.utilization))
+  }
+
+  private func replicas(_ census: Census, for target: ResourceMetric.Target) -> Int64 {
+    let measured = census.ready.ratio(to: target)
+    var load = census.ready
+    if measured > 1 {
+      load.add(census.missing)
+      load.add(census.unready)
+    } else if measured < 1 {
+      load.add(census.missing.busy(for: target))
+    }
+    let ratio = load.ratio(to: target)
+    guard !spec.tolerates(ratio), (ratio > 1) == (measured > 1) else { return current }
+    let replicas = load.replicas(for: target)
+    guard load.pods > census.ready.pods else { return replicas }
+    // There may be more or fewer pods than replicas, and a guess must not turn the direction.
+    return ratio > 1 ? max(current, replicas) : min(current, replicas)
+  }
+
+  private func census(for metric: ResourceMetric) throws(AutoscalerFailure) -> Census {
+    let measured = try measured(for: metric)
+    guard !pods.isEmpty else {
+      throw metric.failure("no pods returned by selector while calculating replica count")
+    }
+    var census = Census()
+    for pod in pods where !pod.meta.isBeingDeleted && pod.pod?.phase != .failed {
+      var load = Load(pods: 1)
+      if case .utilization = metric.target { load.requested = try metric.request(of: pod) }
+      if pod.pod?.phase == .pending {
+        census.unready.add(load)
+      } else if let usage = measured[pod.meta.uid], let amount = metric.amount(of: usage) {
+        if metric.resource == "cpu", isWarmingUp(pod, during: usage.window) {
+          census.unready.add(load)
+        } else {
+          load.used = amount
+          census.ready.add(load)
+        }
+      } else {
+        census.missing.add(load)
+      }
+    }
+    return census
+  }
+
+  /// Returns the pods' usage by their uids.
+  private func measured(for metric: ResourceMetric) throws(AutoscalerFailure) -> [String: PodUsage]
+  {
+    let cause: String
+    switch usage {
+    case .failed(let reason): cause = "unable to fetch metrics from resource metrics API: \(reason)"
+    case .measured([]): cause = "no metrics returned from resource metrics API"
+    case .measured(let pods): return Dictionary(pods.map { ($0.uid, $0) }) { first, _ in first }
+    }
+    throw metric.failure("unable to get metrics for resource \(metric.resource): \(cause)")
+  }
+
+  /// A program that starts is often busy for reasons that more replicas would not relieve.
+  private func isWarmingUp(_ pod: StoredObject, during window: UsageWindow) -> Bool {
+    let status = pod.json["status"]
+    guard let ready = Conditions(status)["Ready"], let changed = pod.pod?.readySince,
+      let started = status?["startTime"]?.string.flatMap(WallTime.init(rfc3339:))
+    else { return true }
+    let isUnready = ready["status"] == "False"
+    guard started.distance(to: now) < settings.cpuInitializationPeriod else {
+      return isUnready && started.distance(to: changed) < settings.initialReadinessDelay
+    }
+    return isUnready || changed.distance(to: window.end) < window.length
+  }
+}

@@ -1,0 +1,58 @@
+import JSON
+import Objects
+import Registry
+
+/// The workload whose replicas an autoscaler sets.
+struct ScaleTarget {
+  let object: StoredObject
+  let replicas: Int64
+  let selector: LabelSelector
+
+  static let kinds: [Kind] = [.deployment, .replicaSet, .replicationController, .statefulSet]
+
+  init(of autoscaler: StoredObject, in view: ClusterView) throws(AutoscalerFailure) {
+    let reference = autoscaler.json["spec"]?["scaleTargetRef"]
+    let (kindName, name) = (reference?["kind"]?.string ?? "", reference?["name"]?.string ?? "")
+    let group = (reference?["apiVersion"]?.string ?? "").split(separator: "/").dropLast().joined()
+    guard let kind = Self.kinds.first(where: { $0.name == kindName && $0.group == group }) else {
+      throw AutoscalerFailure(
+        "FailedGetScale", "no matches for kind \"\(kindName)\" in group \"\(group)\"")
+    }
+    guard let object = view[ObjectKey(kind, namespace: autoscaler.meta.namespace, name: name)]
+    else {
+      let resource = "\(kind.plural)/scale" + (group.isEmpty ? "" : ".\(group)")
+      throw AutoscalerFailure("FailedGetScale", "\(resource) \"\(name)\" not found")
+    }
+    guard let selector = LabelSelector(ofWorkload: object) else {
+      throw AutoscalerFailure("FailedGetScale", "\(kindName) \"\(name)\" has no valid selector")
+    }
+    self.object = object
+    self.selector = selector
+    replicas = object.json["spec"]?.count("replicas") ?? 1
+  }
+
+  var question: UsageQuestion {
+    UsageQuestion(namespace: object.meta.namespace, selector: selector)
+  }
+
+  func pods(in view: ClusterView) -> [StoredObject] {
+    view.objects(.pod, in: object.meta.namespace).filter { selector.matches($0.meta.labels) }
+  }
+
+  /// Returns the autoscalers that go by one of these pods. More than one would fight each other.
+  func autoscalers(of pods: [StoredObject], in view: ClusterView) -> [StoredObject] {
+    let labels = Set(pods.map(\.meta.labels))
+    return view.objects(.horizontalPodAutoscaler, in: object.meta.namespace).filter { other in
+      guard !other.meta.isBeingDeleted,
+        case .success(let target) = Result(catching: { try ScaleTarget(of: other, in: view) })
+      else { return false }
+      return labels.contains(where: target.selector.matches)
+    }
+  }
+
+  func scaling(to replicas: Int64) -> Intent {
+    var json = object.json
+    json.edit("spec") { $0["replicas"] = .number(replicas) }
+    return .update(from: object, to: json)
+  }
+}

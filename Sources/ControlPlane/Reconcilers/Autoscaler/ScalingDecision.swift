@@ -1,0 +1,165 @@
+import Base
+import JSON
+import Objects
+import Registry
+
+/// One decision of an autoscaler. Reasons and texts are those of Kubernetes.
+///
+///     each metric proposes --> the highest --> stabilization --> rate and bounds --> size
+struct ScalingDecision {
+  let spec: AutoscalerSpec
+  let settings: AutoscalerSettings
+  let target: ScaleTarget
+  var history: ScalingHistory
+  var report: AutoscalerReport
+
+  private typealias Size = (replicas: Int64, reason: String)
+
+  private var current: Int64 { target.replicas }
+
+  /// A target outside of the bounds is dealt with whatever its pods use.
+  var needsUsage: Bool { (spec.minReplicas...spec.maxReplicas).contains(current) }
+
+  /// `told` are the warnings that are events already.
+  mutating func steps(
+    by usage: UsageAnswer.Outcome, in view: ClusterView, told: [AutoscalerFailure]
+  ) -> [Step] {
+    report.state(
+      .ableToScale, true, "SucceededGetScale",
+      "the HPA controller was able to get the target's current scale")
+    report.status.setCount("currentReplicas", current)
+    report.status["currentMetrics"] = .null
+    guard let size = needsUsage ? size(by: usage, in: view) : sizeWithinBounds() else {
+      return report.steps(told: told)
+    }
+    report.status["desiredReplicas"] = .number(size.replicas)
+    guard size.replicas != current else { return report.steps(told: told) }
+    history.record(change: size.replicas - current, at: report.now)
+    report.status["lastScaleTime"] = .string(report.now.rfc3339)
+    report.state(
+      .ableToScale, true, "SucceededRescale",
+      "the HPA controller was able to update the target scale to \(size.replicas)")
+    return report.steps(scaling: target, to: size.replicas, because: size.reason, told: told)
+  }
+
+  private mutating func sizeWithinBounds() -> Size {
+    guard current > 0 else {
+      report.state(
+        .scalingActive, false, "ScalingDisabled",
+        "scaling is disabled since the replica count of the target is zero")
+      return (0, "")
+    }
+    return current > spec.maxReplicas
+      ? (spec.maxReplicas, "Current number of replicas above Spec.MaxReplicas")
+      : (spec.minReplicas, "Current number of replicas below Spec.MinReplicas")
+  }
+
+  /// Nil where the metrics allow no decision.
+  private mutating func size(by usage: UsageAnswer.Outcome, in view: ClusterView) -> Size? {
+    let pods = target.pods(in: view)
+    guard isAlone(among: target.autoscalers(of: pods, in: view)) else { return nil }
+    let calculator = ReplicaCalculator(
+      spec: spec, settings: settings, current: current, pods: pods, usage: usage, now: report.now)
+    guard let proposal = highestProposal(of: calculator) else { return nil }
+    report.state(
+      .scalingActive, true, "ValidMetricFound",
+      "the HPA was able to successfully calculate a replica count from \(proposal.title)")
+    let replicas = limited(stabilized(proposal.replicas))
+    return (
+      replicas, replicas > current ? "\(proposal.title) above target" : "All metrics below target"
+    )
+  }
+
+  private mutating func isAlone(among autoscalers: [StoredObject]) -> Bool {
+    guard autoscalers.count > 1 else { return true }
+    let names = autoscalers.map { "\($0.meta.namespace)/\($0.meta.name)" }.joined(separator: " ")
+    let message = "pods by selector \(target.selector) are controlled by multiple HPAs: [\(names)]"
+    report.state(.scalingActive, false, "AmbiguousSelector", message)
+    report.warnings += ["AmbiguousSelector", "FailedComputeMetricsReplicas"].map {
+      AutoscalerFailure($0, message)
+    }
+    return false
+  }
+
+  private mutating func highestProposal(
+    of calculator: ReplicaCalculator
+  ) -> ReplicaCalculator.Proposal? {
+    var highest: ReplicaCalculator.Proposal?
+    var statuses: [JSONValue] = []
+    var failures: [(metric: JSONValue, failure: AutoscalerFailure)] = []
+    for metric in spec.metrics {
+      do {
+        let proposal = try calculator.proposal(for: try ResourceMetric(metric))
+        if proposal.replicas > highest?.replicas ?? -1 { highest = proposal }
+        statuses.append(proposal.status)
+      } catch {
+        failures.append((metric, error))
+        statuses.append(["type": ""])
+      }
+    }
+    report.status["currentMetrics"] = .array(statuses)
+    report.warnings += failures.map(\.failure)
+    // The metric that failed may be the one that needs the replicas, so the others only add some.
+    guard let (metric, first) = failures.first, highest?.replicas ?? -1 < current else {
+      return highest
+    }
+    report.state(
+      .scalingActive, false, first.reason,
+      "the HPA was unable to compute the replica count: \(first.message)")
+    report.warnings.append(
+      AutoscalerFailure(
+        "FailedComputeMetricsReplicas",
+        "invalid metrics (\(failures.count) invalid out of \(statuses.count)), first error is: "
+          + "failed to get \(Self.subject(of: metric)) metric value: \(first.message)"))
+    return nil
+  }
+
+  private static func subject(of metric: JSONValue) -> String {
+    if let name = metric["resource"]?["name"]?.string { return "\(name) resource" }
+    if let name = metric["containerResource"]?["container"]?.string { return "\(name) container" }
+    return metric["type"]?.string?.lowercased() ?? ""
+  }
+
+  private mutating func stabilized(_ proposed: Int64) -> Int64 {
+    let replicas = history.stabilize(proposed, from: current, by: spec, at: report.now)
+    let (reason, message) =
+      if replicas == proposed {
+        ("ReadyForNewScale", "recommended size matches current size")
+      } else if replicas > proposed {
+        (
+          "ScaleDownStabilized",
+          "recent recommendations were higher than current one, applying the highest recent "
+            + "recommendation"
+        )
+      } else {
+        (
+          "ScaleUpStabilized",
+          "recent recommendations were lower than current one, applying the lowest recent "
+            + "recommendation"
+        )
+      }
+    report.state(.ableToScale, true, reason, message)
+    return replicas
+  }
+
+  private mutating func limited(_ wanted: Int64) -> Int64 {
+    let reach = history.reach(from: current, by: spec, at: report.now)
+      .clamped(to: spec.minReplicas...spec.maxReplicas)
+    let replicas = min(max(wanted, reach.lowerBound), reach.upperBound)
+    guard replicas != wanted else {
+      report.state(
+        .scalingLimited, false, "DesiredWithinRange",
+        "the desired count is within the acceptable range")
+      return replicas
+    }
+    let (reason, excess) =
+      switch (wanted > replicas, replicas) {
+      case (true, spec.maxReplicas): ("TooManyReplicas", "more than the maximum replica count")
+      case (true, _): ("ScaleUpLimit", "increasing faster than the maximum scale rate")
+      case (false, spec.minReplicas): ("TooFewReplicas", "less than the minimum replica count")
+      case (false, _): ("ScaleDownLimit", "decreasing faster than the maximum scale rate")
+      }
+    report.state(.scalingLimited, true, reason, "the desired replica count is \(excess)")
+    return replicas
+  }
+}

@@ -1,0 +1,58 @@
+import Base
+
+/// The recent recommendations and changes of one autoscaler. It lives in the leader's memory.
+struct ScalingHistory: Sendable {
+  /// Each size with the last time at which it was recommended.
+  private var recommendations: [(time: WallTime, replicas: Int64)]
+  private var changes: [(time: WallTime, by: Int64)] = []
+
+  /// Validation allows no longer period of a policy.
+  private static let periodMax = Duration.seconds(1800)
+
+  /// The past is not known, so the present size counts as recommended: a new leader lets a whole
+  /// window pass before it scales down.
+  init(replicas: Int64, at now: WallTime) {
+    recommendations = [(now, replicas)]
+  }
+
+  /// Records a recommendation, and returns the size that those within the windows agree on.
+  mutating func stabilize(
+    _ replicas: Int64, from current: Int64, by spec: AutoscalerSpec, at now: WallTime
+  ) -> Int64 {
+    func recent(_ window: Duration) -> [Int64] {
+      recommendations.filter { $0.time.isWithin(window, before: now) }.map(\.replicas)
+    }
+    let lowest = recent(spec.up.window).reduce(replicas, min)
+    let highest = recent(spec.down.window).reduce(replicas, max)
+    let longest = max(spec.up.window, spec.down.window)
+    recommendations.removeAll { $0.replicas == replicas || !$0.time.isWithin(longest, before: now) }
+    recommendations.append((now, replicas))
+    return spec.hasBehavior ? min(max(current, lowest), highest) : highest
+  }
+
+  mutating func record(change: Int64, at now: WallTime) {
+    changes.removeAll { !$0.time.isWithin(Self.periodMax, before: now) }
+    changes.append((now, change))
+  }
+
+  /// Returns the sizes that may be reached now without scaling faster than allowed.
+  func reach(from current: Int64, by spec: AutoscalerSpec, at now: WallTime) -> ClosedRange<Int64> {
+    guard spec.hasBehavior else { return 0...max(2 * current, 4) }
+    func past(_ period: Duration) -> Int64 {
+      let change = changes.filter { $0.time.isWithin(period, before: now) }.map(\.by).reduce(0, +)
+      return Int64(Int32(clamping: max(0, current - change)))
+    }
+    let fewer = spec.down.allowance(.down, from: current, past: past)
+    let more = spec.up.allowance(.up, from: current, past: past)
+    return (current - fewer)...(current + more)
+  }
+}
+
+extension WallTime {
+  func distance(to later: WallTime) -> Duration { .milliseconds(later.milliseconds - milliseconds) }
+
+  /// A clock that is set far back makes a time as old as one that is set forward.
+  func isWithin(_ span: Duration, before now: WallTime) -> Bool {
+    max(distance(to: now), now.distance(to: self)) < span
+  }
+}
