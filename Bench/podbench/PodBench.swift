@@ -31,8 +31,8 @@ enum PodBench {
       let model = try await cluster.start(1)[0]
       let runc = try RuncAlone(like: model, in: folder + "/alone")
       let starts = StartTimes(cluster: cluster, runc: runc)
-      if plan.inARow > 0 { try await starts.measure(rounds: plan.inARow, of: 1) }
-      if plan.atOnce > 0 { try await starts.measure(rounds: plan.rounds, of: plan.atOnce) }
+      if plan.inARow > 0 { try await starts.measure(inARow: plan.inARow) }
+      if plan.atOnce > 0 { try await starts.measure(atOnce: plan.atOnce, trials: plan.rounds) }
       let costs = RunningCosts(cluster: cluster, runc: runc, window: plan.window)
       if plan.probed > 0 { try await costs.measureProbes(pods: plan.probed) }
       if plan.idle > 0 { try await costs.measureIdle(pods: plan.idle) }
@@ -82,7 +82,7 @@ struct BenchPlan: Sendable {
     flags.declare("members", .integer, default: "3", help: "of the store")
     flags.declare("in-a-row", .integer, default: "20", help: "pods started one by one; 0: none")
     flags.declare("at-once", .integer, default: "8", help: "pods started together; 0: none")
-    flags.declare("rounds", .integer, default: "3", help: "how often pods are started together")
+    flags.declare("rounds", .integer, default: "10", help: "how often pods are started together")
     flags.declare("idle", .integer, default: "110", help: "pods that do nothing; 0: none")
     flags.declare("probed", .integer, default: "10", help: "pods probed each second; 0: none")
     flags.declare("window", .duration, default: "30s", help: "how long CPU time is counted")

@@ -16,26 +16,45 @@ struct StartTimes {
   ]
   private static let allowance = Duration.milliseconds(30)
 
-  /// Starts `count` pods together, and the next ones when these are Ready.
-  func measure(rounds: Int, of count: Int) async throws {
-    let before = try await startAlone(rounds: rounds, of: count)
+  /// Starts pods one by one, each when the one before it is Ready.
+  func measure(inARow count: Int) async throws {
+    say("\n\(count) pods in a row")
+    try await measure(trials: 1, rounds: count, of: 1)
+  }
+
+  /// Starts pods together, and repeats that on the emptied node.
+  func measure(atOnce count: Int, trials: Int) async throws {
+    say("\n\(count) pods at once, \(trials) times")
+    try await measure(trials: trials, rounds: 1, of: count)
+  }
+
+  /// The speed of a shared machine drifts, so runc is measured before and after each trial. It
+  /// never runs beside a trial's pods, whose mounts would slow it down.
+  private func measure(trials: Int, rounds: Int, of count: Int) async throws {
+    var alone = try await startAlone(rounds: rounds, of: count)
     var pods: [StartedPod] = []
     var ends: [String: [Duration]] = [:]
-    for _ in 0..<rounds {
-      let began = try fileClock()
-      for pod in try await cluster.start(count) {
-        pods.append(pod)
-        for (stage, file) in Self.stages {
-          let written = try Files.status("\(pod.folder)/\(file)", followLinks: false)
-          ends[stage, default: []].append(.nanoseconds(written.modifiedNanoseconds - began))
-        }
+    for _ in 0..<trials {
+      try await cluster.settle()
+      for _ in 0..<rounds { pods += try await start(count, noting: &ends) }
+      try await cluster.remove(pods.suffix(rounds * count))
+      alone += try await startAlone(rounds: rounds, of: count)
+    }
+    show(pods, ends, beside: alone)
+  }
+
+  private func start(
+    _ count: Int, noting ends: inout [String: [Duration]]
+  ) async throws -> [StartedPod] {
+    let began = try fileClock()
+    let pods = try await cluster.start(count)
+    for pod in pods {
+      for (stage, file) in Self.stages {
+        let written = try Files.status("\(pod.folder)/\(file)", followLinks: false)
+        ends[stage, default: []].append(.nanoseconds(written.modifiedNanoseconds - began))
       }
     }
-    try await cluster.remove(pods)
-    // The speed of a shared machine drifts, so runc is measured on both sides of the pods.
-    let after = try await startAlone(rounds: rounds, of: count)
-    say(count == 1 ? "\n\(rounds) pods in a row" : "\n\(count) pods at once, \(rounds) times")
-    show(pods, ends, beside: before + after)
+    return pods
   }
 
   private func startAlone(rounds: Int, of count: Int) async throws -> [Duration] {
