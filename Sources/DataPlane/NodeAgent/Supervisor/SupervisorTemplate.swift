@@ -16,8 +16,7 @@ public enum SupervisorTemplate {
   /// returns that pod's folder.
   public static func serve(podsFolder: String) throws(Errno) -> PodFolder? {
     let program = try Machine.executablePath()
-    // These fill tables at their first use, which every copy then finds filled.
-    _ = (try CgroupHome.discover(), ContainerSecurity(), Signal(stopSignal: ""))
+    StartRehearsal.run()
     while true {
       let uid = try StandardStream.input.read(messageBytesMax).text
       guard Pod.isValidUID(uid) else { return nil }

@@ -1,0 +1,46 @@
+import Base
+import Images
+import JSON
+import Linux
+import Node
+
+/// Goes through the decisions of a container's start without carrying any out.
+///
+/// Swift builds the description of a generic type when the type is first used. After a rehearsal in
+/// the `SupervisorTemplate`, supervisors find those descriptions ready, and share their memory.
+enum StartRehearsal {
+  static func run() {
+    var spec = ContainerSpec(
+      name: "main", arguments: ["true"], environment: [EnvironmentVariable("NAME", "value")])
+    spec.oci = OCIContainer(imageName: "image", image: LocalImage(id: "id"))
+    var sandbox = Sandbox(id: "id")
+    sandbox.mounts = [BindMount(source: "/source", target: "/target")]
+    var orders = PodOrders(generation: 1, containers: [ContainerOrder(spec: spec, attempt: 0)])
+    orders.sandbox = sandbox
+    do {
+      try supervise(PodOrders(decoding: orders.encoded))
+      try planBundle(of: spec, in: sandbox)
+    } catch {
+      // The real start will meet the same failure, and report it for its pod.
+    }
+  }
+
+  private static func supervise(_ orders: PodOrders) throws {
+    var supervision = PodSupervision(record: PodRecord())
+    var effects: [PodSupervision.Effect] = []
+    let moment = Moment(instant: Machine.now(), wall: Machine.wallTime())
+    supervision.step([.start(boot: "", found: [:]), .ordered(orders)], at: moment, into: &effects)
+    _ = try PodRecord(decoding: supervision.record.encoded)
+  }
+
+  private static func planBundle(of spec: ContainerSpec, in sandbox: Sandbox) throws {
+    let group = try ContainerCgroups(PodFolder("/rehearsal")).pod
+    let host = try ContainerHost.read(podGroup: group, withDevices: false)
+    var plan = BundlePlan(spec, in: sandbox, on: host)
+    plan.accounts = ImageAccounts(passwd: "root:x:0:0::/root:", group: "root:x:0:")
+    let process = try plan.process()
+    _ = (process.encoded, plan.configuration(process, root: "/", cgroup: "/").text())
+    _ = (Signal(stopSignal: ""), ContainerEnvironment(Machine.environment).assignments)
+    _ = try OCIRuntime.program()
+  }
+}
