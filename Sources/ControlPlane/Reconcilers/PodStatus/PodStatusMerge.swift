@@ -64,6 +64,11 @@ struct PodStatusMerge {
       if isNodeSilent, isOfReadiness, status == "True" { continue }
       // A node tells when containers began and ended, but not when a probe changed its verdict.
       if isOfReadiness, present != nil { wanted["lastTransitionTime"] = nil }
+      // A new pod is unready since its start. StatefulSets tell by this that it never served.
+      if isOfReadiness, present == nil, wanted["status"] == "False", report.pod?.hasEnded != true {
+        wanted["lastTransitionTime"] =
+          report.json["status"]?["startTime"] ?? pod.json["metadata"]?["creationTimestamp"]
+      }
       wanted["lastTransitionTime"] = transition(from: present, to: wanted)
       if let place {
         conditions[place] = .object(wanted)
