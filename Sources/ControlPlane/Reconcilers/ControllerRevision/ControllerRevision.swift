@@ -47,9 +47,11 @@ struct ControllerRevision {
       meta["ownerReferences"] = set.objectKey.map { [OwnerReference.controller(set, $0).json] }
     }
     // `kubectl rollout undo` sends the data as a strategic merge patch. To see whether there is
-    // anything to undo, it compares the bytes with a patch of its own, whose members are sorted.
+    // anything to undo, it compares the bytes with a patch of its own, whose members are sorted
+    // and which, since kubectl 1.34, lacks the empty `creationTimestamp`.
     var patch = template.object ?? JSONObject()
     patch["$patch"] = "replace"
+    patch.edit("metadata") { if $0["creationTimestamp"] == .null { $0["creationTimestamp"] = nil } }
     revision["data"] = ["spec": ["template": JSONValue.object(patch).sorted]]
     revision["revision"] = .number(number)
     return revision

@@ -11,7 +11,8 @@ protocol SetController: WorkloadController {
   /// Tells whether a pod whose labels match can belong to the set.
   func admits(_ pod: StoredObject, to set: StoredObject) -> Bool
   func decide(for set: RevisedSet, in view: ClusterView, context: inout PlanContext) -> SetDecision
-  /// Returns the event which says that the registry refused a step.
+  /// Returns the event which says that the registry refused a step. The controller watches Events,
+  /// so that the same is not said twice.
   func warning(of rejection: Rejection, for set: StoredObject) -> EventNote
 }
 
@@ -58,7 +59,8 @@ extension SetController {
     guard let owner = owner(at: key, in: view),
       let (revisions, pods) = custody(by: owner, in: view)
     else { return .nothing }
-    var steps = [Step([], event: warning(of: rejection, for: owner))]
+    let note = warning(of: rejection, for: owner)
+    var steps = note.isNews(in: view) ? [Step([], event: note)] : []
     let history = RevisionHistory(of: owner, revisions: revisions.owned)
     if let set = RevisedSet(owner, history: history, pods: pods.owned, now: context.now) {
       steps += report(decide(for: set, in: view, context: &context).status, of: owner)

@@ -87,13 +87,14 @@ struct DaemonRollout {
 
   /// Leaves one pod, or during a surge a ready old one beside a new one that is not yet available.
   private mutating func thinOut(_ pods: [SetPod]) {
-    guard case .surge = strategy, let new = pods.first(where: \.isUpdated) else {
-      for pod in pods.dropFirst() { delete(pod) }
-      return
+    guard var kept = pods.first(where: \.isReady) ?? pods.first else { return }
+    var bridge: SetPod?
+    if case .surge = strategy, let new = pods.first(where: \.isUpdated) {
+      kept = new
+      if !new.isAvailable { bridge = pods.first { !$0.isUpdated && $0.isReady } }
     }
-    let old = new.isAvailable ? nil : pods.first { !$0.isUpdated && $0.isReady }
-    for pod in pods where pod.object !== new.object && pod.object !== old?.object {
-      delete(pod, provided: [.unchanged(new.object)])
+    for pod in pods where pod.object !== kept.object && pod.object !== bridge?.object {
+      delete(pod, provided: [.unchanged(kept.object)])
     }
   }
 
@@ -110,21 +111,20 @@ struct DaemonRollout {
 
   /// An unavailable pod serves nobody, so it goes without waiting for the budget.
   private mutating func replace(downMax: Int) {
-    var down = census.sites.count { site in
-      site.fitness != .unfit
-        && !(site.pods.first(where: \.object.isActivePod)?.isAvailable ?? false)
-    }
-    for (_, pod) in outdated where !pod.isAvailable || down < downMax {
-      if pod.isAvailable { down += 1 }
-      delete(pod)
-    }
+    let down = census.sites.count { $0.fitness != .unfit && !$0.pods.contains(where: \.isHealthy) }
+    let outdated = outdated.map(\.pod)
+    for pod in outdated where !pod.isAvailable { delete(pod) }
+    for pod in outdated.filter(\.isAvailable).prefix(max(0, downMax - down)) { delete(pod) }
   }
 
+  /// An unavailable pod gets its successor without waiting for the budget.
   private mutating func surge(doubledMax: Int) {
-    var doubled = census.sites.count { $0.pods.count > 1 && $0.active.count > 1 }
-    for (site, pod) in outdated where site.fitness == .fit {
-      guard !pod.isAvailable || doubled < doubledMax else { continue }
-      if pod.isAvailable { doubled += 1 }
+    let outdated = outdated.filter { $0.site.fitness == .fit }
+    let urgent = outdated.filter { !$0.pod.isAvailable }
+    let doubled = urgent.count + census.sites.count { $0.pods.count > 1 && $0.active.count > 1 }
+    for (site, _) in urgent
+      + outdated.filter(\.pod.isAvailable).prefix(max(0, doubledMax - doubled))
+    {
       create(on: site)
     }
   }
@@ -140,7 +140,7 @@ struct DaemonRollout {
       named: ObjectNames.generated("\(set.object.meta.name)-", &random), on: site.node.meta.name,
       revision: set.head, annotations: backoff?.annotations ?? [:])
     var step = control.create(pod)
-    step.guards.append(.unchanged(site.node))
+    step.guards += ([site.node] + site.active.map(\.object)).map(Guard.unchanged)
     decision.steps.append(step)
   }
 

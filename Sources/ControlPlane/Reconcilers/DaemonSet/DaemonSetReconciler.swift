@@ -9,12 +9,13 @@ import Registry
 struct DaemonSetReconciler: SetController {
   let name = "daemonset"
   let kind = Kind.daemonSet
-  let watches: [Kind] = [.node]
+  let watches: [Kind] = [.event, .node]
 
   /// A change of a node concerns only the sets for which it changes the node's fitness.
   func owners(
     watching old: StoredObject?, _ new: StoredObject?, in view: ClusterView
   ) -> [StoredObject] {
+    guard (new ?? old)?.objectKey?.kind == .node else { return [] }
     guard let old, let new else { return Array(view.objects(kind)) }
     guard old.meta.labels != new.meta.labels || old.node?.taints != new.node?.taints else {
       return []

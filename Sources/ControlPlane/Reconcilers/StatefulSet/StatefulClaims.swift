@@ -47,7 +47,7 @@ struct StatefulClaims {
       }
       if goesWithSet, let owner = reference(to: statefulSet) { claim = claim.adding(owner: owner) }
       let message =
-        "Create Claim \(name) Pod \(identity.podName) in StatefulSet \(statefulSet.meta.name) success"
+        "create Claim \(name) Pod \(identity.podName) in StatefulSet \(statefulSet.meta.name) success"
       return Step(
         [.create(.persistentVolumeClaim, claim)], guards: [.unchanged(statefulSet)],
         event: EventNote(regarding: statefulSet, reason: "SuccessfulCreate", message: message))

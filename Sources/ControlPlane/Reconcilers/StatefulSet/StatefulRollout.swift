@@ -65,7 +65,7 @@ struct StatefulRollout {
       return
     }
     let revision = ordinal < members.firstUpdated ? members.current : members.set.head
-    var step = control.create(identity.pod(of: revision), message: success("Create", ordinal))
+    var step = control.create(identity.pod(of: revision), message: success("create", ordinal))
     step.guards += usable.map(Guard.exists)
     if isOrdered, let predecessor = members.pods[ordinal - 1] {
       step.guards.append(.unchanged(predecessor.object))
@@ -122,7 +122,7 @@ struct StatefulRollout {
 
   private mutating func delete(_ pod: SetPod, at ordinal: Int64) {
     guard !pod.isLeaving, deleted.insert(ordinal).inserted else { return }
-    decision.steps.append(control.delete(pod.object, message: success("Delete", ordinal)))
+    decision.steps.append(control.delete(pod.object, message: success("delete", ordinal)))
   }
 
   private func success(_ verb: String, _ ordinal: Int64) -> String {

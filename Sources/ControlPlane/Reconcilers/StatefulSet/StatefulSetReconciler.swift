@@ -9,14 +9,14 @@ import Registry
 struct StatefulSetReconciler: SetController {
   let name = "statefulset"
   let kind = Kind.statefulSet
-  let watches: [Kind] = [.persistentVolumeClaim]
+  let watches: [Kind] = [.event, .persistentVolumeClaim]
 
   /// Most claims have no owner, so their set is found by their name, `<template>-<set>-<ordinal>`.
   /// Any dash may be the one that ends the template's name.
   func owners(
     watching old: StoredObject?, _ new: StoredObject?, in view: ClusterView
   ) -> [StoredObject] {
-    guard let claim = new ?? old,
+    guard let claim = new ?? old, claim.objectKey?.kind == .persistentVolumeClaim,
       old?.meta.owners != new?.meta.owners || old?.meta.uid != new?.meta.uid,
       let stem = OrdinalName(claim.meta.name)?.stem
     else { return [] }
@@ -47,7 +47,7 @@ struct StatefulSetReconciler: SetController {
       .alreadyExists(let kind, let name), .beingDeleted(let kind, let name):
       let noun = kind == .persistentVolumeClaim ? "Claim" : kind.name
       note.message =
-        "Create \(noun) \(name) in StatefulSet \(set.meta.name) failed error: \(rejection.message)"
+        "create \(noun) \(name) in StatefulSet \(set.meta.name) failed error: \(rejection.message)"
     case .badRequest, .namespaceTerminating, .notFound, .conflict, .failed: break
     }
     return note
