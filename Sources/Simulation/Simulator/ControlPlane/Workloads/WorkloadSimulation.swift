@@ -7,7 +7,10 @@ import Registry
 /// the faults of `ControlSimulation`.
 public enum WorkloadSimulation {
   private static var stories: [any WorkloadStory.Type] {
-    []
+    [
+      DaemonSetStory.self,
+      StatefulSetStory.self,
+    ]
   }
 
   public static var storyNames: [String] { stories.map { $0.name } }

@@ -1,0 +1,35 @@
+import Objects
+import Registry
+
+/// Checks that a node has one daemon, or two during a surge, and that an update takes one served
+/// node at a time. Pods that a fault or the user took down do not count, since the controller
+/// hears of those late.
+struct DaemonChecker: HistoryChecker {
+  static let name = "daemon"
+
+  let surges: Bool
+  /// The nodes that the update took down and that have not been served since.
+  var down: Set<String> = []
+
+  mutating func check(_ moment: RevisionMoment) -> String? {
+    // A tainted node gets no new pod, so nothing waits for it.
+    down = down.filter { moment.view[ObjectKey(.node, name: $0)]?.node?.taints.isEmpty == true }
+    guard let change = moment.changes.first(where: { $0.kind == .pod }),
+      let node = (change.new ?? change.old)?.pod?.demands.pinnedNode
+    else { return nil }
+    let present = moment.view.objects(.pod).filter {
+      surges ? $0.isCounted : $0.pod?.hasEnded == false
+    }
+    let byNode = Dictionary(grouping: present) { $0.pod?.demands.pinnedNode }
+    let here = byNode[node] ?? []
+    guard here.count <= (surges ? 2 : 1) else { return "\(node) has \(here.count) daemons" }
+    if here.contains(where: \.isServing) {
+      down.remove(node)
+      let isSecondSurge = change.created != nil && byNode.count { $0.value.count > 1 } > 1
+      return isSecondSurge ? "\(node) gets a second daemon while another node has two" : nil
+    }
+    guard moment.retiredPod?.isServing == true else { return nil }
+    down.insert(node)
+    return down.count > (surges ? 0 : 1) ? "the update has taken \(down.sorted()) down" : nil
+  }
+}

@@ -1,0 +1,69 @@
+import Base
+import JSON
+import Objects
+import Reconcilers
+import Registry
+
+/// A DaemonSet is updated with or without a surge and recovers from a broken template. At the end
+/// a node is closed to it.
+struct DaemonSetStory: SetStory {
+  static let name = "daemonset"
+  static let key = ObjectKey(.daemonSet, namespace: "default", name: "agent")
+  #if PLANTED_BUGS
+    static let plantedBugs: [PlantedBug] = [.daemonsReplacedAtOnce]
+  #endif
+
+  let actions: [UserAction]
+  let checkers: [any HistoryChecker]
+  private let lastImage: String
+  private let lastNodes: [String]
+
+  var reconcilers: [any Reconciler] {
+    ReconcilerTable.controllerManager().filter { $0.name == Self.name }
+  }
+
+  init(random: inout PRNG, plan: inout ControlPlan) {
+    let surges = random.chance(Ratio(1, in: 2))
+    let closed = plan.nodes[random.below(plan.nodes.count)]
+    lastImage = "app:v\(1 + random.below(3))"
+    lastNodes = plan.nodes.filter { $0 != closed }
+    checkers = [DaemonChecker(surges: surges)]
+    let rolling: JSONValue = ["maxSurge": surges ? 1 : 0, "maxUnavailable": surges ? 0 : 1]
+    let opening: [UserAction] = [
+      Self.create(["updateStrategy": ["rollingUpdate": rolling]]),
+      Self.waitForReadyPods(plan.nodes.count), Self.roll(to: "app:v2"), .deleteAnyPod(),
+    ]
+    actions = opening + Self.stumble(thenRollTo: lastImage) + Self.close(closed)
+    // Nodes are updated one after the other, which takes long where controllers keep being killed.
+    plan.settlingTime = .seconds(600)
+  }
+
+  /// Taints a node and deletes its pods, which must not come back.
+  private static func close(_ node: String) -> [UserAction] {
+    let taint = Taint(key: "closed", effect: .noSchedule).json
+    let mark = UserAction.edit(ObjectKey(.node, name: node)) { spec in
+      spec["taints"] = .array(
+        (spec["taints"]?.array ?? []).filter { $0["key"] != "closed" } + [taint])
+    }
+    var clear = UserAction("clear \(node)") { turn in
+      guard let pod = turn.anyPod(where: { $0.pod?.demands.pinnedNode == node }) else {
+        return .done
+      }
+      return .write(Step([.delete(pod, DeleteOptions())]))
+    }
+    clear.isRepeated = true
+    return [mark, clear]
+  }
+
+  func differences(in cluster: ControlCluster) -> [String] {
+    let counters = ["desiredNumberScheduled", "updatedNumberScheduled", "numberAvailable"]
+    let misscheduled = cluster.view[Self.key]?.json["status"]?["numberMisscheduled"]
+    return EndState.differences(
+      expected: lastNodes.map { "\($0) \(lastImage) ready=true" },
+      found: cluster.view.objects(.pod).map {
+        "\($0.pod?.node ?? "") \($0.firstImage) ready=\($0.isServing)"
+      })
+      + differences(of: counters, from: lastNodes.count, in: cluster.view)
+      + (misscheduled == 0 ? [] : ["numberMisscheduled is not 0"])
+  }
+}

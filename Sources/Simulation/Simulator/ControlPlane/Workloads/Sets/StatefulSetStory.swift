@@ -1,0 +1,65 @@
+import Base
+import JSON
+import Objects
+import Reconcilers
+import Registry
+
+/// A StatefulSet grows, is updated behind a partition, recovers from a broken template and shrinks.
+struct StatefulSetStory: SetStory {
+  static let name = "statefulset"
+  static let key = ObjectKey(.statefulSet, namespace: "default", name: "db")
+  #if PLANTED_BUGS
+    static let plantedBugs: [PlantedBug] = [.ordinalOutOfTurn]
+  #endif
+
+  let actions: [UserAction]
+  let checkers: [any HistoryChecker]
+  private let lastImage: String
+  private let lastOrdinals: Range<Int64>
+
+  var reconcilers: [any Reconciler] {
+    ReconcilerTable.controllerManager().filter { $0.name == Self.name }
+  }
+
+  init(random: inout PRNG, plan: inout ControlPlan) {
+    let isOrdered = random.chance(Ratio(2, in: 3))
+    let downMax = 1 + random.below(2)
+    let start = Int64(random.below(2))
+    let last = Int64(1 + random.below(3))
+    func strategy(partition: Int64) -> JSONValue {
+      [
+        "rollingUpdate": [
+          "partition": .number(partition), "maxUnavailable": .number(Int64(downMax)),
+        ]
+      ]
+    }
+    lastImage = "app:v\(1 + random.below(3))"
+    lastOrdinals = start..<start + last
+    checkers = [OrdinalChecker(isOrdered: isOrdered, downMax: downMax)]
+    let opening: [UserAction] = [
+      Self.create([
+        "replicas": 2, "ordinals": ["start": .number(start)],
+        "podManagementPolicy": isOrdered ? "OrderedReady" : "Parallel",
+        "updateStrategy": strategy(partition: 1),
+      ]),
+      .edit(Self.key) { $0["replicas"] = 3 }, Self.waitForReadyPods(3), Self.roll(to: "app:v2"),
+      .deleteAnyPod(), .edit(Self.key) { $0["updateStrategy"] = strategy(partition: 0) },
+    ]
+    actions =
+      opening + Self.stumble(thenRollTo: lastImage) + [
+        .edit(Self.key) { $0["replicas"] = .number(last) }
+      ]
+    // Pods come and go one after the other, which takes long where controllers keep being killed.
+    plan.settlingTime = .seconds(600)
+  }
+
+  func differences(in cluster: ControlCluster) -> [String] {
+    let counters = ["replicas", "availableReplicas", "currentReplicas", "updatedReplicas"]
+    return EndState.differences(
+      expected: lastOrdinals.map { "db-\($0) \(lastImage) ready=true" },
+      found: cluster.view.objects(.pod).map {
+        "\($0.meta.name) \($0.firstImage) ready=\($0.isServing)"
+      })
+      + differences(of: counters, from: lastOrdinals.count, in: cluster.view)
+  }
+}
