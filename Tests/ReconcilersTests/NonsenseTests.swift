@@ -11,6 +11,7 @@ import Testing
 @Suite struct `Reconcilers on objects that others broke` {
   static let reconcilers: [any Reconciler] = [
     DeploymentReconciler(), GarbageCollector(), NamespaceReconciler(), ReplicaSetReconciler(),
+    DaemonSetReconciler(), StatefulSetReconciler(),
   ]
 
   /// A rollout under way, with something on its way out.
@@ -30,6 +31,15 @@ import Testing
         ],
       ])
     }
+    world.create(SetScene.node("n0"))
+    let claim: JSONValue = [
+      "accessModes": ["ReadWriteOnce"], "resources": ["requests": ["storage": "1Gi"]],
+    ]
+    let claims: JSONValue = ["volumeClaimTemplates": [["metadata": ["name": "d"], "spec": claim]]]
+    world.create(SetScene.manifest(.statefulSet, claims))
+    world.create(
+      SetScene.manifest(.daemonSet, [:]).setting(
+        ["spec", "template", "spec", "tolerations"], [["operator": "Exists"]]))
     world.settle()
     world.edit(
       ObjectKey(.deployment, namespace: "a", name: "web"),

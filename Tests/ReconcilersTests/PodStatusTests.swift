@@ -44,6 +44,13 @@ import Testing
     #expect(story.committed.count == 1)
   }
 
+  @Test func `a pod that was never ready is unready since its start`() {
+    var story = story()
+    story.put(actual, podReport("Running", ready: "False", running: true))
+    story.settle()
+    #expect(story.pod("p")?.condition("Ready")?["lastTransitionTime"] == "2023-11-14T22:13:09Z")
+  }
+
   @Test func `a node decides no condition but its own`() throws {
     var story = story()
     let conditions: JSONValue = [

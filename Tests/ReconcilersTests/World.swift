@@ -99,7 +99,8 @@ struct World {
         return true
       }
       if pod.pod?.node.isEmpty == true {
-        apply(Step([.bind(pod: pod, node: "n\(random.below(nodes))")]))
+        let node = pod.pod?.demands.pinnedNode ?? "n\(random.below(nodes))"
+        apply(Step([.bind(pod: pod, node: node)]))
         return true
       }
       if pod.pod?.phase == .pending {

@@ -1,0 +1,67 @@
+import JSON
+import Objects
+import Registry
+import Testing
+
+@testable import Reconcilers
+
+@Suite struct `History of StatefulSets and DaemonSets` {
+  private let sets: [(controller: any SetController, spec: JSONValue)] = [
+    (StatefulSetReconciler(), ["replicas": 3, "revisionHistoryLimit": 1]),
+    (DaemonSetReconciler(), ["revisionHistoryLimit": 1]),
+  ]
+
+  /// Returns each revision's number and image.
+  private func history(_ set: SetWorld) -> [String] {
+    set.world.truth.objects(.controllerRevision).map { revision in
+      let containers = revision.json["data"]?["spec"]?["template"]?["spec"]?["containers"]?.array
+      return "\(revision.json["revision"]?.int64 ?? 0) \(containers?.first?["image"]?.string ?? "")"
+    }.sorted()
+  }
+
+  @Test(arguments: SetWorld.seeds)
+  func `going back renumbers, and only unused revisions are trimmed`(seed: UInt64) {
+    for (controller, spec) in sets {
+      var set = SetWorld(controller, spec: spec, seed: seed)
+      set.roll(to: "b")
+      let before = Set(set.pods)
+      set.roll(to: "broken")
+      #expect(history(set) == ["1 a", "2 b", "3 broken"])
+      set.roll(to: "b")
+      #expect(history(set) == ["3 broken", "4 b"])
+      #expect(set.images == ["b", "b", "b"])
+      #expect(before.intersection(set.pods).count == 2)
+    }
+  }
+
+  @Test(arguments: SetWorld.seeds)
+  func `a name that is taken counts as a collision`(seed: UInt64) throws {
+    for (controller, spec) in sets {
+      var set = SetWorld(controller, spec: spec, seed: seed)
+      let first = try #require(set.world.truth.objects(.controllerRevision).first?.objectKey)
+      set.roll(to: "b")
+      set.world.edit(first, ["metadata", "labels", "app"], "other")
+      set.settle()
+      set.roll(to: "a")
+      #expect(set.status?["collisionCount"] == 1)
+      #expect(history(set) == ["1 a", "2 b", "3 a"])
+      #expect(set.images == ["a", "a", "a"])
+    }
+  }
+
+  @Test(arguments: SetWorld.seeds)
+  func `a set that is made anew adopts its orphans and restarts none`(seed: UInt64) {
+    for (controller, spec) in sets {
+      var set = SetWorld(controller, spec: spec, seed: seed)
+      let before = set.pods.map(\.meta.uid)
+      set.world.delete(set.key, DeleteOptions(propagation: .orphan))
+      set.settle()
+      set.world.create(SetScene.manifest(controller.kind, spec))
+      set.settle()
+      #expect(set.pods.map(\.meta.uid) == before)
+      set.world.delete(set.key, DeleteOptions(propagation: .foreground))
+      set.settle()
+      #expect(set.pods.isEmpty && history(set).isEmpty && set.status == nil)
+    }
+  }
+}

@@ -1,0 +1,84 @@
+import Base
+import JSON
+import Objects
+import Registry
+import Testing
+
+@testable import Reconcilers
+
+/// A StatefulSet or DaemonSet named `s` in a `World` of three nodes.
+///
+/// With seed 0 the controller is stopped after every single write, and plans anew from the store.
+/// With any other it follows the store through lagging views. Both must come to the same end.
+struct SetWorld {
+  static let seeds: Range<UInt64> = 0..<3
+
+  var world: World
+  let key: ObjectKey
+  private let restarting: (any SetController)?
+
+  init(_ controller: any SetController, spec: JSONValue = [:], seed: UInt64) {
+    let kinds = [controller.kind, .controllerRevision, .persistentVolumeClaim, .pod]
+    restarting = seed == 0 ? controller : nil
+    var reconcilers: [any Reconciler] = [GarbageCollector(kinds: kinds), StorageProtection()]
+    if restarting == nil { reconcilers.append(controller) }
+    world = World(reconcilers, seed: seed)
+    key = ObjectKey(controller.kind, namespace: "a", name: "s")
+    world.create(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "a"]])
+    for name in ["0", "1", "2"] { add(node: name) }
+    world.create(SetScene.manifest(key.kind, spec))
+    settle()
+  }
+
+  static func image(of pod: StoredObject) -> String {
+    pod.json["spec"]?["containers"]?.array?.first?["image"]?.string ?? ""
+  }
+
+  var pods: [StoredObject] { Array(world.truth.objects(.pod)) }
+  var images: [String] { pods.map(Self.image) }
+  var status: JSONValue? { world.truth[key]?.json["status"] }
+
+  func names(_ kind: Kind) -> [String] { world.truth.objects(kind).map(\.meta.name) }
+
+  mutating func add(node name: String) {
+    world.create(SetScene.node(name))
+    world.edit(ObjectKey(.node, name: name), ["spec", "taints"], [])
+  }
+
+  mutating func change(_ field: String, to value: JSONValue) {
+    world.edit(key, ["spec", field], value)
+    settle()
+  }
+
+  /// Pods of the image `broken` never become ready.
+  mutating func roll(to image: String) { change("template", to: SetScene.template(image)) }
+
+  mutating func settle() {
+    for _ in 0..<10_000 where !(world.stepReconcilers() || writeOnce() || stepNodes()) { return }
+    Issue.record("the set does not come to rest")
+  }
+
+  private mutating func writeOnce() -> Bool {
+    var context = PlanContext(now: world.now, random: PRNG(seed: UInt64(world.revision)))
+    let plan = restarting?.reconcile(.object(key), in: world.truth, context: &context)
+    guard let step = plan?.steps.first else { return false }
+    world.apply(step)
+    return true
+  }
+
+  private mutating func stepNodes() -> Bool {
+    for pod in pods {
+      if pod.meta.isBeingDeleted {
+        world.apply(Step([.delete(pod, DeleteOptions(graceSeconds: 0))]))
+      } else if pod.pod?.node == "" {
+        world.apply(Step([.bind(pod: pod, node: pod.pod?.demands.pinnedNode ?? "0")]))
+      } else if pod.pod?.phase == .pending, Self.image(of: pod) != "broken" {
+        world.setReady(pod, true)
+      } else {
+        continue
+      }
+      return true
+    }
+    return false
+  }
+}

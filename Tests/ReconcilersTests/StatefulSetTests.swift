@@ -1,0 +1,158 @@
+import Base
+import JSON
+import Objects
+import Registry
+import Testing
+
+@testable import Reconcilers
+
+@Suite struct `StatefulSet controller` {
+  private let controller = StatefulSetReconciler()
+  private let parallel: JSONValue = ["podManagementPolicy": "Parallel"]
+
+  /// Each row has the pods of a set of three and the moves that follow, as `SetScene` writes them.
+  private func expect(_ spec: JSONValue, _ rows: KeyValuePairs<String, String>) {
+    for (pods, moves) in rows {
+      let found = SetScene(controller, spec: spec.setting(["replicas"], 3), pods: pods).moves
+      #expect(found == moves, "\(pods) with \(spec.text())")
+    }
+  }
+
+  @Test func `pods start upwards and stop downwards`() {
+    expect(
+      [:],
+      [
+        "": "+0c", "0c?": "", "0c+": "+1c", "0c~": "", "0c+ 2c+": "+1c", "0c- 1c+": "",
+        "0cx": "-0c",
+        "0c+ 1c+ 2c+ 3c+ 4c+": "-4c", "0c+ 1c+ 2c+ 3c+ 4c~": "", "0c- 1c+ 2c+ 3c+": "",
+        "0c+ 1c+ 2c+ 3c+ 4c-": "-4c", "0c+ 1c+ 2c+ 3c- 4c-": "",
+      ])
+    expect(parallel, ["": "+0c +1c +2c", "0c- 1c~ 3c- 4c-": "+2c -4c -3c"])
+    expect(["ordinals": ["start": 2]], ["0c+": "+2c", "0c+ 1c+ 2c+ 3c+ 4c+": "-1c"])
+    expect(["minReadySeconds": 10], ["0c!": "", "0c+": "+1c", "0a+ 1a+ 2c!": ""])
+  }
+
+  @Test func `an update goes downwards within its partition and budget`() {
+    expect(
+      [:],
+      [
+        "0a+ 1a+ 2a+": "-2a", "0a+ 1a+ 2a~": "", "0a+ 1a+": "+2c", "0a+ 1a+ 2c?": "",
+        "0a+ 1a+ 2c+": "-1a", "0a- 1a+ 2a+": "", "0a+ 1a+ 2a+ 3a+": "-3a",
+      ])
+    expect(parallel, ["0a- 1a- 2a-": "-2a", "0a- 1a+ 2c+": "-1a", "0a+ 1a+": "+2c"])
+    expect(
+      SetScene.rolling(["partition": 2]),
+      ["0a+ 1a+ 2a+": "-2a", "0a+ 1a+ 2c+": "", "0a+ 2c+": "+1a"])
+    expect(
+      SetScene.rolling(["partition": 1], ["ordinals": ["start": 5]]), ["": "+5a", "5a+": "+6c"])
+    expect(
+      SetScene.rolling(["maxUnavailable": "99%"]), ["0a+ 1a+ 2a+": "-2a -1a", "0a+ 1c+ 2c?": ""])
+    expect(
+      SetScene.rolling(["maxUnavailable": 2], parallel),
+      ["0a+ 1c+ 2c?": "-0a", "0a- 1a+ 2a+": "-2a", "0a+ 1c? 2c?": ""])
+    expect(["updateStrategy": ["type": "OnDelete"]], ["0a+ 1a+ 2a+": "", "0a+": "+1c", "0b?": ""])
+  }
+
+  @Test func `only a pod that was never ready in a broken revision is replaced out of turn`() {
+    expect(
+      [:],
+      [
+        "0a+ 1a+ 2b?": "-2b", "0a?": "-0a", "0a+ 1b? 2b+": "-1b", "0c+ 1c+ 2c+ 3b? 4b?": "-4b",
+        "0a+ 1a+ 2b-": "", "0a+ 1a? 2a+": "", "0a-": "", "0c?": "",
+      ])
+    expect(parallel, ["0a? 1a? 2a?": "-0a -1a -2a"])
+    expect(SetScene.rolling(["partition": 1]), ["0a?": ""])
+  }
+
+  @Test func `a set looks again when time alone will change its decision`() {
+    #expect(
+      SetScene(controller, spec: ["minReadySeconds": 70], pods: "0c+").plan.lookAgain
+        == .seconds(10))
+    var refused = SetScene(controller, spec: [:], pods: "0cx")
+    refused.edit(pod: "s-0", ["metadata", "creationTimestamp"], SetScene.time(secondsAgo: 0))
+    #expect(refused.moves.isEmpty && refused.plan.lookAgain == .seconds(1))
+  }
+
+  private func withClaims(whenDeleted: JSONValue, whenScaled: JSONValue, seed: UInt64) -> SetWorld {
+    let claim: JSONValue = [
+      "accessModes": ["ReadWriteOnce"], "resources": ["requests": ["storage": "1Gi"]],
+    ]
+    let spec: JSONValue = [
+      "replicas": 2, "volumeClaimTemplates": [["metadata": ["name": "my-data"], "spec": claim]],
+      "persistentVolumeClaimRetentionPolicy": [
+        "whenDeleted": whenDeleted, "whenScaled": whenScaled,
+      ],
+    ]
+    return SetWorld(controller, spec: spec, seed: seed)
+  }
+
+  @Test(arguments: SetWorld.seeds)
+  func `claims outlive an update, and go only as the policy says`(seed: UInt64) {
+    let rows: [(JSONValue, JSONValue, afterScaling: Int, afterDeletion: Int)] = [
+      ("Retain", "Retain", 2, 2), ("Retain", "Delete", 1, 1), ("Delete", "Retain", 2, 0),
+      ("Delete", "Delete", 1, 0),
+    ]
+    for row in rows {
+      var set = withClaims(whenDeleted: row.0, whenScaled: row.1, seed: seed)
+      let claims = set.world.truth.objects(.persistentVolumeClaim)
+      #expect(claims.map(\.meta.name) == ["my-data-s-0", "my-data-s-1"])
+      set.roll(to: "b")
+      set.change("replicas", to: 1)
+      #expect(set.world.truth.objects(.persistentVolumeClaim) == claims.prefix(row.afterScaling))
+      set.world.delete(set.key)
+      set.settle()
+      #expect(set.world.truth.objects(.persistentVolumeClaim) == claims.prefix(row.afterDeletion))
+    }
+  }
+
+  @Test(arguments: SetWorld.seeds)
+  func `a change to Retain saves the claims that have no pod`(seed: UInt64) {
+    var set = withClaims(whenDeleted: "Delete", whenScaled: "Retain", seed: seed)
+    set.change("replicas", to: 0)
+    set.change("persistentVolumeClaimRetentionPolicy", to: ["whenDeleted": "Retain"])
+    set.world.delete(set.key)
+    set.settle()
+    #expect(set.names(.persistentVolumeClaim).count == 2)
+  }
+
+  @Test(arguments: SetWorld.seeds)
+  func `a pod waits until its doomed claim is replaced`(seed: UInt64) {
+    var set = withClaims(whenDeleted: "Retain", whenScaled: "Delete", seed: seed)
+    let claim = ObjectKey(.persistentVolumeClaim, namespace: "a", name: "my-data-s-1")
+    set.world.edit(claim, ["metadata", "finalizers"], ["example.com/hold"])
+    set.change("replicas", to: 1)
+    set.change("replicas", to: 2)
+    #expect(set.names(.pod) == ["s-0"])
+    set.world.edit(claim, ["metadata", "finalizers"], [])
+    set.settle()
+    #expect(set.names(.pod) == ["s-0", "s-1"])
+    #expect(set.world.truth[claim]?.meta.owners == [])
+  }
+
+  @Test func `a refused pod is told once, and the status is still written`() {
+    var set = SetWorld(controller, seed: 1)
+    set.world.edit(set.key, ["spec", "template", "spec", "containers"], [["name": "main"]])
+    set.world.run(steps: 200)
+    let warnings = set.world.truth.objects(.event).filter { $0.json["reason"] == "FailedCreate" }
+    let message = warnings.first?.json["message"]?.string ?? ""
+    #expect(set.world.rejections.count > 1 && warnings.count == 1)
+    #expect(
+      message.hasPrefix("create Pod s-0 in StatefulSet s failed error: Pod \"s-0\" is invalid"))
+    #expect(set.status?["replicas"] == 0)
+  }
+
+  @Test func `a budget that allows nothing or more than all is refused`() {
+    for budget: JSONValue in [0, "0%", -1, "101%", "some"] {
+      let set = SetWorld(controller, spec: ["replicas": 0], seed: 0)
+      let other = SetScene.manifest(.statefulSet, SetScene.rolling(["maxUnavailable": budget]))
+        .setting(["metadata", "name"], "other")
+      var context = PlanContext(now: SetScene.now, random: PRNG(seed: 1))
+      let rejection = #expect(throws: Rejection.self) {
+        try ObjectRegistry(writer: "test").transaction(
+          for: Step([.create(.statefulSet, StoredObject.of(other).json)]), in: set.world.truth,
+          context: &context)
+      }
+      #expect(rejection?.message.contains("rollingUpdate.maxUnavailable") == true)
+    }
+  }
+}
