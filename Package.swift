@@ -92,7 +92,9 @@ let table = [
   Row(
     "Objects", "ControlPlane", .pure, ["Base", "JSON", "Protobuf", "NetworkRecords"],
     excluded: ["schema"]),
-  Row("Registry", "ControlPlane", .pure, ["Base", "JSON", "NetworkRecords", "Objects"]),
+  Row(
+    "Registry", "ControlPlane", .pure, ["Base", "JSON", "NetworkRecords", "Objects"],
+    excluded: ["Batch/generate_zones.py"]),
   Row(
     "Reconcilers", "ControlPlane", .pure,
     ["Base", "JSON", "Objects", "Registry", "NetworkRecords", "IP"]),

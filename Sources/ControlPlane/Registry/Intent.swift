@@ -50,6 +50,8 @@ public struct DeleteOptions: Hashable, Sendable {
   public var propagation: Propagation?
   /// Becomes a pod's condition in the same write. Users cannot send it.
   public var disruption: Disruption?
+  /// A reconciler's own finalizer, which goes in the same write. Users cannot ask for this.
+  public var droppedFinalizer: String?
 
   public enum Propagation: String, Sendable {
     /// Dependents go after the object.

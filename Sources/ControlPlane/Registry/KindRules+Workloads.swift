@@ -52,7 +52,8 @@ extension KindRules {
   private static let job = KindRules(
     countsGenerations: true, defaults: Defaults.job, admission: Admission.newJob,
     newStatus: { $0["status"] = .object(JSONObject()) },
-    content: { $0.job($1) }, update: { $0.jobUpdate($1, replacing: $2) },
+    content: { $0.job($1) }, newContent: { $0.newJob($1) },
+    update: { $0.jobUpdate($1, replacing: $2) },
     status: { $0.jobStatus($1) })
 
   private static let cronJob = KindRules(

@@ -21,7 +21,7 @@ extension ObjectRegistry {
     var object = old.json
     Self.markDeletion(of: old, in: &object, options, now: context.now)
     if !old.meta.isBeingDeleted { options.disruption?.mark(&object, at: context.now) }
-    let holders = Self.finalizers(of: old, options)
+    let holders = Self.finalizers(of: old, options).filter { $0 != options.droppedFinalizer }
     object.edit("metadata") { meta in
       if holders != old.meta.finalizers {
         meta["finalizers"] = holders.isEmpty ? nil : .strings(holders)

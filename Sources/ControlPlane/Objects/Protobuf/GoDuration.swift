@@ -1,8 +1,8 @@
 /// Durations as Go writes them: `1m30s`, `1.5s`, `300ms` (time.Duration.String, ParseDuration).
 public enum GoDuration {
   private static let units: [(name: String, nanoseconds: Int64)] = [
-    ("ns", 1), ("us", 1000), ("µs", 1000), ("ms", 1_000_000), ("s", 1_000_000_000),
-    ("m", 60_000_000_000), ("h", 3_600_000_000_000),
+    ("ns", 1), ("us", 1000), ("µs", 1000), ("μs", 1000), ("ms", 1_000_000),
+    ("s", 1_000_000_000), ("m", 60_000_000_000), ("h", 3_600_000_000_000),
   ]
 
   /// Negative ones too; `0s` for none.
@@ -29,7 +29,7 @@ public enum GoDuration {
   }
 
   /// Nil for what Go reads as none, or what 64 bits of nanoseconds do not hold.
-  static func nanoseconds(_ text: String) -> Int64? {
+  public static func nanoseconds(_ text: String) -> Int64? {
     var rest = text[...]
     let isNegative = rest.first == "-"
     if rest.first == "-" || rest.first == "+" { rest = rest.dropFirst() }

@@ -9,6 +9,18 @@ extension Validator {
     within("spec") { $0.jobSpec(spec) }
   }
 
+  /// The pods of an indexed job have its name and their index as their hostname.
+  mutating func newJob(_ object: JSONObject) {
+    guard let spec = object["spec"], spec["completionMode"] == "Indexed",
+      let completions = spec["completions"]?.int64, completions > 0
+    else { return }
+    let name = object["metadata"]?["name"]?.string ?? ""
+    let last = "\(name)-\(completions - 1)"
+    if !NameSyntax.labelComplaints(last).isEmpty {
+      invalid("metadata.name", name, "will not able to create pod with invalid DNS label \(last)")
+    }
+  }
+
   /// ValidateJobSpec: of a Job, whose selector is known.
   private mutating func jobSpec(_ spec: JSONObject) {
     jobTemplateSpec(spec)
@@ -81,13 +93,7 @@ extension Validator {
     within("spec") { validator in
       // Kubernetes looks at the whole spec once more: what is wrong is told twice.
       if spec != before { validator.jobSpec(spec) }
-      if spec["completions"] != before["completions"],
-        !Self.isElastic(spec, before)
-      {
-        validator.report(
-          .invalid, "completions", value: spec["completions"]?.text() ?? "null",
-          "field is immutable")
-      }
+      validator.completionsUpdate(spec, replacing: before)
       if spec["selector"] != before["selector"] {
         validator.report(
           .invalid, "selector", value: GoText.structure("v1.LabelSelector", spec["selector"]),
@@ -102,9 +108,14 @@ extension Validator {
   }
 
   /// An indexed job grows and shrinks when both numbers change together.
-  private static func isElastic(_ spec: JSONObject, _ before: JSONObject) -> Bool {
-    before["completionMode"] == "Indexed" && before["completions"] == before["parallelism"]
-      && spec["completions"] == spec["parallelism"]
+  private mutating func completionsUpdate(_ spec: JSONObject, replacing before: JSONObject) {
+    let completions = spec["completions"]
+    guard completions != before["completions"] else { return }
+    if spec["completionMode"] != "Indexed" {
+      report(.invalid, "completions", value: completions?.text() ?? "null", "field is immutable")
+    } else if let number = completions?.int64, completions != spec["parallelism"] {
+      invalid("completions", number, "can only be modified in tandem with spec.parallelism")
+    }
   }
 
   /// Where a suspended job that never began may run can still change.
@@ -201,7 +212,7 @@ extension Validator {
   private mutating func schedule(of spec: JSONObject) {
     let schedule = spec["schedule"]?.string ?? ""
     guard !schedule.isEmpty else { return required("schedule") }
-    if let complaint = CronSyntax.complaint(schedule) { invalid("schedule", schedule, complaint) }
+    do { _ = try CronSchedule(schedule) } catch { invalid("schedule", schedule, error.text) }
     if schedule.contains("TZ"), old?["spec"]?["schedule"]?.string?.contains("TZ") != true {
       invalid(
         "schedule", schedule, "cannot use TZ or CRON_TZ in schedule, use timeZone field instead")
@@ -220,7 +231,7 @@ extension Validator {
         "timeZone", zone,
         "timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones")
     }
-    if let complaint = TimeZones.complaint(zone) { invalid("timeZone", zone, complaint) }
+    if let complaint = ZoneRules.complaint(zone) { invalid("timeZone", zone, complaint) }
   }
 }
 

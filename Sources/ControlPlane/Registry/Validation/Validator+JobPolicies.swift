@@ -168,7 +168,7 @@ extension Validator {
     var total: Int64?
     if let indexes {
       do throws(JobIndexes.Problem) {
-        total = try JobIndexes.count(indexes, completions: completions)
+        total = try JobIndexes(indexes, completions: completions).count
       } catch {
         invalid("succeededIndexes", indexes, "error parsing succeededIndexes: \(error.text)")
       }
@@ -206,49 +206,5 @@ extension Validator {
       }
       report(.invalid, field, value: value, "field is immutable")
     }
-  }
-}
-
-/// Indexes of an Indexed job as a text: `0,2-4`.
-enum JobIndexes {
-  struct Problem: Error {
-    let text: String
-  }
-
-  /// How many there are; they must grow, and each lie below `completions`.
-  static func count(_ text: String, completions: Int64) throws(Problem) -> Int64 {
-    guard !text.isEmpty else { return 0 }
-    var total: Int64 = 0
-    var last: Int64?
-    for interval in text.split(separator: ",", omittingEmptySubsequences: false) {
-      let limits = interval.split(separator: "-", omittingEmptySubsequences: false)
-      guard limits.count <= 2 else {
-        throw Problem(
-          text: "the fragment \(GoText.quoted(String(interval))) violates the requirement that an "
-            + "index interval can have at most two parts separated by '-'")
-      }
-      let low = try index(limits[0], completions)
-      let high = limits.count == 2 ? try index(limits[1], completions) : low
-      if limits.count == 2 { try grows(low, high) }
-      if let last { try grows(last, low) }
-      // Both lie below the number of completions.
-      total += high - low + 1
-      last = high
-    }
-    return total
-  }
-
-  private static func grows(_ previous: Int64, _ current: Int64) throws(Problem) {
-    guard previous >= current else { return }
-    throw Problem(text: "non-increasing order, previous: \(previous), current: \(current)")
-  }
-
-  private static func index(_ text: Substring, _ completions: Int64) throws(Problem) -> Int64 {
-    let quoted = GoText.quoted(String(text))
-    guard let number = Int64(text), number >= 0 else {
-      throw Problem(text: "cannot convert string to integer for index: \(quoted)")
-    }
-    guard number < completions else { throw Problem(text: "too large index: \(quoted)") }
-    return number
   }
 }

@@ -1,0 +1,107 @@
+import Objects
+
+/// A set of an Indexed Job's indexes. Its text is `0,2-4`.
+public struct JobIndexes: Hashable, Sendable {
+  /// They ascend, none is empty and no two touch.
+  private var ranges: [Range<Int64>] = []
+
+  public struct Problem: Error {
+    let text: String
+  }
+
+  public init() {}
+
+  /// Reads indexes that ascend and lie below `completions`. Complains in Kubernetes' words.
+  public init(_ text: String, completions: Int64) throws(Problem) {
+    guard !text.isEmpty else { return }
+    for interval in text.split(separator: ",", omittingEmptySubsequences: false) {
+      let limits = interval.split(separator: "-", omittingEmptySubsequences: false)
+      guard limits.count <= 2 else {
+        throw Problem(
+          text: "the fragment \(GoText.quoted(String(interval))) violates the requirement that an "
+            + "index interval can have at most two parts separated by '-'")
+      }
+      let low = try Self.index(limits[0], completions)
+      let high = limits.count == 2 ? try Self.index(limits[1], completions) : low
+      if limits.count == 2 { try Self.grows(low, high) }
+      if let last = ranges.last { try Self.grows(last.upperBound - 1, low) }
+      append(low..<high + 1)
+    }
+  }
+
+  /// Reads what a stored Job says, without the indexes that the Job has shrunk away from. A text
+  /// that makes no sense holds none.
+  public init(stored text: String?, completions: Int64) {
+    do { try self.init(text ?? "", completions: .max) } catch { self.init() }
+    ranges = ranges.map { $0.clamped(to: 0..<max(0, completions)) }.filter { !$0.isEmpty }
+  }
+
+  public var count: Int64 { ranges.reduce(0) { $0 + Int64($1.count) } }
+
+  /// Only three or more in a row are written as a range, as Kubernetes does.
+  public var text: String {
+    ranges.map { range in
+      let (first, last) = (range.lowerBound, range.upperBound - 1)
+      return first == last ? "\(first)" : "\(first)\(range.count == 2 ? "," : "-")\(last)"
+    }.joined(separator: ",")
+  }
+
+  public func contains(_ index: Int64) -> Bool {
+    var rest = ranges[...]
+    while !rest.isEmpty {
+      let middle = (rest.startIndex + rest.endIndex) / 2
+      if rest[middle].contains(index) { return true }
+      rest = index < rest[middle].lowerBound ? rest[..<middle] : rest[(middle + 1)...]
+    }
+    return false
+  }
+
+  public func union(_ other: JobIndexes) -> JobIndexes { adding(ranges: other.ranges) }
+
+  /// Adds indexes in any order. Each must lie below some number of completions.
+  public func adding(_ indexes: [Int64]) -> JobIndexes {
+    adding(ranges: indexes.map { $0..<$0 + 1 })
+  }
+
+  /// Gives the lowest indexes below `completions` that are not in the set, `count` at most.
+  public func firstMissing(_ count: Int, completions: Int64) -> [Int64] {
+    var missing: [Int64] = []
+    var next: Int64 = 0
+    for range in ranges + [completions..<completions] where missing.count < count {
+      let gap = stride(from: next, to: min(range.lowerBound, completions), by: 1)
+      missing += gap.prefix(count - missing.count)
+      next = range.upperBound
+    }
+    return missing
+  }
+
+  private func adding(ranges others: [Range<Int64>]) -> JobIndexes {
+    var sum = JobIndexes()
+    for range in (ranges + others).sorted(by: { $0.lowerBound < $1.lowerBound }) {
+      sum.append(range)
+    }
+    return sum
+  }
+
+  /// The range must not begin before the last one does.
+  private mutating func append(_ range: Range<Int64>) {
+    guard let last = ranges.last, range.lowerBound <= last.upperBound else {
+      return ranges.append(range)
+    }
+    ranges[ranges.count - 1] = last.lowerBound..<max(last.upperBound, range.upperBound)
+  }
+
+  private static func grows(_ previous: Int64, _ current: Int64) throws(Problem) {
+    guard previous >= current else { return }
+    throw Problem(text: "non-increasing order, previous: \(previous), current: \(current)")
+  }
+
+  private static func index(_ text: Substring, _ completions: Int64) throws(Problem) -> Int64 {
+    let quoted = GoText.quoted(String(text))
+    guard let number = Int64(text), number >= 0 else {
+      throw Problem(text: "cannot convert string to integer for index: \(quoted)")
+    }
+    guard number < completions else { throw Problem(text: "too large index: \(quoted)") }
+    return number
+  }
+}
