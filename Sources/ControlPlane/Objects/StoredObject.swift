@@ -68,7 +68,7 @@ public final class StoredObject: Sendable {
   /// The object's uid, owners and node. Unlike `meta`, this never parses the whole text.
   public var ties: ObjectTies {
     switch state {
-    case .read(let content): ObjectTies(content.meta, node: content.pod?.node ?? "")
+    case .read(let content): ObjectTies(content.meta, pod: content.pod)
     case .unread(let text): text.ties
     }
   }

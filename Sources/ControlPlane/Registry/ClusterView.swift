@@ -11,6 +11,7 @@ public struct ClusterView: Sendable {
   private var byCollection: [Collection: SortedObjects] = [:]
   private var byUID: [String: StoredObject] = [:]
   private var byOwner: [String: SortedObjects] = [:]
+  private var podsByJob: [String: SortedObjects] = [:]
   private var podsByNode: [String: SortedObjects] = [:]
   private var entriesByNode: [String: SortedObjects] = [:]
   private var uncontrolledByKind: [Kind: SortedObjects] = [:]
@@ -67,6 +68,12 @@ public struct ClusterView: Sendable {
   /// The Pods that are bound to a node; for an empty name those that are bound to none.
   public func pods(onNode node: String) -> ArraySlice<StoredObject> {
     podsByNode[node]?.items[...] ?? []
+  }
+
+  /// The Pods that the Job with this uid has still to look after. Those that have ended and are
+  /// counted are left out, so that a Job's work does not grow with its past.
+  public func pods(attendedBy job: String) -> ArraySlice<StoredObject> {
+    podsByJob[job]?.items[...] ?? []
   }
 
   /// Everything under `/nodes/<node>/`.
@@ -157,6 +164,10 @@ public struct ClusterView: Sendable {
       }
     }
     guard key.kind == .pod else { return }
+    if let job = before?.attendingJob, job != ties.attendingJob {
+      Self.remove(bytes, from: &podsByJob, job)
+    }
+    if let job = ties.attendingJob { podsByJob[job, default: SortedObjects()].put(object, bytes) }
     if let before, before.node != ties.node { Self.remove(bytes, from: &podsByNode, before.node) }
     podsByNode[ties.node, default: SortedObjects()].put(object, bytes)
   }
@@ -187,6 +198,7 @@ public struct ClusterView: Sendable {
       if key.kind.isNamespaced, !ties.isControlled { uncontrolledByKind[key.kind]?.remove(bytes) }
       if byUID[ties.uid] === old { byUID[ties.uid] = nil }
       for owner in ties.owners { Self.remove(bytes, from: &byOwner, owner.uid) }
+      if let job = ties.attendingJob { Self.remove(bytes, from: &podsByJob, job) }
       if key.kind == .pod { Self.remove(bytes, from: &podsByNode, ties.node) }
     case .desiredPod(let node, _), .grant(let node, _), .actualPod(let node, _),
       .actualNode(let node), .actualProxy(let node), .heartbeat(let node),

@@ -1,4 +1,4 @@
-import Base
+public import Base
 import JSON
 import Objects
 
@@ -109,7 +109,7 @@ extension ObjectRegistry {
 
 extension WallTime {
   /// Clamped to 64 bits.
-  func adding(seconds: Int64) -> WallTime {
+  public func adding(seconds: Int64) -> WallTime {
     let (product, overflow) = seconds.multipliedReportingOverflow(by: 1000)
     let (sum, sumOverflow) = milliseconds.addingReportingOverflow(product)
     if overflow || sumOverflow { return WallTime(milliseconds: seconds < 0 ? .min : .max) }
