@@ -19,6 +19,7 @@ struct CollectionDeletion: Sendable {
 extension WriteRequest {
   mutating func deleteCollection(_ exchange: inout Exchange) throws(APIStatus) -> Verdict {
     let request = try DeleteRequest(exchange)
+    exchange.warnings = request.warnings(for: target.kind)
     var deletion: CollectionDeletion
     if let begun = exchange.deletion {
       deletion = begun
@@ -51,7 +52,7 @@ extension WriteRequest {
     if !current.meta.isBeingDeleted || listed.meta.isBeingDeleted {
       try check(request, current)
     }
-    return try transaction([.delete(current, request.options)], manager: nil)
+    return try transaction([.delete(current, request.options(for: current))], manager: nil)
   }
 
   private func selected(_ target: RequestTarget) throws(APIStatus) -> [StoredObject] {

@@ -52,6 +52,27 @@ struct DeleteRequest: Hashable, Sendable {
     guard errors.isEmpty else { throw WriteOptions.invalid("DeleteOptions", errors) }
   }
 
+  /// Returns the options for one object. Where neither they nor the object name a propagation, the
+  /// two kinds that are older than Kubernetes' garbage collector leave their pods behind.
+  func options(for object: StoredObject) -> DeleteOptions {
+    let kind = object.objectKey?.kind
+    var options = options
+    if kind == .job || kind == .replicationController, options.propagation == nil,
+      !object.meta.isBeingDeleted, !object.meta.finalizers.contains("foregroundDeletion")
+    {
+      options.propagation = .orphan
+    }
+    return options
+  }
+
+  func warnings(for kind: Kind) -> [String] {
+    guard kind == .job, options.propagation == nil else { return [] }
+    return [
+      "child pods are preserved by default when jobs are deleted; set propagationPolicy=Background "
+        + "to remove them or set propagationPolicy=Orphan to suppress this warning"
+    ]
+  }
+
   private static func object(_ request: APIRequest) throws(APIStatus) -> JSONObject {
     let kind = Kind(
       group: "", version: "v1", name: "DeleteOptions", plural: "", isNamespaced: false)

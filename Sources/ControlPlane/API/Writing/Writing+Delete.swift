@@ -8,9 +8,11 @@ import Registry
 extension WriteRequest {
   mutating func delete(_ exchange: inout Exchange) throws(APIStatus) -> Verdict {
     let request = try DeleteRequest(exchange)
+    exchange.warnings = request.warnings(for: target.kind)
     let current = try existing()
     try check(request, current)
-    let transaction = try transaction([.delete(current, request.options)], manager: nil)
+    let transaction = try transaction(
+      [.delete(current, request.options(for: current))], manager: nil)
     guard case .delete? = transaction.writes.first, !Self.answersWithObject(target.kind) else {
       return try verdict(exchange, transaction, isDryRun: request.isDryRun)
     }
