@@ -19,6 +19,7 @@ public enum ReconcilerTable {
       AuthenticationTrustReconciler(certificates: apiServers.clientCertificates),
       BootstrapPolicyReconciler(),
       RoleAggregation(),
+      CronJobReconciler(),
       DaemonSetReconciler(),
       DeploymentReconciler(kinds: kinds),
       Dispatcher(kinds: kinds),
@@ -29,6 +30,7 @@ public enum ReconcilerTable {
       FlowControlReconciler(),
       GarbageCollector(kinds: kinds),
       AutoscalerReconciler(autoscaling, kinds: kinds),
+      JobReconciler(),
       DNSServiceReconciler(isEnabled: hasDNS),
       KubernetesServiceReconciler(endpoints: apiServers.endpoints),
       NamespaceReconciler(kinds: kinds),
@@ -48,6 +50,7 @@ public enum ReconcilerTable {
       ServiceAddressReconciler(),
       StatefulSetReconciler(),
       StorageProtection(),
+      JobExpiry(),
     ]
     let others = Set(Kind.all).subtracting(kinds).map(Collection.objects)
     return reconcilers.filter { !$0.collections.contains(where: others.contains) }

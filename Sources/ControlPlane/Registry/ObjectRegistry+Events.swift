@@ -62,7 +62,8 @@ extension ObjectRegistry {
 extension EventNote {
   /// Tells whether recording the note would add anything. A reconciler that follows Events can so
   /// say once why something waits, without a write to the object itself.
-  public func isNews(in view: ClusterView) -> Bool {
+  /// With `inAnyWords`, an Event of the same reason is enough.
+  public func isNews(in view: ClusterView, inAnyWords: Bool = false) -> Bool {
     let key = ObjectRegistry.objectKey(of: regarding)
     let name = key.namespace.isEmpty ? "default" : key.namespace
     guard let namespace = view[ObjectKey(.namespace, name: name)],
@@ -71,7 +72,7 @@ extension EventNote {
     let text = ObjectRegistry.cut(message)
     return !view.events(about: key.name, in: name).lazy.map(\.json).contains {
       $0["involvedObject"]?["uid"]?.string == regarding.meta.uid && $0["reason"]?.string == reason
-        && $0["message"]?.string == text
+        && (inAnyWords || $0["message"]?.string == text)
     }
   }
 }

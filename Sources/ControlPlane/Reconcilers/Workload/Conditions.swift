@@ -27,6 +27,8 @@ struct Conditions: Hashable {
 
   subscript(type: String) -> JSONValue? { list.first { $0["type"]?.string == type } }
 
+  func holds(_ type: String) -> Bool { self[type]?["status"] == "True" }
+
   mutating func remove(_ type: String) { list.removeAll { $0["type"]?.string == type } }
 }
 

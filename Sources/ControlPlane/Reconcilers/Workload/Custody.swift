@@ -11,13 +11,15 @@ struct Custody {
   /// Adoptions and releases; none relies on another.
   private(set) var steps: [Step] = []
 
-  /// `isOfConcern` leaves out what is of no concern, such as ended pods.
+  /// `isOfConcern` leaves out what is of no concern, such as ended pods. An owner that has
+  /// looked up its objects already passes them as `controlled`.
   init(
     _ kind: Kind, by owner: StoredObject, matching selector: LabelSelector, in view: ClusterView,
-    where isOfConcern: (StoredObject) -> Bool = { _ in true }
+    controlled: [StoredObject]? = nil, where isOfConcern: (StoredObject) -> Bool = { _ in true }
   ) {
     guard let ownerKey = owner.objectKey, !owner.meta.uid.isEmpty else { return }
-    for object in Self.controlled(kind, by: owner, in: view) where isOfConcern(object) {
+    for object in controlled ?? Self.controlled(kind, by: owner, in: view) where isOfConcern(object)
+    {
       if selector.matches(object.meta.labels) {
         owned.append(object)
       } else {

@@ -31,6 +31,11 @@ extension WorkloadController {
   ) -> [StoredObject] { [] }
 
   public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    ownerKeys(old: old, new: new, in: view)
+  }
+
+  /// Returns the keys of the owners that a change concerns.
+  func ownerKeys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
     guard let key = (new ?? old)?.objectKey else { return [] }
     if key.kind == kind { return [.object(key)] }
     var concerned: [StoredObject] = []

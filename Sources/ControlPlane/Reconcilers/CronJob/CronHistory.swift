@@ -1,0 +1,102 @@
+import Base
+import JSON
+import Objects
+import Registry
+
+/// The Jobs of a CronJob: those that run, and the finished ones that are kept.
+///
+/// A Job from `kubectl create job --from` belongs to the CronJob and to its history. It is never
+/// active, though: as in Kubernetes it neither holds a start back nor is replaced by one.
+struct CronHistory {
+  let cronJob: StoredObject
+  let jobs: [StoredObject]
+  /// The unfinished Jobs that the schedule started.
+  let active: [StoredObject]
+  /// The unfinished Jobs that somebody else started.
+  private let manual: [StoredObject]
+
+  /// The annotation that says for which time a Job was scheduled.
+  static let scheduledKey = "batch.kubernetes.io/cronjob-scheduled-timestamp"
+
+  init(of cronJob: StoredObject, in view: ClusterView) {
+    self.cronJob = cronJob
+    jobs = Custody.controlled(.job, by: cronJob, in: view)
+    let unfinished = jobs.filter { JobEnd($0) == nil }
+    active = unfinished.filter { $0.meta.annotations[Self.scheduledKey] != nil }
+    manual = unfinished.filter { $0.meta.annotations[Self.scheduledKey] == nil }
+  }
+
+  var warnings: [EventNote] {
+    manual.map {
+      EventNote(
+        regarding: cronJob, type: .warning, reason: "UnexpectedJob",
+        message: "Saw a job that the controller did not create or forgot: \($0.meta.name)")
+    }
+  }
+
+  /// Writes `active` and `lastSuccessfulTime`, and tells of each Job that is active no longer.
+  func statusSteps() -> [Step] {
+    let stored = cronJob.json["status"]
+    let successes = finished(.complete).map { $0.json["status"]?.time("completionTime") }
+    let lastSuccess = (successes + [stored?.time("lastSuccessfulTime")]).compactMap(\.self).max()
+    var object = cronJob.json
+    object.edit("status") { status in
+      status["active"] = active.isEmpty ? nil : .array(active.map(Self.reference))
+      status["lastSuccessfulTime"] = lastSuccess.map { .string($0.rfc3339) }
+    }
+    if cronJob.isSame(as: object) { return [] }
+    let uids = Set(active.map(\.meta.uid))
+    let notes = (stored?["active"]?.array ?? []).filter { !uids.contains($0["uid"]?.string ?? "") }
+      .map(farewell)
+    return [Step([.updateStatus(from: cronJob, to: object)], event: notes.first)]
+      + notes.dropFirst().map { Step([], event: $0) }
+  }
+
+  /// Deletes the oldest finished Jobs beyond the two history limits.
+  func removals() -> [Step] {
+    func surplus(_ result: JobEnd.Result, beyond field: String) -> [StoredObject] {
+      guard let limit = cronJob.json["spec"]?.count(field) else { return [] }
+      let started = finished(result).filter { !$0.meta.isBeingDeleted }.map {
+        (job: $0, time: $0.json["status"]?.time("startTime")?.milliseconds ?? .max)
+      }
+      return started.sorted { $0.time < $1.time }.dropLast(Int(limit)).map(\.job)
+    }
+    let jobs =
+      surplus(.complete, beyond: "successfulJobsHistoryLimit")
+      + surplus(.failed, beyond: "failedJobsHistoryLimit")
+    return jobs.prefix(PodControl.burst).map(delete)
+  }
+
+  func delete(_ job: StoredObject) -> Step {
+    Step(
+      [.delete(job, DeleteOptions(propagation: .background))], guards: [.unchanged(cronJob)],
+      event: EventNote(
+        regarding: cronJob, reason: "SuccessfulDelete", message: "Deleted job \(job.meta.name)"))
+  }
+
+  private func finished(_ result: JobEnd.Result) -> [StoredObject] {
+    jobs.filter { JobEnd($0)?.result == result }
+  }
+
+  private func farewell(_ reference: JSONValue) -> EventNote {
+    let name = reference["name"]?.string ?? ""
+    guard let job = jobs.first(where: { $0.meta.uid == reference["uid"]?.string }),
+      let end = JobEnd(job)
+    else {
+      return EventNote(
+        regarding: cronJob, reason: "MissingJob", message: "Active job went missing: \(name)")
+    }
+    return EventNote(
+      regarding: cronJob, reason: "SawCompletedJob",
+      message: "Saw completed job: \(name), condition: \(end.result.rawValue)")
+  }
+
+  private static func reference(to job: StoredObject) -> JSONValue {
+    [
+      "kind": .string(Kind.job.name), "namespace": .string(job.meta.namespace),
+      "name": .string(job.meta.name), "uid": .string(job.meta.uid),
+      "apiVersion": .string(Kind.job.apiVersion),
+      "resourceVersion": .string(String(job.createRevision)),
+    ]
+  }
+}

@@ -1,0 +1,128 @@
+import Base
+import JSON
+public import Objects
+public import Registry
+
+/// Starts a CronJob's Jobs when they are due, and removes old ones (kube-controller-manager's
+/// cronjob controller).
+///
+/// A Job is made in the Txn that sets `lastScheduleTime`, so no start happens twice, even if its
+/// Job is gone at once. Of any number of missed starts only the latest is made up for.
+public struct CronJobReconciler: WorkloadController {
+  public let name = "cronjob"
+  public let kind = Kind.cronJob
+  public let owns = [Kind.job]
+  public let watches = [Kind.event]
+
+  public init() {}
+
+  /// A CronJob has no selector, so a Job without a controller concerns none.
+  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    let isFree = new?.objectKey?.kind == .job && new?.meta.controller == nil
+    return ownerKeys(old: old, new: isFree ? nil : new, in: view)
+  }
+
+  public func plan(
+    for cronJob: StoredObject, in view: ClusterView, context: inout PlanContext
+  ) -> Plan {
+    guard PodControl(of: cronJob).takesPods(in: view) else { return .nothing }
+    let history = CronHistory(of: cronJob, in: view)
+    // The status comes first: it tells of Jobs that are about to be removed.
+    let status = history.statusSteps()
+    guard status.isEmpty else { return Plan(status) }
+    let removals = history.removals()
+    guard removals.isEmpty else { return Plan(removals, order: .independent) }
+    var plan = Self.schedule(cronJob, history, in: view, context: context)
+    plan.steps += history.warnings.flatMap { Self.telling($0, in: view) }
+    return plan
+  }
+
+  public func explain(
+    _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
+  ) -> Plan {
+    guard let cronJob = owner(at: key, in: view) else { return .nothing }
+    let warning = EventNote(
+      regarding: cronJob, type: .warning, reason: "FailedCreate",
+      message: "Error creating job: \(rejection.message)")
+    return Plan(Self.telling(warning, in: view))
+  }
+
+  private static func schedule(
+    _ cronJob: StoredObject, _ history: CronHistory, in view: ClusterView, context: PlanContext
+  ) -> Plan {
+    guard cronJob.json["spec"]?["suspend"]?.bool != true else { return .nothing }
+    do throws(CronTimetable.Unreadable) {
+      let timetable = try CronTimetable(of: cronJob, now: context.now)
+      return Plan(
+        start(timetable, history, in: view, context: context),
+        lookAgain: timetable.next.map(context.wait(until:)))
+    } catch {
+      let warning = EventNote(
+        regarding: cronJob, type: .warning, reason: error.reason, message: error.message)
+      return Plan(telling(warning, in: view))
+    }
+  }
+
+  /// Returns the steps of the start that is due, as far as the concurrency policy allows it.
+  private static func start(
+    _ timetable: CronTimetable, _ history: CronHistory, in view: ClusterView, context: PlanContext
+  ) -> [Step] {
+    guard let due = timetable.due else { return [] }
+    let cronJob = history.cronJob
+    var started = cronJob.json
+    started.edit("status") { $0["lastScheduleTime"] = .string(due.rfc3339) }
+    let record = Intent.updateStatus(from: cronJob, to: started)
+    let name = "\(cronJob.meta.name)-\(due.milliseconds / 60_000)"
+    // Names tell only the minute, in which `@every 20s` is due three times.
+    if history.jobs.contains(where: { $0.meta.name == name }) { return [Step([record])] }
+
+    var steps: [Step] = []
+    switch cronJob.json["spec"]?["concurrencyPolicy"]?.string {
+    case "Forbid" where !history.active.isEmpty:
+      #if PLANTED_BUGS
+        if context.plantedBug == .concurrentRun { break }
+      #endif
+      let message =
+        "Not starting job because prior execution is running and concurrency policy is Forbid"
+      return telling(
+        EventNote(regarding: cronJob, reason: "JobAlreadyActive", message: message), in: view)
+    case "Replace": steps = history.active.filter { !$0.meta.isBeingDeleted }.map(history.delete)
+    default: break
+    }
+    let job = job(named: name, of: cronJob, scheduled: timetable.schedule.zone.rfc3339(due))
+    let note = EventNote(
+      regarding: cronJob, reason: "SuccessfulCreate", message: "Created job \(name)")
+    steps.append(Step([.create(.job, job), record], event: note))
+    if timetable.hasMissedMany {
+      let warning = EventNote(
+        regarding: cronJob, type: .warning, reason: "TooManyMissedTimes",
+        message: "too many missed start times. Set or decrease .spec.startingDeadlineSeconds or "
+          + "check clock skew")
+      steps.append(Step([], event: warning))
+    }
+    return steps
+  }
+
+  private static func job(
+    named name: String, of cronJob: StoredObject, scheduled: String
+  ) -> JSONObject {
+    let template = cronJob.json["spec"]?["jobTemplate"]
+    var job = JSONObject()
+    job.edit("metadata") { meta in
+      meta["name"] = .string(name)
+      meta["namespace"] = .string(cronJob.meta.namespace)
+      for field in ["labels", "annotations"] { meta[field] = template?["metadata"]?[field] }
+      meta.edit("annotations") { $0[CronHistory.scheduledKey] = .string(scheduled) }
+      meta["ownerReferences"] = cronJob.objectKey.map {
+        [OwnerReference.controller(cronJob, $0).json]
+      }
+    }
+    job["spec"] = template?["spec"]
+    return job
+  }
+
+  /// Tells of a lasting state, unless an Event does so already.
+  private static func telling(_ note: EventNote, in view: ClusterView) -> [Step] {
+    note.isNews(in: view) ? [Step([], event: note)] : []
+  }
+}

@@ -1,0 +1,60 @@
+import Base
+import JSON
+import Objects
+import Registry
+
+/// The start of a CronJob that is due now, and the one after it.
+struct CronTimetable {
+  let schedule: CronSchedule
+  /// The latest start that has not happened yet, unless `startingDeadlineSeconds` have passed.
+  let due: WallTime?
+  let next: WallTime?
+  /// Starts up to this time have happened or are given up.
+  private let settled: WallTime
+
+  /// Validation lets no such CronJob in, but a later release may know other zones.
+  struct Unreadable: Error {
+    let reason: String
+    let message: String
+  }
+
+  /// Kubernetes suspects the clock beyond so many missed starts.
+  private static let missedStartsMax = 100
+
+  init(of cronJob: StoredObject, now: WallTime) throws(Unreadable) {
+    let spec = cronJob.json["spec"]
+    schedule = try Self.schedule(of: spec)
+    let previous =
+      cronJob.json["status"]?.time("lastScheduleTime") ?? cronJob.meta.creationTime ?? now
+    // Deadlines count whole seconds: no timer is so exact that a deadline of 0 could be met else.
+    let expired = spec?.count("startingDeadlineSeconds").map { now.adding(seconds: -$0 - 1) }
+    let settled = max(previous, expired ?? previous)
+    let latest = schedule.latest(after: previous, by: now)
+    due = latest.flatMap { $0 > settled ? $0 : nil }
+    next = schedule.next(after: latest ?? previous)
+    self.settled = settled
+  }
+
+  var hasMissedMany: Bool {
+    guard let due else { return false }
+    let starts = sequence(first: settled, next: schedule.next).dropFirst()
+    return starts.prefix(Self.missedStartsMax).allSatisfy { $0 < due }
+  }
+
+  private static func schedule(of spec: JSONValue?) throws(Unreadable) -> CronSchedule {
+    let name = spec?["timeZone"]?.string ?? "UTC"
+    guard let zone = ZoneRules.named(name) else {
+      throw Unreadable(
+        reason: "UnknownTimeZone",
+        message: "invalid timeZone: \(GoText.quoted(name)): unknown time zone \(name)")
+    }
+    let text = spec?["schedule"]?.string ?? ""
+    do {
+      return try CronSchedule(text, in: zone)
+    } catch {
+      throw Unreadable(
+        reason: "UnparseableSchedule",
+        message: "unparseable schedule: \(GoText.quoted(text)) : \(error.text)")
+    }
+  }
+}

@@ -1,0 +1,85 @@
+import Base
+import JSON
+import Objects
+import Registry
+
+/// A pod as its Job sees it.
+struct JobPod {
+  let object: StoredObject
+  /// It is nil in a Job without indexes, and where the pod names none that the Job has.
+  let index: Int64?
+  /// It is nil as long as the pod holds one of the Job's places.
+  let outcome: Outcome?
+  /// The pod has been deleted, but may still run.
+  let isTerminating: Bool
+
+  enum Outcome: Hashable {
+    case succeeded
+    case failed(PodFailurePolicy.Action)
+  }
+
+  /// The failures of one index so far. Each pod hands them on to the next in two annotations.
+  struct Attempts {
+    var counted: Int64 = 0
+    var ignored: Int64 = 0
+
+    static let countedKey = "batch.kubernetes.io/job-index-failure-count"
+    static let ignoredKey = "batch.kubernetes.io/job-index-ignored-failure-count"
+
+    var total: Int64 { counted + ignored }
+  }
+
+  /// The name of both the label and the annotation.
+  static let indexKey = "batch.kubernetes.io/job-completion-index"
+
+  init(_ object: StoredObject, of spec: JobSpec) {
+    self.object = object
+    index = spec.indexCount.flatMap { count in
+      Self.number(Self.indexKey, of: object).flatMap { $0 < count ? $0 : nil }
+    }
+    let facts = object.pod
+    // No node will ever report the end of a pod that was deleted before it was bound.
+    isTerminating = object.meta.isBeingDeleted && facts?.hasEnded == false && facts?.node != ""
+    if facts?.phase == .succeeded {
+      outcome = .succeeded
+    } else if object.isActivePod || isTerminating && spec.awaitsTermination {
+      outcome = nil
+    } else {
+      outcome = .failed(spec.failurePolicy.action(for: object))
+    }
+  }
+
+  var uid: String { object.meta.uid }
+  var isActive: Bool { outcome == nil && !isTerminating }
+  var hasFailed: Bool { outcome != nil && outcome != .succeeded }
+
+  /// The failures of a failed pod's index, its own included.
+  var attempts: Attempts {
+    let isIgnored = outcome == .failed(.ignore)
+    return Attempts(
+      counted: (Self.number(Attempts.countedKey, of: object) ?? 0) + (isIgnored ? 0 : 1),
+      ignored: (Self.number(Attempts.ignoredKey, of: object) ?? 0) + (isIgnored ? 1 : 0))
+  }
+
+  var restartCount: Int64 {
+    Self.containers(of: object).reduce(0) { $0 + ($1.count("restartCount") ?? 0) }
+  }
+
+  /// The best that the pod tells of when it ended: not every pod that fails has run.
+  var endTime: WallTime? {
+    let ends = Self.containers(of: object).map { $0["state"]?["terminated"]?.time("finishedAt") }
+    if !ends.contains(nil), let last = ends.compactMap(\.self).max() { return last }
+    let grace = max(0, object.meta.deletionGraceSeconds ?? 0)
+    return object.meta.deletionTime?.adding(seconds: -grace) ?? object.pod?.readySince
+      ?? object.meta.creationTime
+  }
+
+  /// Returns the statuses of a pod's containers, then those of its init containers.
+  static func containers(of pod: StoredObject) -> [JSONValue] {
+    ["containerStatuses", "initContainerStatuses"].flatMap { pod.json["status"]?[$0]?.array ?? [] }
+  }
+
+  private static func number(_ annotation: String, of pod: StoredObject) -> Int64? {
+    pod.meta.annotations[annotation].flatMap { UInt32($0) }.map { Int64($0) }
+  }
+}

@@ -1,0 +1,82 @@
+import Base
+import JSON
+import Objects
+import Registry
+
+/// Decides whether a Job has failed or succeeded. Where several reasons hold, the order is
+/// Kubernetes': any failure comes before any success.
+extension JobProgress {
+  struct Verdict {
+    let result: JobEnd.Result
+    let reason: String
+    let message: String
+  }
+
+  /// The verdict of the stored interim condition. It is final, whatever pods do afterwards.
+  var announcedVerdict: Verdict? {
+    JobEnd.Result.allCases.first { conditions.holds($0.interimCondition) }.map { result in
+      let condition = conditions[result.interimCondition]
+      return Verdict(
+        result: result, reason: condition?["reason"]?.string ?? "",
+        message: condition?["message"]?.string ?? "")
+    }
+  }
+
+  var failure: Verdict? {
+    func failed(_ reason: String, _ message: String) -> Verdict {
+      Verdict(result: .failed, reason: reason, message: message)
+    }
+    for case .failed(.failJob(let message))? in unlisted.map(\.outcome) {
+      return failed("PodFailurePolicy", message)
+    }
+    if exceedsBackoffLimit {
+      return failed("BackoffLimitExceeded", "Job has reached the specified backoff limit")
+    }
+    if let deadline, deadline <= now {
+      return failed("DeadlineExceeded", "Job was active longer than specified deadline")
+    }
+    let lost = ledger.failedIndexes.count
+    if let limit = spec.failedIndexesMax, lost > limit {
+      return failed(
+        "MaxFailedIndexesExceeded",
+        "Job has exceeded the specified maximal number of failed indexes")
+    }
+    if let count = spec.indexCount, lost > 0, lost + ledger.successCount >= count {
+      return failed("FailedIndexes", "Job has failed indexes")
+    }
+    return nil
+  }
+
+  private var exceedsBackoffLimit: Bool {
+    let kept = predecessors.count { $0.value.outcome != .failed(.ignore) }
+    if ledger.failed.total + Int64(kept) > spec.backoffLimit { return true }
+    guard spec.restartsInPlace else { return false }
+    let restarts = pods.filter { $0.object.pod?.hasEnded == false }.map(\.restartCount)
+    return restarts.reduce(0, +) >= max(1, spec.backoffLimit)
+  }
+
+  var success: Verdict? {
+    if let place = spec.successRules.firstIndex(where: meets) {
+      return Verdict(
+        result: .complete, reason: "SuccessPolicy", message: "Matched rules at index \(place)")
+    }
+    guard ledger.successCount >= spec.completions ?? 1, !pods.contains(where: \.isActive) else {
+      return nil
+    }
+    return Verdict(
+      result: .complete, reason: "CompletionsReached",
+      message: "Reached expected number of succeeded pods")
+  }
+
+  /// A rule asks for some indexes, for a number of indexes, or for a number out of some.
+  private func meets(_ rule: JSONValue) -> Bool {
+    let completed = ledger.completedIndexes
+    guard let count = spec.indexCount, completed.count > 0 else { return false }
+    guard let text = rule["succeededIndexes"]?.string else {
+      return completed.count >= rule.count("succeededCount") ?? .max
+    }
+    let named = JobIndexes(stored: text, completions: count)
+    let shared = named.count + completed.count - named.union(completed).count
+    return named.count > 0 && shared >= rule.count("succeededCount") ?? named.count
+  }
+}

@@ -1,0 +1,91 @@
+import Base
+import JSON
+import Objects
+import Registry
+
+/// Where an unfinished Job stands, by its stored status and by the pods that have ended since.
+struct JobProgress {
+  let job: StoredObject
+  let spec: JobSpec
+  let now: WallTime
+  /// The conditions as they are stored.
+  let conditions: Conditions
+  /// All pods that may still run or still have their finalizer.
+  let pods: [JobPod]
+  /// The pods that have their finalizer and that the stored status does not list.
+  let unlisted: [JobPod]
+  private(set) var ledger: JobLedger
+  private(set) var verdict: Verdict?
+  /// By index, the failed pod that is kept until its successor has taken over its `attempts`.
+  private(set) var predecessors: [Int64: JobPod] = [:]
+  /// The pods that the stored status accounts for, so that their finalizers may go.
+  private(set) var accounted: [JobPod]
+  /// Some pod can be let go only after the status is written.
+  private(set) var hasNewEntries = false
+
+  init(_ job: StoredObject, _ spec: JobSpec, pods: [StoredObject], now: WallTime) {
+    (self.job, self.spec, self.now) = (job, spec, now)
+    conditions = Conditions(job.json["status"])
+    self.pods = pods.map { JobPod($0, of: spec) }
+    let tracked = self.pods.filter { JobTracking.isTracked($0.object) }
+    let stored = JobLedger(job.json["status"], of: spec, tracked: Set(tracked.map(\.uid)))
+    let listed = Set(stored.succeeded.listed + stored.failed.listed)
+    accounted = tracked.filter { listed.contains($0.uid) }
+    unlisted = tracked.filter { !listed.contains($0.uid) }
+    ledger = stored
+
+    ledger.settleIndexes(by: unlisted)
+    predecessors = findPredecessors()
+    var open: [JobPod] = []
+    for pod in unlisted {
+      if let outcome = pod.outcome, pod.index.flatMap({ predecessors[$0] })?.uid != pod.uid {
+        enter(pod, as: outcome, after: stored)
+      } else {
+        open.append(pod)
+      }
+    }
+    verdict = announcedVerdict ?? failure ?? success
+    guard let verdict else { return }
+    // Pods that are cut short fail with a Job that fails, and are no failure of one that succeeds.
+    for pod in open {
+      let action = verdict.result == .failed ? spec.failurePolicy.action(for: pod.object) : .ignore
+      enter(pod, as: pod.outcome ?? .failed(action), after: stored)
+    }
+  }
+
+  /// The time since which the Job is active without a break.
+  var startTime: WallTime? {
+    let stored = job.json["status"]?.time("startTime")
+    if spec.isSuspended || announcedVerdict != nil { return stored }
+    return conditions.holds("Suspended") ? now : stored ?? now
+  }
+
+  var deadline: WallTime? {
+    guard let seconds = spec.deadlineSeconds, !spec.isSuspended else { return nil }
+    return startTime?.adding(seconds: seconds)
+  }
+
+  private func findPredecessors() -> [Int64: JobPod] {
+    guard spec.backoffLimitPerIndex != nil else { return [:] }
+    let taken = Set(unlisted.filter { $0.outcome == nil }.compactMap(\.index))
+    var found: [Int64: JobPod] = [:]
+    for pod in unlisted where pod.hasFailed {
+      guard let index = pod.index, !taken.contains(index), !ledger.isSettled(index) else {
+        continue
+      }
+      if pod.attempts.total > found[index]?.attempts.total ?? 0 { found[index] = pod }
+    }
+    return found
+  }
+
+  private mutating func enter(_ pod: JobPod, as outcome: JobPod.Outcome, after stored: JobLedger) {
+    let isOutOfRange = spec.indexCount != nil && pod.index == nil
+    if isOutOfRange || outcome == .failed(.ignore) { return accounted.append(pod) }
+    switch (outcome, pod.index) {
+    case (.succeeded, let index?): if stored.isSettled(index) { return accounted.append(pod) }
+    case (.succeeded, nil): ledger.succeeded.listed.append(pod.uid)
+    case (.failed, _): ledger.failed.listed.append(pod.uid)
+    }
+    hasNewEntries = true
+  }
+}

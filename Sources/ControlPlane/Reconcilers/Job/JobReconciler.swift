@@ -1,0 +1,107 @@
+import Base
+public import Objects
+public import Registry
+
+/// Runs the pods of a Job until enough have succeeded or too many have failed
+/// (kube-controller-manager's job controller).
+///
+/// A plan writes either pods or the Job's status, since each pod's Txn compares the Job. While
+/// pods keep ending the two take turns: the status lists the ended ones, then these are let go
+/// and replaced. A key is a Job's, or that of a pod which no Job will count any more.
+public struct JobReconciler: WorkloadController {
+  public let name = "job"
+  public let kind = Kind.job
+  public let owns = [Kind.pod]
+  public let watches = [Kind.event]
+
+  public init() {}
+
+  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    var pods: ArraySlice<StoredObject> = []
+    if let new, new.objectKey?.kind == .pod { pods = [new] }
+    if let job = old ?? new, job.objectKey?.kind == .job,
+      new?.meta.uid != job.meta.uid || new.map(JobTracking.hasStoppedCounting) == true
+    {
+      pods = view.pods(attendedBy: job.meta.uid)
+    }
+    return ownerKeys(old: old, new: new, in: view)
+      + pods.filter { JobTracking.isStray($0, in: view) }.map { .key($0.key) }
+  }
+
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+    if let job = owner(at: key, in: view) { return plan(for: job, in: view, context: &context) }
+    context.memory = nil
+    guard case .key(.object(let key)) = key, key.kind == .pod, let pod = view[key],
+      JobTracking.isStray(pod, in: view)
+    else { return .nothing }
+    return Plan([JobTracking.release(stray: pod, in: view)])
+  }
+
+  public func plan(for job: StoredObject, in view: ClusterView, context: inout PlanContext) -> Plan
+  {
+    let remembered = context.memory.take() as? JobBackoff
+    guard let progress = Self.progress(of: job, in: view, now: context.now) else { return .nothing }
+    var backoff = JobBackoff(job: job.meta.uid)
+    if let remembered, remembered.job == backoff.job { backoff = remembered }
+    backoff.observe(progress.unlisted, now: context.now)
+    context.memory = backoff
+
+    let custody = Custody(
+      .pod, by: job, matching: progress.spec.selector, in: view,
+      controlled: progress.pods.map(\.object), where: \.isActivePod)
+    let changes = custody.steps.isEmpty ? progress.enrolments() : custody.steps
+    guard changes.isEmpty else { return Self.burst(changes) }
+    // No pod is stopped for a verdict, nor let go, before the store has the reason.
+    if progress.verdict != nil && progress.announcedVerdict == nil
+      || progress.hasNewEntries && progress.accounted.isEmpty
+    {
+      return Plan(progress.statusStep().map { [$0] } ?? [])
+    }
+    var steps = progress.releases()
+    var alarms: [WallTime?] = []
+    if progress.verdict == nil {
+      let dismissals = progress.dismissals()
+      steps += dismissals
+      alarms.append(progress.deadline)
+      if dismissals.isEmpty, PodControl(of: job).takesPods(in: view) {
+        let creations = progress.creations(after: backoff, context: &context)
+        steps += creations.steps
+        alarms.append(creations.retryTime)
+      }
+    }
+    guard steps.isEmpty else { return Self.burst(steps) }
+    return Plan(
+      progress.statusStep().map { [$0] } ?? [],
+      lookAgain: alarms.compactMap(\.self).min().map(context.wait(until:)))
+  }
+
+  /// The registry refused a pod. The status is written all the same, so that the deadline runs.
+  public func explain(
+    _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
+  ) -> Plan {
+    guard let job = owner(at: key, in: view),
+      let progress = Self.progress(of: job, in: view, now: context.now)
+    else { return .nothing }
+    let warning = PodControl(of: job).failure(rejection)
+    if let status = progress.statusStep() { return Plan([status, Step([], event: warning)]) }
+    // Each attempt names another pod, so the words alone would always be new.
+    return warning.isNews(in: view, inAnyWords: true) ? Plan([Step([], event: warning)]) : .nothing
+  }
+
+  /// Returns nil for a Job about which there is nothing to do.
+  private static func progress(
+    of job: StoredObject, in view: ClusterView, now: WallTime
+  ) -> JobProgress? {
+    guard !JobTracking.hasStoppedCounting(job), !JobSpec.isManagedElsewhere(job),
+      let spec = JobSpec(job)
+    else { return nil }
+    let pods = view.pods(attendedBy: job.meta.uid).filter {
+      $0.meta.namespace == job.meta.namespace
+    }
+    return JobProgress(job, spec, pods: Array(pods), now: now)
+  }
+
+  private static func burst(_ steps: [Step]) -> Plan {
+    Plan(Array(steps.prefix(PodControl.burst)), order: .independent)
+  }
+}

@@ -1,0 +1,54 @@
+import JSON
+import Objects
+
+/// Decides what a failed pod means for its Job. The first rule that matches holds
+/// (batch/v1 PodFailurePolicy).
+struct PodFailurePolicy {
+  let rules: [JSONValue]
+
+  enum Action: Hashable {
+    case count, ignore, failIndex
+    case failJob(message: String)
+  }
+
+  func action(for pod: StoredObject) -> Action {
+    for (place, rule) in rules.enumerated() {
+      guard let finding = Self.exitCode(of: pod, rule) ?? Self.condition(of: pod, rule) else {
+        continue
+      }
+      switch rule["action"]?.string {
+      case "Ignore": return .ignore
+      case "FailIndex": return .failIndex
+      case "FailJob": return .failJob(message: "\(finding) matching FailJob rule at index \(place)")
+      default: return .count
+      }
+    }
+    return .count
+  }
+
+  /// Describes the first container whose exit code the rule names. Code 0 never matches.
+  private static func exitCode(of pod: StoredObject, _ rule: JSONValue) -> String? {
+    guard let codes = rule["onExitCodes"], let values = codes["values"]?.array else { return nil }
+    for container in JobPod.containers(of: pod) {
+      let name = container["name"]?.string ?? ""
+      guard let code = container["state"]?["terminated"]?["exitCode"]?.int64, code != 0,
+        name == codes["containerName"]?.string ?? name,
+        values.contains(where: { $0.int64 == code }) == (codes["operator"] == "In")
+      else { continue }
+      return "Container \(name) for pod \(pod.meta.namespace)/\(pod.meta.name) "
+        + "failed with exit code \(code)"
+    }
+    return nil
+  }
+
+  /// Describes the first of the pod's conditions that the rule names.
+  private static func condition(of pod: StoredObject, _ rule: JSONValue) -> String? {
+    let patterns = rule["onPodConditions"]?.array ?? []
+    let found = Conditions(pod.json["status"]).list.first { condition in
+      patterns.contains { $0["type"] == condition["type"] && $0["status"] == condition["status"] }
+    }
+    return found?["type"]?.string.map {
+      "Pod \(pod.meta.namespace)/\(pod.meta.name) has condition \($0)"
+    }
+  }
+}

@@ -1,0 +1,28 @@
+import Base
+import JSON
+public import Objects
+public import Registry
+
+/// Deletes a Job and its pods `ttlSecondsAfterFinished` after it has finished, whoever manages it
+/// (kube-controller-manager's ttl-after-finished controller).
+///
+/// The deletion compares the Job, so a time to live that is raised at the last moment holds.
+public struct JobExpiry: WorkloadController {
+  public let name = "ttl-after-finished"
+  public let kind = Kind.job
+  public let owns: [Kind] = []
+
+  public init() {}
+
+  public func plan(for job: StoredObject, in view: ClusterView, context: inout PlanContext) -> Plan
+  {
+    guard let seconds = job.json["spec"]?.count("ttlSecondsAfterFinished"),
+      !job.meta.isBeingDeleted, let expiry = JobEnd(job)?.time?.adding(seconds: seconds)
+    else { return .nothing }
+    let deletion = Plan([Step([.delete(job, DeleteOptions(propagation: .foreground))])])
+    #if PLANTED_BUGS
+      if context.plantedBug == .expiredEarly { return deletion }
+    #endif
+    return expiry <= context.now ? deletion : Plan(lookAgain: context.wait(until: expiry))
+  }
+}
