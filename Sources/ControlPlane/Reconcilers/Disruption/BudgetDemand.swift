@@ -1,0 +1,71 @@
+import JSON
+import Objects
+import Registry
+
+/// Works out how many pods a disruption budget expects, and how many of them must stay healthy.
+struct BudgetDemand {
+  private(set) var expected: Int64 = 0
+  private(set) var desired: Int64 = 0
+  /// The budget depends on scales, and some of its pods have no controller that could have one.
+  private(set) var hasUnmanagedPods = false
+
+  /// The kinds whose `spec.replicas` says how many pods there should be.
+  static let scalableKinds: [Kind] = [
+    .deployment, .replicaSet, .replicationController, .statefulSet,
+  ]
+
+  /// The scale of a pod's controller is not known.
+  struct UnknownScale: Error {
+    let message: String
+    /// A view that has not reached this revision may just not have heard of the controller.
+    let revision: Int64
+  }
+
+  init(spec: JSONValue, pods: [StoredObject], in view: ClusterView) throws(UnknownScale) {
+    // A value that is no number and no percentage protects every pod.
+    if let most = IntOrString(json: spec["maxUnavailable"]) {
+      try expectScales(of: pods, in: view)
+      desired = max(0, expected - max(0, most.scaled(of: expected, rounding: .up) ?? 0))
+    } else if let least = spec.count("minAvailable") {
+      (expected, desired) = (Int64(pods.count), least)
+    } else if let least = IntOrString(json: spec["minAvailable"]) {
+      try expectScales(of: pods, in: view)
+      desired = max(0, least.scaled(of: expected, rounding: .up) ?? expected)
+    }
+  }
+
+  private mutating func expectScales(of pods: [StoredObject], in view: ClusterView)
+    throws(UnknownScale)
+  {
+    var counted: Set<StoreKey> = []
+    for pod in pods {
+      guard var owner = try Self.controller(of: pod, for: pod, in: view) else {
+        hasUnmanagedPods = true
+        continue
+      }
+      // During a rollout the ReplicaSets together have more replicas than are wanted.
+      if owner.meta.controller?.kind == Kind.deployment.name {
+        owner = try Self.controller(of: owner, for: pod, in: view) ?? owner
+      }
+      guard counted.insert(owner.key).inserted else { continue }
+      expected = min(expected + (owner.json["spec"]?.count("replicas") ?? 1), Int64(Int32.max))
+    }
+  }
+
+  private static func controller(
+    of object: StoredObject, for pod: StoredObject, in view: ClusterView
+  ) throws(UnknownScale) -> StoredObject? {
+    guard let reference = object.meta.controller else { return nil }
+    let kind = Kind.kept(apiVersion: reference.apiVersion, name: reference.kind)
+    if let kind, !scalableKinds.contains(kind) {
+      let resource = kind.group.isEmpty ? kind.plural : "\(kind.plural).\(kind.group)"
+      throw UnknownScale(
+        message: "\(resource) does not implement the scale subresource", revision: 0)
+    }
+    guard let owner = view.object(uid: reference.uid), owner.objectKey?.kind == kind else {
+      throw UnknownScale(
+        message: "found no controllers for pod \"\(pod.meta.name)\"", revision: object.modRevision)
+    }
+    return owner
+  }
+}

@@ -1,0 +1,126 @@
+import Base
+import JSON
+public import Objects
+public import Registry
+
+/// Keeps the status of each PodDisruptionBudget, which `VoluntaryEviction` spends.
+public struct DisruptionReconciler: Reconciler {
+  public let name = "disruption"
+  public let eventSource = "controllermanager"
+  public let electsLeader = true
+  public let collections = ([.podDisruptionBudget, .pod] + BudgetDemand.scalableKinds).map(
+    Collection.objects)
+
+  /// A pod that is listed as disrupted and is not deleted within this time counts again.
+  private static let deletionTimeout = Duration.seconds(120)
+
+  public init() {}
+
+  // MARK: - What matters
+
+  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    guard let object = new ?? old, let key = object.objectKey else { return [] }
+    if key.kind == .podDisruptionBudget { return [.object(key)] }
+    guard !view.objects(.podDisruptionBudget, in: key.namespace).isEmpty else { return [] }
+    let isSame = old?.meta.uid == new?.meta.uid && old?.meta.controller == new?.meta.controller
+    var pods: [StoredObject] = []
+    if key.kind == .pod {
+      let countsAlike =
+        isSame && old?.meta.labels == new?.meta.labels && old?.pod?.isReady == new?.pod?.isReady
+        && old?.meta.isBeingDeleted == new?.meta.isBeingDeleted
+      if !countsAlike { pods = [old, new].compactMap { $0 } }
+    } else if BudgetDemand.scalableKinds.contains(key.kind),
+      !isSame || old?.json["spec"]?["replicas"] != new?.json["spec"]?["replicas"]
+    {
+      let dependents = view.dependents(of: object.meta.uid)
+      pods = (dependents + dependents.flatMap { view.dependents(of: $0.meta.uid) })
+        .filter { $0.objectKey?.kind == .pod }
+    }
+    return DisruptionBudget.covering(pods, in: view).map { .key($0.stored.key) }
+  }
+
+  // MARK: - Planning
+
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+    guard case .key(.object(let key)) = key, key.kind == .podDisruptionBudget,
+      let stored = view[key]
+    else { return .nothing }
+    var budget = DisruptionBudget(stored)
+    // A view of the pods from before an eviction would give back what the eviction has spent, and
+    // one from before the budget was made might find no pods.
+    let isOthersWrite =
+      budget.status["disruptedPods"]?.object?.isEmpty == false
+      || budget.status["observedGeneration"]?.int64 != stored.meta.generation
+    if isOthersWrite, view.reached < stored.modRevision { return .waiting(for: stored.modRevision) }
+    let pods = budget.pods(in: view)
+    let timeout = Self.pruneDisrupted(of: &budget, pods: pods, now: context.now)
+    let event: EventNote?
+    do throws(BudgetDemand.UnknownScale) {
+      let demand = try BudgetDemand(spec: budget.spec, pods: pods, in: view)
+      Self.count(pods, against: demand, into: &budget, context)
+      event = Self.remark(on: stored, pods: pods, demand)
+    } catch {
+      guard view.reached >= error.revision else { return .waiting(for: error.revision) }
+      budget.fail(error.message, at: context.now)
+      event = EventNote(
+        regarding: stored, type: .warning, reason: "CalculateExpectedPodCountFailed",
+        message: "Failed to calculate the number of expected pods: \(error.message)")
+    }
+    let isChanged = budget.status != stored.json["status"]?.object
+    return Plan(isChanged ? [Step([budget.update], event: event)] : [], lookAgain: timeout)
+  }
+
+  /// Keeps only those entries of `disruptedPods` whose deletion is still to come. Returns the time
+  /// until the first of them is given up.
+  private static func pruneDisrupted(
+    of budget: inout DisruptionBudget, pods: [StoredObject], now: WallTime
+  ) -> Duration? {
+    guard let listed = budget.status["disruptedPods"] else { return nil }
+    var kept = JSONObject()
+    var waits: [Duration] = []
+    // A pod that is younger than its entry has only taken the name, as a StatefulSet's does.
+    for pod in pods where !pod.meta.isBeingDeleted && pod.createRevision < budget.stored.modRevision
+    {
+      guard let time = listed[pod.meta.name]?.string.flatMap(WallTime.init(rfc3339:)),
+        time >= pod.meta.creationTime ?? time
+      else { continue }
+      let wait = deletionTimeout - .milliseconds(max(0, now.milliseconds - time.milliseconds))
+      guard wait > .zero else { continue }
+      kept[pod.meta.name] = listed[pod.meta.name]
+      waits.append(wait)
+    }
+    budget.status["disruptedPods"] = kept.isEmpty ? Optional.none : .object(kept)
+    return waits.min()
+  }
+
+  private static func count(
+    _ pods: [StoredObject], against demand: BudgetDemand, into budget: inout DisruptionBudget,
+    _ context: PlanContext
+  ) {
+    let disrupted = budget.status["disruptedPods"]
+    let healthy = pods.count { pod in
+      #if PLANTED_BUGS
+        if context.plantedBug == .evictedPodsHealthy { return pod.pod?.isReady == true }
+      #endif
+      return DisruptionBudget.isHealthy(pod) && disrupted?[pod.meta.name]?.string == nil
+    }
+    budget.status["observedGeneration"] = .number(budget.stored.meta.generation)
+    budget.status["currentHealthy"] = .number(Int64(healthy))
+    budget.status["desiredHealthy"] = .number(demand.desired)
+    budget.status["expectedPods"] = .number(demand.expected)
+    budget.allow(demand.expected > 0 ? max(0, Int64(healthy) - demand.desired) : 0, at: context.now)
+  }
+
+  private static func remark(on budget: StoredObject, pods: [StoredObject], _ demand: BudgetDemand)
+    -> EventNote?
+  {
+    if pods.isEmpty {
+      return EventNote(regarding: budget, reason: "NoPods", message: "No matching pods found")
+    }
+    guard demand.hasUnmanagedPods else { return nil }
+    return EventNote(
+      regarding: budget, type: .warning, reason: "UnmanagedPods",
+      message: "Some selected pods have no controller, so the number of expected pods is unknown. "
+        + "To count them, set spec.minAvailable to a whole number.")
+  }
+}
