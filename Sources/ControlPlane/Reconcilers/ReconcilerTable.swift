@@ -12,7 +12,8 @@ public enum ReconcilerTable {
   public static func controllerManager(
     of kinds: [Kind] = Kind.all, apiServers: APIServerFacts = APIServerFacts(),
     hasDNS: Bool = false,
-    autoscaling: AutoscalerSettings = AutoscalerSettings()
+    autoscaling: AutoscalerSettings = AutoscalerSettings(),
+    signers: CertificateSigners = CertificateSigners()
   ) -> [any Reconciler] {
     let reconcilers: [any Reconciler] = [
       APIServiceReconciler(),
@@ -20,9 +21,13 @@ public enum ReconcilerTable {
       BootstrapPolicyReconciler(),
       RoleAggregation(),
       CronJobReconciler(),
+      NodeCertificateApprover(),
+      SigningRequestCleaner(),
+      SigningReconciler(signers: signers),
       DaemonSetReconciler(),
       DeploymentReconciler(kinds: kinds),
       Dispatcher(kinds: kinds),
+      DisruptionReconciler(),
       DrainReconciler(),
       EndpointSliceReconciler(),
       EndpointsMirror(),

@@ -14,9 +14,6 @@ struct ComponentCommand: Sendable {
   let name: String
   /// Where health and metrics are served: the port that Kubernetes gives the component.
   let metricsAddress: String
-  /// Makes the reconcilers, given what flags say of the API servers, name servers and autoscalers.
-  let reconcilers:
-    @Sendable (APIServerFacts, _ hasDNS: Bool, AutoscalerSettings) -> [any Reconciler]
   /// It makes pods and what every namespace holds, and `--only` chooses among its reconcilers.
   let isControllerManager: Bool
 
@@ -36,19 +33,13 @@ struct ComponentCommand: Sendable {
         + "there and ends it at once")
     flags.declare("log-level", .text, default: "info", help: "debug, info, warn or error")
     return runCommand(flags, arguments, environment: environmentVariables()) { values in
-      let hasDNS = isControllerManager && values.boolean("kube-dns-service")
-      guard let servers = apiServers(values) else { return 2 }
       let lease = values.duration("leader-elect-lease-duration")
       guard lease >= .seconds(2), lease <= .seconds(600) else {
         complain("--leader-elect-lease-duration: 2s to 10m")
         return 2
       }
       do throws(BadFlag) {
-        let autoscaling =
-          isControllerManager ? try AutoscalerFlags.settings(values) : AutoscalerSettings()
-        guard let chosen = choose(reconcilers(servers, hasDNS, autoscaling), values) else {
-          return 2
-        }
+        guard let chosen = try reconcilers(values) else { return 2 }
         let address = try values.socketAddress("metrics-address")
         let logger = Logger(name, minimum: try values.logLevel())
         return serve(values, chosen, on: address, logger: logger)
@@ -60,8 +51,7 @@ struct ComponentCommand: Sendable {
   }
 
   private func declareControllerManager(in flags: inout FlagSet) {
-    let names = reconcilers(APIServerFacts(), false, AutoscalerSettings()).map(\.name).joined(
-      separator: ", ")
+    let names = ReconcilerTable.controllerManager().map(\.name).joined(separator: ", ")
     flags.declare("only", .repeated, help: "these reconcilers, comma-separated, of: \(names)")
     flags.declare(
       "root-ca-file", .text,
@@ -87,13 +77,24 @@ struct ComponentCommand: Sendable {
       "api-cert", .text, help: "PEM certificate for them: CN is system:kube-controller-manager")
     flags.declare("api-key", .text, help: "PEM key of that certificate")
     AutoscalerFlags.declare(in: &flags)
+    SigningFlags.declare(in: &flags)
+  }
+
+  /// Returns nil after a complaint about a flag.
+  private func reconcilers(_ values: FlagValues) throws(BadFlag) -> [any Reconciler]? {
+    guard isControllerManager else { return ReconcilerTable.scheduler }
+    guard let servers = apiServers(values) else { return nil }
+    let all = ReconcilerTable.controllerManager(
+      apiServers: servers, hasDNS: values.boolean("kube-dns-service"),
+      autoscaling: try AutoscalerFlags.settings(values), signers: try SigningFlags.signers(values))
+    return choose(all, values)
   }
 
   /// nil, said why, where `--only` names what is not there.
   private func choose(
     _ reconcilers: [any Reconciler], _ values: FlagValues
   ) -> [any Reconciler]? {
-    guard isControllerManager, values.isGiven("only") else { return reconcilers }
+    guard values.isGiven("only") else { return reconcilers }
     let wanted = values.repeated("only").flatMap { $0.split(separator: ",").map(String.init) }
     let names = reconcilers.map(\.name)
     for name in wanted where !names.contains(name) {
@@ -112,7 +113,6 @@ struct ComponentCommand: Sendable {
   /// nil, said why, where a flag cannot be read.
   private func apiServers(_ values: FlagValues) -> APIServerFacts? {
     var facts = APIServerFacts()
-    guard isControllerManager else { return facts }
     guard let root = certificates("root-ca-file", values),
       let clients = certificates("client-ca-file", values)
     else { return nil }

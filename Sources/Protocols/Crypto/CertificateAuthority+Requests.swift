@@ -80,14 +80,15 @@ extension CertificateAuthority {
 extension CertificateAuthority.Grant {
   /// The texts are those of x509v3_config(5).
   fileprivate var extensions: [(kind: Int32, text: String)] {
-    var extensions = [
-      (NID_basic_constraints, "critical,CA:FALSE"), (NID_ext_key_usage, usage.text),
-      (NID_authority_key_identifier, "keyid,issuer"),
-    ]
+    var extensions: [(Int32, String)] = []
     if !keyUsages.isEmpty {
       extensions.append(
         (NID_key_usage, "critical," + keyUsages.map(\.rawValue).joined(separator: ",")))
     }
+    extensions += [
+      (NID_ext_key_usage, usage.text), (NID_basic_constraints, "critical,CA:FALSE"),
+      (NID_authority_key_identifier, "keyid,issuer"),
+    ]
     if !alternativeNames.isEmpty {
       extensions.append((NID_subject_alt_name, "DER:" + Hex.encode(alternativeNames)))
     }

@@ -120,7 +120,24 @@ public struct DisruptionReconciler: Reconciler {
     guard demand.hasUnmanagedPods else { return nil }
     return EventNote(
       regarding: budget, type: .warning, reason: "UnmanagedPods",
-      message: "Some selected pods have no controller, so the number of expected pods is unknown. "
-        + "To count them, set spec.minAvailable to a whole number.")
+      message: "Pods selected by this PodDisruptionBudget (selector: \(selectorText(of: budget))) "
+        + "were found to be unmanaged. As a result, the status of the PDB cannot be calculated "
+        + "correctly, which may result in undefined behavior. To account for these pods please set "
+        + "\".spec.minAvailable\" field of the PDB to an integer value.")
+  }
+
+  /// Spells the selector as Kubernetes' events do.
+  private static func selectorText(of budget: StoredObject) -> String {
+    let selector = budget.json["spec"]?["selector"]?.sorted
+    let labels = (selector?["matchLabels"]?.object?.members ?? []).map {
+      "\($0.name): \($0.value.string ?? ""),"
+    }
+    let expressions = (selector?["matchExpressions"]?.array ?? []).map { term in
+      let values = (term["values"]?.array ?? []).compactMap(\.string).joined(separator: " ")
+      return "LabelSelectorRequirement{Key:\(term["key"]?.string ?? ""),"
+        + "Operator:\(term["operator"]?.string ?? ""),Values:[\(values)],},"
+    }
+    return "&LabelSelector{MatchLabels:map[string]string{\(labels.joined())},"
+      + "MatchExpressions:[]LabelSelectorRequirement{\(expressions.joined())},}"
   }
 }

@@ -134,6 +134,10 @@ struct ClusterCommands {
         "--master", apiServers(at: Self.loopback), "--api-cacert", folder.certificate("api-ca"),
         "--api-cert", folder.certificate("api/controller-manager"),
         "--api-key", folder.key("api/controller-manager"),
+        "--cluster-signing-cert-file", folder.certificate("api-ca"),
+        "--cluster-signing-key-file", folder.key("api-ca"),
+        "--cluster-signing-kubelet-serving-cert-file", folder.certificate("agent-ca"),
+        "--cluster-signing-kubelet-serving-key-file", folder.key("agent-ca"),
       ] + (network == nil ? [] : ["--kube-dns-service"])
     case .scheduler: return flags
     }

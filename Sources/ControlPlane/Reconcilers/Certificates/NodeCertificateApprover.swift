@@ -1,0 +1,82 @@
+import JSON
+public import Objects
+public import Registry
+
+/// Approves requests for nodes' client certificates where RBAC lets the requester create
+/// `certificatesigningrequests/nodeclient`, or `selfnodeclient` for a renewal of its own name.
+public struct NodeCertificateApprover: Reconciler {
+  public let name = "csrapproving"
+  public let electsLeader = true
+  public let collections: [Collection] = [
+    .objects(.certificateSigningRequest), .objects(.clusterRole), .objects(.clusterRoleBinding),
+  ]
+
+  public init() {}
+
+  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    guard [.clusterRole, .clusterRoleBinding].contains(new?.objectKey?.kind) else {
+      return SigningRequest.keys(of: new)
+    }
+    return view.objects(.certificateSigningRequest)
+      .filter { Self.awaitsApproval(SigningRequest($0.json)) }.map { .key($0.key) }
+  }
+
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+    guard let stored = SigningRequest.stored(at: key, in: view) else { return .nothing }
+    let request = SigningRequest(stored.json)
+    guard Self.awaitsApproval(request), let names = request.names(),
+      SignerPolicy.objection(of: .nodeClient, to: names, usages: request.usages) == nil
+    else { return .nothing }
+    let isRenewal = request.spec["username"]?.string == names.commonName
+    let own = isRenewal ? Self.grant(of: "selfnodeclient", to: request, in: view) : nil
+    guard let grant = own ?? Self.grant(of: "nodeclient", to: request, in: view) else {
+      return .nothing
+    }
+    let whose = own == nil ? "kubelet" : "self kubelet"
+    let approved = SigningRequest.Decision.approved.added(
+      to: stored, reason: "AutoApproved",
+      message: "Auto approving \(whose) client certificate after SubjectAccessReview.")
+    // The view may still show a permission that has been taken away.
+    let guards = grant.map(Guard.unchanged)
+    return Plan([Step([.updateSubresource(from: stored, to: approved, .approval)], guards: guards)])
+  }
+
+  private static func awaitsApproval(_ request: SigningRequest) -> Bool {
+    request.signer == .nodeClient && request.isOpen && request[.approved] == nil
+  }
+
+  /// Finds a binding and its role that let the requester create the subresource.
+  private static func grant(
+    of subresource: String, to request: SigningRequest, in view: ClusterView
+  ) -> [StoredObject]? {
+    let kind = Kind.certificateSigningRequest
+    let wanted = AccessAttributes(
+      verb: "create",
+      .resource(.init(group: kind.group, plural: kind.plural, subresource: subresource)))
+    for binding in view.objects(.clusterRoleBinding) {
+      guard (binding.json["subjects"]?.array ?? []).contains(where: request.isMade(by:)),
+        let name = binding.json["roleRef"]?["name"]?.string,
+        let role = view[ObjectKey(.clusterRole, name: name)],
+        PolicyRule.rules(of: role.json).contains(where: { $0.allows(wanted) })
+      else { continue }
+      return [binding, role]
+    }
+    return nil
+  }
+}
+
+extension SigningRequest {
+  /// Tells whether the subject of a binding names the requester.
+  fileprivate func isMade(by subject: JSONValue) -> Bool {
+    guard let name = subject["name"]?.string, let user = spec["username"]?.string else {
+      return false
+    }
+    switch subject["kind"]?.string {
+    case "User": return user == name
+    case "Group": return spec["groups"]?.array?.contains(.string(name)) == true
+    case "ServiceAccount":
+      return user == "system:serviceaccount:\(subject["namespace"]?.string ?? ""):\(name)"
+    default: return false
+    }
+  }
+}

@@ -1,0 +1,59 @@
+import Base
+import Objects
+import Registry
+
+/// Says what each of Kubernetes' signers never certifies, whoever has approved it.
+enum SignerPolicy {
+  private static let nodePrefix = "system:node:"
+  /// Agents run commands in any pod for this user. It matters where they share the users' CA.
+  private static let agentClient = "kube-apiserver-kubelet-client"
+
+  /// Returns nil where the signer may certify these names for these usages.
+  static func objection(
+    of signer: SigningRequest.Signer, to names: RequestedNames, usages: [String]
+  ) -> String? {
+    let purpose = signer == .nodeServing ? "server auth" : "client auth"
+    let allowed = [purpose, "digital signature", "key encipherment"]
+    guard signer == .client else {
+      let fits = Set(usages + ["key encipherment"]) == Set(allowed)
+      return objection(toNode: names, isServing: signer == .nodeServing)
+        ?? (fits ? nil : "usages did not match [\(allowed.sorted().joined(separator: " "))]")
+    }
+    if let other = usages.first(where: { !allowed.contains($0) }) {
+      return "invalid usage for client certificate: \(other)"
+    }
+    guard usages.contains(purpose) else {
+      return "missing required usage for client certificate: \(purpose)"
+    }
+    if names.organizations.contains("system:masters") {
+      return "the group system:masters is never certified; bind the role cluster-admin instead"
+    }
+    return names.commonName == agentClient ? "\(agentClient) is the name of the API servers" : nil
+  }
+
+  private static func objection(toNode names: RequestedNames, isServing: Bool) -> String? {
+    guard names.organizations == ["system:nodes"] else {
+      return "subject organization is not system:nodes"
+    }
+    guard names.commonName.hasPrefix(nodePrefix) else {
+      return "subject common name does not begin with \(nodePrefix)"
+    }
+    let forms = Set(names.alternativeNames.map(\.form))
+    guard isServing else { return forms.isEmpty ? nil : "subjectAltNames are not allowed" }
+    if forms.isDisjoint(with: [.host, .address]) { return "DNS or IP subjectAltName is required" }
+    return forms.isSubset(of: [.host, .address])
+      ? nil : "email and URI subjectAltNames are not allowed"
+  }
+
+  /// API servers know an agent by its node's name, so no node may serve under another one's.
+  static func objection(toServing names: RequestedNames, in view: ClusterView) -> String? {
+    let hosts = names.alternativeNames.filter { $0.form == .host }.map {
+      $0.value.text.lowercased()
+    }
+    let foreign = hosts.first { host in
+      host.contains("*")
+        || nodePrefix + host != names.commonName && view[ObjectKey(.node, name: host)] != nil
+    }
+    return foreign.map { "the subjectAltName \($0) would let it pass for another node" }
+  }
+}

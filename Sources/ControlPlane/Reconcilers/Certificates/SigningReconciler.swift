@@ -1,0 +1,71 @@
+import Base
+import JSON
+public import Objects
+public import Registry
+
+/// Issues the certificate of each approved CertificateSigningRequest, or says why it never will.
+public struct SigningReconciler: Reconciler {
+  public let name = "csrsigning"
+  public let electsLeader = true
+  public let collections: [Collection] = [.objects(.certificateSigningRequest), .objects(.node)]
+  private let signers: CertificateSigners
+
+  /// A certificate begins this much in the past, because the clocks of hosts differ.
+  private static let backdating = Duration.seconds(300)
+  /// A certificate that lasts less is not shortened by the backdating.
+  private static let shortValidity = Duration.seconds(8 * 3600)
+
+  public init(signers: CertificateSigners) {
+    self.signers = signers
+  }
+
+  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    SigningRequest.keys(of: new)
+  }
+
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+    guard let stored = SigningRequest.stored(at: key, in: view) else { return .nothing }
+    let request = SigningRequest(stored.json)
+    guard request.isOpen, Self.isApproved(request, context), let signer = request.signer,
+      let sign = signers.sign[signer]
+    else { return .nothing }
+    // Every node that existed at the approval must be known.
+    guard view.reached >= stored.modRevision else { return .waiting(for: stored.modRevision) }
+    var object = stored.json
+    switch order(for: request, of: signer, in: view, now: context.now).flatMap(sign) {
+    case .success(let pem):
+      object.edit("status") { $0["certificate"] = .string(Base64.encode(pem)) }
+    case .failure(let refusal):
+      object = SigningRequest.Decision.failed.added(
+        to: stored, reason: "SignerValidationFailure", message: refusal.message)
+    }
+    return Plan([Step([.updateStatus(from: stored, to: object)])])
+  }
+
+  private static func isApproved(_ request: SigningRequest, _ context: PlanContext) -> Bool {
+    #if PLANTED_BUGS
+      if context.plantedBug == .signedUnapproved { return true }
+    #endif
+    return request[.approved] != nil
+  }
+
+  private func order(
+    for request: SigningRequest, of signer: SigningRequest.Signer, in view: ClusterView,
+    now: WallTime
+  ) -> Result<CertificateSigners.Order, CertificateSigners.Refusal> {
+    guard let names = request.names() else {
+      return .failure(
+        .init("spec.request is no PKCS #10 request, such as `openssl req -new` makes"))
+    }
+    let objection =
+      SignerPolicy.objection(of: signer, to: names, usages: request.usages)
+      ?? (signer == .nodeServing ? SignerPolicy.objection(toServing: names, in: view) : nil)
+    if let objection { return .failure(.init(objection)) }
+    let asked = request.spec.count("expirationSeconds").map { Duration.seconds($0) }
+    let length = min(asked ?? signers.validityMax, signers.validityMax)
+    let start = now.milliseconds - Self.backdating.milliseconds
+    let end = (length < Self.shortValidity ? now.milliseconds : start) + length.milliseconds
+    let validity = WallTime(milliseconds: start)...WallTime(milliseconds: end)
+    return .success(.init(names: names, usages: request.usages, validity: validity))
+  }
+}

@@ -1,0 +1,37 @@
+import JSON
+import Objects
+import Registry
+
+extension SigningRequest.Decision {
+  /// Returns the request with this decision as its last condition. The registry adds the times.
+  func added(to stored: StoredObject, reason: String, message: String) -> JSONObject {
+    let condition: JSONValue = [
+      "type": .string(rawValue), "status": "True", "reason": .string(reason),
+      "message": .string(message),
+    ]
+    var object = stored.json
+    object.edit("status") {
+      $0["conditions"] = .array(($0["conditions"]?.array ?? []) + [condition])
+    }
+    return object
+  }
+}
+
+extension SigningRequest {
+  /// Gives the key of a CertificateSigningRequest, and none for any other object.
+  static func keys(of object: StoredObject?) -> [WorkKey] {
+    guard let key = object?.objectKey, key.kind == .certificateSigningRequest else { return [] }
+    return [.object(key)]
+  }
+
+  /// Finds the request that a key names, unless it is on its way out.
+  static func stored(at key: WorkKey, in view: ClusterView) -> StoredObject? {
+    guard case .key(.object(let key)) = key, key.kind == .certificateSigningRequest,
+      let stored = view[key], !stored.meta.isBeingDeleted
+    else { return nil }
+    return stored
+  }
+
+  /// It has no certificate, and may still get one.
+  var isOpen: Bool { certificate.isEmpty && self[.denied] == nil && self[.failed] == nil }
+}

@@ -1,0 +1,33 @@
+import Base
+import JSON
+public import Objects
+public import Registry
+
+/// Removes a CertificateSigningRequest an hour after it was settled, or after a day in which
+/// nothing was decided about it.
+public struct SigningRequestCleaner: Reconciler {
+  public let name = "csrcleaner"
+  public let electsLeader = true
+  public let collections: [Collection] = [.objects(.certificateSigningRequest)]
+
+  private static let settledLifetime = Duration.seconds(3600)
+  private static let openLifetime = Duration.seconds(86_400)
+
+  public init() {}
+
+  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    SigningRequest.keys(of: new)
+  }
+
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+    guard let stored = SigningRequest.stored(at: key, in: view) else { return .nothing }
+    let request = SigningRequest(stored.json)
+    let decisions = SigningRequest.Decision.allCases.compactMap {
+      request[$0]?["lastUpdateTime"]?.string.flatMap(WallTime.init(rfc3339:))
+    }
+    guard let since = decisions.max() ?? stored.meta.creationTime else { return .nothing }
+    let age = Duration.milliseconds(max(0, context.now.milliseconds - since.milliseconds))
+    let left = (request.isOpen ? Self.openLifetime : Self.settledLifetime) - age
+    return left > .zero ? Plan(lookAgain: left) : Plan([Step([.delete(stored, DeleteOptions())])])
+  }
+}
