@@ -10,6 +10,8 @@ public enum WorkloadSimulation {
     [
       DaemonSetStory.self,
       StatefulSetStory.self,
+      CertificateStory.self,
+      DisruptionStory.self,
     ]
   }
 

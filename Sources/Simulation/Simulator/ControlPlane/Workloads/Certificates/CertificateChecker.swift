@@ -1,0 +1,30 @@
+import Base
+import JSON
+import Objects
+import Registry
+
+/// Checks that a certificate is issued once and only after its approval, that reconcilers approve
+/// only while a binding permits it, and that a request stays for an hour after its decision.
+struct CertificateChecker: HistoryChecker {
+  static let name = "certificate"
+
+  mutating func check(_ moment: RevisionMoment) -> String? {
+    guard let change = moment.changes.first(where: { $0.kind == .certificateSigningRequest }),
+      let stored = change.old
+    else { return nil }
+    let (name, old) = (stored.meta.name, SigningRequest(stored.json))
+    guard let new = change.new.map({ SigningRequest($0.json) }) else {
+      let decided = old.conditions.last?["lastUpdateTime"]?.string.flatMap(WallTime.init(rfc3339:))
+      let seconds = decided.map { (moment.at.wall.milliseconds - $0.milliseconds) / 1000 } ?? 0
+      // The clock of a process is up to half a second ahead.
+      return seconds < 3599 ? "\(name) is removed \(seconds) s after its decision" : nil
+    }
+    if new.certificate != old.certificate {
+      if old[.approved] == nil { return "\(name) is signed without approval" }
+      if !old.certificate.isEmpty { return "\(name) is signed twice" }
+    }
+    let isPermitted = moment.isUsers || !moment.view.objects(.clusterRoleBinding).isEmpty
+    return new[.approved] == old[.approved] || isPermitted
+      ? nil : "\(name) is approved without a right"
+  }
+}

@@ -1,0 +1,40 @@
+import JSON
+import Objects
+import Registry
+
+/// Checks a budget that selects all pods: an eviction leaves as many healthy as it needs, and its
+/// reconciler never counts more than there have been since the last eviction.
+struct DisruptionChecker: HistoryChecker {
+  static let name = "disruption"
+  /// The budget needs at least these, whatever its status says.
+  private let healthyMin: Int64
+  private var mostSinceEviction = 0
+
+  init(healthyMin: Int64) {
+    self.healthyMin = healthyMin
+  }
+
+  /// Tells whether the change is the eviction of a healthy pod.
+  static func isEviction(_ change: RevisionMoment.Change) -> Bool {
+    guard change.kind == .pod, change.isDeletion, change.old?.isAvailable == true else {
+      return false
+    }
+    let conditions = change.new?.json["status"]?["conditions"]?.array ?? []
+    return conditions.contains { $0["reason"] == "EvictionByEvictionAPI" }
+  }
+
+  mutating func check(_ moment: RevisionMoment) -> String? {
+    let healthy = moment.view.objects(.pod).count(where: \.isAvailable)
+    let status = moment.view.objects(.podDisruptionBudget).first?.json["status"]
+    if moment.changes.contains(where: Self.isEviction) {
+      mostSinceEviction = healthy
+      let needed = max(healthyMin, status?["desiredHealthy"]?.int64 ?? 0)
+      return healthy < needed ? "an eviction leaves \(healthy) healthy pods of \(needed)" : nil
+    }
+    mostSinceEviction = max(mostSinceEviction, healthy)
+    guard !moment.isUsers, moment.changes.contains(where: { $0.kind == .podDisruptionBudget }),
+      let counted = status?["currentHealthy"]?.int64, counted > mostSinceEviction
+    else { return nil }
+    return "\(counted) pods count as healthy; \(mostSinceEviction) were since the last eviction"
+  }
+}
