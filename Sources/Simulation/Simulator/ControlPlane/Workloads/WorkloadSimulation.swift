@@ -8,6 +8,8 @@ import Registry
 public enum WorkloadSimulation {
   private static var stories: [any WorkloadStory.Type] {
     [
+      ConfigurationStory.self,
+      ReplicationStory.self,
       DaemonSetStory.self,
       StatefulSetStory.self,
       CertificateStory.self,
