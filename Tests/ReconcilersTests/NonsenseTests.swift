@@ -11,6 +11,7 @@ import Testing
 @Suite struct `Reconcilers on objects that others broke` {
   static let reconcilers: [any Reconciler] = [
     DeploymentReconciler(), GarbageCollector(), NamespaceReconciler(), ReplicaSetReconciler(),
+    ReplicaSetReconciler.replicationControllers,
     DaemonSetReconciler(), StatefulSetReconciler(),
   ]
 
@@ -18,15 +19,31 @@ import Testing
   func view(_ seed: UInt64) -> ClusterView {
     var world = World(Self.reconcilers, seed: seed)
     world.create(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "a"]])
+    let named: JSONValue = ["name": "old", "namespace": "a"]
+    let wishes: JSONValue = [
+      "keelson.dev/rollout-on-change": "true", "keelson.dev/canary-seconds": "1",
+      "keelson.dev/revert-on-failure": "true",
+    ]
+    let pod: JSONValue = [
+      "containers": [["name": "c", "image": "i"]],
+      "volumes": [["name": "v", "configMap": ["name": "old"]]],
+    ]
+    world.create(["apiVersion": "v1", "kind": "ConfigMap", "metadata": named, "data": ["a": "b"]])
+    world.create([
+      "apiVersion": "v1", "kind": "ReplicationController", "metadata": named,
+      "spec": ["template": ["metadata": ["labels": ["app": "old"]], "spec": pod]],
+    ])
     for name in ["web", "db"] {
       world.create([
         "apiVersion": "apps/v1", "kind": "Deployment",
-        "metadata": ["name": .string(name), "namespace": "a"],
+        "metadata": [
+          "name": .string(name), "namespace": "a", "annotations": seed % 3 == 0 ? wishes : [:],
+        ],
         "spec": [
           "replicas": 3, "selector": ["matchLabels": ["app": .string(name)]],
           "template": [
             "metadata": ["labels": ["app": .string(name)]],
-            "spec": ["containers": [["name": "c", "image": "i"]]],
+            "spec": pod,
           ],
         ],
       ])

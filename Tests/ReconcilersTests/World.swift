@@ -20,6 +20,8 @@ struct World {
   private let registry = ObjectRegistry(writer: "test")
   /// Asked after every revision.
   var check: (ClusterView, Int64) -> Void = { _, _ in }
+  /// A reconciler is stopped after each write, and a new one lists the store.
+  var restartsAfterEachWrite = false
 
   struct Change {
     let revision: Int64
@@ -213,11 +215,23 @@ struct World {
         if plan.order == .sequential { break }
         continue
       }
+      if restartsAfterEachWrite { return restart(index) }
     }
     guard rejections.count > rejected else { return }
     let explanation = actors[index].reconciler.explain(
       rejections[rejected], of: key, in: actors[index].view, context: &context)
     for step in explanation.steps where !commit(step, index, key, &context) { return }
+  }
+
+  private mutating func restart(_ index: Int) {
+    var actor = Actor(reconciler: actors[index].reconciler, collections: actors[index].collections)
+    let listed = actor.collections.flatMap { truth.objects(in: $0) }
+    actor.view = ClusterView(listed)
+    actor.seen = log.mapValues(\.count)
+    for object in listed {
+      for key in actor.reconciler.keys(old: nil, new: object, in: actor.view) { actor.add(key) }
+    }
+    actors[index] = actor
   }
 
   /// A view lacks nothing up to a revision when the next change that it waits for is above it.

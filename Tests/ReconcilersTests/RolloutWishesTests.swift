@@ -1,0 +1,181 @@
+import Base
+import JSON
+import Objects
+import Registry
+import Testing
+
+@testable import Reconcilers
+
+/// A Deployment of three pods that read a ConfigMap and a Secret. A pod never gets ready if its
+/// image, colour or password is among `broken`.
+private struct Painters {
+  var world: World
+  var broken: Set<String> = ["bad"]
+  static let web = ObjectKey(.deployment, namespace: "a", name: "web")
+  static let paint = ObjectKey(.configMap, namespace: "a", name: "paint")
+
+  /// With an even seed the reconcilers start anew after every write.
+  init(_ seed: UInt64, wishes: [String], strategy: JSONValue = [:]) {
+    world = World([DeploymentReconciler(), ReplicaSetReconciler()], seed: seed)
+    world.restartsAfterEachWrite = seed % 2 == 0
+    func create(_ kind: Kind, _ name: JSONValue, _ field: String, _ value: JSONValue) -> Step {
+      var json = JSONObject()
+      json["metadata"] = ["name": name, "namespace": "a"]
+      json[field] = value
+      return Step([.create(kind, json)])
+    }
+    world.create(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "a"]])
+    world.apply(create(.configMap, "paint", "data", ["key": "red"]))
+    world.apply(create(.secret, "db", "data", ["key": "AAAA"]))
+    let pod: JSONValue = [
+      "containers": Self.containers("v1"),
+      "volumes": [["name": "v", "configMap": ["name": "paint"]]],
+    ]
+    let spec: JSONValue = [
+      "replicas": 3, "selector": ["matchLabels": ["app": "web"]], "strategy": strategy,
+      "revisionHistoryLimit": 1, "template": ["metadata": ["labels": ["app": "web"]], "spec": pod],
+    ]
+    world.apply(create(.deployment, "web", "spec", spec))
+    for name in wishes { wish(name) }
+    _ = pods()
+  }
+
+  private static func containers(_ image: JSONValue) -> JSONValue {
+    [["name": "c", "image": image, "envFrom": [["secretRef": ["name": "db"]]]]]
+  }
+
+  mutating func wish(_ name: String, _ value: JSONValue? = "true") {
+    world.edit(Self.web, ["metadata", "annotations", "keelson.dev/\(name)"], value)
+  }
+
+  mutating func set(image: JSONValue) {
+    world.edit(Self.web, ["spec", "template", "spec", "containers"], Self.containers(image))
+  }
+
+  mutating func set(colour: JSONValue) { world.edit(Self.paint, ["data", "key"], colour) }
+
+  /// Lets time pass and all come to rest, and counts the pods by what they run and read.
+  mutating func pods(after seconds: Int64 = 0) -> [String: Int] {
+    world.pass(seconds: seconds)
+    world.settle(nodes: false)
+    while let pod = world.truth.objects(.pod).first(where: {
+      $0.pod?.isReady == false && broken.isDisjoint(with: parts(of: $0))
+    }) {
+      world.setReady(pod, true)
+      world.settle(nodes: false)
+    }
+    #expect(world.rejections.isEmpty)
+    let all = world.truth.objects(.pod).map { (parts(of: $0).joined(separator: " "), 1) }
+    return Dictionary(all, uniquingKeysWith: +)
+  }
+
+  func parts(of pod: StoredObject) -> [String] {
+    let sources = PodSources.allKeys(of: pod.json["spec"], in: "a")
+    let data = sources.map { world.truth[$0]?.json["data"]?["key"] }
+    return ([pod.json["spec"]?["containers"]?[0]?["image"]] + data).compactMap { $0?.string }
+  }
+
+  var reverts: Int { world.truth.objects(.event).count { $0.json["reason"] == "RolloutReverted" } }
+}
+
+@Suite struct `Rollouts that annotations ask for` {
+  let rolls = "rollout-on-change"
+  let reverts = "revert-on-failure"
+  let red = "v1 red AAAA"
+
+  @Test(arguments: 1...2 as ClosedRange<UInt64>)
+  func `configuration goes to a canary, then to all, and comes back with its revision`(seed: UInt64)
+  {
+    var app = Painters(seed, wishes: [rolls])
+    let first = app.world.truth[Painters.web]?.json["spec"]?["template"]
+    #expect(first?["spec"]?["volumes"]?[0]?["configMap"]?["name"] == "paint")
+    #expect(app.world.truth.objects(.replicaSet).count == 1)
+    app.set(colour: "blue")
+    #expect(app.pods() == [red: 3, "v1 blue AAAA": 1])
+    #expect(app.pods(after: 9) == [red: 3, "v1 blue AAAA": 1])
+    #expect(app.pods(after: 1) == ["v1 blue AAAA": 3])
+    app.world.edit(Painters.web, ["spec", "template"], first)
+    app.world.edit(Painters.paint, ["metadata", "labels", "is"], "no-data")
+    #expect(app.pods() == [red: 3])
+    app.world.edit(ObjectKey(.secret, namespace: "a", name: "db"), ["data", "key"], "BBBB")
+    #expect(app.pods() == [red: 3, "v1 red BBBB": 1])
+    app.world.delete(Painters.paint)
+    #expect(app.pods(after: 10) == ["v1 red BBBB": 3])
+  }
+
+  @Test(arguments: [0, 1, 3] as [Int64])
+  func `a canary replaces an earlier one, and copies go with their revisions`(surge: Int64) {
+    let bounds: JSONValue = ["maxSurge": .number(surge), "maxUnavailable": 2]
+    var app = Painters(UInt64(surge), wishes: [rolls], strategy: ["rollingUpdate": bounds])
+    for colour in ["bad", "green", "blue"] {
+      app.set(colour: .string(colour))
+      #expect(app.pods() == [red: surge == 0 ? 2 : 3, "v1 \(colour) AAAA": 1])
+    }
+    _ = app.pods(after: 9)
+    app.set(colour: "red")
+    #expect(app.pods(after: 1) == [red: 3])
+    let colours = app.world.truth.objects(.configMap).compactMap { $0.json["data"]?["key"]?.string }
+    #expect(colours.sorted() == ["blue", "red", "red"])
+    app.wish(rolls, nil)
+    app.world.edit(Painters.web, ["spec", "revisionHistoryLimit"], 0)
+    #expect(app.pods() == [red: 3])
+    #expect(app.world.truth.objects(.configMap).map(\.meta.name) == ["paint"])
+  }
+
+  @Test(arguments: 1...2 as ClosedRange<UInt64>)
+  func `a canary that keeps crashing is reverted with its configuration`(seed: UInt64) throws {
+    var app = Painters(seed, wishes: [rolls, reverts])
+    app.set(colour: "bad")
+    #expect(app.pods() == [red: 3, "v1 bad AAAA": 1])
+    _ = app.pods(after: 590)
+    for isReady in [true, false] {
+      let canary = app.world.truth.objects(.pod).first { app.parts(of: $0).contains("bad") }
+      app.world.setReady(try #require(canary), isReady)
+      #expect(app.pods(after: 1).count == 2)
+    }
+    #expect(app.pods(after: 10) == [red: 3])
+    #expect(app.pods(after: 700) == [red: 3])
+    #expect(app.reverts == 1)
+  }
+
+  @Test(arguments: 1...4 as ClosedRange<UInt64>)
+  func `a revert goes to the last complete revision, and never back and forth`(seed: UInt64) {
+    var app = Painters(seed, wishes: [], strategy: seed > 2 ? ["type": "Recreate"] : [:])
+    app.broken.insert("worse")
+    app.wish(reverts)
+    let rounds: [(images: [JSONValue], end: String)] = [
+      (["bad"], "v1"), (["bad"], "v1"), (["v2", "bad", "worse"], "v2"),
+    ]
+    for round in rounds {
+      for image in round.images {
+        app.set(image: image)
+        _ = app.pods()
+      }
+      #expect(app.pods(after: 602) == ["\(round.end) red AAAA": 3])
+    }
+    app.set(image: "bad")
+    _ = app.pods()
+    app.broken.insert("v2")
+    for pod in app.world.truth.objects(.pod) { app.world.setReady(pod, false) }
+    for _ in 0..<4 { _ = app.pods(after: 602) }
+    #expect(app.reverts == 4)
+  }
+
+  @Test func `every field that names configuration is pinned, and no credential`() throws {
+    let text = """
+      {"metadata": {"annotations": {"keelson.dev/configuration": "ConfigMap/c=c2,=/,Secret/s=s2"}},
+       "spec": {"imagePullSecrets": [{"name": "s"}],
+        "initContainers": [{"envFrom": [{"configMapRef": {"name": "c#"}}, {"secretRef": {"name": "s#"}}]}],
+        "containers": [{"name": "c", "env": [{"valueFrom": {"configMapKeyRef": {"name": "c#"}}},
+          {"valueFrom": {"secretKeyRef": {"name": "s#"}}}, {"name": "s"}]}],
+        "volumes": [{"configMap": {"name": "c#"}}, {"secret": {"secretName": "s#"}},
+          {"secret": {"secretName": "c"}}, {"configMap": {"name": "kube-root-ca.crt"}},
+          {"projected": {"sources": [{"configMap": {"name": "c#"}}, {"secret": {"name": "s#"}}]}}]}}
+      """
+    let template = try JSONValue(parsing: Bytes(text.replacing("#", with: "")))
+    let pinned = try JSONValue(parsing: Bytes(text.replacing("#", with: "2")))
+    #expect(ConfigurationPins.resolved(template) == pinned)
+    let sources = ConfigurationPins.sources(of: template).map(\.description)
+    #expect(sources == ["ConfigMap/c", "Secret/s", "Secret/c"])
+  }
+}
