@@ -74,6 +74,7 @@ extension AgentCore {
     if case .host(.failed(let failure)) = event {
       turn.note("a step for a pod failed", [["pod", uid], ["error", failure.message]])
     }
+    if event == .host(.done) { volumes.podsChanged(now: turn.now) }
     withSupplies(of: uid, &turn) { pod, look in pod.supplies.take(event, &look) }
     plan(uid, &turn)
   }

@@ -128,7 +128,7 @@ extension AgentCore {
       AgentSession.Hold(lease: lease, fence: fence, renewal: .due(turn.now + renewalInterval)))
     // What is desired and what is reported, both as of one revision; then only the former changes.
     session.informer = Informer(
-      keys.prefix, watching: keys.desiredPods, backoff: AgentSession.backoff)
+      keys.prefix, watching: keys.desired, backoff: AgentSession.backoff)
     goOn(session.informer?.beginListing(), &turn)
   }
 
@@ -220,6 +220,7 @@ extension AgentCore {
     case .listed(let found): listed(found, &turn)
     case .changed(let changes):
       for change in changes {
+        if let name = keys.volume(orderedAt: change.key) { orderVolume(name, change.value, &turn) }
         guard let uid = NodeKeys.uid(of: change.key, below: keys.desiredPods) else { continue }
         if let entry = change.value {
           desire(uid, revision: entry.modRevision, value: entry.value, &turn)
@@ -241,11 +242,14 @@ extension AgentCore {
       if let uid = NodeKeys.uid(of: entry.key, below: keys.desiredPods) {
         missing.remove(uid)
         desire(uid, revision: entry.modRevision, value: entry.value, &turn)
-      } else if entry.key == keys.actualNode || entry.key.hasPrefix(keys.actualPods) {
+      } else if entry.key == keys.actualNode || entry.key.hasPrefix(keys.actualPods)
+        || entry.key.hasPrefix(keys.actualVolumes)
+      {
         reported.append(entry)
       }
     }
     for uid in missing.sorted() { release(uid, &turn) }
+    listedVolumes(found, &turn)
     inherit(reported, &turn)
     reports.found(reported, now: turn.now + configuration.reportDelay)
     let watch = session.nextWatch()

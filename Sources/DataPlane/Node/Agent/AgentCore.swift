@@ -1,7 +1,7 @@
 public import Base
 public import EtcdAPI
 import Informers
-import Objects
+public import Objects
 
 /// The agent of one node minus its files, processes and sockets, as a value: makes the pods under
 /// `/nodes/<node>/desired/` so and reports under `/nodes/<node>/actual/`. It goes on without the
@@ -51,6 +51,7 @@ public struct AgentCore: Core, Sendable {
     case store(StoreEvent)
     case runtime(PodEvent)
     case supply(uid: String, SupplyEvent)
+    case volume(name: String, VolumeOutcome)
     /// What the node says of itself, as it is to stand under `actual/node`. Until the first one no
     /// pod is refused for want of room.
     case nodeReport(Bytes)
@@ -64,6 +65,8 @@ public struct AgentCore: Core, Sendable {
     /// To be carried out in order; `PodCommand` says which event answers it.
     case runtime(PodCommand)
     case supply(uid: String, SupplyCommand)
+    /// To be answered once, by the event `volume`.
+    case volume(name: String, VolumeOrder)
     /// Record an event for people.
     case notice(PodNotice)
     /// Keep the lease for the next life, so that it takes the heartbeat up again.
@@ -112,6 +115,7 @@ public struct AgentCore: Core, Sendable {
   var sources: [ObjectKey: SourceWatch] = [:]
   var sourcesByPod: [String: Set<ObjectKey>] = [:]
   var starts: StartQueue
+  var volumes = VolumeOrders()
   var reports = ReportQueue()
   var session = AgentSession()
   var random: PRNG
@@ -132,6 +136,7 @@ public struct AgentCore: Core, Sendable {
     for event in events where !isStopped { take(event, &turn) }
     if !isStopped {
       while let uid = starts.advance(now: turn.now) { plan(uid, &turn) }
+      turn.effects += volumes.begin(now: turn.now).map(Effect.volume)
       writeReports(&turn)
       wake(&turn)
     }
@@ -146,6 +151,7 @@ public struct AgentCore: Core, Sendable {
     case .runtime(let event): take(event, &turn)
     case .supply(let uid, let event): take(event, of: uid, &turn)
     case .nodeReport(let value): reportNode(value, &turn)
+    case .volume(let name, let outcome): take(outcome, ofVolume: name, &turn)
     case .tick: tick(&turn)
     case .stop: stop(&turn)
     }
@@ -195,6 +201,7 @@ public struct AgentCore: Core, Sendable {
     }
     times += wakes.values
     times += questions.values
+    if let due = volumes.nextDue { times.append(due) }
     if let due = starts.nextDue { times.append(due) }
     if let first = times.min() { turn.effects.append(.wake(at: first)) }
   }

@@ -10,8 +10,10 @@ public struct NodeKeys: Hashable, Sendable {
   }
 
   public var prefix: Bytes { Bytes("/nodes/\(node)/") }
+  var desired: Bytes { Bytes("/nodes/\(node)/desired/") }
   public var desiredPods: Bytes { Bytes("/nodes/\(node)/desired/pods/") }
   public var actualPods: Bytes { Bytes("/nodes/\(node)/actual/pods/") }
+  var actualVolumes: Bytes { actualVolume("") }
   public var actualNode: Bytes { StoreKey.actualNode(node).bytes }
   public var heartbeat: Bytes { StoreKey.heartbeat(node).bytes }
 
@@ -20,6 +22,17 @@ public struct NodeKeys: Hashable, Sendable {
   }
   public func actualPod(_ uid: String) -> Bytes {
     StoreKey.actualPod(node: node, uid: uid).bytes
+  }
+  func actualVolume(_ name: String) -> Bytes {
+    StoreKey.actualVolume(node: node, name: name).bytes
+  }
+
+  /// The volume whose order has this key; nil for other keys, and for names unfit for a folder.
+  func volume(orderedAt key: Bytes) -> String? {
+    guard case .desiredVolume(_, let name)? = StoreKey(key), Self.isValidName(name) else {
+      return nil
+    }
+    return name
   }
 
   /// The pod that a key below `parent` names; nil where it names none.

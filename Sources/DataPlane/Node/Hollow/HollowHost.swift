@@ -1,5 +1,6 @@
 public import Base
 import Images
+import Objects
 
 /// Carries out `SupplyCommand`s in memory: the twin of a host with its registry and its API server.
 /// Everything follows from the seed and the commands.
@@ -23,8 +24,10 @@ public struct HollowHost: Sendable {
   public var settings: Settings
   /// By the pods' uids; a pod of which nothing stands is left out.
   public private(set) var parts: [String: Parts] = [:]
+  /// The sizes of the local volumes in bytes, by their names. They outlast a reboot.
+  public private(set) var volumes: [String: Int64] = [:]
   private var random: PRNG
-  private var answers: [(due: Instant, uid: String, event: SupplyEvent)] = []
+  private var answers: [(due: Instant, event: AgentCore.Event)] = []
 
   init(settings: Settings, seed: UInt64) {
     self.settings = settings
@@ -52,8 +55,28 @@ public struct HollowHost: Sendable {
       let token = AccountToken(text: Hex.digits(random.next()), expiry: expiry)
       event = .token(request, failure.map(Result.failure) ?? .success(token))
     }
+    answer(.supply(uid: uid, event), after: moment)
+  }
+
+  mutating func perform(_ order: VolumeOrder, forVolume name: String, at moment: Moment) {
+    let outcome = random.chance(settings.failures) ? .failed("the seed says no") : take(order, name)
+    answer(.volume(name: name, outcome), after: moment)
+  }
+
+  private mutating func take(_ order: VolumeOrder, _ name: String) -> VolumeOutcome {
+    switch order {
+    case .make(let bytes), .keep(let bytes):
+      volumes[name] = max(bytes, volumes[name] ?? 0)
+      return .ready(path: "/hollow/volumes/\(name)")
+    case .delete:
+      volumes[name] = nil
+      return .deleted
+    }
+  }
+
+  private mutating func answer(_ event: AgentCore.Event, after moment: Moment) {
     let delay = Duration.milliseconds(random.below(settings.delayMillisecondsMax + 1))
-    answers.append((moment.instant + delay, uid, event))
+    answers.append((moment.instant + delay, event))
   }
 
   private mutating func take(_ step: HostStep, for uid: String) -> HostStep.Answer {
@@ -81,7 +104,7 @@ public struct HollowHost: Sendable {
   /// The answers that are due by now.
   mutating func answers(by now: Instant) -> [AgentCore.Event] {
     defer { answers.removeAll { $0.due <= now } }
-    return answers.filter { $0.due <= now }.map { .supply(uid: $0.uid, $0.event) }
+    return answers.filter { $0.due <= now }.map(\.event)
   }
 
   /// The agent is gone, and hears none of the answers under way.

@@ -167,6 +167,9 @@ public struct HollowNode: Core, Sendable {
         case .supply(let uid, let command):
           host.perform(command, for: uid, at: moment)
           events += host.answers(by: moment.instant)
+        case .volume(let name, let order):
+          host.perform(order, forVolume: name, at: moment)
+          events += host.answers(by: moment.instant)
         case .notice(let notice): effects.append(.notice(notice))
         case .saveLease(let lease): self.lease = lease
         case .markSession(let hasSession): self.hasSession = hasSession
@@ -250,7 +253,7 @@ extension AgentCore.Effect {
   fileprivate var leavesTraces: Bool {
     switch self {
     case .runtime(.call(let call)): call.purpose == .postStart || call.purpose == .preStop
-    case .runtime, .supply, .saveLease, .store(.call(_, .txn)): true
+    case .runtime, .supply, .volume, .saveLease, .store(.call(_, .txn)): true
     case .store, .notice, .markSession, .wake, .note, .stopped: false
     }
   }

@@ -16,7 +16,10 @@ enum VolumeSource: Hashable, Sendable {
     switch kind {
     case "emptyDir": self = .fixed(try Self.emptyFolder(source))
     case "hostPath": self = .fixed(.host(try HostPath(source)))
-    case "persistentVolumeClaim": try self.init(claim: source, of: pod)
+    case "persistentVolumeClaim":
+      try self.init(claim: source.required("claimName"), source, of: pod)
+    case "ephemeral":
+      try self.init(claim: "\(name.name)-\(volume.required("name"))", source, of: pod)
     case "configMap", "secret", "downwardAPI", "projected":
       let spec = PodReader(pod["spec"], path: "spec")
       self = .projected(try Projection.all(of: source, kind: kind, spec: spec, pod: name))
@@ -36,8 +39,7 @@ enum VolumeSource: Hashable, Sendable {
     }
   }
 
-  private init(claim source: PodReader, of pod: JSONValue) throws(PodError) {
-    let name = try source.required("claimName")
+  private init(claim name: String, _ source: PodReader, of pod: JSONValue) throws(PodError) {
     let claim = PodReader(pod["claims"]?[name], path: "claims.\(name)")
     guard let volume = try claim.text("volume") else {
       self = .pending(try claim.text("problem") ?? "persistentvolumeclaim \"\(name)\" is not bound")

@@ -142,6 +142,8 @@ public final class NodeAgent {
     case .store(let effect): caller.perform(effect)
     case .runtime(let command): runtime?.perform(command)
     case .supply(let uid, let command): supplier.perform(command, for: uid)
+    case .volume(let name, let order):
+      supplier.perform(order, forVolume: name) { [host] in host.take(.volume(name: name, $0)) }
     case .notice(let notice): supplier.apiServer.record(notice)
     case .saveLease(let lease): save(lease: lease)
     case .markSession(let hasSession): mark(hasSession: hasSession)

@@ -19,6 +19,7 @@ extension NodeFolder {
     var remains = Remains()
     do throws(HostFailure) {
       for pod in try pods() { release(pod, from: network, noting: &remains) }
+      for volume in try volumes() { try volume.unmount() }
       try network.removeAll()
     } catch {
       remains.failures.append(error)

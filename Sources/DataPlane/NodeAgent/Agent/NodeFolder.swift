@@ -11,7 +11,12 @@ public struct NodeFolder: Sendable {
     self.path = path
   }
 
+  init(holding pod: PodFolder) {
+    path = Files.folder(of: Files.folder(of: pod.path))
+  }
+
   var podsPath: String { path + "/pods" }
+  var volumesPath: String { path + "/volumes" }
   /// Holds the lease under which the node's heartbeat stands, for the next start.
   var leasePath: String { path + "/lease" }
   private var runtimePath: String { path + "/runtime" }
@@ -49,6 +54,13 @@ public struct NodeFolder: Sendable {
       return nil
     } catch {
       return error
+    }
+  }
+
+  func volumes() throws(HostFailure) -> [LocalVolume] {
+    guard Files.exists(volumesPath) else { return [] }
+    return try trying(to: "list \(volumesPath)") { () throws(Errno) in
+      try Files.list(volumesPath).map { LocalVolume($0, of: self) }
     }
   }
 

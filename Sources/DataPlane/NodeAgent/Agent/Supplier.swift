@@ -3,6 +3,7 @@ import ImageStore
 import Images
 import Linux
 import Node
+import Objects
 
 /// Carries out the core's `SupplyCommand`s: by worker threads on the host, by the image service and
 /// by the API server. On the loop's thread only.
@@ -15,6 +16,8 @@ final class Supplier {
   private let makers: WorkerPool
   /// Removals and measurements wait for the kernel or walk whole trees; no start waits behind them.
   private let cleaners: WorkerPool
+  /// A volume may take minutes to grow; no pod waits behind that unless the volume is its own.
+  private let provisioners: WorkerPool
   private let warmer: CgroupLockWarmer
   private let deliver: (_ uid: String, SupplyEvent) -> Void
   private var foundRuntime: OCIRuntime?
@@ -33,6 +36,7 @@ final class Supplier {
     work = HostWork(network: PodNetwork(configuration.network, nodeFolder: configuration.folder))
     makers = try WorkerPool(threads: 8)
     cleaners = try WorkerPool(threads: 4)
+    provisioners = try WorkerPool(threads: 2)
     warmer = try CgroupLockWarmer(loop: loop)
     images = try ImageService(
       folder: configuration.imageFolder, registriesFile: configuration.registriesFile,
@@ -80,6 +84,13 @@ final class Supplier {
         completion: { answer(.image(container: container, request, $0)) })
     case .token(let request): apiServer.token(request) { answer(.token(request, $0)) }
     }
+  }
+
+  func perform(
+    _ order: VolumeOrder, forVolume name: String, completion: @escaping (VolumeOutcome) -> Void
+  ) {
+    let volume = LocalVolume(name, of: NodeFolder(configuration.folder))
+    loop.offload(to: provisioners, { volume.carryOut(order) }, completion: completion)
   }
 
   private func take(

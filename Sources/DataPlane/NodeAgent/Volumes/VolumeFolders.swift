@@ -39,7 +39,14 @@ struct VolumeFolders: Sendable {
     switch backing {
     case .disk: try ensureFolder(at: place, owners)
     case .memory(let bytesMax): try ensureMemory(at: place, bytesMax: bytesMax, owners)
-    case .host(let host): try HostVolume(host).ensure(linkedAt: place, group: owners.sharedGroup)
+    case .host(let host):
+      func link() throws(HostFailure) {
+        try HostVolume(host).ensure(linkedAt: place, group: owners.sharedGroup)
+      }
+      guard let local = LocalVolume(serving: host.path, of: NodeFolder(holding: pod)) else {
+        return try link()
+      }
+      try local.lend(link)
     case .files(let files):
       try ensureMemory(at: place, bytesMax: nil, owners)
       try trying(to: "write the files of \(place)") { () throws(Errno) in
@@ -73,6 +80,18 @@ struct VolumeFolders: Sendable {
         // Linux knows that option since 6.4.
         try Mounts.mount("tmpfs", at: place, type: "tmpfs", options: options)
       }
+    }
+  }
+
+  /// The paths of the host that the pod has as volumes.
+  var hostPaths: [String] {
+    do {
+      return try Files.list(path).compactMap { name in
+        try unless(.invalid) { () throws(Errno) in try Files.linkTarget("\(path)/\(name)") }
+      }
+    } catch {
+      // The pod has no volumes yet, or they are being removed.
+      return []
     }
   }
 

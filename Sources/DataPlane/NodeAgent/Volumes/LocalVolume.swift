@@ -1,0 +1,181 @@
+import Base
+import Linux
+import Node
+import Objects
+
+/// A volume that this node made for a claim. Every call blocks, and may be cut short and repeated.
+///
+///     volumes/<name>/image        the file system, in a file as long as it is to become
+///     volumes/<name>/size         the length of that file when the file system last filled it
+///     volumes/<name>/files        its mount point
+///     volumes/<name>/files/data   the folder that pods get
+///     volumes/<name>/unlimited    in place of the first two: why `files` is a plain folder
+///
+/// Pods get a folder within the file system, so they do not see `lost+found`, and while nothing is
+/// mounted there is no folder that they could write to by mistake.
+struct LocalVolume {
+  private let node: NodeFolder
+  private let name: String
+
+  init(_ name: String, of node: NodeFolder) {
+    self.name = name
+    self.node = node
+  }
+
+  /// Returns nil for a path of the host that is none of the node's volumes.
+  init?(serving path: String, of node: NodeFolder) {
+    guard let name = path.split(separator: "/").dropLast(2).last else { return nil }
+    self.init(String(name), of: node)
+    guard path == data, Files.exists(folder) else { return nil }
+  }
+
+  private var folder: String { "\(node.volumesPath)/\(name)" }
+  private var image: VolumeImage { .init(file: folder + "/image", mountPoint: folder + "/files") }
+  private var data: String { image.mountPoint + "/data" }
+  private var sizeFile: String { folder + "/size" }
+  private var reasonFile: String { folder + "/unlimited" }
+  private var isPlainFolder: Bool { Files.exists(reasonFile) }
+  /// A volume is made under this name, which no other can have, and so appears complete.
+  private var draft: LocalVolume { LocalVolume("." + name, of: node) }
+
+  func carryOut(_ order: VolumeOrder) -> VolumeOutcome {
+    do throws(HostFailure) {
+      switch order {
+      case .make(let bytes):
+        if !Files.exists(folder) { try make(bytes: bytes) }
+        return try keep(bytes: bytes)
+      case .keep(let bytes): return try keep(bytes: bytes)
+      case .delete:
+        try draft.remove()
+        try remove()
+        return .deleted
+      }
+    } catch {
+      return .failed(error.message)
+    }
+  }
+
+  /// Mounts the volume and keeps it mounted while `link` makes a pod one of its users. This needs
+  /// no order, so pods find their data after a reboot although the store is away.
+  func lend(_ link: () throws(HostFailure) -> Void) throws(HostFailure) {
+    let lock = try lock()
+    defer { extendLifetime(lock) }
+    if !isPlainFolder {
+      do throws(HostFailure) {
+        _ = try mountAndGrow()
+      } catch {
+        // The pod can do with the old size. The order's next try meets the failure and reports it.
+        try image.mount()
+      }
+    }
+    try link()
+  }
+
+  /// Gives back the mount and the loop device, as a reboot would.
+  func unmount() throws(HostFailure) {
+    if image.isMounted { try image.unmount() }
+  }
+
+  // MARK: - Making and removing
+
+  private func make(bytes: Int64) throws(HostFailure) {
+    try draft.remove()
+    try draft.fill(bytes: bytes)
+    try trying(to: "make \(folder)") { () throws(Errno) in
+      try Files.rename(draft.folder, to: folder)
+      try Files.syncFolder(node.volumesPath)
+      try Files.syncFolder(node.path)
+    }
+  }
+
+  private func fill(bytes: Int64) throws(HostFailure) {
+    try makeDataFolder()
+    if let obstacle = VolumeImage.obstacle { return try write(obstacle, to: reasonFile) }
+    try image.format(bytes: bytes, from: image.mountPoint)
+    try trying(to: "remove \(data)") { () throws(Errno) in try Files.removeFolder(data) }
+    do throws(HostFailure) {
+      try image.mount()
+    } catch {
+      try image.remove()
+      try makeDataFolder()
+      return try write(error.message, to: reasonFile)
+    }
+    try write("\(bytes)", to: sizeFile)
+  }
+
+  /// The folder is open to every user of a pod. Those above it keep the host's users out.
+  private func makeDataFolder() throws(HostFailure) {
+    try trying(to: "make \(data)") { () throws(Errno) in
+      try Files.makeFolders(data, mode: 0o700)
+      try Files.setMode(data, 0o777)
+    }
+  }
+
+  private func remove() throws(HostFailure) {
+    guard Files.exists(folder) else { return }
+    let lock = try lock()
+    defer { extendLifetime(lock) }
+    try unmount()
+    try trying(to: "remove \(folder)") { () throws(Errno) in
+      try Mounts.removeTree(folder)
+      try Files.syncFolder(node.volumesPath)
+    }
+  }
+
+  // MARK: - Keeping
+
+  private func keep(bytes: Int64) throws(HostFailure) -> VolumeOutcome {
+    guard isPlainFolder || Files.exists(image.file) else {
+      throw HostFailure("the data in \(folder) is gone: restore that folder, or delete the claim")
+    }
+    if isPlainFolder { return .ready(path: data, unlimitedBecause: try read(reasonFile)) }
+    let lock = try lock()
+    defer { extendLifetime(lock) }
+    try image.lengthen(to: bytes)
+    return try mountAndGrow() ? .ready(path: data) : .awaitsRestart
+  }
+
+  /// Returns false where the file system has yet to grow, and cannot while it is in use.
+  private func mountAndGrow() throws(HostFailure) -> Bool {
+    let wasMounted = image.isMounted
+    try image.mount()
+    let bytes = try trying(to: "look at \(image.file)") { () throws(Errno) in
+      Int64(clamping: try Files.status(image.file).size)
+    }
+    if try read(sizeFile) == "\(bytes)" { return true }
+    if try !image.growMounted() {
+      // Links outlast a reboot, but no pod runs before it has been lent the volume again.
+      if wasMounted, try isLinked() { return false }
+      try image.unmount()
+      let growth = Result { () throws(HostFailure) in try image.growUnmounted(to: bytes) }
+      try image.mount()
+      guard try growth.get() else { return false }
+    }
+    try write("\(bytes)", to: sizeFile)
+    return true
+  }
+
+  private func isLinked() throws(HostFailure) -> Bool {
+    try node.pods().contains { VolumeFolders($0).hostPaths.contains(data) }
+  }
+
+  // MARK: - Files
+
+  /// Orders and pods are served by different threads.
+  private func lock() throws(HostFailure) -> FileDescriptor {
+    try trying(to: "lock \(folder)") { () throws(Errno) in
+      let descriptor = try Files.open(folder, [.read, .folder])
+      try descriptor.lock()
+      return descriptor
+    }
+  }
+
+  private func read(_ file: String) throws(HostFailure) -> String {
+    try trying(to: "read \(file)") { () throws(Errno) in try Files.read(file).text }
+  }
+
+  private func write(_ text: String, to file: String) throws(HostFailure) {
+    try trying(to: "write \(file)") { () throws(Errno) in try Files.replace(file, with: Bytes(text))
+    }
+  }
+}
