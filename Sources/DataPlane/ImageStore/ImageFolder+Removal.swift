@@ -17,15 +17,15 @@ extension ImageFolder {
   }
 
   /// Removes leftovers, and where the disk is too full the images that have been idle longest.
-  /// Answers those images.
-  func collectGarbage() throws(ImageError) -> [StoredImage] {
+  /// Answers those images. An urgent collection takes all that are idle.
+  func collectGarbage(isUrgent: Bool) throws(ImageError) -> [StoredImage] {
     guard Files.exists(work) else { return [] }
     return try trying(to: "collect garbage") {
-      let isTooFull = try diskUsePercent() >= ImageCatalog.diskUsePercent.upper
+      let isTooFull = try isUrgent || diskUsePercent() >= ImageCatalog.diskUsePercent.upper
       _ = try locked(holders)
       try sweep(sparing: isTooFull ? nil : Self.leftoverAgeMax)
       var evicted: [StoredImage] = []
-      while isTooFull, try diskUsePercent() > ImageCatalog.diskUsePercent.lower,
+      while isTooFull, try isUrgent || diskUsePercent() > ImageCatalog.diskUsePercent.lower,
         let image = try updateCatalog({ try $0.evict(idleTimes: idleTimes(of: $0.images)) })
       {
         evicted.append(image)

@@ -14,6 +14,8 @@ public final class ImageService {
   /// An image that is here never waits behind a pull.
   private let lookups: WorkerPool
   private let pullers: WorkerPool
+  /// It has one thread, so a collection is over only when all earlier ones are.
+  private let collector: WorkerPool
   /// Requests that differ at most in the spelling of the name, or in policy, share one pull.
   private var pulls: [Pull: [Client]] = [:]
   private var isCollecting = false
@@ -43,7 +45,7 @@ public final class ImageService {
     self.network = network
     self.loop = loop
     self.logger = logger
-    // The second thread serves while the first collects garbage.
+    collector = try WorkerPool(threads: 1)
     lookups = try WorkerPool(threads: 2)
     pullers = try WorkerPool(threads: Self.parallelPullsMax)
   }
@@ -76,10 +78,19 @@ public final class ImageService {
   public func collectGarbage() {
     guard !isCollecting else { return }
     isCollecting = true
-    offload(to: lookups) { [folder] in
-      try folder.collectGarbage()
+    collectGarbage(isUrgent: false) { [self] in isCollecting = false }
+  }
+
+  /// Removes every image that may go, however full the disk is.
+  public func removeUnused(completion: @escaping () -> Void) {
+    collectGarbage(isUrgent: true, completion: completion)
+  }
+
+  private func collectGarbage(isUrgent: Bool, completion: @escaping () -> Void) {
+    offload(to: collector) { [folder] in
+      try folder.collectGarbage(isUrgent: isUrgent)
     } completion: { [self] outcome in
-      isCollecting = false
+      defer { completion() }
       switch outcome {
       case .success(let images):
         for image in images { logger.info("image removed to make room", ["name": image.names[0]]) }

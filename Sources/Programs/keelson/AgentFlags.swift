@@ -39,6 +39,10 @@ struct AgentFlags {
     flags.declare(
       "restart-backoff", .duration, default: "10s",
       help: "wait before the second restart in a row; doubles up to 5m")
+    flags.declare(
+      "node-lease-duration", .duration, default: "10s",
+      help: "the node counts as lost when the store has not heard of it for this long")
+    EvictionFlags.declare(in: &flags)
     declareAPIServers(in: &flags)
     declareContainers(in: &flags)
     declareNetwork(in: &flags)
@@ -119,6 +123,8 @@ struct AgentFlags {
     if let file = try path("registries") { configuration.registriesFile = file }
     configuration.pullNetwork = try path("pull-network")
     configuration.network = try network()
+    configuration.eviction = try eviction()
+    configuration.leaseSeconds = try leaseSeconds()
     configuration.agentPort = try agentPort()
     configuration.apiServers = try values.apiAccess(servers: "api-servers").map {
       APIServers($0.endpoints, settings: $0.settings)
@@ -130,6 +136,16 @@ struct AgentFlags {
     let base = values.duration("restart-backoff")
     guard base >= .zero, base <= .seconds(300) else { throw BadFlag("--restart-backoff: 0s to 5m") }
     return RestartBackoff(base: base)
+  }
+
+  func eviction() throws(BadFlag) -> EvictionSettings {
+    try EvictionFlags(values: values).settings()
+  }
+
+  func leaseSeconds() throws(BadFlag) -> Int64 {
+    let seconds = values.duration("node-lease-duration").components.seconds
+    guard (2...3600).contains(seconds) else { throw BadFlag("--node-lease-duration: 2s to 1h") }
+    return seconds
   }
 
   func network() throws -> NetworkSettings {

@@ -31,6 +31,7 @@ enum Keelson {
       .controllerManager,
       .scheduler,
       .agent,
+      .node,
       .proxy,
       .dns,
       .supervise,

@@ -34,6 +34,7 @@ public struct AgentCore: Core, Sendable {
     public var runtime = RuntimeClass.process
     public var securityModules = SecurityModules()
     public var network = NetworkSettings()
+    public var eviction = EvictionSettings()
     /// The node's address; empty where it has none to tell.
     public var address = ""
     /// Seeds waits after failures, so that not all nodes come back at once.
@@ -52,9 +53,14 @@ public struct AgentCore: Core, Sendable {
     case runtime(PodEvent)
     case supply(uid: String, SupplyEvent)
     case volume(name: String, VolumeOutcome)
-    /// What the node says of itself, as it is to stand under `actual/node`. Until the first one no
-    /// pod is refused for want of room.
-    case nodeReport(Bytes)
+    /// The host describes itself. Until it has, no pod is refused for want of room.
+    case nodeReport(NodeReport)
+    /// The host tells regularly what it has left.
+    case measured([PressureSignal: Stock])
+    /// Answers a `Survey` with the pods' uses by their uids, and the stocks after it.
+    case surveyed(PressureSignal, uses: [String: PodUse], stocks: [PressureSignal: Stock])
+    /// The announcement that stands, if any. The first comes before `start`, in the same step.
+    case shutdown(NodeShutdown?)
     case tick
     /// The agent ends; the pods go on, and so does the heartbeat until its lease lapses.
     case stop
@@ -73,6 +79,9 @@ public struct AgentCore: Core, Sendable {
     case saveLease(Int64)
     /// For who looks at the node from outside: whether the agent has a session with the store.
     case markSession(Bool)
+    /// Tell whoever announced the shutdown how far it has come.
+    case markShutdown(NodeShutdown, NodeShutdown.Progress)
+    case survey(Survey)
     /// A `tick` is wanted, at this time at the latest; each step asks anew.
     case wake(at: Instant)
     case note(Note)
@@ -112,6 +121,10 @@ public struct AgentCore: Core, Sendable {
   var questions: [String: Instant] = [:]
   /// What the node has, as it last reported it; nil before that.
   var room: NodeFacts?
+  var node: NodeReport?
+  var gauge: PressureGauge
+  var surveys: [PressureSignal: SurveyState] = [:]
+  var shutdown: ShutdownState?
   var sources: [ObjectKey: SourceWatch] = [:]
   var sourcesByPod: [String: Set<ObjectKey>] = [:]
   var starts: StartQueue
@@ -125,6 +138,7 @@ public struct AgentCore: Core, Sendable {
     self.configuration = configuration
     keys = NodeKeys(node: configuration.node)
     starts = StartQueue(turnsMax: configuration.startsMax)
+    gauge = PressureGauge(configuration.eviction)
     random = PRNG(seed: configuration.entropy)
     planner = PodPlanner(backoff: configuration.backoff)
   }
@@ -135,6 +149,7 @@ public struct AgentCore: Core, Sendable {
     var turn = Turn(moment: moment)
     for event in events where !isStopped { take(event, &turn) }
     if !isStopped {
+      advanceShutdown(&turn)
       while let uid = starts.advance(now: turn.now) { plan(uid, &turn) }
       turn.effects += volumes.begin(now: turn.now).map(Effect.volume)
       writeReports(&turn)
@@ -150,8 +165,12 @@ public struct AgentCore: Core, Sendable {
     case .store(.delivered(let id, let delivery)): delivered(id, delivery, &turn)
     case .runtime(let event): take(event, &turn)
     case .supply(let uid, let event): take(event, of: uid, &turn)
-    case .nodeReport(let value): reportNode(value, &turn)
     case .volume(let name, let outcome): take(outcome, ofVolume: name, &turn)
+    case .nodeReport(let report): describe(report, &turn)
+    case .measured(let stocks): measured(stocks, &turn)
+    case .surveyed(let signal, let uses, let stocks):
+      surveyed(signal, uses: uses, stocks: stocks, &turn)
+    case .shutdown(let announcement): announce(announcement, &turn)
     case .tick: tick(&turn)
     case .stop: stop(&turn)
     }
@@ -203,6 +222,7 @@ public struct AgentCore: Core, Sendable {
     times += questions.values
     if let due = volumes.nextDue { times.append(due) }
     if let due = starts.nextDue { times.append(due) }
+    if let due = shutdown?.criticalDue { times.append(due) }
     if let first = times.min() { turn.effects.append(.wake(at: first)) }
   }
 }

@@ -16,6 +16,7 @@ struct AgentPod: Sendable {
   private var outline = PodOutline()
   /// What it asks of the node.
   private(set) var demands = PodDemands.none
+  private(set) var rank = PodRank(nil)
   /// The node's labels, as they were when the pod was bound; nil where nobody told them.
   private(set) var nodeLabels: [String: String]?
   private var runtime = RuntimeClass.process
@@ -42,7 +43,9 @@ struct AgentPod: Sendable {
   private var obstacle: String?
   var health = PodHealth()
   private var deadline: Instant?
-  private var endsSince: Instant?
+  private(set) var endsSince: Instant?
+  /// The reason for which this life of the agent has given the pod up.
+  private(set) var eviction: PodFailure?
   /// Gathered here until the next plan tells them.
   var remarks: [Remark] = []
 
@@ -55,7 +58,7 @@ struct AgentPod: Sendable {
 
   /// The variables of host processes are read with the pod: nothing can be planned before.
   var awaitsSources: Bool {
-    guard case .run = desire else { return false }
+    guard case .run = desire, disruption == nil else { return false }
     return sources == nil && runtime == .process
   }
 
@@ -119,19 +122,32 @@ struct AgentPod: Sendable {
     desired = kept.desired
     if unkept == kept.desired { unkept = nil }
     interpret(kept.desired, for: reading)
-    endsSince = startOfGrace(now: moment.instant).map { min($0, endsSince ?? $0) }
+    startGrace(now: moment.instant)
     take(isFirst ? kept.record : record, at: moment)
     if isFirst { health.adopt(now: moment.instant) }
   }
 
   /// The drain comes before the grace period, and so takes nothing from it. It is never the longer
   /// of the two: a short grace period asks for haste.
-  private func startOfGrace(now: Instant) -> Instant? {
+  private mutating func startGrace(now: Instant) {
+    var drainSeconds = 0
     switch desire {
-    case .run: nil
-    case .stop(let pod): now + .seconds(min(pod.drainSeconds, pod.gracePeriodSeconds))
-    case .gone, .invalid: now
+    case .run where disruption == nil: return endsSince = nil
+    case .stop(let pod) where disruption?.drains != false && orders?.failure?.disruption == nil:
+      drainSeconds = min(pod.drainSeconds, pod.gracePeriodSeconds)
+    case .run(let pod), .stop(let pod):
+      guard disruption?.drains == true, !pod.isDrained else { break }
+      drainSeconds = min(DisruptionTerms.drainSecondsMax, pod.gracePeriodSeconds)
+    case .gone, .invalid: break
     }
+    let start = now + .seconds(drainSeconds)
+    endsSince = min(start, endsSince ?? start)
+  }
+
+  /// Gives the pod up. One that is ending already keeps its cause, and only has to hurry.
+  mutating func evict(_ failure: PodFailure, now: Instant) {
+    eviction = failure
+    startGrace(now: now)
   }
 
   /// Takes a pod of which an earlier life of the agent may have left anything on the host.
@@ -180,6 +196,7 @@ struct AgentPod: Sendable {
     // A pod that is resized before anything of it was ordered is judged anew.
     if orders == nil, asked.requests != demands.requests { admittedAt = nil }
     demands = asked
+    rank = PodRank(value["spec"])
     nodeLabels = value["node"]?["labels"]?.object.map { labels in
       labels.members.reduce(into: [:]) { $0[$1.name] = $1.value.string }
     }
@@ -236,7 +253,7 @@ struct AgentPod: Sendable {
       guard self.orders?[order.spec.name]?.stop == nil else { continue }
       if let remark = health.remark(onStopOf: order.spec.name) { remarks.append(remark) }
     }
-    if let failure = orders.failure, self.orders?.failure == nil, supplies.host.excess != nil {
+    if let failure = orders.failure, self.orders?.failure == nil, failure.reason == "Evicted" {
       remarks.append(.warning(failure.reason, failure.message))
     }
     self.orders = orders
@@ -323,6 +340,8 @@ struct AgentPod: Sendable {
       exitsSeen: exitsSeen)
     view.deadline = deadline
     view.endsSince = endsSince
+    view.eviction =
+      eviction ?? supplies.host.excess.map { PodFailure(reason: "Evicted", message: $0) }
     view.sidecars = pod?.sidecars ?? []
     view.health = health.verdicts(of: pod)
     view.runtime = runtime
@@ -339,7 +358,6 @@ struct AgentPod: Sendable {
       view.obstacle = Obstacle(reason: "ContainerCreating", message: trouble)
     }
     view.obstacles = supplies.obstacles
-    view.eviction = supplies.host.excess.map { PodFailure(reason: "Evicted", message: $0) }
     view.resizeRefusal = resizeRefusal
     return view
   }

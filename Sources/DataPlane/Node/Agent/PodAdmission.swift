@@ -105,6 +105,10 @@ extension AgentCore {
     if refusal != nil { wake(uid, at: turn.now + Self.retryDelay) }
     guard pod.admittedAt == nil else { return nil }
     if pod.orders == nil {
+      if shutdown != nil { return NodeShutdown.refusal }
+      if let failure = pod.rank.refusal(under: gauge.pressures, demands: pod.demands) {
+        return failure
+      }
       let forbidden = pod.pod?.setup.flatMap { configuration.network.refusal(of: $0.sandbox) }
       if let failure = forbidden ?? admission(besides: uid).failure(of: pod) { return failure }
       if pod.pod?.setup != nil { starts.join(uid, now: turn.now) }
@@ -120,14 +124,5 @@ extension AgentCore {
       admission.add(pod.demands, allocated: pod.allocated)
     }
     return admission
-  }
-
-  mutating func reportNode(_ value: Bytes, _ turn: inout Turn) {
-    do throws(JSONError) {
-      room = try JSONValue(parsing: value).object.map(NodeFacts.init)
-    } catch {
-      turn.note("the node's report cannot be read", [["error", "\(error)"]])
-    }
-    reports.want(value, at: keys.actualNode, by: turn.now + configuration.reportDelay)
   }
 }

@@ -47,6 +47,9 @@ struct ReportQueue: Sendable {
 
   var writesUnderWay: Int { underWay.count }
 
+  /// The store holds all that is wanted.
+  var isSettled: Bool { due.isEmpty && underWay.isEmpty }
+
   /// The key is to hold `value`, or not to exist; to be written at `time` or sooner.
   mutating func want(_ value: Bytes?, at key: Bytes, by time: Instant) {
     wanted[key] = value.map(Wanted.text)

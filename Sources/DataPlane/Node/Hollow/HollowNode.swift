@@ -31,6 +31,10 @@ public struct HollowNode: Core, Sendable {
     /// First, and again after `killAgent`, `reboot` or `stop`.
     case start
     case store(StoreEvent)
+    /// The host has these stocks left, and its pods, by uid, use so much of whatever is short.
+    case measured([PressureSignal: Stock], uses: [String: PodUse])
+    /// A shutdown is announced, or with nil called off.
+    case shutdown(NodeShutdown?)
     case tick
     /// The agent ends in order; the pods go on.
     case stop
@@ -57,6 +61,11 @@ public struct HollowNode: Core, Sendable {
   private var disk: [String: KeptPod] = [:]
   private var lease: Int64?
   public private(set) var hasSession = false
+  private var shutdown: NodeShutdown?
+  /// The progress of the shutdown that stands, as the agent last told it.
+  public private(set) var shutdownProgress: NodeShutdown.Progress?
+  private var stocks: [PressureSignal: Stock] = [:]
+  private var uses: [String: PodUse] = [:]
   private var agentWake: Instant?
   private var askedFor: Instant?
 
@@ -92,9 +101,15 @@ public struct HollowNode: Core, Sendable {
       core.address = configuration.address
       core.entropy = configuration.seed
       agent = AgentCore(core)
-      feed([.nodeReport(report(moment)), .start(inheritance())], moment, &effects)
+      feed([.nodeReport(report), .shutdown(shutdown), .start(inheritance())], moment, &effects)
     case .store(let event):
       feed([.store(event)], moment, &effects)
+    case .measured(let stocks, let uses):
+      (self.stocks, self.uses) = (stocks, uses)
+      feed([.measured(stocks)], moment, &effects)
+    case .shutdown(let announcement):
+      if announcement != shutdown { (shutdown, shutdownProgress) = (announcement, nil) }
+      feed([.shutdown(announcement)], moment, &effects)
     case .tick:
       askedFor = nil
       var changes: [HollowRuntime.Change] = []
@@ -126,6 +141,7 @@ public struct HollowNode: Core, Sendable {
     killAgent()
     runtime.reboot()
     host.reboot()
+    (shutdown, shutdownProgress) = (nil, nil)
   }
 
   /// A pod's supervisor is killed.
@@ -173,6 +189,10 @@ public struct HollowNode: Core, Sendable {
         case .notice(let notice): effects.append(.notice(notice))
         case .saveLease(let lease): self.lease = lease
         case .markSession(let hasSession): self.hasSession = hasSession
+        case .markShutdown(_, let progress): shutdownProgress = progress
+        case .survey(let survey):
+          let asked = uses.filter { survey.pods[$0.key] != nil }
+          events.append(.surveyed(survey.signal, uses: asked, stocks: stocks))
         case .wake(let due): agentWake = min(agentWake ?? due, due)
         case .note(let note): effects.append(.note(note))
         case .stopped: effects.append(.stopped)
@@ -229,7 +249,7 @@ public struct HollowNode: Core, Sendable {
     effects.append(.wake(at: first))
   }
 
-  private func report(_ moment: Moment) -> Bytes {
+  private var report: NodeReport {
     var facts = HostFacts(
       hostName: configuration.agent.node, processors: configuration.processors,
       memoryKibibytes: configuration.memoryKibibytes)
@@ -237,14 +257,10 @@ public struct HollowNode: Core, Sendable {
     facts.runtimeVersion = "hollow://1"
     var report = NodeReport(
       node: configuration.agent.node, address: configuration.address, facts: facts,
-      pressures: Pressures(),
       isolation: NodeReport.Isolation(
         runtime: "hollow", cgroupMode: "none", keptLimits: ["cpu", "memory"]))
     report.port = configuration.port
-    for (type, _) in NodeReport.states(report.pressures, report.isolation) {
-      report.since[type] = moment.wall
-    }
-    return Bytes(report.json.text())
+    return report
   }
 }
 
@@ -254,7 +270,7 @@ extension AgentCore.Effect {
     switch self {
     case .runtime(.call(let call)): call.purpose == .postStart || call.purpose == .preStop
     case .runtime, .supply, .volume, .saveLease, .store(.call(_, .txn)): true
-    case .store, .notice, .markSession, .wake, .note, .stopped: false
+    case .store, .notice, .markSession, .markShutdown, .survey, .wake, .note, .stopped: false
     }
   }
 }

@@ -54,7 +54,7 @@ struct PodPlanDraft {
   mutating func run(_ pod: Pod) {
     if let failure = failure(of: pod) {
       orders.failure = failure
-      return stopAll(graceSeconds: pod.gracePeriodSeconds)
+      return stop(pod)
     }
     let isOver = standing.isOver(pod)
     if let setup = pod.setup, !isOver {
@@ -260,7 +260,8 @@ struct PodPlanDraft {
     let order = orders.containers[index]
     // Its end was its own, and must not read as one that we caused.
     if case .exited = standing.position(of: order) { return }
-    let grace = Int64(max(0, graceSeconds)) * 1000
+    let graceMax = (view.eviction ?? orders.failure)?.disruption?.graceSecondsMax ?? .max
+    let grace = Int64(max(0, min(graceSeconds, graceMax))) * 1000
     var since = since
     if let earlier = order.stop, earlier.graceMilliseconds <= grace { return }
     if grace > 0, order.stop == nil, case .running = standing.position(of: order),

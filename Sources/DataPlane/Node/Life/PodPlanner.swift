@@ -130,7 +130,7 @@ public struct PodPlanner: Sendable {
     case .stop(let pod): draft.stop(pod)
     case .gone(let graceSeconds): draft.stopAll(graceSeconds: graceSeconds)
     // It may still come: what the pod's other containers do goes on.
-    case .invalid(.absent, isDeleted: false): break
+    case .invalid(.absent, isDeleted: false) where view.eviction == nil: break
     case .invalid: draft.stopAll(graceSeconds: Pod.graceSecondsDefault)
     }
     return draft.finished

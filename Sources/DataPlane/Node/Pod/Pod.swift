@@ -25,6 +25,8 @@ public struct Pod: Hashable, Sendable {
   /// A deleted pod runs on for this long, unless the control plane takes the time back earlier:
   /// proxies may still send it new connections.
   public var drainSeconds = 0
+  /// The control plane confirms that no proxy chooses a pod any more which its node is ending.
+  public var isDrained = false
 
   /// Kubernetes' `terminationGracePeriodSeconds` where the object names none.
   public static let graceSecondsDefault = 30

@@ -84,6 +84,7 @@ extension Pod {
       uid: uid, containers: main, restartPolicy: policy, gracePeriodSeconds: grace,
       isDeleted: try metadata.text("deletionTimestamp") != nil)
     drainSeconds = try PodReader(value, path: "").count("drainSeconds") ?? 0
+    isDrained = value["drained"] == true
     initContainers = initial
     ephemeralContainers = try containers.takeEphemeral(try spec.readers("ephemeralContainers"))
     traits = containers.traits

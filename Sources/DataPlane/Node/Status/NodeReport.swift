@@ -1,4 +1,4 @@
-public import Base
+import Base
 public import IP
 public import JSON
 
@@ -8,15 +8,21 @@ public struct NodeReport: Hashable, Sendable {
   public var node: String
   public var address: String
   public var facts: HostFacts
-  public var pressures: Pressures
+  var pressures: Set<Pressure> = []
+  var isShuttingDown = false
   /// When each condition took its present state.
-  public var since: [String: WallTime]
+  var transitions: [String: Transition] = [:]
   public var isolation: Isolation
   /// Where the agent serves logs; nil where it does not.
   public var port: Int?
   /// The addresses of the node's pods; nil where nobody is to route them.
   public var podRange: IPv4Range?
   public var images: [Image] = []
+
+  struct Transition: Hashable {
+    let isTrue: Bool
+    let time: WallTime
+  }
 
   /// An image that lies on the node (core/v1 ContainerImage).
   public struct Image: Hashable, Sendable {
@@ -49,15 +55,11 @@ public struct NodeReport: Hashable, Sendable {
     }
   }
 
-  public init(
-    node: String, address: String, facts: HostFacts, pressures: Pressures, isolation: Isolation
-  ) {
+  public init(node: String, address: String, facts: HostFacts, isolation: Isolation) {
     self.node = node
     self.address = address
     self.facts = facts
-    self.pressures = pressures
     self.isolation = isolation
-    since = [:]
   }
 
   /// Kubernetes' default for the kubelet's `--max-pods`.
@@ -116,14 +118,19 @@ public struct NodeReport: Hashable, Sendable {
   }
 
   /// The conditions' states, by type.
-  public static func states(
-    _ pressures: Pressures, _ isolation: Isolation
-  ) -> [(type: String, isTrue: Bool)] {
-    [
-      ("Ready", true), ("MemoryPressure", pressures.memory), ("DiskPressure", pressures.disk),
-      ("PIDPressure", pressures.processes), (limitsUnkept, !isolation.unkeptLimits.isEmpty),
-      (containersUnavailable, isolation.containersLack != nil),
+  private var states: [(type: String, isTrue: Bool)] {
+    let own = [
+      (Self.limitsUnkept, !isolation.unkeptLimits.isEmpty),
+      (Self.containersUnavailable, isolation.containersLack != nil),
     ]
+    let shortages = Pressure.allCases.map { ($0.rawValue, pressures.contains($0)) }
+    return [("Ready", !isShuttingDown)] + shortages + own
+  }
+
+  mutating func noteTransitions(at time: WallTime) {
+    for (type, isTrue) in states where transitions[type]?.isTrue != isTrue {
+      transitions[type] = Transition(isTrue: isTrue, time: time)
+    }
   }
 
   /// A condition of our own, so that `kubectl describe node` tells of limits that containers have
@@ -141,12 +148,15 @@ public struct NodeReport: Hashable, Sendable {
   }
 
   private var conditions: [JSONValue] {
-    Self.states(pressures, isolation).map { type, isTrue in
+    states.map { type, isTrue in
       var object = JSONObject()
       object["type"] = .string(type)
       object["status"] = .string(isTrue ? "True" : "False")
-      if let since = since[type] { object["lastTransitionTime"] = .string(since.rfc3339) }
-      if type == Self.limitsUnkept {
+      object["lastTransitionTime"] = transitions[type].map { .string($0.time.rfc3339) }
+      if type == "Ready", isShuttingDown {
+        object["reason"] = "KubeletNotReady"
+        object["message"] = "node is shutting down"
+      } else if type == Self.limitsUnkept {
         object["reason"] = .string(limitsWords.reason)
         object["message"] = .string(limitsWords.message)
       } else if type == Self.containersUnavailable {
@@ -155,19 +165,6 @@ public struct NodeReport: Hashable, Sendable {
       }
       return .object(object)
     }
-  }
-}
-
-/// What runs short on a host.
-public struct Pressures: Hashable, Sendable {
-  public var memory: Bool
-  public var disk: Bool
-  public var processes: Bool
-
-  public init(memory: Bool = false, disk: Bool = false, processes: Bool = false) {
-    self.memory = memory
-    self.disk = disk
-    self.processes = processes
   }
 }
 

@@ -12,7 +12,8 @@ struct PodConditions {
   private var startTime: WallTime? { view.record?.firstStart }
 
   var all: [PodStatus.Condition] {
-    let unready = containers.filter { !$0.isReady }.map(\.name)
+    // A pod that its node is about to end leaves its Services by not being ready.
+    let unready = containers.filter { !$0.isReady || disruption != nil }.map(\.name)
     let isReady = unready.isEmpty
     var (reason, message) = ("", "")
     switch phase {
@@ -41,7 +42,14 @@ struct PodConditions {
       + ["Ready", "ContainersReady"].map {
         PodStatus.Condition(
           type: $0, isTrue: isReady, reason: reason, message: message, since: since)
-      } + resizing
+      } + resizing + (disruption.map { [$0] } ?? [])
+  }
+
+  private var disruption: PodStatus.Condition? {
+    guard let failure = view.orders?.failure, failure.disruption != nil else { return nil }
+    return PodStatus.Condition(
+      type: "DisruptionTarget", isTrue: true, reason: "TerminationByKubelet",
+      message: failure.message)
   }
 
   /// These stand only while a resize waits or fails.

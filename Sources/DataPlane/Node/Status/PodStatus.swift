@@ -83,7 +83,7 @@ public struct PodStatus: Hashable, Sendable {
     switch view.desire {
     case .run(let pod), .stop(let pod):
       if let failure = view.orders?.failure, view.orders?.containers.isEmpty == true,
-        failure != .deadlineExceeded
+        failure != .deadlineExceeded, failure.disruption == nil
       {
         self.init(refusedBy: failure)
       } else {

@@ -49,6 +49,10 @@ struct FileReader {
     return value
   }
 
+  func graceSeconds(_ name: String) throws(PodFileError) -> Int {
+    min(Int(try count(name)), DisruptionTerms.graceSecondsLimit)
+  }
+
   func time(_ name: String) throws(PodFileError) -> WallTime {
     WallTime(milliseconds: try number(name))
   }

@@ -61,6 +61,9 @@ extension PodOrders {
         "reason": .string(failure.reason), "message": .string(failure.message),
       ]
     }
+    object["disruption"] = failure?.disruption.map {
+      ["graceSeconds": .number(JSONNumber(Int64($0.graceSecondsMax))), "drains": .bool($0.drains)]
+    }
     return Bytes(JSONValue.object(object).text() + "\n")
   }
 
@@ -78,6 +81,10 @@ extension PodOrders {
     if let reader = file.reader("failure") {
       failure = PodFailure(
         reason: try reader.text("reason"), message: try reader.text("message"))
+    }
+    if let reader = file.reader("disruption") {
+      failure?.disruption = DisruptionTerms(
+        graceSecondsMax: try reader.graceSeconds("graceSeconds"), drains: try reader.flag("drains"))
     }
   }
 }

@@ -35,10 +35,13 @@ public struct PodOrders: Hashable, Sendable {
 public struct PodFailure: Hashable, Sendable {
   public var reason: String
   public var message: String
+  /// Set where the cause lies with the node, and not with the pod.
+  public var disruption: DisruptionTerms?
 
-  public init(reason: String, message: String) {
+  public init(reason: String, message: String, disruption: DisruptionTerms? = nil) {
     self.reason = reason
     self.message = message
+    self.disruption = disruption
   }
 
   /// The kubelet's words (active_deadline.go).

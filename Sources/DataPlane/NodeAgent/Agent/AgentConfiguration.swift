@@ -21,11 +21,11 @@ public struct AgentConfiguration: Sendable {
   /// The file of the network namespace from which images are pulled; nil for the agent's own.
   public var pullNetwork: String?
   public var network = NetworkSettings()
+  public var eviction = EvictionSettings()
   /// Without them pods get no tokens, and no Events are written.
   public var apiServers: APIServers?
-
   /// Without a renewal for this long the store drops the heartbeat; renewed each third of it.
-  public static let leaseSeconds: Int64 = 10
+  public var leaseSeconds: Int64 = 10
 
   public init(
     node: String, folder: String, address: String, backoff: RestartBackoff = RestartBackoff(),

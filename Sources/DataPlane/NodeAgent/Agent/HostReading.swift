@@ -2,21 +2,6 @@ import Base
 import Linux
 import Node
 
-extension Pressures {
-  /// By the kubelet's default thresholds for hard eviction: `memory.available` < 100 Mi,
-  /// `nodefs.available` < 10 %, more than 90 % of the process ids.
-  static func read(folder: String) throws(Errno) -> Pressures {
-    let memory = try HostFacts.memory()
-    let space = try Files.space(folder)
-    let pidMax = try HostFacts.number("/proc/sys/kernel/pid_max") ?? .max
-    let processes = try Files.list("/proc").count { Int32($0) != nil }
-    return Pressures(
-      memory: (memory["MemAvailable"] ?? .max) < 100 << 10,
-      disk: space.availableBytes < space.totalBytes / 10,
-      processes: Int64(processes) > pidMax / 10 * 9)
-  }
-}
-
 extension HostFacts {
   /// From /proc and /etc. `folder`: where pods write.
   static func read(folder: String) throws(Errno) -> HostFacts {

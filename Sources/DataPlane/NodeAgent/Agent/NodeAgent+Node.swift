@@ -1,7 +1,6 @@
 import Base
 import EventLoop
 import ImageStore
-import JSON
 import Linux
 import Node
 
@@ -12,7 +11,6 @@ extension NodeAgent {
   /// Reads /proc; the store hears of it only when something has changed.
   func reportNode() {
     do throws(Errno) {
-      let pressures = try Pressures.read(folder: configuration.folder)
       var isolation = try isolation()
       var facts = try HostFacts.read(folder: configuration.folder)
       switch supplier.runtime() {
@@ -20,20 +18,12 @@ extension NodeAgent {
       case .success(let runtime):
         if configuration.runtime == .containers { facts.runtimeVersion = runtime.version }
       }
-      let now = Machine.wallTime()
-      for (type, isTrue) in NodeReport.states(pressures, isolation)
-      where conditions[type]?.isTrue != isTrue {
-        conditions[type] = (isTrue, now)
-      }
       var report = NodeReport(
-        node: configuration.node, address: configuration.address,
-        facts: facts,
-        pressures: pressures, isolation: isolation)
+        node: configuration.node, address: configuration.address, facts: facts, isolation: isolation)
       report.port = agentPort.map { Int($0.address.port) }
       report.podRange = configuration.network.podRange
       report.images = supplier.images.list().map(NodeReport.Image.init)
-      report.since = conditions.mapValues(\.since)
-      host.take(.nodeReport(Bytes(report.json.text())))
+      host.take(.nodeReport(report))
     } catch {
       logger.error("cannot read the host's state", ["error": error])
     }

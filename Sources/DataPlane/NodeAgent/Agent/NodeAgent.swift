@@ -11,6 +11,7 @@ import Node
 ///     StoreCaller ----\                 /--> StoreCaller
 ///     ProcessRuntime --+--> AgentCore --+--> ProcessRuntime
 ///     Supplier --------|               |--> Supplier
+///     Lookout ---------|               |--> Lookout
 ///     reportNode() ---/                 \--> lease, session mark, log
 ///
 /// Every verb is for the loop's thread.
@@ -21,13 +22,12 @@ public final class NodeAgent {
   let supplier: Supplier
   private let loop: EventLoop
   private let caller: StoreCaller
+  private let lookout: Lookout
   private let lock: FileDescriptor
   private var runtime: ProcessRuntime?
   private(set) var agentPort: AgentPort?
   private var reports: RepeatingTimer?
   private var onStopped: (() -> Void)?
-  /// When each of the node's conditions took its present state.
-  var conditions: [String: (isTrue: Bool, since: WallTime)] = [:]
 
   /// Why an agent cannot begin.
   public enum Failure: Error {
@@ -54,6 +54,8 @@ public final class NodeAgent {
     var agent = AgentCore.Configuration(node: configuration.node, backoff: configuration.backoff)
     agent.address = configuration.address
     agent.network = configuration.network
+    agent.eviction = configuration.eviction
+    agent.leaseSeconds = configuration.leaseSeconds
     agent.runtime = configuration.runtime
     agent.securityModules = ContainerHost.ownModules
     // One more than can run, since each start also waits for the disk and the API server.
@@ -69,6 +71,8 @@ public final class NodeAgent {
       supplier = try Supplier(configuration, loop: loop, logger: logger) { uid, event in
         host.take(.supply(uid: uid, event))
       }
+      lookout = try Lookout(
+        configuration, host: host, images: supplier.images, loop: loop, logger: logger)
     } catch {
       if error == .wouldBlock { throw .locked(configuration.lockPath) }
       throw .system(configuration.folder, error)
@@ -99,6 +103,7 @@ public final class NodeAgent {
     logger.info("agent runs", ["node": configuration.node, "pods": pods.count])
     // First, so that what the node has is known before a pod is taken.
     reportNode()
+    lookout.start()
     host.take(.start(AgentCore.Inheritance(lease: savedLease(), pods: pods)))
     reports = loop.scheduleRepeating(every: Self.nodeReportInterval) { [weak self] in
       self?.supplier.images.collectGarbage()
@@ -147,6 +152,8 @@ public final class NodeAgent {
     case .notice(let notice): supplier.apiServer.record(notice)
     case .saveLease(let lease): save(lease: lease)
     case .markSession(let hasSession): mark(hasSession: hasSession)
+    case .markShutdown(let shutdown, let progress): lookout.mark(progress, of: shutdown)
+    case .survey(let survey): lookout.perform(survey)
     case .wake(let due): host.wake(at: due)
     case .note(let note):
       logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
@@ -158,6 +165,7 @@ public final class NodeAgent {
     host.close()
     caller.close()
     supplier.close()
+    lookout.close()
     reports?.cancel()
     agentPort?.close()
     runtime?.close()

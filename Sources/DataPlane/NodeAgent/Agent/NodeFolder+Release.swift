@@ -21,6 +21,7 @@ extension NodeFolder {
       for pod in try pods() { release(pod, from: network, noting: &remains) }
       for volume in try volumes() { try volume.unmount() }
       try network.removeAll()
+      try ShutdownFiles(self).withdraw()
     } catch {
       remains.failures.append(error)
     }

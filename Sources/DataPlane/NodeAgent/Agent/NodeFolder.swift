@@ -21,6 +21,9 @@ public struct NodeFolder: Sendable {
   var leasePath: String { path + "/lease" }
   private var runtimePath: String { path + "/runtime" }
 
+  /// Tells whether an agent has ever worked here.
+  public var isUsed: Bool { Files.exists(podsPath) }
+
   /// Returns the runtime class that the node had so far. A new node gets containers if its host can
   /// run them.
   public func runtime() throws(HostFailure) -> RuntimeClass {

@@ -105,32 +105,11 @@ struct VolumeFolders: Sendable {
   func excess(over limits: StorageLimits) -> String? {
     limits.excess { consumer in
       switch consumer {
-      case .volume(let name): Self.usedBytes(["\(path)/\(name)"])
-      case .container(let name):
-        Self.usedBytes([
-          ContainerBundle(pod, container: name).path, AttemptFolder(pod: pod, container: name).path,
-          "\(pod.path)/logs/\(name)",
-        ])
-      case .sandbox: Self.usedBytes([PodSandbox(pod).path])
+      case .volume(let name): DiskUse(of: ["\(path)/\(name)"]).bytes
+      case .container(let name): DiskUse(ofContainer: name, in: pod).bytes
+      case .sandbox: DiskUse(of: [PodSandbox(pod).path]).bytes
       }
     }
-  }
-
-  /// Mounts are not entered, so an image's layers do not count.
-  private static func usedBytes(_ folders: [String]) -> Int64 {
-    var sum: UInt64 = 0
-    var counted: Set<UInt64> = []
-    for folder in folders {
-      do throws(Errno) {
-        try FolderWalk.visit(folder) { entry in
-          let isNew = entry.status.linkCount == 1 || counted.insert(entry.status.inode).inserted
-          if isNew { sum += entry.status.allocatedBytes }
-        }
-      } catch {
-        // The folder is not there yet, or is being rearranged. Too low a sum evicts nobody.
-      }
-    }
-    return Int64(clamping: sum)
   }
 
   /// Detaches every mount, as a reboot would. Volumes on disk keep their files.

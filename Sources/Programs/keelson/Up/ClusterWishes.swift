@@ -86,7 +86,7 @@ struct ClusterWishes {
     if let name = reservedAgentFlags.first(where: agent.values.isGiven) {
       throw BadFlag("--agent-flag: up decides --\(name) itself")
     }
-    _ = (try agent.backoff(), try agent.network())
+    _ = try (agent.backoff(), agent.network(), agent.eviction(), agent.leaseSeconds())
     return flags
   }
 }

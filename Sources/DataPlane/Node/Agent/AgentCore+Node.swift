@@ -1,0 +1,24 @@
+import Base
+import JSON
+import Objects
+
+/// Reports the node: the host tells what it is, and the agent adds how it is.
+extension AgentCore {
+  mutating func describe(_ report: NodeReport, _ turn: inout Turn) {
+    let transitions = node?.transitions ?? [:]
+    node = report
+    node?.transitions = transitions
+    room = report.json.object.map(NodeFacts.init)
+    reportNode(&turn)
+  }
+
+  mutating func reportNode(_ turn: inout Turn) {
+    guard var report = node else { return }
+    report.pressures = gauge.pressures
+    report.isShuttingDown = shutdown != nil
+    report.noteTransitions(at: turn.moment.wall)
+    node = report
+    reports.want(
+      Bytes(report.json.text()), at: keys.actualNode, by: turn.now + configuration.reportDelay)
+  }
+}

@@ -1,0 +1,29 @@
+import Base
+
+/// The state of a pod that its node ends for reasons of the node's own.
+extension AgentPod {
+  /// Nobody waits any longer for a pod that is this far beyond its grace period.
+  private static let leavingPatience = Duration.seconds(30)
+
+  /// The terms on which the node ends the pod; nil unless it does.
+  var disruption: DisruptionTerms? { (eviction ?? orders?.failure)?.disruption }
+
+  /// Nothing of the pod runs or will, and the host has taken back all of it that it can.
+  var hasLeft: Bool {
+    guard desired != nil, ordering == nil, !isToRun else { return false }
+    let standing = PodStanding(orders: orders, record: record)
+    let isStuck = supplies.host.isRemoving && supplies.host.retries.cause != nil
+    return (orders?.containers ?? []).allSatisfy(standing.hasEnded)
+      && (supplies.host.isBare || isStuck)
+  }
+
+  func isAboutToLeave(now: Instant) -> Bool {
+    guard let disruption, let endsSince, !hasLeft else { return false }
+    return now - endsSince < .seconds(disruption.graceSecondsMax) + Self.leavingPatience
+  }
+
+  /// Tells whether an eviction would end the pod, or end it sooner.
+  func isEvictable(for shortage: Shortage) -> Bool {
+    orders != nil && !hasLeft && shortage.disruption.isStricter(than: disruption)
+  }
+}

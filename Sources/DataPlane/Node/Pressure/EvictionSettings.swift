@@ -1,0 +1,44 @@
+import Objects
+
+/// Says when a node counts as short of something. The members are the kubelet's `--eviction-` flags.
+public struct EvictionSettings: Hashable, Sendable {
+  /// Below these amounts pods are evicted at once.
+  public var hard: [PressureSignal: Threshold] = [:]
+  /// Below these amounts pods are evicted once the signal's `softPeriods` has passed.
+  public var soft: [PressureSignal: Threshold] = [:]
+  public var softPeriods: [PressureSignal: Duration] = [:]
+  /// A threshold that was crossed stays so until this much more is available.
+  public var minimumReclaim: [PressureSignal: Threshold] = [:]
+  /// The longest grace period of a pod that is evicted for a soft threshold.
+  public var podGraceSecondsMax = 0
+  /// A condition outlasts its cause by this time, so that it does not flap.
+  public var transitionPeriod = Duration.seconds(300)
+
+  public init() {}
+}
+
+/// An amount of a resource: `100Mi`, `5%` of its capacity, or `5%:1Gi` for the smaller of the two.
+public struct Threshold: Hashable, Sendable {
+  private var share: Double?
+  private var amountMax: Int64?
+
+  public init?(_ text: String) {
+    for part in text.split(separator: ":", omittingEmptySubsequences: false) {
+      if part.hasSuffix("%") {
+        guard share == nil, let percent = Double(part.dropLast()), (0...100).contains(percent)
+        else { return nil }
+        // Kubernetes takes 100% to switch a threshold off, like 0%.
+        share = percent == 100 ? 0 : percent / 100
+      } else {
+        guard amountMax == nil, let amount = Quantity(String(part)), !amount.isNegative
+        else { return nil }
+        amountMax = amount.value
+      }
+    }
+  }
+
+  func amount(of capacity: Int64) -> Int64 {
+    let part = share.flatMap { Int64(exactly: ($0 * Double(capacity)).rounded()) }
+    return min(part ?? .max, amountMax ?? .max)
+  }
+}

@@ -1,0 +1,75 @@
+public import Base
+import JSON
+
+/// The announcement that a node is about to go down.
+public struct NodeShutdown: Hashable, Sendable {
+  /// Tells this announcement from earlier ones.
+  public let id: String
+  /// The kernel's name of the boot that is to end. The announcement is void in any other.
+  public let boot: String
+  /// The longest grace period of ordinary pods, which end first.
+  public let graceSeconds: Int
+  public let criticalGraceSeconds: Int
+
+  public enum Progress: String, Sendable {
+    case stopping
+    /// All pods have ended, but the store does not know of it yet.
+    case stopped
+    case reported
+  }
+
+  /// The time for SIGKILL to work and for a pod to be torn down.
+  private static let clearingSeconds = 10
+
+  public init(id: String, boot: String, graceSeconds: Int, criticalGraceSeconds: Int) {
+    self.id = id
+    self.boot = boot
+    self.graceSeconds = graceSeconds
+    self.criticalGraceSeconds = criticalGraceSeconds
+  }
+
+  /// After this time critical pods wait no longer for the ordinary ones.
+  var ordinaryTimeMax: Duration { Self.timeMax(graceSeconds: graceSeconds) }
+
+  /// All pods should have ended within this time.
+  public var timeMax: Duration {
+    ordinaryTimeMax + Self.timeMax(graceSeconds: criticalGraceSeconds)
+  }
+
+  private static func timeMax(graceSeconds: Int) -> Duration {
+    .seconds(DisruptionTerms.drainSecondsMax + graceSeconds + clearingSeconds)
+  }
+
+  // MARK: - The kubelet's words
+
+  static let refusal = PodFailure(
+    reason: "NodeShutdown", message: "Pod was rejected as the node is shutting down.")
+
+  func failure(isCritical: Bool) -> PodFailure {
+    let grace = isCritical ? criticalGraceSeconds : graceSeconds
+    return PodFailure(
+      reason: "Terminated", message: "Pod was terminated in response to imminent node shutdown.",
+      disruption: DisruptionTerms(graceSecondsMax: grace, drains: true))
+  }
+
+  // MARK: - In the node's folder
+
+  private static let format = "keelson.node-shutdown/1"
+
+  public var encoded: Bytes {
+    let value: JSONValue = [
+      "format": .string(Self.format), "id": .string(id), "boot": .string(boot),
+      "graceSeconds": .number(JSONNumber(Int64(graceSeconds))),
+      "criticalGraceSeconds": .number(JSONNumber(Int64(criticalGraceSeconds))),
+    ]
+    return Bytes(value.text() + "\n")
+  }
+
+  public init(decoding bytes: Bytes) throws(PodFileError) {
+    let file = try FileReader(bytes, format: Self.format)
+    self.init(
+      id: try file.text("id"), boot: try file.text("boot"),
+      graceSeconds: try file.graceSeconds("graceSeconds"),
+      criticalGraceSeconds: try file.graceSeconds("criticalGraceSeconds"))
+  }
+}

@@ -1,0 +1,32 @@
+import Linux
+
+/// The room that some folders take on their disk. Measuring it blocks the thread.
+struct DiskUse {
+  private(set) var bytes: Int64 = 0
+  private(set) var inodes: Int64 = 0
+
+  /// Mounts are not entered, so an image's layers do not count.
+  init(of folders: [String]) {
+    var counted: Set<UInt64> = []
+    for folder in folders {
+      do throws(Errno) {
+        try FolderWalk.visit(folder) { entry in
+          let status = entry.status
+          guard status.linkCount == 1 || counted.insert(status.inode).inserted else { return }
+          bytes += Int64(clamping: status.allocatedBytes)
+          inodes += 1
+        }
+      } catch {
+        // The folder is not there yet, or is being rearranged. The next measurement finds the rest.
+      }
+    }
+  }
+
+  /// Measures the files that a container has written outside of volumes, and its logs.
+  init(ofContainer name: String, in pod: PodFolder) {
+    self.init(of: [
+      ContainerBundle(pod, container: name).path, AttemptFolder(pod: pod, container: name).path,
+      "\(pod.path)/logs/\(name)",
+    ])
+  }
+}
