@@ -26,7 +26,8 @@ def secret(name, key, password=PASSWORD):
 
 
 class Images(lab.Case):
-    flags = ()
+    # A full disk must not keep the next test's pods from the node.
+    flags = ("--agent-flag=eviction-hard=",)
 
     @classmethod
     def setUpClass(cls):

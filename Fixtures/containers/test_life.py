@@ -125,7 +125,7 @@ class Life(lab.Case):
 
 
 class FullDisk(lab.Case):
-    flags = ()
+    flags = ("--agent-flag=eviction-hard=",)
 
     def test_a_pod_that_has_filled_the_nodes_disk_can_be_deleted(self):
         self.cluster.down()

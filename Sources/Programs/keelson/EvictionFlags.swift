@@ -45,7 +45,9 @@ struct EvictionFlags {
     where settings.soft[signal] != nil && settings.softPeriods[signal] == nil {
       throw BadFlag("--eviction-soft: give \(signal.rawValue) an --eviction-soft-grace-period")
     }
-    let (grace, limit) = (values.integer("eviction-max-pod-grace-period"), DisruptionTerms.graceSecondsLimit)
+    let (grace, limit) = (
+      values.integer("eviction-max-pod-grace-period"), DisruptionTerms.graceSecondsLimit
+    )
     settings.podGraceSecondsMax = grace < 0 ? limit : min(Int(grace), limit)
     settings.transitionPeriod = values.duration("eviction-pressure-transition-period")
     return settings
@@ -59,7 +61,8 @@ struct EvictionFlags {
       let parts = entry.split(separator: separator).map(String.init)
       guard parts.count == 2, let value = read(parts[1]) else {
         throw BadFlag(
-          "--\(flag): \"\(entry)\": expected a signal, \"\(separator)\" and a value like \(examples)")
+          "--\(flag): \"\(entry)\": expected a signal, \"\(separator)\" and a value like \(examples)"
+        )
       }
       guard let signal = PressureSignal(rawValue: parts[0]) else {
         let known = PressureSignal.allCases.map(\.rawValue).joined(separator: ", ")

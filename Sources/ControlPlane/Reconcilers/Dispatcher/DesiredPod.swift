@@ -12,7 +12,8 @@ import Registry
 ///
 /// Each of these stays as it is once it is known, since containers may have begun with it.
 ///
-/// A deletion may come with `drainSeconds`, which `DrainReconciler` takes away again.
+/// A deletion may come with `drainSeconds`, which `DrainReconciler` takes away again. That
+/// reconciler also adds `drained`.
 struct DesiredPod {
   private(set) var value = JSONObject()
   /// The state of the objects that the value follows from.
@@ -43,6 +44,7 @@ struct DesiredPod {
     value["runtimeHandler"] = told?["runtimeHandler"] ?? runtimeHandler()
     value["claims"] = claims(told: told?["claims"]?.object ?? JSONObject())
     value[PodDrain.field] = told.flatMap(drainSeconds)
+    value[PodDrain.confirmation] = told?[PodDrain.confirmation]
   }
 
   /// It is decided once, in the write that tells the node of the deletion.

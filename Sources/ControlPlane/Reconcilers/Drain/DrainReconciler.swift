@@ -12,6 +12,9 @@ public import Registry
 ///     each proxy   reads the key after those records, and acknowledges R
 ///     drain        removes `drainSeconds` and the key: the node stops the pod
 ///
+/// A node that evicts a pod, or shuts down, begins this itself: it reports the pod as not ready and
+/// as a `DisruptionTarget`, and waits for `drained`.
+///
 /// The node counts the seconds itself, so whoever fails here only makes the pod wait them out.
 public struct DrainReconciler: Reconciler {
   public let name = "drain"
@@ -27,15 +30,17 @@ public struct DrainReconciler: Reconciler {
   public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
     guard let object = new ?? old else { return [] }
     switch object.key {
-    case .object(let key): return key.kind == .pod ? Self.keys(ofDeleted: [object]) : []
-    case .desiredPod: return Self.keys(ofDeleted: [object])
+    case .object(let key):
+      return key.kind == .pod ? Self.keys(ofEnding: [old, new].compactMap(\.self)) : []
+    case .desiredPod(_, let uid):
+      return Self.keys(ofEnding: [object, view.object(uid: uid)].compactMap(\.self))
     case .drain: return [.key(object.key)]
     case .record(.endpoints):
       let present = new?.endpoints ?? []
       let leaving =
         present.filter { $0.state == .terminating } + Set(old?.endpoints ?? []).subtracting(present)
       let nodes = Set(leaving.compactMap(\.node)).sorted()
-      return Self.keys(ofDeleted: nodes.flatMap(view.pods(onNode:)))
+      return Self.keys(ofEnding: nodes.flatMap(view.pods(onNode:)))
     case .actualProxy:
       // The drains' keys sort before those of all records.
       let drains = view.objects(in: .network).prefix { $0.key.bytes.hasPrefix(DrainKey.prefix) }
@@ -46,26 +51,44 @@ public struct DrainReconciler: Reconciler {
     }
   }
 
-  private static func keys(ofDeleted pods: [StoredObject]) -> [WorkKey] {
-    pods.filter(\.meta.isBeingDeleted).map { .key(.drain(uid: $0.meta.uid)) }
+  private static func keys(ofEnding pods: [StoredObject]) -> [WorkKey] {
+    pods.filter { $0.meta.isBeingDeleted || $0.isBeingEndedByNode }.map {
+      .key(.drain(uid: $0.meta.uid))
+    }
   }
 
   // MARK: - Planning
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
     guard case .key(let place) = key, case .drain(let uid) = place else { return .nothing }
-    guard let pod = view.object(uid: uid), pod.meta.isBeingDeleted, let node = pod.pod?.node,
+    let cleanup = view[place].map { [Intent.remove($0)] } ?? []
+    guard let pod = view.object(uid: uid), let node = pod.pod?.node,
       let desired = view[.desiredPod(node: node, uid: uid)],
-      // A pod that waits for the fixed time asks no proxy.
-      desired.json[PodDrain.field]?.int64 == PodDrain.secondsMax
-    else { return view[place].map { Plan([Step([.remove($0)])]) } ?? .nothing }
+      let released = Self.released(desired, of: pod)
+    else { return cleanup.isEmpty ? .nothing : Plan([Step(cleanup)]) }
+    let release = Plan([Step([.put(desired.key, released, from: desired)] + cleanup)])
     let drain = PodDrain(pod: pod, view: view)
-    guard let request = view[place] else {
-      guard drain.isRecorded else { return .nothing }
-      return Plan([Step([.put(place, JSONObject(), from: nil)], guards: [.unchanged(desired)])])
+    if let request = view[place] {
+      return drain.isAcknowledged(request.modRevision) ? release : .nothing
     }
-    guard drain.isAcknowledged(request.modRevision) else { return .nothing }
-    let release = Intent.put(desired.key, desired.json.without(PodDrain.field), from: desired)
-    return Plan([Step([release, .remove(request)])])
+    // For a deleted pod the dispatcher has asked these two questions.
+    if pod.isBeingEndedByNode {
+      guard drain.isProxied else { return release }
+      guard drain.asksProxies else { return .nothing }
+    }
+    guard drain.isRecorded else { return .nothing }
+    return Plan([Step([.put(place, JSONObject(), from: nil)], guards: [.unchanged(desired)])])
+  }
+
+  /// Returns the desired pod that lets the node go on; nil if the node waits for no proxy.
+  private static func released(_ desired: StoredObject, of pod: StoredObject) -> JSONObject? {
+    var released = desired.json.without(PodDrain.field)
+    if pod.isBeingEndedByNode, desired.json[PodDrain.confirmation] == nil {
+      released[PodDrain.confirmation] = true
+      return released
+    }
+    // A pod that waits for the fixed time asks no proxy.
+    let isWaiting = desired.json[PodDrain.field]?.int64 == PodDrain.secondsMax
+    return pod.meta.isBeingDeleted && isWaiting ? released : nil
   }
 }

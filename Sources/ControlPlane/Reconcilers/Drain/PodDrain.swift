@@ -1,14 +1,17 @@
+import JSON
 import NetworkRecords
 import Objects
 import Registry
 
-/// Tells whether a deleted pod must wait for the proxies, and how far it has left its Services.
+/// Tells whether a pod that is to end must wait for the proxies, and how far it has left its Services.
 struct PodDrain {
   let pod: StoredObject
   let view: ClusterView
 
   /// The member of a desired pod that holds its stop back.
   static let field = "drainSeconds"
+  /// The member of a desired pod that lets a node stop a pod which it has itself decided to end.
+  static let confirmation = "drained"
   /// The node stops the pod after this time, whatever has become of proxies and reconcilers.
   static let secondsMax: Int64 = 5
   /// Each drain costs a write by every proxy, so larger clusters wait for a fixed time instead.
@@ -17,11 +20,13 @@ struct PodDrain {
 
   /// The longest time that the pod is to wait; nil where waiting would spare no connection.
   var seconds: Int64? {
-    guard pod.meta.isBeingDeleted, pod.pod?.isReady == true, !services.isEmpty, !proxies.isEmpty
-    else { return nil }
-    let isLarge = view.objects(.node).count > Self.acknowledgingNodesMax
-    return isLarge ? Self.fixedSeconds : Self.secondsMax
+    guard pod.meta.isBeingDeleted, pod.pod?.isReady == true, isProxied else { return nil }
+    return asksProxies ? Self.secondsMax : Self.fixedSeconds
   }
+
+  var isProxied: Bool { !services.isEmpty && !proxies.isEmpty }
+
+  var asksProxies: Bool { view.objects(.node).count <= Self.acknowledgingNodesMax }
 
   /// Tells whether the records of all its Services know of the deletion.
   ///
@@ -65,6 +70,14 @@ struct PodDrain {
 }
 
 extension StoredObject {
+  /// The pod still runs, but its node has said that it will end it, and that it is not ready.
+  var isBeingEndedByNode: Bool {
+    guard let pod, !pod.isReady, !pod.hasEnded else { return false }
+    return (json["status"]?["conditions"]?.array ?? []).contains {
+      $0["type"] == "DisruptionTarget" && $0["reason"] == "TerminationByKubelet"
+    }
+  }
+
   /// The endpoints that a record under `/network/endpoints/` lists.
   var endpoints: [EndpointsRecord.Endpoint] {
     if case .endpoints(_, _, let record?) = networkRecord { record.endpoints } else { [] }

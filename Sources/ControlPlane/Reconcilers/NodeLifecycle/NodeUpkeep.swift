@@ -101,14 +101,25 @@ struct NodeUpkeep {
 
   // MARK: - Conditions
 
-  /// The node-controller's NodeNotReady, the kubelet's NodeReady.
+  /// Tells of a change of readiness, or else of pressure.
   private func event(_ conditions: [JSONValue]) -> EventNote? {
     let isReady = Self.state(of: "Ready", in: conditions) == "True"
-    guard isReady != node.node?.isReady else { return nil }
-    let reason = isReady ? "NodeReady" : "NodeNotReady"
-    return EventNote(
-      regarding: node, reason: reason, message: "Node \(name) status is now: \(reason)")
+    var reasons = isReady == node.node?.isReady ? [] : [isReady ? "NodeReady" : "NodeNotReady"]
+    for (type, begins, ends) in Self.pressureEvents {
+      let (old, new) = (Self.state(of: type, in: present), Self.state(of: type, in: conditions))
+      if old != "True", new == "True" { reasons.append(begins) }
+      if old == "True", new == "False" { reasons.append(ends) }
+    }
+    return reasons.first.map {
+      EventNote(regarding: node, reason: $0, message: "Node \(name) status is now: \($0)")
+    }
   }
+
+  private static let pressureEvents = [
+    ("MemoryPressure", "NodeHasInsufficientMemory", "NodeHasSufficientMemory"),
+    ("DiskPressure", "NodeHasDiskPressure", "NodeHasNoDiskPressure"),
+    ("PIDPressure", "NodeHasInsufficientPID", "NodeHasSufficientPID"),
+  ]
 
   private var present: [JSONValue] { node.json["status"]?["conditions"]?.array ?? [] }
 

@@ -4,9 +4,9 @@ public import Registry
 import Base
 import JSON
 
-/// Removes pods that nobody else can: those of a node that no longer exists, those on their way out
-/// that no node runs, and the oldest ended ones when there are too many (kube-controller-manager's
-/// pod garbage collector).
+/// Removes pods that nobody else can: those of a node that no longer exists, deleted ones that have
+/// no node or one that is out of service, and the oldest ended ones when there are too many
+/// (kube-controller-manager's pod garbage collector).
 public struct PodGarbage: Reconciler {
   public let name = "pod-garbage"
   public let electsLeader = true
@@ -37,7 +37,7 @@ public struct PodGarbage: Reconciler {
       var keys: [WorkKey] = []
       if facts.node.isEmpty ? new.meta.isBeingDeleted : Self.isGone(facts.node, in: view) {
         keys.append(.object(object))
-      } else if Self.isMarked(new) {
+      } else if Self.isMarked(new) || Self.fencedNode(of: new, in: view) != nil {
         keys.append(.object(object))
       }
       if facts.hasEnded, old?.pod?.hasEnded != true, view.objects(.pod).count > endedPodsMax {
@@ -45,7 +45,8 @@ public struct PodGarbage: Reconciler {
       }
       return keys
     case .object(let object) where object.kind == .node:
-      return old == nil || new == nil ? Self.podKeys(of: object.name, in: view) : []
+      let isNews = old.map(Self.isOutOfService) != new.map(Self.isOutOfService)
+      return isNews ? Self.podKeys(of: object.name, in: view) : []
     case .actualNode(let node):
       return old == nil || new == nil ? Self.podKeys(of: node, in: view) : []
     case .object, .desiredPod, .grant, .actualPod, .heartbeat, .candidate, .allocation,
@@ -63,6 +64,18 @@ public struct PodGarbage: Reconciler {
     view[ObjectKey(.node, name: node)] == nil && view[.actualNode(node)] == nil
   }
 
+  /// With this taint an administrator vouches that nothing runs on a node that is not ready.
+  private static func isOutOfService(_ node: StoredObject) -> Bool {
+    guard let facts = node.node, !facts.isReady else { return false }
+    return facts.taints.contains { $0.key == "node.kubernetes.io/out-of-service" }
+  }
+
+  /// Returns the node of a deleted pod if it is out of service, and so will never report the end.
+  private static func fencedNode(of pod: StoredObject, in view: ClusterView) -> StoredObject? {
+    guard pod.meta.isBeingDeleted, let name = pod.pod?.node else { return nil }
+    return view[ObjectKey(.node, name: name)].flatMap { isOutOfService($0) ? $0 : nil }
+  }
+
   // MARK: - Planning
 
   public func reconcile(
@@ -72,10 +85,8 @@ public struct PodGarbage: Reconciler {
     guard case .key(let key) = key, let pod = view[key], let facts = pod.pod,
       pod.objectKey?.kind == .pod
     else { return .nothing }
-    if facts.node.isEmpty {
-      guard pod.meta.isBeingDeleted, pod.meta.finalizers.isEmpty else { return .nothing }
-      return Plan([Self.remove(pod)])
-    }
+    if facts.node.isEmpty { return pod.meta.isBeingDeleted ? Self.finish(pod, []) : .nothing }
+    if let node = Self.fencedNode(of: pod, in: view) { return Self.finish(pod, [.unchanged(node)]) }
     guard Self.isGone(facts.node, in: view) else {
       return Self.isMarked(pod) ? Plan([Self.mark(pod, false, context.now, [])]) : .nothing
     }
@@ -96,9 +107,19 @@ public struct PodGarbage: Reconciler {
     guard waited >= Self.nodeGrace else {
       return Plan(lookAgain: Self.nodeGrace - waited)
     }
-    // What holds the object is told by its finalizers; there is no more to do here.
-    guard !pod.meta.isBeingDeleted || pod.meta.finalizers.isEmpty else { return .nothing }
-    return Plan([Self.remove(pod, guards)])
+    return Self.finish(pod, guards)
+  }
+
+  /// Deletes a pod by force. If finalizers keep it, it is marked as failed: their owners, such as a
+  /// Job, wait for an end that no node will report.
+  private static func finish(_ pod: StoredObject, _ guards: [Guard]) -> Plan {
+    guard pod.meta.isBeingDeleted, !pod.meta.finalizers.isEmpty else {
+      return Plan([remove(pod, guards)])
+    }
+    guard pod.pod?.hasEnded == false else { return .nothing }
+    var failed = pod.json
+    failed.edit("status") { $0["phase"] = "Failed" }
+    return Plan([Step([.updateStatus(from: pod, to: failed)], guards: guards)])
   }
 
   private static func remove(_ pod: StoredObject, _ guards: [Guard] = []) -> Step {

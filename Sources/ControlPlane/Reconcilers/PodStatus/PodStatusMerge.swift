@@ -18,7 +18,7 @@ struct PodStatusMerge {
   /// The node decides these, and no other condition.
   private static let nodeConditions =
     [
-      "PodReadyToStartContainers", "Initialized", "Ready", "ContainersReady",
+      "PodReadyToStartContainers", "Initialized", "Ready", "ContainersReady", "DisruptionTarget",
     ] + passingConditions
 
   /// These stand only as long as the node reports them.

@@ -48,7 +48,8 @@ struct PressureGauge: Sendable {
     }
     let disruption =
       line.isHard
-      ? .immediate : DisruptionTerms(graceSecondsMax: max(1, settings.podGraceSecondsMax), drains: true)
+      ? .immediate
+      : DisruptionTerms(graceSecondsMax: max(1, settings.podGraceSecondsMax), drains: true)
     shortages.append(
       Shortage(
         signal: signal, threshold: threshold, available: stock.available, disruption: disruption))

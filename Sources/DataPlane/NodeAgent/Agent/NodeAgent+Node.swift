@@ -19,7 +19,8 @@ extension NodeAgent {
         if configuration.runtime == .containers { facts.runtimeVersion = runtime.version }
       }
       var report = NodeReport(
-        node: configuration.node, address: configuration.address, facts: facts, isolation: isolation)
+        node: configuration.node, address: configuration.address, facts: facts, isolation: isolation
+      )
       report.port = agentPort.map { Int($0.address.port) }
       report.podRange = configuration.network.podRange
       report.images = supplier.images.list().map(NodeReport.Image.init)

@@ -12,13 +12,7 @@ extension UsageSample {
     let moment = Moment(instant: Machine.now(), wall: Machine.wallTime())
     var sample = UsageSample(at: moment, node: try .ofHost(), containers: [:])
     for container in containers {
-      let folder = PodFolder("\(podsFolder)/\(container.pod)")
-      let group =
-        switch container.runtime {
-        case .containers: ContainerCgroups(folder, in: home).group(container: container.name)
-        case .process: home.group(folder.groupName(container: container.name))
-        }
-      sample.containers[container] = group.counters
+      sample.containers[container] = container.group(in: home, podsFolder: podsFolder).counters
     }
     // An agent that may make no control groups still runs processes, each in a session of its own.
     let ungrouped = containers.filter { $0.runtime == .process && sample.containers[$0] == nil }
@@ -28,6 +22,16 @@ extension UsageSample {
       sample.containers[container] = sessions[container.run.process.pid].map(Counters.init(sumOf:))
     }
     return sample
+  }
+}
+
+extension RunningContainer {
+  func group(in home: CgroupHome, podsFolder: String) -> ControlGroup {
+    let folder = PodFolder("\(podsFolder)/\(pod)")
+    return switch runtime {
+    case .containers: ContainerCgroups(folder, in: home).group(container: name)
+    case .process: home.group(folder.groupName(container: name))
+    }
   }
 }
 
