@@ -72,6 +72,39 @@ struct PodLifeChecker {
     return leak(node)
   }
 
+  /// Checks at every moment that a node in trouble takes no step before the one that it relies on.
+  func haste(_ node: HollowNode, status: JSONValue?, edited: PodScript.Edited) -> String? {
+    if node.shutdownProgress == .reported,
+      !node.runtime.running.isEmpty || status.map(Self.hasEnded) != true,
+      node.orders(uid) != nil
+    {
+      return "the shutdown counts as reported before the pod's end is"
+    }
+    // A new image stops a container too, and does not wait for Services.
+    guard let orders = node.orders(uid), orders.failure?.disruption?.drains == true,
+      edited[.changeImage] == nil, Self.has("Ready", status)
+    else { return nil }
+    let stopped = node.runtime.running.map(\.container).filter(script.main.contains)
+      .first { orders[$0]?.stop != nil }
+    return stopped.map { "\($0) is stopped while its pod is reported as ready" }
+  }
+
+  /// Checks that the control plane knows of the pod's coming end.
+  func unwarned(status: JSONValue?) -> String? {
+    let isTold = Self.has("DisruptionTarget", status) || status.map(Self.hasEnded) == true
+    return isTold ? nil : "no end is announced: \(status?.text() ?? "")"
+  }
+
+  /// Checks that a pod on a node in trouble has ended, and says why.
+  func unexplained(_ node: HollowNode, status: JSONValue?, after trouble: NodeTrouble) -> String? {
+    if let problem = unfinished(node, status: status) { return problem }
+    if trouble == .shutdown, node.shutdownProgress != .reported { return "the shutdown goes on" }
+    let mayEnd = script.policy != "Always" && (mayLoseContainers || mayLoseExits)
+    guard let reason = status?["reason"] else { return mayEnd ? nil : "the end has no reason" }
+    let isMarked = Self.has("DisruptionTarget", status) || status?["containerStatuses"] == nil
+    return trouble.reasons.contains(reason) && isMarked ? nil : "it ended as \(reason.text())"
+  }
+
   /// Checks that nothing is left of a pod whose key is gone.
   func remains(_ node: HollowNode, status: JSONValue?, watches: Int) -> String? {
     if status != nil { return "its report is left" }
@@ -83,6 +116,12 @@ struct PodLifeChecker {
     if node.runtime.isSupervised(uid) { return "its supervisor is left" }
     if let name = node.runtime.unswept(in: uid).first { return "container \(name) is left" }
     return node.host.parts[uid].map { "\($0) is left" }
+  }
+
+  private static func has(_ condition: JSONValue, _ status: JSONValue?) -> Bool {
+    (status?["conditions"]?.array ?? []).contains {
+      $0["type"] == condition && $0["status"] == "True"
+    }
   }
 
   private static func hasEnded(_ status: JSONValue) -> Bool {

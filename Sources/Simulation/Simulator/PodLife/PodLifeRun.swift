@@ -14,6 +14,10 @@ struct PodLifeRun {
 
   private let script: PodScript
   private let blow: Blow?
+  private let trouble: NodeTrouble?
+  /// The control plane confirms that the pod has left its Services; otherwise it is silent.
+  private let confirmsDrain: Bool
+  private var isTroubled = false
   private let downtime: Duration
   private let keys = NodeKeys(node: "n1")
   private var checker: PodLifeChecker
@@ -44,6 +48,10 @@ struct PodLifeRun {
     let hasExits = script.policy != "Always" && random.chance(Ratio(1, in: 2))
     configuration.runtime.exits = hasExits ? Ratio(1, in: 2) : .never
     configuration.runtime.runMillisecondsMax = 500
+    configuration.agent.eviction = NodeTrouble.settings
+    let troubles = NodeTrouble.allCases
+    trouble = random.chance(Ratio(1, in: 2)) ? troubles[random.below(troubles.count)] : nil
+    confirmsDrain = random.chance(Ratio(1, in: 2))
     checker = PodLifeChecker(script: script, mayLoseContainers: hasExits)
     var fatalEffect: Int?
     switch blow {
@@ -75,6 +83,7 @@ struct PodLifeRun {
     } else {
       awaitNo { $0.checker.difference($0.node, status: $0.status, from: $0.edited) }
     }
+    if let trouble { suffer(trouble) }
     if !script.isDeletedByForce {
       store[desired] = script.desired(edited, isDeleted: true)
       awaitNo { $0.checker.unfinished($0.node, status: $0.status) }
@@ -82,6 +91,16 @@ struct PodLifeRun {
     store[desired] = nil
     awaitNo { $0.checker.remains($0.node, status: $0.status, watches: $0.store.watchCount) }
     return violation
+  }
+
+  private mutating func suffer(_ trouble: NodeTrouble) {
+    isTroubled = true
+    if confirmsDrain {
+      awaitNo { $0.checker.unwarned(status: $0.status) }
+      store[keys.desiredPod(PodScript.uid)] = script.desired(edited, isDrained: true)
+    }
+    awaitNo { $0.checker.unexplained($0.node, status: $0.status, after: trouble) }
+    isTroubled = false
   }
 
   private var status: JSONValue? {
@@ -97,6 +116,7 @@ struct PodLifeRun {
   private mutating func awaitNo(_ amiss: (Self) -> String?) {
     var pause = Duration.milliseconds(100)
     while violation == nil {
+      if isTroubled, let trouble { give(trouble.event) }
       pass(pause)
       guard let problem = amiss(self) else { return }
       if pause > Self.patience { violation = violation ?? "for ever: \(problem)" }
@@ -131,7 +151,10 @@ struct PodLifeRun {
       case .note, .notice, .stopped: break
       }
     }
-    violation = checker.check(node, edited: edited).map { "at \(now.milliseconds) ms: \($0)" }
+    let haste = isTroubled ? checker.haste(node, status: status, edited: edited) : nil
+    violation = (haste ?? checker.check(node, edited: edited)).map {
+      "at \(now.milliseconds) ms: \($0)"
+    }
     guard !node.isAgentRunning, startAt == nil else { return }
     if case .power? = blow { node.reboot() }
     store.disconnect()

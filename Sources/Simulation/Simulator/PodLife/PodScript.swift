@@ -48,7 +48,7 @@ struct PodScript {
   static func text(_ edited: Edited) -> String { "text \(edited[.writeConfigMap] ?? 0)" }
 
   /// The pod as the dispatcher would write it.
-  func desired(_ edited: Edited, isDeleted: Bool = false) -> Bytes {
+  func desired(_ edited: Edited, isDeleted: Bool = false, isDrained: Bool = false) -> Bytes {
     var spec = JSONObject()
     spec["restartPolicy"] = .string(policy)
     spec["initContainers"] = .array(
@@ -65,7 +65,7 @@ struct PodScript {
     let metadata: JSONValue = [
       "name": "web", "deletionTimestamp": isDeleted ? "2026-01-01T00:00:00Z" : .null,
     ]
-    let pod: JSONValue = ["metadata": metadata, "spec": .object(spec)]
+    let pod: JSONValue = ["metadata": metadata, "spec": .object(spec), "drained": .bool(isDrained)]
     return Bytes(pod.text())
   }
 
