@@ -111,8 +111,8 @@ import Testing
           #expect(seen.insert(id).inserted)
           calls.append(id)
         case .store(.watch(let id, _)): watches.append(id)
-        case .store, .runtime, .supply, .volume, .notice, .saveLease, .markSession, .wake, .note,
-          .stopped:
+        case .store, .runtime, .supply, .notice, .saveLease, .markSession, .markShutdown, .survey,
+          .volume, .wake, .note, .stopped:
           break
         }
       }

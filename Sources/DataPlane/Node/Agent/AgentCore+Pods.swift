@@ -116,7 +116,7 @@ extension AgentCore {
     if pods[uid]?.isStarting == false { starts.leave(uid) }
     let node = AgentPod.Surroundings(
       planner: planner, reading: reading, rejection: rejection, hasStore: session.isMarked,
-      holdsBack: starts.holdsBack(uid))
+      isStranded: firstContact == .overdue, holdsBack: starts.holdsBack(uid))
     var effects: [PodPlanner.Effect] = []
     withSupplies(of: uid, &turn) { pod, look in effects = pod.plan(in: node, &look) }
     for effect in effects {

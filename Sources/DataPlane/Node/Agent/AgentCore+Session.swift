@@ -236,6 +236,7 @@ extension AgentCore {
   }
 
   private mutating func listed(_ found: [KeyValue], _ turn: inout Turn) {
+    firstContact = .made
     var missing = Set(pods.keys)
     var reported: [KeyValue] = []
     for entry in found {

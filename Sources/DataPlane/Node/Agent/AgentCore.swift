@@ -100,6 +100,14 @@ public struct AgentCore: Core, Sendable {
     }
   }
 
+  /// Tells whether this life of the agent has heard from the store what is desired.
+  enum FirstContact: Equatable {
+    case awaited(until: Instant)
+    /// Pods that a reboot has ended begin again with what the node has.
+    case overdue
+    case made
+  }
+
   /// One step's time and what follows from it.
   struct Turn {
     let moment: Moment
@@ -131,6 +139,7 @@ public struct AgentCore: Core, Sendable {
   var volumes = VolumeOrders()
   var reports = ReportQueue()
   var session = AgentSession()
+  var firstContact: FirstContact?
   var random: PRNG
   private var isStopped = false
 
@@ -187,6 +196,7 @@ public struct AgentCore: Core, Sendable {
     }
     // Only now: those that run take their room before one that waits is judged.
     for uid in podUIDs { plan(uid, &turn) }
+    firstContact = .awaited(until: turn.now + .seconds(configuration.leaseSeconds))
     session.lease = inheritance.lease
     openSession(&turn)
   }
@@ -201,6 +211,10 @@ public struct AgentCore: Core, Sendable {
 
   private mutating func tick(_ turn: inout Turn) {
     let now = turn.now
+    if case .awaited(let due) = firstContact, due <= now {
+      firstContact = .overdue
+      for uid in podUIDs { plan(uid, &turn) }
+    }
     for uid in wakes.filter({ $0.value <= now }).keys.sorted() {
       wakes[uid] = nil
       if pods[uid]?.unkept != nil { keep(uid, &turn) }
@@ -223,6 +237,7 @@ public struct AgentCore: Core, Sendable {
     if let due = volumes.nextDue { times.append(due) }
     if let due = starts.nextDue { times.append(due) }
     if let due = shutdown?.criticalDue { times.append(due) }
+    if case .awaited(let due) = firstContact { times.append(due) }
     if let first = times.min() { turn.effects.append(.wake(at: first)) }
   }
 }

@@ -11,13 +11,18 @@ extension AgentPod {
     /// Why the node has no room for the pod.
     let rejection: PodFailure?
     let hasStore: Bool
+    /// The agent has waited in vain for the store since its start.
+    let isStranded: Bool
     /// The pod waits in the `StartQueue`. Only its images are fetched meanwhile.
     let holdsBack: Bool
   }
 
   mutating func plan(in node: Surroundings, _ turn: inout SupplyTurn) -> [PodPlanner.Effect] {
+    supplies.defersAPIAccess =
+      node.isStranded && sources == nil && record?.firstStart != nil
+      && pod?.setup?.readsOnlyAPIAccess == true
     if let setup = pod?.setup, needsGround, !node.holdsBack {
-      supplies.advance(setup, sources: sources, orders: orders, reading: node.reading, &turn)
+      supplies.advance(setup, sources: usableSources, orders: orders, reading: node.reading, &turn)
     }
     var view = view
     view.rejection = node.rejection
@@ -34,6 +39,10 @@ extension AgentPod {
       if !view.prepared.isEmpty { effects = node.planner.plan(view, now: turn.now) }
     }
     return effects
+  }
+
+  private var usableSources: SourceContents? {
+    supplies.defersAPIAccess ? SourceContents() : sources
   }
 
   /// Containers that have never run fetch theirs too, so that no pull waits for an init container.
@@ -53,7 +62,7 @@ extension AgentPod {
     of recipe: ContainerRecipe, in setup: PodSetup, on ground: PodPlanner.Ground,
     _ node: Surroundings
   ) -> ContainerSpec? {
-    guard let sources else {
+    guard let sources = usableSources else {
       // A node goes on without the store: the container is started as it was the last time.
       guard !node.hasStore, let last = orders?[recipe.name]?.spec,
         last.oci?.sandboxID == ground.sandbox.id, last.oci?.imageName == recipe.imageName,

@@ -35,6 +35,11 @@ final class PodSetup: Sendable {
     sources = PodSources.keys(of: spec.value, in: name.namespace) + volumes.sources + pullSecrets
   }
 
+  /// The pod reads nothing from the cluster but what every pod is given to call the API server.
+  var readsOnlyAPIAccess: Bool {
+    sources.map(\.name) == [PodSources.rootCertificates] && volumes.tokens.count == 1
+  }
+
   subscript(container: String) -> ContainerRecipe? { recipes.first { $0.name == container } }
 
   func fields(for reading: PodReading) -> FieldSource {

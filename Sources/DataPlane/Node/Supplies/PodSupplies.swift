@@ -9,6 +9,8 @@ import Objects
 ///     tokens, ConfigMaps, Secrets --+--> volumes --/
 struct PodSupplies: Sendable {
   var host = HostSupply()
+  /// The pod begins without the token and the certificates for the API server, and gets them later.
+  var defersAPIAccess = false
   private var images: [String: ImageSupply] = [:]
   private var tokens: [TokenRequest: TokenSupply] = [:]
   /// The volumes' files, or why there are none; nil where they have to be worked out.
@@ -32,13 +34,13 @@ struct PodSupplies: Sendable {
     // Volumes that stand follow their sources one by one, also while a token cannot be had.
     let isRefresh = ground(orders: orders) != nil
     if contents == nil, let sources, host.addresses != nil,
-      isRefresh || tokens.values.allSatisfy({ $0.text != nil })
+      isRefresh || defersAPIAccess || tokens.values.allSatisfy({ $0.text != nil })
     {
       do throws(PodError) {
         contents = .success(
           try setup.volumes.contents(
             sources: sources.files, tokens: tokens.compactMapValues(\.text),
-            fields: setup.fields(for: reading), isRefresh: isRefresh))
+            fields: setup.fields(for: reading), isRefresh: isRefresh, mayBeEmpty: defersAPIAccess))
       } catch {
         contents = .failure(error)
         turn.remarks.append(.warning("FailedMount", error.message))

@@ -77,10 +77,11 @@ struct PodVolumes: Hashable, Sendable {
   /// The volumes as they are to be now. A key that `sources` lacks names no object.
   ///
   /// Throws `.absent` for what may still come. In a refresh of volumes that are in use, such a
-  /// volume is left out instead and keeps its files: no token must lapse for its sake.
+  /// volume is left out instead and keeps its files: no token must lapse for its sake. With
+  /// `mayBeEmpty` a new projected volume is made without files instead.
   func contents(
     sources: [ObjectKey: [String: Bytes]], tokens: [TokenRequest: String], fields: FieldSource,
-    isRefresh: Bool = false
+    isRefresh: Bool = false, mayBeEmpty: Bool = false
   ) throws(PodError) -> VolumeContents {
     func backing(_ source: VolumeSource) throws(PodError) -> VolumeContents.Backing {
       switch source {
@@ -105,7 +106,11 @@ struct PodVolumes: Hashable, Sendable {
       do throws(PodError) {
         contents.volumes.append(.init(volume.name, try backing(volume.source)))
       } catch .absent(let reason) {
-        if !isRefresh { throw .absent(VolumeContents.failure(of: volume.name, reason)) }
+        if isRefresh { continue }
+        guard mayBeEmpty, case .projected = volume.source else {
+          throw .absent(VolumeContents.failure(of: volume.name, reason))
+        }
+        contents.volumes.append(.init(volume.name, .files([:])))
       }
     }
     return contents
