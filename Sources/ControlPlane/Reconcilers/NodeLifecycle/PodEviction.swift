@@ -96,8 +96,11 @@ struct PodEviction {
 
   private func evict(_ pod: StoredObject) -> Step {
     let full = "\(pod.objectKey?.namespace ?? "")/\(pod.objectKey?.name ?? "")"
+    var options = DeleteOptions()
+    options.disruption = Disruption(
+      reason: "DeletionByTaintManager", message: "Taint manager: deleting due to NoExecute taint")
     return Step(
-      [.delete(pod, DeleteOptions())], guards: guards,
+      [.delete(pod, options)], guards: guards,
       event: EventNote(
         regarding: pod, reason: "TaintManagerEviction",
         message: "Marking for deletion Pod \(full)"))
