@@ -246,6 +246,30 @@ import Testing
     #expect(shown?[0]?["state"]?["waiting"]?["reason"] == "CreateContainerConfigError")
   }
 
+  @Test(arguments: [("kube-root-ca.crt", 1), ("settings", 0)])
+  func `after a reboot it does without the store, unless it has files of its own there`(
+    configMap: String, running: Int
+  ) {
+    var harness = harness()
+    let key = Bytes("/registry/configmaps/default/\(configMap)")
+    harness.store.put(key, Bytes(#"{"data":{"a":"text"}}"#))
+    let parts = #"{"configMap":{"name":"\#(configMap)"}},{"serviceAccountToken":{"path":"t"}}"#
+    put(
+      &harness, Self.mounting,
+      spec: #""volumes":[{"name":"v","projected":{"sources":[\#(parts)]}}],"#)
+    harness.reboot()
+    harness.isCut = true
+    harness.start()
+    harness.pass(.seconds(9))
+    #expect(harness.running("u1") == 0)
+    harness.pass(.seconds(2))
+    #expect(harness.running("u1") == running)
+    harness.isCut = false
+    harness.loseAnswers()
+    harness.pass(.seconds(10))
+    #expect(harness.running("u1") == 1 && file(harness, "a") == "text")
+  }
+
   /// Kubernetes' "Init Containers": if the pod restarts, all of them must execute again.
   @Test func `init containers run again after a reboot, not after the agent's death`() {
     var harness = harness()

@@ -31,8 +31,10 @@ struct NodeHarness {
     Moment(instant: now, wall: WallTime(milliseconds: now.nanoseconds / 1_000_000))
   }
 
-  mutating func start() {
-    perform { node, moment, effects in node.step([.start], at: moment, into: &effects) }
+  mutating func start() { give(.start) }
+
+  mutating func give(_ event: HollowNode.Event) {
+    perform { node, moment, effects in node.step([event], at: moment, into: &effects) }
     settle()
   }
 
@@ -143,7 +145,8 @@ struct NodeHarness {
   /// A desired pod of one container, as the dispatcher writes it.
   mutating func want(
     _ uid: String, policy: String = "Always", grace: Int64 = 30,
-    metadata: [(String, JSONValue)] = [], drain: Int64 = 0
+    metadata: [(String, JSONValue)] = [], drain: Int64 = 0, isDrained: Bool = false,
+    priority: Int64 = 0
   ) {
     var object = JSONObject()
     object["name"] = .string(uid)
@@ -152,7 +155,9 @@ struct NodeHarness {
     for (name, value) in metadata { object[name] = value }
     let pod: JSONValue = [
       "metadata": .object(object), "drainSeconds": .number(JSONNumber(drain)),
+      "drained": .bool(isDrained),
       "spec": [
+        "priority": .number(JSONNumber(priority)),
         "restartPolicy": .string(policy),
         "terminationGracePeriodSeconds": .number(JSONNumber(grace)),
         "containers": [["name": "main", "command": ["serve"]]],
@@ -173,6 +178,16 @@ struct NodeHarness {
   }
 
   func phase(_ uid: String) throws -> String? { try report(uid)?["status"]?["phase"]?.string }
+
+  /// Returns a condition of `node`, or of a pod such as `pods/u1`, as it is reported.
+  func condition(_ type: JSONValue, of place: String) throws -> JSONValue? {
+    guard let entry = store.keys[Bytes("/nodes/n1/actual/\(place)")] else { return nil }
+    let conditions = try JSONValue(parsing: entry.value)["status"]?["conditions"]
+    return conditions?.array?.first { $0["type"] == type }
+  }
+
+  /// The milliseconds that the pod's container was given to end; nil until it was told to.
+  func orderedGrace(_ uid: String) -> Int64? { node.orders(uid)?["main"]?.stop?.graceMilliseconds }
 
   /// How often the pod was reported.
   func reports(_ uid: String) -> Int {

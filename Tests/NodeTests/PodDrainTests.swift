@@ -17,26 +17,22 @@ import Testing
     return harness
   }
 
-  private func orderedGrace(_ harness: NodeHarness) -> Int64? {
-    harness.node.orders("u1")?["main"]?.stop?.graceMilliseconds
-  }
-
   @Test(arguments: [(30, 5), (1, 1)])
   func `keeps its whole grace period after a bounded wait`(grace: Int64, wait: Int64) {
     var harness = draining(grace: grace)
     harness.pass(.milliseconds(wait * 1000 - 10))
     // Another write of the same pod must not start the wait anew.
     harness.want("u1", grace: grace, metadata: deleted, drain: 5)
-    #expect(orderedGrace(harness) == nil)
+    #expect(harness.orderedGrace("u1") == nil)
     harness.isCut = true
     harness.pass(.milliseconds(20))
-    #expect(orderedGrace(harness) == grace * 1000)
+    #expect(harness.orderedGrace("u1") == grace * 1000)
   }
 
   @Test func `stops at once when it is released or deleted by force`() {
     var (released, forced) = (draining(), draining())
     released.want("u1", metadata: deleted)
-    #expect(orderedGrace(released) == 30_000)
+    #expect(released.orderedGrace("u1") == 30_000)
     forced.unwant("u1")
     forced.pass(.milliseconds(100))
     #expect(forced.running("u1") == 0)
@@ -47,7 +43,7 @@ import Testing
     harness.killAgent()
     harness.start()
     harness.pass(.seconds(4))
-    #expect(orderedGrace(harness) == nil)
+    #expect(harness.orderedGrace("u1") == nil)
     harness.pass(.seconds(2))
     #expect(harness.running("u1") == 0)
   }

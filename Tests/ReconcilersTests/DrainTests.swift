@@ -22,7 +22,7 @@ import Testing
     var hasNetworkReconciler = true
   }
 
-  private func afterDeletion(_ setting: Setting = Setting(), seed: UInt64 = 1) throws -> NodeStory {
+  private func serving(_ setting: Setting, seed: UInt64) -> NodeStory {
     var reconcilers: [any Reconciler] = [
       Dispatcher(), DrainReconciler(), EndpointSliceReconciler(),
     ]
@@ -44,6 +44,11 @@ import Testing
     ]
     story.put(podObject("p", node: "n1", meta: ["labels": ["app": "web"]], status: status))
     story.settle()
+    return story
+  }
+
+  private func afterDeletion(_ setting: Setting = Setting(), seed: UInt64 = 1) throws -> NodeStory {
+    var story = serving(setting, seed: seed)
     try story.user(.delete(#require(story.pod("p")), DeleteOptions(graceSeconds: 30)))
     story.settle()
     try #require(story.view[desired]?.meta.isBeingDeleted == true)
@@ -71,6 +76,26 @@ import Testing
     #expect(seconds(story) == 5)
     acknowledge(revision, on: "n2", &story)
     #expect(seconds(story) == nil && story.view[request] == nil && story.committed.count == 1)
+  }
+
+  @Test(arguments: [["n1", "n2"], []])
+  func `is also done for a pod that its node ends`(proxies: [String]) throws {
+    var story = serving(Setting(proxies: proxies), seed: 1)
+    let pod = try #require(story.pod("p"))
+    var ending = pod.json
+    ending.edit("status") {
+      $0["conditions"] = [
+        ["type": "Ready", "status": "False"],
+        ["type": "DisruptionTarget", "status": "True", "reason": "TerminationByKubelet"],
+      ]
+    }
+    try story.user(.updateStatus(from: pod, to: ending))
+    story.settle()
+    for proxy in proxies {
+      #expect(story.view[desired]?.json["drained"] == nil)
+      acknowledge(story.revision, on: proxy, &story)
+    }
+    #expect(story.view[desired]?.json["drained"] == true && story.view[request] == nil)
   }
 
   @Test func `does not wait for a proxy whose lease has ended`() throws {

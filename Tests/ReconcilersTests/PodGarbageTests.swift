@@ -80,6 +80,29 @@ import Testing
     #expect(story.pod("p") == nil && story.pod("q") != nil && story.pod("r") != nil)
   }
 
+  /// Kubernetes' "Node Shutdowns", non-graceful.
+  @Test func `deleted pods go from a node that is both not ready and out of service`() {
+    let taint: JSONValue = ["key": "node.kubernetes.io/out-of-service", "effect": "NoExecute"]
+    let leaving: JSONValue = ["deletionTimestamp": "2023-11-14T22:13:20Z"]
+    let rows: [(ready: JSONValue, taints: JSONValue, goes: Bool)] = [
+      ("Unknown", [taint], true), ("True", [taint], false), ("Unknown", [], false),
+    ]
+    for row in rows {
+      var story = NodeStory([PodGarbage()])
+      story.put(nodeObject("n1"))
+      story.put(podObject("deleted", node: "n1", meta: leaving))
+      story.put(podObject("held", node: "n1", meta: leaving.replacing("finalizers", ["a/b"])))
+      story.put(podObject("tolerant", node: "n1"))
+      story.settle()
+      let status: JSONValue = ["conditions": [["type": "Ready", "status": row.ready]]]
+      story.put(nodeObject("n1", spec: ["taints": row.taints]).replacing("status", status))
+      story.settle()
+      #expect((story.pod("deleted") == nil) == row.goes, "\(row)")
+      #expect(story.pod("held")?.pod?.hasEnded == row.goes, "\(row)")
+      #expect(story.pod("tolerant")?.pod?.hasEnded == false, "\(row)")
+    }
+  }
+
   @Test func `beyond the threshold the oldest ended pods go`() {
     var story = NodeStory([PodGarbage(endedPodsMax: 3)])
     story.put(nodeObject("n1"))
