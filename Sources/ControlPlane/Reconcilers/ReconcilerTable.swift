@@ -55,6 +55,10 @@ public enum ReconcilerTable {
       ServiceAddressReconciler(),
       StatefulSetReconciler(),
       StorageProtection(),
+      LocalClassReconciler(),
+      VolumeBinder(),
+      LocalProvisioner(),
+      EphemeralClaims(),
       JobExpiry(),
     ]
     let others = Set(Kind.all).subtracting(kinds).map(Collection.objects)

@@ -79,7 +79,7 @@ struct DesiredPod {
 
   /// Reads an object, and makes the write depend on its being so, or absent, in the store.
   private mutating func read(_ key: ObjectKey) -> StoredObject? {
-    guards.append(view[key].map(Guard.unchanged) ?? .absent(.object(key)))
+    guards.append(.asSeen(key, in: view))
     return view[key]
   }
 
@@ -108,7 +108,7 @@ struct DesiredPod {
   private mutating func claims(told: JSONObject) -> JSONValue? {
     var claims = told
     var left = Self.claimsPerStepMax
-    for name in PodReferences.claims(of: pod.json).sorted()
+    for name in pod.pod?.claims ?? []
     where left > 0 && told[name]?["volume"] == nil {
       let before = guards
       claims[name] = claim(name)
@@ -122,30 +122,21 @@ struct DesiredPod {
       ["problem": .string("persistentvolumeclaim \"\(name)\" \(text)")]
     }
     guard let key = PodSources.key(.persistentVolumeClaim, name, in: pod.meta.namespace),
-      let claim = read(key)
+      let claim = VolumeClaim(read(key))
     else { return problem("not found") }
     if claim.meta.isBeingDeleted { return problem("is being deleted") }
-    guard let volume = claim.json["spec"]?["volumeName"]?.string,
-      let spec = read(ObjectKey(.persistentVolume, name: volume))?.json["spec"]?.object,
-      Self.names(spec["claimRef"], claim.meta)
-    else { return problem("is not bound: its volumeName and the volume's claimRef must agree") }
-    if let terms = spec["nodeAffinity"]?["required"]?["nodeSelectorTerms"]?.array {
-      guard let meta = read(node)?.meta, terms.contains(where: { NodeTerm($0).matches(meta) })
-      else {
-        return problem("is bound to \(volume), whose nodeAffinity excludes \(node.name)")
-      }
+    if let complaint = claim.complaint(against: pod) { return ["problem": .string(complaint)] }
+    guard !claim.volumeName.isEmpty, let volume = PersistentVolume(read(claim.volumeKey)),
+      volume.isReserved(for: claim), let spec = volume.spec.object
+    else { return problem("is not bound: kubectl describe pvc says why") }
+    if spec["nodeAffinity"] != nil, read(node).map({ volume.isReachable(from: $0.meta) }) != true {
+      return problem("is bound to \(volume.name), whose nodeAffinity excludes \(node.name)")
     }
     // The rest says how to mount it, and the node refuses what it does not know of that.
     var source = spec.without(
       "accessModes", "capacity", "claimRef", "nodeAffinity", "persistentVolumeReclaimPolicy",
       "storageClassName")
     if source["volumeMode"] == "Filesystem" { source["volumeMode"] = nil }
-    return ["volume": .string(volume), "spec": .object(source)]
-  }
-
-  /// A reference with another uid is to an earlier claim of that name, whose data this is.
-  private static func names(_ reference: JSONValue?, _ claim: ObjectMeta) -> Bool {
-    reference?["namespace"]?.string == claim.namespace && reference?["name"]?.string == claim.name
-      && ["", claim.uid].contains(reference?["uid"]?.string ?? "")
+    return ["volume": .string(volume.name), "spec": .object(source)]
   }
 }

@@ -60,15 +60,13 @@ public struct Dispatcher: Reconciler {
   private static func pods(
     awaiting object: StoredObject, _ key: ObjectKey, in view: ClusterView
   ) -> [StoredObject] {
-    func users(ofClaim claim: JSONValue?) -> [StoredObject] {
-      view.objects(.pod, in: claim?["namespace"]?.string ?? "").filter {
-        PodReferences.claims(of: $0.json).contains(claim?["name"]?.string ?? "")
-      }
+    func users(ofClaim claim: ObjectKey) -> [StoredObject] {
+      Array(view.members(of: .users(ofClaim: claim)))
     }
     return switch key.kind {
-    case .persistentVolumeClaim: users(ofClaim: object.json["metadata"])
-    case .persistentVolume: users(ofClaim: object.json["spec"]?["claimRef"])
-    case .node: view.pods(onNode: key.name).filter { !PodReferences.claims(of: $0.json).isEmpty }
+    case .persistentVolumeClaim: users(ofClaim: key)
+    case .persistentVolume: PersistentVolume(object)?.claimKey.map(users) ?? []
+    case .node: view.pods(onNode: key.name).filter { $0.pod?.claims.isEmpty == false }
     case .runtimeClass:
       view.objects(.pod).filter { $0.json["spec"]?["runtimeClassName"]?.string == key.name }
     case _: []

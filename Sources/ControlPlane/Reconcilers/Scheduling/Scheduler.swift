@@ -10,14 +10,15 @@ import Base
 /// A bind compares the pod and the Node as they were read. A Node changes only when something about
 /// it does (its heartbeat is a key of its own), so no pod lands on a node that was cordoned,
 /// tainted or deleted since; Kubernetes does not exclude that.
+///
+/// A pod whose claims wait for it is placed twice. First its claims get volumes, or the name of the
+/// node that is to make them; once they are bound, so is the pod.
 public struct Scheduler: Reconciler {
   public let name = "scheduler"
   public let fieldManager = "kube-scheduler"
   public let electsLeader = true
   public let eventSource = "default-scheduler"
-  public let collections: [Collection] = [
-    .objects(.pod), .objects(.node), .objects(.namespace),
-  ]
+  public let collections: [Collection]
 
   /// The name by which pods ask for this scheduler.
   public static let schedulerName = "default-scheduler"
@@ -25,8 +26,15 @@ public struct Scheduler: Reconciler {
   public static let verdictsAnnotation = "keelson.dev/scheduling-verdicts"
   /// More pods than this are placed in several plans, so that new ones need not wait for all.
   static let placementsMax = 1000
+  private static let storageKinds: [Kind] = [
+    .persistentVolume, .persistentVolumeClaim, .storageClass,
+  ]
 
-  public init() {}
+  /// `kinds`: those that the cluster can have objects of.
+  public init(kinds: [Kind] = Kind.all) {
+    let storage = Self.storageKinds.filter(kinds.contains)
+    collections = ([.pod, .node, .namespace] + storage).map(Collection.objects)
+  }
 
   // MARK: - What matters
 
@@ -35,7 +43,10 @@ public struct Scheduler: Reconciler {
   ) -> [WorkKey] {
     guard let key = (new ?? old)?.objectKey else { return [] }
     if key.kind == .node { return Self.changesPlaces(old, new) ? [.everything] : [] }
-    guard key.kind == .pod else { return [] }
+    guard key.kind == .pod else {
+      let mayHelp = Self.storageKinds.contains(key.kind) && !view.pods(onNode: "").isEmpty
+      return mayHelp ? [.everything] : []
+    }
     if let new, Self.isWaiting(new) { return [.everything] }
     if Self.freesPlace(old, new) { return [.everything] }
     // A pod that came somewhere may be one that others wait to be near, or to be spread with.
@@ -80,12 +91,18 @@ public struct Scheduler: Reconciler {
     guard !waiting.isEmpty else { return .nothing }
     let batch = waiting.prefix(Self.placementsMax)
     var round = SchedulingRound(
-      ClusterSnapshot(view, counting: Set(batch.compactMap(PodGroup.init))))
+      ClusterSnapshot(view, counting: Set(batch.compactMap(PodGroup.init))), VolumeLedger(view))
     var plan = Plan(order: .independent)
     for pod in batch {
+      // The claims, volumes and classes that came before a pod must be known when it is placed.
+      if pod.pod?.claims.isEmpty == false, view.reached < pod.createRevision {
+        plan.awaits = max(plan.awaits ?? 0, pod.createRevision)
+        continue
+      }
       switch round.place(pod, random: &context.random) {
-      case .node(let node):
-        plan.steps.append(Self.bind(pod, to: node))
+      case .node(let node, let guards):
+        plan.steps.append(Self.bind(pod, to: node, guards: guards))
+      case .awaitsVolumes(let steps): plan.steps += steps
       case .nowhere(let verdict):
         let note = UnschedulableNote(pod: pod, verdict: verdict, now: context.now)
         if let step = note.step { plan.steps.append(step) }
@@ -96,12 +113,15 @@ public struct Scheduler: Reconciler {
     return plan
   }
 
-  /// The highest priority first, then who waits longest, then by name.
+  /// The highest priority first, then pods that a volume holds to a place, then who waits longest,
+  /// then by name.
   private static func queue(_ view: ClusterView) -> [StoredObject] {
     let waiting = view.pods(onNode: "").filter(isWaiting)
+    let isAnchored = waiting.map { VolumeLedger.isAnchored($0, in: view) }
     let ordered = waiting.enumerated().sorted { left, right in
       let (first, second) = (left.element.pod?.priority ?? 0, right.element.pod?.priority ?? 0)
       if first != second { return first > second }
+      if isAnchored[left.offset] != isAnchored[right.offset] { return isAnchored[left.offset] }
       let never = WallTime(milliseconds: .max)
       let (older, newer) = (
         left.element.meta.creationTime ?? never, right.element.meta.creationTime ?? never
@@ -111,10 +131,10 @@ public struct Scheduler: Reconciler {
     return ordered.map(\.element)
   }
 
-  private static func bind(_ pod: StoredObject, to node: NodeState) -> Step {
+  private static func bind(_ pod: StoredObject, to node: NodeState, guards: [Guard]) -> Step {
     let name = "\(pod.objectKey?.namespace ?? "")/\(pod.objectKey?.name ?? "")"
     return Step(
-      [.bind(pod: pod, node: node.name)], guards: [.unchanged(node.object)],
+      [.bind(pod: pod, node: node.name)], guards: [.unchanged(node.object)] + guards,
       event: EventNote(
         regarding: pod, reason: "Scheduled",
         message: "Successfully assigned \(name) to \(node.name)"))

@@ -1,9 +1,11 @@
 import Base
 import Objects
+import Registry
 
 /// One plan's placements: filters, then scores, then a draw among the best.
 struct SchedulingRound {
   private var snapshot: ClusterSnapshot
+  private var ledger: VolumeLedger
   /// What the nodes are to pods that ask the same.
   private var classes: [PodDemands: DemandClass] = [:]
   /// The place of each node in the snapshot, by name. Only pinned pods need it.
@@ -21,16 +23,25 @@ struct SchedulingRound {
   }
 
   enum Placement {
-    case node(NodeState)
+    case node(NodeState, guards: [Guard])
+    /// The pod has a node, which keeps room for it until these steps have led to its volumes.
+    case awaitsVolumes([Step])
     case nowhere(SchedulingVerdict)
   }
 
-  init(_ snapshot: ClusterSnapshot) {
+  init(_ snapshot: ClusterSnapshot, _ ledger: VolumeLedger) {
     self.snapshot = snapshot
+    self.ledger = ledger
   }
 
   /// Places a pod, and counts it where it is to run.
   mutating func place(_ pod: StoredObject, random: inout PRNG) -> Placement {
+    let volumes: VolumeFilter?
+    do {
+      volumes = try ledger.filter(for: pod)
+    } catch {
+      return .nowhere(SchedulingVerdict(obstacle: error.message, nodeCount: snapshot.nodes.count))
+    }
     let demands = pod.pod?.demands ?? .none
     let known = classes[demands] ?? classify(demands)
     // What others' pods forbid differs from pod to pod.
@@ -41,16 +52,19 @@ struct SchedulingRound {
     let neighbours = NeighbourFilters(pod, demands, in: snapshot)
     let feasible = known.eligible.filter {
       MomentaryFilters.fits(demands, on: snapshot.nodes[$0])
-        && neighbours?.refusal(at: $0) == nil
+        && volumes?.refusal(by: snapshot.nodes[$0]) == nil && neighbours?.refusal(at: $0) == nil
     }
-    guard !feasible.isEmpty else { return .nowhere(refuse(demands, known, neighbours)) }
+    guard !feasible.isEmpty else { return .nowhere(refuse(demands, known, volumes, neighbours)) }
     let scores = NodeScores(
       pod: demands, likings: known.likings,
       placed: PodGroup(pod).flatMap { snapshot.placed[$0] })
     let best = scores.best(of: feasible, in: snapshot.nodes)
     let chosen = best[best.count == 1 ? 0 : random.below(best.count)]
     snapshot.assume(pod, at: chosen)
-    return .node(snapshot.nodes[chosen])
+    let node = snapshot.nodes[chosen]
+    guard let volumes else { return .node(node, guards: []) }
+    let steps = ledger.settle(volumes, on: node)
+    return volumes.isReady ? .node(node, guards: volumes.guards) : .awaitsVolumes(steps)
   }
 
   private mutating func classify(_ demands: PodDemands) -> DemandClass {
@@ -77,7 +91,8 @@ struct SchedulingRound {
   }
 
   private mutating func refuse(
-    _ demands: PodDemands, _ known: DemandClass, _ neighbours: NeighbourFilters?
+    _ demands: PodDemands, _ known: DemandClass, _ volumes: VolumeFilter?,
+    _ neighbours: NeighbourFilters?
   ) -> SchedulingVerdict {
     let verdict = SchedulingVerdict(
       snapshot.nodes.indices.map { place in
@@ -85,10 +100,11 @@ struct SchedulingRound {
         var refusals =
           known.refusals[place].map { [$0] }
           ?? MomentaryFilters.refusals(of: demands, by: node)
+        if refusals.isEmpty { refusals = volumes?.refusal(by: node).map { [$0] } ?? [] }
         if refusals.isEmpty { refusals = neighbours?.refusal(at: place).map { [$0] } ?? [] }
         return SchedulingVerdict.Answer(node: node.name, refusals: refusals)
       })
-    if neighbours == nil { classes[demands]?.failure = (snapshot.version, verdict) }
+    if neighbours == nil, volumes == nil { classes[demands]?.failure = (snapshot.version, verdict) }
     return verdict
   }
 }

@@ -22,6 +22,12 @@ struct SchedulingVerdict: Hashable {
     json = JSONValue.object(Self.listing(answers)).text()
   }
 
+  /// For a pod that no node was asked about, because the obstacle is the same for all.
+  init(obstacle: String, nodeCount: Int) {
+    message = "0/\(nodeCount) nodes are available: \(obstacle)."
+    json = (["all": .string("VolumeBinding: \(obstacle)")] as JSONValue).text()
+  }
+
   private static func message(_ answers: [Answer]) -> String {
     guard !answers.isEmpty else { return "no nodes available to schedule pods" }
     var counts: [Refusal: Int] = [:]

@@ -1,4 +1,3 @@
-import JSON
 public import Objects
 public import Registry
 
@@ -25,21 +24,21 @@ public struct StorageProtection: Reconciler {
     guard let object = new ?? old, let key = object.objectKey else { return [] }
     switch key.kind {
     case .persistentVolumeClaim, .persistentVolume:
-      return new?.meta.isBeingDeleted == true ? [.object(key)] : []
+      return ([object] + view.members(of: .volumes(naming: key))).filter(\.meta.isBeingDeleted)
+        .map { .key($0.key) }
     case .pod:
-      // Only its end can let a claim go.
-      guard let old, !Self.hasEnded(old), new.map(Self.hasEnded) ?? true else { return [] }
-      let leaving = view.objects(.persistentVolumeClaim, in: key.namespace).filter {
-        $0.meta.isBeingDeleted
-      }
-      guard !leaving.isEmpty else { return [] }
-      let named = PodReferences.claims(of: old.json)
-      return leaving.filter { named.contains($0.meta.name) }.map { .key($0.key) }
+      return (old?.claimKeys ?? []).filter { view[$0]?.meta.isBeingDeleted == true }
+        .map(WorkKey.object)
     default: return []
     }
   }
 
-  private static func hasEnded(_ pod: StoredObject) -> Bool { pod.pod?.hasEnded == true }
+  /// A pod that has stopped and only waits for its own claim to go must not hold that claim.
+  private static func uses(_ pod: StoredObject, _ claim: StoredObject) -> Bool {
+    let awaitsClaim =
+      pod.meta.deletionGraceSeconds == 0 && claim.meta.controller?.uid == pod.meta.uid
+    return pod.pod?.node.isEmpty == false && pod.pod?.hasEnded == false && !awaitsClaim
+  }
 
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
@@ -48,13 +47,12 @@ public struct StorageProtection: Reconciler {
     else { return .nothing }
     switch key.kind {
     case .persistentVolumeClaim:
-      let isUsed = view.objects(.pod, in: key.namespace).contains { pod in
-        pod.pod?.node.isEmpty == false && !Self.hasEnded(pod)
-          && PodReferences.claims(of: pod.json).contains(key.name)
-      }
+      let isUsed = view.members(of: .users(ofClaim: key)).contains { Self.uses($0, object) }
       return isUsed ? .nothing : Self.free(object, of: Self.claimFinalizer, in: view)
     case .persistentVolume:
-      let isBound = object.json["status"]?["phase"]?.string == "Bound"
+      // The phase follows the binding by one write.
+      let volume = PersistentVolume(object)
+      let isBound = volume?.phase == "Bound" || volume?.claim(in: view)?.volumeName == key.name
       return isBound ? .nothing : Self.free(object, of: Self.volumeFinalizer, in: view)
     default: return .nothing
     }
@@ -66,11 +64,6 @@ public struct StorageProtection: Reconciler {
   ) -> Plan {
     guard object.meta.finalizers.contains(finalizer) else { return .nothing }
     guard view.reached >= object.modRevision else { return .waiting(for: object.modRevision) }
-    var freed = object.json
-    freed.edit("metadata") { meta in
-      let rest = object.meta.finalizers.filter { $0 != finalizer }
-      meta["finalizers"] = rest.isEmpty ? nil : .strings(rest)
-    }
-    return Plan([Step([.update(from: object, to: freed)])])
+    return Plan([Step([.free(object, of: finalizer)])])
   }
 }

@@ -30,12 +30,13 @@ enum ClusterRoles {
       + ["/nodes/", "/network/", "/allocations/"].map { prefix($0, .readWrite) }
       + elections(ReconcilerTable.controllerManager()))
 
-  /// Binds pods and says why it does or does not; of all else it only reads.
+  /// Binds pods, chooses their volumes and says why it does or does not; all else it only reads.
   private static let scheduler = role(
     "scheduler",
     [
       prefix("/registry/pods/", .readWrite), prefix("/registry/events/", .readWrite),
-      prefix("/registry/nodes/", .read),
+      prefix("/registry/nodes/", .read), prefix("/registry/persistentvolumes/", .readWrite),
+      prefix("/registry/persistentvolumeclaims/", .readWrite),
     ] + ObjectRegistry.collections.map { prefix("\($0.prefix)", .read) }
       + elections(ReconcilerTable.scheduler))
 

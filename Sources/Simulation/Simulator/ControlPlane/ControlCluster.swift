@@ -81,7 +81,9 @@ final class ControlCluster {
     return group.flatMap { name -> [any Reconciler] in
       switch name {
       case "controller-manager": return controllerManager
-      case "scheduler": return ReconcilerTable.scheduler
+      case "scheduler":
+        let followed = Set(controllerManager.flatMap(\.collections))
+        return [Scheduler(kinds: Kind.all.filter { followed.contains(.objects($0)) })]
       case "others":
         let named = Set(plan.groups.flatMap { $0 })
         return controllerManager.filter { !named.contains($0.name) }

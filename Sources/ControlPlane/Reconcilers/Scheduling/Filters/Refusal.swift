@@ -8,6 +8,10 @@ enum Refusal: Hashable {
   case ports
   case tooManyPods
   case insufficient(String)
+  case claimInUse
+  case volumeAffinity
+  case volumeMissing
+  case noVolume
   case spreadLabel
   case spread
   case podAffinity
@@ -22,6 +26,8 @@ enum Refusal: Hashable {
     case .affinity: "NodeAffinity"
     case .ports: "NodePorts"
     case .tooManyPods, .insufficient: "NodeResourcesFit"
+    case .claimInUse: "VolumeRestrictions"
+    case .volumeAffinity, .volumeMissing, .noVolume: "VolumeBinding"
     case .spreadLabel, .spread: "PodTopologySpread"
     case .podAffinity, .podAntiAffinity, .existingAntiAffinity: "InterPodAffinity"
     }
@@ -35,6 +41,12 @@ enum Refusal: Hashable {
     case .ports: "node(s) didn't have free ports for the requested pod ports"
     case .tooManyPods: "Too many pods"
     case .insufficient(let resource): "Insufficient \(resource)"
+    case .claimInUse:
+      "node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already "
+        + "in-use by another pod"
+    case .volumeAffinity: "node(s) didn't match PersistentVolume's node affinity"
+    case .volumeMissing: "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)"
+    case .noVolume: "node(s) didn't find available persistent volumes to bind"
     case .spreadLabel:
       "node(s) didn't match pod topology spread constraints (missing required label)"
     case .spread: "node(s) didn't match pod topology spread constraints"

@@ -1,0 +1,53 @@
+import Objects
+import Registry
+
+/// Tells on which nodes one pod can have the volumes of its claims.
+struct VolumeFilter {
+  var needs: [(claim: VolumeClaim, need: Need)] = []
+
+  enum Need {
+    case bound(PersistentVolume)
+    /// The volume is the claim's, but the binder has yet to say so.
+    case binding(PersistentVolume)
+    case provisioning(node: String)
+    /// The claim waits for its first pod. It may have one of these volumes, or else a new one.
+    case open([PersistentVolume], StorageClass)
+    case impossible(Refusal)
+  }
+
+  /// Each claim costs one of a Txn's 128 compares. The dispatcher looks at them all again.
+  private static let guardsMax = 100
+
+  /// The pod may be bound to its node.
+  var isReady: Bool { needs.allSatisfy { if case .bound = $0.need { true } else { false } } }
+
+  var guards: [Guard] { needs.prefix(Self.guardsMax).map { .unchanged($0.claim.object) } }
+
+  func refusal(by node: NodeState) -> Refusal? {
+    for (_, need) in needs {
+      switch need {
+      case .bound(let volume), .binding(let volume):
+        if !volume.isReachable(from: node.object.meta) { return .volumeAffinity }
+      case .provisioning(let name): if name != node.name { return .noVolume }
+      case .impossible(let refusal): return refusal
+      case .open: break
+      }
+    }
+    return choices(on: node) == nil ? .noVolume : nil
+  }
+
+  /// Returns the volume that each open claim would get on a node, where nil stands for a new one.
+  /// The whole is nil if one claim would get none.
+  func choices(on node: NodeState) -> [(claim: VolumeClaim, volume: PersistentVolume?)]? {
+    var choices: [(claim: VolumeClaim, volume: PersistentVolume?)] = []
+    for case (let claim, .open(let volumes, let storage)) in needs {
+      let volume = volumes.first { volume in
+        volume.isReachable(from: node.object.meta)
+          && !choices.contains { $0.volume?.name == volume.name }
+      }
+      guard volume != nil || storage.provisions(on: node.object.meta) else { return nil }
+      choices.append((claim, volume))
+    }
+    return choices
+  }
+}

@@ -1,0 +1,98 @@
+import JSON
+import Objects
+import Registry
+
+/// The claims and volumes of a view, with the choices that one plan has made about them so far.
+struct VolumeLedger {
+  private let view: ClusterView
+  private lazy var free = PersistentVolume.free(in: view)
+  private var chosen: [ObjectKey: VolumeFilter.Need] = [:]
+  private var claimsInUse: Set<ObjectKey> = []
+
+  /// A reason why a pod can go to no node at all, in Kubernetes' words.
+  struct Obstacle: Error {
+    let message: String
+  }
+
+  init(_ view: ClusterView) {
+    self.view = view
+  }
+
+  /// Tells whether a volume of the pod has its place already. Such a pod cannot go elsewhere, so
+  /// it must have its turn before one that could take its room.
+  static func isAnchored(_ pod: StoredObject, in view: ClusterView) -> Bool {
+    pod.claimKeys.contains {
+      VolumeClaim(view[$0])?.selectedNode != nil || !view.members(of: .volumes(naming: $0)).isEmpty
+    }
+  }
+
+  /// Returns nil for a pod without claims.
+  mutating func filter(for pod: StoredObject) throws(Obstacle) -> VolumeFilter? {
+    var filter = VolumeFilter()
+    for key in pod.claimKeys {
+      let claim = try claim(key, of: pod)
+      filter.needs.append((claim, try need(of: claim)))
+    }
+    return filter.needs.isEmpty ? nil : filter
+  }
+
+  private func claim(_ key: ObjectKey, of pod: StoredObject) throws(Obstacle) -> VolumeClaim {
+    let title = "persistentvolumeclaim \"\(key.name)\""
+    guard let claim = VolumeClaim(view[key]) else {
+      throw Obstacle(
+        message: EphemeralVolume.all(of: pod).contains { $0.claim == key }
+          ? "waiting for ephemeral volume controller to create the \(title)" : "\(title) not found")
+    }
+    if claim.phase == "Lost" {
+      throw Obstacle(
+        message: "\(title) bound to non-existent persistentvolume \"\(claim.volumeName)\"")
+    }
+    if claim.meta.isBeingDeleted { throw Obstacle(message: "\(title) is being deleted") }
+    if let complaint = claim.complaint(against: pod) { throw Obstacle(message: complaint) }
+    return claim
+  }
+
+  private mutating func need(of claim: VolumeClaim) throws(Obstacle) -> VolumeFilter.Need {
+    if claim.accessModes.contains("ReadWriteOncePod"), isInUse(claim) {
+      return .impossible(.claimInUse)
+    }
+    if let choice = chosen[claim.key] { return choice }
+    if claim.wasBound, let volume = PersistentVolume(view[claim.volumeKey]) {
+      return claim.phase == "Bound" ? .bound(volume) : .binding(volume)
+    }
+    if claim.volumeName.isEmpty, let volume = claim.reservedVolume(in: view) {
+      return .binding(volume)
+    }
+    // A view may have the bound claim before it has the new volume.
+    if let node = claim.selectedNode { return .provisioning(node: node) }
+    if claim.wasBound { return .impossible(.volumeMissing) }
+    guard claim.volumeName.isEmpty, let storage = claim.storageClass(in: view),
+      storage.waitsForConsumer
+    else { throw Obstacle(message: "pod has unbound immediate PersistentVolumeClaims") }
+    return .open(claim.matches(among: free), storage)
+  }
+
+  private func isInUse(_ claim: VolumeClaim) -> Bool {
+    claimsInUse.contains(claim.key)
+      || view.members(of: .users(ofClaim: claim.key)).contains {
+        $0.pod?.node.isEmpty == false && $0.pod?.hasEnded == false
+      }
+  }
+
+  /// Notes that the filter's pod goes to a node, and returns the steps that get it volumes there.
+  mutating func settle(_ filter: VolumeFilter, on node: NodeState) -> [Step] {
+    claimsInUse.formUnion(filter.needs.map(\.claim.key))
+    return (filter.choices(on: node) ?? []).map { claim, volume in
+      let guards: [Guard] = [.unchanged(claim.object), .exists(node.object)]
+      if let volume, let reservation = volume.reservation(for: claim) {
+        chosen[claim.key] = .binding(volume)
+        free.removeAll { $0.name == volume.name }
+        return Step([reservation], guards: guards)
+      }
+      chosen[claim.key] = .provisioning(node: node.name)
+      var json = claim.object.json
+      json.annotate(VolumeClaim.selectedNodeAnnotation, node.name)
+      return Step([.update(from: claim.object, to: json)], guards: guards)
+    }
+  }
+}

@@ -1,0 +1,128 @@
+import Base
+import JSON
+import Objects
+import Registry
+
+/// Decides the next write for one claim.
+struct ClaimBinding {
+  let claim: VolumeClaim
+  let view: ClusterView
+  let context: PlanContext
+
+  var plan: Plan {
+    guard !claim.volumeName.isEmpty else { return search() }
+    guard let volume = PersistentVolume(view[claim.volumeKey]) else {
+      return lose(
+        "ClaimLost", "Bound claim has lost its PersistentVolume. Data on the volume is lost!")
+    }
+    if volume.isReserved(for: claim) { return bind(to: volume) }
+    if volume.isFree {
+      guard !claim.wasBound, let mismatch = volume.mismatch(with: claim) else {
+        return bind(to: volume)
+      }
+      return warn(
+        "VolumeMismatch", "Cannot bind to requested volume \"\(volume.name)\": \(mismatch)")
+    }
+    guard claim.wasBound else {
+      return warn("FailedBinding", "volume \"\(volume.name)\" already bound to a different claim.")
+    }
+    return lose(
+      "ClaimMisbound", "Two claims are bound to the same volume, this one is bound incorrectly")
+  }
+
+  // MARK: - Without a volume
+
+  private func search() -> Plan {
+    guard !claim.wasBound else {
+      return lose(
+        "ClaimLost",
+        "Bound claim has lost reference to PersistentVolume. Data on the volume is lost!")
+    }
+    guard !claim.meta.isBeingDeleted else { return .nothing }
+    if let reserved = claim.reservedVolume(in: view) { return bind(to: reserved) }
+    // All volumes and classes that were there before the claim must have their chance.
+    let made = claim.object.createRevision
+    guard view.reached >= made else { return .waiting(for: made) }
+    if claim.storageClass(in: view)?.waitsForConsumer != true, let best = bestFit {
+      return bind(to: best)
+    }
+    return PendingClaim(claim: claim, view: view).plan
+  }
+
+  /// Among equals the claim's name decides, so that claims which come together do not all reach
+  /// for the same volume.
+  private var bestFit: PersistentVolume? {
+    let matches = claim.matches(among: candidates)
+    guard let first = matches.first else { return nil }
+    let equals = matches.count { $0.worth == first.worth }
+    return matches[Int(CRC32C.checksum(claim.object.key.bytes)) % equals]
+  }
+
+  private var candidates: [PersistentVolume] {
+    #if PLANTED_BUGS
+      if context.plantedBug == .volumeBoundTwice {
+        return view.objects(.persistentVolume).compactMap(PersistentVolume.init)
+      }
+    #endif
+    return PersistentVolume.free(in: view)
+  }
+
+  // MARK: - With a volume
+
+  private func bind(to volume: PersistentVolume) -> Plan {
+    let names = [volume.reservation(for: claim), naming(volume)].compactMap(\.self)
+    let phases = [volume.transition(to: "Bound", at: context.now), status(with: volume)]
+    let intents = names.isEmpty ? phases.compactMap(\.self) : names
+    guard intents.isEmpty else {
+      return Plan([Step(intents, guards: [.unchanged(claim.object), .unchanged(volume.object)])])
+    }
+    guard claim.wantsToGrow, volume.provisioner != LocalProvisioner.identity else {
+      return .nothing
+    }
+    let note = EventNote(
+      regarding: claim.object, reason: "ExternalExpanding",
+      message: "waiting for an external controller to expand this PVC")
+    return .telling([note], in: view)
+  }
+
+  private func naming(_ volume: PersistentVolume) -> Intent? {
+    guard !claim.wasBound else { return nil }
+    var json = claim.object.json
+    json.annotate(VolumeClaim.completedAnnotation, "yes")
+    if claim.volumeName.isEmpty {
+      json.annotate(PersistentVolume.boundByControllerAnnotation, "yes")
+      json.edit("spec") { $0["volumeName"] = .string(volume.name) }
+    }
+    return .update(from: claim.object, to: json)
+  }
+
+  /// The capacity is copied once. After that it is for whoever makes the volume grow to say.
+  private func status(with volume: PersistentVolume) -> Intent? {
+    var json = claim.object.json
+    json.edit("status") { status in
+      status["phase"] = "Bound"
+      status["accessModes"] = volume.spec["accessModes"]
+      if claim.phase != "Bound" { status["capacity"] = volume.spec["capacity"] }
+    }
+    return json == claim.object.json ? nil : .updateStatus(from: claim.object, to: json)
+  }
+
+  private func lose(_ reason: String, _ message: String) -> Plan {
+    guard claim.wasBound, claim.phase != "Lost" else { return .nothing }
+    var json = claim.object.json
+    json.edit("status") { status in
+      status = status.without("accessModes", "capacity")
+      status["phase"] = "Lost"
+    }
+    return Plan([
+      Step(
+        [.updateStatus(from: claim.object, to: json)],
+        guards: claim.volumeName.isEmpty ? [] : [.asSeen(claim.volumeKey, in: view)],
+        event: .warning(claim.object, reason, message))
+    ])
+  }
+
+  private func warn(_ reason: String, _ message: String) -> Plan {
+    .telling([.warning(claim.object, reason, message)], in: view)
+  }
+}

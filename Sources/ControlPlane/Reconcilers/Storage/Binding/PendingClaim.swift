@@ -1,0 +1,66 @@
+import JSON
+import Objects
+import Registry
+
+/// Decides about a claim for which there is no volume: it gets the default class, is handed to its
+/// provisioner, or is told what it waits for.
+struct PendingClaim {
+  let claim: VolumeClaim
+  let view: ClusterView
+
+  /// Provisioners take up the claims that name them here.
+  static let provisionerAnnotation = "volume.kubernetes.io/storage-provisioner"
+  private static let olderProvisionerAnnotation = "volume.beta.kubernetes.io/storage-provisioner"
+
+  var plan: Plan {
+    var json = claim.object.json
+    if claim.className == nil, let name = DefaultStorageClass.name(in: view) {
+      json.edit("spec") { $0["storageClassName"] = .string(name) }
+      return Plan([Step([.update(from: claim.object, to: json)])])
+    }
+    guard let name = claim.className, !name.isEmpty else {
+      return tell(
+        "FailedBinding",
+        "no persistent volumes available for this claim and no storage class is set")
+    }
+    guard let storage = claim.storageClass(in: view) else {
+      return fail("storageclass.storage.k8s.io \"\(name)\" not found")
+    }
+    if storage.waitsForConsumer, claim.selectedNode == nil {
+      return tell("WaitForFirstConsumer", "waiting for first consumer to be created before binding")
+    }
+    let provisioner = storage.provisioner
+    guard storage.provisions else { return fail("no volume plugin matched name: \(provisioner)") }
+    guard claim.meta.annotations[Self.provisionerAnnotation] == provisioner else {
+      json.annotate(Self.olderProvisionerAnnotation, provisioner)
+      json.annotate(Self.provisionerAnnotation, provisioner)
+      return Plan([Step([.update(from: claim.object, to: json)])])
+    }
+    guard provisioner == LocalProvisioner.identity else { return awaitOther(provisioner) }
+    let request = VolumeRequest(claim: claim, storage: storage)
+    return .telling(request.refusal.map { [request.failure($0)] } ?? [], in: view)
+  }
+
+  private func awaitOther(_ provisioner: String) -> Plan {
+    let waiting = EventNote(
+      regarding: claim.object, reason: "ExternalProvisioning",
+      message: """
+        Waiting for a volume to be created either by the external provisioner '\(provisioner)' or \
+        manually by the system administrator. If volume creation is delayed, please verify that \
+        the provisioner is running and correctly registered.
+        """)
+    let advice = """
+      Keelson calls no CSI drivers and mounts only local and hostPath volumes. If \
+      '\(provisioner)' is such a driver, use the StorageClass \(DefaultStorageClass.builtIn).
+      """
+    return .telling([waiting, .warning(claim.object, "CSINotSupported", advice)], in: view)
+  }
+
+  private func tell(_ reason: String, _ message: String) -> Plan {
+    .telling([EventNote(regarding: claim.object, reason: reason, message: message)], in: view)
+  }
+
+  private func fail(_ message: String) -> Plan {
+    .telling([.warning(claim.object, "ProvisioningFailed", message)], in: view)
+  }
+}

@@ -1,0 +1,50 @@
+public import Objects
+public import Registry
+
+/// Binds claims to volumes and keeps the phases of both.
+///
+///     claim:   Pending --> Bound <--> Lost
+///     volume:  Pending --> Available --> Bound --> Released --> Failed
+///
+/// One Txn makes a claim and its volume name each other, and a second one sets both phases.
+public struct VolumeBinder: Reconciler {
+  public let name = "persistentvolume-binder"
+  public let eventSource = "persistentvolume-controller"
+  public let electsLeader = true
+  public let collections: [Collection] = [
+    .objects(.event), .objects(.persistentVolume), .objects(.persistentVolumeClaim),
+    .objects(.storageClass),
+  ]
+
+  public init() {}
+
+  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    guard let key = (new ?? old)?.objectKey else { return [] }
+    func members(_ group: StorageGroup) -> [WorkKey] {
+      view.members(of: group).map { .key($0.key) }
+    }
+    switch key.kind {
+    case .persistentVolumeClaim: return [.object(key)] + members(.volumes(naming: key))
+    case .persistentVolume:
+      let volume = PersistentVolume(new)
+      let takers =
+        volume?.isFree == true
+        ? members(.unboundClaims) : volume?.claimKey.map { [.object($0)] } ?? []
+      return [.object(key)] + members(.claims(naming: key.name)) + takers
+    case .storageClass: return members(.unboundClaims)
+    // Events expire, and a claim that still waits must still say why.
+    case .event where new == nil:
+      return VolumeClaim(old?.subject(in: view)).map { [.object($0.key)] } ?? []
+    case _: return []
+    }
+  }
+
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+    guard case .key(let key) = key else { return .nothing }
+    if let claim = VolumeClaim(view[key]) {
+      return ClaimBinding(claim: claim, view: view, context: context).plan
+    }
+    guard let volume = PersistentVolume(view[key]) else { return .nothing }
+    return VolumeRelease(volume: volume, view: view, now: context.now).plan
+  }
+}

@@ -1,0 +1,62 @@
+import Base
+import JSON
+import Objects
+import Registry
+
+/// Decides the next write for a volume that has no claim, or no longer has one.
+struct VolumeRelease {
+  let volume: PersistentVolume
+  let view: ClusterView
+  let now: WallTime
+
+  var plan: Plan {
+    let claim = volume.claim(in: view)
+    // The claim's own plan binds the two.
+    if claim?.volumeName == volume.name { return .nothing }
+    if volume.claimUID.isEmpty { return write(volume.transition(to: "Available", at: now)) }
+    guard let claim else { return release() }
+    if claim.volumeName.isEmpty { return .nothing }
+    // The claim has taken another volume, so one that was made for it is of no more use.
+    return volume.provisioner != nil && volume.reclaimPolicy == "Delete" ? release() : unreserve()
+  }
+
+  private func release() -> Plan {
+    guard volume.phase != "Failed" else { return .nothing }
+    guard volume.phase == "Released", let failure = reclaimFailure else {
+      return write(volume.transition(to: "Released", at: now))
+    }
+    return write(volume.transition(to: "Failed", message: failure.message, at: now), event: failure)
+  }
+
+  /// Only a provisioner deletes data, and only that of its own volumes.
+  private var reclaimFailure: EventNote? {
+    switch volume.reclaimPolicy {
+    case "Delete" where volume.provisioner == nil:
+      .warning(
+        volume.object, "VolumeFailedDelete",
+        "error getting deleter volume plugin for volume \"\(volume.name)\": "
+          + "no deletable volume plugin matched")
+    case "Recycle":
+      .warning(volume.object, "VolumeFailedRecycle", "No recycler plugin found for the volume!")
+    case _: nil
+    }
+  }
+
+  /// A user's reservation stays, for the next claim of that name.
+  private func unreserve() -> Plan {
+    let mark = PersistentVolume.boundByControllerAnnotation
+    var json = volume.object.json
+    if volume.meta.annotations[mark] == nil {
+      json.edit("spec") { $0.edit("claimRef") { $0["uid"] = nil } }
+    } else {
+      json.edit("spec") { $0["claimRef"] = nil }
+      json.annotate(mark, nil)
+    }
+    return write(.update(from: volume.object, to: json))
+  }
+
+  private func write(_ intent: Intent?, event: EventNote? = nil) -> Plan {
+    guard let intent else { return .nothing }
+    return Plan([Step([intent], guards: volume.claimGuards(in: view), event: event)])
+  }
+}

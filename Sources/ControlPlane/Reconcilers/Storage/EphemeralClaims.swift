@@ -1,0 +1,83 @@
+public import Objects
+public import Registry
+
+import JSON
+
+/// Makes a claim for each `ephemeral` volume of a pod. The pod owns it, and so takes it along.
+public struct EphemeralClaims: Reconciler {
+  public let name = "ephemeral-volume"
+  public let eventSource = "ephemeral_volume"
+  public let electsLeader = true
+  public let collections: [Collection] = [
+    .objects(.event), .objects(.persistentVolumeClaim), .objects(.pod),
+  ]
+
+  public init() {}
+
+  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    guard let key = (new ?? old)?.objectKey else { return [] }
+    if key.kind == .persistentVolumeClaim, new == nil {
+      return view.members(of: .users(ofClaim: key)).map { .key($0.key) }
+    }
+    return new?.pod?.claims.isEmpty == false ? [.object(key)] : []
+  }
+
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+    guard case .key(let key) = key, let pod = view[key] else { return .nothing }
+    return Plan(
+      Self.missing(of: pod, in: view).map {
+        Step([.create(.persistentVolumeClaim, $0.claim(for: pod))], guards: [.exists(pod)])
+      })
+  }
+
+  public func explain(
+    _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
+  ) -> Plan {
+    guard case .key(let key) = key, let pod = view[key],
+      let volume = Self.missing(of: pod, in: view).first
+    else { return .nothing }
+    let text = "ephemeral volume \(volume.name): create PVC \(volume.claim.name): "
+    return .telling([.warning(pod, "FailedBinding", text + rejection.message)], in: view)
+  }
+
+  private static func missing(of pod: StoredObject, in view: ClusterView) -> [EphemeralVolume] {
+    let namespace = view[ObjectKey(.namespace, name: pod.meta.namespace)]
+    guard pod.pod?.hasEnded == false, !pod.meta.isBeingDeleted,
+      namespace?.meta.isBeingDeleted != true
+    else { return [] }
+    return EphemeralVolume.all(of: pod).filter { view[$0.claim] == nil }
+  }
+}
+
+/// A volume of a pod that comes with the template of its own claim.
+struct EphemeralVolume {
+  let name: String
+  let claim: ObjectKey
+  private let template: JSONValue
+
+  static func all(of pod: StoredObject) -> [EphemeralVolume] {
+    (pod.json["spec"]?["volumes"]?.array ?? []).compactMap { volume in
+      guard let source = volume["ephemeral"]?.object, let name = volume["name"]?.string,
+        let claim = PodSources.key(
+          .persistentVolumeClaim, "\(pod.meta.name)-\(name)", in: pod.meta.namespace)
+      else { return nil }
+      return EphemeralVolume(
+        name: name, claim: claim, template: source["volumeClaimTemplate"] ?? .null)
+    }
+  }
+
+  fileprivate func claim(for pod: StoredObject) -> JSONObject {
+    let owner = OwnerReference(
+      apiVersion: "v1", kind: "Pod", name: pod.meta.name, uid: pod.meta.uid, isController: true,
+      blocksOwnerDeletion: true)
+    var json = JSONObject()
+    json.edit("metadata") { meta in
+      meta["name"] = .string(claim.name)
+      meta["namespace"] = .string(claim.namespace)
+      for field in ["labels", "annotations"] { meta[field] = template["metadata"]?[field] }
+      meta["ownerReferences"] = [owner.json]
+    }
+    json["spec"] = template["spec"]
+    return json
+  }
+}

@@ -1,0 +1,33 @@
+public import Objects
+public import Registry
+
+import JSON
+
+/// Makes the StorageClass `local-path` at the start, and whenever it is gone. Users' changes to it
+/// stay.
+public struct LocalClassReconciler: Reconciler {
+  public let name = "storageclass"
+  public let electsLeader = true
+  public let collections: [Collection] = [.objects(.storageClass)]
+
+  private static let key = ObjectKey(.storageClass, name: DefaultStorageClass.builtIn)
+
+  public init() {}
+
+  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    new == nil && old?.objectKey == Self.key ? [.everything] : []
+  }
+
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+    guard view[Self.key] == nil else { return .nothing }
+    var json = JSONObject()
+    json["metadata"] = ["name": .string(Self.key.name)]
+    if DefaultStorageClass.name(in: view) == nil {
+      json.annotate(DefaultStorageClass.annotation, "true")
+    }
+    json["provisioner"] = .string(LocalProvisioner.identity)
+    json["volumeBindingMode"] = "WaitForFirstConsumer"
+    json["allowVolumeExpansion"] = true
+    return Plan([Step([.create(.storageClass, json)])])
+  }
+}

@@ -1,0 +1,54 @@
+public import Objects
+public import Registry
+
+/// Has nodes make, grow and delete volumes on their own disks. A volume's `VolumeOrder` also
+/// records how far its life has come:
+///
+///     a claim has its node --> make --> ready: the PersistentVolume appears --> keep
+///     make --> the claim is gone or has changed its mind --> delete
+///     keep --> released under the policy Delete --> delete --> deleted: no volume, no order
+///     keep --> the PersistentVolume is removed otherwise --> no order, and the data stays
+public struct LocalProvisioner: Reconciler {
+  public let name = "local-provisioner"
+  public let eventSource = LocalProvisioner.identity
+  public let electsLeader = true
+  public let collections: [Collection] = [
+    .objects(.event), .objects(.node), .objects(.persistentVolume),
+    .objects(.persistentVolumeClaim), .objects(.storageClass), .nodes,
+  ]
+
+  /// StorageClasses name this provisioner so.
+  public static let identity = "keelson.dev/local"
+  /// Names the node that has a volume's data.
+  static let nodeAnnotation = "keelson.dev/node"
+  /// Keeps a PersistentVolume until its reclaim policy has been carried out.
+  static let finalizer = "keelson.dev/local-volume"
+
+  public init() {}
+
+  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    var concerned = [old, new].compactMap(\.self)
+    if let key = concerned.first?.objectKey {
+      switch key.kind {
+      case .persistentVolumeClaim: concerned += view.members(of: .volumes(naming: key))
+      case .storageClass: concerned += view.members(of: .unboundClaims)
+      case .node where new == nil: concerned += view.entries(ofNode: key.name)
+      // Events expire, and a failure that lasts must still be told.
+      case .event where new == nil: concerned = old?.subject(in: view).map { [$0] } ?? []
+      case _: break
+      }
+    }
+    return concerned.compactMap(VolumePlace.init(of:)).map { .key($0.orderKey) }
+  }
+
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+    guard case .key(.desiredVolume(let node, let name)) = key,
+      let place = VolumePlace(node: node, name: name)
+    else { return .nothing }
+    let errand = VolumeErrand(place: place, view: view)
+    guard let volume = PersistentVolume(view[place.volumeKey]),
+      VolumePlace(of: volume.object) == place
+    else { return VolumeMaking(errand: errand, view: view).plan }
+    return VolumeUpkeep(volume: volume, errand: errand, view: view, now: context.now).plan
+  }
+}

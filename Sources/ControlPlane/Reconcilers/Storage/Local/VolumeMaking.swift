@@ -1,0 +1,85 @@
+import Objects
+import Registry
+
+/// Decides the next write for a local volume that has no PersistentVolume.
+struct VolumeMaking {
+  let errand: VolumeErrand
+  let view: ClusterView
+
+  private var place: VolumePlace { errand.place }
+
+  var plan: Plan {
+    switch errand.order {
+    case .delete: errand.outcome == .deleted ? write(errand.withdrawal) : .nothing
+    case .keep: write(errand.withdrawal)
+    case .make: request.map(pursue) ?? abandon()
+    case nil: request.map(pursue) ?? .nothing
+    }
+  }
+
+  /// Nil where no claim wants this volume on this node.
+  private var request: VolumeRequest? {
+    guard let claim = VolumeClaim(view.object(uid: place.claimUID)),
+      VolumePlace(of: claim.object) == place, view[place.volumeKey] == nil,
+      claim.meta.annotations[PendingClaim.provisionerAnnotation] == LocalProvisioner.identity,
+      claim.volumeName.isEmpty, !claim.meta.isBeingDeleted,
+      let storage = claim.storageClass(in: view), storage.provisioner == LocalProvisioner.identity
+    else { return nil }
+    let request = VolumeRequest(claim: claim, storage: storage)
+    return request.refusal == nil ? request : nil
+  }
+
+  private func pursue(_ request: VolumeRequest) -> Plan {
+    let claim = request.claim
+    guard let node = view[place.nodeKey] else { return reschedule(request) }
+    let bytes = request.capacity.value
+    guard errand.order == .make(bytes: bytes) else {
+      let note = EventNote(
+        regarding: claim.object, reason: "Provisioning",
+        message: "External provisioner is provisioning volume for claim "
+          + "\"\(claim.key.namespace)/\(claim.key.name)\"")
+      return write([errand.give(.make(bytes: bytes))], event: note)
+    }
+    switch errand.outcome {
+    case .ready(let path, let reason):
+      let volume = request.volume(
+        named: place.name, at: path, on: node.meta, unlimitedBecause: reason)
+      return write(
+        [.create(.persistentVolume, volume), errand.give(.keep(bytes: bytes))],
+        event: success(claim, unlimitedBecause: reason))
+    case .failed(let cause): return .telling([request.failure(cause)], in: view)
+    case .awaitsRestart, .deleted, nil: return .nothing
+    }
+  }
+
+  private func success(_ claim: VolumeClaim, unlimitedBecause reason: String?) -> EventNote {
+    let caveat = reason.map { " as a plain folder, whose size is not enforced: \($0)" }
+    return EventNote(
+      regarding: claim.object, type: caveat == nil ? .normal : .warning,
+      reason: "ProvisioningSucceeded",
+      message: "Successfully provisioned volume \(place.name)\(caveat ?? "")")
+  }
+
+  /// Without the annotation the scheduler chooses again.
+  private func reschedule(_ request: VolumeRequest) -> Plan {
+    var json = request.claim.object.json
+    json.annotate(VolumeClaim.selectedNodeAnnotation, nil)
+    return Plan([
+      Step(
+        [.update(from: request.claim.object, to: json)], guards: [.absent(.object(place.nodeKey))],
+        event: request.failure("node \"\(place.node)\" not found"))
+    ])
+  }
+
+  /// Only a view that is as new as the order can say that its claim no longer wants it.
+  private func abandon() -> Plan {
+    let ordered = errand.entry?.modRevision ?? 0
+    return view.reached < ordered ? .waiting(for: ordered) : write([errand.give(.delete)])
+  }
+
+  /// The step depends on the claim that its event is about.
+  private func write(_ intents: [Intent], event: EventNote? = nil) -> Plan {
+    let claim = event.map { [Guard.unchanged($0.regarding)] } ?? []
+    return Plan([Step(intents, guards: claim + [.asSeen(place.volumeKey, in: view)], event: event)])
+  }
+}

@@ -1,0 +1,119 @@
+import Base
+import JSON
+import Objects
+import Registry
+
+/// Decides the next write for a local volume that has its PersistentVolume.
+struct VolumeUpkeep {
+  let volume: PersistentVolume
+  let errand: VolumeErrand
+  let view: ClusterView
+  let now: WallTime
+
+  private static let growthConditions: [JSONValue?] = ["Resizing", "FileSystemResizePending"]
+
+  var plan: Plan {
+    // Another's finalizer may hold the object long after all is done here.
+    if volume.meta.isBeingDeleted, !isHeld { return .nothing }
+    if errand.order == .delete { return awaitDeletion() }
+    let claim = volume.claim(in: view)
+    if let claim, claim.volumeName == volume.name { return keep(for: claim) }
+    // The claim itself is asked, because anybody may write a phase.
+    let hasLostClaim = !volume.claimUID.isEmpty && claim?.volumeName.isEmpty != true
+    if volume.reclaimPolicy == "Delete", !volume.claimUID.isEmpty,
+      volume.meta.isBeingDeleted || hasLostClaim && volume.phase == "Released"
+    {
+      return write([errand.give(.delete), .delete(volume.object, DeleteOptions())])
+    }
+    return volume.meta.isBeingDeleted ? write([letGo]) : keep(for: nil)
+  }
+
+  private var isHeld: Bool { volume.meta.finalizers.contains(LocalProvisioner.finalizer) }
+  private var letGo: Intent { .free(volume.object, of: LocalProvisioner.finalizer) }
+
+  /// Nobody waits for a node that was deleted. Its order stays, in case it comes back.
+  private func awaitDeletion() -> Plan {
+    let node = errand.place.nodeKey
+    guard isHeld else { return .nothing }
+    if errand.outcome == .deleted { return write([letGo]) }
+    if view[node] == nil { return Plan([Step([letGo], guards: [.absent(.object(node))])]) }
+    guard case .failed(let cause)? = errand.outcome else { return .nothing }
+    return .telling([.warning(volume.object, "VolumeFailedDelete", cause)], in: view)
+  }
+
+  private func keep(for claim: VolumeClaim?) -> Plan {
+    let growing = claim?.wantsToGrow == true ? claim : nil
+    let capacity = max(volume.capacity, growing?.request ?? .zero)
+    let order = VolumeOrder.keep(bytes: max(capacity.value, 1))
+    guard errand.order == order else {
+      guard let growing else { return write([errand.give(order)]) }
+      let text = "External resizer is resizing volume \(volume.name)"
+      return write(
+        [errand.give(order), status(of: growing, condition: "Resizing")],
+        event: EventNote(regarding: growing.object, reason: "Resizing", message: text))
+    }
+    switch errand.outcome {
+    case .ready: return growing.map { grown($0, to: capacity) } ?? .nothing
+    case .awaitsRestart: return growing.map(awaitRestart) ?? .nothing
+    case .failed(let cause):
+      let reason = growing == nil ? "VolumeConditionAbnormal" : "VolumeResizeFailed"
+      return .telling([.warning(claim?.object ?? volume.object, reason, cause)], in: view)
+    case .deleted, nil: return .nothing
+    }
+  }
+
+  // MARK: - Growth
+
+  private func grown(_ claim: VolumeClaim, to capacity: Quantity) -> Plan {
+    let amount: JSONValue = ["storage": .string(capacity.description)]
+    var json = volume.object.json
+    json.edit("spec") { $0["capacity"] = amount }
+    let text =
+      "MountVolume.NodeExpandVolume succeeded for volume \"\(volume.name)\" \(errand.place.node)"
+    return write(
+      [.update(from: volume.object, to: json), status(of: claim, capacity: amount)],
+      event: EventNote(regarding: claim.object, reason: "FileSystemResizeSuccessful", message: text)
+    )
+  }
+
+  private func awaitRestart(_ claim: VolumeClaim) -> Plan {
+    let type = "FileSystemResizePending"
+    guard Conditions(claim.object.json["status"])[type] == nil else { return .nothing }
+    let text =
+      "Waiting for user to (re-)start a pod to finish file system resize of volume on node."
+    return write(
+      [status(of: claim, condition: type, message: text)],
+      event: EventNote(
+        regarding: claim.object, reason: "FileSystemResizeRequired",
+        message: "Require file system resize of volume on node"))
+  }
+
+  /// The condition takes the place of all earlier ones about growth.
+  private func status(
+    of claim: VolumeClaim, condition type: String? = nil, message: String? = nil,
+    capacity: JSONValue? = nil
+  ) -> Intent {
+    var json = claim.object.json
+    var conditions = Conditions(json["status"]).list.filter {
+      !Self.growthConditions.contains($0["type"])
+    }
+    if let type {
+      var condition = JSONObject()
+      condition["type"] = .string(type)
+      condition["status"] = "True"
+      condition["lastTransitionTime"] = .string(now.rfc3339)
+      condition["message"] = message.map(JSONValue.string)
+      conditions.append(.object(condition))
+    }
+    json.edit("status") { status in
+      status["conditions"] = conditions.isEmpty ? nil : .array(conditions)
+      if let capacity { status["capacity"] = capacity }
+    }
+    return .updateStatus(from: claim.object, to: json)
+  }
+
+  private func write(_ intents: [Intent], event: EventNote? = nil) -> Plan {
+    let guards = [.unchanged(volume.object)] + volume.claimGuards(in: view)
+    return Plan([Step(intents, guards: guards, event: event)])
+  }
+}

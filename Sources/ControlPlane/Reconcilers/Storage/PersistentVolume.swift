@@ -1,0 +1,102 @@
+import Base
+import JSON
+import Objects
+import Registry
+
+/// A PersistentVolume, as the reconcilers of storage and the scheduler read it.
+struct PersistentVolume {
+  let object: StoredObject
+  let name: String
+  let spec: JSONValue
+  let capacity: Quantity
+  /// Nil where every node can reach the volume.
+  private let nodes: [NodeTerm]?
+
+  /// Marks a claim or a volume whose partner the cluster chose, and not a user.
+  static let boundByControllerAnnotation = "pv.kubernetes.io/bound-by-controller"
+  static let provisionerAnnotation = "pv.kubernetes.io/provisioned-by"
+
+  /// Returns nil for an object of another kind.
+  init?(_ object: StoredObject?) {
+    guard let object, let key = object.objectKey, key.kind == .persistentVolume else { return nil }
+    self.object = object
+    name = key.name
+    spec = object.json["spec"] ?? .null
+    capacity = Quantity(json: spec["capacity"]?["storage"]) ?? .zero
+    nodes = spec["nodeAffinity"]?["required"]?["nodeSelectorTerms"]?.array?.map(NodeTerm.init)
+  }
+
+  /// Returns the volumes that any claim may take.
+  static func free(in view: ClusterView) -> [PersistentVolume] {
+    view.members(of: .freeVolumes).compactMap(PersistentVolume.init)
+  }
+
+  var meta: ObjectMeta { object.meta }
+  var phase: String? { object.json["status"]?["phase"]?.string }
+  var className: String { StorageClass.name(in: object) ?? "" }
+  var reclaimPolicy: String? { spec["persistentVolumeReclaimPolicy"]?.string }
+  var provisioner: String? { meta.annotations[Self.provisionerAnnotation] }
+  var isFree: Bool { spec["claimRef"]?.object == nil }
+  var claimKey: ObjectKey? { spec["claimRef"]?.object.flatMap(ObjectKey.init(claim:)) }
+  /// Empty where the volume is free, or waits for whatever claim comes to have the name.
+  var claimUID: String { spec["claimRef"]?["uid"]?.string ?? "" }
+  private var accessModes: [JSONValue] { spec["accessModes"]?.array ?? [] }
+
+  /// A claim gets the least that will do: the fewest access modes, and of those the least room.
+  var worth: (Int, Quantity) { (accessModes.count, capacity) }
+
+  func isReachable(from node: ObjectMeta) -> Bool { nodes?.contains { $0.matches(node) } ?? true }
+
+  /// A reference with another uid is to an earlier claim of that name, whose data this is.
+  func isReserved(for claim: VolumeClaim) -> Bool {
+    claimKey == claim.key && (claimUID.isEmpty || claimUID == claim.meta.uid)
+  }
+
+  /// Returns the claim that the volume is reserved for, if that still exists.
+  func claim(in view: ClusterView) -> VolumeClaim? {
+    claimKey.flatMap { VolumeClaim(view[$0]) }.flatMap { isReserved(for: $0) ? $0 : nil }
+  }
+
+  /// Makes a step depend on the claim being, or not being, as the view has it.
+  func claimGuards(in view: ClusterView) -> [Guard] {
+    claimKey.map { [.asSeen($0, in: view)] } ?? []
+  }
+
+  /// Says in Kubernetes' words why the volume is not what the claim asks for.
+  func mismatch(with claim: VolumeClaim, ignoringClass: Bool = false) -> String? {
+    func differs(_ field: String) -> Bool {
+      spec[field]?.string ?? "" != claim.spec[field]?.string ?? ""
+    }
+    if meta.isBeingDeleted { return "the volume is marked for deletion \"\(name)\"" }
+    if capacity < claim.request { return "requested PV is too small" }
+    if !ignoringClass, className != claim.className ?? "" {
+      return "storageClassName does not match"
+    }
+    if differs("volumeAttributesClassName") { return "volumeAttributesClassName does not match" }
+    if differs("volumeMode") { return "incompatible volumeMode" }
+    return claim.accessModes.allSatisfy(accessModes.contains) ? nil : "incompatible accessMode"
+  }
+
+  // MARK: - Writes
+
+  /// Returns the write that makes the volume the claim's; nil where it is that already.
+  func reservation(for claim: VolumeClaim) -> Intent? {
+    guard isFree || claimUID != claim.meta.uid else { return nil }
+    var json = object.json
+    json.edit("spec") { $0["claimRef"] = claim.reference }
+    if isFree { json.annotate(Self.boundByControllerAnnotation, "yes") }
+    return .update(from: object, to: json)
+  }
+
+  /// Returns the write that puts the volume into a phase; nil where it is in it.
+  func transition(to phase: String, message: String? = nil, at now: WallTime) -> Intent? {
+    guard phase != self.phase else { return nil }
+    var json = object.json
+    json.edit("status") { status in
+      status["phase"] = .string(phase)
+      status["message"] = message.map(JSONValue.string)
+      status["lastPhaseTransitionTime"] = .string(now.rfc3339)
+    }
+    return .updateStatus(from: object, to: json)
+  }
+}

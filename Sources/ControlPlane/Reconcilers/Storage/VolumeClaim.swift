@@ -1,0 +1,89 @@
+import JSON
+import Objects
+import Registry
+
+/// A PersistentVolumeClaim, as the reconcilers of storage and the scheduler read it.
+struct VolumeClaim {
+  let object: StoredObject
+  let key: ObjectKey
+  let spec: JSONValue
+
+  /// The scheduler names the node here on which the claim's volume is to be made.
+  static let selectedNodeAnnotation = "volume.kubernetes.io/selected-node"
+  static let completedAnnotation = "pv.kubernetes.io/bind-completed"
+
+  /// Returns nil for an object of another kind.
+  init?(_ object: StoredObject?) {
+    guard let object, let key = object.objectKey, key.kind == .persistentVolumeClaim else {
+      return nil
+    }
+    self.object = object
+    self.key = key
+    spec = object.json["spec"] ?? .null
+  }
+
+  var meta: ObjectMeta { object.meta }
+  var phase: String? { object.json["status"]?["phase"]?.string }
+  /// Empty while the claim has no volume.
+  var volumeName: String { spec["volumeName"]?.string ?? "" }
+  var volumeKey: ObjectKey { ObjectKey(.persistentVolume, name: volumeName) }
+  var wasBound: Bool { meta.annotations[Self.completedAnnotation] != nil }
+  var selectedNode: String? { meta.annotations[Self.selectedNodeAnnotation] }
+  var accessModes: [JSONValue] { spec["accessModes"]?.array ?? [] }
+  var request: Quantity { Quantity(json: spec["resources"]?["requests"]?["storage"]) ?? .zero }
+
+  /// The claim asks for more than it has been given.
+  var wantsToGrow: Bool {
+    let capacity = Quantity(json: object.json["status"]?["capacity"]?["storage"])
+    return phase == "Bound" && request > capacity ?? request
+  }
+
+  /// Nil leaves the choice to the cluster, whereas an empty name asks for no class.
+  var className: String? { StorageClass.name(in: object) }
+
+  func storageClass(in view: ClusterView) -> StorageClass? {
+    view[ObjectKey(.storageClass, name: className ?? "")].map(StorageClass.init)
+  }
+
+  /// The `claimRef` of a volume that is this claim's.
+  var reference: JSONValue {
+    [
+      "kind": "PersistentVolumeClaim", "namespace": .string(key.namespace),
+      "name": .string(key.name), "uid": .string(meta.uid), "apiVersion": "v1",
+      "resourceVersion": .string("\(object.modRevision)"),
+    ]
+  }
+
+  // MARK: - Finding a volume
+
+  /// Returns a volume that a user, the scheduler or a provisioner has set aside for the claim.
+  func reservedVolume(in view: ClusterView) -> PersistentVolume? {
+    view.members(of: .volumes(naming: key)).lazy.compactMap(PersistentVolume.init).first {
+      $0.isReserved(for: self) && $0.mismatch(with: self, ignoringClass: true) == nil
+    }
+  }
+
+  /// Returns those of the free volumes that would do, the best fit first.
+  func matches(among free: [PersistentVolume]) -> [PersistentVolume] {
+    let selector = selector
+    return free.filter { $0.mismatch(with: self) == nil && selector.matches($0.meta.labels) }
+      .sorted { $0.worth < $1.worth }
+  }
+
+  private var selector: LabelSelector {
+    guard spec["selector"]?.object != nil else { return .everything }
+    do { return try LabelSelector(json: spec["selector"]) } catch { return .nothing }
+  }
+
+  // MARK: - Ephemeral volumes
+
+  /// Says why the pod must not use this claim: it has the name that one of the pod's ephemeral
+  /// volumes would have, but is somebody else's.
+  func complaint(against pod: StoredObject) -> String? {
+    guard meta.controller?.uid != pod.meta.uid,
+      EphemeralVolume.all(of: pod).contains(where: { $0.claim == key })
+    else { return nil }
+    return "PVC \(key.namespace)/\(key.name) was not created for pod "
+      + "\(key.namespace)/\(pod.meta.name) (pod is not owner)"
+  }
+}
