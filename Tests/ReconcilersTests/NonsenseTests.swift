@@ -9,11 +9,13 @@ import Testing
 /// Objects in the store are untrusted: whatever they say, reconcilers answer with a plan, and
 /// the registry with a Txn or a rejection.
 @Suite struct `Reconcilers on objects that others broke` {
-  static let reconcilers: [any Reconciler] = [
-    DeploymentReconciler(), GarbageCollector(), NamespaceReconciler(), ReplicaSetReconciler(),
-    ReplicaSetReconciler.replicationControllers,
-    DaemonSetReconciler(), StatefulSetReconciler(),
-  ]
+  static let reconcilers: [any Reconciler] =
+    [
+      DeploymentReconciler(), GarbageCollector(), NamespaceReconciler(), ReplicaSetReconciler(),
+      ReplicaSetReconciler.replicationControllers,
+      DaemonSetReconciler(), StatefulSetReconciler(),
+      DisruptionReconciler(),
+    ] + `Requests for certificates`.reconcilers
 
   /// A rollout under way, with something on its way out.
   func view(_ seed: UInt64) -> ClusterView {
@@ -57,7 +59,10 @@ import Testing
     world.create(
       SetScene.manifest(.daemonSet, [:]).setting(
         ["spec", "template", "spec", "tolerations"], [["operator": "Exists"]]))
+    world.create(`A disruption budget`.budget(["maxUnavailable": "50%"]))
     world.settle()
+    for object in `Requests for certificates`.permission("nodeclient") { world.create(object) }
+    world.create(SampleRequests.object(SampleRequests.node, .nodeClient))
     world.edit(
       ObjectKey(.deployment, namespace: "a", name: "web"),
       ["spec", "template", "spec", "containers"], [["name": "c", "image": "j"]])
