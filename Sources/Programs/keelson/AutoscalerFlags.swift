@@ -1,8 +1,8 @@
 import Base
 import Reconcilers
 
-/// The flags `--horizontal-pod-autoscaler-*`, named as kube-controller-manager's. `keelson up` takes
-/// them too, and hands them on.
+/// The flags `--horizontal-pod-autoscaler-*`, named as kube-controller-manager's. `keelson up`
+/// takes them too, and hands them on.
 enum AutoscalerFlags {
   private static let prefix = "horizontal-pod-autoscaler-"
   private static let tolerance = prefix + "tolerance"

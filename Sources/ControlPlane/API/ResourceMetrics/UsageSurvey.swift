@@ -76,21 +76,22 @@ public struct UsageSurvey: Core, Sendable {
 
   private mutating func begin(_ id: RequestID, _ agents: [AgentRequest], now: Instant) {
     var waiter = Waiter(id: id, deadline: now + Self.waitMax)
-    var silent: [AgentRequest] = []
+    var silent: [(agent: AgentRequest, asked: Instant)] = []
     for agent in agents {
       let known = outcomes[agent.node]
       // A node whose turn does not come in time is better told by its last answer than not at all.
       if case .measured(let usage)? = known?.outcome { waiter.usage[agent.node] = usage }
       if let known, now - known.at < Self.freshness { continue }
-      if known?.outcome == .timedOut {
-        silent.append(agent)
+      if let known, known.outcome == .timedOut {
+        silent.append((agent, known.at))
       } else {
         waiter.awaited.insert(agent.node)
         enqueue(agent)
       }
     }
-    // Silent agents hold a place for long, so they come last and never take all places.
-    for agent in silent.prefix(Self.fetchesMax / 2) { enqueue(agent) }
+    // Silent agents hold a place for long, so they come last and take turns.
+    silent.sort { $0.asked < $1.asked }
+    for (agent, _) in silent.prefix(Self.fetchesMax / 2) { enqueue(agent) }
     waiters.append(waiter)
   }
 

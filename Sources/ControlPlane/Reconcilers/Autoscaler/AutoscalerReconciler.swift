@@ -21,14 +21,13 @@ public struct AutoscalerReconciler: Reconciler {
     let uid: String
     var decided: (at: WallTime, spec: JSONValue?)?
     var history: (target: String, past: ScalingHistory)?
-    var warnings: [AutoscalerFailure] = []
   }
 
-  /// It scales those of Deployment, ReplicaSet, ReplicationController and StatefulSet that are among
-  /// `kinds`.
+  /// Only workloads of `kinds` are followed and scaled.
   public init(_ settings: AutoscalerSettings = AutoscalerSettings(), kinds: [Kind] = Kind.all) {
     self.settings = settings
-    collections = ([.horizontalPodAutoscaler, .pod] + ScaleTarget.kinds.filter(kinds.contains))
+    collections =
+      ([.event, .horizontalPodAutoscaler, .pod] + ScaleTarget.kinds.filter(kinds.contains))
       .map(Collection.objects)
   }
 
@@ -51,6 +50,7 @@ public struct AutoscalerReconciler: Reconciler {
     {
       return Plan(lookAgain: settings.syncPeriod - last.at.distance(to: context.now))
     }
+    memory.decided = (context.now, autoscaler.json["spec"])
     let target: ScaleTarget
     do {
       target = try ScaleTarget(of: autoscaler, in: view)
@@ -60,7 +60,8 @@ public struct AutoscalerReconciler: Reconciler {
       var report = AutoscalerReport(autoscaler, at: context.now)
       report.stateUnable(to: "get the target's current scale", error)
       report.warnings = [error]
-      return conclude(report.steps(told: memory.warnings), report, memory, &context)
+      context.memory = memory
+      return Plan(report.steps(in: view), lookAgain: settings.syncPeriod)
     }
     var decision = ScalingDecision(
       spec: spec, settings: settings, target: target,
@@ -69,9 +70,10 @@ public struct AutoscalerReconciler: Reconciler {
     guard let usage = decision.needsUsage ? usage(of: target, context) : .measured([]) else {
       return .asking(target.question)
     }
-    let steps = decision.steps(by: usage, in: view, told: memory.warnings)
+    let steps = decision.steps(by: usage, in: view)
     memory.history = (target.object.meta.uid, decision.history)
-    return conclude(steps, decision.report, memory, &context)
+    context.memory = memory
+    return Plan(steps, lookAgain: settings.syncPeriod)
   }
 
   public func explain(
@@ -81,10 +83,8 @@ public struct AutoscalerReconciler: Reconciler {
     var report = AutoscalerReport(autoscaler, at: context.now)
     report.stateUnable(
       to: "update the target scale", AutoscalerFailure("FailedUpdateScale", "\(rejection)"))
-    guard var step = report.steps(told: []).first else { return .nothing }
-    step.event = EventNote(
-      regarding: autoscaler, type: .warning, reason: "FailedRescale", message: "\(rejection)")
-    return Plan([step])
+    report.warnings = [AutoscalerFailure("FailedRescale", "\(rejection)")]
+    return Plan(report.steps(in: view))
   }
 
   private func autoscaler(at key: WorkKey, in view: ClusterView) -> StoredObject? {
@@ -112,15 +112,5 @@ public struct AutoscalerReconciler: Reconciler {
       answer.received.isWithin(settings.syncPeriod, before: context.now)
     else { return nil }
     return answer.outcome
-  }
-
-  private func conclude(
-    _ steps: [Step], _ report: AutoscalerReport, _ memory: consuming Memory,
-    _ context: inout PlanContext
-  ) -> Plan {
-    memory.decided = (context.now, report.autoscaler.json["spec"])
-    memory.warnings = report.warnings
-    context.memory = memory
-    return Plan(steps, lookAgain: settings.syncPeriod)
   }
 }

@@ -35,22 +35,22 @@ struct AutoscalerReport {
       "the HPA controller was unable to \(deed): \(failure.message)")
   }
 
-  /// Writes the status if it has changed. Warnings become events unless they were `told` before.
-  func steps(told: [AutoscalerFailure]) -> [Step] {
+  /// Writes the status if it has changed. A warning becomes an event unless it is one already.
+  func steps(in view: ClusterView) -> [Step] {
     let isChanged = autoscaler.json["status"]?.object != status
-    return (isChanged ? [Step([update])] : []) + events(told: told)
+    return (isChanged ? [Step([update])] : []) + events(in: view)
   }
 
   /// Writes the target, the status and the event at once, so that none is seen without the others.
   func steps(
     scaling target: ScaleTarget, to replicas: Int64, because reason: String,
-    told: [AutoscalerFailure]
+    in view: ClusterView
   ) -> [Step] {
     let event = EventNote(
       regarding: autoscaler, reason: "SuccessfulRescale",
       message: "New size: \(replicas); reason: \(reason)")
     // It comes last: a plan that fails forgets its history, and a change must not be forgotten.
-    return events(told: told) + [
+    return events(in: view) + [
       Step([target.scaling(to: replicas), update], guards: [.unchanged(autoscaler)], event: event)
     ]
   }
@@ -61,12 +61,10 @@ struct AutoscalerReport {
     return .updateStatus(from: autoscaler, to: json)
   }
 
-  private func events(told: [AutoscalerFailure]) -> [Step] {
-    warnings.filter { !told.contains($0) }.map {
-      Step(
-        [],
-        event: EventNote(
-          regarding: autoscaler, type: .warning, reason: $0.reason, message: $0.message))
+  private func events(in view: ClusterView) -> [Step] {
+    warnings.map {
+      EventNote(regarding: autoscaler, type: .warning, reason: $0.reason, message: $0.message)
     }
+    .filter { $0.isNews(in: view) }.map { Step([], event: $0) }
   }
 }

@@ -142,7 +142,7 @@ struct ReplicaCalculator {
   private func isWarmingUp(_ pod: StoredObject, during window: UsageWindow) -> Bool {
     let status = pod.json["status"]
     guard let ready = Conditions(status)["Ready"], let changed = pod.pod?.readySince,
-      let started = status?["startTime"]?.string.flatMap(WallTime.init(rfc3339:))
+      let started = status?.time("startTime")
     else { return true }
     let isUnready = ready["status"] == "False"
     guard started.distance(to: now) < settings.cpuInitializationPeriod else {

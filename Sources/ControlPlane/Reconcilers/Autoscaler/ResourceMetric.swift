@@ -101,7 +101,11 @@ struct ResourceMetric {
   /// Returns an entry of `status.currentMetrics`.
   func status(averageMilli: Int64, utilization: Int64) -> JSONValue {
     var current = JSONObject()
-    current["averageValue"] = .string("\(Quantity(milli: averageMilli))")
+    var average = Quantity(milli: averageMilli)
+    if resource == "memory", average.isWhole {
+      average = Quantity(average.value, format: .binarySI)
+    }
+    current["averageValue"] = .string("\(average)")
     if case .utilization = target { current["averageUtilization"] = .number(utilization) }
     var source = JSONObject()
     source["name"] = .string(resource)

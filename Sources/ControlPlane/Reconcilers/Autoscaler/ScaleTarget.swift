@@ -20,7 +20,7 @@ struct ScaleTarget {
     }
     guard let object = view[ObjectKey(kind, namespace: autoscaler.meta.namespace, name: name)]
     else {
-      let resource = "\(kind.plural)/scale" + (group.isEmpty ? "" : ".\(group)")
+      let resource = kind.plural + (group.isEmpty ? "" : ".\(group)")
       throw AutoscalerFailure("FailedGetScale", "\(resource) \"\(name)\" not found")
     }
     guard let selector = LabelSelector(ofWorkload: object) else {
@@ -42,8 +42,13 @@ struct ScaleTarget {
   /// Returns the autoscalers that go by one of these pods. More than one would fight each other.
   func autoscalers(of pods: [StoredObject], in view: ClusterView) -> [StoredObject] {
     let labels = Set(pods.map(\.meta.labels))
+    // Only these are worth a closer look among the many that a namespace may have.
+    let owners = pods.compactMap(\.meta.controller)
+    let theirOwners = owners.compactMap { view.object(uid: $0.uid)?.meta.controller }
+    let names = Set((owners + theirOwners).map(\.name) + [object.meta.name])
     return view.objects(.horizontalPodAutoscaler, in: object.meta.namespace).filter { other in
-      guard !other.meta.isBeingDeleted,
+      guard let name = other.json["spec"]?["scaleTargetRef"]?["name"]?.string,
+        names.contains(name), !other.meta.isBeingDeleted,
         case .success(let target) = Result(catching: { try ScaleTarget(of: other, in: view) })
       else { return false }
       return labels.contains(where: target.selector.matches)

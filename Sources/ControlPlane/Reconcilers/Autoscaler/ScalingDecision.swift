@@ -20,26 +20,23 @@ struct ScalingDecision {
   /// A target outside of the bounds is dealt with whatever its pods use.
   var needsUsage: Bool { (spec.minReplicas...spec.maxReplicas).contains(current) }
 
-  /// `told` are the warnings that are events already.
-  mutating func steps(
-    by usage: UsageAnswer.Outcome, in view: ClusterView, told: [AutoscalerFailure]
-  ) -> [Step] {
+  mutating func steps(by usage: UsageAnswer.Outcome, in view: ClusterView) -> [Step] {
     report.state(
       .ableToScale, true, "SucceededGetScale",
       "the HPA controller was able to get the target's current scale")
     report.status.setCount("currentReplicas", current)
     report.status["currentMetrics"] = .null
     guard let size = needsUsage ? size(by: usage, in: view) : sizeWithinBounds() else {
-      return report.steps(told: told)
+      return report.steps(in: view)
     }
     report.status["desiredReplicas"] = .number(size.replicas)
-    guard size.replicas != current else { return report.steps(told: told) }
+    guard size.replicas != current else { return report.steps(in: view) }
     history.record(change: size.replicas - current, at: report.now)
     report.status["lastScaleTime"] = .string(report.now.rfc3339)
     report.state(
       .ableToScale, true, "SucceededRescale",
       "the HPA controller was able to update the target scale to \(size.replicas)")
-    return report.steps(scaling: target, to: size.replicas, because: size.reason, told: told)
+    return report.steps(scaling: target, to: size.replicas, because: size.reason, in: view)
   }
 
   private mutating func sizeWithinBounds() -> Size {

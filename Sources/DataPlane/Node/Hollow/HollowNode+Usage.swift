@@ -6,9 +6,9 @@ extension HollowNode {
   /// Says what each running container of a pod uses: `cpu=250m,memory=64Mi`.
   public static let usageAnnotation = "keelson.dev/hollow-usage"
 
-  /// The node uses exactly as much as its pods' annotations say.
+  /// The node uses exactly as much as its pods' annotations say at this moment.
   public func usage(at now: WallTime) -> NodeUsage {
-    let window = UsageWindow(end: now, length: .seconds(1))
+    let window = UsageWindow(end: now, length: .zero)
     let pods = podUIDs.compactMap { uid -> PodUsage? in
       let running = (runtime.record(of: uid)?.containers ?? []).filter { $0.running != nil }
       guard !running.isEmpty, let pod = desired(uid) else { return nil }
