@@ -13,6 +13,7 @@ final class ControlCluster {
   enum Happening {
     case start(process: Int)
     case tick(process: Int, life: Int)
+    case usage(process: Int, life: Int, UsageTicket, UsageAnswer.Outcome)
     case resume(process: Int)
     case nodeStart(Int)
     case nodeTick(Int)
@@ -119,6 +120,8 @@ final class ControlCluster {
     switch happening {
     case .start(let number): processes[number].start(in: self)
     case .tick(let number, let life): processes[number].tick(life, in: self)
+    case .usage(let number, let life, let ticket, let outcome):
+      processes[number].hand(outcome, for: ticket, life: life, in: self)
     case .resume(let number): processes[number].resume(in: self)
     case .nodeStart(let number): nodes[number].start(in: self)
     case .nodeTick(let number): nodes[number].tick(in: self)

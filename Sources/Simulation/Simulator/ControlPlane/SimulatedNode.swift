@@ -2,6 +2,7 @@ import Base
 import EtcdAPI
 import JSON
 import Node
+import Objects
 
 /// A machine with an agent and hollow containers: the real `HollowNode`, its power, its agent's
 /// process and its connection.
@@ -40,6 +41,11 @@ final class SimulatedNode {
   }
 
   var isAgentRunning: Bool { node.isAgentRunning }
+
+  /// Nil while the agent cannot answer.
+  func usage(in cluster: ControlCluster) -> NodeUsage? {
+    isAgentRunning && !isPaused ? node.usage(at: moment(cluster).wall) : nil
+  }
 
   /// Uids of the pods whose containers run.
   var runningPods: [String] {

@@ -126,6 +126,12 @@ final class SimulatedProcess {
     give(.tick, in: cluster)
   }
 
+  func hand(
+    _ outcome: UsageAnswer.Outcome, for ticket: UsageTicket, life: Int, in cluster: ControlCluster
+  ) {
+    if self.life == life { give(.usage(ticket, outcome), in: cluster) }
+  }
+
   // MARK: - Steps
 
   private func give(_ event: ControlComponent.Event, in cluster: ControlCluster) {
@@ -191,7 +197,10 @@ final class SimulatedProcess {
       caller?.perform(effect)
     // Nobody looks for what a process left: its leases lapse.
     case .saveLease: break
-    case .askUsage(let ticket, _): give(.usage(ticket, .measured([])), in: cluster)
+    case .askUsage(let ticket, let question):
+      cluster.plan(
+        .usage(process: number, life: life, ticket, cluster.answer(question)),
+        after: .milliseconds(cluster.world.random.below(1_000)))
     case .wake(let instant):
       cluster.plan(
         .tick(process: number, life: life),

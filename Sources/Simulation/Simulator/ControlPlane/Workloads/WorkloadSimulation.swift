@@ -8,6 +8,7 @@ import Registry
 public enum WorkloadSimulation {
   private static var stories: [any WorkloadStory.Type] {
     [
+      AutoscalerStory.self,
       ConfigurationStory.self,
       ReplicationStory.self,
       DaemonSetStory.self,

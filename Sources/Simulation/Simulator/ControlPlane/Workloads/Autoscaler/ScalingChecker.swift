@@ -1,0 +1,48 @@
+import Base
+import JSON
+import Objects
+
+/// Checks each change of an autoscaled workload's size: it stays within the bounds and the rate,
+/// its autoscaler tells of it, and no scale-down comes within the window after a scale-up.
+struct ScalingChecker: HistoryChecker {
+  static let name = "scaling"
+
+  struct Limits {
+    let replicas: ClosedRange<Int64>
+    let stepUp: Int64
+    let windowSeconds: Int64
+  }
+
+  private let target: ObjectKey
+  private let limits: Limits
+  private var peak: Int64 = 0
+  private var lastScaleUp: WallTime?
+
+  /// A status tells whole seconds, and the clocks of processes differ by half of one.
+  private static let slackSeconds: Int64 = 2
+
+  init(target: ObjectKey, limits: Limits) {
+    self.target = target
+    self.limits = limits
+  }
+
+  mutating func check(_ moment: RevisionMoment) -> String? {
+    guard let change = moment.changes.first(where: { $0.key == .object(target) }),
+      let old = change.old?.json["spec"]?["replicas"]?.int64,
+      let new = change.new?.json["spec"]?["replicas"]?.int64, old != new
+    else { return nil }
+    let deed = "\(target.name) went from \(old) to \(new) replicas"
+    let status = moment.changes.first { $0.kind == .horizontalPodAutoscaler }?.new?.json["status"]
+    guard status?["desiredReplicas"]?.int64 == new,
+      let time = status?["lastScaleTime"]?.string.flatMap(WallTime.init(rfc3339:))
+    else { return "\(deed), and no autoscaler says so" }
+    guard limits.replicas.contains(new) else { return "\(deed), outside of \(limits.replicas)" }
+    peak = max(peak, old)
+    guard new <= peak + limits.stepUp else { return "\(deed), faster than its policy allows" }
+    if new > old { lastScaleUp = time }
+    guard new < old, let lastScaleUp else { return nil }
+    let seconds = (time.milliseconds - lastScaleUp.milliseconds) / 1000
+    return seconds < limits.windowSeconds - Self.slackSeconds
+      ? "\(deed) \(seconds) s after it grew, within its window of \(limits.windowSeconds) s" : nil
+  }
+}
