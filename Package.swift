@@ -208,7 +208,7 @@ let tests: [(name: String, imports: [String])] = [
   (
     "APIServerTests",
     [
-      "Base", "Linux", "HTTP", "Crypto", "EventLoop", "Transport", "StoreClient", "API",
+      "Base", "Linux", "HTTP", "Crypto", "EventLoop", "Transport", "StoreClient", "Objects", "API",
       "APIServer",
     ]
   ),

@@ -14,7 +14,7 @@ import Testing
       DeploymentReconciler(), GarbageCollector(), NamespaceReconciler(), ReplicaSetReconciler(),
       ReplicaSetReconciler.replicationControllers,
       DaemonSetReconciler(), StatefulSetReconciler(),
-      DisruptionReconciler(),
+      DisruptionReconciler(), AutoscalerReconciler(),
     ] + `Requests for certificates`.reconcilers
 
   /// A rollout under way, with something on its way out.
@@ -50,6 +50,16 @@ import Testing
         ],
       ])
     }
+    world.create([
+      "apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler", "metadata": named,
+      "spec": [
+        "scaleTargetRef": ["apiVersion": "apps/v1", "kind": "Deployment", "name": "web"],
+        "maxReplicas": 5, "behavior": ["scaleUp": ["tolerance": "0.2"]],
+        "metrics": [
+          AutoscaledWorld.metric("memory", ["type": "AverageValue", "averageValue": "1"])
+        ],
+      ],
+    ])
     world.create(SetScene.node("n0"))
     let claim: JSONValue = [
       "accessModes": ["ReadWriteOnce"], "resources": ["requests": ["storage": "1Gi"]],
@@ -132,7 +142,14 @@ import Testing
         for key in keys.prefix(8) {
           let now = WallTime(milliseconds: 1_790_000_000_000)
           var context = PlanContext(now: now, random: random.fork())
-          let plan = reconciler.reconcile(key, in: view, context: &context)
+          var plan = reconciler.reconcile(key, in: view, context: &context)
+          if let question = plan.asks {
+            let most = ["c": Usage(cpuNanocores: .max, memoryBytes: .max)]
+            let window = UsageWindow(end: now, length: .zero)
+            let pods = uids.map { PodUsage(uid: $0, window: window, containers: most) }
+            context.usage = UsageAnswer(to: question, .measured(pods), received: now)
+            plan = reconciler.reconcile(key, in: view, context: &context)
+          }
           plans += 1
           #expect(plan.steps.count <= 500)
           for step in plan.steps.prefix(3) {

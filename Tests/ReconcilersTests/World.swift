@@ -18,6 +18,8 @@ struct World {
   private var log: [Collection: [Change]] = [:]
   private var random: PRNG
   private let registry = ObjectRegistry(writer: "test")
+  /// The metrics API answers every question with this.
+  var usage = UsageAnswer.Outcome.measured([])
   /// Asked after every revision.
   var check: (ClusterView, Int64) -> Void = { _, _ in }
   /// A reconciler is stopped after each write, and a new one lists the store.
@@ -39,6 +41,8 @@ struct World {
     /// The revisions that it must see before it plans a key again.
     var needs: [WorkKey: [Collection: Int64]] = [:]
     var timers: [(due: WallTime, key: WorkKey)] = []
+    var memories: [WorkKey: any Sendable] = [:]
+    var answers: [WorkKey: UsageAnswer] = [:]
 
     mutating func add(_ key: WorkKey) {
       if !queue.contains(key) { queue.append(key) }
@@ -196,11 +200,18 @@ struct World {
     actors[index].queue.removeAll { $0 == key }
     actors[index].view.reached = reached(by: index)
     var context = PlanContext(now: now, random: random.fork())
+    context.memory = actors[index].memories[key]
+    context.usage = actors[index].answers.removeValue(forKey: key)
+    let failures = refusals + rejections.count
     let plan = actors[index].reconciler.reconcile(
       key, in: actors[index].view, context: &context)
     if let wait = plan.lookAgain {
       let due = WallTime(milliseconds: now.milliseconds + max(wait.milliseconds, 1))
       actors[index].timers.append((due, key))
+    }
+    if let question = plan.asks {
+      actors[index].answers[key] = UsageAnswer(to: question, usage, received: now)
+      actors[index].add(key)
     }
     if let awaited = plan.awaits {
       for collection in actors[index].collections { need(collection, awaited, index, key) }
@@ -217,6 +228,7 @@ struct World {
       }
       if restartsAfterEachWrite { return restart(index) }
     }
+    if refusals + rejections.count == failures { actors[index].memories[key] = context.memory }
     guard rejections.count > rejected else { return }
     let explanation = actors[index].reconciler.explain(
       rejections[rejected], of: key, in: actors[index].view, context: &context)

@@ -1,0 +1,37 @@
+import Base
+import Linux
+import Node
+import Testing
+
+@testable import NodeAgent
+
+/// A host has one version of control groups, so both are tried on plain files, with the names and
+/// units of the kernel's admin-guide/cgroup-v1 and cgroup-v2.
+@Suite struct `The counters of a control group` {
+  private func counters(
+    _ version: CgroupVersion, _ files: [String: String]
+  ) throws -> UsageSample.Counters? {
+    let folder = "/tmp/keelson-counters-\(Machine.randomWord())"
+    try Files.makeFolders(folder)
+    defer { try? Files.removeTree(folder) }
+    for (name, text) in files { try SmallFile.write(Bytes(text), at: "\(folder)/\(name)") }
+    let folders = ["cpu": folder, "cpuacct": folder, "memory": folder]
+    return ControlGroup(version: version, folders: [folder], controllerFolders: folders).counters
+  }
+
+  @Test func `leave out inactive files, in both versions`() throws {
+    let expected = UsageSample.Counters(cpuTime: .milliseconds(1500), workingSetBytes: 6000)
+    let first = [
+      "cpuacct.usage": "1500000000\n", "memory.usage_in_bytes": "9000\n",
+      "memory.stat": "inactive_file 1\ntotal_inactive_file 3000\ntotal_active_file 70\n",
+    ]
+    let second = [
+      "cpu.stat": "usage_usec 1500000\nuser_usec 1000000\n", "memory.current": "9000\n",
+      "memory.stat": "inactive_anon 5\ninactive_file 3000\nactive_file 70\n",
+    ]
+    #expect(try counters(.v1, first) == expected)
+    #expect(try counters(.v2, second) == expected)
+    #expect(try counters(.v1, [:]) == nil)
+    #expect(try counters(.v2, [:]) == nil)
+  }
+}
