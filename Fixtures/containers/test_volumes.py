@@ -190,7 +190,7 @@ class Storage(Case):
             pod("claims", "echo new >/v/old; stat -c %g:%a /v/old",
                 {"v": {"persistentVolumeClaim": {"claimName": "data"}}},
                 securityContext={"runAsUser": 7, "fsGroup": 9}))
-        self.wait_held("claims", 'persistentvolumeclaim "data" is not bound')
+        self.wait("claims", lambda found: "unbound immediate" in str(found["status"]))
         term = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "Exists"}]}
         self.create(api_object("PersistentVolume", "disk", spec={
             "accessModes": modes, "capacity": size, "local": {"path": str(self.host)},

@@ -121,9 +121,25 @@ import Testing
 
   @Test(arguments: 1...12 as ClosedRange<UInt64>)
   func `there is always an answer`(seed: UInt64) {
+    expectAnswers(of: Self.reconcilers, in: view(seed), seed: seed)
+  }
+
+  @Test func `there is one about claims and volumes too`() {
+    typealias Scene = StorageScene
+    var scene = Scene()
+    scene.create([Scene.claim(), Scene.pod(), Scene.volume("v"), Scene.claim("open")])
+    scene.excuse = .failed("no")
+    scene.create([Scene.podWithOwnClaim("q"), Scene.pod("r", claims: ["open"], on: "n3")])
+    scene.edit(.persistentVolumeClaim, "data", ["spec", "resources", "requests", "storage"], "2Gi")
+    for seed in 1...6 as ClosedRange<UInt64> {
+      expectAnswers(of: Scene.reconcilers, in: scene.world.truth, seed: seed)
+    }
+  }
+
+  private func expectAnswers(of reconcilers: [any Reconciler], in view: ClusterView, seed: UInt64) {
     var random = PRNG(seed: seed)
-    var view = view(seed)
-    let objects = Kind.all.flatMap { Array(view.objects($0)) }
+    var view = view
+    let objects = Kind.all.flatMap { Array(view.objects($0)) } + view.objects(in: .nodes)
     let uids = objects.map(\.meta.uid) + [""]
     let registry = ObjectRegistry(writer: "test")
     var plans = 0
@@ -135,7 +151,7 @@ import Testing
         key: victim.key, json: json.object ?? JSONObject(),
         createRevision: victim.createRevision, modRevision: victim.modRevision + 1)
       let old = view.put(new)
-      for reconciler in Self.reconcilers {
+      for reconciler in reconcilers {
         let keys =
           reconciler.keys(old: old, new: new, in: view)
           + reconciler.keys(old: new, new: nil, in: view) + [.key(new.key)]

@@ -47,6 +47,9 @@ final class SimulatedNode {
     isAgentRunning && !isPaused ? node.usage(at: moment(cluster).wall) : nil
   }
 
+  /// The sizes of the local volumes in bytes, by their names.
+  var volumes: [String: Int64] { node.host.volumes }
+
   /// Uids of the pods whose containers run.
   var runningPods: [String] {
     var uids: [String] = []

@@ -10,6 +10,9 @@ struct ClaimBinding {
   let context: PlanContext
 
   var plan: Plan {
+    // All volumes and classes that were there before the claim must have their chance.
+    let made = claim.object.createRevision
+    guard view.reached >= made else { return .waiting(for: made) }
     guard !claim.volumeName.isEmpty else { return search() }
     guard let volume = PersistentVolume(view[claim.volumeKey]) else {
       return lose(
@@ -40,9 +43,6 @@ struct ClaimBinding {
     }
     guard !claim.meta.isBeingDeleted else { return .nothing }
     if let reserved = claim.reservedVolume(in: view) { return bind(to: reserved) }
-    // All volumes and classes that were there before the claim must have their chance.
-    let made = claim.object.createRevision
-    guard view.reached >= made else { return .waiting(for: made) }
     if claim.storageClass(in: view)?.waitsForConsumer != true, let best = bestFit {
       return bind(to: best)
     }

@@ -30,7 +30,9 @@ public struct LocalProvisioner: Reconciler {
     var concerned = [old, new].compactMap(\.self)
     if let key = concerned.first?.objectKey {
       switch key.kind {
-      case .persistentVolumeClaim: concerned += view.members(of: .volumes(naming: key))
+      case .persistentVolumeClaim:
+        concerned += concerned.compactMap { VolumeClaim($0).flatMap { view[$0.volumeKey] } }
+        concerned += view.members(of: .volumes(naming: key))
       case .storageClass: concerned += view.members(of: .unboundClaims)
       case .node where new == nil: concerned += view.entries(ofNode: key.name)
       // Events expire, and a failure that lasts must still be told.

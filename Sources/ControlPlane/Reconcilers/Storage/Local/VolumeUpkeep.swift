@@ -18,6 +18,9 @@ struct VolumeUpkeep {
     if errand.order == .delete { return awaitDeletion() }
     let claim = volume.claim(in: view)
     if let claim, claim.volumeName == volume.name { return keep(for: claim) }
+    // A claim that has been bound to the volume keeps it, whatever has become of the `claimRef`.
+    let holders = view.members(of: .claims(naming: volume.name)).compactMap(VolumeClaim.init)
+    if holders.contains(where: \.wasBound) { return keep(for: nil) }
     // The claim itself is asked, because anybody may write a phase.
     let hasLostClaim = !volume.claimUID.isEmpty && claim?.volumeName.isEmpty != true
     if volume.reclaimPolicy == "Delete", !volume.claimUID.isEmpty,

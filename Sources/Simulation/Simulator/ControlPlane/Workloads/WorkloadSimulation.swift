@@ -13,6 +13,7 @@ public enum WorkloadSimulation {
       ReplicationStory.self,
       DaemonSetStory.self,
       StatefulSetStory.self,
+      StorageStory.self,
       CertificateStory.self,
       DisruptionStory.self,
     ]

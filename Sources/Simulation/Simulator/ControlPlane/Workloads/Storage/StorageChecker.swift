@@ -1,0 +1,54 @@
+import JSON
+import Objects
+import Registry
+
+/// Checks that no volume has two claims, that pods run where their data is, and that no data is
+/// deleted while anybody wants it.
+struct StorageChecker: HistoryChecker {
+  static let name = "storage"
+  /// The volumes whose policy was Retain when they were last seen.
+  private var retained: Set<String> = []
+
+  mutating func check(_ moment: RevisionMoment) -> String? {
+    for change in moment.changes where change.kind == .persistentVolume {
+      guard let volume = change.new else { continue }
+      retained.remove(volume.meta.name)
+      if volume.json["spec"]?["persistentVolumeReclaimPolicy"] == "Retain" {
+        retained.insert(volume.meta.name)
+      }
+    }
+    return moment.changes.compactMap { problem(with: $0, moment.view) }.first
+      ?? moment.view.objects(.persistentVolumeClaim).compactMap {
+        Self.problem(withClaim: $0, moment.view)
+      }.first
+  }
+
+  private func problem(with change: RevisionMoment.Change, _ view: ClusterView) -> String? {
+    if case .desiredVolume(_, let name) = change.key, change.new?.json["action"] == "delete" {
+      if retained.contains(name) { return "\(name) is deleted although it was to be retained" }
+      return view.members(of: .claims(naming: name)).first.map {
+        "\(name) is deleted although \($0.meta.name) has it"
+      }
+    }
+    if change.kind == .persistentVolumeClaim, change.new == nil, let key = change.old?.objectKey {
+      return view.members(of: .users(ofClaim: key))
+        .first { $0.pod?.node.isEmpty == false && $0.pod?.hasEnded == false }
+        .map { "\(key.name) is gone although \($0.meta.name) uses it" }
+    }
+    guard change.kind == .pod, let pod = change.new, let node = pod.pod?.node, !node.isEmpty,
+      change.old?.pod?.node != node
+    else { return nil }
+    return pod.claimKeys.first { key in
+      let name = view[key]?.json["spec"]?["volumeName"]?.string ?? ""
+      return view[.desiredVolume(node: node, name: name)] == nil
+    }.map { "\(pod.meta.name) goes to \(node), which does not have the volume of \($0.name)" }
+  }
+
+  private static func problem(withClaim claim: StoredObject, _ view: ClusterView) -> String? {
+    guard let name = claim.json["spec"]?["volumeName"]?.string else { return nil }
+    let holder = view[ObjectKey(.persistentVolume, name: name)]?.json["spec"]?["claimRef"]
+    guard holder?["uid"]?.string != claim.meta.uid else { return nil }
+    return "\(claim.meta.name) is bound to \(name), which belongs to "
+      + (holder?["name"]?.string ?? "nobody")
+  }
+}

@@ -1,0 +1,36 @@
+import Base
+import Objects
+import Testing
+
+@testable import Node
+
+@Suite struct `Orders for local volumes` {
+  private let now = Instant(nanoseconds: 1000)
+
+  @Test func `a new order waits for the one under way, whose answer is dropped`() {
+    var orders = VolumeOrders()
+    orders.take(.make(bytes: 1), for: "v", revision: 1, now: now)
+    #expect(orders.begin(now: now).map(\.order) == [.make(bytes: 1)])
+    orders.take(.delete, for: "v", revision: 2, now: now)
+    #expect(orders.begin(now: now).count == 0)
+    #expect(orders.finish("v", with: .ready(path: "/v"), now: now) == nil)
+    #expect(orders.begin(now: now).map(\.order) == [.delete])
+    #expect(orders.finish("v", with: .deleted, now: now) == 2)
+    orders.take(.delete, for: "v", revision: 2, now: now)
+    #expect(orders.nextDue == nil)
+  }
+
+  @Test func `a failure is tried again later, growth when pods change, nothing withdrawn`() {
+    for (outcome, isAtOnce) in [(VolumeOutcome.failed("no"), false), (.awaitsRestart, true)] {
+      var orders = VolumeOrders()
+      orders.take(.keep(bytes: 1), for: "v", revision: 1, now: now)
+      _ = orders.begin(now: now)
+      _ = orders.finish("v", with: outcome, now: now)
+      #expect(orders.nextDue ?? now > now)
+      orders.podsChanged(now: now)
+      #expect((orders.nextDue == now) == isAtOnce)
+      orders.withdraw("v")
+      #expect(orders.nextDue == nil)
+    }
+  }
+}

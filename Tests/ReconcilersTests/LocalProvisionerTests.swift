@@ -1,0 +1,115 @@
+import JSON
+import Objects
+import Registry
+import Testing
+
+@testable import Reconcilers
+
+@Suite struct `Provisioning of local volumes` {
+  private typealias Scene = StorageScene
+  private let request = ["spec", "resources", "requests", "storage"]
+
+  /// Returns a scene with the claim `data`, which no pod uses any more, and the name of its volume.
+  private func provisioned() -> (Scene, String) {
+    var scene = Scene()
+    scene.create([Scene.claim(), Scene.pod(on: "n1")])
+    scene.delete(.pod, "p")
+    return (scene, scene.claim()?.volumeName ?? "")
+  }
+
+  @Test(arguments: 1...6 as ClosedRange<UInt64>)
+  func `the end is the same with late views and with a stop after every write`(seed: UInt64) {
+    var scene = Scene(seed: seed)
+    scene.world.restartsAfterEachWrite = seed % 2 == 0
+    scene.create([
+      Scene.pod(claims: ["data", "logs"]), Scene.pod("q"), Scene.claim(), Scene.claim("logs"),
+      Scene.podWithOwnClaim("r"), Scene.volume("v"),
+      Scene.claim("own", ["storageClassName": "manual"]),
+    ])
+    scene.edit(.persistentVolumeClaim, "data", request, "2Gi")
+    for (pod, claim, size) in [
+      ("p", "data", 2), ("q", "data", 2), ("p", "logs", 1), ("r", "r-v", 1),
+    ] {
+      let key = StoreKey.desiredVolume(
+        node: scene.place(of: pod) ?? "", name: scene.claim(claim)?.volumeName ?? "")
+      #expect(scene.disks[key] == Int64(size) << 30)
+    }
+    #expect(scene.disks.count == 3 && scene.events("ProvisioningSucceeded") == 3)
+    for claim in ["data", "logs", "own"] { scene.delete(.persistentVolumeClaim, claim) }
+    #expect(scene.disks.count == 3)
+    for pod in ["p", "q", "r"] { scene.delete(.pod, pod) }
+    #expect(scene.disks.isEmpty && scene.world.truth.objects(in: .nodes).isEmpty)
+    #expect(scene.volumes.map(\.phase) == ["Released"])
+  }
+
+  @Test func `data is deleted only under the policy Delete, and only once its claim is gone`() {
+    let (start, name) = provisioned()
+    typealias Act = (inout Scene) -> Void
+    func set(_ path: String..., to value: JSONValue?) -> Act {
+      { $0.edit(.persistentVolume, name, path, value) }
+    }
+    let claim: Act = { $0.delete(.persistentVolumeClaim, "data") }
+    let volume: Act = { $0.delete(.persistentVolume, name) }
+    let retain = set("spec", "persistentVolumeReclaimPolicy", to: "Retain")
+    let rows: [(acts: [Act], phase: String?, disks: Int)] = [
+      ([claim], nil, 0),
+      ([volume], "Bound", 1),
+      ([volume, claim], nil, 0),
+      ([retain, claim], "Released", 1),
+      ([retain, claim, volume], nil, 1),
+      ([retain, claim, set("spec", "persistentVolumeReclaimPolicy", to: "Delete")], nil, 0),
+      ([set("status", "phase", to: "Released")], "Bound", 1),
+      ([set("spec", "claimRef", to: nil)], "Bound", 1),
+      ([volume, set("spec", "claimRef", "uid", to: "another")], "Released", 1),
+      ([volume, set("metadata", "finalizers", to: nil)], nil, 1),
+    ]
+    for (number, row) in rows.enumerated() {
+      var scene = start
+      for act in row.acts { act(&scene) }
+      #expect(scene.volumes.first?.phase == row.phase, "row \(number)")
+      #expect(scene.disks.count == row.disks, "row \(number)")
+      #expect(scene.world.truth.objects(in: .nodes).isEmpty == (row.phase == nil), "row \(number)")
+    }
+  }
+
+  @Test func `a claim shows how far its growth has come`() {
+    var (scene, _) = provisioned()
+    scene.world.edit(Scene.key(.persistentVolumeClaim, "data"), request, "2Gi")
+    let stages: [(excuse: VolumeOutcome?, condition: String?, size: String)] = [
+      (.failed("no room"), "Resizing", "1Gi"), (.awaitsRestart, "FileSystemResizePending", "1Gi"),
+      (nil, nil, "2Gi"),
+    ]
+    for stage in stages {
+      scene.excuse = stage.excuse
+      scene.settle()
+      let status = scene.claim()?.object.json["status"]
+      #expect(status?["conditions"]?.array?.first?["type"]?.string == stage.condition)
+      #expect(status?["capacity"]?["storage"]?.string == stage.size)
+      #expect(scene.volumes.first?.capacity.description == stage.size)
+    }
+    #expect(scene.events("VolumeResizeFailed", "no room") == 1)
+  }
+
+  @Test func `a node that is gone holds up neither a new volume nor a deletion`() {
+    var (scene, _) = provisioned()
+    scene.excuse = .failed("disk trouble")
+    scene.delete(.persistentVolumeClaim, "data")
+    scene.create([Scene.claim("next"), Scene.pod(claims: ["next"], on: "n1")])
+    #expect(scene.events("VolumeFailedDelete") == 1 && scene.events("ProvisioningFailed") == 1)
+    scene.delete(.node, "n1")
+    #expect(scene.volumes.isEmpty && scene.claim("next")?.selectedNode == nil)
+    // It comes back, and finds its orders.
+    scene.excuse = nil
+    scene.settle()
+    #expect(scene.disks.isEmpty && scene.world.truth.objects(in: .nodes).isEmpty)
+  }
+
+  @Test func `a pod whose own claim is refused says so`() {
+    var story = NodeStory()
+    story.put(Scene.podWithOwnClaim("p"))
+    var context = story.context
+    let plan = EphemeralClaims().explain(
+      .badRequest("no"), of: .object(Scene.key(.pod, "p")), in: story.view, context: &context)
+    #expect(plan.steps.first?.event?.message == "ephemeral volume v: create PVC p-v: no")
+  }
+}
