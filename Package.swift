@@ -179,7 +179,7 @@ let table = [
     ["Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport"]),
   Row(
     "apibench", "Programs", .bench,
-    ["Base", "Linux", "JSON", "Crypto", "EventLoop", "Benchmark"]),
+    ["Base", "Linux", "JSON", "EventLoop", "Benchmark"]),
   Row(
     "controlbench", "Programs", .bench,
     [

@@ -6,7 +6,7 @@ import Linux
 /// flags.
 public struct ControlPlanePlan: Sendable {
   /// Hollow nodes.
-  public let nodes: Int
+  public var nodes: Int
   /// Bare pods; 0 leaves them out.
   public let pods: Int
   /// Of the Deployment; 0 leaves it out.
@@ -50,9 +50,10 @@ public struct ControlPlane: Sendable {
   /// Of the store's members, `ADDRESS:PORT` each.
   public let endpoints: [String]
 
-  /// Starts them with data below `folder`, and an API server where arguments of one are given.
+  /// Starts them with data below `folder`. `flags` has further flags by subcommand, and an API
+  /// server runs only if it has some.
   public init(
-    _ plan: ControlPlanePlan, folder: String, members count: Int, apiServer: [String]? = nil
+    _ plan: ControlPlanePlan, folder: String, members count: Int, flags: [String: [String]] = [:]
   ) throws {
     self.plan = plan
     let members = try StoreMembers(count)
@@ -62,12 +63,13 @@ public struct ControlPlane: Sendable {
       ("controller-manager", anyPort), ("scheduler", anyPort),
       ("agent", ["--hollow", String(plan.nodes)]),
     ]
-    if let apiServer { components.insert(("apiserver", apiServer), at: 0) }
+    if flags["apiserver"] != nil { components.insert(("apiserver", []), at: 0) }
     let store = ["--endpoints", endpoints.joined(separator: ",")]
+    let commands = components.map { name, own in
+      ServerGroup.Command(name, plan.keelson, [name] + store + own + flags[name, default: []])
+    }
     servers = try ServerGroup(
-      members.commands(keelson: plan.keelson, folder: folder)
-        + components.map { ServerGroup.Command($0, plan.keelson, [$0] + store + $1) },
-      folder: folder)
+      members.commands(keelson: plan.keelson, folder: folder) + commands, folder: folder)
   }
 
   /// Runs `body` on a loop, which says whether everything was as it should, and ends the processes.

@@ -20,7 +20,7 @@ enum APIBench {
   /// Not on the main actor: what runs on the loop must not inherit it.
   private nonisolated static func run(_ arguments: [String]) throws -> Int32 {
     guard let plan = try BenchPlan(arguments) else { return 0 }
-    let cluster = try APICluster(plan)
+    let cluster = try APICluster("apibench", plan.control, members: plan.members)
     return try cluster.control.measure { loop in
       try await Measurement(plan, cluster, loop: loop).run()
     }

@@ -1,6 +1,4 @@
 import Base
-import Benchmark
-import Synchronization
 
 /// What is created.
 enum BenchObjects {
@@ -45,39 +43,5 @@ enum BenchObjects {
       if bytes[start..<start + word.count].elementsEqual(word) { return start }
     }
     return nil
-  }
-}
-
-/// Something that is waited for, with what was seen on the way.
-final class Milestone: Sendable {
-  private let state = Mutex(State())
-
-  private struct State: Sendable {
-    var isReached = false
-    var count = 0
-    var names: Set<String> = []
-  }
-
-  /// So many of `wanted` are there.
-  func note(_ count: Int, of wanted: Int) {
-    state.withLock { state in
-      state.count = count
-      if count == wanted { state.isReached = true }
-    }
-  }
-
-  /// One more of `wanted`, counted once.
-  func note(_ name: String, of wanted: Int) {
-    state.withLock { state in
-      state.names.insert(name)
-      state.count = state.names.count
-      if state.count == wanted { state.isReached = true }
-    }
-  }
-
-  func wait(_ what: String, _ cluster: APICluster) async throws {
-    try await cluster.control.wait(pause: .milliseconds(2)) {
-      state.withLock { $0.isReached ? nil : "\($0.count) \(what)" }
-    }
   }
 }

@@ -18,7 +18,7 @@ struct Measurement {
 
   /// Whether everything ended as it should.
   func run() async throws -> Bool {
-    try await awaitNodes()
+    try await cluster.awaitNodes(on: loop)
     let client = try cluster.connect(on: loop)
     for name in ["single", "bare", "rolled"] {
       let namespace =
@@ -48,24 +48,6 @@ struct Measurement {
       kubernetes: "\(decimal(recorded, 0)) MiB", isMet: Double(proportional) <= recorded / 3,
       wanted: "\(decimal(recorded / 3, 0)) MiB")
     table.note("the same, resident sets", "\(resident) MiB")
-  }
-
-  /// Every node is Ready, as the API server says.
-  private func awaitNodes() async throws {
-    let wanted = plan.control.nodes
-    try await cluster.control.wait {
-      do {
-        let client = try cluster.connect(on: loop)
-        let answer = try await client.send("GET", "/api/v1/nodes")
-        await client.close()
-        guard answer.status == 200 else { return "the API server answers \(answer.status)" }
-        let nodes = try JSONValue(parsing: answer.body)["items"]?.array ?? []
-        let ready = nodes.count { $0.hasCondition("Ready") }
-        return ready == wanted ? nil : "\(ready) of \(wanted) nodes are ready"
-      } catch let error as BenchError {
-        return error.explanation
-      }
-    }
   }
 
   // MARK: - One client

@@ -7,6 +7,9 @@ import Benchmark
 // built program, and measures how long pods take from being applied to all running. Beside the
 // times stand the recorded ones of Kubernetes 1.33 with raised client limits on a machine of two
 // cores; they were not measured by this program.
+//
+// Then each further kind of workload gets a fresh cluster with an API server. For the same
+// measurements of Kubernetes, run Fixtures/workloads/measure.py.
 
 @main
 enum ControlBench {
@@ -17,6 +20,21 @@ enum ControlBench {
   /// Not on the main actor: what runs on the loop must not inherit it.
   private nonisolated static func run(_ arguments: [String]) throws -> Int32 {
     guard let plan = try BenchPlan(arguments) else { return 0 }
+    var status = try measurePods(plan)
+    for (workload, size) in plan.workloads where size > 0 {
+      var control = plan.control
+      if workload == .daemonSet { control.nodes = size }
+      let cluster = try APICluster("controlbench", control, members: 3)
+      status |= try cluster.control.measure { loop in
+        try await WorkloadMeasurement(cluster, size: size, writers: plan.writers, loop: loop)
+          .run(workload)
+      }
+    }
+    return status
+  }
+
+  private nonisolated static func measurePods(_ plan: BenchPlan) throws -> Int32 {
+    guard plan.control.pods + plan.control.replicas > 0 else { return 0 }
     let control = try ControlPlane(
       plan.control, folder: try plan.control.makeFolder("controlbench"), members: 3)
     return try control.measure { loop in
@@ -29,14 +47,21 @@ enum ControlBench {
 struct BenchPlan: Sendable {
   let control: ControlPlanePlan
   let writers: Int
+  let workloads: [(Workload, size: Int)]
 
   /// Nil where `--help` was all that was asked for.
   init?(_ arguments: [String]) throws {
     var flags = FlagSet(command: "controlbench")
-    flags.declare("writers", .integer, default: "8", help: "clients that apply the bare pods")
+    flags.declare("writers", .integer, default: "8", help: "clients that apply bare pods and Jobs")
+    for workload in Workload.allCases {
+      flags.declare(
+        workload.rawValue, .integer, default: String(workload.size.usual),
+        help: "\(workload.size.meaning); 0: leave it out")
+    }
     ControlPlanePlan.declare(in: &flags, nodes: 20)
     guard let values = try flags.values(arguments) else { return nil }
     writers = try values.count("writers", least: 1)
+    workloads = try Workload.allCases.map { ($0, try values.count($0.rawValue, least: 0)) }
     control = try ControlPlanePlan(values)
   }
 }

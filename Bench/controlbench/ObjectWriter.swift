@@ -101,7 +101,7 @@ enum BenchObjects {
       """)
   }
 
-  private static let container = """
+  static let container = """
     {"name":"main","image":"registry.k8s.io/pause:3.10",
      "resources":{"requests":{"cpu":"10m","memory":"16Mi"}}}
     """

@@ -28,7 +28,7 @@ class API:
         return http.client.HTTPSConnection("127.0.0.1", PORT, context=self.tls)
 
     def call(self, method, path, body=None, tolerated=()):
-        """Returns the answer's JSON, and fails on a refusal whose status is not tolerated."""
+        """Returns the answer's body, and fails on a refusal whose status is not tolerated."""
         kind = "strategic-merge-patch+json" if method == "PATCH" else "json"
         request = (method, path, body and json.dumps(body).encode(),
                    self.headers | {"Content-Type": f"application/{kind}"})
@@ -42,7 +42,7 @@ class API:
             answer = self.send(request)
         text = answer.read()
         assert answer.status < 300 or answer.status in tolerated, f"{method} {path}: {text}"
-        return json.loads(text)
+        return json.loads(text) if answer.getheader("Content-Type") == "application/json" else text
 
     def send(self, request):
         self.local.connection.request(*request)
@@ -83,6 +83,14 @@ class Cluster:
         self.until(lambda: nodes == sum(
             "taints" not in node["spec"] for node in self.api.call("GET", "/api/v1/nodes")["items"]))
         self.until(lambda: self.answers("/apis/metrics.k8s.io/v1beta1"))
+        # The garbage collector is the last controller to be ready. It has read every kind by then.
+        log = Path(folder, "kube-controller-manager.log")
+        self.until(lambda: "Proceeding to collect garbage" in log.read_text())
+
+    def kill(self):
+        for process in reversed(self.processes.values()):
+            process.kill()
+            process.wait()
 
     def write_credentials(self):
         """One key signs and serves everything, and everybody is the administrator."""
@@ -116,11 +124,12 @@ class Cluster:
                    "--tls-cert-file=all.crt", "--tls-private-key-file=all.key",
                    "--client-ca-file=all.crt", "--token-auth-file=tokens.csv",
                    "--authorization-mode=RBAC", "--service-cluster-ip-range=10.96.0.0/16",
+                   # It only times out on the etcd 3.4 of conda-forge.
+                   "--feature-gates=SizeBasedListCostEstimate=false",
                    "--service-account-issuer=https://kubernetes.default.svc",
                    "--service-account-key-file=all.key",
                    "--service-account-signing-key-file=all.key")
-        self.until(lambda: lab.is_listening(f"127.0.0.1:{PORT}")
-                   and self.answers("/api/v1/namespaces/kube-system"))
+        self.until(lambda: lab.is_listening(f"127.0.0.1:{PORT}") and self.answers("/readyz"))
 
     def start(self, program, *flags, name=None):
         with open(f"{self.folder}/{name or program}.log", "w") as log:
@@ -133,4 +142,4 @@ class Cluster:
 
     def until(self, holds):
         logs = Path(self.folder).glob("*.log")
-        lab.until(holds, lambda: "Kubernetes:\n" + lab.run("tail", *logs).stdout, seconds=180)
+        lab.until(holds, lambda: "Kubernetes:\n" + lab.run("tail", "-n3", *logs).stdout, seconds=120)

@@ -61,7 +61,9 @@ def start_nodes(cluster):
         subprocess.Popen(
             [lab.KEELSON, "agent", f"--hollow={transcript.NODES}",
              "--endpoints=https://127.0.0.1:12379", "--cacert=client-ca.crt",
-             "--cert=clients/root.crt", "--key=clients/root.key"],
+             "--cert=clients/root.crt", "--key=clients/root.key", "--port=0",
+             "--tls-cert-file=agents/hollow.crt", "--tls-private-key-file=agents/hollow.key",
+             "--client-ca-file=agent-ca.crt"],
             cwd=f"{cluster.folder}/pki", stdout=log, stderr=log)
     lab.until(lambda: transcript.NODES == sum(
         map(lab.ready, cluster.call("GET", "/api/v1/nodes")["items"])),
@@ -69,7 +71,8 @@ def start_nodes(cluster):
 
 
 def replay_all(paths, kubectl):
-    with lab.Cluster("--runtime=process", "--nodes=0") as cluster:
+    with lab.Cluster("--runtime=process", "--nodes=0",
+                     "--horizontal-pod-autoscaler-sync-period=1s") as cluster:
         def call(method, path, body=None):
             kind = "merge-patch+json" if method == "PATCH" else "json"
             return cluster.call(method, path, body, f"application/{kind}")

@@ -1,0 +1,101 @@
+import Base
+import Crypto
+public import EventLoop
+import JSON
+import Linux
+
+/// A control plane with an API server, through which autoscalers learn what hollow pods use.
+public final class APICluster: Sendable {
+  public let control: ControlPlane
+  /// Where the API server serves HTTPS.
+  private let address: SocketAddress
+  /// An administrator's side of TLS.
+  private let tls: TLSContext
+
+  /// Starts the processes for a run of the benchmark `name`.
+  public init(_ name: String, _ plan: ControlPlanePlan, members: Int) throws {
+    let folder = try plan.makeFolder(name)
+    tls = try Self.makeCertificates(folder, nodes: plan.nodes)
+    let port = try ServerGroup.freePorts(1)[0]
+    address = SocketAddress(.loopbackV4, port: port)
+    func files(_ names: KeyValuePairs<String, String>) -> [String] {
+      names.map { "--\($0)=\(folder)/\($1)" }
+    }
+    let apiServer = files([
+      "tls-cert-file": "server.crt", "tls-private-key-file": "server.key",
+      "client-ca-file": "ca.crt", "kubelet-certificate-authority": "ca.crt",
+      "kubelet-client-certificate": "agents-client.crt", "kubelet-client-key": "agents-client.key",
+    ])
+    let agent = files([
+      "tls-cert-file": "agents.crt", "tls-private-key-file": "agents.key",
+      "client-ca-file": "ca.crt",
+    ])
+    let client = files(["api-cacert": "ca.crt", "api-cert": "admin.crt", "api-key": "admin.key"])
+    control = try ControlPlane(
+      plan, folder: folder, members: members,
+      flags: [
+        "apiserver": apiServer + ["--bind-address=127.0.0.1", "--secure-port=\(port)"],
+        "agent": agent + ["--port=0"],
+        "controller-manager": client + ["--master=127.0.0.1:\(port)"],
+      ])
+  }
+
+  private static func makeCertificates(_ folder: String, nodes: Int) throws -> TLSContext {
+    let now = Machine.wallTime()
+    let day = Duration.seconds(86_400)
+    let authority = try CertificateAuthority.make(
+      commonName: "benchmark", now: now, validity: day)
+    try Files.replace(folder + "/ca.crt", with: authority.certificate.pem())
+    let profiles = [
+      "server": CertificateProfile(
+        commonName: "apiserver", usage: .server, addresses: ["127.0.0.1"], now: now,
+        validity: day),
+      "agents": CertificateProfile(
+        commonName: "hollow", usage: .server, hostNames: (1...nodes).map { "hollow-\($0)" },
+        now: now, validity: day),
+      "agents-client": CertificateProfile(
+        commonName: "kube-apiserver-kubelet-client", usage: .client, now: now, validity: day),
+      "admin": CertificateProfile(
+        commonName: "admin", organizations: ["system:masters"], usage: .client, now: now,
+        validity: day),
+    ]
+    for (name, profile) in profiles.sorted(by: { $0.key < $1.key }) {
+      let issued = try authority.issue(profile)
+      try Files.replace("\(folder)/\(name).key", with: issued.key.pem())
+      try Files.replace("\(folder)/\(name).crt", with: issued.certificate.pem())
+    }
+    let administrator = TLSCredentials(
+      certificateFile: folder + "/admin.crt", privateKeyFile: folder + "/admin.key")
+    return try TLSContext(
+      .client(administrator, trustedFile: folder + "/ca.crt", protocols: ["http/1.1"]))
+  }
+
+  public func connect(on loop: EventLoop) throws -> APIConnection {
+    try APIConnection(to: address, tls: tls, loop: loop)
+  }
+
+  /// Waits until every node is Ready, as the API server says.
+  public func awaitNodes(on loop: EventLoop) async throws {
+    let wanted = control.plan.nodes
+    try await control.wait {
+      do {
+        let client = try connect(on: loop)
+        let answer = try await client.send("GET", "/api/v1/nodes")
+        await client.close()
+        guard answer.status == 200 else { return "the API server answers \(answer.status)" }
+        let nodes = try JSONValue(parsing: answer.body)["items"]?.array ?? []
+        let ready = nodes.count { $0.hasCondition("Ready") }
+        return ready == wanted ? nil : "\(ready) of \(wanted) nodes are ready"
+      } catch let error as BenchError {
+        return error.explanation
+      }
+    }
+  }
+
+  public func serverCPU() throws -> Duration {
+    guard let server = control.servers.processes.first(where: { $0.name == "apiserver" }) else {
+      return .zero
+    }
+    return try ProcessUsage.exactCPU(of: server.process.pid)
+  }
+}
