@@ -104,6 +104,18 @@ import Testing
     #expect(scene.disks.isEmpty && scene.world.truth.objects(in: .nodes).isEmpty)
   }
 
+  @Test func `a volume is made elsewhere if its node falls silent before it is ready`() throws {
+    var scene = Scene()
+    scene.excuse = .failed("not now")
+    scene.create([Scene.claim(), Scene.pod()])
+    let first = try #require(scene.claim()?.selectedNode)
+    scene.edit(.node, first, ["spec", "taints"], [["key": "lost", "effect": "NoSchedule"]])
+    scene.edit(.node, first, ["status", "conditions"], [["type": "Ready", "status": "Unknown"]])
+    scene.excuse = nil
+    scene.settle()
+    #expect(scene.place() == (first == "n1" ? "n2" : "n1") && scene.disks.count == 1)
+  }
+
   @Test func `a pod whose own claim is refused says so`() {
     var story = NodeStory()
     story.put(Scene.podWithOwnClaim("p"))

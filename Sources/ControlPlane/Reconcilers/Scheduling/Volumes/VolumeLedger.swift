@@ -83,7 +83,7 @@ struct VolumeLedger {
   mutating func settle(_ filter: VolumeFilter, on node: NodeState) -> [Step] {
     claimsInUse.formUnion(filter.needs.map(\.claim.key))
     return (filter.choices(on: node) ?? []).map { claim, volume in
-      let guards: [Guard] = [.unchanged(claim.object), .exists(node.object)]
+      let guards: [Guard] = [.unchanged(claim.object), .unchanged(node.object)]
       if let volume, let reservation = volume.reservation(for: claim) {
         chosen[claim.key] = .binding(volume)
         free.removeAll { $0.name == volume.name }

@@ -5,7 +5,7 @@ public import Registry
 /// records how far its life has come:
 ///
 ///     a claim has its node --> make --> ready: the PersistentVolume appears --> keep
-///     make --> the claim is gone or has changed its mind --> delete
+///     make --> the claim or the node is gone --> delete
 ///     keep --> released under the policy Delete --> delete --> deleted: no volume, no order
 ///     keep --> the PersistentVolume is removed otherwise --> no order, and the data stays
 public struct LocalProvisioner: Reconciler {
@@ -28,13 +28,14 @@ public struct LocalProvisioner: Reconciler {
 
   public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
     var concerned = [old, new].compactMap(\.self)
+    if new == nil, case .heartbeat(let node)? = old?.key { concerned += view.entries(ofNode: node) }
     if let key = concerned.first?.objectKey {
       switch key.kind {
       case .persistentVolumeClaim:
         concerned += concerned.compactMap { VolumeClaim($0).flatMap { view[$0.volumeKey] } }
         concerned += view.members(of: .volumes(naming: key))
       case .storageClass: concerned += view.members(of: .unboundClaims)
-      case .node where new == nil: concerned += view.entries(ofNode: key.name)
+      case .node where new?.node?.isReady != true: concerned += view.entries(ofNode: key.name)
       // Events expire, and a failure that lasts must still be told.
       case .event where new == nil: concerned = old?.subject(in: view).map { [$0] } ?? []
       case _: break

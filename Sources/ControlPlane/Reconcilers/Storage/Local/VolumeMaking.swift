@@ -10,10 +10,10 @@ struct VolumeMaking {
 
   var plan: Plan {
     switch errand.order {
-    case .delete: errand.outcome == .deleted ? write(errand.withdrawal) : .nothing
     case .keep: write(errand.withdrawal)
+    case .delete where errand.outcome == .deleted: write(errand.withdrawal)
     case .make: request.map(pursue) ?? abandon()
-    case nil: request.map(pursue) ?? .nothing
+    case .delete, nil: request.map(pursue) ?? .nothing
     }
   }
 
@@ -31,7 +31,8 @@ struct VolumeMaking {
 
   private func pursue(_ request: VolumeRequest) -> Plan {
     let claim = request.claim
-    guard let node = view[place.nodeKey] else { return reschedule(request) }
+    guard let node = view[place.nodeKey] else { return reschedule(request, because: "not found") }
+    if errand.order == .delete { return .nothing }
     let bytes = request.capacity.value
     guard errand.order == .make(bytes: bytes) else {
       let note = EventNote(
@@ -39,6 +40,9 @@ struct VolumeMaking {
         message: "External provisioner is provisioning volume for claim "
           + "\"\(claim.key.namespace)/\(claim.key.name)\"")
       return write([errand.give(.make(bytes: bytes))], event: note)
+    }
+    if node.node?.isReady != true, view[.heartbeat(place.node)] == nil {
+      return reschedule(request, because: "does not answer")
     }
     switch errand.outcome {
     case .ready(let path, let reason):
@@ -60,14 +64,17 @@ struct VolumeMaking {
       message: "Successfully provisioned volume \(place.name)\(caveat ?? "")")
   }
 
-  /// Without the annotation the scheduler chooses again.
-  private func reschedule(_ request: VolumeRequest) -> Plan {
+  /// Without the annotation the scheduler chooses again. If it insists on a silent node, the claim
+  /// waits behind the order to delete, so the two do not go round in circles.
+  private func reschedule(_ request: VolumeRequest, because state: String) -> Plan {
     var json = request.claim.object.json
     json.annotate(VolumeClaim.selectedNodeAnnotation, nil)
+    var intents: [Intent] = [.update(from: request.claim.object, to: json)]
+    if case .make = errand.order { intents.append(errand.give(.delete)) }
     return Plan([
       Step(
-        [.update(from: request.claim.object, to: json)], guards: [.absent(.object(place.nodeKey))],
-        event: request.failure("node \"\(place.node)\" not found"))
+        intents, guards: [.asSeen(place.nodeKey, in: view), .absent(.object(place.volumeKey))],
+        event: request.failure("node \"\(place.node)\" \(state)"))
     ])
   }
 
