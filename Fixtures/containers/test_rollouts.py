@@ -129,6 +129,27 @@ if lab.WHOLE:
             self.rolled_out("undone")
             self.assertEqual(self.wait_ready("undone", 2), pods)
 
+        def test_a_secret_of_variables_waits_for_its_quota_under_server_side_apply(self):
+            def apply(colour, replicas):
+                pod = lab.pod("hidden", "echo $colour" + STAY,
+                              main={"envFrom": [{"secretRef": {"name": "hidden"}}]})
+                wishes = {"rollout-on-change": "true", "canary-seconds": "1"}
+                secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "hidden"},
+                          "stringData": {"colour": colour}}
+                for each in secret, workload("Deployment", "hidden", replicas, pod, wishes):
+                    self.kubectl("apply", "--server-side", "-f", "-", input=json.dumps(each))
+            apply("red", 1)
+            self.wait_colours("hidden", "red")
+            self.kubectl("create", "quota", "few", "--hard=secrets=2")
+            self.wait_for(lambda: self.get("few", "resourcequotas")["status"].get("used"),
+                          {"secrets": "2"})
+            apply("blue", 2)
+            self.wait_colours("hidden", "red", "red")
+            lab.until(lambda: "exceeded quota" in json.dumps(self.get("hidden", "deployments")),
+                      "the refusal in the status")
+            self.delete("few", "resourcequotas")
+            self.wait_colours("hidden", "blue", "blue")
+
         def test_twenty_pods_reload_even_if_their_agent_was_away(self):
             pod = lab.pod("many", RELOADER, main={"volumeMounts": [MOUNT]}, volumes=volumes("many"),
                           metadata={"annotations": {"keelson.dev/signal-on-change": "main=HUP"}})

@@ -92,6 +92,10 @@ private struct Painters {
     #expect(app.world.truth.objects(.replicaSet).count == 1)
     app.set(colour: "blue")
     #expect(app.pods() == [red: 3, "v1 blue AAAA": 1])
+    for count in [1, 8, 3] {
+      app.world.edit(Painters.web, ["spec", "replicas"], .number(Int64(count)))
+      #expect(app.pods() == [red: count, "v1 blue AAAA": 1])
+    }
     #expect(app.pods(after: 9) == [red: 3, "v1 blue AAAA": 1])
     #expect(app.pods(after: 1) == ["v1 blue AAAA": 3])
     app.world.edit(Painters.web, ["spec", "template"], first)

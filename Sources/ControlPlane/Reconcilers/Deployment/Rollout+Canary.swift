@@ -28,6 +28,9 @@ extension Rollout {
     }
   }
 
+  /// The old pods that stay beside a canary: all, unless there is no surge to give it a place.
+  var besideCanary: Int64 { min(spec.replicas, spec.podsMax - 1) }
+
   /// The size up to which the newest set may grow for now.
   var growthMax: Int64 { canary == nil ? spec.replicas : 1 }
 }

@@ -25,13 +25,14 @@ extension Rollout {
 
   /// Returns the next write that copies and pins need; nil once the template may be rolled out.
   func configuration(_ random: inout PRNG) -> Step? {
+    // First, since a quota may leave no room for a new copy.
+    if let copy = unusedCopy {
+      return Step([.delete(copy.object, DeleteOptions())], guards: [.unchanged(deployment)])
+    }
     for source in sources {
       if let step = change(of: source, &random) { return step }
     }
     return repinning()
-      ?? unusedCopy.map {
-        Step([.delete($0.object, DeleteOptions())], guards: [.unchanged(deployment)])
-      }
   }
 
   /// A source that is gone is no change: pods go on with its last copy.

@@ -23,7 +23,11 @@ extension Rollout {
     if let newest, isSaturated(sets[newest]) {
       return oldSets.filter(\.isActive).compactMap { scaling($0, to: 0) }
     }
-    return spec.isRolling ? proportional(active) : []
+    if let newSet, newSet.replicas == 1, canary != nil {
+      return proportional(active.filter { $0 != newest }, to: besideCanary)
+        + [scaling(newSet, to: 1)].compactMap(\.self)
+    }
+    return spec.isRolling ? proportional(active, to: spec.replicas > 0 ? spec.podsMax : 0) : []
   }
 
   /// Up only as far as there is room.
@@ -42,9 +46,9 @@ extension Rollout {
       && set.status.available == spec.replicas
   }
 
-  private func proportional(_ active: [Int]) -> [Step] {
+  private func proportional(_ active: [Int], to goal: Int64) -> [Step] {
     let total = active.reduce(0) { $0 + sets[$1].replicas }
-    let toAdd = (spec.replicas > 0 ? spec.podsMax : 0) - total
+    let toAdd = goal - total
     // The largest first; of equal ones, when growing the newest, when shrinking the oldest.
     let order = active.sorted { left, right in
       if sets[left].replicas != sets[right].replicas {
@@ -114,10 +118,10 @@ extension Rollout {
     var old = oldSets.filter { $0.isActive }
     guard !old.isEmpty else { return [] }
     let total = sets.reduce(0) { $0 + $1.replicas }
-    // A canary replaces no pod but an earlier canary, unless there is no surge to give it a place.
+    // A canary stands in for no pod, and earlier canaries are the first to go.
     let isTrial = canary != nil
     if isTrial { old.sort { $0.revision > $1.revision } }
-    let availableMin = isTrial ? min(spec.replicas, spec.podsMax - 1) : spec.availableMin
+    let availableMin = isTrial ? besideCanary : spec.availableMin
     let newKept = isTrial ? 0 : holding(new).kept(at: min(new.replicas, spec.replicas))
     let newUnavailable = new.replicas - min(newKept, new.replicas)
     let mostTaken = total - availableMin - newUnavailable

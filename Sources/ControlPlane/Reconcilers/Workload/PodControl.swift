@@ -17,7 +17,7 @@ struct PodControl {
   /// Tells whether new pods are of any use: not if the owner or its namespace is being deleted.
   /// A namespace that is not in the view may come yet.
   func takesPods(in view: ClusterView) -> Bool {
-    let namespace = view[ObjectKey(.namespace, name: owner.meta.namespace)]
+    let namespace = owner.objectKey.flatMap { view[ObjectKey(.namespace, name: $0.namespace)] }
     return !owner.meta.isBeingDeleted && namespace?.meta.isBeingDeleted != true
   }
 
