@@ -28,7 +28,7 @@ struct PodDrain {
 
   var asksProxies: Bool { view.objects(.node).count <= Self.acknowledgingNodesMax }
 
-  /// Tells whether the records of all its Services know of the deletion.
+  /// Tells whether the records of all its Services know that it ends.
   ///
   /// A ready pod must be listed as terminating. If it is not listed at all, the record that brings
   /// it in may still be on its way.

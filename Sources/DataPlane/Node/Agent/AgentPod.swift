@@ -132,7 +132,10 @@ struct AgentPod: Sendable {
   private mutating func startGrace(now: Instant) {
     var drainSeconds = 0
     switch desire {
-    case .run where disruption == nil: return endsSince = nil
+    case .run where disruption == nil:
+      endsSince = nil
+      return
+    // It was deleted before the node gave it up, so the control plane says how long it drains.
     case .stop(let pod) where disruption?.drains != false && orders?.failure?.disruption == nil:
       drainSeconds = min(pod.drainSeconds, pod.gracePeriodSeconds)
     case .run(let pod), .stop(let pod):

@@ -26,6 +26,8 @@ extension AgentCore {
 
   mutating func measured(_ stocks: [PressureSignal: Stock], _ turn: inout Turn) {
     gauge(stocks, &turn)
+    // Before `start` the agent knows no pods, and a survey would only earn a pause.
+    guard firstContact != nil else { return }
     for shortage in gauge.shortages where !isBeingRelieved(shortage, now: turn.now) {
       let signal = shortage.signal
       if surveys[signal] == .underWay { continue }

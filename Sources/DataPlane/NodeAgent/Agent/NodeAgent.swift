@@ -107,6 +107,7 @@ public final class NodeAgent {
     host.take(.start(AgentCore.Inheritance(lease: savedLease(), pods: pods)))
     reports = loop.scheduleRepeating(every: Self.nodeReportInterval) { [weak self] in
       self?.supplier.images.collectGarbage()
+      self?.runtime?.restoreReserve()
       self?.reportNode()
     }
   }

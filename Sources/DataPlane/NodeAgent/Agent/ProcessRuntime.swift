@@ -58,6 +58,11 @@ final class ProcessRuntime {
     watch = nil
   }
 
+  /// Takes back the room that a full disk was given, so that the next eviction can be ordered too.
+  func restoreReserve() {
+    if configuration.runtime == .containers { reserve.hold() }
+  }
+
   // MARK: - What is there
 
   /// What an earlier agent left; to be called once, before any command.
@@ -194,7 +199,7 @@ final class ProcessRuntime {
       // The desired copy goes first: a crash midway leaves a folder that is no pod.
       try Files.removeTree(place.folder.path + "/desired")
       try Mounts.removeTree(place.folder.path)
-      if configuration.runtime == .containers { reserve.hold() }
+      restoreReserve()
     } catch {
       logger.error("cannot remove a pod's folder", ["pod": uid, "error": error])
     }
