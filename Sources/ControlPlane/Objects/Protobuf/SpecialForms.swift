@@ -159,7 +159,9 @@ enum SpecialForms {
         return nil
       }
       buffer.write(varint: UInt64(bitPattern: nanoseconds), field: 1)
-    case .any, .anyObject: buffer.write(bytes: Bytes(value.text()), field: 1)
+    case .any, .anyObject:
+      // Clients compare these bytes with Go's own, as `kubectl rollout undo` does.
+      buffer.write(bytes: Bytes(value.goEscapedText), field: 1)
     case .schemaOrSchemas, .schemaOrBoolean, .schemaOrStrings:
       return try encodeUnion(value, form, inside: encoding)
     case .fields: preconditionFailure("a message of fields has no special form")
