@@ -60,7 +60,9 @@ extension SetController {
       let (revisions, pods) = custody(by: owner, in: view)
     else { return .nothing }
     let note = warning(of: rejection, for: owner)
-    var steps = note.isNews(in: view) ? [Step([], event: note)] : []
+    // A daemon has another name at each attempt, so the words of its refusal differ too.
+    let isNews = note.isNews(in: view, inAnyWords: kind == .daemonSet)
+    var steps = isNews ? [Step([], event: note)] : []
     let history = RevisionHistory(of: owner, revisions: revisions.owned)
     if let set = RevisedSet(owner, history: history, pods: pods.owned, now: context.now) {
       steps += report(decide(for: set, in: view, context: &context).status, of: owner)

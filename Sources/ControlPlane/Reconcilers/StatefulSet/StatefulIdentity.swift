@@ -41,7 +41,7 @@ struct StatefulIdentity {
     return pod
   }
 
-  /// Returns the write that restores the labels on a pod that was adopted or edited, if it lacks any.
+  /// Restores the labels on a pod that was adopted or edited. Returns nil if it has them all.
   func relabel(_ pod: StoredObject) -> Step? {
     let lacking = labels.filter { pod.meta.labels[$0.key] != $0.value }
     guard !lacking.isEmpty else { return nil }

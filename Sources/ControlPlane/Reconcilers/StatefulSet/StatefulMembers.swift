@@ -75,7 +75,7 @@ extension SetPod {
   fileprivate var wasNeverReady: Bool {
     guard let facts = object.pod, !facts.isReady else { return false }
     guard let changed = facts.readySince else { return true }
-    let start = object.json["status"]?["startTime"]?.string.flatMap(WallTime.init(rfc3339:))
+    let start = object.json["status"]?.time("startTime")
     return start.map { changed <= $0 } ?? (facts.phase == .pending)
   }
 }
