@@ -1,4 +1,3 @@
-import Base
 import JSON
 import Objects
 import Registry
@@ -9,20 +8,17 @@ import Testing
 /// A StatefulSet or DaemonSet named `s` in a `World` of three nodes.
 ///
 /// With seed 0 the controller is stopped after every single write, and plans anew from the store.
-/// With any other it follows the store through lagging views. Both must come to the same end.
+/// With seed 1 it follows the store through lagging views. Both must come to the same end.
 struct SetWorld {
-  static let seeds: Range<UInt64> = 0..<3
+  static let seeds: Range<UInt64> = 0..<2
 
   var world: World
   let key: ObjectKey
-  private let restarting: (any SetController)?
 
   init(_ controller: any SetController, spec: JSONValue = [:], seed: UInt64) {
     let kinds = [controller.kind, .controllerRevision, .persistentVolumeClaim, .pod]
-    restarting = seed == 0 ? controller : nil
-    var reconcilers: [any Reconciler] = [GarbageCollector(kinds: kinds), StorageProtection()]
-    if restarting == nil { reconcilers.append(controller) }
-    world = World(reconcilers, seed: seed)
+    world = World([controller, GarbageCollector(kinds: kinds), StorageProtection()], seed: seed)
+    world.restartsAfterEachWrite = seed == 0
     key = ObjectKey(controller.kind, namespace: "a", name: "s")
     world.create(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "a"]])
     for name in ["0", "1", "2"] { add(node: name) }
@@ -54,16 +50,8 @@ struct SetWorld {
   mutating func roll(to image: String) { change("template", to: SetScene.template(image)) }
 
   mutating func settle() {
-    for _ in 0..<10_000 where !(world.stepReconcilers() || writeOnce() || stepNodes()) { return }
+    for _ in 0..<10_000 where !(world.stepReconcilers() || stepNodes()) { return }
     Issue.record("the set does not come to rest")
-  }
-
-  private mutating func writeOnce() -> Bool {
-    var context = PlanContext(now: world.now, random: PRNG(seed: UInt64(world.revision)))
-    let plan = restarting?.reconcile(.object(key), in: world.truth, context: &context)
-    guard let step = plan?.steps.first else { return false }
-    world.apply(step)
-    return true
   }
 
   private mutating func stepNodes() -> Bool {

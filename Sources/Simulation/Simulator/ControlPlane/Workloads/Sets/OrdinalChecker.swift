@@ -14,12 +14,16 @@ struct OrdinalChecker: HistoryChecker {
   var down: Set<Int64> = []
 
   mutating func check(_ moment: RevisionMoment) -> String? {
-    guard let spec = moment.view[StatefulSetStory.key]?.json["spec"],
-      let change = moment.changes.first(where: { $0.kind == .pod }),
-      let pod = change.new ?? change.old
-    else { return nil }
+    guard let spec = moment.view[StatefulSetStory.key]?.json["spec"] else { return nil }
     let start = spec["ordinals"]?["start"]?.int64 ?? 0
     let wanted = start..<start + (spec["replicas"]?.int64 ?? 0)
+    for change in moment.changes where change.kind == .persistentVolumeClaim && change.isDeletion {
+      guard let claim = change.old, wanted.contains(Self.ordinal(of: claim)) else { continue }
+      return "the claim \(claim.meta.name) is deleted although its ordinal is wanted"
+    }
+    guard let change = moment.changes.first(where: { $0.kind == .pod }),
+      let pod = change.new ?? change.old
+    else { return nil }
     let (name, ordinal) = (pod.meta.name, Self.ordinal(of: pod))
     let pods = moment.view.objects(.pod)
     if change.new?.isServing == true { down.remove(ordinal) }
@@ -46,7 +50,7 @@ struct OrdinalChecker: HistoryChecker {
     return down.count > downMax ? "the update has taken \(down.sorted()) down at once" : nil
   }
 
-  private static func ordinal(of pod: StoredObject) -> Int64 {
-    pod.meta.name.split(separator: "-").last.flatMap { Int64($0) } ?? -1
+  private static func ordinal(of object: StoredObject) -> Int64 {
+    object.meta.name.split(separator: "-").last.flatMap { Int64($0) } ?? -1
   }
 }
