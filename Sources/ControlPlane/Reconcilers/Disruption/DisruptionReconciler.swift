@@ -19,7 +19,7 @@ public struct DisruptionReconciler: Reconciler {
   // MARK: - What matters
 
   public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
-    guard let object = new ?? old, let key = object.objectKey else { return [] }
+    guard let key = (new ?? old)?.objectKey else { return [] }
     if key.kind == .podDisruptionBudget { return [.object(key)] }
     guard !view.objects(.podDisruptionBudget, in: key.namespace).isEmpty else { return [] }
     let isSame = old?.meta.uid == new?.meta.uid && old?.meta.controller == new?.meta.controller
@@ -32,7 +32,7 @@ public struct DisruptionReconciler: Reconciler {
     } else if BudgetDemand.scalableKinds.contains(key.kind),
       !isSame || old?.json["spec"]?["replicas"] != new?.json["spec"]?["replicas"]
     {
-      let dependents = view.dependents(of: object.meta.uid)
+      let dependents = [old, new].compactMap { $0 }.flatMap { view.dependents(of: $0.meta.uid) }
       pods = (dependents + dependents.flatMap { view.dependents(of: $0.meta.uid) })
         .filter { $0.objectKey?.kind == .pod }
     }
