@@ -93,8 +93,8 @@ class Claims(Case):
         lab.until(lambda: any(event["reason"].startswith("FileSystemResize")
                               for event in self.events("data")), "growth, or the wish for a restart")
         self.stop("data")
-        self.assertEqual(self.start("data", "fallocate -l 900M more && cat note"), ["precious"])
         self.wait_capacity("data", "2Gi")
+        self.assertEqual(self.start("data", "fallocate -l 900M more && cat note"), ["precious"])
 
         self.delete("data", CLAIMS)
         self.assertEqual(self.kubectl("exec", "data", "--", "cat", "/v/note").stdout, "precious\n")

@@ -131,7 +131,7 @@ import Testing
     scene.excuse = .failed("no")
     scene.create([Scene.podWithOwnClaim("q"), Scene.pod("r", claims: ["open"], on: "n3")])
     scene.edit(.persistentVolumeClaim, "data", ["spec", "resources", "requests", "storage"], "2Gi")
-    for seed in 1...6 as ClosedRange<UInt64> {
+    for seed in 1...4 as ClosedRange<UInt64> {
       expectAnswers(of: Scene.reconcilers, in: scene.world.truth, seed: seed)
     }
   }

@@ -145,7 +145,7 @@ struct LocalVolume {
     if try read(sizeFile) == "\(bytes)" { return true }
     if try !image.growMounted() {
       // Links outlast a reboot, but no pod runs before it has been lent the volume again.
-      if wasMounted, try isLinked() { return false }
+      if wasMounted, try isInUse() { return false }
       try image.unmount()
       let growth = Result { () throws(HostFailure) in try image.growUnmounted(to: bytes) }
       try image.mount()
@@ -155,8 +155,11 @@ struct LocalVolume {
     return true
   }
 
-  private func isLinked() throws(HostFailure) -> Bool {
-    try node.pods().contains { VolumeFolders($0).hostPaths.contains(data) }
+  /// A pod that has ended does not count, since its successor may come before it is cleared away.
+  private func isInUse() throws(HostFailure) -> Bool {
+    try node.pods().filter { VolumeFolders($0).hostPaths.contains(data) }.contains { pod in
+      do { return try pod.orders()?.isReleased != true } catch { return true }
+    }
   }
 
   // MARK: - Files
