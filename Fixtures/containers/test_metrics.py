@@ -32,7 +32,7 @@ class Top(lab.Case):
     def top(self, *arguments, holds):
         """Repeats `kubectl top` until its rows, as lists of words, are as wanted."""
         def attempt():
-            self.last = self.kubectl("top", "--no-headers", *arguments, check=False)
+            self.last = self.kubectl("top", *arguments, "--no-headers", check=False)
             rows = [line.split() for line in self.last.stdout.splitlines()]
             return rows and holds(rows)
         lab.until(attempt, lambda: f"other figures than {self.last}")

@@ -7,10 +7,12 @@ struct ScaleTarget {
   let object: StoredObject
   let replicas: Int64
   let selector: LabelSelector
+  private let namespace: String
 
   static let kinds: [Kind] = [.deployment, .replicaSet, .replicationController, .statefulSet]
 
   init(of autoscaler: StoredObject, in view: ClusterView) throws(AutoscalerFailure) {
+    namespace = autoscaler.objectKey?.namespace ?? "default"
     let reference = autoscaler.json["spec"]?["scaleTargetRef"]
     let (kindName, name) = (reference?["kind"]?.string ?? "", reference?["name"]?.string ?? "")
     let group = (reference?["apiVersion"]?.string ?? "").split(separator: "/").dropLast().joined()
@@ -18,7 +20,7 @@ struct ScaleTarget {
       throw AutoscalerFailure(
         "FailedGetScale", "no matches for kind \"\(kindName)\" in group \"\(group)\"")
     }
-    guard let object = view[ObjectKey(kind, namespace: autoscaler.meta.namespace, name: name)]
+    guard let object = view[ObjectKey(kind, namespace: namespace, name: name)]
     else {
       let resource = kind.plural + (group.isEmpty ? "" : ".\(group)")
       throw AutoscalerFailure("FailedGetScale", "\(resource) \"\(name)\" not found")
@@ -32,11 +34,11 @@ struct ScaleTarget {
   }
 
   var question: UsageQuestion {
-    UsageQuestion(namespace: object.meta.namespace, selector: selector)
+    UsageQuestion(namespace: namespace, selector: selector)
   }
 
   func pods(in view: ClusterView) -> [StoredObject] {
-    view.objects(.pod, in: object.meta.namespace).filter { selector.matches($0.meta.labels) }
+    view.objects(.pod, in: namespace).filter { selector.matches($0.meta.labels) }
   }
 
   /// Returns the autoscalers that go by one of these pods. More than one would fight each other.
@@ -46,7 +48,7 @@ struct ScaleTarget {
     let owners = pods.compactMap(\.meta.controller)
     let theirOwners = owners.compactMap { view.object(uid: $0.uid)?.meta.controller }
     let names = Set((owners + theirOwners).map(\.name) + [object.meta.name])
-    return view.objects(.horizontalPodAutoscaler, in: object.meta.namespace).filter { other in
+    return view.objects(.horizontalPodAutoscaler, in: namespace).filter { other in
       guard let name = other.json["spec"]?["scaleTargetRef"]?["name"]?.string,
         names.contains(name), !other.meta.isBeingDeleted,
         case .success(let target) = Result(catching: { try ScaleTarget(of: other, in: view) })
