@@ -3,7 +3,7 @@ import NetworkRecords
 import Objects
 import Registry
 
-/// Tells whether a pod that is to end must wait for the proxies, and how far it has left its Services.
+/// Tells whether an ending pod must wait for the proxies, and how far it has left its Services.
 struct PodDrain {
   let pod: StoredObject
   let view: ClusterView

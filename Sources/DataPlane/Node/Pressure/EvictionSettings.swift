@@ -1,6 +1,6 @@
 import Objects
 
-/// Says when a node counts as short of something. The members are the kubelet's `--eviction-` flags.
+/// Says when a node runs short. The members are the kubelet's `--eviction-` flags.
 public struct EvictionSettings: Hashable, Sendable {
   /// Below these amounts pods are evicted at once.
   public var hard: [PressureSignal: Threshold] = [:]
