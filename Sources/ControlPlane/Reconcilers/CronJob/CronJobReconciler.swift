@@ -33,7 +33,7 @@ public struct CronJobReconciler: WorkloadController {
     let removals = history.removals()
     guard removals.isEmpty else { return Plan(removals, order: .independent) }
     var plan = Self.schedule(cronJob, history, in: view, context: context)
-    plan.steps += history.warnings.flatMap { Self.telling($0, in: view) }
+    plan.steps = Plan.telling(history.warnings, in: view).steps + plan.steps
     return plan
   }
 
@@ -41,10 +41,8 @@ public struct CronJobReconciler: WorkloadController {
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
     guard let cronJob = owner(at: key, in: view) else { return .nothing }
-    let warning = EventNote(
-      regarding: cronJob, type: .warning, reason: "FailedCreate",
-      message: "Error creating job: \(rejection.message)")
-    return Plan(Self.telling(warning, in: view))
+    let message = "Error creating job: \(rejection.message)"
+    return .telling([.warning(cronJob, "FailedCreate", message)], in: view)
   }
 
   private static func schedule(
@@ -57,9 +55,7 @@ public struct CronJobReconciler: WorkloadController {
         start(timetable, history, in: view, context: context),
         lookAgain: timetable.next.map(context.wait(until:)))
     } catch {
-      let warning = EventNote(
-        regarding: cronJob, type: .warning, reason: error.reason, message: error.message)
-      return Plan(telling(warning, in: view))
+      return .telling([.warning(cronJob, error.reason, error.message)], in: view)
     }
   }
 
@@ -84,8 +80,8 @@ public struct CronJobReconciler: WorkloadController {
       #endif
       let message =
         "Not starting job because prior execution is running and concurrency policy is Forbid"
-      return telling(
-        EventNote(regarding: cronJob, reason: "JobAlreadyActive", message: message), in: view)
+      let note = EventNote(regarding: cronJob, reason: "JobAlreadyActive", message: message)
+      return Plan.telling([note], in: view).steps
     case "Replace": steps = history.active.filter { !$0.meta.isBeingDeleted }.map(history.delete)
     default: break
     }
@@ -119,10 +115,5 @@ public struct CronJobReconciler: WorkloadController {
     }
     job["spec"] = template?["spec"]
     return job
-  }
-
-  /// Tells of a lasting state, unless an Event does so already.
-  private static func telling(_ note: EventNote, in view: ClusterView) -> [Step] {
-    note.isNews(in: view) ? [Step([], event: note)] : []
   }
 }
