@@ -14,6 +14,9 @@ public enum WorkloadSimulation {
       DaemonSetStory.self,
       StatefulSetStory.self,
       StorageStory.self,
+      JobStory.self,
+      JobExpiryStory.self,
+      CronJobStory.self,
       CertificateStory.self,
       DisruptionStory.self,
     ]

@@ -1,0 +1,120 @@
+import JSON
+import Objects
+import Registry
+
+/// No pod is made beyond a Job's parallelism, for an index that another pod holds or has completed,
+/// or for a Job that is suspended or over.
+struct JobParallelismChecker: HistoryChecker {
+  static let name = "job parallelism"
+
+  func check(_ moment: RevisionMoment) -> String? {
+    guard let pod = moment.changes.first(where: { $0.kind == .pod })?.created else { return nil }
+    guard let job = moment.view.job(of: pod), let spec = job.json["spec"], spec["suspend"] != true,
+      job.jobCondition("FailureTarget") == nil, job.jobCondition("SuccessCriteriaMet") == nil
+    else { return "\(pod.meta.name) is made for a Job that wants no pods" }
+    let awaitsTermination = spec["podReplacementPolicy"] == "Failed"
+    let holders = moment.view.dependents(of: job.meta.uid).filter {
+      $0.mayRun && (awaitsTermination || !$0.meta.isBeingDeleted)
+    }
+    if holders.count > spec["parallelism"]?.int64 ?? 0 {
+      return "\(job.meta.name) has \(holders.count) pods at once"
+    }
+    guard let index = pod.completionIndex else { return nil }
+    let isTaken = holders.count { $0.completionIndex == index } > 1
+    return isTaken || job.completedIndexes.contains(index)
+      ? "\(pod.meta.name) repeats its index" : nil
+  }
+}
+
+/// A Job's status never counts more than has happened, and has counted all when the Job finishes.
+struct JobCountChecker: HistoryChecker {
+  static let name = "job counts"
+  /// By the Job's uid.
+  private var tallies: [String: Tally] = [:]
+
+  private struct Tally {
+    /// Pods that were let go in phase Succeeded. One that was deleted first may count as failed.
+    var succeeded: Int64 = 0
+    /// The others that were let go, but for those that the Job itself had no use for.
+    var failed: Int64 = 0
+    var succeededIndexes = JobIndexes()
+  }
+
+  mutating func check(_ moment: RevisionMoment) -> String? {
+    for change in moment.changes {
+      if change.kind == .pod, let old = change.old, let job = moment.view.job(of: old) {
+        note(from: old, to: change.new, of: job)
+      } else if change.kind == .job, let job = change.new, change.old?.jobEnd == nil {
+        return judge(job, in: moment.view).map { "\(job.meta.name) \($0)" }
+      }
+    }
+    return nil
+  }
+
+  private mutating func note(from old: StoredObject, to new: StoredObject?, of job: StoredObject) {
+    var tally = tallies[job.meta.uid] ?? Tally()
+    defer { tallies[job.meta.uid] = tally }
+    if new?.pod?.phase == .succeeded, let index = old.completionIndex {
+      tally.succeededIndexes = tally.succeededIndexes.adding([index])
+    }
+    guard !old.meta.finalizers.isEmpty, new?.meta.finalizers.isEmpty ?? true else { return }
+    if old.pod?.phase == .succeeded {
+      tally.succeeded += 1
+    } else if !old.mayRun || old.meta.isBeingDeleted || job.jobCondition("FailureTarget") != nil {
+      tally.failed += 1
+    }
+  }
+
+  private func judge(_ job: StoredObject, in view: ClusterView) -> String? {
+    let tally = tallies[job.meta.uid] ?? Tally()
+    let succeeded = job.json["status"]?["succeeded"]?.int64 ?? 0
+    let failed = job.json["status"]?["failed"]?.int64 ?? 0
+    let isFinished = job.jobEnd != nil
+    if isFinished, view.dependents(of: job.meta.uid).contains(where: \.mayRun) {
+      return "has finished while a pod may run"
+    }
+    let released = tally.succeeded + tally.failed
+    let isRight: Bool
+    if job.json["spec"]?["completionMode"] == "Indexed" {
+      isRight =
+        job.completedIndexes.union(tally.succeededIndexes) == tally.succeededIndexes
+        && succeeded == job.completedIndexes.count && failed <= released
+    } else {
+      let counted = succeeded + failed
+      isRight =
+        succeeded <= tally.succeeded && (isFinished ? counted == released : counted <= released)
+    }
+    return isRight ? nil : "counts \(succeeded) succeeded and \(failed) failed after \(tally)"
+  }
+}
+
+/// The checkers read Jobs and their pods themselves, so as not to share a reconciler's mistake.
+extension StoredObject {
+  /// The final condition of a Job that has finished.
+  var jobEnd: JSONValue? { jobCondition("Complete") ?? jobCondition("Failed") }
+
+  fileprivate func jobCondition(_ type: JSONValue) -> JSONValue? {
+    json["status"]?["conditions"]?.array?.first { $0["type"] == type && $0["status"] == "True" }
+  }
+
+  fileprivate var completedIndexes: JobIndexes {
+    JobIndexes(stored: json["status"]?["completedIndexes"]?.string, completions: .max)
+  }
+
+  fileprivate var completionIndex: Int64? {
+    meta.labels["batch.kubernetes.io/job-completion-index"].flatMap { Int64($0) }
+  }
+
+  /// A pod that is deleted before it is bound never runs.
+  fileprivate var mayRun: Bool {
+    pod?.hasEnded == false && !(meta.isBeingDeleted && pod?.node == "")
+  }
+}
+
+extension ClusterView {
+  /// Returns a pod's Job, unless that is gone or on its way out.
+  fileprivate func job(of pod: StoredObject) -> StoredObject? {
+    let job = pod.meta.controller.flatMap { object(uid: $0.uid) }
+    return job?.meta.isBeingDeleted == false ? job : nil
+  }
+}
