@@ -108,10 +108,11 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
     let text = Bytes(
       """
       {"apiVersion":"v1","kind":"Pod","metadata":{"name":"web","namespace":"default","uid":"u",\
-      "generation":3,"labels":{"a":"b"},"ownerReferences":[{"uid":"o","controller":true}],\
+      "generation":3,"labels":{"a":"b"},"ownerReferences":[{"uid":"o","controller":true,\
+      "kind":"Job"}],"finalizers":["batch.kubernetes.io/job-tracking"],\
       "deletionTimestamp":"2026-01-01T00:00:00Z"},"spec":{"nodeName":"n1","containers":[{"name":\
       "c","resources":{"requests":{"cpu":"100m","memory":"1Gi"}},"ports":[{"hostPort":80}]}]},\
-      "status":{"phase":"Running","conditions":[{"type":"Ready","status":"True"}]}}
+      "status":{"phase":"Failed","conditions":[{"type":"Ready","status":"True"}]}}
       """)
     let subtrees = Guarded(SharedSubtrees.ofObjects)
     var random = PRNG(seed: 11)

@@ -15,7 +15,7 @@ import Testing
       ReplicaSetReconciler.replicationControllers,
       DaemonSetReconciler(), StatefulSetReconciler(),
       DisruptionReconciler(), AutoscalerReconciler(),
-    ] + `Requests for certificates`.reconcilers
+    ] + `Requests for certificates`.reconcilers + BatchWorld.reconcilers
 
   /// A rollout under way, with something on its way out.
   func view(_ seed: UInt64) -> ClusterView {
@@ -60,6 +60,8 @@ import Testing
         ],
       ],
     ])
+    world.create(BatchWorld.manifest(.job, "\(`A Job`.perIndex), \(`A Job`.ignoring)"))
+    world.create(BatchWorld.manifest(.cronJob, `A CronJob`.hourly))
     world.create(SetScene.node("n0"))
     let claim: JSONValue = [
       "accessModes": ["ReadWriteOnce"], "resources": ["requests": ["storage": "1Gi"]],

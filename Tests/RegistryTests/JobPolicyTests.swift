@@ -204,6 +204,16 @@ import Testing
     }
   }
 
+  @Test func `the hostname of the last index must be a DNS label`() {
+    for (completions, isRefused) in [(JSONValue.number(10), false), (11, true)] {
+      let job = JSONValue.object(
+        Self.job(["completionMode": "Indexed", "completions": completions])
+      )
+      .with("metadata.name", .string(String(repeating: "x", count: 61)))
+      #expect((ClusterHistory().rejection(of: .create(.job, job.members)) != nil) == isRefused)
+    }
+  }
+
   /// `…` stands for what Go prints of a struct.
   private func expect(_ found: [String], _ wanted: [String]) {
     #expect(found.count == wanted.count, "\(found)")

@@ -1,0 +1,76 @@
+import Base
+import JSON
+import Objects
+import Registry
+import Testing
+
+@testable import Reconcilers
+
+/// The expectations follow Kubernetes' documentation (concepts/workloads/controllers/cron-jobs).
+@Suite struct `A CronJob` {
+  static let hourly = #""schedule": "14 * * * *""#
+
+  /// Gives the time for which each Job was scheduled, with a star where the status says active.
+  func jobs(_ scene: BatchWorld) -> String {
+    let active = scene.status?["active"]?.array?.map { $0["uid"]?.string } ?? []
+    return scene.world.truth.objects(.job).map { job in
+      let time = job.meta.annotations[CronHistory.scheduledKey]?.dropFirst(11).prefix(5)
+      return String(time ?? "manual") + (active.contains(job.meta.uid) ? "*" : "")
+    }.joined(separator: " ")
+  }
+
+  @Test(arguments: [false, true])
+  func `starts and removes Jobs as its policies say`(restarting: Bool) {
+    let (first, hour) = (BatchWorld.Move.pass(40), BatchWorld.Move.pass(3600))
+    let forbid = #", "concurrencyPolicy": "Forbid""#
+    let deadline = #", "startingDeadlineSeconds": 10"#
+    let limits = #", "successfulJobsHistoryLimit": 2, "jobTemplate": {"spec": {"backoffLimit": 0}}"#
+    let rows: [(spec: String, moves: [BatchWorld.Move], jobs: String)] = [
+      ("", [.pass(39)], ""),
+      ("", [first, hour], "14:14* 15:14*"),
+      (#", "timeZone": "Asia/Kolkata""#, [first, .pass(1800)], "20:14*"),
+      (forbid, [first, hour], "14:14*"),
+      (forbid, [first, hour, hour, .exit(0)], "14:14 16:14*"),
+      (forbid + deadline, [first, hour, .pass(11), .exit(0)], "14:14"),
+      (#", "concurrencyPolicy": "Replace""#, [first, hour], "15:14*"),
+      (deadline, [.pass(50)], "14:14*"),
+      (deadline, [.pass(51), .pass(3589)], "15:14*"),
+      (#", "suspend": true"#, [first, hour, .edit(#""suspend": false"#)], "15:14*"),
+      (limits, [first, .exit(0), hour, .exit(0), hour, .exit(0)], "15:14 16:14"),
+      (limits, [first, .exit(0), hour, .exit(1), hour, .exit(1)], "14:14 16:14"),
+      (#", "successfulJobsHistoryLimit": 0"#, [first, .exit(0), .pass(1)], ""),
+      ("", [.edit(#""schedule": "@every 90m""#), .pass(4 * 3600)], "17:13*"),
+      ("", [.edit(#""schedule": "@every 10s""#), .pass(10), .pass(10)], "14:13*"),
+      ("", [.edit(#""schedule": "0 0 30 2 *""#), .pass(400 * 86_400)], ""),
+    ]
+    for row in rows {
+      var scene = BatchWorld(.cronJob, Self.hourly + row.spec, restarting: restarting)
+      scene.play(row.moves)
+      #expect(jobs(scene) == row.jobs, "\(row)")
+    }
+  }
+
+  /// Kubernetes once gave up for good after 100 missed starts.
+  @Test(arguments: [5, 36_500] as [Int64])
+  func `runs once after days or a century of downtime, and goes on`(days: Int64) {
+    var scene = BatchWorld(.cronJob, #""schedule": "* * * * *""#)
+    scene.play([.pass(days * 86_400), .pass(40)])
+    #expect(jobs(scene) == "14:13* 14:14*")
+    #expect(scene.reasons == ["SuccessfulCreate", "TooManyMissedTimes", "SuccessfulCreate"])
+  }
+
+  @Test func `waits for its own Job, not for one made by hand, and says each once`() throws {
+    var scene = BatchWorld(.cronJob, Self.hourly + #", "concurrencyPolicy": "Forbid""#)
+    let owner = OwnerReference.controller(try #require(scene.world.truth[scene.key]), scene.key)
+    let meta: JSONValue = ["name": "manual", "namespace": "a", "ownerReferences": [owner.json]]
+    scene.world.create(BatchWorld.manifest(.job, "").setting(["metadata"], meta))
+    scene.play([.pass(1), .pass(39), .pass(3600), .pass(60), .exit(0)])
+    #expect(jobs(scene) == "14:14 15:14* manual")
+    #expect(scene.status?["lastSuccessfulTime"] == "2026-09-21T15:15:00Z")
+    #expect(
+      scene.reasons == [
+        "UnexpectedJob", "SuccessfulCreate", "JobAlreadyActive", "SawCompletedJob",
+        "SuccessfulCreate",
+      ])
+  }
+}

@@ -1,0 +1,251 @@
+import Base
+import JSON
+import Objects
+import Registry
+import Testing
+
+@testable import Reconcilers
+
+/// The expectations follow Kubernetes' documentation (concepts/workloads/controllers/job).
+@Suite struct `A Job` {
+  typealias Row = (spec: String, moves: [BatchWorld.Move], status: String)
+
+  static let indexed = #""completionMode": "Indexed", "completions": 3, "parallelism": 3"#
+  static let perIndex = indexed + #", "backoffLimitPerIndex": 1"#
+  static let ignoring = policy("Ignore", #""onPodConditions": [{"type": "DisruptionTarget"}]"#)
+  static let on42 = #""onExitCodes": {"operator": "In", "values": [42], "containerName": "c"}"#
+  static let unless42 = #""onExitCodes": {"operator": "NotIn", "values": [42]}"#
+  static let complete = "Complete:CompletionsReached"
+
+  static func policy(_ action: String, _ match: String) -> String {
+    #""podFailurePolicy": {"rules": [{"action": "\#(action)", \#(match)}]}"#
+  }
+
+  static func success(_ rule: String) -> String {
+    indexed + #", "successPolicy": {"rules": [{\#(rule)}]}"#
+  }
+
+  /// Gives the counts that are not zero, the indexes, and the last condition.
+  func summary(_ scene: BatchWorld) -> String {
+    guard let status = scene.status else { return "gone" }
+    let names = [
+      "active", "terminating", "succeeded", "failed", "completedIndexes", "failedIndexes",
+    ]
+    var words = names.compactMap { name in
+      status[name].flatMap { $0 == 0 || $0 == "" ? nil : "\(name)=\($0.string ?? $0.text())" }
+    }
+    if let last = status["conditions"]?.array?.last {
+      words.append("\(last["type"]?.string ?? ""):\(last["reason"]?.string ?? "")")
+    }
+    return words.joined(separator: " ")
+  }
+
+  /// Plays each row with lagging views, and again with a restart after every single write.
+  func check(_ rows: [Row], restartPolicy: JSONValue = "Never", restarts: [Bool] = [false, true]) {
+    for row in rows {
+      for restarting in restarts {
+        var scene = BatchWorld(.job, row.spec, restartPolicy: restartPolicy, restarting: restarting)
+        scene.play(row.moves)
+        #expect(summary(scene) == row.status, "\(row), restarting: \(restarting)")
+        #expect(scene.active.count == scene.status?["active"]?.int64 ?? 0, "\(row)")
+      }
+    }
+  }
+
+  @Test func `runs as many pods as are still needed`() {
+    let three = #""completions": 3, "parallelism": 2"#
+    check([
+      (three, [.exit(0)], "active=2 succeeded=1"),
+      (three, [.exit(0), .exit(0)], "active=1 succeeded=2"),
+      (three, [.exit(0), .exit(0), .exit(0)], "succeeded=3 \(Self.complete)"),
+      (three, [.edit(#""parallelism": 1"#), .stop], "active=1"),
+      (#""parallelism": 2"#, [.exit(0)], "active=1 succeeded=1"),
+      (#""parallelism": 2"#, [.exit(0), .exit(1)], "succeeded=1 failed=1 \(Self.complete)"),
+      (#""completions": 0, "suspend": true"#, [], Self.complete),
+      (#""managedBy": "example.org/queue""#, [], ""),
+      (#""managedBy": "kubernetes.io/job-controller""#, [], "active=1"),
+    ])
+  }
+
+  @Test func `counts each failure once, up to its limit`() {
+    let patient = #""podReplacementPolicy": "Failed""#
+    let strict = #""backoffLimit": 0, "parallelism": 2"#
+    check([
+      (
+        #""backoffLimit": 1"#, [.exit(1), .pass(10), .exit(1)],
+        "failed=2 Failed:BackoffLimitExceeded"
+      ),
+      (strict, [.exit(1)], "terminating=1 failed=2 FailureTarget:BackoffLimitExceeded"),
+      (strict, [.exit(1), .stop], "failed=2 Failed:BackoffLimitExceeded"),
+      ("", [.evict, .pass(10)], "active=1 terminating=1 failed=1"),
+      ("", [.evict, .stop, .pass(10)], "active=1 failed=1"),
+      (patient, [.evict, .pass(10)], "terminating=1"),
+      (patient, [.evict, .stop, .pass(10)], "active=1 failed=1"),
+      (Self.ignoring, [.evict, .stop, .pass(10)], "active=1"),
+      (Self.ignoring, [.exit(1), .pass(10)], "active=1 failed=1"),
+      (
+        Self.policy("FailJob", Self.on42), [.exit(1), .pass(10), .exit(42)],
+        "failed=2 Failed:PodFailurePolicy"
+      ),
+      (
+        Self.policy("FailJob", Self.unless42), [.exit(42), .pass(10), .exit(1)],
+        "failed=2 Failed:PodFailurePolicy"
+      ),
+    ])
+    check(
+      [
+        (#""backoffLimit": 0"#, [], "active=1"),
+        (#""backoffLimit": 2"#, [.restarts(1)], "active=1"),
+        (#""backoffLimit": 2"#, [.restarts(2), .stop], "failed=1 Failed:BackoffLimitExceeded"),
+      ], restartPolicy: "OnFailure")
+  }
+
+  /// A restart forgets these delays, as it does in Kubernetes.
+  @Test func `doubles the delay with each failure since the last success`() {
+    let twice: [BatchWorld.Move] = [.exit(1), .pass(10), .exit(1), .pass(19)]
+    check(
+      [
+        ("", [.exit(1), .pass(9)], "failed=1"),
+        ("", twice, "failed=2"),
+        (
+          #""completions": 2"#, twice + [.pass(1), .exit(0), .exit(1), .pass(10)],
+          "active=1 succeeded=1 failed=3"
+        ),
+      ], restarts: [false])
+  }
+
+  @Test func `minds its deadline, suspension and time to live`() {
+    let minute = #""activeDeadlineSeconds": 60"#
+    let pause: [BatchWorld.Move] = [.pass(59), .edit(#""suspend": true"#), .stop, .pass(100)]
+    let hour = #""ttlSecondsAfterFinished": 3600"#
+    check([
+      (minute, [.pass(59)], "active=1"),
+      (minute, [.pass(60), .stop], "failed=1 Failed:DeadlineExceeded"),
+      (minute, pause, "Suspended:JobSuspended"),
+      (minute, pause + [.edit(#""suspend": false"#), .pass(59)], "active=1 Suspended:JobResumed"),
+      (hour, [.pass(4000), .exit(0), .pass(3599)], "succeeded=1 \(Self.complete)"),
+      (hour, [.exit(0), .pass(3599), .pass(1)], "gone"),
+      (hour + #", "backoffLimit": 0"#, [.exit(1), .pass(3600)], "gone"),
+    ])
+  }
+
+  @Test func `settles each index by itself`() {
+    let lost: [BatchWorld.Move] = [.exit(1), .pass(10), .exit(1)]
+    let first = "succeeded=1 completedIndexes=0"
+    let two = "succeeded=2 completedIndexes=0,1"
+    check([
+      (
+        Self.indexed, [.exit(0), .exit(0), .exit(0)],
+        "succeeded=3 completedIndexes=0-2 \(Self.complete)"
+      ),
+      (
+        Self.indexed, [.exit(0), .edit(#""completions": 5, "parallelism": 5"#)], "active=4 \(first)"
+      ),
+      (
+        Self.indexed, [.exit(0), .exit(0), .edit(#""completions": 1, "parallelism": 1"#), .stop],
+        "\(first) \(Self.complete)"
+      ),
+      (Self.indexed, [.mark("annotations", [JobPod.indexKey: "1"])], "active=3 terminating=1"),
+      (Self.perIndex, [.exit(1), .pass(9)], "active=2"),
+      (Self.perIndex, lost + [.pass(600)], "active=2 failed=2 failedIndexes=0"),
+      (
+        Self.perIndex, lost + [.exit(0), .exit(0)],
+        "succeeded=2 failed=2 completedIndexes=1,2 failedIndexes=0 Failed:FailedIndexes"
+      ),
+      (
+        Self.perIndex + #", "maxFailedIndexes": 0"#, lost + [.stop],
+        "failed=4 failedIndexes=0 Failed:MaxFailedIndexesExceeded"
+      ),
+      (
+        "\(Self.perIndex), \(Self.policy("FailIndex", Self.on42))", [.exit(42)],
+        "active=2 failed=1 failedIndexes=0"
+      ),
+      (
+        "\(Self.perIndex), \(Self.ignoring)", [.evict, .stop, .pass(10), .exit(1), .pass(20)],
+        "active=3 failed=1"
+      ),
+      (
+        Self.success(#""succeededIndexes": "0""#), [.exit(0)],
+        "terminating=2 \(first) SuccessCriteriaMet:SuccessPolicy"
+      ),
+      (
+        Self.success(#""succeededCount": 2"#), [.exit(0), .exit(0), .stop],
+        "\(two) Complete:SuccessPolicy"
+      ),
+      (
+        Self.success(#""succeededIndexes": "1-2", "succeededCount": 1"#),
+        [.exit(0), .exit(0), .stop], "\(two) Complete:SuccessPolicy"
+      ),
+    ])
+  }
+
+  @Test func `adopts a matching pod, and releases one that matches no longer`() {
+    var scene = BatchWorld(.job, "")
+    scene.play([.mark("ownerReferences", nil)])
+    #expect(scene.pods.map { $0.meta.controller != nil && JobTracking.isTracked($0) } == [true])
+    scene.play([.mark("labels", nil)])
+    #expect(scene.pods.filter { $0.meta.controller == nil }.map(\.meta.finalizers) == [[]])
+    #expect(summary(scene) == "active=1")
+  }
+
+  @Test(arguments: [false, true])
+  func `leaves no finalizer behind, however it goes`(restarting: Bool) {
+    for way in [DeleteOptions.Propagation.background, .foreground, .orphan, nil] {
+      var scene = BatchWorld(.job, Self.perIndex, restarting: restarting)
+      scene.play([.exit(1)])
+      let doomed = way == nil ? ObjectKey(.namespace, name: "a") : scene.key
+      scene.world.delete(doomed, DeleteOptions(propagation: way))
+      scene.play([.pass(1), .stop])
+      #expect(scene.world.truth[doomed] == nil)
+      #expect(scene.pods.map(\.meta.finalizers) == (way == .orphan ? [[], [], []] : []))
+    }
+  }
+
+  @Test func `keeps its pods' finalizers in a view that has not heard of it`() {
+    let scene = BatchWorld(.job, "")
+    var context = PlanContext(now: scene.world.now, random: PRNG(seed: 1))
+    let plan = JobReconciler().reconcile(
+      .key(scene.pods[0].key), in: ClusterView(scene.pods), context: &context)
+    #expect(plan.steps.map(\.guards) == [[.absent(.object(scene.key))]])
+  }
+
+  @Test func `says why its pods are refused, and still fails at its deadline`() {
+    var scene = BatchWorld(.job, #""suspend": true"#)
+    scene.world.delete(scene.key)
+    scene.world.create(
+      BatchWorld.manifest(.job, #""activeDeadlineSeconds": 5"#)
+        .setting(["spec", "template", "spec", "priorityClassName"], "absent"))
+    scene.world.run(steps: 100)
+    scene.play([.pass(5)])
+    #expect(scene.world.rejections.count > 10)
+    #expect(scene.reasons == ["Suspended", "FailedCreate", "DeadlineExceeded"])
+  }
+
+  @Test func `counts more pods than one status lists, and then reads them no more`() {
+    let count = Int64(PodControl.burst + 1)
+    let scene = BatchWorld(.job, #""completions": \#(count)"#)
+    var pod = JSONValue.object(scene.pods[0].json).setting(["status", "phase"], "Succeeded")
+    var view = scene.world.truth
+    _ = view.remove(scene.pods[0].key)
+    for number in 0..<count {
+      for field in ["name", "uid"] {
+        pod = pod.setting(["metadata", field], .string("p\(number)"))
+      }
+      _ = view.put(.of(pod))
+    }
+    var context = PlanContext(now: scene.world.now, random: PRNG(seed: 1))
+    let sizes = (0..<6).map { _ in
+      let steps = JobReconciler().reconcile(.object(scene.key), in: view, context: &context).steps
+      for intent in steps.flatMap(\.intents) {
+        switch intent {
+        case .update(_, let json), .updateStatus(_, let json): _ = view.put(.of(.object(json)))
+        default: Issue.record("\(intent)")
+        }
+      }
+      return steps.count
+    }
+    #expect(sizes == [1, PodControl.burst, 1, 1, 1, 0])
+    #expect(view[scene.key]?.json["status"]?["succeeded"] == .number(count))
+    #expect(view[scene.key].map { view.pods(attendedBy: $0.meta.uid).count } == 0)
+  }
+}
