@@ -46,7 +46,8 @@ class Sets(lab.Case):
     def test_a_daemon_is_replaced_with_a_surge(self):
         def daemons():
             return [pod["metadata"]["name"] for pod in self.get("")["items"]
-                    if pod["metadata"]["labels"]["app"] == "agent"]
+                    if pod["metadata"]["labels"]["app"] == "agent"
+                    and "deletionTimestamp" not in pod["metadata"]]
 
         surge = {"rollingUpdate": {"maxSurge": 1, "maxUnavailable": 0}}
         self.create(workload("DaemonSet", "agent", f"echo level=$LEVEL; {IDLE}", updateStrategy=surge))
