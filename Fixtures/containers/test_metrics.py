@@ -4,6 +4,7 @@ A loaded machine gives a busy loop less than it wants, so processor time is only
 above nothing and within its limit. Memory does not depend on the load.
 """
 
+import datetime
 import json
 import os
 import signal
@@ -111,14 +112,17 @@ class Autoscaler(lab.Case):
         if lab.WHOLE:
             self.follow("busy", SPIN, "cpu", "20m")
 
-    def test_silent_node_is_left_out_until_it_answers(self):
-        def nodes():
-            return self.cluster.call("GET", f"{METRICS}/nodes")["items"]
-        lab.until(nodes, "the node's usage")
+    def test_silent_node_does_not_hold_up_the_answer(self):
+        def is_fresh():
+            time = datetime.datetime.fromisoformat
+            return any(
+                (time(node["metadata"]["creationTimestamp"]) - time(node["timestamp"])).seconds < 2
+                for node in self.cluster.call("GET", f"{METRICS}/nodes")["items"])
+        lab.until(is_fresh, "the node's usage")
         agent = self.cluster.pid("n1")
         os.kill(agent, signal.SIGSTOP)
         try:
-            lab.until(lambda: not nodes(), "an answer without the node")
+            lab.until(lambda: not is_fresh(), "an answer without news of the node")
         finally:
             os.kill(agent, signal.SIGCONT)
-        lab.until(nodes, "the node's return")
+        lab.until(is_fresh, "the node's return")

@@ -50,20 +50,32 @@ import Testing
 
   @Test func `waits for a silent one only once, and takes it back when it answers`() {
     step(at: 0, want(1, ["a"]))
-    step(at: 2, .fetched(node: "a", .timedOut))
-    #expect(answers == [RequestID(1): []])
+    step(at: 2, want(4, ["a"]))
+    #expect(fetches.isEmpty && answers == [RequestID(1): [], RequestID(4): []])
+    step(at: 10, .fetched(node: "a", .timedOut))
     step(at: 15, want(2, ["a"]))
     #expect(fetches == ["a"] && answers == [RequestID(2): []])
     step(at: 15, .fetched(node: "a", Self.measured), want(3, ["a"]))
     #expect(answers == [RequestID(3): ["a"]])
   }
 
-  @Test func `asks 64 at once, and answers after five seconds with what it has`() {
+  @Test func `tells a slow one by its last answer`() {
+    step(at: 0, want(1, ["a"]))
+    step(at: 2, .tick)
+    step(at: 4, .fetched(node: "a", Self.measured))
+    step(at: 15, want(2, ["a"]))
+    step(at: 17, .tick)
+    #expect(answers == [RequestID(2): ["a"]])
+  }
+
+  @Test func `asks 32 at once, and answers after five seconds with what it has`() {
     step(at: 0, want(1, (0..<1000).map { "n\($0)" }))
-    #expect(fetches.count == 64 && wakeAt == Instant(nanoseconds: 5_000_000_000))
-    step(at: 1, .fetched(node: "n7", Self.measured))
-    #expect(fetches == ["n64"] && answers.isEmpty)
+    #expect(fetches.count == 32 && wakeAt == Instant(nanoseconds: 2_000_000_000))
+    for second in 1...4 {
+      step(at: second, .fetched(node: "n\(second)", Self.measured))
+      #expect(fetches == ["n\(31 + second)"] && answers.isEmpty)
+    }
     step(at: 5, .tick)
-    #expect(answers == [RequestID(1): ["n7"]])
+    #expect(answers == [RequestID(1): ["n1", "n2", "n3", "n4"]])
   }
 }

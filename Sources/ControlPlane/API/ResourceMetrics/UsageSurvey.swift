@@ -3,10 +3,11 @@ public import Objects
 
 /// Decides which agents are asked for their usage, and when a request has waited long enough.
 ///
-///     wanted --> queue --> fetch (64 at once) --> fetched --> answer
+///     wanted --> queue --> fetch (32 at once) --> fetched --> answer
 ///
-/// Requests share what is under way and what has just come. An agent that let its time run out is
-/// asked again, but nobody waits for it until it has answered once.
+/// Requests share what is under way and what has just come. Fetches outlast the patience of
+/// requests, so that a slow agent's answer still serves the next one. Nobody waits for an agent
+/// that is known to be silent.
 public struct UsageSurvey: Core, Sendable {
   public enum Event: CoreEvent, Sendable {
     /// Answered exactly once.
@@ -31,25 +32,31 @@ public struct UsageSurvey: Core, Sendable {
 
   private struct Waiter {
     let id: RequestID
-    let deadline: Instant
+    let arrived: Instant
+    /// When one of its agents last answered.
+    var progressed: Instant
     var awaited: Set<String> = []
     var usage: [String: NodeUsage] = [:]
+
+    var deadline: Instant { min(arrived + waitMax, progressed + patience) }
   }
 
-  public static let fetchTimeout = Duration.seconds(2)
-  static let fetchesMax = 64
-  /// After this time a request is answered with as much as has come.
-  static let waitMax = Duration.seconds(5)
+  public static let fetchTimeout = Duration.seconds(10)
+  private static let fetchesMax = 32
+  /// A request is answered with as much as has come once nothing more has come for this long.
+  private static let patience = Duration.seconds(2)
+  private static let waitMax = Duration.seconds(5)
   /// An outcome answers further requests for this long.
-  static let freshness = Duration.seconds(1)
+  private static let freshness = Duration.seconds(1)
   /// An outcome is kept at least this long, and at most twice as long.
-  static let retention = Duration.seconds(60)
+  private static let retention = Duration.seconds(30)
 
   private var outcomes: [String: (outcome: Outcome, at: Instant)] = [:]
   private var queue = Deque<AgentRequest>()
   /// The nodes that are in the queue or being fetched.
   private var pending: Set<String> = []
-  /// In the order of their deadlines.
+  /// When each fetch that is under way began.
+  private var fetches: [String: Instant] = [:]
   private var waiters: [Waiter] = []
   private var sweepDue: Instant?
 
@@ -64,24 +71,26 @@ public struct UsageSurvey: Core, Sendable {
       case .tick: break
       }
     }
-    while pending.count - queue.count < Self.fetchesMax, let agent = queue.popFirst() {
+    while fetches.count < Self.fetchesMax, let agent = queue.popFirst() {
+      fetches[agent.node] = now
       effects.append(.fetch(agent))
     }
     func isDone(_ waiter: Waiter) -> Bool { waiter.awaited.isEmpty || waiter.deadline <= now }
     effects += waiters.filter(isDone).map { .answer($0.id, $0.usage) }
     waiters.removeAll(where: isDone)
     sweep(now: now)
-    if let due = waiters.first?.deadline ?? sweepDue { effects.append(.wake(at: due)) }
+    if let due = waiters.map(\.deadline).min() ?? sweepDue { effects.append(.wake(at: due)) }
   }
 
   private mutating func begin(_ id: RequestID, _ agents: [AgentRequest], now: Instant) {
-    var waiter = Waiter(id: id, deadline: now + Self.waitMax)
+    var waiter = Waiter(id: id, arrived: now, progressed: now)
     var silent: [(agent: AgentRequest, asked: Instant)] = []
     for agent in agents {
       let known = outcomes[agent.node]
-      // A node whose turn does not come in time is better told by its last answer than not at all.
+      // A node that does not answer in time is better told by its last answer than not at all.
       if case .measured(let usage)? = known?.outcome { waiter.usage[agent.node] = usage }
       if let known, now - known.at < Self.freshness { continue }
+      if let began = fetches[agent.node], now - began >= Self.patience { continue }
       if let known, known.outcome == .timedOut {
         silent.append((agent, known.at))
       } else {
@@ -89,9 +98,10 @@ public struct UsageSurvey: Core, Sendable {
         enqueue(agent)
       }
     }
-    // Silent agents hold a place for long, so they come last and take turns.
+    // Silent agents hold a place for long, so they take turns on half of the places.
     silent.sort { $0.asked < $1.asked }
-    for (agent, _) in silent.prefix(Self.fetchesMax / 2) { enqueue(agent) }
+    let taken = pending.count { outcomes[$0]?.outcome == .timedOut }
+    for (agent, _) in silent.prefix(max(0, Self.fetchesMax / 2 - taken)) { enqueue(agent) }
     waiters.append(waiter)
   }
 
@@ -101,10 +111,12 @@ public struct UsageSurvey: Core, Sendable {
 
   private mutating func take(_ outcome: Outcome, of node: String, now: Instant) {
     pending.remove(node)
+    fetches[node] = nil
     outcomes[node] = (outcome, now)
     let usage: NodeUsage? = if case .measured(let usage) = outcome { usage } else { nil }
     for index in waiters.indices where waiters[index].awaited.remove(node) != nil {
       waiters[index].usage[node] = usage
+      waiters[index].progressed = now
     }
   }
 
