@@ -25,6 +25,7 @@ private struct Painters {
       return Step([.create(kind, json)])
     }
     world.create(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "a"]])
+    world.settle()
     world.apply(create(.configMap, "paint", "data", ["key": "red"]))
     world.apply(create(.secret, "db", "data", ["key": "AAAA"]))
     let pod: JSONValue = [
