@@ -114,7 +114,7 @@ extension ControlCluster {
 
   /// What is as it should be is left alone: no write in a while.
   private func rest() {
-    guard !plan.hasExits else { return }
+    guard !plan.hasExits, world.violations.isEmpty else { return }
     // The leases of those that were killed last must have lapsed, and others have taken over; what
     // streams held back must have come.
     let lapsed =
