@@ -83,7 +83,7 @@ struct SchedulingRound {
   /// DaemonSet is pinned to another node.
   private func classify(_ demands: PodDemands, pinnedTo place: Int) -> DemandClass {
     let node = snapshot.nodes[place]
-    var refusals = [Refusal?](repeating: .affinity, count: snapshot.nodes.count)
+    var refusals = [Refusal?](repeating: .pinnedElsewhere, count: snapshot.nodes.count)
     refusals[place] = StandingFilters.refusal(of: demands, by: node)
     return DemandClass(
       refusals: refusals, eligible: refusals[place] == nil ? [place] : [],

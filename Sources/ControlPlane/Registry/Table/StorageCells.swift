@@ -48,7 +48,7 @@ extension TableRows {
     let holding = volume.isEmpty ? nil : row.status
     return [
       row.name, .string(phase(row)), .string(volume),
-      .string(amount(holding?["capacity"]?["storage"])),
+      .string(volume.isEmpty ? "" : amount(holding?["capacity"]?["storage"] ?? "0")),
       .string(accessModes(holding?["accessModes"])), .string(className(row)),
       .string(row.spec?["volumeAttributesClassName"]?.string ?? Absent.unset), row.age,
       .string(row.spec?["volumeMode"]?.string ?? Absent.unset),

@@ -5,6 +5,8 @@ enum Refusal: Hashable {
   case unschedulable
   case taint(key: String, value: String)
   case affinity
+  /// The pod's affinity names another node, so this one was not looked at.
+  case pinnedElsewhere
   case ports
   case tooManyPods
   case insufficient(String)
@@ -23,7 +25,7 @@ enum Refusal: Hashable {
     switch self {
     case .unschedulable: "NodeUnschedulable"
     case .taint: "TaintToleration"
-    case .affinity: "NodeAffinity"
+    case .affinity, .pinnedElsewhere: "NodeAffinity"
     case .ports: "NodePorts"
     case .tooManyPods, .insufficient: "NodeResourcesFit"
     case .claimInUse: "VolumeRestrictions"
@@ -38,6 +40,7 @@ enum Refusal: Hashable {
     case .unschedulable: "node(s) were unschedulable"
     case .taint(let key, let value): "node(s) had untolerated taint {\(key): \(value)}"
     case .affinity: "node(s) didn't match Pod's node affinity/selector"
+    case .pinnedElsewhere: "node(s) didn't satisfy plugin(s) [NodeAffinity]"
     case .ports: "node(s) didn't have free ports for the requested pod ports"
     case .tooManyPods: "Too many pods"
     case .insufficient(let resource): "Insufficient \(resource)"
