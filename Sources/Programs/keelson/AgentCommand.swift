@@ -64,12 +64,13 @@ private func runHollowAgents(_ values: FlagValues) -> Int32 {
     return 2
   }
   var seeds = PRNG(seed: UInt64(bitPattern: values.integer("seed")))
-  let nodes = (1...values.integer("hollow")).map { number in
-    var node = HollowNode.Configuration(node: "\(prefix)\(number)", seed: seeds.next())
-    node.address = values.text("address")
-    return node
-  }
   do {
+    let nodes = try (1...values.integer("hollow")).map { number in
+      var node = HollowNode.Configuration(node: "\(prefix)\(number)", seed: seeds.next())
+      node.address = values.text("address")
+      node.agent.leaseSeconds = try AgentFlags(values: values).leaseSeconds()
+      return node
+    }
     let loop = try EventLoop()
     let logger = Logger("hollow-agents")
     let ending = Ending(loop: loop) { logger.info("told to end; the pods end too") }
