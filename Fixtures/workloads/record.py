@@ -28,7 +28,7 @@ def record(path, shell, version):
     for step in steps:
         step.output, earlier = shell.run(step), None
         while step.is_repeated and step.output != earlier:
-            time.sleep(LONGER_QUIET_SECONDS.get(path.stem, QUIET_SECONDS))
+            time.sleep(LONGER_QUIET_SECONDS.get(path.stem.split("-")[0], QUIET_SECONDS))
             step.output, earlier = shell.run(step), step.output
     steps[0].source = [f"{CREDIT}{version} with kubectl {transcript.KUBECTL}.",
                        *(line for line in steps[0].source if not line.startswith(CREDIT))]

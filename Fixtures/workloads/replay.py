@@ -1,6 +1,8 @@
 """Runs scripts on Keelson with hollow nodes, and fails unless it answers as recorded. It needs root.
 
     python3 -B replay.py [SCRIPT...]     the program is $KEELSON, or .build/debug/keelson
+
+Scripts named *-corners run only if they are named, or with KEELSON_WHOLE.
 """
 
 import difflib
@@ -63,7 +65,9 @@ def start_nodes(cluster):
              "--endpoints=https://127.0.0.1:12379", "--cacert=client-ca.crt",
              "--cert=clients/root.crt", "--key=clients/root.key", "--port=0",
              "--tls-cert-file=agents/hollow.crt", "--tls-private-key-file=agents/hollow.key",
-             "--client-ca-file=agent-ca.crt"],
+             "--client-ca-file=agent-ca.crt",
+             # However slow the machine is, no node may count as lost.
+             "--node-lease-duration=10m"],
             cwd=f"{cluster.folder}/pki", stdout=log, stderr=log)
     lab.until(lambda: transcript.NODES == sum(
         map(lab.ready, cluster.call("GET", "/api/v1/nodes")["items"])),
@@ -91,8 +95,10 @@ def main(*names):
     supplies.need("ip", "iproute2")
     supplies.need("openssl", "openssl")
     kubectl = supplies.kubectl(transcript.KUBECTL)
+    paths = [path for path in transcript.paths(names)
+             if names or lab.WHOLE or not path.stem.endswith("-corners")]
     with tempfile.TemporaryDirectory(prefix="keelson-replay-") as lab.SCRATCH:
-        return isolation.run(lambda: replay_all(transcript.paths(names), kubectl))
+        return isolation.run(lambda: replay_all(paths, kubectl))
 
 
 if __name__ == "__main__":

@@ -34,7 +34,8 @@ VARYING = [
     (r"\s+$", ""),
 ]
 # A controller of Kubernetes that loses a race for a write says so in an event, and tries again.
-OMITTED = r"\s*$|  Warning .*the object has been modified"
+# kubectl sometimes logs that it has waited, or that it has cancelled a watch of its own.
+OMITTED = r"\s*$|  Warning .*the object has been modified|[IWE]\d{4} [\d:.]{15} "
 TEMPLATE_HASH = r"\b[bcdf4-9]{6,10}\b"
 
 

@@ -2,8 +2,8 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// The Python tests of `Fixtures/containers` and `Fixtures/network`. Each script runs them in
-  /// namespaces of its own, without a way out.
+  /// The Python tests of `Fixtures/containers`, `Fixtures/network` and `Fixtures/workloads`. Each
+  /// script runs them in namespaces of its own, without a way out.
   @Suite struct `Real containers and networks` {
     /// A script's path and its arguments.
     private typealias Script = [String]
@@ -14,6 +14,10 @@ extension Conformance {
 
     @Test func `pass every test of the network, on nftables and on IPVS`() async throws {
       try await Self.run(lanes: Self.networkLanes(in: KubectlScript.fixtures()))
+    }
+
+    @Test func `hollow workloads look to kubectl as recorded from Kubernetes`() async throws {
+      try await Self.run(["\(KubectlScript.fixtures())/workloads/replay.py"])
     }
 
     /// Lanes run side by side, since scripts wait much of their time for probes and back-offs.
