@@ -8,6 +8,8 @@ struct JobProgress {
   let job: StoredObject
   let spec: JobSpec
   let now: WallTime
+  /// The namespace is not being deleted.
+  let takesPods: Bool
   /// The conditions as they are stored.
   let conditions: Conditions
   /// All pods that may still run or still have their finalizer.
@@ -23,11 +25,13 @@ struct JobProgress {
   /// Some pod can be let go only after the status is written.
   private(set) var hasNewEntries = false
 
-  init(_ job: StoredObject, _ spec: JobSpec, pods: [StoredObject], now: WallTime) {
+  init(_ job: StoredObject, _ spec: JobSpec, in view: ClusterView, now: WallTime) {
     (self.job, self.spec, self.now) = (job, spec, now)
     conditions = Conditions(job.json["status"])
-    self.pods = pods.map { JobPod($0, of: spec) }
-    let tracked = self.pods.filter { JobTracking.isTracked($0.object) }
+    takesPods = PodControl(of: job).takesPods(in: view)
+    pods = view.pods(attendedBy: job.meta.uid).filter { $0.meta.namespace == job.meta.namespace }
+      .map { JobPod($0, of: spec) }
+    let tracked = pods.filter { JobTracking.isTracked($0.object) }
     let stored = JobLedger(job.json["status"], of: spec, tracked: Set(tracked.map(\.uid)))
     let listed = Set(stored.succeeded.listed + stored.failed.listed)
     accounted = tracked.filter { listed.contains($0.uid) }
@@ -66,7 +70,8 @@ struct JobProgress {
   }
 
   private func findPredecessors() -> [Int64: JobPod] {
-    guard spec.backoffLimitPerIndex != nil else { return [:] }
+    // A namespace deletes its Jobs only when its pods are gone, and lets no successor in.
+    guard spec.backoffLimitPerIndex != nil, takesPods else { return [:] }
     let taken = Set(unlisted.filter { $0.outcome == nil }.compactMap(\.index))
     var found: [Int64: JobPod] = [:]
     for pod in unlisted where pod.hasFailed {

@@ -12,7 +12,7 @@ public struct JobReconciler: WorkloadController {
   public let name = "job"
   public let kind = Kind.job
   public let owns = [Kind.pod]
-  public let watches = [Kind.event]
+  public let watches = [Kind.event, .namespace]
 
   public init() {}
 
@@ -26,6 +26,15 @@ public struct JobReconciler: WorkloadController {
     }
     return ownerKeys(old: old, new: new, in: view)
       + pods.filter { JobTracking.isStray($0, in: view) }.map { .key($0.key) }
+  }
+
+  public func owners(
+    watching old: StoredObject?, _ new: StoredObject?, in view: ClusterView
+  ) -> [StoredObject] {
+    guard let new, new.objectKey?.kind == .namespace, new.meta.isBeingDeleted,
+      old?.meta.isBeingDeleted != true
+    else { return [] }
+    return Array(view.objects(.job, in: new.meta.name))
   }
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
@@ -63,7 +72,7 @@ public struct JobReconciler: WorkloadController {
       let dismissals = progress.dismissals()
       steps += dismissals
       alarms.append(progress.deadline)
-      if dismissals.isEmpty, PodControl(of: job).takesPods(in: view) {
+      if dismissals.isEmpty, progress.takesPods {
         let creations = progress.creations(after: backoff, context: &context)
         steps += creations.steps
         alarms.append(creations.retryTime)
@@ -95,10 +104,7 @@ public struct JobReconciler: WorkloadController {
     guard !JobTracking.hasStoppedCounting(job), !JobSpec.isManagedElsewhere(job),
       let spec = JobSpec(job)
     else { return nil }
-    let pods = view.pods(attendedBy: job.meta.uid).filter {
-      $0.meta.namespace == job.meta.namespace
-    }
-    return JobProgress(job, spec, pods: Array(pods), now: now)
+    return JobProgress(job, spec, in: view, now: now)
   }
 
   private static func burst(_ steps: [Step]) -> Plan {
