@@ -5,7 +5,7 @@ import Testing
 
 @testable import Reconcilers
 
-/// The decisions are those of `The replicaset reconciler`; this shows that they reach the other kind.
+/// The decisions are those of `The replicaset reconciler`, here for the other kind.
 @Suite struct `A ReplicationController` {
   @Test(arguments: [false, true])
   func `adopts, makes, releases and deletes pods by its plain selector`(restarts: Bool) {

@@ -112,13 +112,13 @@ private struct Painters {
   func `a canary replaces an earlier one, and copies go with their revisions`(surge: Int64) {
     let bounds: JSONValue = ["maxSurge": .number(surge), "maxUnavailable": 2]
     var app = Painters(UInt64(surge), wishes: [rolls], strategy: ["rollingUpdate": bounds])
+    _ = app.pods(after: 10)
     for colour in ["bad", "green", "blue"] {
       app.set(colour: .string(colour))
       #expect(app.pods() == [red: surge == 0 ? 2 : 3, "v1 \(colour) AAAA": 1])
     }
-    _ = app.pods(after: 9)
     app.set(colour: "red")
-    #expect(app.pods(after: 1) == [red: 3])
+    #expect(app.pods() == [red: 3])
     let colours = app.world.truth.objects(.configMap).compactMap { $0.json["data"]?["key"]?.string }
     #expect(colours.sorted() == ["blue", "red", "red"])
     app.wish(rolls, nil)

@@ -58,7 +58,7 @@ public struct RestartOnChange: Reconciler {
     return Plan([Step([.update(from: deployment, to: json)], event: event)])
   }
 
-  /// Empty for a Deployment that has not asked for restarts, or whose changes are rolled out anyway.
+  /// Empty for a Deployment that has not asked for restarts, or that rolls changes out anyway.
   private static func sources(of deployment: StoredObject) -> [ObjectKey] {
     let meta = deployment.meta
     guard meta.annotations[wishAnnotation] == "true", !meta.isBeingDeleted,
