@@ -9,6 +9,7 @@ import Testing
   private var fetches: [String] = []
   /// The nodes in each answer.
   private var answers: [RequestID: [String]] = [:]
+  private var hungUp: [String] = []
   private var wakeAt: Instant?
 
   private static let measured = UsageSurvey.Outcome.measured(
@@ -24,6 +25,7 @@ import Testing
       switch effect {
       case .fetch(let agent): fetches.append(agent.node)
       case .answer(let id, let usage): answers[id] = usage.keys.sorted()
+      case .hangUp(let node): hungUp.append(node)
       case .wake(let due): wakeAt = due
       }
     }
@@ -45,7 +47,7 @@ import Testing
     step(at: 1, .fetched(node: "a", .failed))
     #expect(answers == [RequestID(5): []] && wakeAt != nil)
     step(at: 120, .tick)
-    #expect(wakeAt == nil)
+    #expect(wakeAt == nil && hungUp == ["a", "b"])
   }
 
   @Test func `waits for a silent one only once, and takes it back when it answers`() {

@@ -34,4 +34,15 @@ import Testing
     #expect(try counters(.v1, [:]) == nil)
     #expect(try counters(.v2, [:]) == nil)
   }
+
+  @Test func `are those of its session for a process that has no group`() throws {
+    let own = try #require(try ProcessStatus.read(pid: Machine.processID))
+    let run = RunningProcess(
+      attempt: 1, process: ProcessIdentity(pid: own.session, startTicks: 0, boot: ""),
+      startedAt: WallTime(milliseconds: 0))
+    let container = RunningContainer(pod: "p", name: "main", run: run, runtime: .process)
+    let sample = try UsageSample.read([container], podsFolder: "/nowhere")
+    let counters = try #require(sample.containers[container])
+    #expect(counters.cpuTime >= own.cpuTime && counters.workingSetBytes > 1 << 20)
+  }
 }

@@ -48,12 +48,15 @@ final class AgentStreams {
       return desk.respond(
         id, APIStatus.internalError("this API server has no certificate for agents").response)
     }
-    guard let target = request.httpTarget else {
+    guard let host = IPAddress(request.address), let port = UInt16(exactly: request.port) else {
       return desk.respond(
         id,
         APIStatus.internalError("no address of node \"\(request.node)\" to reach its agent")
           .response)
     }
+    let target = HTTPStream.Target(
+      address: SocketAddress(host, port: port), serverName: request.node,
+      path: Bytes(request.target), fields: request.fields)
     let stream = HTTPStream(
       Bytes(request.method), target, settings: settings, loop: loop,
       headTimeout: Bounds.headTimeout
@@ -175,15 +178,5 @@ final class AgentStreams {
     case .timedOut: "net/http: timeout awaiting response headers"
     case .unreachable, .unsupportedScheme, .broken, .cutShort, .bodyTooLarge: error.description
     }
-  }
-}
-
-extension AgentRequest {
-  /// Nil where the node's address is no IP address.
-  var httpTarget: HTTPStream.Target? {
-    guard let host = IPAddress(address), let port = UInt16(exactly: port) else { return nil }
-    return HTTPStream.Target(
-      address: SocketAddress(host, port: port), serverName: node, path: Bytes(target),
-      fields: fields)
   }
 }

@@ -14,16 +14,11 @@ final class AgentUsage {
   private let settings: ChannelSettings?
   private let loop: EventLoop
   private let logger: Logger
-  private var fetches: [String: Fetch] = [:]
+  /// A connection for each node that was lately asked: a handshake costs far more than an answer.
+  private var links: [String: (agent: AgentRequest, client: KeptHTTPClient)] = [:]
 
-  private struct Fetch {
-    let stream: HTTPStream
-    let timer: LoopTimer
-    var body = ByteBuffer()
-  }
-
-  /// A node of 110 pods needs a fiftieth of this.
-  private static let bodyBytesMax = 1 << 20
+  /// A kept connection that stays silent so long is followed by one new one.
+  private static let timeout = Duration.seconds(5)
 
   init(
     settings: ChannelSettings?, loop: EventLoop, logger: Logger,
@@ -37,6 +32,7 @@ final class AgentUsage {
       switch effect {
       case .fetch(let agent): self?.fetch(agent)
       case .answer(let id, let usage): answer(id, usage)
+      case .hangUp(let node): self?.hangUp(node)
       case .wake(let due): self?.host.wake(at: due)
       }
     }
@@ -44,53 +40,49 @@ final class AgentUsage {
 
   func ask(_ agents: [AgentRequest], for id: RequestID) { host.take(.wanted(id, agents)) }
 
-  func close() { host.close() }
+  func close() {
+    host.close()
+    for node in links.keys { hangUp(node) }
+  }
 
   private func fetch(_ agent: AgentRequest) {
     let node = agent.node
     guard let settings else { return fail(node, "this API server has no certificate for agents") }
-    guard let target = agent.httpTarget else { return fail(node, "the node has no IP address") }
-    let timeout = UsageSurvey.fetchTimeout
-    let stream = HTTPStream("GET", target, settings: settings, loop: loop, headTimeout: timeout) {
-      [weak self] in self?.received($0, from: node)
+    guard IPAddress(agent.address) != nil, let port = UInt16(exactly: agent.port) else {
+      return fail(node, "the node has no IP address")
     }
-    // The stream itself limits the wait for the head only.
-    let timer = loop.schedule(after: timeout) { [weak self] in
-      self?.received(.failed(.timedOut), from: node)
+    if links[node]?.agent != agent {
+      hangUp(node)
+      let client = KeptHTTPClient(
+        servers: [Endpoint(host: agent.address, port: port)], serverName: node, loop: loop,
+        settings: settings, timeout: Self.timeout)
+      links[node] = (agent, client)
     }
-    fetches[node] = Fetch(stream: stream, timer: timer)
+    links[node]?.client.send(Bytes(agent.method), agent.target) { [weak self] outcome in
+      switch outcome {
+      case .success(let response): self?.received(response, from: node)
+      case .failure(let error):
+        self?.fail(node, error.description, as: error == .timedOut ? .timedOut : .failed)
+      }
+    }
   }
 
-  private func received(_ event: HTTPStreamEvent, from node: String) {
-    switch event {
-    case .head(.ok, _): break
-    case .head(let status, _): fail(node, "status \(status.rawValue)")
-    case .body(let bytes):
-      fetches[node]?.body.write(bytes)
-      if fetches[node]?.body.count ?? 0 > Self.bodyBytesMax { fail(node, "the answer is too long") }
-    case .end:
-      do throws(JSONError) {
-        let json = try JSONValue(parsing: fetches[node]?.body.take() ?? Bytes())
-        guard let usage = NodeUsage(json) else { return fail(node, "the answer is no usage") }
-        finish(node, .measured(usage))
-      } catch {
-        fail(node, "the answer is no JSON: \(error)")
+  private func received(_ response: HTTPResponse, from node: String) {
+    guard response.status == .ok else { return fail(node, "status \(response.status.rawValue)") }
+    do throws(JSONError) {
+      guard let usage = NodeUsage(try JSONValue(parsing: response.body)) else {
+        return fail(node, "the answer is no usage")
       }
-    case .failed(let error):
-      fail(node, error.description, as: error == .timedOut ? .timedOut : .failed)
+      host.take(.fetched(node: node, .measured(usage)))
+    } catch {
+      fail(node, "the answer is no JSON: \(error)")
     }
   }
 
   private func fail(_ node: String, _ reason: String, as outcome: UsageSurvey.Outcome = .failed) {
     logger.warn("the agent told no usage", ["node": node, "reason": reason])
-    finish(node, outcome)
-  }
-
-  private func finish(_ node: String, _ outcome: UsageSurvey.Outcome) {
-    if let fetch = fetches.removeValue(forKey: node) {
-      fetch.stream.cancel()
-      loop.cancel(fetch.timer)
-    }
     host.take(.fetched(node: node, outcome))
   }
+
+  private func hangUp(_ node: String) { links.removeValue(forKey: node)?.client.close() }
 }

@@ -77,6 +77,8 @@ private func runHollowAgents(_ values: FlagValues) -> Int32 {
     // Before any other thread runs: it must not take the signals.
     let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in ending.begin() }
     Signal.pipe.ignore()
+    // Each API server keeps a connection for each node.
+    try Machine.raiseOpenFilesLimit()
     let client = try StoreClient(
       endpoints: endpoints(values), credentials: credentials(values),
       options: StoreClientOptions(), loop: loop)

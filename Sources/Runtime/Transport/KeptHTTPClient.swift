@@ -12,6 +12,7 @@ public final class KeptHTTPClient {
 
   /// The first is the one in use.
   private var servers: [Endpoint]
+  private let serverName: String?
   private let loop: EventLoop
   private let settings: ChannelSettings
   private let timeout: Duration
@@ -29,9 +30,14 @@ public final class KeptHTTPClient {
   }
 
   /// Each server has `timeout` for an answer. Nothing is dialled before the first request.
-  public init(servers: [Endpoint], loop: EventLoop, settings: ChannelSettings, timeout: Duration) {
+  /// With `serverName`, certificates must bear that in place of the server's host.
+  public init(
+    servers: [Endpoint], serverName: String? = nil, loop: EventLoop, settings: ChannelSettings,
+    timeout: Duration
+  ) {
     precondition(!servers.isEmpty, "a client needs a server")
     self.servers = servers
+    self.serverName = serverName
     self.loop = loop
     self.settings = settings
     self.timeout = timeout
@@ -63,7 +69,7 @@ public final class KeptHTTPClient {
   private func attempt(retries: Int) {
     guard let request = requests.first else { return }
     if connection?.isUsable != true {
-      connection = KeptConnection(to: servers[0], loop: loop, settings: settings)
+      connection = KeptConnection(to: servers[0], named: serverName, loop: loop, settings: settings)
     }
     var fields = request.fields
     fields.append("host", Bytes(servers[0].description))
@@ -112,8 +118,8 @@ private final class KeptConnection: ChannelDelegate {
 
   private static let bodyBytesMax = 16 << 20
 
-  init(to server: Endpoint, loop: EventLoop, settings: ChannelSettings) {
-    dialer = Dialer(server, loop: loop, settings: settings) { [self] in
+  init(to server: Endpoint, named name: String?, loop: EventLoop, settings: ChannelSettings) {
+    dialer = Dialer(server, serverName: name, loop: loop, settings: settings) { [self] in
       self
     } completion: { [self] outcome in
       dialer = nil

@@ -17,10 +17,12 @@ public struct UsageSurvey: Core, Sendable {
   }
 
   public enum Effect: Hashable, Sendable {
-    /// Answered by `fetched`, within `fetchTimeout`.
+    /// Answered exactly once, by `fetched`.
     case fetch(AgentRequest)
     /// The usage by node, without the nodes that told none.
     case answer(RequestID, [String: NodeUsage])
+    /// Nobody has asked about the node for a while.
+    case hangUp(node: String)
     case wake(at: Instant)
   }
 
@@ -41,7 +43,6 @@ public struct UsageSurvey: Core, Sendable {
     var deadline: Instant { min(arrived + waitMax, progressed + patience) }
   }
 
-  public static let fetchTimeout = Duration.seconds(10)
   private static let fetchesMax = 32
   /// A request is answered with as much as has come once nothing more has come for this long.
   private static let patience = Duration.seconds(2)
@@ -78,7 +79,7 @@ public struct UsageSurvey: Core, Sendable {
     func isDone(_ waiter: Waiter) -> Bool { waiter.awaited.isEmpty || waiter.deadline <= now }
     effects += waiters.filter(isDone).map { .answer($0.id, $0.usage) }
     waiters.removeAll(where: isDone)
-    sweep(now: now)
+    sweep(now: now, into: &effects)
     if let due = waiters.map(\.deadline).min() ?? sweepDue { effects.append(.wake(at: due)) }
   }
 
@@ -120,9 +121,12 @@ public struct UsageSurvey: Core, Sendable {
     }
   }
 
-  private mutating func sweep(now: Instant) {
+  private mutating func sweep(now: Instant, into effects: inout [Effect]) {
     if let sweepDue, now < sweepDue { return }
-    outcomes = outcomes.filter { now - $0.value.at < Self.retention }
+    for node in outcomes.filter({ now - $0.value.at >= Self.retention }).keys.sorted() {
+      outcomes[node] = nil
+      if !pending.contains(node) { effects.append(.hangUp(node: node)) }
+    }
     sweepDue = outcomes.isEmpty ? nil : now + Self.retention
   }
 }
