@@ -26,4 +26,13 @@ DIFFERENCES = [
         r"\1  currentReplicas: 2\n  currentRevision: db-<hash3>\2",
         "With OnDelete too, an update is over once every pod is new and ready. Kubernetes 1.34 goes "
         "on to name a revision that no pod has."),
+    Difference(
+        "autoscaler-corners", r',"autoscaling.alpha.kubernetes.io/current-metrics":".*"', "",
+        "Of the current metrics autoscaling/v1 shows only its own field. v2 shows them all."),
+    Difference(
+        "autoscaler-corners", r'(?<=/behavior":").*?}}',
+        '{"scaleUp":{"policies":[{"periodSeconds":1800,"type":"Pods","value":1}],'
+        '"stabilizationWindowSeconds":0,"selectPolicy":"Max"},"scaleDown":{"selectPolicy":"Max",'
+        '"policies":[{"type":"Percent","value":100,"periodSeconds":15}]}}'.replace('"', r'\\"'),
+        "This annotation of autoscaling/v1 has the field names of v2, not those of a Go structure."),
 ]
