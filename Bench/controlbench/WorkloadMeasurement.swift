@@ -16,7 +16,7 @@ struct WorkloadMeasurement {
   private static let core = "/api/v1/namespaces/default"
   private static let apps = "/apis/apps/v1/namespaces/default"
 
-  /// Waits until the cluster can run pods.
+  /// Waits until the cluster can run pods and has come to rest.
   init(_ cluster: APICluster, size: Int, writers: Int, loop: EventLoop) async throws {
     self.cluster = cluster
     self.size = size
@@ -25,6 +25,13 @@ struct WorkloadMeasurement {
     try await cluster.awaitNodes(on: loop)
     client = try cluster.connect(on: loop)
     try await wait(for: Self.core + "/serviceaccounts") { _ in true }
+    var revision: JSONValue?
+    try await cluster.control.wait(pause: .milliseconds(500)) { [client] in
+      let list = try await client.send("GET", Self.core + "/pods")
+      let earlier = revision
+      revision = try JSONValue(parsing: list.body)["metadata"]?["resourceVersion"]
+      return revision == earlier ? nil : "the new cluster is still writing"
+    }
   }
 
   /// Returns whether everything ended as it should.
