@@ -42,7 +42,7 @@ writes lies in its folder:
 | `pki` | an authority for each port, and the certificates that they signed; `clients/root.crt` is the administrator's for the store |
 | `certificate-roles.json` | who may read and write which keys: `keelson help roles` |
 | `store/<member>` | a member's log and checkpoints |
-| `nodes/<node>` | a node's pods: records, logs, volumes and containers |
+| `nodes/<node>` | a node's pods: records, logs, volumes and containers; under `volumes/` the data of claims |
 | `images` | the images of all nodes |
 | `registries.yaml` | mirrors and credentials of registries, if you write it: `keelson help images` |
 | `logs` | what the processes say |
@@ -149,7 +149,7 @@ kubectl logs -f deployment/web
 
 A pod lands whole on one node. Usually it has one container. Add another only for what must share its network or its
 files, such as a log shipper or a proxy, and make that a sidecar: an init container with `restartPolicy: Always`.
-`Fixtures/containers/samples/` has examples. `keelson apply` warns of a pod that is meant to end and has several main
+`keelson help samples` has examples. `keelson apply` warns of a pod that is meant to end and has several main
 containers.
 
 1. The node admits the pod, or fails it with a reason such as `OutOfcpu` or `NodePorts`.
@@ -225,8 +225,399 @@ image does not, and a reboot does not repeat their init containers.
 ## Limits
 
 - `resourceClaims` and other runtime handlers are refused by name. There are no static pods.
-- Pods are not evicted when their node runs short of memory or disk.
 - A pod with a service account token, as most have, starts only while an API server answers.
+
+"""#),
+  ManualPage(topic: "workloads", title: "Which kind for which work", text: #"""
+# Which kind for which work
+
+Pods are kept by controllers. A pod that you make yourself ends with its node, and nothing replaces it.
+
+| kind | is for | what it does | main limit | `keelson help` |
+|---|---|---|---|---|
+| Deployment | servers whose copies are alike | keeps their number; updates and rolls back a few at a time | only readiness judges an update | `rollouts` |
+| ReplicaSet | Deployments, which make it | keeps a number of pods; adopts those with its labels | a new template replaces no pod | `rollouts` |
+| ReplicationController | old manifests | the same, with a selector of plain labels | the same | `rollouts` |
+| StatefulSet | databases and queues | numbered pods with their own names and claims, started in order | a pod on a silent node is replaced only on your word | `statefulsets` |
+| DaemonSet | agents of a node | one pod on each node that suits | makes no room on a full node | `daemonsets` |
+| Job | work that ends | runs pods until enough have succeeded, or too many have failed | work may run twice when a node falls silent | `jobs` |
+| CronJob | work by the clock | makes a Job at each time of its schedule | of missed times only the last is made up | `jobs` |
+| HorizontalPodAutoscaler | load that changes | sets a controller's replicas by what its pods use | CPU and memory only | `autoscaling` |
+| PodDisruptionBudget | maintenance of nodes | makes a drain wait until enough other pods are ready | binds only evictions | `budgets` |
+| PersistentVolumeClaim | data that outlives pods | gets a volume of its size on the pod's node | the data stays on that node; no CSI | `storage` |
+
+```sh
+kubectl create job once --image=busybox -- echo done
+kubectl wait job/once --for=condition=Complete
+kubectl logs job/once
+```
+
+When nothing happens, `kubectl describe` of the controller says why. `keelson help samples` has whole applications.
+
+"""#),
+  ManualPage(topic: "samples", title: "Samples", text: #"""
+# Samples
+
+These manifests lie in the repository's folder `Fixtures/samples`, and a test runs each. They need only the images
+`busybox`, `nginx` and `redis`. The first lines of a file say how to try it.
+
+| file | shows |
+|---|---|
+| `sidecar.yaml` | a sidecar that ships the log file of nginx |
+| `ambassador.yaml` | a proxy on the pod's loopback that knows the remote servers, and retries |
+| `adapter.yaml` | a container that turns the figures of Redis into Prometheus' text |
+| `database.yaml` | a StatefulSet whose claim outlives its pod |
+| `three-tiers.yaml` | a front, an application with a disruption budget, and that database |
+| `network-plugin.yaml` | a DaemonSet that gives each node its CNI configuration |
+
+```sh
+cd Fixtures/samples
+kubectl apply -f database.yaml -f three-tiers.yaml
+kubectl wait --for=condition=Ready pod -l 'app in (front,counter,database)' --timeout=5m
+curl http://$(kubectl get service front -o jsonpath='{.spec.clusterIP}')      # visit 1
+kubectl delete -f database.yaml -f three-tiers.yaml
+kubectl delete pvc data-database-0        # the data stays until you do this
+```
+
+"""#),
+  ManualPage(topic: "rollouts", title: "Rollouts", text: #"""
+# Rollouts
+
+Deployments, ReplicaSets and ReplicationControllers work as in Kubernetes, with `kubectl rollout` and `kubectl scale`.
+A pod leaves its Services before it is told to end. So a server that finishes the connections it has taken loses none in
+an update, a rollback, a scale down, a drain or an announced shutdown of its node, as long as another pod is ready.
+
+Annotations ask for more:
+
+| `keelson.dev/...` | on | effect |
+|---|---|---|
+| `revert-on-failure: "true"` | Deployment | a rollout that passes `progressDeadlineSeconds` is taken back |
+| `rollout-on-change: "true"` | Deployment | a change of a ConfigMap or Secret is a revision, tried on one pod first |
+| `canary-seconds: "10"` | Deployment | how long that pod must stay ready; at most half the progress deadline |
+| `restart-on-change: "true"` | Deployment | a plain rolling restart when the source of a variable changes |
+| `signal-on-change: SIGHUP` | pod, or any pod template | containers get a signal when their files have changed |
+
+## Reverts
+
+The Deployment returns to the template whose rollout was complete last, with the event `RolloutReverted`. There is no
+second revert until a rollout is complete again, so two broken revisions never take turns. A first rollout and a paused
+one are left alone. Applying the broken manifest again tries it again.
+
+## Configuration as a revision
+
+```sh
+kubectl annotate deployment web keelson.dev/rollout-on-change=true
+kubectl edit configmap settings
+kubectl rollout undo deployment/web
+```
+
+Pods then read immutable copies, such as `settings-x7k2p`, of the sources of their variables and volumes. The template's
+annotation `keelson.dev/configuration` names them; your own fields stay as you applied them. Setting or removing
+`rollout-on-change` replaces the pods once.
+
+1. When the data of a source changes, one new pod gets it: the canary. All others keep the old data, also when they are
+   replaced. With `maxSurge: 0` one of them makes room; `Recreate` has no canary.
+2. Once the canary has been ready for `canary-seconds`, the rollout goes on as usual.
+3. `rollout undo` or a revert brings the earlier copies back, without a canary. Your ConfigMap itself is never written.
+   Applying it unchanged does nothing; its next change is rolled out.
+
+Each change is a revision. To make one of several, such as an image with its configuration, put them between
+`kubectl rollout pause` and `resume`. Copies go with the last revision that names them (`revisionHistoryLimit`).
+
+## Signals
+
+`SIGHUP` addresses every container that mounts a ConfigMap or Secret; `web=SIGHUP,logs=SIGUSR1` names containers. The
+container's first process gets the signal after the new files are in place. `kubectl describe pod` shows `Signalled`, or
+`FailedSignal` with the reason. A crash of the agent may repeat a signal, but loses none.
+
+## Limits
+
+- Readiness alone judges a canary and a rollout: give the pods a readiness probe. Outside of a canary, a pod that gets
+  ready again after each crash counts as progress and puts the deadline off, as in Kubernetes.
+- Copies count against quotas; the condition `Progressing` tells of a refusal. Old copies of a Secret hold its old data.
+- `imagePullSecrets` are not copied. Pods whose optional source did not exist yet read the original when it comes.
+- `kubectl rollout undo` also restores the Deployment's annotations, these among them. `kubectl replace` returns to the
+  latest configuration.
+- Files that never change cause no signal: those of a `subPath`, and copies. A first process that has no handler for the
+  signal yet does not get it.
+
+"""#),
+  ManualPage(topic: "statefulsets", title: "StatefulSets", text: #"""
+# StatefulSets
+
+A StatefulSet keeps numbered pods. Each keeps its name and its storage when it is replaced. For the set `db`:
+
+| what | name |
+|---|---|
+| pod and host name | `db-0`, `db-1`, ..., counted from `ordinals.start` |
+| in DNS, if `serviceName` is the headless Service `peers` | `db-0.peers.<namespace>.svc.cluster.local` |
+| claim from the entry `data` of `volumeClaimTemplates` | `data-db-0` |
+| labels | `statefulset.kubernetes.io/pod-name`, `apps.kubernetes.io/pod-index`, `controller-revision-hash` |
+
+Pods start from the lowest ordinal, each when all before it are available (ready for `minReadySeconds`), and scale down
+from the highest. With `podManagementPolicy: Parallel` they do so all at once. Deleting the set stops its pods in no order.
+
+## Updates
+
+A new template replaces the pods from the highest ordinal down. `kubectl rollout status`, `history`, `undo` and `restart`
+work; `revisionHistoryLimit` (10) unused templates are kept as ControllerRevisions.
+
+| in `updateStrategy` | effect |
+|---|---|
+| nothing | one pod at a time; an ordered set waits for all its pods, a parallel one only for the higher ones |
+| `rollingUpdate.partition: 2` | the first two pods keep the old template, even if they are deleted |
+| `rollingUpdate.maxUnavailable` | the update takes pods down only until so many are down in all; a percentage is rounded down, to at least 1 |
+| `type: OnDelete` | a pod gets the new template when you delete it |
+
+An update stops at a pod that does not become ready. **Undo or correct the template, and that pod is replaced by itself**;
+Kubernetes needs it deleted by hand. This holds only for a pod that was never ready, in a revision whose rollout did not
+finish or none of whose pods was ever ready. Any other pod may be recovering its data, and is not replaced out of turn.
+
+## Claims
+
+Claims stay by default. In `persistentVolumeClaimRetentionPolicy`, `whenScaled: Delete` removes those of pods that
+scaling removes, and `whenDeleted: Delete` removes them with the set. A new pod waits while its old claim is being deleted.
+
+## When a node falls silent
+
+Its pods may still run and write, so they stay `Terminating` and are not replaced until the node reports their end.
+If you know that the machine is off, say so:
+
+```sh
+kubectl taint node n2 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute
+```
+
+Deleting the Node, or the pod with `--force`, frees the ordinal too. If the machine does run, each of the three runs it twice.
+
+## Limits
+
+- A local volume stays on its node, and its pod waits for that node. Delete the claim and the pod to start empty elsewhere.
+- As in Kubernetes, `whenScaled: Delete` leaves the claim of an ordinal that had no pod when the set shrank.
+- `volumeClaimTemplates` cannot be changed. Grow the claims themselves.
+- "Never ready" is read from the pod's times: readiness that ended within the pod's first second is not seen.
+
+"""#),
+  ManualPage(topic: "daemonsets", title: "DaemonSets", text: #"""
+# DaemonSets
+
+A DaemonSet keeps one pod on every node that its template suits, judged by the scheduler's own filters.
+
+| the node | its pod |
+|---|---|
+| meets `nodeSelector` and the required node affinity, and its taints are tolerated | is made |
+| has a `NoSchedule` taint that is not tolerated | stays and counts as misscheduled; no new one is made |
+| matches no longer, or has a `NoExecute` taint that is not tolerated | is deleted |
+
+Each pod is pinned to its node by affinity and bound by the scheduler. It tolerates these taints of `node.kubernetes.io/`:
+`not-ready` and `unreachable` (`NoExecute`); `disk-pressure`, `memory-pressure`, `pid-pressure`, `unschedulable`, and with
+`hostNetwork` also `network-unavailable` (`NoSchedule`). So daemons stay through a drain or an outage.
+
+## Updates
+
+`kubectl rollout status`, `history`, `undo` and `restart` work; `revisionHistoryLimit` (10) unused templates are kept as
+ControllerRevisions. A pod is available when it has been ready for `minReadySeconds`. Percentages are rounded up.
+
+| in `updateStrategy` | effect |
+|---|---|
+| `rollingUpdate.maxUnavailable` (1) | the old pod goes first, while fewer than so many nodes lack an available pod |
+| `rollingUpdate.maxSurge`, with `maxUnavailable: 0` | the new pod comes first, on so many nodes at a time; the old one goes when it is available |
+| `type: OnDelete` | a pod gets the new template when you delete it |
+
+A rolling update replaces an old pod that is not available at once, whatever the budget.
+
+## Failed pods
+
+A pod that fails as a whole, say by eviction, is replaced at once. If that goes on, the node's pods are made 1 s, 2 s, 4 s
+and up to 15 minutes apart; the annotation `keelson.dev/failed-predecessors` has the count. It starts afresh with a new
+template, with a pod that lasts 30 minutes, or when you delete the failed pod.
+
+## Limits
+
+- The scheduler does not preempt: on a full node the daemon stays `Pending` and says why.
+- A surge cannot work with a `hostPort`, which the old pod still holds.
+- A silent node can hold up an update by using up its budget. Raise the budget, or delete the Node.
+
+"""#),
+  ManualPage(topic: "jobs", title: "Jobs and CronJobs", text: #"""
+# Jobs and CronJobs
+
+A Job runs pods until enough of them have succeeded. A CronJob makes a Job at each time of a schedule.
+
+```sh
+kubectl create cronjob backup --image=busybox --schedule='30 4 * * *' -- echo saved
+kubectl create job trial --from=cronjob/backup
+kubectl wait job/trial --for=condition=Complete
+kubectl logs job/trial
+```
+
+## Job
+
+| field of `spec` | effect |
+|---|---|
+| `completions`, `parallelism` | so many must succeed, so many run at once; with `parallelism` alone no pod is added after the first success |
+| `completionMode: Indexed` | one success for each index from 0, which a pod finds in `JOB_COMPLETION_INDEX` and in its hostname `JOB-INDEX`; setting both numbers to one value grows or shrinks the Job |
+| `backoffLimit` (6) | the Job fails when more pods have failed; with `restartPolicy: OnFailure` also at so many restarts of containers |
+| `backoffLimitPerIndex`, `maxFailedIndexes` | an index fails by itself while the others go on, until more than so many have |
+| `podFailurePolicy` | by exit code or pod condition: `FailJob`, `FailIndex`, `Ignore` or `Count`; ignore `DisruptionTarget` so that drains cost no attempt |
+| `successPolicy` | an Indexed Job succeeds with some of its indexes, and stops the rest |
+| `podReplacementPolicy` | a deleted pod counts as failed at once (`TerminatingOrFailed`), or holds its place until it has ended (`Failed`) |
+| `activeDeadlineSeconds` | the Job fails so long after it began; the same field in the template fails only the pod |
+| `suspend` | deletes the active pods, which is no failure; the deadline begins anew when the Job resumes |
+| `ttlSecondsAfterFinished` | deletes the Job and its pods so long after its end |
+| `managedBy` | leaves the Job and its pods to another controller |
+
+After a failure the next pod waits 10 s, then 20 s, and so on up to 10 minutes; a success starts that over. The condition
+`SuccessCriteriaMet` or `FailureTarget` says at once how the Job will end. `Complete` or `Failed` follows when no pod runs
+any more. A container that never ends belongs under `initContainers` with `restartPolicy: Always`: it is stopped when the
+others are done.
+
+The finalizer `batch.kubernetes.io/job-tracking` keeps a pod until it is counted, or its Job is deleted or owns it no
+longer. `kubectl delete job` takes the pods along; a DELETE without `propagationPolicy` leaves them, as in Kubernetes.
+
+## CronJob
+
+| field of `spec` | effect |
+|---|---|
+| `schedule` | minute, hour, day, month, weekday; or `@hourly`, `@daily`, `@weekly`, `@monthly`, `@yearly`, `@every 90m` |
+| `timeZone` (UTC) | a name such as `Europe/Berlin` |
+| `concurrencyPolicy` | while the last Job runs, start beside it (`Allow`), wait for it (`Forbid`), or delete it (`Replace`) |
+| `startingDeadlineSeconds` | a start that is later than this is left out |
+| `suspend` | starts nothing; running Jobs go on |
+| `successfulJobsHistoryLimit` (3), `failedJobsHistoryLimit` (1) | so many finished Jobs are kept |
+
+No start happens twice. After downtime or suspension of any length the latest missed start is made up for, and no other.
+A Job from `--from` counts for the history, but `concurrencyPolicy` does not see it.
+
+## Limits
+
+- A time that daylight saving skips has no start, and one that it repeats has two, as in Kubernetes. For exactly one a
+  day, choose another hour or UTC.
+- The rules of time zones are built in, from the [IANA database](https://www.iana.org/time-zones) 2026f. Unlike in
+  Kubernetes, the host's own zone plays no part.
+- A CronJob starts one Job a minute at most.
+- A pod on a silent node may run on beside its replacement, unless `podReplacementPolicy` is `Failed`. Either way the Job
+  finishes only once that node is back, deleted or out of service (`keelson help nodes`).
+- With `backoffLimitPerIndex` a failed pod keeps its finalizer until the next pod of its index is made, also while the Job
+  is suspended: it carries the index's count.
+- A new leader among the controller managers forgets the delay after failures, but not their number.
+- Kubernetes' `job_controller_*` and `cronjob_controller_*` metrics are not served.
+
+"""#),
+  ManualPage(topic: "autoscaling", title: "Usage and autoscaling", text: #"""
+# Usage and autoscaling
+
+The API server serves `metrics.k8s.io/v1beta1` itself: no metrics-server is needed.
+
+```sh
+kubectl top node
+kubectl top pod -A --containers --sort-by=cpu
+kubectl autoscale deployment web --min=2 --max=10 --cpu-percent=60
+kubectl describe hpa web
+```
+
+## What is measured
+
+| | processor | memory |
+|---|---|---|
+| container | its control group's mean over the last 5 to 15 s | its group's, without inactive cached files |
+| node | all of the host | `MemTotal` less `MemAvailable` |
+
+An agent reads these counters every 10 s, and again when it is asked. A pod shows once its containers have run for a
+second. A process without a control group counts as the living processes of its session. Nodes on one host each tell
+the whole host. Nothing is stored, so there is neither a history nor a watch. The role `view` may read usage.
+
+The API server asks the ready nodes that a request concerns, 32 at a time. It waits 5 s at most, and 2 s for a node
+that has just fallen silent. Such a node is told by its last figures, if they are under a minute old, and left out
+after 10 s of silence.
+
+## HorizontalPodAutoscaler
+
+An autoscaler scales a Deployment, ReplicaSet, StatefulSet or ReplicationController by `cpu` or `memory`, of whole
+pods (`Resource`) or of one container (`ContainerResource`). Once a period, and when its spec changes:
+
+1. Each metric asks for `ceil(pods * usage / target)` replicas, unless usage is within the tolerance. A target of type
+   `Utilization` needs a request in every container that counts.
+2. A pod without figures counts as idle on the way up and as busy on the way down. One that is still starting counts
+   as idle on the way up and not at all on the way down.
+3. The highest number wins. While a metric fails, the others can only add replicas.
+4. Replicas go only when no recommendation within the stabilization window needs them.
+5. The policies of `behavior` limit the rate; without `behavior` a step goes at most to double the size, or to 4.
+
+A target with 0 replicas is left alone. The conditions say why nothing happens, and each new warning is one event.
+
+`keelson controller-manager` takes these flags. `keelson up` hands them on and remembers them.
+
+| `--horizontal-pod-autoscaler-` | default | |
+|---|---|---|
+| `sync-period` | 15s | at least 1s |
+| `downscale-stabilization` | 5m | unless `behavior` names a window |
+| `tolerance` | 0.1 | unless `behavior` names one |
+| `cpu-initialization-period` | 5m | a younger pod's processor time counts only if it was ready all through the measurement |
+| `initial-readiness-delay` | 30s | a pod that is unready since this soon after its start is still starting |
+
+The controller manager asks the API servers of `--master`, with `--api-cacert`, `--api-cert` and `--api-key`, and only
+while an autoscaler exists. `keelson up` sets these flags.
+
+## Hollow nodes
+
+Each running container of a hollow pod uses what the pod's annotation `keelson.dev/hollow-usage: cpu=250m,memory=64Mi`
+says at that moment. The nodes need a port to tell it. `keelson up --nodes 0` makes its certificate, for `hollow-1` to
+`hollow-1000`; in the cluster's folder `pki`:
+
+```sh
+keelson agent --hollow 100 --cacert client-ca.crt --cert clients/root.crt --key clients/root.key \
+  --port 0 --tls-cert-file agents/hollow.crt --tls-private-key-file agents/hollow.key --client-ca-file agent-ca.crt
+```
+
+## Limits
+
+Metrics of the types `Pods`, `Object` and `External` fail, and the autoscaler says so. Custom resources are no
+targets. Recommendations live in the leader's memory: a new leader waits a whole window before it scales down, and
+begins the periods of policies anew. Agents serve neither `/stats/summary` nor `/metrics/resource`.
+
+"""#),
+  ManualPage(topic: "budgets", title: "Disruption budgets", text: #"""
+# Disruption budgets
+
+A PodDisruptionBudget says how many pods of an application must stay while nodes are drained.
+
+```sh
+kubectl create poddisruptionbudget web --selector=app=web --max-unavailable=1
+kubectl get pdb                         # ALLOWED DISRUPTIONS: how many may go now
+kubectl drain n2 --ignore-daemonsets    # evicts one, waits for its replacement, evicts the next
+kubectl uncordon n2
+```
+
+A pod is *healthy* if it is Ready and not being deleted. Percentages are rounded up.
+
+| the budget says | these must stay healthy |
+|---|---|
+| `minAvailable: 2` | two, whoever made them |
+| `minAvailable: 60%` | this part of the expected pods |
+| `maxUnavailable: 1` or `25%` | the expected pods, less so many |
+
+The *expected* pods are the `spec.replicas` of the selected pods' Deployments, ReplicaSets, StatefulSets and
+ReplicationControllers, added up.
+
+## Evictions
+
+| the pod | its eviction |
+|---|---|
+| is Pending, has ended or is being deleted | succeeds |
+| is healthy | succeeds if enough others are; else 429, and `kubectl drain` tries again |
+| runs, but is not Ready | succeeds if the budget is met, or says `unhealthyPodEvictionPolicy: AlwaysAllow` |
+| runs under two budgets | fails with 500 |
+
+One transaction spends the budget, gives the pod the condition `DisruptionTarget`, deletes it, and checks that the pods
+which must stay are still healthy. So the budget holds also when several drains run at once, or when its status is out of
+date because no controller manager runs.
+
+## Limits
+
+- Only evictions heed a budget. `kubectl delete`, rollouts, taints and a node under pressure do not.
+- For pods of a Job, of a DaemonSet, of another controller or of none, use `minAvailable` with a whole number. With other
+  rules they cannot be counted, and `kubectl describe pdb` says so.
+- The transaction checks 100 pods. Further ones are counted just before it.
 
 """#),
   ManualPage(topic: "images", title: "Images and registries", text: #"""
@@ -317,7 +708,8 @@ class `process` have none.
 | `configMap`, `secret` | a file for each entry | `items`, `defaultMode`, `optional` |
 | `downwardAPI` | the pod's name, labels, annotations and resources as files | `items`, `defaultMode` |
 | `projected` | these three and `serviceAccountToken` in one folder | the same, `audience`, `expirationSeconds` |
-| `persistentVolumeClaim` | a PersistentVolume of the kind `hostPath` or `local` | `readOnly` |
+| `persistentVolumeClaim` | data that outlives the pod: `keelson help storage` | `readOnly` |
+| `ephemeral` | a claim named `<pod>-<volume>`, which comes and goes with the pod | `volumeClaimTemplate` |
 
 A pod waits for a missing object, key, claim or path, and `kubectl describe pod` says for which.
 
@@ -333,6 +725,8 @@ ConfigMap or Secret in its `env` or `envFrom` changes, or the object is made ane
 ```sh
 kubectl annotate deployment web keelson.dev/restart-on-change=true
 ```
+
+`keelson help rollouts` has two other ways: a rollout with a canary that can be undone, and a signal.
 
 Containers get `KUBERNETES_SERVICE_HOST` and its kin for the Service `kubernetes`, and unless
 `enableServiceLinks` is false for each Service that their namespace had when the pod reached its node.
@@ -354,11 +748,72 @@ logs; the sum of a pod's limits counts its `emptyDir`s on disk too.
 
 ## Limits
 
-- Nothing binds claims or makes volumes for them. Bind by hand: the claim's `volumeName` and the volume's `claimRef`
-  must name each other. Their status does not show it, and access modes are not enforced.
-- The scheduler does not read a volume's `nodeAffinity`. Give the pod a `nodeSelector`: on another node it waits.
 - Refused by name: all other kinds, huge pages, `volumeDevices`, `mountOptions`, and with `hostUsers: false`
   also `hostPath` and claims.
+
+"""#),
+  ManualPage(topic: "storage", title: "Storage that outlives pods", text: #"""
+# Storage that outlives pods
+
+A PersistentVolumeClaim asks for room. Its volume is made on the node of the first pod that uses it:
+
+```yaml
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: data}
+spec:
+  accessModes: [ReadWriteOnce]
+  resources: {requests: {storage: 1Gi}}
+```
+
+The data never moves: later pods of the claim go to that node, or wait for it. While a pod or a claim is Pending,
+`kubectl describe pvc` says why. A claim stays while a pod uses it, and a volume while it is bound.
+
+## Classes
+
+Every cluster has the StorageClass `local-path`. It is the default unless you mark another with
+`storageclass.kubernetes.io/is-default-class: "true"`, or take that mark off. A claim that found no default gets the
+first one that appears. A class of your own needs `provisioner: keelson.dev/local` and
+`volumeBindingMode: WaitForFirstConsumer`, and may set `reclaimPolicy`, `allowVolumeExpansion` and `allowedTopologies`.
+
+## Local volumes
+
+A volume is an ext4 file system in a sparse file of the claim's size, at least 16 MiB, under `volumes/` in the node's
+folder. It begins empty and writable for every user. As on any disk the file system takes its share: 1 GiB holds
+about 957 MiB of files. `keelson down` unmounts volumes and keeps their data; `--purge` deletes it.
+
+The node needs loop devices and the packages `e2fsprogs` and `mount`. Without them a volume is a plain folder whose
+size nothing limits; the claim gets a warning, and the volume the annotation `keelson.dev/size-not-enforced`.
+
+To let a volume grow, raise the claim's request. Where the kernel will not resize a mounted file system (that takes
+`CAP_SYS_RESOURCE`), the claim shows `FileSystemResizePending` until no pod uses it for a moment. The volume then grows
+as a copy, for which the node needs room.
+
+| you delete | policy `Delete`, the default | policy `Retain` |
+|---|---|---|
+| the claim | the data and the PersistentVolume go | the volume is Released; remove its `claimRef` to use it again, or set the policy `Delete` |
+| then the PersistentVolume | | the data stays at its path, for a `local` volume of your own |
+
+To get away from a node that is lost for good, delete the Node, the claim and its pod. Should the node come back, it
+deletes the data then.
+
+## Volumes of your own
+
+A claim takes a free PersistentVolume of its class before a new one is made: the smallest that has its size, access
+modes, volume mode and the labels of its `selector`. `storageClassName: ""` asks for one without a class. A claim's
+`volumeName` or a volume's `claimRef` chooses the partner. Pods go where the volume's `nodeAffinity` allows.
+
+Keelson never deletes the files of such a volume: with `Delete` or `Recycle` it becomes Failed when its claim goes.
+
+## Limits
+
+- CSI drivers are not called, and nodes mount only `local` and `hostPath` volumes. A claim whose class has another
+  provisioner says so in an event.
+- No volume is made for `ReadWriteMany`, `ReadOnlyMany`, `volumeMode: Block`, a `selector`, a `dataSource`, or a class
+  with `parameters` or `mountOptions`.
+- Room is not reserved, and the scheduler does not count it. If the node's disk fills up, writes to its volumes fail.
+- A PersistentVolume names its data by an absolute path, so the node's folder must stay where it is.
+- A pod with `nodeName` passes by the scheduler: no volume is made for it, and `ReadWriteOncePod` does not hold it back.
 
 """#),
   ManualPage(topic: "network", title: "The network of pods", text: #"""
@@ -974,8 +1429,66 @@ while a request is applied, on every member alike.
 |---|---|---|
 | `node` | `/nodes/{cn}/`, `/network/`, what it is granted | `/nodes/{cn}/actual/`, `/nodes/{cn}/heartbeat` |
 | `controller-manager` | `/election/` and what it writes | every kind of `/registry/`, `/nodes/`, `/network/`, `/allocations/`, its reconcilers' keys below `/election/` |
-| `scheduler` | `/election/`, nodes, namespaces, LimitRanges, ResourceQuotas, the priority, runtime and storage classes, and what it writes | pods, events, its key below `/election/` |
+| `scheduler` | `/election/`, nodes, namespaces, LimitRanges, ResourceQuotas, the priority, runtime and storage classes, and what it writes | pods, claims, volumes, events, its key below `/election/` |
 | `apiserver` | `/election/` and what it writes | `/registry/`, `/allocations/` |
+
+"""#),
+  ManualPage(topic: "certificates", title: "Certificates for users and nodes", text: #"""
+# Certificates for users and nodes
+
+The cluster signs a CertificateSigningRequest once it is approved. The subject's CN is the user, and each O a group.
+
+```sh
+openssl req -new -newkey rsa:2048 -nodes -keyout ada.key -subj /O=dev/CN=ada -out ada.csr
+kubectl create -f - <<END
+apiVersion: certificates.k8s.io/v1
+kind: CertificateSigningRequest
+metadata: {name: ada}
+spec:
+  request: $(base64 -w0 ada.csr)
+  signerName: kubernetes.io/kube-apiserver-client
+  usages: [client auth]
+  expirationSeconds: 86400
+END
+kubectl certificate approve ada
+kubectl wait csr/ada --for=jsonpath='{.status.certificate}'
+kubectl get csr ada -o jsonpath='{.status.certificate}' | base64 -d > ada.crt
+kubectl config set-credentials ada --client-certificate=ada.crt --client-key=ada.key
+kubectl --user=ada auth whoami
+```
+
+| signer `kubernetes.io/` | certifies | CA in `keelson up` |
+|---|---|---|
+| `kube-apiserver-client` | a client, but never the group `system:masters` or the user `kube-apiserver-kubelet-client` | `api-ca` |
+| `kube-apiserver-client-kubelet` | a client `/O=system:nodes/CN=system:node:NAME` without alternative names | `api-ca` |
+| `kubelet-serving` | a server of that subject with host names or addresses, but no wildcard and no other node's name | `agent-ca` |
+
+A request that breaks these rules gets the condition `Failed`, which says why. Requests to other signers are left to
+them. Approving takes the verb `approve` on the resource `signers`, and writing a certificate the verb `sign`.
+A request is removed an hour after it was approved and issued, denied or failed, and else after a day.
+
+Nodes' renewals of their own client certificates are approved without you once you allow it:
+
+```sh
+kubectl create clusterrolebinding node-renewals --group=system:nodes \
+  --clusterrole=system:certificates.k8s.io:certificatesigningrequests:selfnodeclient
+```
+
+## Flags of the controller manager
+
+| flag | |
+|---|---|
+| `--cluster-signing-cert-file`, `--cluster-signing-key-file` | the CA of all three signers; without one nothing is signed |
+| `--cluster-signing-kubelet-serving-cert-file`, and `-key-file` | another CA for this signer; likewise `kubelet-client` and `kube-apiserver-client` |
+| `--cluster-signing-duration` | the longest validity, 8760h; a certificate never outlasts its CA |
+
+Never name a CA that the store trusts: it takes a certificate's O for a role. The one that signed `--cert` is refused.
+
+## Limits
+
+- No certificate can be revoked: keep them short, and take their bindings away.
+- Keelson's agents do not ask for renewals; `keelson up` renews their certificates.
+- A damaged request is accepted, and fails when it is to be signed. CA files are read at the start only.
 
 """#),
   ManualPage(topic: "keys", title: "The keys", text: #"""
@@ -989,6 +1502,8 @@ What is wanted and what is so are keys of the store. Every component watches som
 | `/nodes/<node>/desired/pods/<uid>` | a pod that the node must run, with its Services, claims and runtime handler | the dispatcher | the node's agent |
 | `/nodes/<node>/grants<key>` | the pods for which the node may read `<key>` | the dispatcher | the store, by the node's role |
 | `/nodes/<node>/actual/pods/<uid>` | the status of a pod on the node | the node's agent | `pod-status` |
+| `/nodes/<node>/desired/volumes/<name>` | the order to make, keep or delete a local volume; without one its data stays | `local-provisioner` | the node's agent |
+| `/nodes/<node>/actual/volumes/<name>` | the answer to that order: the volume's path, or what failed | the node's agent | `local-provisioner` |
 | `/nodes/<node>/actual/node` | what the node is and has | the node's agent | `node-lifecycle` |
 | `/nodes/<node>/actual/proxy` | leased: mode, faults, repairs, and the last revision that was acknowledged | the node's proxy | `drain`, `node-lifecycle` |
 | `/network/drains/<uid>` | empty: a deleted pod waits for the proxies to acknowledge this key's revision | `drain` | every proxy |
@@ -1051,18 +1566,18 @@ long as a node's heartbeat stands, API servers answer with a `renewTime` of now,
 | kinds | what happens |
 |---|---|
 | Namespace, Pod, ReplicaSet, Deployment, ConfigMap, Secret, ServiceAccount, ResourceQuota, LimitRange, PriorityClass, Event, Node, Lease, RBAC | they do what Kubernetes documents |
-| Service, EndpointSlice, Endpoints | addresses and node ports are allocated, endpoints are kept; no node routes them yet |
-| StatefulSet, DaemonSet, ReplicationController, Job, CronJob, HorizontalPodAutoscaler, PodDisruptionBudget, Ingress, NetworkPolicy, volumes and claims, CertificateSigningRequest, webhooks, CustomResourceDefinition, APIService, flow control | stored, checked and shown; nothing acts on them yet |
+| Service, EndpointSlice, Endpoints | `keelson help services` |
+| StatefulSet, DaemonSet, ReplicationController, Job, CronJob, HorizontalPodAutoscaler, PodDisruptionBudget, volumes and claims | `keelson help workloads` |
+| CertificateSigningRequest | `keelson help certificates` |
+| Ingress, NetworkPolicy, the kinds of CSI, webhooks, CustomResourceDefinition, APIService, flow control | stored, checked and shown; nothing acts on them yet |
 
 ## Limits
 
 - There is no `proxy`, no webhooks, custom resources, aggregation and audit
   log, and no priority and fairness. Encryption at rest is the disk's.
-- Nothing keeps a PodDisruptionBudget's status yet, and evictions heed it: `kubectl drain` waits in vain where one
-  selects a pod.
 - Pod Security labels are kept and not acted on.
 - Secrets of the type `kubernetes.io/service-account-token` are never filled: `kubectl create token` gives one.
-- Endpoints that somebody writes by hand get no EndpointSlice. A second ServiceCIDR adds no addresses.
+- A second ServiceCIDR adds no addresses.
 - For watches that resume, a server keeps the last 20,000 changes, 32 MiB at most. Older ones get 410 and list
   anew.
 - A connection may hold 256 KiB that its client has not read. It is cut off after 30 s in which the client reads
@@ -1092,15 +1607,24 @@ Three reconcilers need to be told of the API servers: `root-ca-certificate-publi
 
 | reconciler | makes so |
 |---|---|
-| `deployment` | ReplicaSets for the template; rolling update, Recreate, pause, history, rollback |
+| `deployment` | ReplicaSets for the template; rolling update, Recreate, pause, history, rollback; canaries and reverts: `keelson help rollouts` |
 | `restart-on-change` | a rollout when the source of a variable changes, for Deployments that ask for it |
 | `replicaset` | the number of pods; adopts, releases, replaces |
+| `replicationcontroller` | the same for ReplicationControllers |
+| `statefulset` | numbered pods with their claims, in order; updates and history: `keelson help statefulsets` |
+| `daemonset` | one pod on each node that suits; updates and history: `keelson help daemonsets` |
+| `horizontal-pod-autoscaler` | replicas by what the pods use: `keelson help autoscaling` |
+| `job` | pods until enough have succeeded, each counted once: `keelson help jobs` |
+| `cronjob` | a Job at each time of a schedule; old ones go |
+| `ttl-after-finished` | finished Jobs go after their time to live |
 | `scheduler` | each pod on a node that fits, with the verdict for each node kept on one that fits nowhere |
 | `dispatcher` | bound pods under `/nodes/<node>/desired/`, deletions too; grants for their ConfigMaps and Secrets |
 | `pod-status` | what nodes report into the Pods; stopped pods go |
 | `node-lifecycle` | Nodes from reports; NotReady, taints, eviction after tolerations, none while 55 % are silent |
 | `pod-garbage` | pods of nodes that are gone, ended pods beyond 12,500 |
 | `drain` | a deleted pod stops as soon as every proxy has dropped it: `keelson help pods` |
+| `disruption` | the status of PodDisruptionBudgets: `keelson help budgets` |
+| `csrapproving`, `csrsigning`, `csrcleaner` | requests for certificates are approved for nodes, signed, and removed: `keelson help certificates` |
 | `endpointslice` | EndpointSlices of Services with a selector: at most 100 endpoints each, packed with few writes |
 | `endpoints` | Endpoints of the same Services, for clients that read them still |
 | `endpointslice-mirroring` | EndpointSlices from the hand-written Endpoints of Services without a selector |
@@ -1113,6 +1637,10 @@ Three reconcilers need to be told of the API servers: `root-ca-certificate-publi
 | `priorityclass` | the two system classes |
 | `runtimeclass` | the RuntimeClass `process` |
 | `bootstrap-policy` | Kubernetes' default roles and bindings; what users add to them stays |
+| `storageclass` | the StorageClass `local-path` |
+| `persistentvolume-binder` | claims bound to volumes, and the phases of both: `keelson help storage` |
+| `local-provisioner` | volumes on the nodes' disks: made for claims, grown and deleted |
+| `ephemeral-volume` | a claim for each `ephemeral` volume of a pod |
 | `storage-protection` | claims and volumes go once nothing uses them |
 | `service-address` | the service range as a ServiceCIDR, and an IPAddress for each address taken |
 | `flow-control` | Kubernetes' flow schemas and priority levels; API servers do not queue by them |
@@ -1140,7 +1668,9 @@ keelson agent --hollow 20 --seed 1 --endpoints https://127.0.0.1:12379 --cacert 
 ```
 
 The second line makes 20 hollow nodes: agents whose containers run in memory only, for trials with many pods. Its
-certificate has O `root`, or a role that covers all these nodes.
+certificate has O `root`, or a role that covers all these nodes. A pod with the annotation `keelson.dev/hollow-run-time: 2s`
+has its main containers end that long after each start, with the code of `keelson.dev/hollow-exit-code: "1"` or else 0. Both may
+be changed while it runs.
 
 On a host of its own an agent needs `--address`, where API servers reach it; the default is 127.0.0.1. `kubectl logs`,
 `exec` and the other streams need flags on both sides:
@@ -1165,8 +1695,105 @@ processes. Processes need no root.
 
 The file `reserve` in the node's folder holds 4 MiB, which a full disk gets back so that pods can still be deleted.
 
-Without the store a node keeps its pods running and restarts their containers. After a reboot it needs the store for
-pods with ConfigMaps or Secrets, and an API server for their tokens.
+Without the store a node keeps its pods running and restarts their containers. `keelson help nodes` tells of
+pressure, shutdown, reboot and loss.
+
+"""#),
+  ManualPage(topic: "nodes", title: "Nodes under pressure, shut down or lost", text: #"""
+# Nodes under pressure, shut down or lost
+
+## Pressure
+
+An agent looks at its host each second. Below a threshold the node gets a condition, and a taint that keeps new pods
+away, such as `node.kubernetes.io/disk-pressure`.
+
+| signal | measures | default threshold | condition |
+|---|---|---|---|
+| `memory.available` | the host's MemAvailable | `100Mi` | MemoryPressure |
+| `nodefs.available`, `nodefs.inodesFree` | the disk of the node's folder | `5%:512Mi`, `5%:10k` | DiskPressure |
+| `imagefs.available`, `imagefs.inodesFree` | the disk of the images | the same | DiskPressure |
+| `pid.available` | free ids for processes and threads | `5%:1k` | PIDPressure |
+
+`5%:512Mi` is the smaller of the two, so a large disk may be nearly full. The flags are the kubelet's; `keelson up`
+takes them as `--agent-flag`.
+
+| flag | example | meaning |
+|---|---|---|
+| `--eviction-hard` | `'memory.available<1Gi,nodefs.available<10%'` | evict at once, with 1 s of grace; replaces all defaults; empty for never |
+| `--eviction-soft` | `'memory.available<2Gi'` | evict after a while; pods leave their Services first |
+| `--eviction-soft-grace-period` | `memory.available=90s` | that while |
+| `--eviction-max-pod-grace-period` | `30` | the most seconds of grace in a soft eviction |
+| `--eviction-minimum-reclaim` | `nodefs.available=1Gi` | go on until this much more is free |
+| `--eviction-pressure-transition-period` | `5m`, the default | how long a condition outlasts its cause |
+
+A full disk first costs the images that no pod has held for two minutes, except loaded and built ones, and the logs of
+ended pods. Then pods go one at a time: those above their requests first, among them the lowest priority, then the
+largest excess. Critical pods (`system-cluster-critical`, `system-node-critical`) stay.
+
+An evicted pod is `Failed` with reason `Evicted`. Its message, its condition `DisruptionTarget` and an event give the
+threshold, what was left and what its containers used. Disruption budgets are not asked.
+
+A node under pressure rejects new pods unless they are critical. If only memory is short, it also takes pods that
+request CPU or memory or tolerate the taint.
+
+Limits: thresholds are not subtracted from `allocatable`. A memory limit around the agent itself is not seen. Files in
+claims and host paths count for no pod. `imagefs` evicts no pod, since containers write to `nodefs`.
+
+## Shutdown
+
+SIGTERM ends only the agent; its pods run on. To end them before the host goes down:
+
+```sh
+keelson node shutdown --dir /var/lib/keelson/n1   # the agent's --dir; returns when every end is reported
+keelson node resume --dir /var/lib/keelson/n1     # calls it off, as a reboot or keelson down does
+```
+
+1. The node turns NotReady and rejects new pods.
+2. Ordinary pods turn unready. Once all proxies have dropped them, or after 5 s, they get preStop, SIGTERM and their
+   grace period, at most `--grace-period` (20s).
+3. Critical pods follow in the same way, with `--critical-grace-period` (10s).
+
+The pods are `Failed` with reason `Terminated` and `DisruptionTarget`, whatever their exit codes. Controllers replace
+them; bare pods stay ended. An agent that restarts goes on with the shutdown. Without the store the pods end all the
+same, and the command fails. Unlike `kubectl drain` it waits for no budget.
+
+systemd stops this unit before that of the agent, which needs `KillMode=process`:
+
+```ini
+[Unit]
+After=keelson-agent.service keelson-proxy.service network.target
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStop=/usr/local/bin/keelson node shutdown --dir /var/lib/keelson/n1
+TimeoutStopSec=100
+[Install]
+WantedBy=multi-user.target
+```
+
+## Reboot
+
+After a reboot that was not announced, the agent starts its pods again from its folder, as their `restartPolicy` says.
+If the store does not answer within 10 s, they begin with an empty service account folder, which is filled later. Pods
+that read ConfigMaps or Secrets wait for the store, and `imagePullPolicy: Always` waits for the registry.
+
+## Loss
+
+A node that is silent for `--node-lease-duration` (10s) turns NotReady and gets the taint `unreachable`. Its pods leave
+their Services, and are deleted when their toleration ends, by default after 300 s. They stay `Terminating`, since they
+may still run. A Deployment replaces its pods then, a StatefulSet waits, and nobody replaces a bare pod.
+
+When you know that the machine is off, say so:
+
+```sh
+kubectl taint node n2 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute
+```
+
+All its pods that do not tolerate this are removed at once. Empty `pods/` in the node's folder before its agent starts
+again, or it may run them until it reaches the store. Then take the taint off.
+
+Nodes have no annotation `node.alpha.kubernetes.io/ttl`. It tells a kubelet how long to cache ConfigMaps and Secrets,
+and agents watch them instead.
 
 """#),
   ManualPage(topic: "supervisor", title: "A pod's supervisor", text: #"""
@@ -1366,7 +1993,7 @@ Write `Sources/Programs/keelson/Manual/TOPIC.md`, give it a row in the README's 
 # Testing
 
 The README's last command installs what the tests need and runs them all, one at a time, since some hold processes to
-deadlines.
+deadlines. Its last two flags shorten the build; leave them out to use a debugger.
 
 ```sh
 ONLY_TARGETS=pure swift test                 # what decides by itself, side by side: is a change sound?
@@ -1395,7 +2022,8 @@ hundred kills, 2,000 seeds and optimized tests.
 ## Simulating
 
 ```sh
-keelson simulate --seeds 1000                 # the store's members; reconcilers and nodes on them; a pod's life
+keelson simulate --seeds 1000                 # the store's members; reconcilers and nodes on them; workloads; a pod's life
+keelson simulate --story disruption --first 7 --seeds 1 --verbose    # one history, revision by revision
 KEELSON_PLANTED_BUGS=1 swift build -c release --scratch-path .build-planted --product simulate
 .build-planted/release/simulate --planted all --seeds 1200
 ```
@@ -1409,11 +2037,17 @@ any write, stopped past their lease and resumed, watches fall behind, nodes die,
 deletes meanwhile. Checkers look at every revision: surge, availability, leadership, finalizers, double decisions,
 evictions, one node for a pod. Every history must end in the state that follows from the user's script alone.
 
+A history of `--scenario workloads` tells the *story* of one controller on that cluster, under the same faults and
+checkers. The seed picks the story, unless `--story` names it. A story adds the user's actions, the controller's own
+invariants, the end that must be reached, and milestones: a run in which nothing happened fails. To write one, conform
+to `WorkloadStory` and add a row to `WorkloadSimulation`.
+
 A pod's life (`--scenario pod-life`) is lived once in peace, and again for every single effect of agent and supervisor,
 with a kill or a loss of power right behind it. Running containers must stay up, none may begin twice or without its
-sandbox, the pod must become what its user asked for, and nothing of it may be left.
+sandbox, the pod must become what its user asked for, and nothing of it may be left. In half of the seeds its node
+evicts it or shuts down: it must be reported as unready before a graceful stop, and its end must say why.
 
-The second build has mistakes compiled in that these checkers must find.
+The second build has mistakes compiled in that these checkers must find. A controller's mistake is sought in its own story.
 
 """#),
   ManualPage(topic: "figures", title: "Figures", text: #"""
@@ -1461,6 +2095,10 @@ revisions and bytes for a pod. `registrybench` gives the CPU of one intent.
 A pod takes 5 revisions and 3.7 times its bytes. For the 1,000 pods the three members used 0.70 s of CPU (32 MiB each),
 the controller-manager 0.52 s (37 MiB), the scheduler 0.32 s (24 MiB) and the 20 agents together 0.22 s (20 MiB).
 Kubernetes' figures were recorded on such a machine with 10 fake nodes and raised client limits, not in the same run.
+
+Then `controlbench` gives each of these a fresh cluster with an API server: a parallel StatefulSet of 100, a DaemonSet over
+1,000 nodes, 1,000 Jobs, and an autoscaler whose pods' usage doubles just after it has looked.
+`Fixtures/workloads/measure.py` times the first three on Kubernetes.
 
 ## API servers
 
