@@ -65,7 +65,7 @@ struct AvailabilityChecker: HistoryChecker {
     let uid = deployment.meta.uid
     let available = view.countedPods(ofDeployment: uid).filter(\.isAvailable).count
     let replicas = deployment.json["spec"]?["replicas"]?.int64 ?? 1
-    if available >= replicas { states[uid]?.losses = 0 }
+    if available >= replicas, !Self.isShrinking(uid, view) { states[uid]?.losses = 0 }
     guard let old = change.old, old.isAvailable, change.new?.isAvailable != true else {
       return nil
     }
@@ -80,6 +80,13 @@ struct AvailabilityChecker: HistoryChecker {
     guard available + state.losses < least else { return nil }
     return "\(old.meta.name) is deleted: \(available) of \(deployment.meta.name) are left "
       + "available, \(least) must be"
+  }
+
+  /// A set has yet to delete pods, and may choose them before it has heard of a loss.
+  private static func isShrinking(_ deployment: String, _ view: ClusterView) -> Bool {
+    view.dependents(of: deployment).contains { set in
+      view.countedPods(ofSet: set.meta.uid).count > set.json["spec"]?["replicas"]?.int64 ?? .max
+    }
   }
 
   /// The pod's node is gone or was told to let its pods go, or its namespace goes.

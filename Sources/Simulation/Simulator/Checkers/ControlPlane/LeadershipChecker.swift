@@ -30,9 +30,11 @@ struct LeadershipChecker: HistoryChecker {
     guard !moment.authors.isEmpty, !isElection,
       let component = Self.component(moment) ?? Self.declared(moment.authors)
     else { return nil }
-    let leader = (candidates[component] ?? []).min { $0.created < $1.created }
     let isLeaders = moment.authors.contains { author in
       guard case .process = author.writer else { return true }
+      // Two reconcilers may have asked for the same deletion, each behind its own fence.
+      let own = Self.component(moment) ?? Self.declared([author]) ?? component
+      let leader = (candidates[own] ?? []).min { $0.created < $1.created }
       return leader.map { author.leases.contains($0.lease) } ?? false
     }
     guard !isLeaders else { return nil }
