@@ -128,4 +128,38 @@ import Testing
     #expect(try harness.report("large")?["status"]?["reason"] == "Evicted")
     #expect(harness.notices.map(\.reason) == ["Evicted"])
   }
+
+  @Test func `a hard shortage does not wait for a pod to leave its Services`() {
+    var harness = NodeHarness {
+      $0.agent.eviction = settings
+      $0.agent.eviction.softPeriods = [:]
+      $0.agent.eviction.podGraceSecondsMax = 0
+    }
+    harness.start()
+    harness.want("web")
+    harness.pass(.seconds(2))
+    for (available, grace) in [(150, nil), (50, 1000)] as [(Int64, Int64?)] {
+      harness.give(.measured(stocks(available), uses: ["web": PodUse()]))
+      harness.pass(.seconds(1))
+      #expect(harness.orderedGrace("web") == grace)
+    }
+  }
+
+  @Test func `a pod that has long been ending is hurried, and no other goes meanwhile`() {
+    var harness = NodeHarness(seed: 3) {
+      $0.agent.eviction = settings
+      $0.runtime.stopMillisecondsMax = 1_000_000_000
+    }
+    harness.start()
+    for uid in ["large", "small"] { harness.want(uid, grace: 600) }
+    harness.pass(.seconds(2))
+    harness.want("large", grace: 600, metadata: [("deletionTimestamp", "2026-01-01T00:00:00Z")])
+    harness.pass(.seconds(60))
+    for _ in 0..<2 {
+      #expect(harness.running("large") == 1)
+      harness.give(.measured(stocks(50), uses: ["large": PodUse(total: 9), "small": PodUse()]))
+    }
+    harness.pass(.seconds(5))
+    #expect(["large", "small"].map(harness.running) == [0, 1])
+  }
 }

@@ -19,7 +19,9 @@ extension AgentPod {
 
   func isAboutToLeave(now: Instant) -> Bool {
     guard let disruption, let endsSince, !hasLeft else { return false }
-    return now - endsSince < .seconds(disruption.graceSecondsMax) + Self.leavingPatience
+    // A pod may have been ending for long when it is told to hurry.
+    let since = max(endsSince, evictedAt ?? endsSince)
+    return now - since < .seconds(disruption.graceSecondsMax) + Self.leavingPatience
   }
 
   /// Tells whether an eviction would end the pod, or end it sooner.

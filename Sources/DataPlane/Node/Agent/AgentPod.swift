@@ -46,6 +46,7 @@ struct AgentPod: Sendable {
   private(set) var endsSince: Instant?
   /// The reason for which this life of the agent has given the pod up.
   private(set) var eviction: PodFailure?
+  private(set) var evictedAt: Instant?
   /// Gathered here until the next plan tells them.
   var remarks: [Remark] = []
 
@@ -150,6 +151,7 @@ struct AgentPod: Sendable {
   /// Gives the pod up. One that is ending already keeps its cause, and only has to hurry.
   mutating func evict(_ failure: PodFailure, now: Instant) {
     eviction = failure
+    evictedAt = now
     startGrace(now: now)
   }
 

@@ -13,6 +13,8 @@ public struct DisruptionTerms: Hashable, Sendable {
   public static let graceSecondsLimit = 86_400
 
   func isStricter(than other: DisruptionTerms?) -> Bool {
-    graceSecondsMax < other?.graceSecondsMax ?? .max
+    guard let other else { return true }
+    if graceSecondsMax == other.graceSecondsMax { return other.drains && !drains }
+    return graceSecondsMax < other.graceSecondsMax
   }
 }
