@@ -109,8 +109,10 @@ import Testing
     scene.excuse = .failed("not now")
     scene.create([Scene.claim(), Scene.pod()])
     let first = try #require(scene.claim()?.selectedNode)
-    scene.edit(.node, first, ["spec", "taints"], [["key": "lost", "effect": "NoSchedule"]])
     scene.edit(.node, first, ["status", "conditions"], [["type": "Ready", "status": "Unknown"]])
+    #expect(scene.events("ProvisioningFailed", "does not answer") == 0)
+    let taint: JSONValue = ["key": "node.kubernetes.io/unreachable", "effect": "NoSchedule"]
+    scene.edit(.node, first, ["spec", "taints"], [taint])
     scene.excuse = nil
     scene.settle()
     #expect(scene.place() == (first == "n1" ? "n2" : "n1") && scene.disks.count == 1)

@@ -41,7 +41,10 @@ struct VolumeMaking {
           + "\"\(claim.key.namespace)/\(claim.key.name)\"")
       return write([errand.give(.make(bytes: bytes))], event: note)
     }
-    if node.node?.isReady != true, view[.heartbeat(place.node)] == nil {
+    // Until the taint has followed the condition, the scheduler could choose this node again.
+    let isTainted =
+      node.node?.taints.contains { $0.key == "node.kubernetes.io/unreachable" } == true
+    if node.node?.isReady != true, isTainted, view[.heartbeat(place.node)] == nil {
       return reschedule(request, because: "does not answer")
     }
     switch errand.outcome {
