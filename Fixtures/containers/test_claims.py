@@ -175,6 +175,24 @@ if lab.WHOLE:
             lab.until(lambda: not path.exists(), f"a run of {program}")
             os.kill(self.cluster.pid("n1"), signal.SIGKILL)
 
+        def test_a_copy_that_would_fill_the_disk_waits_for_room(self):
+            volumes = Path(self.cluster.folder, "nodes/n1/volumes")
+            volumes.mkdir(exist_ok=True)
+            lab.run("mount", "-t", "tmpfs", "-o", "size=32m", "tmpfs", str(volumes))
+            self.addCleanup(lab.run, "umount", "--lazy", str(volumes))
+            self.stand_in("resize2fs", f'[ -f "$1" ] && exec {shutil.which("resize2fs")} "$1"')
+            self.create(claim("tight"))
+            self.start("tight", f"yes | head -c {20 * MIB} >most; sync most")
+            self.stop("tight")
+            self.patch("tight", wish("64Mi"), CLAIMS)
+            self.wait_event("tight", "no room for a copy")
+            lab.run("mount", "-o", "remount,size=96m", str(volumes))
+            self.wait_capacity("tight", "64Mi")
+            folder = self.folder("tight")
+            self.assertEqual((folder / "files/data/most").stat().st_size, 20 * MIB)
+            self.delete("tight", CLAIMS)
+            self.wait_removed(folder)
+
         def test_a_killed_agent_loses_and_leaks_nothing(self):
             for name in ["mke2fs", "mount"]:
                 self.kill_agent_after(

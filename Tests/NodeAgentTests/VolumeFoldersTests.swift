@@ -81,4 +81,14 @@ import Testing
     }
     #expect(modes == [0o660, 0o600, 0o660, 0o600])
   }
+
+  @Test func `a local volume has one path, however the node's folder is spelled`() throws {
+    let data = path + "/n1/volumes/v/files/data"
+    try Files.makeFolders(data)
+    try Files.makeLink(path + "/link", to: "n1")
+    for spelling in ["/n1", "/n1/", "/n1/../n1", "/link"] {
+      #expect(LocalVolume(serving: data, of: NodeFolder(path + spelling)) != nil, "\(spelling)")
+    }
+    #expect(LocalVolume(serving: data, of: NodeFolder(path)) == nil)
+  }
 }

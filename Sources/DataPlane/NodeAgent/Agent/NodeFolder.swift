@@ -15,6 +15,18 @@ public struct NodeFolder: Sendable {
     path = Files.folder(of: Files.folder(of: pod.path))
   }
 
+  /// The same folder by a path without links and dots.
+  var resolved: NodeFolder {
+    do throws(Errno) {
+      let folder = try Files.open(path, [.read, .folder])
+      defer { extendLifetime(folder) }
+      return NodeFolder(try Files.linkTarget(folder.procPath))
+    } catch {
+      // Whoever uses the folder meets the failure and reports it.
+      return self
+    }
+  }
+
   var podsPath: String { path + "/pods" }
   var volumesPath: String { path + "/volumes" }
   /// Holds the lease under which the node's heartbeat stands, for the next start.

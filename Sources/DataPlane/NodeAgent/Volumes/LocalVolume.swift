@@ -19,7 +19,8 @@ struct LocalVolume {
 
   init(_ name: String, of node: NodeFolder) {
     self.name = name
-    self.node = node
+    // A PersistentVolume keeps the path, so it must not depend on how `--dir` was spelled.
+    self.node = node.resolved
   }
 
   /// Returns nil for a path of the host that is none of the node's volumes.

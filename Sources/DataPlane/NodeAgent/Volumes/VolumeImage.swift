@@ -77,6 +77,7 @@ struct VolumeImage {
     guard try loopDevice() == nil else { return false }
     let copy = VolumeImage(file: file + ".grown", mountPoint: mountPoint)
     try copy.remove()
+    try checkRoomForCopy()
     do throws(HostFailure) {
       try Self.run("e2image", "-ra", file, copy.file)
       try copy.lengthen(to: bytes)
@@ -96,6 +97,17 @@ struct VolumeImage {
       try Files.syncFolder(Files.folder(of: file))
     }
     return true
+  }
+
+  /// A copy that filled the disk would have pods evicted and make the writes to other volumes fail,
+  /// at every try. So a twentieth of the disk must stay free.
+  private func checkRoomForCopy() throws(HostFailure) {
+    let (used, disk) = try trying(to: "look at \(file)") { () throws(Errno) in
+      (try Files.status(file).allocatedBytes, try Files.space(Files.folder(of: file)))
+    }
+    let needed = used + disk.totalBytes / 20
+    guard disk.availableBytes < needed else { return }
+    throw HostFailure("no room for a copy of \(file): it needs \((needed >> 20) + 1) MiB free")
   }
 
   func remove() throws(HostFailure) {
