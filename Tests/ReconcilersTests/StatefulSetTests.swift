@@ -73,12 +73,15 @@ import Testing
     #expect(refused.moves.isEmpty && refused.plan.lookAgain == .seconds(1))
   }
 
-  private func withClaims(whenDeleted: JSONValue, whenScaled: JSONValue, seed: UInt64) -> SetWorld {
+  private func withClaims(
+    whenDeleted: JSONValue, whenScaled: JSONValue, seed: UInt64,
+    meta: JSONValue = ["name": "my-data"]
+  ) -> SetWorld {
     let claim: JSONValue = [
       "accessModes": ["ReadWriteOnce"], "resources": ["requests": ["storage": "1Gi"]],
     ]
     let spec: JSONValue = [
-      "replicas": 2, "volumeClaimTemplates": [["metadata": ["name": "my-data"], "spec": claim]],
+      "replicas": 2, "volumeClaimTemplates": [["metadata": meta, "spec": claim]],
       "persistentVolumeClaimRetentionPolicy": [
         "whenDeleted": whenDeleted, "whenScaled": whenScaled,
       ],
@@ -154,5 +157,14 @@ import Testing
       }
       #expect(rejection?.message.contains("rollingUpdate.maxUnavailable") == true)
     }
+  }
+
+  @Test func `a claim whose template names a controller is left to that one`() {
+    let owner = OwnerReference(apiVersion: "example.com/v1", kind: "Database", name: "d", uid: "u")
+    let meta: JSONValue = ["name": "data", "ownerReferences": [owner.json]]
+    let set = withClaims(whenDeleted: "Delete", whenScaled: "Retain", seed: 1, meta: meta)
+    #expect(set.names(.pod) == ["s-0", "s-1"])
+    #expect(
+      set.world.truth.objects(.persistentVolumeClaim).map(\.meta.owners) == [[owner], [owner]])
   }
 }

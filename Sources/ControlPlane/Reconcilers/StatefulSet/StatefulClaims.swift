@@ -45,7 +45,12 @@ struct StatefulClaims {
           meta.edit("labels") { $0[label.name] = label.value }
         }
       }
-      if goesWithSet, let owner = reference(to: statefulSet) { claim = claim.adding(owner: owner) }
+      // An operator may name itself in the template, and a claim has one controller at most.
+      let owners = template["metadata"]?["ownerReferences"]?.array ?? []
+      let isFree = !owners.contains { $0["controller"] == true }
+      if goesWithSet, isFree, let owner = reference(to: statefulSet) {
+        claim = claim.adding(owner: owner)
+      }
       let message =
         "create Claim \(name) Pod \(identity.podName) in StatefulSet \(statefulSet.meta.name) success"
       return Step(
