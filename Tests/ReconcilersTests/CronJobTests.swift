@@ -59,11 +59,18 @@ import Testing
     #expect(scene.reasons == ["SuccessfulCreate", "TooManyMissedTimes", "SuccessfulCreate"])
   }
 
+  /// Does what `kubectl create job --from` does.
+  func makeByHand(_ name: String, in scene: inout BatchWorld) throws {
+    let owner = OwnerReference.controller(try #require(scene.world.truth[scene.key]), scene.key)
+    let meta: JSONValue = [
+      "name": .string(name), "namespace": "a", "ownerReferences": [owner.json],
+    ]
+    scene.world.create(BatchWorld.manifest(.job, "").setting(["metadata"], meta))
+  }
+
   @Test func `waits for its own Job, not for one made by hand, and says each once`() throws {
     var scene = BatchWorld(.cronJob, Self.hourly + #", "concurrencyPolicy": "Forbid""#)
-    let owner = OwnerReference.controller(try #require(scene.world.truth[scene.key]), scene.key)
-    let meta: JSONValue = ["name": "manual", "namespace": "a", "ownerReferences": [owner.json]]
-    scene.world.create(BatchWorld.manifest(.job, "").setting(["metadata"], meta))
+    try makeByHand("manual", in: &scene)
     scene.play([.pass(1), .pass(39), .pass(3600), .pass(60), .exit(0)])
     #expect(jobs(scene) == "14:14 15:14* manual")
     #expect(scene.status?["lastSuccessfulTime"] == "2026-09-21T15:15:00Z")
@@ -72,5 +79,20 @@ import Testing
         "UnexpectedJob", "SuccessfulCreate", "JobAlreadyActive", "SawCompletedJob",
         "SuccessfulCreate",
       ])
+  }
+
+  @Test func `warns of ten Jobs made by hand at most`() throws {
+    var scene = BatchWorld(.cronJob, Self.hourly)
+    for number in 0..<12 { try makeByHand("manual-\(number)", in: &scene) }
+    var context = PlanContext(now: scene.world.now, random: PRNG(seed: 1))
+    let plan = CronJobReconciler().reconcile(
+      .object(scene.key), in: scene.world.truth, context: &context)
+    #expect(plan.steps.count == 10)
+  }
+
+  @Test func `does not miss the Job that it has replaced`() {
+    var scene = BatchWorld(.cronJob, Self.hourly + #", "concurrencyPolicy": "Replace""#)
+    scene.play([.pass(40), .pass(3600)])
+    #expect(scene.reasons == ["SuccessfulCreate", "SuccessfulDelete", "SuccessfulCreate"])
   }
 }

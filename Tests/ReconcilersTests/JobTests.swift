@@ -188,6 +188,27 @@ import Testing
     #expect(summary(scene) == "active=1")
   }
 
+  @Test func `is not woken by a free pod that has ended`() {
+    let scene = BatchWorld(.job, "")
+    let free = JSONValue.object(scene.pods[0].json).setting(["metadata", "ownerReferences"], [])
+    for phase: JSONValue in ["Running", "Succeeded"] {
+      let pod = StoredObject.of(free.setting(["status", "phase"], phase))
+      let keys = JobReconciler().keys(old: nil, new: pod, in: scene.world.truth)
+      #expect(keys.contains(.object(scene.key)) == (phase == "Running"))
+    }
+  }
+
+  @Test func `makes no pod that its selector would miss`() {
+    let labels = #"{"\#(JobPod.indexKey)": "0"}"#
+    let selection = """
+      "manualSelector": true, "selector": {"matchLabels": \(labels)},
+      "template": {"metadata": {"labels": \(labels)}}
+      """
+    let scene = BatchWorld(.job, "\(Self.indexed), \(selection)")
+    #expect(scene.pods.count == 1 && summary(scene) == "active=1")
+    #expect(scene.reasons.sorted() == ["FailedCreate", "SuccessfulCreate"])
+  }
+
   @Test(arguments: [false, true])
   func `leaves no finalizer behind, however it goes`(restarting: Bool) {
     for way in [DeleteOptions.Propagation.background, .foreground, .orphan, nil] {

@@ -64,4 +64,18 @@ import Testing
       #expect(set.pods.isEmpty && history(set).isEmpty && set.status == nil)
     }
   }
+
+  @Test func `a selector that names one of the controller's labels makes nothing without end`() {
+    let rows: [(any SetController, label: JSONValue, revisions: Int)] = [
+      (StatefulSetReconciler(), "controller.kubernetes.io/hash", 0),
+      (DaemonSetReconciler(), "controller-revision-hash", 0),
+      (DaemonSetReconciler(), "pod-template-generation", 1),
+    ]
+    for (controller, label, revisions) in rows {
+      let selector: JSONValue = ["matchExpressions": [["key": label, "operator": "DoesNotExist"]]]
+      let set = SetWorld(controller, spec: ["selector": selector], seed: 1)
+      #expect(set.pods.isEmpty && history(set).count == revisions)
+      #expect(set.world.truth.objects(.event).map { $0.json["reason"] } == ["FailedCreate"])
+    }
+  }
 }

@@ -30,23 +30,24 @@ extension SetController {
   var owns: [Kind] { [.controllerRevision, .pod] }
 
   func plan(for owner: StoredObject, in view: ClusterView, context: inout PlanContext) -> Plan {
-    guard let (revisions, pods) = custody(by: owner, in: view) else { return .nothing }
+    guard let (selector, revisions, pods) = custody(by: owner, in: view) else { return .nothing }
     // A view that is behind would miss the orphans of a predecessor, and make them a second time.
     guard view.reached >= owner.createRevision else { return .waiting(for: owner.createRevision) }
     let transfers = revisions.steps + pods.steps
-    guard transfers.isEmpty else { return burst(of: transfers) }
+    guard transfers.isEmpty else { return .burst(of: transfers) }
+    let control = PodControl(of: owner)
     let history = RevisionHistory(of: owner, revisions: revisions.owned)
     guard let set = RevisedSet(owner, history: history, pods: pods.owned, now: context.now) else {
-      return Plan([history.advance(in: view)])
+      return Plan(control.screening([history.advance(in: view)], by: selector, in: view))
     }
     let decision = decide(for: set, in: view, context: &context)
-    var steps = decision.steps
+    var steps = control.screening(decision.steps, by: selector, in: view)
     if steps.isEmpty { steps = report(decision.status, of: owner) }
     if steps.isEmpty {
       let current = decision.status["currentRevision"]?.string ?? ""
       steps = history.trim(keeping: Set(pods.owned.lazy.map(\.revisionLabel)).union([current]))
     }
-    var plan = burst(of: steps)
+    var plan = Plan.burst(of: steps)
     let waits = decision.waits + set.pods.compactMap(\.untilAvailable)
     plan.lookAgain = waits.filter { $0 > .zero }.min()
     return plan
@@ -57,7 +58,7 @@ extension SetController {
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
     guard let owner = owner(at: key, in: view),
-      let (revisions, pods) = custody(by: owner, in: view)
+      let (_, revisions, pods) = custody(by: owner, in: view)
     else { return .nothing }
     let note = warning(of: rejection, for: owner)
     // A daemon has another name at each attempt, so the words of its refusal differ too.
@@ -73,17 +74,13 @@ extension SetController {
   /// Returns nil for a set that is malformed or on its way out.
   private func custody(
     by set: StoredObject, in view: ClusterView
-  ) -> (revisions: Custody, pods: Custody)? {
+  ) -> (selector: LabelSelector, revisions: Custody, pods: Custody)? {
     guard PodControl(of: set).takesPods(in: view), let selector = LabelSelector(ofWorkload: set)
     else { return nil }
     return (
-      Custody(.controllerRevision, by: set, matching: selector, in: view),
+      selector, Custody(.controllerRevision, by: set, matching: selector, in: view),
       Custody(.pod, by: set, matching: selector, in: view) { admits($0, to: set) }
     )
-  }
-
-  private func burst(of steps: [Step]) -> Plan {
-    Plan(Array(steps.prefix(PodControl.burst)), order: .independent)
   }
 
   private func report(_ status: JSONObject, of set: StoredObject) -> [Step] {

@@ -17,6 +17,8 @@ struct CronHistory {
 
   /// The annotation that says for which time a Job was scheduled.
   static let scheduledKey = "batch.kubernetes.io/cronjob-scheduled-timestamp"
+  /// Every plan looks for each warning among the CronJob's Events, so their number is bounded.
+  private static let warningsMax = 10
 
   init(of cronJob: StoredObject, in view: ClusterView) {
     self.cronJob = cronJob
@@ -27,7 +29,7 @@ struct CronHistory {
   }
 
   var warnings: [EventNote] {
-    manual.map {
+    manual.prefix(Self.warningsMax).map {
       EventNote(
         regarding: cronJob, type: .warning, reason: "UnexpectedJob",
         message: "Saw a job that the controller did not create or forgot: \($0.meta.name)")

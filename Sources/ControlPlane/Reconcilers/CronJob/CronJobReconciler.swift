@@ -17,10 +17,7 @@ public struct CronJobReconciler: WorkloadController {
   public init() {}
 
   /// A CronJob has no selector, so a Job without a controller concerns none.
-  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
-    let isFree = new?.objectKey?.kind == .job && new?.meta.controller == nil
-    return ownerKeys(old: old, new: isFree ? nil : new, in: view)
-  }
+  public func mayAdopt(_ job: StoredObject) -> Bool { false }
 
   public func plan(
     for cronJob: StoredObject, in view: ClusterView, context: inout PlanContext
@@ -67,10 +64,11 @@ public struct CronJobReconciler: WorkloadController {
     let cronJob = history.cronJob
     var started = cronJob.json
     started.edit("status") { $0["lastScheduleTime"] = .string(due.rfc3339) }
-    let record = Intent.updateStatus(from: cronJob, to: started)
     let name = "\(cronJob.meta.name)-\(due.milliseconds / 60_000)"
     // Names tell only the minute, in which `@every 20s` is due three times.
-    if history.jobs.contains(where: { $0.meta.name == name }) { return [Step([record])] }
+    if history.jobs.contains(where: { $0.meta.name == name }) {
+      return [Step([.updateStatus(from: cronJob, to: started)])]
+    }
 
     var steps: [Step] = []
     switch cronJob.json["spec"]?["concurrencyPolicy"]?.string {
@@ -82,13 +80,17 @@ public struct CronJobReconciler: WorkloadController {
         "Not starting job because prior execution is running and concurrency policy is Forbid"
       let note = EventNote(regarding: cronJob, reason: "JobAlreadyActive", message: message)
       return Plan.telling([note], in: view).steps
-    case "Replace": steps = history.active.filter { !$0.meta.isBeingDeleted }.map(history.delete)
+    case "Replace":
+      steps = history.active.filter { !$0.meta.isBeingDeleted }.map(history.delete)
+      // Left on the list, they would be reported as missing.
+      started.edit("status") { $0["active"] = nil }
     default: break
     }
     let job = job(named: name, of: cronJob, scheduled: timetable.schedule.zone.rfc3339(due))
     let note = EventNote(
       regarding: cronJob, reason: "SuccessfulCreate", message: "Created job \(name)")
-    steps.append(Step([.create(.job, job), record], event: note))
+    steps.append(
+      Step([.create(.job, job), .updateStatus(from: cronJob, to: started)], event: note))
     if timetable.hasMissedMany {
       let warning = EventNote(
         regarding: cronJob, type: .warning, reason: "TooManyMissedTimes",

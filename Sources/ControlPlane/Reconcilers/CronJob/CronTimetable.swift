@@ -12,7 +12,7 @@ struct CronTimetable {
   /// Starts up to this time have happened or are given up.
   private let settled: WallTime
 
-  /// Validation lets no such CronJob in, but a later release may know other zones.
+  /// Validation lets no such CronJob in, but another release may have stored one.
   struct Unreadable: Error {
     let reason: String
     let message: String

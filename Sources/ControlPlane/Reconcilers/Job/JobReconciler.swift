@@ -16,6 +16,9 @@ public struct JobReconciler: WorkloadController {
 
   public init() {}
 
+  /// Deleted Jobs may leave thousands of ended pods behind, which concern no other Job.
+  public func mayAdopt(_ pod: StoredObject) -> Bool { pod.isActivePod }
+
   public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
     var pods: ArraySlice<StoredObject> = []
     if let new, new.objectKey?.kind == .pod { pods = [new] }
@@ -59,7 +62,7 @@ public struct JobReconciler: WorkloadController {
       .pod, by: job, matching: progress.spec.selector, in: view,
       controlled: progress.pods.map(\.object), where: \.isActivePod)
     let changes = custody.steps.isEmpty ? progress.enrolments() : custody.steps
-    guard changes.isEmpty else { return Self.burst(changes) }
+    guard changes.isEmpty else { return .burst(of: changes) }
     // No pod is stopped for a verdict, nor let go, before the store has the reason.
     if progress.verdict != nil && progress.announcedVerdict == nil
       || progress.hasNewEntries && progress.accounted.isEmpty
@@ -74,11 +77,12 @@ public struct JobReconciler: WorkloadController {
       alarms.append(progress.deadline)
       if dismissals.isEmpty, progress.takesPods {
         let creations = progress.creations(after: backoff, context: &context)
-        steps += creations.steps
+        steps += PodControl(of: job).screening(
+          creations.steps, by: progress.spec.selector, in: view)
         alarms.append(creations.retryTime)
       }
     }
-    guard steps.isEmpty else { return Self.burst(steps) }
+    guard steps.isEmpty else { return .burst(of: steps) }
     return Plan(
       progress.statusStep().map { [$0] } ?? [],
       lookAgain: alarms.compactMap(\.self).min().map(context.wait(until:)))
@@ -105,9 +109,5 @@ public struct JobReconciler: WorkloadController {
       let spec = JobSpec(job)
     else { return nil }
     return JobProgress(job, spec, in: view, now: now)
-  }
-
-  private static func burst(_ steps: [Step]) -> Plan {
-    Plan(Array(steps.prefix(PodControl.burst)), order: .independent)
   }
 }

@@ -58,7 +58,7 @@ public struct ReplicaSetReconciler: WorkloadController {
     }
     // The pods' Txns compare the ReplicaSet: its status waits until they are through.
     if !steps.isEmpty {
-      return Plan(Array(steps.prefix(PodControl.burst)), order: .independent)
+      return .burst(of: steps)
     }
     let status = Self.status(of: set, spec, pods, counts)
     if !set.isSame(as: status) { steps.append(Step([.updateStatus(from: set, to: status)])) }

@@ -33,6 +33,23 @@ struct PodControl {
       .delete(pod, DeleteOptions()), "SuccessfulDelete", message ?? "Deleted pod: \(pod.meta.name)")
   }
 
+  /// Puts one warning in the place of the steps that would make an object which the owner's
+  /// selector misses. That happens if the selector names a label which the controller sets itself.
+  /// Such an object would be released and made again without end.
+  func screening(_ steps: [Step], by selector: LabelSelector, in view: ClusterView) -> [Step] {
+    let kept = steps.filter { step in
+      guard case .create(let kind, let object)? = step.intents.first,
+        kind == .pod || kind == .controllerRevision
+      else { return true }
+      return selector.matches(PodTemplate(.object(object)).labels)
+    }
+    guard kept.count < steps.count else { return steps }
+    let message =
+      "Error creating: spec.selector names a label that the controller sets itself. "
+      + "Create \(owner.meta.name) anew with a selector of your own labels."
+    return kept + Plan.telling([.warning(owner, "FailedCreate", message)], in: view).steps
+  }
+
   /// Returns the warning that the registry refused to make, or to delete, a pod.
   func failure(_ rejection: Rejection, creating: Bool = true) -> EventNote {
     EventNote(
@@ -44,5 +61,12 @@ struct PodControl {
     Step(
       [intent], guards: [.unchanged(owner)],
       event: EventNote(regarding: owner, reason: reason, message: message))
+  }
+}
+
+extension Plan {
+  /// Takes as many of the steps as one plan may. None of them relies on another.
+  static func burst(of steps: [Step]) -> Plan {
+    Plan(Array(steps.prefix(PodControl.burst)), order: .independent)
   }
 }

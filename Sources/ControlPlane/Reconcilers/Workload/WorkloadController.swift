@@ -15,6 +15,8 @@ public protocol WorkloadController: Reconciler {
   func owners(
     watching old: StoredObject?, _ new: StoredObject?, in view: ClusterView
   ) -> [StoredObject]
+  /// Tells whether it is worth searching the owners for an object that has none. True by default.
+  func mayAdopt(_ object: StoredObject) -> Bool
   /// Plans for an owner that exists, even if it is being deleted.
   func plan(for owner: StoredObject, in view: ClusterView, context: inout PlanContext) -> Plan
 }
@@ -30,6 +32,8 @@ extension WorkloadController {
     watching old: StoredObject?, _ new: StoredObject?, in view: ClusterView
   ) -> [StoredObject] { [] }
 
+  public func mayAdopt(_ object: StoredObject) -> Bool { true }
+
   public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
     ownerKeys(old: old, new: new, in: view)
   }
@@ -43,7 +47,7 @@ extension WorkloadController {
       concerned = [old, new].compactMap {
         $0.flatMap { Custody.controller(of: $0, kind, in: view) }
       }
-      if let new, Self.seeksOwner(new, after: old) { concerned += owners(selecting: new, in: view) }
+      if let new, seeksOwner(new, after: old) { concerned += owners(selecting: new, in: view) }
     } else if watches.contains(key.kind) {
       concerned = owners(watching: old, new, in: view)
     }
@@ -70,8 +74,10 @@ extension WorkloadController {
 
   /// An object that nobody adopted is offered again only if that can end otherwise, so that the
   /// status updates of a bare pod do not search the owners.
-  private static func seeksOwner(_ object: StoredObject, after old: StoredObject?) -> Bool {
-    guard object.meta.controller == nil, !object.meta.isBeingDeleted else { return false }
+  private func seeksOwner(_ object: StoredObject, after old: StoredObject?) -> Bool {
+    guard object.meta.controller == nil, !object.meta.isBeingDeleted, mayAdopt(object) else {
+      return false
+    }
     guard let old, old.meta.uid == object.meta.uid else { return true }
     return old.meta.controller != nil || old.meta.labels != object.meta.labels
   }
