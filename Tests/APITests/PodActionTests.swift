@@ -1,4 +1,5 @@
 import Base
+import EtcdAPI
 import HTTP
 import JSON
 import Testing
@@ -98,16 +99,20 @@ import Testing
     #expect(other.json["message"] == "name in URL does not match name in Eviction object")
   }
 
+  private func run(_ name: String, ready: Bool = true, in harness: APIHarness) {
+    let running = harness.send("GET", "\(pods)/\(name)").json
+      .with("status.phase", "Running")
+      .with(
+        "status.conditions", [["type": "Ready", "status": .string(ready ? "True" : "False")]])
+    harness.send("PUT", "\(pods)/\(name)/status", body: running).expect(200)
+  }
+
   /// With the pod running, healthy or not, and the budget's status as given.
   private func guarded(
     _ status: JSONValue, spec: JSONValue = [:], ready: Bool = true
   ) -> APIHarness {
     let harness = harness(bound: true)
-    let running = harness.send("GET", "\(pods)/up").json
-      .with("status.phase", "Running")
-      .with(
-        "status.conditions", [["type": "Ready", "status": .string(ready ? "True" : "False")]])
-    harness.send("PUT", "\(pods)/up/status", body: running).expect(200)
+    run("up", ready: ready, in: harness)
     let budget = harness.send(
       "POST", budgets,
       body: [
@@ -161,6 +166,29 @@ import Testing
     // What is on its way out needs no budget any more.
     #expect(evict(harness, "up", ["gracePeriodSeconds": 0]).code == 201)
     #expect(harness.send("GET", "\(pods)/up").code == 404)
+  }
+
+  @Test func `evictions that come at once take turns at their budget`() {
+    let harness = guarded(status(15))
+    let names = (0..<20).map { "p\($0)" }
+    for name in names {
+      harness.send("POST", pods, body: pod(name).with("spec.nodeName", "n1")).expect(201)
+      run(name, in: harness)
+    }
+    func isTxn(_ call: StoreCall) -> Bool { if case .txn = call { true } else { false } }
+    let server = harness.server
+    let before = server.calls.count(where: isTxn)
+    server.holds = isTxn
+    var requests = names.map {
+      harness.begin("POST", "\(pods)/\($0)/eviction", body: ["metadata": ["name": .string($0)]])
+    }
+    // Two clients leave: one that waits, and the one whose Txn is under way and will be taken.
+    for place in [5, 0] { server.tell(.closed(requests.remove(at: place))) }
+    server.holds = { _ in false }
+    server.release()
+    let expected = Array(repeating: 201, count: 14) + Array(repeating: 429, count: 4)
+    #expect(requests.compactMap { server.answers[$0]?.code } == expected)
+    #expect(server.calls.count(where: isTxn) - before <= 2 * names.count)
   }
 
   @Test func `a status that is out of date lets no needed pod go`() {

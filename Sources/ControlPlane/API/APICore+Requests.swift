@@ -81,7 +81,7 @@ extension APICore {
     case .linger(let revision, let until):
       waiting[id] = revision
       lingering[id] = until
-    case .commit(let commit): send(commit, id)
+    case .commit(let commit): if !commit.takesTurns || takeTurn(id) { send(commit, id) }
     case .read(let request): call(.range(request), for: .read(id))
     case .ask(let question):
       exchanges[id]?.asked = question
@@ -202,6 +202,20 @@ extension APICore {
   }
 
   // MARK: - Commits
+
+  /// Returns false where the request has to wait. It is asked again when its turn has come.
+  private mutating func takeTurn(_ id: RequestID) -> Bool {
+    if turns.first != id { turns.append(id) }
+    return turns.first == id
+  }
+
+  /// Lets the next request go on once the one that had the turn is answered or closed.
+  mutating func passTurn() {
+    while let first = turns.first, !isOpen(first) {
+      _ = turns.popFirst()
+      if let next = turns.first { advance(next) }
+    }
+  }
 
   private mutating func send(_ commit: Commit, _ id: RequestID) {
     let needsLease = commit.transaction.writes.contains { write in

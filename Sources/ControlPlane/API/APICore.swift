@@ -117,6 +117,8 @@ public struct APICore: Core, Sendable {
   /// Commits with an event that wait for a lease, in the order of their arrival.
   var wantEventLease: [(RequestID, Commit)] = []
   var eventLease = EventLease()
+  /// Requests whose commits take turns. The first one has the turn until it is answered.
+  var turns = Deque<RequestID>()
   var purposes: [StoreCallID: Purpose] = [:]
   var random: PRNG
   /// The moment of the step under way.
@@ -221,6 +223,7 @@ public struct APICore: Core, Sendable {
   private mutating func sweep() {
     if let pastDue, pastDue <= now.instant || !wantPast.isEmpty { beginPast() }
     endOverdue()
+    passTurn()
     cutOffStalled()
     renewEventLease()
     emit(hub.tick(now, in: cache))

@@ -114,6 +114,9 @@ public enum Verdict: Sendable {
 public struct Commit: Sendable {
   public var transaction: ObjectTransaction
   public var then: Continuation
+  /// Such requests commit one after the other. It is for those that come in bursts and all write
+  /// one object: side by side, each success would make all others fail and try again.
+  var takesTurns = false
 
   public enum Continuation: Sendable {
     /// With the Txn's revision, which is the resourceVersion of what it wrote.

@@ -68,7 +68,10 @@ extension WriteRequest {
     guard !isDryRun, !transaction.writes.isEmpty else {
       return exchange.isFresh ? .respond(response) : .refresh
     }
-    return .commit(Commit(transaction, then: .respond { _ in response }))
+    var commit = Commit(transaction, then: .respond { _ in response })
+    // A drain evicts all pods of a node at once, and many of them spend the same budget.
+    commit.takesTurns = transaction.written.contains { $0.key.kind == .podDisruptionBudget }
+    return .commit(commit)
   }
 
   // MARK: - Eviction
