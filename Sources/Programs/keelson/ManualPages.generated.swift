@@ -334,12 +334,15 @@ container's first process gets the signal after the new files are in place. `kub
 
 - Readiness alone judges a canary and a rollout: give the pods a readiness probe. Outside of a canary, a pod that gets
   ready again after each crash counts as progress and puts the deadline off, as in Kubernetes.
-- Copies count against quotas; the condition `Progressing` tells of a refusal. Old copies of a Secret hold its old data.
+- Copies count against quotas. While one is refused, the Deployment scales but rolls nothing out, and its condition
+  `Progressing` says why. Old copies of a Secret hold its old data.
 - `imagePullSecrets` are not copied. Pods whose optional source did not exist yet read the original when it comes.
 - `kubectl rollout undo` also restores the Deployment's annotations, these among them. `kubectl replace` returns to the
   latest configuration.
-- Files that never change cause no signal: those of a `subPath`, and copies. A first process that has no handler for the
-  signal yet does not get it.
+- Files that never change cause no signal: those of a `subPath`, and copies. In a `projected` volume with a ConfigMap
+  or Secret every file counts, a renewed token too.
+- A process that has no handler for the signal yet is spared only as process 1. With `shareProcessNamespace`, `hostPID`
+  or the runtime class `process`, `SIGHUP` ends it.
 
 """#),
   ManualPage(topic: "statefulsets", title: "StatefulSets", text: #"""
@@ -377,6 +380,7 @@ finish or none of whose pods was ever ready. Any other pod may be recovering its
 
 Claims stay by default. In `persistentVolumeClaimRetentionPolicy`, `whenScaled: Delete` removes those of pods that
 scaling removes, and `whenDeleted: Delete` removes them with the set. A new pod waits while its old claim is being deleted.
+A claim that has another controller among its owners is left to that one.
 
 ## When a node falls silent
 
@@ -387,7 +391,8 @@ If you know that the machine is off, say so:
 kubectl taint node n2 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute
 ```
 
-Deleting the Node, or the pod with `--force`, frees the ordinal too. If the machine does run, each of the three runs it twice.
+Deleting the Node, or the pod with `--force`, frees the ordinal too. If the machine is in fact still on,
+all three ways leave the pod running twice.
 
 ## Limits
 
@@ -787,11 +792,11 @@ size nothing limits; the claim gets a warning, and the volume the annotation `ke
 
 To let a volume grow, raise the claim's request. Where the kernel will not resize a mounted file system (that takes
 `CAP_SYS_RESOURCE`), the claim shows `FileSystemResizePending` until no pod uses it for a moment. The volume then grows
-as a copy, for which the node needs room.
+as a copy, once the node has room for that with 5% of its disk to spare. To lower the request again takes nothing back.
 
 | you delete | policy `Delete`, the default | policy `Retain` |
 |---|---|---|
-| the claim | the data and the PersistentVolume go | the volume is Released; remove its `claimRef` to use it again, or set the policy `Delete` |
+| the claim | the data and the PersistentVolume go | the volume is Released; to use it again, remove its `claimRef` and name it in a claim's `volumeName`; or set the policy `Delete` |
 | then the PersistentVolume | | the data stays at its path, for a `local` volume of your own |
 
 To get away from a node that is lost for good, delete the Node, the claim and its pod. Should the node come back, it
@@ -802,6 +807,7 @@ deletes the data then.
 A claim takes a free PersistentVolume of its class before a new one is made: the smallest that has its size, access
 modes, volume mode and the labels of its `selector`. `storageClassName: ""` asks for one without a class. A claim's
 `volumeName` or a volume's `claimRef` chooses the partner. Pods go where the volume's `nodeAffinity` allows.
+With `WaitForFirstConsumer` the pod's node is chosen first, and only the free volumes of that node count.
 
 Keelson never deletes the files of such a volume: with `Delete` or `Recycle` it becomes Failed when its claim goes.
 
@@ -1737,7 +1743,8 @@ A node under pressure rejects new pods unless they are critical. If only memory 
 request CPU or memory or tolerate the taint.
 
 Limits: thresholds are not subtracted from `allocatable`. A memory limit around the agent itself is not seen. Files in
-claims and host paths count for no pod. `imagefs` evicts no pod, since containers write to `nodefs`.
+claims and host paths count for no pod. `imagefs` evicts no pod, since containers write to `nodefs`. A ReplicaSet whose
+pods name a node or tolerate its taint makes new ones as fast as that node rejects them.
 
 ## Shutdown
 
