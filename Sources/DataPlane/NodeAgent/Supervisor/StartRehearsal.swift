@@ -9,20 +9,16 @@ import Node
 /// Swift builds the description of a generic type when the type is first used. After a rehearsal in
 /// the `SupervisorTemplate`, supervisors find those descriptions ready, and share their memory.
 enum StartRehearsal {
-  static func run() {
+  static func run() throws {
     var spec = ContainerSpec(
       name: "main", arguments: ["true"], environment: [EnvironmentVariable("NAME", "value")])
     spec.oci = OCIContainer(imageName: "image", image: LocalImage(id: "id"))
     var sandbox = Sandbox(id: "id")
     sandbox.mounts = [BindMount(source: "/source", target: "/target")]
-    var orders = PodOrders(generation: 1, containers: [ContainerOrder(spec: spec, attempt: 0)])
+    var orders = PodOrders(generation: 1, containers: [ContainerOrder(spec: spec, attempt: 1)])
     orders.sandbox = sandbox
-    do {
-      try supervise(PodOrders(decoding: orders.encoded))
-      try planBundle(of: spec, in: sandbox)
-    } catch {
-      // The real start will meet the same failure, and report it for its pod.
-    }
+    try planBundle(of: spec, in: sandbox)
+    try supervise(PodOrders(decoding: orders.encoded))
   }
 
   private static func supervise(_ orders: PodOrders) throws {
@@ -41,6 +37,5 @@ enum StartRehearsal {
     let process = try plan.process()
     _ = (process.encoded, plan.configuration(process, root: "/", cgroup: "/").text())
     _ = (Signal(stopSignal: ""), ContainerEnvironment(Machine.environment).assignments)
-    _ = try OCIRuntime.program()
   }
 }

@@ -16,7 +16,11 @@ public enum SupervisorTemplate {
   /// returns that pod's folder.
   public static func serve(podsFolder: String) throws(Errno) -> PodFolder? {
     let program = try Machine.executablePath()
-    StartRehearsal.run()
+    do {
+      try StartRehearsal.run()
+    } catch {
+      // A real start will meet the same failure, and report it for its pod.
+    }
     while true {
       let uid = try StandardStream.input.read(messageBytesMax).text
       guard Pod.isValidUID(uid) else { return nil }
