@@ -88,6 +88,22 @@ import Testing
 
   // MARK: - Pods made
 
+  @Test func `slows down when its pods keep being rejected`() {
+    let rows: [(failed: Int, age: Int64, wait: Int64?)] = [
+      (5, 0, nil), (6, 0, 1), (6, 1, nil), (10, 1, 3), (200, 10, 50), (200, 601, nil),
+    ]
+    for row in rows {
+      let birth = JSONValue.string(now.adding(seconds: -row.age).rfc3339)
+      let pods = (0..<row.failed).map {
+        pod("p\($0)", node: "n1", phase: "Failed", [(["metadata", "creationTimestamp"], birth)])
+      }
+      let plan = plan([set(2)] + pods)
+      let made = plan.steps.count { $0.event?.reason == "SuccessfulCreate" }
+      #expect(made == (row.wait == nil ? 2 : 0), "\(row)")
+      #expect(plan.lookAgain == row.wait.map { .seconds($0) }, "\(row)")
+    }
+  }
+
   @Test func `missing pods are made from the template, each in a Txn of its own`() throws {
     let plan = plan([set(3), running("one")])
     #expect(plan.order == .independent)

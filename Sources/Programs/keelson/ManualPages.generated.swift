@@ -1740,11 +1740,11 @@ An evicted pod is `Failed` with reason `Evicted`. Its message, its condition `Di
 threshold, what was left and what its containers used. Disruption budgets are not asked.
 
 A node under pressure rejects new pods unless they are critical. If only memory is short, it also takes pods that
-request CPU or memory or tolerate the taint.
+request CPU or memory or tolerate the taint. A ReplicaSet whose new pods have all failed three times over waits 1 s, 2 s
+and up to a minute before it makes more.
 
 Limits: thresholds are not subtracted from `allocatable`. A memory limit around the agent itself is not seen. Files in
-claims and host paths count for no pod. `imagefs` evicts no pod, since containers write to `nodefs`. A ReplicaSet whose
-pods name a node or tolerate its taint makes new ones as fast as that node rejects them.
+claims and host paths count for no pod. `imagefs` evicts no pod, since containers write to `nodefs`.
 
 ## Shutdown
 

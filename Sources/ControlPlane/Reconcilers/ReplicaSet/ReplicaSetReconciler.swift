@@ -1,3 +1,4 @@
+import Base
 import JSON
 public import Objects
 public import Registry
@@ -46,7 +47,13 @@ public struct ReplicaSetReconciler: WorkloadController {
         missing += counts.active - counts.ready
       }
     #endif
-    if !control.takesPods(in: view) { missing = 0 }
+    var pause: Duration?
+    if missing > 0 {
+      let all = Custody.controlled(.pod, by: set, in: view)
+      let end = ReplacementBackoff.end(after: all, replicas: Int(spec.replicas), now: context.now)
+      pause = end.map { context.wait(until: $0) }
+    }
+    if pause != nil || !control.takesPods(in: view) { missing = 0 }
     if surplus > 0 {
       let order = DeletionOrder(pods, related: related(to: set, in: view), now: context.now)
       steps += order.first(min(surplus, PodControl.burst)).map { control.delete($0) }
@@ -62,7 +69,7 @@ public struct ReplicaSetReconciler: WorkloadController {
     }
     let status = Self.status(of: set, spec, pods, counts)
     if !set.isSame(as: status) { steps.append(Step([.updateStatus(from: set, to: status)])) }
-    return Plan(steps, lookAgain: counts.nextAvailable)
+    return Plan(steps, lookAgain: [counts.nextAvailable, pause].compactMap { $0 }.min())
   }
 
   /// The registry refused one of its pods: the status says so until all are there.
