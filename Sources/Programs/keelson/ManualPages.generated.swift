@@ -580,6 +580,9 @@ Metrics of the types `Pods`, `Object` and `External` fail, and the autoscaler sa
 targets. Recommendations live in the leader's memory: a new leader waits a whole window before it scales down, and
 begins the periods of policies anew. Agents serve neither `/stats/summary` nor `/metrics/resource`.
 
+As in Kubernetes, the target's selector decides which pods count, whoever made them. Give the pods of Jobs other labels:
+even a completed one stops scaling by `Utilization` if it lacks the request.
+
 """#),
   ManualPage(topic: "budgets", title: "Disruption budgets", text: #"""
 # Disruption budgets
@@ -621,7 +624,8 @@ date because no controller manager runs.
 
 - Only evictions heed a budget. `kubectl delete`, rollouts, taints and a node under pressure do not.
 - For pods of a Job, of a DaemonSet, of another controller or of none, use `minAvailable` with a whole number. With other
-  rules they cannot be counted, and `kubectl describe pdb` says so.
+  rules they cannot be counted, and `kubectl describe pdb` says so. One pod of a Job among the selected ones, even a
+  completed one, then leaves no disruption allowed.
 - The transaction checks 100 pods. Further ones are counted just before it.
 
 """#),
