@@ -102,7 +102,9 @@ struct WriteRequest {
     do throws(Rejection) {
       let transaction = try Writing.registry(serving.settings).transaction(
         for: Step(intents, guards: guards), in: serving.view, context: &context)
-      for intent in intents { warnings += WriteWarnings.content(of: intent) }
+      for intent in intents {
+        warnings += WriteWarnings.content(of: intent) + AnnotationWarnings.content(of: intent)
+      }
       return transaction
     } catch {
       throw APIStatus(error)

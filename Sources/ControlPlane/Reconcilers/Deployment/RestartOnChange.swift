@@ -15,7 +15,6 @@ public struct RestartOnChange: Reconciler {
     .objects(.configMap), .objects(.deployment), .objects(.secret),
   ]
 
-  static let wishAnnotation = "keelson.dev/restart-on-change"
   /// Holds `ConfigMap/settings=5c9f7d,Secret/db=none`.
   static let noteAnnotation = "keelson.dev/variable-sources"
 
@@ -61,7 +60,7 @@ public struct RestartOnChange: Reconciler {
   /// Empty for a Deployment that has not asked for restarts, or that rolls changes out anyway.
   private static func sources(of deployment: StoredObject) -> [ObjectKey] {
     let meta = deployment.meta
-    guard meta.annotations[wishAnnotation] == "true", !meta.isBeingDeleted,
+    guard meta[.restartOnChange] == "true", !meta.isBeingDeleted,
       !RolloutWishes(of: deployment).rollsOnChange
     else { return [] }
     return PodSources.keys(of: deployment.json["spec"]?["template"]?["spec"], in: meta.namespace)

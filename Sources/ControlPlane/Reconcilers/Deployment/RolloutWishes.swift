@@ -1,4 +1,5 @@
 import Objects
+import Registry
 
 /// The additions to Kubernetes' rollouts that a Deployment asks for by its annotations.
 struct RolloutWishes {
@@ -10,9 +11,8 @@ struct RolloutWishes {
   let canarySeconds: Int64
 
   init(of deployment: StoredObject) {
-    let notes = deployment.meta.annotations
-    reverts = notes["keelson.dev/revert-on-failure"] == "true"
-    rollsOnChange = notes["keelson.dev/rollout-on-change"] == "true"
-    canarySeconds = OwnedReplicaSet.number(notes["keelson.dev/canary-seconds"]) ?? 10
+    reverts = deployment.meta[.revertOnFailure] == "true"
+    rollsOnChange = deployment.meta[.rolloutOnChange] == "true"
+    canarySeconds = OwnedReplicaSet.number(deployment.meta[.canarySeconds]) ?? 10
   }
 }
