@@ -18,8 +18,8 @@ DIFFERENCES = [
     Difference(
         "claims-corners", r"(  Normal  ExternalProvisioning .*\n)",
         r"\1  Warning  CSINotSupported  <age>  persistentvolume-controller  Keelson calls no CSI "
-        "drivers and mounts only local and hostPath volumes. If 'example.com/driver' is such a "
-        "driver, use the StorageClass local-path.\n",
+        "drivers and mounts only local and hostPath volumes. If 'example.com/driver' does not run "
+        "here, make the class anew with the provisioner keelson.dev/local.\n",
         "The claim would else wait for ever without a word."),
     Difference(
         "statefulset-corners", r"(collisionCount: 0\n)  currentRevision: .*(\n  observedGeneration: 3)",

@@ -51,7 +51,8 @@ struct PendingClaim {
         """)
     let advice = """
       Keelson calls no CSI drivers and mounts only local and hostPath volumes. If \
-      '\(provisioner)' is such a driver, use the StorageClass \(DefaultStorageClass.builtIn).
+      '\(provisioner)' does not run here, make the class anew with the provisioner \
+      \(LocalProvisioner.identity).
       """
     return .telling([waiting, .warning(claim.object, "CSINotSupported", advice)], in: view)
   }
