@@ -306,6 +306,8 @@ one are left alone. Applying the broken manifest again tries it again.
 ## Configuration as a revision
 
 ```sh
+kubectl create configmap settings --from-literal=MODE=plain
+kubectl set env deployment/web --from=configmap/settings
 kubectl annotate deployment web keelson.dev/rollout-on-change=true
 kubectl edit configmap settings
 kubectl rollout undo deployment/web
@@ -398,7 +400,9 @@ all three ways leave the pod running twice.
 
 - A local volume stays on its node, and its pod waits for that node. Delete the claim and the pod to start empty elsewhere.
 - As in Kubernetes, `whenScaled: Delete` leaves the claim of an ordinal that had no pod when the set shrank.
-- `volumeClaimTemplates` cannot be changed. Grow the claims themselves.
+- `volumeClaimTemplates` cannot be changed. Grow the claims themselves, or delete the set with `--cascade=orphan` and
+  make it anew.
+- A set whose name is longer than 52 characters gets no pods, because the name becomes part of a label.
 - "Never ready" is read from the pod's times: readiness that ended within the pod's first second is not seen.
 
 """#),
@@ -491,7 +495,7 @@ longer. `kubectl delete job` takes the pods along; a DELETE without `propagation
 | `successfulJobsHistoryLimit` (3), `failedJobsHistoryLimit` (1) | so many finished Jobs are kept |
 
 No start happens twice. After downtime or suspension of any length the latest missed start is made up for, and no other.
-A Job from `--from` counts for the history, but `concurrencyPolicy` does not see it.
+A Job from `--from` counts for the history, but `concurrencyPolicy` does not see it; the event `UnexpectedJob` says so.
 
 ## Limits
 
@@ -499,7 +503,7 @@ A Job from `--from` counts for the history, but `concurrencyPolicy` does not see
   day, choose another hour or UTC.
 - The rules of time zones are built in, from the [IANA database](https://www.iana.org/time-zones) 2026f. Unlike in
   Kubernetes, the host's own zone plays no part.
-- A CronJob starts one Job a minute at most.
+- A CronJob starts one Job a minute at most. Its name has at most 52 characters; Sunday is 0, not 7.
 - A pod on a silent node may run on beside its replacement, unless `podReplacementPolicy` is `Failed`. Either way the Job
   finishes only once that node is back, deleted or out of service (`keelson help nodes`).
 - With `backoffLimitPerIndex` a failed pod keeps its finalizer until the next pod of its index is made, also while the Job
@@ -516,7 +520,8 @@ The API server serves `metrics.k8s.io/v1beta1` itself: no metrics-server is need
 ```sh
 kubectl top node
 kubectl top pod -A --containers --sort-by=cpu
-kubectl autoscale deployment web --min=2 --max=10 --cpu-percent=60
+kubectl set resources deployment web --requests=cpu=100m
+kubectl autoscale deployment web --min=2 --max=10 --cpu=60%     # before kubectl 1.34: --cpu-percent=60
 kubectl describe hpa web
 ```
 
@@ -795,7 +800,8 @@ The node needs loop devices and the packages `e2fsprogs` and `mount`. Without th
 size nothing limits; the claim gets a warning, and the volume the annotation `keelson.dev/size-not-enforced`.
 
 To let a volume grow, raise the claim's request. Where the kernel will not resize a mounted file system (that takes
-`CAP_SYS_RESOURCE`), the claim shows `FileSystemResizePending` until no pod uses it for a moment. The volume then grows
+`CAP_SYS_RESOURCE`), the claim shows `FileSystemResizePending` until no pod uses it for a moment, as in a StatefulSet's
+`kubectl rollout restart`. The volume then grows
 as a copy, once the node has room for that with 5% of its disk to spare. To lower the request again takes nothing back.
 
 | you delete | policy `Delete`, the default | policy `Retain` |
@@ -1755,8 +1761,8 @@ claims and host paths count for no pod. `imagefs` evicts no pod, since container
 SIGTERM ends only the agent; its pods run on. To end them before the host goes down:
 
 ```sh
-keelson node shutdown --dir /var/lib/keelson/n1   # the agent's --dir; returns when every end is reported
-keelson node resume --dir /var/lib/keelson/n1     # calls it off, as a reboot or keelson down does
+keelson node shutdown --dir /var/lib/keelson/nodes/n1   # the agent's --dir; returns when every end is reported
+keelson node resume --dir /var/lib/keelson/nodes/n1     # calls it off, as a reboot or keelson down does
 ```
 
 1. The node turns NotReady and rejects new pods.
@@ -1776,7 +1782,7 @@ After=keelson-agent.service keelson-proxy.service network.target
 [Service]
 Type=oneshot
 RemainAfterExit=yes
-ExecStop=/usr/local/bin/keelson node shutdown --dir /var/lib/keelson/n1
+ExecStop=/usr/local/bin/keelson node shutdown --dir /var/lib/keelson/nodes/n1
 TimeoutStopSec=100
 [Install]
 WantedBy=multi-user.target

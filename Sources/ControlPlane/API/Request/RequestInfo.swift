@@ -40,7 +40,7 @@ public final class RequestInfo: Sendable {
     public let namespace: String
     /// Empty for a collection.
     public let name: String
-    /// What the API serves under that name; nil for metrics, and for what is not served.
+    /// The resource of that name; nil for metrics, and for what is not served.
     public let resource: Resource?
     /// Of `/api/v1/watch/pods`, which watches without being asked to by its query: deprecated, and
     /// all that some clients know.

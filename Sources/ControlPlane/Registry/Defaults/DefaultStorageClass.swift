@@ -8,7 +8,7 @@ public enum DefaultStorageClass {
   public static let annotation = "storageclass.kubernetes.io/is-default-class"
   private static let olderAnnotation = "storageclass.beta.kubernetes.io/is-default-class"
 
-  /// Of the classes that are marked as the default, this returns the newest. Unlike in Kubernetes
+  /// Returns the newest of the classes that are marked as the default. Unlike in Kubernetes
   /// the built-in class comes last, whatever its age.
   public static func name(in view: ClusterView) -> String? {
     let marked = view.objects(.storageClass).map(\.meta).filter {
@@ -17,7 +17,7 @@ public enum DefaultStorageClass {
     func rank(_ meta: ObjectMeta) -> Int64 {
       meta.name == builtIn ? .min : meta.creationTime?.milliseconds ?? 0
     }
-    // Of two that were made in one second, the first by name counts.
+    // The name decides between two that were made in one second.
     return marked.min { rank($0) > rank($1) }?.name
   }
 }
