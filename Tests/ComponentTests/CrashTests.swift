@@ -59,6 +59,23 @@ import Testing
     #expect(nodes?.lists == 2)
   }
 
+  /// Seed 330 of the story `storage` found this: the new list equals the old view.
+  @Test func `a pod that came and went within a compacted time is made again`() {
+    let stage = Stage()
+    let process = stage.start()
+    stage.pass(.seconds(1))
+    process.mutes = { $0.hasPrefix("/nodes/") }
+    stage.want(1)
+    stage.pass(.seconds(1))
+    #expect(stage.podsMade == 1)
+    for key in stage.pods().compactMap({ StoreKey($0.key) }) { stage.store.delete(key) }
+    stage.store.compact()
+    process.mutes = { _ in false }
+    stage.pass(.seconds(1))
+    #expect(stage.pods().count == 1)
+    #expect(stage.podsMade == 2)
+  }
+
   @Test func `a watch that the store ends is begun again by a list, not at once`() {
     let stage = Stage()
     let process = stage.start()

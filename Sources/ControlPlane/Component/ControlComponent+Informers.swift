@@ -20,6 +20,9 @@ extension ControlComponent {
     case .list(let request): call(.range(request), for: .list(index))
     case .listed(let found):
       apply(Informer.changes(found, against: view.objects(in: collections[index])), to: index)
+      // A list does not show what came and went since the last event, such as a pod that a plan
+      // made and a user deleted. Nothing else would wake its owner.
+      for reader in readers[index] where hosted[reader].isActing { queueEverything(reader) }
       let watch = watchID()
       emit(.store(.watch(watch, informers[index].follow(watch))))
       moved(index)
@@ -121,10 +124,14 @@ extension ControlComponent {
     case .waiting, .campaigning, .standing, .reading, .acting, .resigning: return
     }
     hosted[index].beginActing()
-    let reconciler = hosted[index].reconciler
-    note("acting", warning: false, [["reconciler", reconciler.name]])
+    note("acting", warning: false, [["reconciler", hosted[index].reconciler.name]])
     // The store may have been away, and the nodes' renewals with it (tryUpdateNodeHealth).
     view.restartRenewals(at: now.wall)
+    queueEverything(index)
+  }
+
+  private mutating func queueEverything(_ index: Int) {
+    let reconciler = hosted[index].reconciler
     hosted[index].queue.add(.everything)
     for collection in reconciler.collections.sorted() {
       for object in view.objects(in: collection) {
