@@ -2010,7 +2010,7 @@ Write `Sources/Programs/keelson/Manual/TOPIC.md`, give it a row in the README's 
 # Testing
 
 The README's last command installs what the tests need and runs them all, one at a time, since some hold processes to
-deadlines. Its last two flags shorten the build; leave them out to use a debugger.
+deadlines. Its last flag shortens the build; leave it out to use a debugger.
 
 ```sh
 ONLY_TARGETS=pure swift test                 # what decides by itself, side by side: is a change sound?
