@@ -64,9 +64,12 @@ import Testing
     let stage = Stage()
     let process = stage.start()
     stage.pass(.seconds(1))
-    process.mutes = { $0.hasPrefix("/nodes/") }
+    process.afterCall = { call in
+      if case .txn = call { process.mutes = { $0.hasPrefix("/nodes/") } }
+    }
     stage.want(1)
     stage.pass(.seconds(1))
+    process.afterCall = { _ in }
     #expect(stage.podsMade == 1)
     for key in stage.pods().compactMap({ StoreKey($0.key) }) { stage.store.delete(key) }
     stage.store.compact()
