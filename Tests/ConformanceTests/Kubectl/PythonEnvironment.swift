@@ -40,8 +40,7 @@ struct PythonEnvironment: Sendable {
     let python = try Program.python.get()
     try await check(try await python.run(["-m", "venv", "--clear", folder], within: .seconds(120)))
     let pip = Program(path: "\(folder)/bin/pip")
-    // Most of the thousands of modules are never imported.
-    let install = ["install", "--quiet", "--no-compile", "--disable-pip-version-check"]
+    let install = ["install", "--quiet", "--disable-pip-version-check"]
     try await check(try await pip.run(install + packages, within: .seconds(300)))
     for package in older {
       let target = ["--no-deps", "--target", environment.path(of: package)]
