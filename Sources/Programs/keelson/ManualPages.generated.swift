@@ -2105,17 +2105,39 @@ revisions and bytes for a pod. `registrybench` gives the CPU of one intent.
 
 | 20 hollow nodes, 3 members, everything on one machine | Keelson | Kubernetes 1.33, recorded |
 |---|---|---|
-| 1,000 pods by 8 writers, applied to all running | 1.08 s | 7.0 s |
-| a Deployment, 0 to 500 ready | 0.57 s | 4.2 s |
-| 500 to 0 | 0.41 s | 1.5 s |
+| 1,000 pods by 8 writers, applied to all running | 2.76 s | 7.0 s |
+| a Deployment, 0 to 500 ready | 1.80 s | 4.2 s |
+| 500 to 0 | 1.34 s | 1.5 s |
 
-A pod takes 5 revisions and 3.7 times its bytes. For the 1,000 pods the three members used 0.70 s of CPU (32 MiB each),
-the controller-manager 0.52 s (37 MiB), the scheduler 0.32 s (24 MiB) and the 20 agents together 0.22 s (20 MiB).
+A pod takes 5 revisions and 3.4 times its bytes. For the 1,000 pods the three members used 1.35 s of CPU (30 MiB each),
+the controller-manager 1.06 s (35 MiB), the scheduler 0.43 s (23 MiB) and the 20 agents together 1.23 s (38 MiB).
 Kubernetes' figures were recorded on such a machine with 10 fake nodes and raised client limits, not in the same run.
 
-Then `controlbench` gives each of these a fresh cluster with an API server: a parallel StatefulSet of 100, a DaemonSet over
-1,000 nodes, 1,000 Jobs, and an autoscaler whose pods' usage doubles just after it has looked.
-`Fixtures/workloads/measure.py` times the first three on Kubernetes.
+Then `controlbench` gives each workload below a fresh cluster with an API server. `Fixtures/workloads/measure.py` timed
+Kubernetes right afterwards, on three members of etcd 3.4, with raised client limits and a stand-in for kubelets. Each is
+one run, with work of the lowest priority beside it. The CPU time in brackets is that of all processes but the nodes.
+
+| until all is ready or complete | Keelson | Kubernetes 1.34 |
+|---|---|---|
+| a parallel StatefulSet of 100 | 0.36 s (0.4) | 1.76 s (3.0) |
+| a DaemonSet over 1,000 nodes | 3.71 s (5.0) | 23.4 s (39.9) |
+| 1,000 Jobs | 11.0 s (15.4) | 61.8 s (105.1) |
+
+An autoscaler whose ten pods double their usage just after it has looked has twenty after 15.1 s, which is one period.
+
+## Services and names
+
+As root, `swift run -c release netbench` writes records straight into one member without TLS, and measures the proxy on
+nftables and the name server. One run:
+
+| | 1,000 Services | 10,000 |
+|---|---|---|
+| CPU to load them | 0.087 s | 0.286 s |
+| a changed endpoint, from its Txn to the kernel; p50 and p99 | 0.85 and 1.73 ms | 0.73 and 1.20 ms |
+
+A change in the number of endpoints rewrites rules, and is not in that figure. Throughput through a Service is 1.01 times
+the direct one. The name server gives 59,647 answers for a second of CPU. Under an emulated kernel (`--parts ipvs`) loading
+IPVS takes 6.7 s, where `ipvsadm -R` takes 117 s.
 
 ## API servers
 
