@@ -3,7 +3,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <linux/openat2.h>
+#include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -47,4 +50,28 @@ int clinux_open_path(int folder, const char *path, uint64_t resolve) {
     if (errno != EAGAIN) break;
   }
   return -errno;
+}
+
+void clinux_spread_folders(const char *path) {
+  int folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (folder < 0) return;
+  int flags;
+  if (ioctl(folder, FS_IOC_GETFLAGS, &flags) == 0) {
+    flags |= FS_TOPDIR_FL;
+    ioctl(folder, FS_IOC_SETFLAGS, &flags);
+  }
+  close(folder);
+}
+
+int clinux_memory_file(const char *name) {
+  // MFD_EXEC came with Linux 6.3, before which every such file is executable.
+  const unsigned executable = 0x10, flags = MFD_CLOEXEC | MFD_ALLOW_SEALING;
+  int fd = memfd_create(name, flags | executable);
+  if (fd < 0 && errno == EINVAL) fd = memfd_create(name, flags);
+  return fd < 0 ? -errno : fd;
+}
+
+int clinux_seal(int fd) {
+  int seals = F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE;
+  return fcntl(fd, F_ADD_SEALS, seals) < 0 ? -errno : 0;
 }

@@ -1,3 +1,4 @@
+public import Base
 internal import CLinux
 
 // Safety: the calls read their texts and keep no pointer.
@@ -21,6 +22,20 @@ extension Files {
     _ path: String, _ kind: NodeKind, mode: UInt32 = 0o600, major: UInt32 = 0, minor: UInt32 = 0
   ) throws(Errno) {
     _ = try check(unsafe clinux_make_node(path, kind.rawValue | mode, major, minor))
+  }
+
+  /// Tells the file system that the folders which will be made in this one are unrelated, so that
+  /// it places them apart (the attribute `T` of chattr(1)). It is a hint, and only ext4 takes it.
+  public static func spreadFolders(in path: String) {
+    unsafe clinux_spread_folders(path)
+  }
+
+  /// Makes an executable file in memory that nobody can change any more, memfd_create(2).
+  public static func seal(_ contents: Bytes, named name: String) throws(Errno) -> FileDescriptor {
+    let file = FileDescriptor(owning: try check(unsafe clinux_memory_file(name)))
+    try file.write(contents)
+    _ = try check(clinux_seal(file.rawValue))
+    return file
   }
 
   /// How a path is kept within a folder, by the `RESOLVE_` flags of openat2(2).
