@@ -58,14 +58,16 @@ public final class NodeAgent {
     agent.leaseSeconds = configuration.leaseSeconds
     agent.runtime = configuration.runtime
     agent.securityModules = ContainerHost.ownModules
-    // One more than can run, since each start also waits for the disk and the API server.
-    agent.startsMax = Machine.processorCount + 1
+    // While a start waits for the disk, the reports of those before it keep the processor busy.
+    agent.startsMax = max(2, Machine.processorCount)
     agent.entropy = Machine.randomWord()
     let host = CoreHost(AgentCore(agent), on: loop)
     self.host = host
     caller = StoreCaller(client: client) { host.take(.store($0)) }
     do throws(Errno) {
       try Files.makeFolders(configuration.podsFolder)
+      // Else all pods share one block group, where each new file is sought past all that just went.
+      Files.spreadFolders(in: configuration.podsFolder)
       lock = try Files.open(configuration.lockPath, [.write, .create], mode: 0o600)
       guard try lock.tryLock() else { throw Errno.wouldBlock }
       supplier = try Supplier(configuration, loop: loop, logger: logger) { uid, event in
