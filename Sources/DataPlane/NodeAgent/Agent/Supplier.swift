@@ -37,7 +37,7 @@ final class Supplier {
     makers = try WorkerPool(threads: 8)
     cleaners = try WorkerPool(threads: 4)
     provisioners = try WorkerPool(threads: 2)
-    warmer = try CgroupLockWarmer(loop: loop)
+    warmer = try CgroupLockWarmer()
     images = try ImageService(
       folder: configuration.imageFolder, registriesFile: configuration.registriesFile,
       network: configuration.pullNetwork, loop: loop, logger: logger.named("images"))
