@@ -333,6 +333,12 @@ let common: [SwiftSetting] =
 // uses of them are checked for exclusive access at run time.
 let shellSettings = common + [.strictMemorySafety()]
 
+/// Swift looks a generic type up by its name at its first use, and searches the whole program for
+/// its conformances. Each pod's supervisor is a new process, and would spend a sixth of its start so.
+let directMetadata: SwiftSetting = .unsafeFlags(
+  ["-Xfrontend", "-disable-concrete-type-metadata-mangled-name-accessors"],
+  .when(configuration: .release))
+
 // Without the implicit import, `Task` and `ContinuousClock` do not exist in a pure target.
 let pureSettings =
   shellSettings + [
@@ -375,7 +381,7 @@ let targets: [Target] = table.filter { wanted.contains($0.name) }.map { row in
   case .shell, .benchParts:
     return .target(
       name: row.name, dependencies: dependencies, path: path, exclude: row.excluded,
-      swiftSettings: shellSettings)
+      swiftSettings: shellSettings + [directMetadata])
   case .program, .bench:
     return .executableTarget(
       name: row.name, dependencies: dependencies, path: path, exclude: row.excluded,
@@ -384,6 +390,8 @@ let targets: [Target] = table.filter { wanted.contains($0.name) }.map { row in
         // Conversions of floating point numbers call it in debug; nothing else may bring it in.
         .linkedLibrary("m"),
         .unsafeFlags(["-static-stdlib"], .when(configuration: .release)),
+        // The supervisors' template binds the libraries' functions once, for all of its copies.
+        .unsafeFlags(["-Xlinker", "-z", "-Xlinker", "now"]),
       ])
   }
 }

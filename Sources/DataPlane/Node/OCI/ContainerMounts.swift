@@ -93,5 +93,6 @@ extension BindMount.Propagation {
 }
 
 private func steps(_ path: String) -> [Substring] {
-  path.split(separator: "/").filter { $0 != "." }
+  // Each mount is compared with each other one, and splitting by characters is slow.
+  path.utf8.split(separator: UInt8(ascii: "/")).map(Substring.init).filter { $0 != "." }
 }

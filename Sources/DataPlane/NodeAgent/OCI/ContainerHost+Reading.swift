@@ -21,16 +21,15 @@ extension ContainerHost {
     return host
   }
 
-  static var ownModules: SecurityModules {
-    SecurityModules(
-      hasAppArmor: word(after: "", in: "/sys/module/apparmor/parameters/enabled") == "Y",
-      hasSELinux: Files.exists("/sys/fs/selinux/enforce"))
-  }
+  /// The kernel chooses its security modules when it boots.
+  static let ownModules = SecurityModules(
+    hasAppArmor: word(after: "", in: "/sys/module/apparmor/parameters/enabled") == "Y",
+    hasSELinux: hasSELinux)
+  static let hasSELinux = Files.exists("/sys/fs/selinux/enforce")
 
-  /// The capabilities that the calling process has in effect.
-  static var ownCapabilities: Capabilities {
-    Capabilities(rawValue: UInt64(word(after: "CapEff:", in: "/proc/self/status"), radix: 16) ?? 0)
-  }
+  /// The capabilities that the calling process has in effect, and never changes.
+  static let ownCapabilities = Capabilities(
+    rawValue: UInt64(word(after: "CapEff:", in: "/proc/self/status"), radix: 16) ?? 0)
 
   /// The first word behind the name, in the first line that begins with it.
   private static func word(after name: String, in path: String) -> Substring {

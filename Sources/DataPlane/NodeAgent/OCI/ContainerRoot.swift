@@ -41,7 +41,7 @@ struct ContainerRoot {
         let options = "upperdir=\(names[0]),workdir=\(names[1]),index=off,volatile,lowerdir="
         try Mounts.mount(
           "overlay", at: path, type: "overlay",
-          options: options + names.dropFirst(2).joined(separator: ":"))
+          options: options + Array(names[2...]).joined(separator: ":"))
       }
       // The overlay holds copies of the shifted mounts.
       try Mounts.removeTree(bundle + "/layers")
