@@ -52,10 +52,11 @@ import Testing
 
   @Test func `a process is held until its identity is saved`() {
     var supervision = PodSupervision()
-    #expect(step(&supervision, .ordered(orders(1))) == [.spawn(shell, attempt: 1), .save])
+    #expect(step(&supervision, .ordered(orders(1))) == [.spawn(shell, attempt: 1)])
     #expect(
       step(&supervision, .spawned(name: "main", attempt: 1, identity(7)))
         == [.save, .open(name: "main")])
+    #expect(supervision.record.generation == 1)
     let running = RunningProcess(attempt: 1, process: identity(7), startedAt: wall)
     #expect(supervision.record["main"]?.state == .running(running))
   }
@@ -70,7 +71,7 @@ import Testing
     var supervision = PodSupervision()
     #expect(
       step(&supervision, .ordered(both))
-        == [.spawn(shell, attempt: 1), .spawn(second, attempt: 1), .save])
+        == [.spawn(shell, attempt: 1), .spawn(second, attempt: 1)])
     #expect(
       step(&supervision, .spawned(name: "main", attempt: 1, identity(7)))
         == [.save, .open(name: "main")])

@@ -43,7 +43,9 @@ public struct PodSupervision: Core, Sendable {
       // A spawn runs nothing yet, so it need not wait for the disk.
       spawn(orders, into: &effects)
     }
-    if record != saved { effects.append(.save) }
+    // A pod's first orders go on record together with the outcome of their spawn.
+    let awaitsFirstSpawn = record.containers.isEmpty && !starting.isEmpty
+    if record != saved, !awaitsFirstSpawn { effects.append(.save) }
     for name in held where live[name] != nil { effects.append(.open(name: name)) }
     held = []
     for container in record.containers { halt(container, now: moment.instant, into: &effects) }

@@ -13,11 +13,11 @@ struct AttemptFolder {
 
   /// Every such folder of a pod.
   static func all(in pod: PodFolder) throws(Errno) -> [AttemptFolder] {
-    guard Files.exists(pod.path + "/run") else { return [] }
-    return try Files.list(pod.path + "/run").map { AttemptFolder(pod: pod, container: $0) }
+    guard Files.exists(pod.attemptsPath) else { return [] }
+    return try Files.list(pod.attemptsPath).map { AttemptFolder(pod: pod, container: $0) }
   }
 
-  var path: String { "\(pod.path)/run/\(container)" }
+  var path: String { "\(pod.attemptsPath)/\(container)" }
   var exists: Bool { Files.exists(path) }
   /// The folder of runc's state; a process of the host has none.
   var runcRoot: String { path + "/runc" }

@@ -26,20 +26,23 @@ public enum PodFolderError: Error, Hashable, Sendable {
 ///     logs/<container>/<attempt>.log
 ///
 /// Each file is replaced as a whole, so a crash leaves the old one or the new one. Until the pod
-/// has a record, the agent does not wait for the disk: nothing has run, and a pod that a loss of
-/// power wipes out comes again from the store. The supervisor syncs all of it before anything runs.
+/// has begun, the agent does not wait for the disk: nothing has run, and a pod that a loss of power
+/// wipes out comes again from the store. The supervisor syncs all of it before anything runs.
 public struct PodFolder: Hashable, Sendable {
   public let path: String
+  public let uid: String
 
   public init(_ path: String) {
     self.path = path
+    uid = path.utf8.split(separator: UInt8(ascii: "/")).last.flatMap(String.init) ?? ""
   }
 
-  public var uid: String { path.split(separator: "/").last.map(String.init) ?? "" }
   public var lockPath: String { path + "/lock" }
   var streamsPath: String { path + "/streams" }
   var supervisorLogPath: String { path + "/supervisor.log" }
-  /// Holds a folder for each run of runc that is under way.
+  /// Holds an `AttemptFolder` for each container.
+  var attemptsPath: String { path + "/run" }
+  /// Holds a folder for each `runc exec` that is under way.
   var callsPath: String { path + "/calls" }
   public static let ordersName = "orders"
   public static let recordName = "record"
@@ -152,7 +155,11 @@ public struct PodFolder: Hashable, Sendable {
     }
   }
 
-  private var hasRecord: Bool { Files.exists("\(path)/\(Self.recordName)") }
+  /// Whether a supervisor has made an attempt's folder or a record, either of which it follows
+  /// with its only sync of the agent's files.
+  private var hasBegun: Bool {
+    Files.exists(attemptsPath) || Files.exists("\(path)/\(Self.recordName)")
+  }
 
   /// Whether the power went before the file was synced, which leaves it empty or with holes.
   private func isTorn(_ bytes: Bytes) -> Bool {
@@ -172,12 +179,12 @@ public struct PodFolder: Hashable, Sendable {
   private func write(_ name: String, _ bytes: Bytes) throws(PodFolderError) {
     let file = path + "/" + name
     do throws(Errno) {
-      if name == Self.recordName || hasRecord { return try Files.replace(file, with: bytes) }
+      if name == Self.recordName || hasBegun { return try Files.replace(file, with: bytes) }
       try Files.replaceUnsynced(file, with: bytes)
     } catch {
       throw .system(path: file, error)
     }
     // The supervisor has just begun, and may have synced the file before this one.
-    if hasRecord { try sync() }
+    if hasBegun { try sync() }
   }
 }

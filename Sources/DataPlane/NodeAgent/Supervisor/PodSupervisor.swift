@@ -210,21 +210,24 @@ public final class PodSupervisor {
 
   /// Makes the record durable. On a full disk it waits: to go on would risk a second start.
   ///
-  /// A pod's first save comes while runc makes its first container, and so costs no time. The save
-  /// before a gate opens is the one that a start waits for: without it, a pod that is never to be
+  /// A start waits for the save before its gate opens: without it, a pod that is never to be
   /// restarted would run again after a loss of power.
   private func save() {
     while true {
       do throws(PodFolderError) {
         try context.folder.write(host.core.record)
-        if !isFolderSynced { try context.folder.sync() }
-        isFolderSynced = true
-        return
+        return try syncFolder()
       } catch {
         context.logger.error("cannot write the record, trying again", ["error": error.message])
         Self.pause(milliseconds: 1000)
       }
     }
+  }
+
+  /// Makes the agent's files durable. Once the pod has begun, the agent syncs what it writes.
+  private func syncFolder() throws(PodFolderError) {
+    if !isFolderSynced { try context.folder.sync() }
+    isFolderSynced = true
   }
 
   /// A time in which nothing else happens.
