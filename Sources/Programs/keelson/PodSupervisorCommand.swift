@@ -32,7 +32,9 @@ extension Command {
         return 2
       }
       do throws(Errno) {
-        return try SupervisorTemplate.serve(podsFolder: values.text("pods")).map(supervisePod) ?? 0
+        let runc = RuncCopy()
+        let folder = try SupervisorTemplate.serve(podsFolder: values.text("pods"), runc: runc)
+        return folder.map { supervisePod(folder: $0, runc: runc) } ?? 0
       } catch {
         complain("supervisor-template: \(error)")
         return 74
@@ -41,11 +43,11 @@ extension Command {
   }
 }
 
-private func supervisePod(folder: PodFolder) -> Int32 {
+private func supervisePod(folder: PodFolder, runc: RuncCopy = RuncCopy()) -> Int32 {
   do {
     let loop = try EventLoop()
     let logger = Logger("pod-supervisor")
-    try PodSupervisor(folder: folder, loop: loop, logger: logger).run()
+    try PodSupervisor(folder: folder, runc: runc, loop: loop, logger: logger).run()
     return 0
   } catch let failure as PodSupervisor.Failure {
     complain("pod-supervisor: \(failure.message)")

@@ -46,13 +46,16 @@ public final class PodSupervisor {
   private static let shutdownGraceMilliseconds: Int64 = 10_000
   /// How long clients may take to read the last output of a pod that has ended.
   private static let farewellLimit = Duration.seconds(5)
+  /// How long the copy of runc is used. Each agent makes a new one, and old pods must not keep all.
+  private static let runcCopyLife = Duration.seconds(10)
 
   /// Takes the pod's lock, or fails at once. Call it before any other thread is started.
-  public init(folder: PodFolder, loop: EventLoop, logger: Logger) throws(Failure) {
+  public init(folder: PodFolder, runc: RuncCopy, loop: EventLoop, logger: Logger) throws(Failure) {
     do throws(Errno) {
       lock = try Files.open(folder.lockPath, [.write, .create], mode: 0o600)
       let boot = try HostIdentity.boot()
-      context = SupervisorContext(folder: folder, loop: loop, logger: logger, boot: boot)
+      context = SupervisorContext(
+        folder: folder, loop: loop, logger: logger, boot: boot, runc: runc)
     } catch {
       throw .system("start in \(folder.path)", error)
     }
@@ -105,6 +108,7 @@ public final class PodSupervisor {
     }
     host.take(.start(boot: context.boot, found: try adopt(remains, orders)))
     if let orders { host.take(.ordered(orders)) }
+    _ = context.loop.schedule(after: Self.runcCopyLife, context.runc.release)
     context.loop.run { isDone }
     _ = context.loop.run(atMost: Self.farewellLimit) { port.sessionCount == 0 }
     context.children.reap()
@@ -186,6 +190,8 @@ public final class PodSupervisor {
       }
       try attempt.spawn(in: pod)
       attempts[spec.name] = attempt
+      // While runc makes the container this costs no time.
+      context.tolerating("sync the pod's folder", syncFolder)
     } catch {
       host.take(.startFailed(name: spec.name, attempt: number, message: error.message))
     }

@@ -36,6 +36,6 @@ enum StartRehearsal {
     plan.accounts = ImageAccounts(passwd: "root:x:0:0::/root:", group: "root:x:0:")
     let process = try plan.process()
     _ = (process.encoded, plan.configuration(process, root: "/", cgroup: "/").text())
-    _ = (Signal(stopSignal: ""), ContainerEnvironment(Machine.environment).assignments)
+    _ = (Signal(stopSignal: ""), RuncCall.environment)
   }
 }

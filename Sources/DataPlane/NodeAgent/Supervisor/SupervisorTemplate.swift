@@ -13,8 +13,8 @@ public enum SupervisorTemplate {
   static let messageBytesMax = 512
 
   /// Makes supervisors until the agent has ended, and then returns nil. Within each supervisor it
-  /// returns that pod's folder.
-  public static func serve(podsFolder: String) throws(Errno) -> PodFolder? {
+  /// returns that pod's folder, and `runc` holds the present copy.
+  public static func serve(podsFolder: String, runc: RuncCopy) throws(Errno) -> PodFolder? {
     let program = try Machine.executablePath()
     do {
       try StartRehearsal.run()
@@ -25,6 +25,7 @@ public enum SupervisorTemplate {
       let uid = try StandardStream.input.read(messageBytesMax).text
       guard Pod.isValidUID(uid) else { return nil }
       let pod = PodFolder("\(podsFolder)/\(uid)")
+      runc.renew(findingBy: OCIRuntime.program)
       let answer: Int32
       do throws(Errno) {
         let log = try Files.open(pod.supervisorLogPath, [.write, .create, .append])

@@ -11,23 +11,33 @@ final class RuncCall {
   private let context: SupervisorContext
   /// Holds the files by which runc is asked and answers.
   private let path: String
+  private let isScratch: Bool
   private let folder: FileDescriptor
   private var console: Socket?
   private var running: (runc: Process, timer: LoopTimer)?
 
   /// The kubelet's `runtimeRequestTimeout`.
   private static let limitSeconds = 120
+  /// runc would hand on what systemd meant for the agent, such as NOTIFY_SOCKET. It does one thing
+  /// after the other, so Go's further threads would only spin.
+  static let environment = ContainerEnvironment(Machine.environment).assignments + ["GOMAXPROCS=1"]
 
-  init(_ program: String, _ context: SupervisorContext) throws(Errno) {
+  /// An attempt has only one `create`, whose files lie in the `attempt`'s folder and go with it.
+  /// Any other call gets a folder of its own.
+  init(
+    _ program: String, _ context: SupervisorContext, of attempt: AttemptFolder? = nil
+  ) throws(Errno) {
     self.program = program
     self.context = context
-    path = "\(context.folder.callsPath)/\(Hex.digits(Machine.randomWord()))"
-    try Files.makeFolders(path)
+    isScratch = attempt == nil
+    path = attempt?.path ?? "\(context.folder.callsPath)/\(Hex.digits(Machine.randomWord()))"
+    if isScratch { try Files.makeFolders(path) }
     folder = try Files.open(path, [.read, .folder])
   }
 
   deinit {
-    // A container is let go at the end of this turn, and need not wait for the removal.
+    guard isScratch else { return }
+    // The command's client is served at the end of this turn, and need not wait for the removal.
     _ = context.loop.schedule(after: .milliseconds(1)) { [context, path] in
       context.tolerating("remove \(path)") { try Files.removeTree(path) }
     }
@@ -45,6 +55,7 @@ final class RuncCall {
     then completion: @escaping ContainerDriver.Completion
   ) throws(Errno) {
     var specification = ProcessSpecification(program, ["--root", root])
+    specification.path = try context.runc.path(of: program)
     specification.arguments += ["--log", path + "/log", "--log-format", "json"]
     specification.arguments += words + ["--pid-file", path + "/pid"]
     switch wiring {
@@ -56,8 +67,7 @@ final class RuncCall {
       specification.arguments += ["--console-socket", short]
     }
     specification.arguments.append(id)
-    // runc would hand on what systemd meant for the agent, such as NOTIFY_SOCKET.
-    specification.environment = ContainerEnvironment(Machine.environment).assignments
+    specification.environment = Self.environment
     // It must not go on making what the next supervisor sweeps.
     specification.deathSignal = .kill
     let runc = try Process.spawn(specification)

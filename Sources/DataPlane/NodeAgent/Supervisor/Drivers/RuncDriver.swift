@@ -51,7 +51,7 @@ final class RuncDriver: ContainerDriver {
     let id = (0..<4).map { _ in Hex.digits(Machine.randomWord()) }.joined()
     let program = try OCIRuntime.program()
     try trying(to: "run \(program)") { () throws(Errno) in
-      let call = try RuncCall(program, context)
+      let call = try RuncCall(program, context, of: folder)
       try call.start(["create", "--bundle", bundle.path], id: id, root: folder.runcRoot, wiring) {
         [bundle] outcome in
         if case .success(let launch) = outcome { bundle.keepSeccompFilter(of: launch.pid) }

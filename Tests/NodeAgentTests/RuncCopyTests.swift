@@ -1,0 +1,46 @@
+import Base
+import Linux
+import Testing
+
+@testable import NodeAgent
+
+@Suite final class `The copy of runc` {
+  private let installed = "/tmp/keelson-runc-\(Machine.randomWord())"
+  private let copy = RuncCopy()
+
+  deinit { try? Files.remove(installed) }
+
+  /// Replaces the program as a package manager does.
+  private func install(_ contents: Bytes) throws {
+    try Files.replace(installed, with: contents, mode: 0o755)
+  }
+
+  private func exitOfRun() throws -> ProcessExit {
+    try Process.spawn(ProcessSpecification(copy.path(of: installed))).wait()
+  }
+
+  @Test func `is executed in place of the file, and cannot be changed`() throws {
+    try install(Files.read("/bin/true"))
+    copy.renew { installed }
+    let path = try copy.path(of: installed)
+    #expect(try Files.linkTarget(path).hasPrefix("/memfd:runc"))
+    #expect(try exitOfRun() == .exited(code: 0))
+    #expect(throws: Errno.notPermitted) { try Files.open(path, .write).write("x") }
+  }
+
+  @Test func `gives way to an update at once`() throws {
+    try install(Files.read("/bin/true"))
+    copy.renew { installed }
+    try install(Files.read("/bin/false"))
+    #expect(try copy.path(of: installed) == installed)
+    copy.renew { installed }
+    #expect(try copy.path(of: installed) != installed)
+    #expect(try exitOfRun() == .exited(code: 1))
+  }
+
+  @Test func `is not made of a script`() throws {
+    try install("#!/bin/sh\nexec \"$0.real\" \"$@\"\n")
+    copy.renew { installed }
+    #expect(try copy.path(of: installed) == installed)
+  }
+}
