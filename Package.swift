@@ -68,6 +68,7 @@ let table = [
   Row("Raft", "Store", .pure, ["Base"]),
   Row("WAL", "Store", .pure, ["Base", "Raft"]),
   Row("EtcdAPI", "Store", .pure, ["Base", "Protobuf"], excluded: ["schema"]),
+  Row("Bolt", "Store", .pure, ["Base"]),
   Row("KVStore", "Store", .pure, ["Base", "JSON", "Protobuf", "EtcdAPI"]),
   Row("Member", "Store", .pure, ["Base", "Protobuf", "Raft", "WAL", "EtcdAPI", "KVStore"]),
   Row(
@@ -220,6 +221,7 @@ let tests: [(name: String, imports: [String])] = [
     ]
   ),
   ("BaseTests", ["Base"]),
+  ("BoltTests", ["Base", "Bolt"]),
   ("ClusterNamesTests", ["Base", "IP", "DNS", "NetworkRecords", "ClusterNames"]),
   (
     "ComponentTests",

@@ -1,0 +1,41 @@
+public import Base
+
+/// The leaves that a bbolt file is going to have. Its first page names its last one, so a file that
+/// is streamed has to be gone through twice: once for this plan, and once for `BoltWriter`.
+public struct BoltPlan: Sendable {
+  struct Leaf {
+    let firstKey: Bytes
+    var count = 0
+    var bytes = BoltPage.headerBytes
+  }
+
+  private(set) var buckets: [(name: Bytes, leafCount: Int)] = []
+  private(set) var leaves: [Leaf] = []
+
+  /// Leaves of several pages waste less room at their ends, and need fewer branches.
+  private static let leafBytesMax = 8 * BoltPage.bytes
+
+  public init() {}
+
+  /// Begins a bucket, or goes on with the last one. Names must ascend.
+  public mutating func begin(bucket name: Bytes) {
+    if let last = buckets.last?.name {
+      if last == name { return }
+      precondition(last < name, "buckets come in the order of their names")
+    }
+    buckets.append((name, 0))
+  }
+
+  /// Adds an entry to the last bucket. Keys must ascend.
+  public mutating func add(_ entry: BoltEntry) {
+    let bytes = BoltPage.elementBytes + entry.key.count + entry.value.count
+    let bucket = buckets.count - 1
+    if buckets[bucket].leafCount == 0 || leaves[leaves.count - 1].bytes + bytes > Self.leafBytesMax
+    {
+      leaves.append(Leaf(firstKey: entry.key))
+      buckets[bucket].leafCount += 1
+    }
+    leaves[leaves.count - 1].count += 1
+    leaves[leaves.count - 1].bytes += bytes
+  }
+}
