@@ -69,13 +69,13 @@ let table = [
   Row("WAL", "Store", .pure, ["Base", "Raft"]),
   Row("EtcdAPI", "Store", .pure, ["Base", "Protobuf"], excluded: ["schema"]),
   Row("Bolt", "Store", .pure, ["Base"]),
-  Row("KVStore", "Store", .pure, ["Base", "JSON", "Protobuf", "EtcdAPI"]),
+  Row("KVStore", "Store", .pure, ["Base", "JSON", "Protobuf", "EtcdAPI", "Bolt"]),
   Row("Member", "Store", .pure, ["Base", "Protobuf", "Raft", "WAL", "EtcdAPI", "KVStore"]),
   Row(
     "StoreServer", "Store", .shell,
     [
-      "Base", "Linux", "Protobuf", "HTTP", "Crypto", "EventLoop", "Transport", "Raft", "WAL",
-      "EtcdAPI", "KVStore", "Member",
+      "Base", "Linux", "JSON", "Protobuf", "HTTP", "Crypto", "EventLoop", "Transport", "Raft",
+      "WAL", "EtcdAPI", "Bolt", "KVStore", "Member",
     ]),
   Row("StoreCalls", "Store", .pure, ["Base", "Protobuf", "EtcdAPI"]),
   Row(
@@ -244,7 +244,7 @@ let tests: [(name: String, imports: [String])] = [
   ("ImagesTests", ["Base", "HTTP", "Images"]),
   ("InformersTests", ["Base", "EtcdAPI", "Informers"]),
   ("JSONTests", ["Base", "JSON"]),
-  ("KVStoreTests", ["Base", "Protobuf", "EtcdAPI", "KVStore"]),
+  ("KVStoreTests", ["Base", "Protobuf", "EtcdAPI", "Bolt", "KVStore"]),
   ("LinuxTests", ["Base", "Linux"]),
   ("MemberTests", ["Base", "Protobuf", "Raft", "WAL", "EtcdAPI", "KVStore", "Member"]),
   ("NetlinkTests", ["Base", "IP", "Netlink"]),
@@ -336,7 +336,7 @@ let common: [SwiftSetting] =
 let shellSettings = common + [.strictMemorySafety()]
 
 /// Swift looks a generic type up by its name at its first use, and searches the whole program for
-/// its conformances. Each pod's supervisor is a new process, and would spend a sixth of its start so.
+/// its conformances. Each pod's supervisor is a new process: that was a sixth of its start.
 let directMetadata: SwiftSetting = .unsafeFlags(
   ["-Xfrontend", "-disable-concrete-type-metadata-mangled-name-accessors"],
   .when(configuration: .release))

@@ -207,7 +207,7 @@ extension Conformance {
           "etcd_server_has_leader 1", "etcd_server_is_leader 1",
           "etcd_server_quota_backend_bytes 2147483648",
           "grpc_server_handled_total{grpc_code=\"OK\",grpc_method=\"Range\","
-            + "grpc_service=\"etcdserverpb.KV\"}",
+            + "grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"}",
         ] {
           #expect(metrics.contains("\n\(line)"), "\(line)")
         }

@@ -236,9 +236,13 @@ private struct ModelRun {
       filters: random.below(4) == 0 ? [.nodelete] : [], prevKv: random.below(2) == 0)
     try pump()
     store.watch(create, stream: stream)
+    let responses = store.pumpNothing()[stream] ?? []
+    guard model.contains(create.key, create.rangeEnd, create.key) else {
+      #expect(responses.map(\.cancelReason) == ["mvcc: watcher range is empty"])
+      return
+    }
     let id = nextIDs[stream, default: 0]
     nextIDs[stream] = id + 1
-    let responses = store.pumpNothing()[stream] ?? []
     #expect(responses.first?.created == true && responses.first?.watchID == id)
     if start > 0 && start < model.compacted {
       #expect(responses.count == 2 && responses.last?.compactRevision == model.compacted)

@@ -44,7 +44,7 @@ import Testing
       case .send(let frame, _): pieces = frame
       case .disk(let operations, _):
         for case .write(_, _, let bytes) in operations { pieces.append(bytes) }
-      case .mark, .reply, .report, .stop: break
+      case .mark, .reply, .peers, .wake, .report, .stop: break
       }
       payloads += pieces.filter { $0.count >= value.count }.map(Piece.init)
     }
@@ -53,5 +53,26 @@ import Testing
     #expect(Set(payloads).count == 1)
     cluster.watchEffect = nil
     for id in cluster.ids { #expect(try cluster.value(id, "a") == value) }
+  }
+}
+
+@Suite struct `A leader with a slow disk` {
+  @Test func `holds a put back for two milliseconds, not until its next tick`() throws {
+    let cluster = try TestCluster()
+    let leader = try cluster.awaitLeader()
+    cluster.pass(.seconds(1))
+    let node = try cluster.node(leader)
+    node.isDiskStalled = true
+    for _ in 0..<5 {
+      let origin = cluster.send(leader, .put, PutRequest(key: "a", value: "1"))
+      cluster.settle()
+      if cluster.answers[origin] != nil { continue }
+      #expect(node.wake == cluster.instant + .milliseconds(2))
+      cluster.instant = try #require(node.wake)
+      cluster.step(leader, .resume)
+      cluster.settle()
+      #expect(cluster.answers[origin]?.end == .ok)
+    }
+    #expect(node.wake != nil)
   }
 }

@@ -9,10 +9,10 @@ import WAL
 @testable import Member
 
 @Suite struct `Ranges longer than a turn` {
-  private func filled() throws -> (cluster: TestCluster, id: NodeID) {
+  private func filled(keys: Int = 3000) throws -> (cluster: TestCluster, id: NodeID) {
     let cluster = try TestCluster(1) { $0.limits.readBytesPerTurn = 16 << 10 }
     let id = try cluster.awaitLeader()
-    for start in stride(from: 0, to: 3000, by: 100) {
+    for start in stride(from: 0, to: keys, by: 100) {
       let items = (start..<start + 100).map { number in
         ClientEvent.request(
           cluster.newOrigin(), .put, nil,
@@ -64,6 +64,30 @@ import WAL
       let messages = try #require(cluster.answers[origin]).decoded(RangeResponse.self)
       #expect(messages.map(\.count) == [3000])
     }
+  }
+
+  @Test func `that are sorted or filtered take turns too`() throws {
+    let (cluster, id) = try filled(keys: 20_000)
+    var (last, recent) = (everything(limit: 1), everything())
+    (last.sortOrder, last.sortTarget) = (.descend, .value)
+    recent.minModRevision = try cluster.figures(id).revision
+    let origins = [last, recent].map { cluster.send(id, .range, $0) }
+    #expect(origins.allSatisfy { cluster.answers[$0] == nil })
+    cluster.settle()
+    let found = try origins.flatMap {
+      try #require(cluster.answers[$0]).decoded(RangeResponse.self)
+    }
+    #expect(found.map { $0.kvs.map(\.value) } == [["v9999"], ["v19999"]])
+  }
+
+  @Test func `let a page pass, however many of them wait`() throws {
+    let (cluster, id) = try filled()
+    let long = (0..<8).map { _ in cluster.send(id, .range, everything()) }
+    var page = everything(limit: 500)
+    page.rangeEnd = "k10600"
+    let origin = cluster.send(id, .range, page)
+    while cluster.answers[origin] == nil { cluster.settle(rounds: 1) }
+    #expect(long.allSatisfy { cluster.answers[$0] == nil })
   }
 
   @Test func `end where their client is gone`() throws {

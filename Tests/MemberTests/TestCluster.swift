@@ -10,8 +10,8 @@ import WAL
 
 /// One member with its disk, driven as the server drives it. The disk answers in later turns.
 final class TestNode {
-  let configuration: MemberConfiguration
-  let disk = CrashDisk()
+  var configuration: MemberConfiguration
+  var disk = CrashDisk()
   var member: StoreMember?
   /// Outlives the process, but not the machine's power.
   var mark: AppliedMark?
@@ -21,6 +21,8 @@ final class TestNode {
   var reports: [MemberReport] = []
   /// Effects that wrote to the disk, for tests of idleness.
   var diskWrites = 0
+  /// When it last asked to be woken.
+  var wake: Instant?
   /// The disk runs nothing.
   var isDiskStalled = false
 
@@ -42,7 +44,7 @@ struct Answers {
 /// Members under one clock and one network, which loses nothing but what a test cuts.
 final class TestCluster {
   var nodes: [NodeID: TestNode] = [:]
-  let ids: [NodeID]
+  var ids: [NodeID]
   var answers: [RequestOrigin: Answers] = [:]
   var instant = Instant(nanoseconds: 0)
   /// Frames between these members are lost.
@@ -146,6 +148,8 @@ final class TestCluster {
       if !cut.contains(id), !cut.contains(peer) { frames.append((id, peer, bytes)) }
     case .mark(let mark): node.mark = mark
     case .reply(let batch): take(batch)
+    case .peers(let peers): node.configuration.roster = peers.roster
+    case .wake(let due): node.wake = due
     case .report(let report): node.reports.append(report)
     case .stop(let reason): node.stopped = reason
     }

@@ -2,6 +2,7 @@ import Base
 import Crypto
 import EventLoop
 import Linux
+import Member
 import StoreServer
 import Synchronization
 import Testing

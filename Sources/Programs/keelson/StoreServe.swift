@@ -12,8 +12,7 @@ extension Command {
     }
     let configuration: StoreConfiguration
     do {
-      let values = try StoreConfiguration.flags.parse(
-        arguments, environment: environmentVariables())
+      let values = try EtcdOptions.values(arguments, environment: environmentVariables())
       configuration = try StoreConfiguration(values)
     } catch {
       complain("error verifying flags, \(error). See 'keelson store serve --help'.")
@@ -25,6 +24,6 @@ extension Command {
           + "warn or error. See 'keelson store serve --help'.")
       return 2
     }
-    return StoreProcess.run(configuration, logger: Logger("store", minimum: level))
+    return StoreProcess.run(configuration, level: level)
   }
 }

@@ -1,4 +1,6 @@
 import Base
+import EtcdAPI
+import KVStore
 import Member
 import Raft
 import WAL
@@ -6,8 +8,8 @@ import WAL
 /// A machine: its disk, its clocks, and the member that runs on it or does not.
 final class Host {
   let number: Int
-  let id: NodeID
-  let disk: SimulatedDisk
+  var id: NodeID
+  var disk: SimulatedDisk
   var configuration: MemberConfiguration
   var member: StoreMember?
   /// Counts processes: what was planned for an earlier one does not happen.
@@ -26,6 +28,10 @@ final class Host {
   var effectsBeforeCrash: Int?
   /// A disk fault was injected, so the member may stop.
   var mayStop = false
+  /// Its member is being removed, so it may stop for that reason.
+  var isLeaving = false
+  /// Its member is gone for good, and nothing starts before another one is given to it.
+  var isVacant = false
   /// Monotonic clocks of machines have nothing in common.
   let clockOffset: Duration
   /// Civil time is wrong on each machine in its own way.
@@ -47,6 +53,11 @@ final class Host {
     plan.shrink(&configuration)
   }
 
+  /// Whether this machine's member takes a connection with the other one's.
+  func talks(to other: Host) -> Bool {
+    member?.peers.members.contains { $0.id == other.id.value } ?? false
+  }
+
   func time(at now: Instant) -> Moment {
     Moment(
       instant: now + clockOffset,
@@ -59,7 +70,7 @@ extension World {
 
   func start(_ number: Int) {
     let host = hosts[number]
-    guard host.member == nil else { return }
+    guard host.member == nil, !host.isVacant else { return }
     host.life += 1
     host.isPaused = false
     host.inbox = []
@@ -195,7 +206,16 @@ extension World {
     case .send(let frame, let peer):
       let bytes = Bytes(joining: frame)
       trace.add(bytes)
-      send(bytes, from: host.number, to: Int(peer.value) - 1)
+      guard let target = hosts.first(where: { $0.id == peer }) else { return }
+      send(bytes, from: host.number, to: target.number)
+    case .peers(let peers):
+      host.configuration.roster = peers.roster
+      for other in hosts where other !== host && !host.talks(to: other) {
+        breakLink(host.number, other.number)
+      }
+    case .wake(let due):
+      let delay = due - host.time(at: queue.now).instant
+      queue.plan(.resume(host: host.number, life: host.life), after: delay)
     case .mark(let mark):
       host.mark = mark
       guard let revision = host.member?.revision, let figures = host.member?.figures else { return }
@@ -237,7 +257,8 @@ extension World {
     case .disk where host.mayStop:
       // A disk that stays full stops the next process, too.
       host.mayStop = host.disk.capacityBytes != .max
-    case .disk, .removed, .undecodable, .alreadyBootstrapped:
+    case .removed where host.isLeaving: host.isVacant = true
+    case .disk, .removed, .undecodable, .alreadyBootstrapped, .rolledBack:
       violations.append("m\(host.number + 1) stops without cause: \(reason)")
     }
     end(host.number, losingPower: false)

@@ -64,7 +64,11 @@ extension World {
     let isReady =
       !links[one][other].isBlocked && !links[other][one].isBlocked
       && !links[one][other].isBreakUnseen && !links[other][one].isBreakUnseen
-    guard isReady else {
+    guard isReady, hosts[one].talks(to: hosts[other]), hosts[other].talks(to: hosts[one]) else {
+      for (caller, called) in [(hosts[one], hosts[other]), (hosts[other], hosts[one])] where isReady
+      {
+        if called.member?.peers.dismissed.contains(caller.id) == true { give(caller, .dismissed) }
+      }
       planConnect(one, other)
       return
     }

@@ -34,6 +34,15 @@ public struct Command: Hashable, Sendable {
     /// Body: an AlarmRequest that a member proposes of itself (NOSPACE); no client sends it, so no
     /// permission is asked.
     case memberAlarm = 11
+    /// Body: a `MemberChange`.
+    case memberChange = 12
+
+    /// The newest format of the log that this program knows.
+    public static let newestFormat: UInt64 = 2
+
+    /// The format that brought this kind. A member stops at a kind that it does not know, so none
+    /// may be proposed before every member has published that it knows its format.
+    public var format: UInt64 { self == .memberChange ? 2 : 1 }
   }
 
   public var kind: Kind

@@ -19,6 +19,7 @@ public enum KVError: Error, Hashable, Sendable {
   case noSpace
   case corrupt
   case permissionDenied
+  case member(MemberRefusal)
   /// The body is not the message that the method takes.
   case malformed(ProtobufError)
   case malformedCertificateRoles(CertificateRolesError)
@@ -43,6 +44,7 @@ extension KVError {
     case .noSpace: .noSpace
     case .corrupt: .corrupt
     case .permissionDenied: .permissionDenied
+    case .member(let refusal): refusal.status
     // gRPC's own answer to a message that it cannot read.
     case .malformed(let error):
       EtcdStatus(code: 13, text: "grpc: error while unmarshalling request: \(error)")

@@ -51,8 +51,8 @@ extension KeySpace {
     }
   }
 
-  /// Writes a HashKVResponse: a checksum over every record that a compaction keeps, up to a
-  /// revision (0: now), equal on all members whatever each has physically removed.
+  /// Writes a HashKVResponse: etcd's checksum over the history up to a revision (0: now), equal
+  /// on all members whatever each has physically removed.
   public func hashKV(
     _ request: HashKVRequest, identity: ClientIdentity?, header: ResponseHeader,
     into buffer: inout ByteBuffer
@@ -85,6 +85,7 @@ extension KeySpace {
       Manifest.LeaseRecord(id: $0.id, grantedSeconds: $0.grantedSeconds, expiry: 0)
     }
     rest.attributes = memberAttributes
+    rest.roster = roster
     var whole = ByteBuffer()
     whole.write(littleEndian: try hash(at: 0).hash)
     whole.write(rest.encode())
@@ -100,24 +101,23 @@ extension KeySpace {
     if revision > self.revision { throw .futureRevision }
     if revision > 0 && revision < compacted { throw .compacted }
     let through = revision > 0 ? revision : self.revision
+    // Of the compacted history etcd takes what is still current, or all where no key is left.
+    let all = KeyRange(key: Bytes([0]), rangeEnd: Bytes([0]))
+    let current = count(all, at: through, current: self.revision) > 0 ? through : compacted
     var checksum = CRC32C()
+    checksum.update(BackupSchema.keys)
     for segment in log.segments {
       for slot in 0..<segment.count {
         let record = segment.record(slot)
         if record.main > through { break }
-        guard isRetained(record, superseded: segment.superseded[slot]) else { continue }
-        record.memory.update(&checksum, with: record.body)
-        if record.isTombstone { checksum.update(Bytes([1])) }
+        let superseded = segment.superseded[slot]
+        let isCurrent = !record.isTombstone && (superseded == 0 || superseded > current)
+        guard record.main > compacted || isCurrent else { continue }
+        checksum.update(BackupSchema.key(of: record))
+        record.memory.update(&checksum, with: BackupSchema.value(of: record))
       }
     }
     return (checksum.value, through)
-  }
-
-  /// Whether the compaction up to now keeps a record: it is the newest of its key at the compacted
-  /// revision and no deletion, or it is not older than that revision.
-  func isRetained(_ record: LogRecord, superseded: Int64) -> Bool {
-    if record.main >= compacted { return true }
-    return !record.isTombstone && (superseded == 0 || superseded > compacted)
   }
 
   /// Asks for a permission that no key stands for.

@@ -13,7 +13,7 @@ public struct KeySpaceConfiguration: Hashable, Sendable {
   }
 }
 
-/// The replicated state: keys with their history, leases, alarms, certificate roles.
+/// The replicated state: keys with their history, leases, alarms, certificate roles, members.
 ///
 /// A pure function of the batches that were applied. Beside it, and not replicated, stand the
 /// watches of this member's clients. Semantics are etcd's: revisions start at 1, the first write
@@ -37,6 +37,8 @@ public struct KeySpace: ~Copyable {
   public internal(set) var certificateRolesRevision: Int64 = 0
   /// By member, ascending: what each published of itself.
   public internal(set) var memberAttributes: [MemberAttributes] = []
+  /// Nil until the members are changed for the first time.
+  public internal(set) var roster: Roster?
   var compaction: CompactionProgress?
   /// Revisions at which ranges are being read over several turns.
   var pins: [Int64] = []
@@ -130,6 +132,7 @@ extension KeySpace {
     case .memberAlarm: try applyAlarm(command, &writer)
     case .certificateRoles: try applyCertificateRoles(command, &writer)
     case .memberAttributes: applyMemberAttributes(command)
+    case .memberChange: try applyMemberChange(command)
     }
   }
 

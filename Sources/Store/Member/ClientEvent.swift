@@ -23,6 +23,8 @@ public enum Method: UInt8, Sendable, CaseIterable {
   case alarm, status, hashKV
   case certificateRolesGet, certificateRolesApply
   case hash
+  case memberAdd, memberRemove, memberUpdate, memberPromote, moveLeader
+  case snapshot, defragment
 
   /// Both directions stay open and carry many messages.
   public var isStream: Bool { self == .watch || self == .leaseKeepAlive }

@@ -1,4 +1,5 @@
 public import Base
+import EtcdAPI
 public import KVStore
 public import WAL
 
@@ -16,12 +17,23 @@ public struct MemberConfiguration: Sendable {
       self.name = name
       self.peerURLs = peerURLs
     }
+
+    fileprivate var entry: Member {
+      var member = Member()
+      (member.id, member.name, member.peerURLs) = (id.value, name, peerURLs)
+      return member
+    }
   }
 
   public var id: NodeID
   public var clusterID: UInt64
   /// All members that the cluster starts with, this one included.
   public var initialMembers: [InitialMember]
+  /// The roster that this member knew last, or was told when it joined; nil for a founder's first
+  /// start. Where there is one, `initialMembers` only has to name this member.
+  public var roster: Roster?
+  /// The newest format of the log that this member says it knows. Only tests lower it.
+  var format = Command.Kind.newestFormat
   /// `--advertise-client-urls`: published to the cluster at every start.
   public var clientURLs: [String]
   /// The certificate roles' JSON document that a cluster without one begins with. Until one is
@@ -66,6 +78,12 @@ public struct MemberConfiguration: Sendable {
     self.wal = wal
   }
 
+  /// The roster that a start begins with.
+  var firstRoster: Roster { roster ?? Roster(members: initialMembers.map(\.entry)) }
+
+  /// This member's name and peer URLs, as it was started with them.
+  var ownEntry: Member { initialMembers.filter { $0.id == id }.map(\.entry)[0] }
+
   /// etcd: 5 s for the disk and the network, and two elections; then a request is unanswered.
   public var requestTimeout: Duration { .seconds(5) + heartbeat * (2 * electionTicks) }
 }
@@ -106,6 +124,8 @@ public struct MemberLimits: Hashable, Sendable {
   public var autoCompaction = AutoCompactionPolicy.off
   /// etcd's `--watch-progress-notify-interval`.
   public var watchProgressPeriod: Duration = .seconds(600)
+  /// `--max-learners`. Members may differ: the leader's counts.
+  public var learnersMax = 1
   /// etcd's least time to live: 1.5 election time-outs, rounded up, in seconds.
   public var leaseSecondsMin: Int64 = 2
 

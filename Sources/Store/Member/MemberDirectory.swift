@@ -1,6 +1,22 @@
-import Base
+public import Base
 import Raft
 import WAL
+
+/// The ids under which a member takes part, for as long as its data directory lives.
+public struct MemberIdentity: Hashable, Sendable {
+  public let cluster: UInt64
+  public let member: NodeID
+
+  public init(cluster: UInt64, member: NodeID) {
+    self.cluster = cluster
+    self.member = member
+  }
+
+  /// Reads whose data directory this is; nil where it names nobody.
+  public static func read(from disk: any Disk) throws(MemberError) -> MemberIdentity? {
+    try MemberDirectory.identity(on: disk)
+  }
+}
 
 /// The files of a data directory, and the one that says whose they are.
 ///
@@ -8,6 +24,7 @@ import WAL
 ///   u64, little-endian. Written last when the directory is made: where it is, all else must be.
 /// - `member.new`: the same while the directory is made; what else is there means nothing then.
 /// - `applied`: how far the last process was, where it ended in order (`AppliedMark`); the shell's.
+/// - `peers`: where the other members are, as far as this one knows; the shell's too.
 /// - `wal/`: the log. `checkpoint/`: the manifest and the segments that it names.
 enum MemberDirectory {
   static let identity: FilePath = "member"
@@ -30,20 +47,21 @@ enum MemberDirectory {
   ) throws(MemberError) -> Content {
     var names: [String] = []
     var parts: [FilePath] = []
-    var identityFile: Bytes?
     do throws(DiskError) {
       names = try disk.list(nil)
       for folder in [configuration.wal.folder, checkpoints] {
         parts += try disk.list(folder).map { FilePath("\(folder.text)/\($0)") }
       }
-      if names.contains(identity.text) {
-        identityFile = try disk.read(identity, offset: 0, count: identityBytes)
-      }
     } catch {
       throw .disk(error)
     }
-    if let identityFile {
-      try check(identityFile, configuration)
+    if let found = try identity(on: disk) {
+      guard found.cluster == configuration.clusterID else {
+        throw .otherCluster(found: found.cluster, expected: configuration.clusterID)
+      }
+      guard found.member == configuration.id else {
+        throw .otherMember(found: found.member, expected: configuration.id)
+      }
       return .member
     }
     if let remains = parts.first, !names.contains(identityNew.text) {
@@ -52,9 +70,14 @@ enum MemberDirectory {
     return .new(leftovers: parts)
   }
 
-  private static func check(
-    _ bytes: Bytes, _ configuration: MemberConfiguration
-  ) throws(MemberError) {
+  static func identity(on disk: any Disk) throws(MemberError) -> MemberIdentity? {
+    let bytes: Bytes
+    do throws(DiskError) {
+      guard try disk.list(nil).contains(identity.text) else { return nil }
+      bytes = try disk.read(identity, offset: 0, count: identityBytes)
+    } catch {
+      throw .disk(error)
+    }
     var reader = ByteReader(bytes)
     let found: (version: UInt32, checksum: UInt32, cluster: UInt64, member: UInt64)
     do throws(ByteReaderError) {
@@ -76,12 +99,7 @@ enum MemberDirectory {
     guard CRC32C.checksum(bytes.dropFirst(16)) == found.checksum else {
       throw .corrupt(file: identity, offset: 16)
     }
-    guard found.cluster == configuration.clusterID else {
-      throw .otherCluster(found: found.cluster, expected: configuration.clusterID)
-    }
-    guard found.member == configuration.id.value else {
-      throw .otherMember(found: NodeID(found.member), expected: configuration.id)
-    }
+    return MemberIdentity(cluster: found.cluster, member: NodeID(found.member))
   }
 
   /// What makes the directory: its name comes last.

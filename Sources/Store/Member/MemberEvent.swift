@@ -14,6 +14,8 @@ public enum MemberEvent: Sendable, CoreEvent {
   case received(Bytes, from: NodeID)
   case connected(NodeID)
   case disconnected(NodeID)
+  /// A peer has refused the connection, because this member was removed from the cluster.
+  case dismissed
   case diskCompleted(DiskToken)
   case diskFailed(DiskToken, DiskError)
 }
@@ -27,6 +29,10 @@ public enum MemberEffect: Sendable {
   /// Keep this at once where it outlives the process: the effects behind it show what it tells of.
   case mark(AppliedMark)
   case reply(ReplyBatch)
+  /// Talk to these from now on. Make their roster durable first, for the next start.
+  case peers(Peers)
+  /// Step `.resume` at this time, or soon after.
+  case wake(at: Instant)
   /// For the log and the metrics; nothing depends on it.
   case report(MemberReport)
   /// Stop the process: going on could break a promise. Nothing follows.
@@ -56,6 +62,9 @@ public enum StopReason: Equatable, Sendable {
   /// The cluster knows this member, whose log is empty: its data directory was lost. It must be
   /// removed from the cluster and added anew.
   case alreadyBootstrapped
+  /// The leader knows that this member had its log up to here, and the log ends before: the data
+  /// directory is an older copy. The member must be replaced.
+  case rolledBack(had: LogIndex, has: LogIndex)
   /// The entry or snapshot at this index is committed, and cannot be read: going on would diverge.
   case undecodable(LogIndex)
 }

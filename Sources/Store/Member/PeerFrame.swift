@@ -1,5 +1,6 @@
 import Base
 public import KVStore
+import Protobuf
 public import Raft
 
 /// What members tell each other. A frame's first byte is the format's version, its second the kind;
@@ -22,6 +23,10 @@ enum PeerFrame: Equatable {
   case introduction
   /// The answer: whether the sender's state holds what that member published of itself.
   case introduced(isKnown: Bool)
+  /// The newest roster that the sender knows to be committed.
+  case roster(Roster)
+  /// The receiver was removed from the cluster, and may stop.
+  case dismissed
 
   static let version: UInt8 = 1
 
@@ -34,6 +39,8 @@ enum PeerFrame: Equatable {
     case gone = 6
     case introduction = 7
     case introduced = 8
+    case roster = 9
+    case dismissed = 10
   }
 
   /// The frame of a message between Raft nodes but for an append's entries, which follow.
@@ -86,6 +93,11 @@ enum PeerFrame: Equatable {
     case .introduced(let isKnown):
       buffer.write(Kind.introduced.rawValue)
       buffer.write(isKnown ? 1 as UInt8 : 0)
+    case .roster(let roster):
+      buffer.write(Kind.roster.rawValue)
+      buffer.write(roster.encoded)
+    case .dismissed:
+      buffer.write(Kind.dismissed.rawValue)
     }
     return buffer.take()
   }
@@ -104,9 +116,15 @@ enum PeerFrame: Equatable {
       }
     case .forward: self = try Self.forward(body)
     case .refused: self = try Self.refused(body)
-    case .introduction:
+    case .introduction, .dismissed:
       guard body.isEmpty else { throw .malformed }
-      self = .introduction
+      self = kind == .introduction ? .introduction : .dismissed
+    case .roster:
+      do throws(ProtobufError) {
+        self = .roster(try Roster(decoding: body))
+      } catch {
+        throw .malformed
+      }
     case .introduced:
       guard body.count == 1, body[0] <= 1 else { throw .malformed }
       self = .introduced(isKnown: body[0] == 1)

@@ -12,6 +12,7 @@ struct PendingWrites {
     case unary(RequestOrigin)
     /// One message on a LeaseKeepAlive stream.
     case keepAlive(RequestOrigin)
+    case memberChange(RequestOrigin, MemberChange)
     /// The member itself.
     case own
   }

@@ -21,13 +21,15 @@ struct WaitingRead {
     case hashKV(HashKVRequest)
     case hash
     case status
+    case backup
+    case defragment
 
     /// Asks who is there and how this member is, not what the keys say.
     var isAboutMembers: Bool {
       switch self {
       case .members, .status: true
       case .range, .transaction, .leaseTimeToLive, .leases, .alarms, .certificateRoles, .hashKV,
-        .hash:
+        .hash, .backup, .defragment:
         false
       }
     }

@@ -35,8 +35,8 @@ extension StoreMember {
         stop(.undecodable(entry.index))
         return
       }
-      membership.apply(configuration)
-      if !membership.contains(self.configuration.id) { stop(.removed) }
+      membership.configuration = configuration
+      membership.isChanged = true
     case .command:
       do throws(KVFormatError) {
         apply(try CommandBatch(decoding: entry.payload))
@@ -65,6 +65,10 @@ extension StoreMember {
     swap(&outcomes.buffer, &reply.buffer)
     keySpace.apply(batch, answering: configuration.id, header: header, into: &outcomes)
     swap(&outcomes.buffer, &reply.buffer)
+    if batch.commands.contains(where: { $0.kind == .memberChange || $0.kind == .memberAttributes })
+    {
+      membership.isChanged = true
+    }
     for item in outcomes.items {
       guard let write = pending.remove(item.request) else { continue }
       // A write of this process is committed behind all that earlier ones had.
@@ -74,6 +78,7 @@ extension StoreMember {
         switch write.client {
         case .unary(let origin): reply.items.append(.answer(origin, bytes: bytes))
         case .keepAlive(let origin): answerKeepAlive(origin, bytes)
+        case .memberChange(let origin, let change): wait(for: .change(change), toAnswer: origin)
         case .own: break
         }
       case .refused(let error):
@@ -112,13 +117,15 @@ extension StoreMember {
     }
   }
 
-  /// Every member tells its name and its URLs, once and after each change; first when its log is
-  /// durable, for then the cluster counts on it.
+  /// Every member tells its name, its URLs and its format, once and after each change; first when
+  /// its log is durable, for then the cluster counts on it.
   private mutating func publishAttributes() {
-    guard raft.leader != nil, raft.durableIndex > .zero, membership.contains(configuration.id),
+    guard raft.leader != nil, raft.durableIndex > .zero, membership.known[configuration.id] != nil,
       !own.isPending(.attributes, pending)
     else { return }
-    let record = membership.record(of: configuration.id, clientURLs: configuration.clientURLs)
+    var member = configuration.ownEntry
+    member.clientURLs = configuration.clientURLs
+    let record = MemberRecord(member: member, format: configuration.format).encoded
     let known = keySpace.memberAttributes.first { $0.member == configuration.id }
     if known?.record == record { return }
     proposeOwn(.attributes, .memberAttributes, record)

@@ -15,7 +15,7 @@ extension StoreMember {
     MemberFigures(
       role: raft.role, term: raft.term, leader: raft.leader,
       isCatchingUp: !catchUp.isOver, leaderChanges: counters.leaderChanges,
-      isLearner: membership.isLearner(configuration.id), lastIndex: raft.lastIndex,
+      isLearner: isLearner, lastIndex: raft.lastIndex,
       durableIndex: raft.durableIndex, commitIndex: raft.commitIndex,
       appliedIndex: applied.index,
       logBytes: UInt64(log.segmentCount) * UInt64(log.configuration.segmentBytes),

@@ -13,11 +13,16 @@ struct GatheredWrites {
   /// Came back unproposed; they wait for the next tick, so that two members without a leader do not
   /// pass them to and fro.
   private var aside: [Command] = []
+  /// The time for which the shell was last asked to wake the member.
+  var wake: Instant?
 
   var isEmpty: Bool { commands.isEmpty }
 
   /// What a command takes in an entry, about.
-  static func size(_ command: Command) -> Int { command.body.count + 64 }
+  static func size(_ command: Command) -> Int {
+    // The leader adds a whole roster to a change of members, so no batch holds many.
+    command.body.count + (command.kind == .memberChange ? 256 << 10 : 64)
+  }
 
   mutating func add(_ command: Command, at instant: Instant) {
     if since == nil { since = instant }
@@ -113,7 +118,8 @@ extension StoreMember {
   mutating func dispatchWrites() {
     guard !gathered.isEmpty else { return }
     if raft.role == .leader {
-      if clock != nil, isProposalDue { proposeGathered() }
+      guard clock != nil else { return }
+      if isProposalDue { proposeGathered() } else { wakeWhenDue() }
     } else if let leader = raft.leader {
       forwardGathered(to: leader)
     }
@@ -125,11 +131,24 @@ extension StoreMember {
       || now.instant - since >= Self.gatheredTimeWaiting
   }
 
+  /// Without this a slow disk would hold a lone write back until the next tick.
+  private mutating func wakeWhenDue() {
+    guard let since = gathered.since else { return }
+    if let wake = gathered.wake, wake > now.instant { return }
+    let due = since + Self.gatheredTimeWaiting
+    gathered.wake = due
+    effects.append(.wake(at: due))
+  }
+
   private mutating func proposeGathered() {
     while !gathered.isEmpty {
-      let commands = gathered.prefix(bytesMax: configuration.limits.batchBytesMax)
-      guard proposeBatch(Array(commands)) else { return }
-      gathered.removeFirst(commands.count)
+      var commands = Array(gathered.prefix(bytesMax: configuration.limits.batchBytesMax))
+      let count = commands.count
+      if commands.contains(where: { $0.kind == .memberChange }) {
+        commands = commands.compactMap { $0.kind == .memberChange ? vetted($0) : $0 }
+      }
+      guard proposeBatch(commands) else { return }
+      gathered.removeFirst(count)
     }
   }
 
@@ -232,7 +251,7 @@ extension StoreMember {
   /// Ends a client's call, or its stream, with a status.
   mutating func end(_ client: PendingWrites.Client, _ status: EtcdStatus) {
     switch client {
-    case .unary(let origin): reply.items.append(.end(origin, status))
+    case .unary(let origin), .memberChange(let origin, _): reply.items.append(.end(origin, status))
     case .keepAlive(let origin): endKeepAlive(origin, status)
     case .own: break
     }

@@ -13,8 +13,19 @@ struct OpenRanges {
     var buffer: ByteBuffer
   }
 
-  /// Responses that grow at once: each may become as large as the data.
+  /// Ranges of one size, which wait only for each other.
+  struct Lane {
+    var open = Deque<Open>()
+    /// Wait for one of the open ones to end.
+    var waiting = Deque<(read: WaitingRead, request: RangeRequest)>()
+
+    var isEmpty: Bool { open.isEmpty && waiting.isEmpty }
+  }
+
+  /// Responses of one lane that grow at once: each may become as large as the data.
   static let openMax = 4
+  /// A range that looks at no more keys takes the first lane, and any other the second.
+  static let shortKeysMax = 2048
   /// Keys that one step looks at, and that one turn does.
   static let keysPerStep = 256
   static let bytesPerStep = 256 << 10
@@ -22,11 +33,11 @@ struct OpenRanges {
   /// A range that ends within so many steps is not kept open: a page of a list has 500 keys.
   static let stepsAtOnce = 4
 
-  var open = Deque<Open>()
-  /// Wait for one of the open ones to end.
-  var waiting = Deque<(read: WaitingRead, request: RangeRequest)>()
+  var lanes = [Lane(), Lane()]
+  /// The keys that ranges have looked at in this part of the turn.
+  var keysRead = 0
 
-  var isEmpty: Bool { open.isEmpty && waiting.isEmpty }
+  var isEmpty: Bool { lanes[0].isEmpty && lanes[1].isEmpty }
 }
 
 extension StoreMember {
@@ -41,14 +52,17 @@ extension StoreMember {
       } catch {
         reply.items.append(.end(read.origin, error.status))
       }
-    } else if ranges.open.count < OpenRanges.openMax, ranges.waiting.isEmpty {
-      beginRange(read, request)
+      return
+    }
+    let lane = keySpace.keysToRead(for: request) <= OpenRanges.shortKeysMax ? 0 : 1
+    if ranges.lanes[lane].open.count < OpenRanges.openMax, ranges.lanes[lane].waiting.isEmpty {
+      beginRange(read, request, in: lane)
     } else {
-      ranges.waiting.append((read, request))
+      ranges.lanes[lane].waiting.append((read, request))
     }
   }
 
-  private mutating func beginRange(_ read: WaitingRead, _ request: RangeRequest) {
+  private mutating func beginRange(_ read: WaitingRead, _ request: RangeRequest, in lane: Int) {
     let start = reply.buffer.count
     var reading: RangeReading
     do throws(KVError) {
@@ -68,6 +82,7 @@ extension StoreMember {
         into: &reply.buffer)
       steps += 1
     }
+    ranges.keysRead += reading.keysSeen
     if reading.isFinished {
       reply.items.append(.answer(read.origin, bytes: start..<reply.buffer.count))
       return
@@ -75,25 +90,37 @@ extension StoreMember {
     var buffer = ByteBuffer()
     buffer.write(reply.buffer.bytes.dropFirst(start))
     reply.buffer.truncate(to: start)
-    ranges.open.append(
+    ranges.lanes[lane].open.append(
       OpenRanges.Open(read: read, request: request, reading: reading, buffer: buffer))
   }
 
-  /// Reads on in the open ranges in turn, as far as this turn has room for.
+  /// Reads on in the open ranges. Lanes with work share what this turn has room for.
   mutating func continueRanges() {
-    var keys = 0
+    let busy = ranges.lanes.indices.filter { !ranges.lanes[$0].isEmpty }
+    for lane in busy {
+      continueRanges(
+        in: lane, keysMax: OpenRanges.keysPerTurn / busy.count,
+        bytesMax: configuration.limits.readBytesPerTurn / busy.count)
+    }
+  }
+
+  private mutating func continueRanges(in lane: Int, keysMax: Int, bytesMax: Int) {
+    ranges.keysRead = 0
+    let start = reply.buffer.count
     var bytes = 0
-    while keys < OpenRanges.keysPerTurn, bytes < configuration.limits.readBytesPerTurn {
-      while ranges.open.count < OpenRanges.openMax, let next = ranges.waiting.popFirst() {
-        beginRange(next.read, next.request)
-        keys += OpenRanges.keysPerStep * OpenRanges.stepsAtOnce
+    repeat {
+      if ranges.lanes[lane].open.count < OpenRanges.openMax,
+        let next = ranges.lanes[lane].waiting.popFirst()
+      {
+        beginRange(next.read, next.request, in: lane)
+        continue
       }
-      guard var open = ranges.open.popFirst() else { return }
+      guard var open = ranges.lanes[lane].open.popFirst() else { return }
       let before = open.buffer.count
       keySpace.continueRange(
         &open.reading, keysMax: OpenRanges.keysPerStep, bytesMax: OpenRanges.bytesPerStep,
         into: &open.buffer)
-      keys += OpenRanges.keysPerStep
+      ranges.keysRead += OpenRanges.keysPerStep
       bytes += open.buffer.count - before
       if open.reading.isFinished {
         // A reply of its own: a large response is not copied behind others.
@@ -102,32 +129,36 @@ extension StoreMember {
         whole.buffer = open.buffer
         effects.append(.reply(whole))
       } else {
-        ranges.open.append(open)
+        ranges.lanes[lane].open.append(open)
       }
-    }
+    } while ranges.keysRead < keysMax && bytes + reply.buffer.count - start < bytesMax
   }
 
   /// The client is gone.
   mutating func abandonRange(of origin: RequestOrigin) {
-    for _ in 0..<ranges.waiting.count {
-      guard let next = ranges.waiting.popFirst() else { break }
-      if next.read.origin != origin { ranges.waiting.append(next) }
-    }
-    for _ in 0..<ranges.open.count {
-      guard let open = ranges.open.popFirst() else { break }
-      if open.read.origin == origin {
-        keySpace.abandonRange(open.reading)
-      } else {
-        ranges.open.append(open)
+    for lane in ranges.lanes.indices {
+      for _ in 0..<ranges.lanes[lane].waiting.count {
+        guard let next = ranges.lanes[lane].waiting.popFirst() else { break }
+        if next.read.origin != origin { ranges.lanes[lane].waiting.append(next) }
+      }
+      for _ in 0..<ranges.lanes[lane].open.count {
+        guard let open = ranges.lanes[lane].open.popFirst() else { break }
+        if open.read.origin == origin {
+          keySpace.abandonRange(open.reading)
+        } else {
+          ranges.lanes[lane].open.append(open)
+        }
       }
     }
   }
 
   /// Another state takes the place of this one: what is being read begins anew there.
   mutating func restartRanges() {
-    while let open = ranges.open.popLast() {
-      keySpace.abandonRange(open.reading)
-      ranges.waiting.prepend((open.read, open.request))
+    for lane in ranges.lanes.indices {
+      while let open = ranges.lanes[lane].open.popLast() {
+        keySpace.abandonRange(open.reading)
+        ranges.lanes[lane].waiting.prepend((open.read, open.request))
+      }
     }
   }
 }

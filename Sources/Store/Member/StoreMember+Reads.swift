@@ -13,16 +13,19 @@ extension StoreMember {
   /// Answers the reads that the applied state can answer, as many as one turn has room for.
   mutating func answerReads() {
     let start = reply.buffer.count
+    ranges.keysRead = 0
     while reply.buffer.count - start < configuration.limits.readBytesPerTurn,
-      let read = reads.next(applied: applied.index)
+      ranges.keysRead < OpenRanges.keysPerTurn, let read = reads.next(applied: applied.index)
     {
       if case .range(let request) = read.query {
         answerRange(read, request)
+      } else if case .backup = read.query {
+        beginBackup(for: read)
       } else {
         answer(read)
       }
     }
-    continueRanges()
+    if !ranges.isEmpty { continueRanges() }
   }
 
   private mutating func answer(_ read: WaitingRead) {
@@ -30,7 +33,7 @@ extension StoreMember {
     let header = self.header
     do throws(KVError) {
       switch read.query {
-      case .range: preconditionFailure("ranges are answered by themselves")
+      case .range, .backup: preconditionFailure("these are answered in slices")
       case .transaction(let request):
         try keySpace.readOnlyTransaction(
           request, identity: read.identity, header: header, into: &reply.buffer)
@@ -44,7 +47,7 @@ extension StoreMember {
         try keySpace.alarms(
           request, identity: read.identity, header: header, into: &reply.buffer)
       case .members:
-        memberListResponse(header).encode(into: &reply.buffer)
+        memberListResponse.encode(into: &reply.buffer)
       case .certificateRoles:
         try keySpace.certificateRolesGet(
           identity: read.identity, header: header, into: &reply.buffer)
@@ -55,6 +58,9 @@ extension StoreMember {
         try keySpace.hashWhole(identity: read.identity, header: header, into: &reply.buffer)
       case .status:
         statusResponse(header).encode(into: &reply.buffer)
+      case .defragment:
+        // A compaction gives room back by itself, so scripts written for etcd find nothing to do.
+        try keySpace.authorize(.administrator, read.identity)
       }
       reply.items.append(.answer(read.origin, bytes: start..<reply.buffer.count))
     } catch {
@@ -73,18 +79,6 @@ extension StoreMember {
     return isOverflow ? .max : sum
   }
 
-  /// etcd: the header's revision is 0 where no key is touched.
-  private func memberListResponse(_ header: ResponseHeader) -> MemberListResponse {
-    var response = MemberListResponse()
-    var header = header
-    header.revision = 0
-    response.header = header
-    response.members = membership.list { id in
-      keySpace.memberAttributes.first { $0.member == id }?.record
-    }
-    return response
-  }
-
   private func statusResponse(_ header: ResponseHeader) -> StatusResponse {
     var response = StatusResponse()
     response.header = header
@@ -96,7 +90,7 @@ extension StoreMember {
     response.raftIndex = raft.commitIndex.value
     response.raftTerm = raft.term.value
     response.raftAppliedIndex = applied.index.value
-    response.isLearner = membership.isLearner(configuration.id)
+    response.isLearner = isLearner
     response.storageVersion = configuration.storageVersion
     if raft.leader == nil { response.errors.append(EtcdStatus.noLeader.text) }
     response.errors += keySpace.alarms.map { "memberID:\($0.memberID) alarm:\($0.alarm.name) " }

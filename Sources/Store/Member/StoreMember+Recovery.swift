@@ -22,15 +22,7 @@ extension StoreMember {
       try create(configuration, leftovers, disk, salt: random.next())
     }
     let stored = try loadCheckpoint(configuration, disk)
-    let recovery: WALRecovery
-    do throws(WALError) {
-      recovery = try WriteAheadLog.recover(
-        configuration.wal, from: disk, checkpoint: stored.checkpoint.snapshot.last,
-        floor: stored.floor)
-    } catch {
-      if case .disk(let error) = error { throw .disk(error) }
-      throw .log(error)
-    }
+    let recovery = try recoverLog(configuration, behind: stored, disk)
     let past = OwnPast(
       mark: mark, checkpoint: stored.checkpoint.snapshot.last, entries: recovery.entries)
     let raft = RaftNode(
@@ -41,8 +33,24 @@ extension StoreMember {
       recovered: RecoveredState(
         hardState: recovery.hardState, snapshot: stored.checkpoint.snapshot,
         entries: recovery.entries, committed: past.committed))
-    return StoreMember(
+    var member = StoreMember(
       configuration, raft, recovery.log, stored, past, time: time, random: random)
+    member.findPeers()
+    return member
+  }
+
+  static func recoverLog(
+    _ configuration: MemberConfiguration, behind stored: borrowing LoadedCheckpoint,
+    _ disk: any Disk
+  ) throws(MemberError) -> WALRecovery {
+    do throws(WALError) {
+      return try WriteAheadLog.recover(
+        configuration.wal, from: disk, checkpoint: stored.checkpoint.snapshot.last,
+        floor: stored.floor)
+    } catch {
+      if case .disk(let error) = error { throw .disk(error) }
+      throw .log(error)
+    }
   }
 
   private init(
@@ -61,11 +69,10 @@ extension StoreMember {
       if configuration.wal.plantedBug == .answersBehind { catchUp.end() }
     #endif
     membership = Membership(
-      initial: configuration.initialMembers,
-      configuration: stored.checkpoint.snapshot.configuration)
+      configuration: stored.checkpoint.snapshot.configuration, known: configuration.firstRoster)
     introduction = Introduction(
       isNewborn: raft.term == .zero && raft.lastIndex == .zero
-        && configuration.initialMembers.count > 1)
+        && configuration.firstRoster.members.count > 1)
     appliedAt = time.instant
     now = time
     // Numbers of another life never come near: 2^32 of them take longer than any process lives.
@@ -77,15 +84,17 @@ extension StoreMember {
   }
 
   /// Makes the directory of a member that starts for the first time.
-  private static func create(
+  static func create(
     _ configuration: MemberConfiguration, _ leftovers: [FilePath], _ disk: any Disk, salt: UInt64
   ) throws(MemberError) {
     let (_, logOperations) = WriteAheadLog.create(configuration.wal, salt: salt)
     let content = KeySpace(configuration: configuration.keySpace).checkpoint()
+    // One that joins votes in no configuration until the leader's log brings it one.
+    let roster = configuration.firstRoster
     let manifest = CheckpointManifest(
       snapshot: SnapshotMetadata(
         last: .zero,
-        configuration: ClusterConfiguration(voters: configuration.initialMembers.map(\.id))),
+        configuration: ClusterConfiguration(voters: roster.version == 0 ? roster.voters : [])),
       floor: .zero, state: content.manifest)
     precondition(content.segments.isEmpty, "a new state has no history")
     do throws(DiskError) {
@@ -136,7 +145,7 @@ struct LoadedCheckpoint: ~Copyable {
 
 extension StoreMember {
   /// Reads the manifest and the segments that it names; removes files that nothing names.
-  private static func loadCheckpoint(
+  static func loadCheckpoint(
     _ configuration: MemberConfiguration, _ disk: any Disk
   ) throws(MemberError) -> LoadedCheckpoint {
     var manifest = try loadManifest(disk)

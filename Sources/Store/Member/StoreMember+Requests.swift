@@ -15,10 +15,13 @@ extension StoreMember {
       catchUp.watches.removeAll { $0.origin == origin }
       closeWatches(origin)
       if !ranges.isEmpty { abandonRange(of: origin) }
+      backups.removeAll { $0.origin == origin }
     case .congested(let origin):
       setCongested(origin, true)
+      setBackupCongested(origin, true)
     case .writable(let origin):
       setCongested(origin, false)
+      setBackupCongested(origin, false)
     }
   }
 
@@ -42,11 +45,14 @@ extension StoreMember {
     do throws(KVError) {
       switch method {
       case .range, .transaction, .leaseTimeToLive, .leaseLeases, .memberList, .status, .hash,
-        .hashKV, .certificateRolesGet:
+        .hashKV, .certificateRolesGet, .snapshot, .defragment:
         try takeRead(origin, method, identity, body)
       case .put, .deleteRange, .compact, .leaseGrant, .leaseRevoke, .alarm,
         .certificateRolesApply:
         try takeWrite(origin, method, identity, body)
+      case .memberAdd, .memberRemove, .memberUpdate, .memberPromote:
+        try takeMemberChange(origin, method, identity, body)
+      case .moveLeader: try takeMoveLeader(origin, identity, body)
       case .watch:
         if catchUp.isOver {
           try takeWatch(origin, identity, body)
@@ -62,14 +68,9 @@ extension StoreMember {
   }
 
   private mutating func refuse(_ origin: RequestOrigin, _ method: Method, _ status: EtcdStatus) {
-    switch method {
-    case .watch: endWatches(origin, status)
-    case .leaseKeepAlive: endKeepAlive(origin, status)
-    case .range, .transaction, .leaseTimeToLive, .leaseLeases, .memberList, .status, .hash,
-      .hashKV, .certificateRolesGet, .put, .deleteRange, .compact, .leaseGrant, .leaseRevoke,
-      .alarm, .certificateRolesApply:
-      reply.items.append(.end(origin, status))
-    }
+    if method == .watch { return endWatches(origin, status) }
+    if method == .leaseKeepAlive { return endKeepAlive(origin, status) }
+    reply.items.append(.end(origin, status))
   }
 
   private mutating func takeRead(
@@ -104,8 +105,13 @@ extension StoreMember {
       queue(.hash, origin, identity, isSerializable: true)
     case .hashKV:
       queue(.hashKV(try RequestCheck.decode(body)), origin, identity, isSerializable: true)
+    case .snapshot:
+      queue(.backup, origin, identity, isSerializable: true)
+    case .defragment:
+      queue(.defragment, origin, identity, isSerializable: true)
     case .put, .deleteRange, .compact, .leaseGrant, .leaseRevoke, .alarm, .watch,
-      .leaseKeepAlive, .certificateRolesApply:
+      .leaseKeepAlive, .certificateRolesApply, .memberAdd, .memberRemove, .memberUpdate,
+      .memberPromote, .moveLeader:
       preconditionFailure("not a read")
     }
   }
@@ -162,7 +168,8 @@ extension StoreMember {
       try RequestCheck.certificateRoles(request.document)
       propose(.certificateRoles, request.document, identity, for: client)
     case .range, .transaction, .watch, .leaseKeepAlive, .leaseTimeToLive, .leaseLeases,
-      .memberList, .status, .hash, .hashKV, .certificateRolesGet:
+      .memberList, .status, .hash, .hashKV, .certificateRolesGet, .snapshot, .defragment,
+      .memberAdd, .memberRemove, .memberUpdate, .memberPromote, .moveLeader:
       preconditionFailure("not a write")
     }
   }

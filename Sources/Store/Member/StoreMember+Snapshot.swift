@@ -248,7 +248,8 @@ extension StoreMember {
     pending.forgetSent()
     applied = snapshot.last
     appliedAt = now.instant
-    membership.apply(snapshot.configuration)
+    membership.configuration = snapshot.configuration
+    membership.isChanged = true
     log.reset(to: snapshot.last)
     adopt(stored)
     checkpoint.logBytesBefore = log.flushedBytes

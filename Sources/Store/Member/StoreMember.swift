@@ -40,6 +40,7 @@ public struct StoreMember: ~Copyable, Core {
   var foreignTerm = Term.zero
   var reads = ReadQueue()
   var ranges = OpenRanges()
+  var backups: [OpenBackup] = []
   /// Set while this member leads and may propose.
   var clock: ClusterClock?
   var streams = ClientStreams()
@@ -94,8 +95,13 @@ public struct StoreMember: ~Copyable, Core {
     case .resume: break
     case .client(let event): take(event)
     case .received(let bytes, let peer): receive(bytes, from: peer)
-    case .connected(let peer): snapshotPeerConnected(peer)
-    case .disconnected(let peer): advance(.disconnected(peer))
+    case .connected(let peer):
+      shareRoster(with: peer)
+      snapshotPeerConnected(peer)
+    case .disconnected(let peer):
+      membership.liveness.disconnected(peer)
+      advance(.disconnected(peer))
+    case .dismissed: membership.isDismissed = true
     case .diskCompleted(let token): diskCompleted(token)
     case .diskFailed(_, let error):
       log.failed()
@@ -108,7 +114,7 @@ public struct StoreMember: ~Copyable, Core {
   public var hasBacklog: Bool {
     !isStopped
       && (applied.index < raft.commitIndex || reads.isReady(applied: applied.index)
-        || !ranges.isEmpty || isWatchBacklogged || isCompactionDue)
+        || !ranges.isEmpty || isWatchBacklogged || isCompactionDue || hasBackupToSend)
   }
 
   /// A compaction waits while a peer fetches the segments that it would rewrite.
@@ -129,8 +135,12 @@ public struct StoreMember: ~Copyable, Core {
   }
 
   private mutating func tick() {
+    membership.liveness.note(raft.progress, at: now.instant)
+    // Learners catch up, and peers come back, without an event of their own.
+    if membership.known.version > 0 { membership.isChanged = true }
     advance(.tick)
     isExpiryDue = true
+    expireBackups()
     returnRefused()
     tickCatchUp()
     maintain()
@@ -149,9 +159,11 @@ public struct StoreMember: ~Copyable, Core {
     isExpiryDue = false
     advanceCatchUp()
     markApplied()
+    advanceMembership()
     dispatchWrites()
     beginReads()
     answerReads()
+    continueBackups()
     flushLog()
     advanceCheckpoint()
     if isCompactionDue {
@@ -164,6 +176,7 @@ public struct StoreMember: ~Copyable, Core {
       reply = ReplyBatch()
     }
     raftFrames.endTurn()
+    if membership.isDismissed { stop(.removed) }
   }
 
   // MARK: - Raft
@@ -233,12 +246,22 @@ public struct StoreMember: ~Copyable, Core {
       effects.append(.report(.malformedFrame(from: peer, error)))
       return
     }
+    guard !membership.peers.dismissed.contains(peer) else {
+      if frame != .dismissed { send(.dismissed, to: peer) }
+      return
+    }
+    membership.liveness.received(from: peer)
     switch frame {
     case .raft(let message):
       guard message.from == peer, fitsLog(message) else { return }
       guard isIntroduced(to: peer) else {
         introduce(to: peer)
         return
+      }
+      // A leader's heartbeat names no more than what this member has told it to be durable.
+      if case .heartbeat(let had, _) = message.body, had > raft.lastIndex, message.term >= raft.term
+      {
+        return stop(.rolledBack(had: had, has: raft.lastIndex))
       }
       advance(.received(message))
     case .forward(let life, let number, let term, let commands):
@@ -260,6 +283,8 @@ public struct StoreMember: ~Copyable, Core {
       answerIntroduction(of: peer)
     case .introduced(let isKnown):
       introduced(to: peer, isKnown: isKnown)
+    case .roster(let roster): hear(of: roster)
+    case .dismissed: membership.isDismissed = true
     }
   }
 
@@ -267,19 +292,6 @@ public struct StoreMember: ~Copyable, Core {
   private func fitsLog(_ message: Message) -> Bool {
     guard case .append(_, let entries, _) = message.body else { return true }
     return entries.allSatisfy { $0.payload.count <= log.configuration.entryBytesMax }
-  }
-
-  /// Hands leadership to the voter that holds most of the log; nothing where this member does not
-  /// lead or is alone.
-  private mutating func handOver() {
-    guard raft.role == .leader else { return }
-    var best: PeerProgress?
-    for peer in raft.progress
-    where raft.configuration.isVoter(peer.id) && peer.isActive {
-      if let known = best, known.match >= peer.match { continue }
-      best = peer
-    }
-    if let best { advance(.transferLeadership(to: best.id)) }
   }
 
   // MARK: - The log

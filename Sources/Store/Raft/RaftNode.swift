@@ -106,6 +106,12 @@ public struct RaftNode: Sendable {
     return commitIndex >= leading.termStart
   }
 
+  /// Whether this leader is handing over, and so takes no proposals.
+  public var isTransferring: Bool {
+    guard case .leader(let leading) = state else { return false }
+    return leading.transfer != nil
+  }
+
   // MARK: - Events
 
   /// Takes one event and appends what it asks for, in order, to `effects`.

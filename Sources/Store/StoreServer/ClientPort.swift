@@ -17,6 +17,9 @@ final class ClientPort: HTTPServerDelegate {
   /// Certificates' names as the core takes them, made once each.
   private var identities: [CertificateIdentity: ClientIdentity] = [:]
   private var probes = ProbeDesk()
+  private var checksums = BackupChecksums()
+  /// This member is a learner, and so serves only what etcd's learners do.
+  var isOfLearner = false
   /// Streams that asked to be ended when their member has no leader.
   private var needLeader: Set<RequestOrigin> = []
   private var ticksWithoutLeader = 0
@@ -112,9 +115,21 @@ final class ClientPort: HTTPServerDelegate {
   func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {
     guard tag != ClientPort.healthTag else { return checkHealth(message, on: stream) }
     do throws(EtcdStatus) {
+      if isOfLearner, let method = calls.method(of: origin(stream)) {
+        guard Self.isForLearners(method, message) else { throw .notSupportedForLearner }
+      }
       if let event = try calls.received(message, on: origin(stream)) { owner?.take(event) }
     } catch {
       refuse(stream, error)
+    }
+  }
+
+  private static func isForLearners(_ method: Method, _ message: Bytes) -> Bool {
+    guard method == .range else { return [.status, .memberList, .snapshot].contains(method) }
+    do throws(ProtobufError) {
+      return try RangeRequest(decoding: message).serializable
+    } catch {
+      return false
     }
   }
 
@@ -148,6 +163,7 @@ final class ClientPort: HTTPServerDelegate {
   /// Ends a call that the core did not end.
   private func close(_ origin: RequestOrigin, code: UInt32) {
     guard let method = calls.closed(origin) else { return }
+    checksums.end(origin)
     owner?.metrics.ended(method, code: code)
     owner?.take(.closed(origin))
   }
@@ -213,7 +229,8 @@ final class ClientPort: HTTPServerDelegate {
   }
 
   private func deliver(message: Bytes, to origin: RequestOrigin) {
-    guard calls.method(of: origin) != nil, let server else { return }
+    guard let method = calls.method(of: origin), let server else { return }
+    if method == .snapshot { checksums.sent(message, to: origin) }
     let stream = HTTPStreamID(connection: origin.connection, stream: origin.stream)
     let wasCongested = server.isCongested(stream)
     server.sendMessage(message, on: stream)
@@ -234,6 +251,7 @@ final class ClientPort: HTTPServerDelegate {
     if method.isStream { needLeader.remove(origin) }
     owner?.metrics.ended(method, code: status.code)
     let stream = HTTPStreamID(connection: origin.connection, stream: origin.stream)
+    if let last = checksums.end(origin), status == .ok { server?.sendMessage(last, on: stream) }
     server?.sendStatus(grpc(status), on: stream)
   }
 

@@ -37,7 +37,7 @@ final class StoreMetrics: Sendable {
     func get() -> MemberFigures { figures.withLock { $0 } }
   }
 
-  init(member: NodeID, version: String, figures initial: MemberFigures) {
+  init(member: NodeID, version: String, figures initial: MemberFigures, log: QueuedLog) {
     figures = FiguresBox(initial)
     let registry = MetricsRegistry()
     self.registry = registry
@@ -78,6 +78,9 @@ final class StoreMetrics: Sendable {
       help: "Which version is running. 1 for 'cluster_version' label with current cluster version",
       labels: ["cluster_version": cluster]
     ).set(1)
+    registry.computedCounter(
+      "keelson_log_lines_dropped_total", help: "Lines of the log that nobody read in time."
+    ) { Double(log.droppedLines) }
     registry.addProcessMetrics()
     registerServerFigures()
     registerStoreFigures()
@@ -127,14 +130,22 @@ final class StoreMetrics: Sendable {
     return registry.counter(
       "grpc_server_handled_total",
       help: "Total number of RPCs completed on the server, regardless of success or failure.",
-      labels: ["grpc_code": name, "grpc_method": call, "grpc_service": service])
+      labels: [
+        "grpc_code": name, "grpc_method": call, "grpc_service": service,
+        "grpc_type": type(of: method),
+      ])
   }
 
   private static func startedCounter(_ method: Method, in registry: MetricsRegistry) -> Counter {
     let (service, call) = MethodTable.names(of: method)
     return registry.counter(
       "grpc_server_started_total", help: "Total number of RPCs started on the server.",
-      labels: ["grpc_method": call, "grpc_service": service])
+      labels: ["grpc_method": call, "grpc_service": service, "grpc_type": type(of: method)])
+  }
+
+  /// etcd's dashboards select calls by this label.
+  private static func type(of method: Method) -> String {
+    method.isStream ? "bidi_stream" : method == .snapshot ? "server_stream" : "unary"
   }
 
   private func gauge(

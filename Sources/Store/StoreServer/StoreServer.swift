@@ -20,8 +20,9 @@ final class StoreServer: PeerTransportDelegate {
   let loop: EventLoop
   let logger: Logger
   let metrics: StoreMetrics
-  private let disk: DiskThread
-  private let mark: AppliedMarkFile
+  private let parts: Parts
+  /// As the data directory has it.
+  private var affiliation: Affiliation
   private let host: CoreHost<StoreMember>
   private var peers: PeerTransport?
   private(set) var clients: ClientPort?
@@ -30,6 +31,14 @@ final class StoreServer: PeerTransportDelegate {
   private var isResumeScheduled = false
   private var timers: [RepeatingTimer] = []
   private var phase = Phase.serving
+
+  /// What the process has set up before the member.
+  struct Parts {
+    let disk: DiskThread
+    let mark: AppliedMarkFile
+    let log: QueuedLog
+    let logger: Logger
+  }
 
   private enum Phase {
     case serving
@@ -44,17 +53,17 @@ final class StoreServer: PeerTransportDelegate {
   }
 
   init(
-    _ configuration: StoreConfiguration, member: consuming StoreMember, disk: DiskThread,
-    mark: AppliedMarkFile, loop: EventLoop, logger: Logger
+    _ configuration: StoreConfiguration, _ affiliation: Affiliation, member: consuming StoreMember,
+    parts: Parts, loop: EventLoop
   ) {
     self.configuration = configuration
-    self.disk = disk
-    self.mark = mark
+    self.affiliation = affiliation
+    self.parts = parts
     self.loop = loop
-    self.logger = logger
+    logger = parts.logger
     metrics = StoreMetrics(
-      member: configuration.local.id, version: member.configuration.version,
-      figures: member.figures)
+      member: affiliation.identity.member, version: member.configuration.version,
+      figures: member.figures, log: parts.log)
     host = CoreHost(member, on: loop)
   }
 
@@ -67,13 +76,17 @@ final class StoreServer: PeerTransportDelegate {
     host.onStep = { [unowned self] _ in resumeLater() }
     timers.append(
       loop.scheduleRepeating(every: configuration.heartbeatInterval) { [self] in tick() })
+    peers.assume(affiliation.identity)
+    peers.listRoster = { [unowned self] in host.core.listedRoster }
+    peers.onDismissal = { [unowned self] in host.take(.dismissed) }
+    talk(to: host.core.peers)
     peers.dialAll()
     mapSegments()
     logger.info(
       "serving",
       [
-        "member": configuration.local.id, "name": configuration.name,
-        "cluster": String(configuration.cluster.id, radix: 16),
+        "member": affiliation.identity.member, "name": configuration.name,
+        "cluster": String(affiliation.identity.cluster, radix: 16),
         "clients": configuration.listenClientURLs.map(\.text).joined(separator: ","),
         "peers": configuration.listenPeerURLs.map(\.text).joined(separator: ","),
       ])
@@ -119,10 +132,29 @@ final class StoreServer: PeerTransportDelegate {
     switch effect {
     case .disk(let operations, let token): submit(operations, token)
     case .send(let frame, let peer): peers?.send(frame, to: peer)
-    case .mark(let mark): self.mark.write(mark)
+    case .mark(let mark): parts.mark.write(mark)
     case .reply(let batch): clients?.deliver(batch)
+    case .peers(let peers): talk(to: peers)
+    case .wake(let due): loop.schedule(after: due - Machine.now()) { [host] in host.take(.resume) }
     case .report(let report): log(report)
     case .stop(let reason): stop(because: reason)
+    }
+  }
+
+  /// The loop waits for the disk here, which happens once for each change of members.
+  private func talk(to others: Peers) {
+    peers?.update(others)
+    clients?.isOfLearner = others.roster[affiliation.identity.member]?.isLearner ?? false
+    guard others.roster != affiliation.roster else { return }
+    if others.roster.version != affiliation.roster.version {
+      let members = others.roster.members.map { NodeID($0.id).description }
+      logger.info("members changed", ["members": members.joined(separator: ",")])
+    }
+    affiliation.roster = others.roster
+    do throws(Errno) {
+      try affiliation.write(in: configuration.dataDirectory)
+    } catch {
+      logger.warn("cannot note the peers: the next start may not find them all", ["error": error])
     }
   }
 
@@ -136,7 +168,7 @@ final class StoreServer: PeerTransportDelegate {
       }
     }
     if hasSync { syncsBegun[token] = Machine.now() }
-    disk.submit(operations, token: token)
+    parts.disk.submit(operations, token: token)
   }
 
   private func log(_ report: MemberReport) {
@@ -228,12 +260,15 @@ final class StoreServer: PeerTransportDelegate {
         "stopped: a write failed, so what is durable is not known any more",
         ["error": StartError.text(of: error, configuration.dataDirectory)])
     case .removed:
-      logger.error("stopped: this member was removed from the cluster")
+      logger.warn("stopped: this member was removed from the cluster, and its data is not needed")
+      return finish(exitCode: 0)
     case .alreadyBootstrapped:
       logger.error(
-        "stopped: member has already been bootstrapped, and its data directory is empty: its log "
-          + "was lost, so remove it from the cluster and add it anew",
-        ["member": configuration.local.id])
+        "stopped: " + StartError.alreadyBootstrapped(name: configuration.name).description)
+    case .rolledBack(let had, let has):
+      logger.error(
+        "stopped: the data directory is older than what this member has acknowledged. "
+          + StartError.replacement(of: configuration.name), ["acknowledged": had, "log-ends": has])
     case .undecodable(let index):
       logger.error(
         "stopped: what is committed at this index cannot be read by this version",

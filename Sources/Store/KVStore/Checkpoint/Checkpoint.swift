@@ -1,5 +1,6 @@
 public import Base
 import EtcdAPI
+import Protobuf
 
 /// The whole state at one point of the log: sealed segments by name, and everything else.
 ///
@@ -19,9 +20,11 @@ public struct Checkpoint: Hashable, Sendable {
 /// their document, alarms (member, type), leases by id (id in 8 bytes, granted seconds, expiry),
 /// member attributes (member, record), sealed segments (first revision, length, checksum in 4
 /// bytes), the tail segment, CRC32C of all before (4 bytes). Lists stand behind their count.
+///
+/// Version 2 has the roster behind the tail segment. It is written only where there is one, so a
+/// cluster whose members were never changed stays readable for the first release.
 struct Manifest {
   static let magic: UInt32 = 0x4E41_4D4B  // "KMAN"
-  static let version: UInt8 = 1
 
   var revision: Int64 = 1
   var compacted: Int64 = -1
@@ -33,6 +36,7 @@ struct Manifest {
   var alarms: [AlarmMember] = []
   var leases: [LeaseRecord] = []
   var attributes: [KeySpace.MemberAttributes] = []
+  var roster: Roster?
   var segments: [SegmentID] = []
   var tail = Bytes()
 
@@ -47,7 +51,7 @@ struct Manifest {
   func encode() -> Bytes {
     var buffer = ByteBuffer(capacity: tail.count + 1024)
     buffer.write(littleEndian: Manifest.magic)
-    buffer.write(Manifest.version)
+    buffer.write(roster == nil ? 1 as UInt8 : 2)
     buffer.write(varint: UInt64(revision))
     buffer.write(varint: UInt64(compacted + 1))
     buffer.write(varint: clusterMilliseconds)
@@ -78,6 +82,7 @@ struct Manifest {
       buffer.write(littleEndian: segment.checksum)
     }
     buffer.write(prefixed: tail)
+    if let roster { buffer.write(prefixed: roster.encoded) }
     let body = buffer.take()
     var whole = ByteBuffer(capacity: body.count + 4)
     whole.write(body)
@@ -90,7 +95,7 @@ struct Manifest {
     var reader = FormatReader(bytes[0..<bytes.count - 4])
     guard try reader.readInteger(UInt32.self) == Manifest.magic else { throw .wrongMagic }
     let version = try reader.readUInt8()
-    guard version == Manifest.version else { throw .unknownVersion(version) }
+    guard (1...2).contains(version) else { throw .unknownVersion(version) }
     var trailer = FormatReader(bytes[bytes.count - 4..<bytes.count])
     let expected = try trailer.readInteger(UInt32.self)
     let actual = CRC32C.checksum(bytes[0..<bytes.count - 4])
@@ -119,7 +124,17 @@ struct Manifest {
           checksum: try reader.readInteger(UInt32.self)))
     }
     tail = try reader.readPrefixed()
+    if version == 2 { try readRoster(&reader) }
     guard reader.isAtEnd else { throw .trailingBytes(count: reader.remaining) }
+  }
+
+  private mutating func readRoster(_ reader: inout FormatReader) throws(KVFormatError) {
+    let bytes = try reader.readPrefixed()
+    do throws(ProtobufError) {
+      roster = try Roster(decoding: bytes)
+    } catch {
+      throw .inconsistentRecord(offset: reader.offset - bytes.count)
+    }
   }
 
   private mutating func readScalars(_ reader: inout FormatReader) throws(KVFormatError) {
@@ -173,6 +188,7 @@ extension KeySpace {
     manifest.alarms = alarmMembers
     manifest.leases = lessor.records
     manifest.attributes = memberAttributes
+    manifest.roster = roster
     manifest.segments = log.identities
     let tail = log.segments[log.tail].memory
     manifest.tail = tail.bytes(0..<tail.count)

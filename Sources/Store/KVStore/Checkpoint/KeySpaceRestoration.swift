@@ -32,6 +32,7 @@ public struct KeySpaceRestoration: ~Copyable {
     space.wall = manifest.wall
     space.alarmMembers = manifest.alarms
     space.memberAttributes = manifest.attributes
+    space.roster = manifest.roster
     space.certificateRolesRevision = manifest.certificateRolesRevision
     space.certificateRoles = roles
     for lease in manifest.leases {
@@ -74,7 +75,7 @@ public struct KeySpaceRestoration: ~Copyable {
     }
     space.log.adopt(tail: tail, nextOrdinal: manifest.nextOrdinal)
     try index(tail)
-    try attachLeases()
+    if let record = space.attachLeases() { throw .inconsistentRecord(offset: record.offset) }
     // What the compaction had not yet removed is found by looking again.
     if manifest.compacted > 0 {
       space.compaction = CompactionProgress(target: manifest.compacted)
@@ -140,20 +141,22 @@ public struct KeySpaceRestoration: ~Copyable {
       }
     }
   }
+}
 
-  /// In the order of the log: each key's newest record tells its lease.
-  private mutating func attachLeases() throws(KVFormatError) {
-    for segment in space.log.segments {
+extension KeySpace {
+  /// Attaches each key to the lease that its newest record names. Returns the first record whose
+  /// lease does not exist.
+  mutating func attachLeases() -> LogRecord? {
+    for segment in log.segments {
       for slot in 0..<segment.count where segment.superseded[slot] == 0 {
         let record = segment.record(slot)
         let lease = record.knownFields.lease
         guard lease != 0 else { continue }
-        guard space.lessor.contains(lease) else {
-          throw .inconsistentRecord(offset: record.offset)
-        }
-        space.lessor.attach(record.key, to: lease)
+        guard lessor.contains(lease) else { return record }
+        lessor.attach(record.key, to: lease)
       }
     }
+    return nil
   }
 }
 

@@ -3,7 +3,7 @@ public import EtcdAPI
 
 extension KeySpace {
   /// The cluster time until which a lease granted or renewed now is held.
-  private func expiry(after seconds: Int64) -> UInt64 {
+  func expiry(after seconds: Int64) -> UInt64 {
     let (milliseconds, overflow) = UInt64(max(0, seconds)).multipliedReportingOverflow(by: 1000)
     let (expiry, sumOverflow) = clusterMilliseconds.addingReportingOverflow(milliseconds)
     return overflow || sumOverflow ? .max : expiry

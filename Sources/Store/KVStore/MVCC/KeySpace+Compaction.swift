@@ -109,10 +109,7 @@ extension KeySpace {
         let record = source.record(rewrite.slot)
         let replaced = source.superseded[rewrite.slot]
         left -= record.length
-        let isKept =
-          record.main >= progress.target
-          || !record.isTombstone && (replaced == 0 || replaced > progress.target)
-        if isKept {
+        if record.isKept(superseded: replaced, at: progress.target) {
           rewrite.segment.copy(rewrite.slot, of: source)
           rewrite.kept.append((rewrite.position, rewrite.slot))
         } else if replaced == 0 {

@@ -23,19 +23,19 @@ extension KeySpace {
       writer.write(Int64(count(range, at: readRevision, current: current)), field: 4)
       return
     }
-    var records: [LogRecord]
-    let limit = request.limit > 0 ? Int(clamping: request.limit) : Int.max
-    let isWhole = request.isSorted || request.isFiltered
-    // One more than asked for shows whether there is more.
-    let wanted = isWhole || limit == .max ? Int.max : limit + 1
-    records = self.records(range, at: readRevision, current: current, limit: wanted)
+    var records = records(range, at: readRevision, current: current, limit: request.readLimit)
     let count =
-      records.count < wanted
+      records.count < request.readLimit
       ? records.count : self.count(range, at: readRevision, current: current)
     if request.isFiltered { records.removeAll { !request.accepts($0) } }
-    if request.isSorted { request.sort(&records) }
-    let more = records.count > limit
-    for record in records.prefix(limit) {
+    let more = records.count > request.answerLimit
+    if request.isSorted {
+      var ordering = RangeOrdering(request)
+      for record in records { ordering.add(record) }
+      records = []
+      while !ordering.isEmpty { if let record = ordering.next() { records.append(record) } }
+    }
+    for record in records.prefix(request.answerLimit) {
       if request.keysOnly {
         record.writeWithoutValue(into: &writer.buffer, field: 2)
       } else {
@@ -112,49 +112,5 @@ extension KeySpace {
       place = (place.segment + 1, 0)
     }
     return change
-  }
-}
-
-extension RangeRequest {
-  /// A target other than the key sorts even without an order (etcd: NONE is then ASCEND).
-  var isSorted: Bool { sortOrder == .descend || sortTarget != .key }
-
-  var isFiltered: Bool {
-    minModRevision != 0 || maxModRevision != 0 || minCreateRevision != 0 || maxCreateRevision != 0
-  }
-
-  fileprivate func accepts(_ record: LogRecord) -> Bool {
-    let fields = record.knownFields
-    if minModRevision != 0 && fields.modRevision < minModRevision { return false }
-    if maxModRevision != 0 && fields.modRevision > maxModRevision { return false }
-    if minCreateRevision != 0 && fields.createRevision < minCreateRevision { return false }
-    return maxCreateRevision == 0 || fields.createRevision <= maxCreateRevision
-  }
-
-  /// Ties keep the order of the keys (etcd leaves their order open).
-  fileprivate func sort(_ records: inout [LogRecord]) {
-    let descends = sortOrder == .descend
-    switch sortTarget {
-    case .key: if descends { records.reverse() }
-    case .version: sort(&records, by: \.version)
-    case .create: sort(&records, by: \.createRevision)
-    case .mod: sort(&records, by: \.modRevision)
-    case .value:
-      let values = records.map { $0.memory.bytes($0.knownFields.value) }
-      reorder(&records, descends) { values[$0] < values[$1] }
-    case .unrecognized: preconditionFailure("sort options are checked before")
-    }
-  }
-
-  private func sort(_ records: inout [LogRecord], by field: KeyPath<LogRecord.Fields, Int64>) {
-    let values = records.map { $0.knownFields[keyPath: field] }
-    reorder(&records, sortOrder == .descend) { values[$0] < values[$1] }
-  }
-
-  private func reorder(
-    _ records: inout [LogRecord], _ descends: Bool, _ isLess: (Int, Int) -> Bool
-  ) {
-    let order = records.indices.sorted { descends ? isLess($1, $0) : isLess($0, $1) }
-    records = order.map { records[$0] }
   }
 }

@@ -30,6 +30,8 @@ extension KeySpace {
       case .range(let request):
         try RequestCheck.check(request)
         _ = try readRevision(request, current: revision)
+        // Only within a Txn does etcd hold a revision below zero against the compaction.
+        if request.revision != 0, request.revision < compacted { throw .compacted }
       case .put(let request):
         try RequestCheck.check(request)
         try precheck(request)

@@ -113,6 +113,12 @@ struct LogRecord {
     return nil
   }
 
+  /// Whether a compaction up to `compacted` keeps this record: it is the newest of its key at that
+  /// revision and no deletion, or it is not older than that revision.
+  func isKept(superseded: Int64, at compacted: Int64) -> Bool {
+    main >= compacted || (!isTombstone && (superseded == 0 || superseded > compacted))
+  }
+
   // MARK: Encoding
 
   /// Writes the KeyValue as the length-prefixed field `field` (1...15).

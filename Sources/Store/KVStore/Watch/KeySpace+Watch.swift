@@ -18,9 +18,12 @@ extension KeySpace {
     switch request.requestUnion {
     case .create(let create): createWatch(stream, create, identity, now, writer, &output)
     case .cancel(let cancel):
-      // Cancelling an unknown id gets no reply.
-      guard let slot = hub.streams[stream]?.slots[cancel.watchID] else { return }
-      hub.remove(slot)
+      if let slot = hub.streams[stream]?.slots[cancel.watchID] {
+        hub.remove(slot)
+      } else if hub.streams[stream]?.compacted.remove(cancel.watchID) == nil {
+        // Cancelling an unknown id gets no reply.
+        return
+      }
       writer.canceled(stream, cancel.watchID, revision: revision, into: &output)
     case .progress:
       guard hub.streams[stream]?.owesProgress == false else { return }
@@ -80,12 +83,17 @@ extension KeySpace {
       let reason = KVError.compacted.status.text
       return writer.refused(stream, revision: revision, reason: reason, into: &output)
     }
+    if range.isEmpty {
+      let reason = "mvcc: watcher range is empty"
+      return writer.refused(stream, revision: revision, reason: reason, into: &output)
+    }
     guard let id = watchID(stream, request.watchID) else {
       let reason = "mvcc: duplicate watch ID provided on the WatchStream"
       return writer.refused(stream, revision: revision, reason: reason, into: &output)
     }
     writer.created(stream, id, revision: revision, into: &output)
     if request.startRevision > 0 && request.startRevision < compacted {
+      hub.streams[stream]?.noteCompacted(id)
       return writer.compacted(stream, id, compactRevision: compacted, into: &output)
     }
     if hub.count == 0 {
@@ -141,6 +149,7 @@ extension KeySpace {
   /// Removes a watch and leaves word for its client.
   mutating func endWatch(_ slot: Int, _ cause: WatchHub.Ending.Cause) {
     let watcher = hub.watchers[slot]
+    if case .compacted = cause { hub.streams[watcher.stream]?.noteCompacted(watcher.id) }
     hub.endings.append(
       WatchHub.Ending(stream: watcher.stream, id: watcher.id, cause: cause))
     hub.remove(slot)

@@ -61,6 +61,16 @@ struct WatchStream {
   var late = Deque<Int>()
   /// Whether the stream stands in the hub's queue of streams that catch up.
   var isQueued = false
+  /// The ids of watches that a compaction ended. etcd still answers their client's cancel.
+  var compacted: Set<Int64> = []
+
+  private static let compactedMax = 4096
+
+  mutating func noteCompacted(_ id: Int64) {
+    // A client that never cancels them must not fill the memory.
+    if compacted.count == Self.compactedMax { compacted.removeAll() }
+    compacted.insert(id)
+  }
 }
 
 /// All watches of this member's clients: which are told at once, which catch up. Not replicated.

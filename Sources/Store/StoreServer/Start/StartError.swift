@@ -14,6 +14,16 @@ package enum StartError: Error {
   case inUse(String)
   /// `--initial-cluster-state existing` with nothing in the data directory.
   case nothingToRestart(String)
+  /// No member of `--initial-cluster` answered; each text says why.
+  case nobodyToJoin([String])
+  /// The cluster has no member with these peer URLs.
+  case notAdded(name: String, peerURLs: String)
+  /// The data directory is empty, but its member has taken part before.
+  case alreadyBootstrapped(name: String)
+  case nothingToRescue(String)
+  /// The data directory is one that etcd has made.
+  case directoryOfEtcd(String)
+  case peersDamaged(String)
   case roles(path: String, Errno)
   case rolesInvalid(path: String, CertificateRolesError)
   case tls(CryptoError)
@@ -38,7 +48,24 @@ extension StartError {
       "data directory \(path) is in use by another process. One member, one directory."
     case .nothingToRestart(let path):
       "data directory \(path) holds no member, and --initial-cluster-state is existing. "
-        + "Give the directory of a member, or start a new cluster with state new."
+        + "Give the directory of a member, name the members to join in --initial-cluster, "
+        + "or start a new cluster with state new."
+    case .nobodyToJoin(let troubles):
+      "no member of --initial-cluster answers, so there is no cluster to join: "
+        + troubles.joined(separator: "; ")
+    case .notAdded(let name, let urls):
+      "the cluster has no member at \(urls). Add it first: "
+        + "keelson store member add \(name) --peer-urls \(urls)"
+    case .alreadyBootstrapped(let name):
+      "member has already been bootstrapped, and its data directory is empty. "
+        + Self.replacement(of: name)
+    case .nothingToRescue(let path):
+      "data directory \(path) holds no member, and --force-new-cluster would lose everything. "
+        + "Give the survivor's directory, or restore a backup."
+    case .directoryOfEtcd(let path):
+      "data directory \(path) is one of etcd. Make another out of a backup, or of its "
+        + "member/snap/db, with 'keelson store snapshot restore'. Nothing was changed."
+    case .peersDamaged(let path): "\(path) is damaged. " + Self.lostMember
     case .roles(let path, let error): "--certificate-roles \(path): \(error)"
     case .rolesInvalid(let path, let error):
       "--certificate-roles \(path) is no document of certificate roles: \(error)"
@@ -67,7 +94,8 @@ extension StartError {
     case .otherCluster(let found, let expected):
       "data directory \(directory) belongs to cluster \(String(found, radix: 16)), not to "
         + "\(String(expected, radix: 16)), which --initial-cluster and --initial-cluster-token "
-        + "stand for. Correct these flags, or give another --data-dir. Nothing was changed."
+        + "stand for. Correct these flags, or give another --data-dir: a member that was removed "
+        + "and added again needs an empty one. Nothing was changed."
     case .otherMember(let found, let expected):
       "data directory \(directory) belongs to member \(found), not to \(expected). "
         + "Correct --name, the peer URLs or --data-dir. Nothing was changed."
@@ -112,8 +140,13 @@ extension StartError {
     }
   }
 
+  /// The advice for a member whose data is lost.
+  static func replacement(of name: String) -> String {
+    "Run 'keelson store member replace \(name)' against the other members, and start this one with "
+      + "an empty data directory: it then gets their data."
+  }
+
   private static let lostMember =
-    "What is damaged may hold votes and acknowledged writes, so this member must not start: "
-    + "restore the directory, or remove the member from the cluster, empty the directory and add "
-    + "it anew. Nothing was changed."
+    "What is damaged may hold votes and acknowledged writes, so this member must not start. "
+    + replacement(of: "NAME") + " Nothing was changed."
 }

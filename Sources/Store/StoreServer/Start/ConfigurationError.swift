@@ -1,9 +1,7 @@
+public import Member
+
 /// Why a member cannot be started with what it was told.
 public enum ConfigurationError: Error, Hashable, Sendable {
-  public enum URLFault: Hashable, Sendable {
-    case scheme, hostAndPort, path
-  }
-
   /// What Go's time.ParseDuration finds wrong with a text, and what this store does.
   public enum RetentionFault: Hashable, Sendable {
     case invalidDuration(String)
@@ -13,7 +11,7 @@ public enum ConfigurationError: Error, Hashable, Sendable {
     case notRevisions(String)
   }
 
-  case invalidURL(String, URLFault)
+  case invalidURL(String, MemberURLError.Fault)
   /// An element of `--initial-cluster` is not `name=url`.
   case malformedInitialCluster(String)
   case localNameMissing(String)
@@ -24,6 +22,7 @@ public enum ConfigurationError: Error, Hashable, Sendable {
   case electionTooShort(electionMilliseconds: Int64, heartbeatMilliseconds: Int64)
   case electionTooLong(electionMilliseconds: Int64)
   case notPositive(flag: String)
+  case negative(flag: String)
   case tooLarge(flag: String, max: Int)
   case tooShort(flag: String, minimumMilliseconds: Int64)
   case notAFlag(String)
@@ -33,6 +32,28 @@ public enum ConfigurationError: Error, Hashable, Sendable {
   case compactionRetention(RetentionFault)
   /// A TLS file is named while its partners are not.
   case incompleteTLS(missing: String, because: String)
+  case file(String, reason: String)
+  case noMapping
+}
+
+extension MemberURL {
+  /// Reads the URL of a flag.
+  init(flag text: String) throws(ConfigurationError) {
+    do throws(MemberURLError) {
+      try self.init(parsing: text)
+    } catch {
+      throw .invalidURL(error.text, error.fault)
+    }
+  }
+
+  /// Reads a list as flags hold it, with commas between; sorted by text, as etcd sorts it.
+  static func list(_ text: String) throws(ConfigurationError) -> [MemberURL] {
+    var urls: [MemberURL] = []
+    for part in text.split(separator: ",", omittingEmptySubsequences: false) {
+      urls.append(try MemberURL(flag: String(part)))
+    }
+    return urls.sorted()
+  }
 }
 
 extension ConfigurationError: CustomStringConvertible {
@@ -66,6 +87,8 @@ extension ConfigurationError: CustomStringConvertible {
       "--election-timeout[\(election)ms] is too long, and should be set less than 50000ms"
     case .notPositive(let flag):
       "--\(flag) must be above zero"
+    case .negative(let flag):
+      "--\(flag) must not be below zero"
     case .tooLarge(let flag, let max):
       "--\(flag) must be at most \(max)"
     case .tooShort(let flag, let minimum):
@@ -82,6 +105,10 @@ extension ConfigurationError: CustomStringConvertible {
       "error parsing CompactionRetention: \(fault)"
     case .incompleteTLS(let missing, let because):
       "--\(missing) is required: \(because)"
+    case .file(let path, let reason):
+      "--config-file \(path): \(reason)"
+    case .noMapping:
+      "it must map the names of flags to their values"
     }
   }
 }

@@ -1,7 +1,10 @@
 package import Base
 package import Crypto
+import EtcdAPI
 package import EventLoop
+import KVStore
 package import Linux
+package import Member
 import Transport
 
 /// What the peer transport tells the server, on the loop's thread.
@@ -19,11 +22,17 @@ package protocol PeerTransportDelegate: AnyObject {
 /// can tell that it is gone. With TLS both ends verify each other by the peers' authority.
 package final class PeerTransport: Network {
   let loop: EventLoop
-  let local: NodeID
-  let cluster: UInt64
+  private(set) var local: NodeID
+  private(set) var cluster: UInt64
   let logger: Logger
   let channelSettings: ChannelSettings
-  private let members: [NodeID]
+  /// Answers the inquiry of somebody who wants to join.
+  var listRoster: () -> Roster = { Roster() }
+  /// Runs when a peer says that this member was removed.
+  var onDismissal: () -> Void = {}
+  private let flagged: InitialCluster
+  private let workers: WorkerPool
+  private var dismissed: [NodeID] = []
   private let acceptSettings: ChannelSettings
   private var outgoing: [NodeID: OutgoingPeer] = [:]
   private var listeners: [TCPListener] = []
@@ -54,7 +63,16 @@ package final class PeerTransport: Network {
     self.delegate = delegate
     local = configuration.local.id
     cluster = configuration.cluster.id
-    members = configuration.cluster.members.map(\.id)
+    flagged = configuration.cluster
+    self.workers = workers
+    (channelSettings, acceptSettings) = try Self.settings(configuration, workers)
+    talk(to: configuration.cluster.roster.members)
+  }
+
+  /// Returns the settings of the connections that a member dials, and of those that it accepts.
+  static func settings(
+    _ configuration: StoreConfiguration, _ workers: WorkerPool
+  ) throws(CryptoError) -> (dial: ChannelSettings, accept: ChannelSettings) {
     var dial = ChannelSettings(workers: workers)
     var accept = ChannelSettings(workers: workers)
     if let files = configuration.peerTLS {
@@ -65,12 +83,52 @@ package final class PeerTransport: Network {
       accept.tls = try TLSContext(
         .server(credentials, trustedFile: files.trustedAuthorities, protocols: []))
     }
-    channelSettings = dial
-    acceptSettings = accept
-    for member in configuration.cluster.members where member.id != local {
-      outgoing[member.id] = OutgoingPeer(
-        member.id, name: member.name, urls: member.peerURLs, workers: workers, transport: self)
+    return (dial, accept)
+  }
+
+  /// Takes the ids of the data directory in place of those of the flags; before `dialAll`.
+  func assume(_ identity: MemberIdentity) {
+    (cluster, local) = (identity.cluster, identity.member)
+  }
+
+  /// Dials those who have come, and hangs up on those who have gone.
+  func update(_ peers: Peers) {
+    dismissed = peers.dismissed
+    talk(to: peers.members)
+  }
+
+  private func talk(to members: [Member]) {
+    let others = members.filter { $0.id != local.value && !urls(of: $0).isEmpty }
+    for id in outgoing.keys where !others.contains(where: { $0.id == id.value }) {
+      outgoing.removeValue(forKey: id)?.close()
+      for peer in incoming.values where peer.peer == id { peer.close() }
     }
+    for member in others {
+      let id = NodeID(member.id)
+      let name = member.name.isEmpty ? id.description : member.name
+      if let known = outgoing[id] {
+        known.update(name: name, urls: urls(of: member))
+        continue
+      }
+      outgoing[id] = OutgoingPeer(
+        id, name: name, urls: urls(of: member), workers: workers, transport: self)
+      if stallTimer != nil { outgoing[id]?.dial() }
+    }
+  }
+
+  /// The flags' URLs for its name are tried too. So members that all have moved, and cannot commit
+  /// their new addresses, find each other.
+  private func urls(of member: Member) -> [MemberURL] {
+    let listed = member.peerURLs.compactMap { text -> MemberURL? in
+      do {
+        return try MemberURL(parsing: text)
+      } catch {
+        // The roster takes no such URL, so a peer has made it up.
+        return nil
+      }
+    }
+    let flags = flagged.member(named: member.name)?.peerURLs ?? []
+    return listed + flags.filter { !listed.contains($0) }
   }
 
   /// Accepts peers at one of the `--listen-peer-urls`.
@@ -137,7 +195,8 @@ package final class PeerTransport: Network {
 
   /// The answer to a hello. An accepted peer's older connection is dead, or it would not dial.
   func judge(_ hello: PeerHello, on number: UInt64) -> PeerHello.Verdict {
-    let verdict = hello.judged(by: local, of: cluster, members: members)
+    let verdict = hello.judged(
+      by: local, of: cluster, members: Array(outgoing.keys), dismissed: dismissed)
     if verdict == .accepted {
       for (other, peer) in incoming where other != number && peer.peer == hello.from {
         peer.close()

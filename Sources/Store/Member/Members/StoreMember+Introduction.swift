@@ -1,4 +1,5 @@
 import Base
+import EtcdAPI
 import KVStore
 import Raft
 
@@ -31,7 +32,7 @@ extension StoreMember {
       introduction.isNewborn = false
       return
     }
-    for peer in membership.configuration.members
+    for peer in membership.known.members.map({ NodeID($0.id) })
     where peer != configuration.id && !introduction.strangers.contains(peer) {
       introduce(to: peer)
     }
@@ -43,7 +44,7 @@ extension StoreMember {
   }
 
   mutating func introduced(to peer: NodeID, isKnown: Bool) {
-    guard introduction.isNewborn, membership.contains(peer) else { return }
+    guard introduction.isNewborn, membership.known[peer] != nil else { return }
     if isKnown {
       stop(.alreadyBootstrapped)
     } else {

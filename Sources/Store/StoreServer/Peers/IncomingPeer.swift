@@ -1,5 +1,6 @@
 import Base
 import EventLoop
+import KVStore
 import Linux
 import Transport
 
@@ -60,12 +61,15 @@ final class IncomingPeer: ChannelDelegate {
 
   private func greet(_ hello: PeerHello, on channel: Channel) {
     cancelTimer()
-    let verdict = transport.judge(hello, on: number)
+    let isInquiry = hello == .inquiry
+    let verdict = isInquiry ? .accepted : transport.judge(hello, on: number)
     let answer = PeerHello(
       cluster: transport.cluster, from: transport.local, to: hello.from, verdict: verdict)
     var buffer = ByteBuffer()
     PeerWire.write(answer.encoded, into: &buffer)
+    if isInquiry { PeerWire.write(transport.listRoster().encoded, into: &buffer) }
     channel.write(&buffer)
+    if isInquiry { return channel.close() }
     guard verdict != .accepted else {
       peer = hello.from
       return

@@ -11,6 +11,8 @@ public struct PeerHello: Hashable, Sendable {
     case otherMember = 2
     /// The dialler is no member of the acceptor's cluster.
     case unknownMember = 3
+    /// The dialler was removed from the acceptor's cluster.
+    case removed = 4
   }
 
   public let cluster: UInt64
@@ -25,6 +27,9 @@ public struct PeerHello: Hashable, Sendable {
     self.to = to
     self.verdict = verdict
   }
+
+  /// The hello of somebody who is no member yet. The answer is followed by the roster.
+  static let inquiry = PeerHello(cluster: 0, from: NodeID(0), to: NodeID(0))
 
   /// "KEELPEER": nothing else that dials by mistake starts with it.
   static let magic: UInt64 = 0x5245_4550_4C45_454B
@@ -67,10 +72,11 @@ public struct PeerHello: Hashable, Sendable {
 
   /// What an acceptor answers to this hello.
   public func judged(
-    by local: NodeID, of cluster: UInt64, members: [NodeID]
+    by local: NodeID, of cluster: UInt64, members: [NodeID], dismissed: [NodeID] = []
   ) -> Verdict {
     if self.cluster != cluster { return .otherCluster }
     if to != local { return .otherMember }
+    if dismissed.contains(from) { return .removed }
     return members.contains(from) && from != local ? .accepted : .unknownMember
   }
 }

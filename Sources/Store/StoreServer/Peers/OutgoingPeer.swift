@@ -1,6 +1,7 @@
 import Base
 import EventLoop
 import Linux
+import Member
 import Transport
 
 /// The connection that this member dialled to one peer, and dials again whenever it is gone.
@@ -8,8 +9,8 @@ import Transport
 ///     waiting -> resolving -> dialling -> greeting -> connected -> waiting ...
 final class OutgoingPeer: ChannelDelegate {
   let peer: NodeID
-  private let name: String
-  private let urls: [MemberURL]
+  private var name: String
+  private var urls: [MemberURL]
   private let workers: WorkerPool
   private unowned let transport: PeerTransport
   private var state = State.waiting(nil)
@@ -42,6 +43,15 @@ final class OutgoingPeer: ChannelDelegate {
     self.urls = urls
     self.workers = workers
     self.transport = transport
+  }
+
+  /// A connection that stands is kept: the peer may not have moved yet.
+  func update(name: String, urls: [MemberURL]) {
+    self.name = name
+    guard urls != self.urls else { return }
+    self.urls = urls
+    nextURL = 0
+    dialNow()
   }
 
   var isConnected: Bool {
@@ -121,7 +131,7 @@ final class OutgoingPeer: ChannelDelegate {
       switch outcome {
       case .success(let addresses):
         // The best one first, another one at each further attempt.
-        connect(to: addresses[(nextURL - 1) / urls.count % addresses.count], url)
+        connect(to: addresses[max(0, nextURL - 1) / urls.count % addresses.count], url)
       case .failure(let error): retry(because: "cannot resolve \(host): \(error)")
       }
     }
@@ -224,6 +234,9 @@ final class OutgoingPeer: ChannelDelegate {
     case .unknownMember:
       complain("it does not know this member: \(transport.local)")
       channel.close()
+    case .removed:
+      channel.close()
+      if answer.cluster == transport.cluster { transport.onDismissal() }
     }
   }
 

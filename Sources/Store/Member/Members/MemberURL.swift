@@ -8,26 +8,26 @@ public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible
   public let port: UInt16
 
   /// Refuses with etcd's words (`types.NewURLs`).
-  public init(parsing text: String) throws(ConfigurationError) {
+  public init(parsing text: String) throws(MemberURLError) {
     let trimmed = text.drop { $0 == " " }
     guard let scheme = Self.schemes.first(where: { trimmed.hasPrefix($0.prefix) }) else {
-      throw .invalidURL(String(trimmed), .scheme)
+      throw MemberURLError(text: String(trimmed), fault: .scheme)
     }
     var authority = trimmed.dropFirst(scheme.prefix.count)
     while authority.last == " " { authority = authority.dropLast() }
     if authority.contains("/") {
-      throw .invalidURL(String(trimmed), .path)
+      throw MemberURLError(text: String(trimmed), fault: .path)
     }
     guard let colon = authority.lastIndex(of: ":"), colon != authority.startIndex,
       let port = UInt16(authority[authority.index(after: colon)...])
     else {
-      throw .invalidURL(String(trimmed), .hostAndPort)
+      throw MemberURLError(text: String(trimmed), fault: .hostAndPort)
     }
     var host = authority[..<colon]
     if host.hasPrefix("["), host.hasSuffix("]") {
       host = host.dropFirst().dropLast()
     } else if host.contains(":") {
-      throw .invalidURL(String(trimmed), .hostAndPort)
+      throw MemberURLError(text: String(trimmed), fault: .hostAndPort)
     }
     self.text = scheme.prefix + authority
     self.isSecure = scheme.isSecure
@@ -35,13 +35,14 @@ public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible
     self.port = port
   }
 
-  /// A list as flags hold it, with commas between; sorted by text, as etcd sorts it.
-  public static func list(_ text: String) throws(ConfigurationError) -> [MemberURL] {
-    var urls: [MemberURL] = []
-    for part in text.split(separator: ",", omittingEmptySubsequences: false) {
-      urls.append(try MemberURL(parsing: String(part)))
+  /// Whether these may be a member's peer URLs: one at least, each as it would be written here.
+  static func areValid(_ texts: [String]) -> Bool {
+    do {
+      return try (1...16).contains(texts.count)
+        && texts.allSatisfy { try MemberURL(parsing: $0).text == $0 && $0.utf8.count <= 300 }
+    } catch {
+      return false
     }
-    return urls.sorted()
   }
 
   public var description: String { text }
@@ -51,4 +52,14 @@ public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible
   private static let schemes: [(prefix: String, isSecure: Bool)] = [
     ("http://", false), ("https://", true),
   ]
+}
+
+/// Why a text is no `MemberURL`.
+public struct MemberURLError: Error, Hashable, Sendable {
+  public enum Fault: Hashable, Sendable {
+    case scheme, hostAndPort, path
+  }
+
+  public let text: String
+  public let fault: Fault
 }

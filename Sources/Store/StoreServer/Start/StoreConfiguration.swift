@@ -20,8 +20,12 @@ public struct StoreConfiguration: Hashable, Sendable {
   public let advertiseClientURLs: [MemberURL]
   public let cluster: InitialCluster
   public let local: InitialCluster.Member
-  /// False: `--initial-cluster-state existing`, which starts only where data is.
+  /// False: `--initial-cluster-state existing`, which restarts a member or joins a cluster.
   public let mayBootstrap: Bool
+  public let forcesNewCluster: Bool
+  public let learnersMax: Int
+  /// The flags of etcd that were given and have no effect here.
+  public let mootFlags: [String]
   public let clusterToken: String
   /// One tick of Raft.
   public let heartbeatInterval: Duration
@@ -54,11 +58,14 @@ extension StoreConfiguration {
     declareMember(&flags)
     declareClustering(&flags)
     declareSecurity(&flags)
+    for (name, kind) in EtcdOptions.moot {
+      flags.declare(name, kind, help: "etcd's; no effect here")
+    }
     return flags
   }()
 
   private static func declareMember(_ flags: inout FlagSet) {
-    flags.declare("name", .text, default: "default", help: "human-readable name of this member")
+    flags.declare("config-file", .text, help: "etcd's YAML file, in place of all other flags")
     flags.declare("data-dir", .text, help: "path of the data directory (default NAME.etcd)")
     flags.declare(
       "listen-client-urls", .text, default: "http://localhost:2379",
@@ -90,20 +97,30 @@ extension StoreConfiguration {
     flags.declare("log-level", .text, default: "info", help: "debug, info, warn or error")
   }
 
-  private static func declareClustering(_ flags: inout FlagSet) {
+  /// Declares the flags that `founding` reads.
+  static func declareFounding(_ flags: inout FlagSet) {
+    flags.declare("name", .text, default: "default", help: "human-readable name of this member")
     flags.declare(
       "initial-advertise-peer-urls", .text, default: "http://localhost:2380",
       help: "where the other members reach this one")
     flags.declare(
-      "advertise-client-urls", .text, default: "http://localhost:2379",
-      help: "where clients reach this member")
-    flags.declare(
       "initial-cluster", .text,
-      help: "name=peerURL of every first member; commas between (default this member alone)")
-    flags.declare("initial-cluster-state", .text, default: "new", help: "new or existing")
+      help: "name=peerURL of every member; commas between (default this member alone)")
     flags.declare(
       "initial-cluster-token", .text, default: "etcd-cluster",
       help: "tells apart clusters with the same URLs")
+  }
+
+  private static func declareClustering(_ flags: inout FlagSet) {
+    declareFounding(&flags)
+    flags.declare(
+      "advertise-client-urls", .text, default: "http://localhost:2379",
+      help: "where clients reach this member")
+    flags.declare(
+      "initial-cluster-state", .text, default: "new", help: "new, or existing to join a cluster")
+    flags.declare(
+      "force-new-cluster", .boolean, help: "make this last survivor a cluster of one, once")
+    flags.declare("max-learners", .integer, default: "1", help: "members without a vote at once")
     flags.declare(
       "certificate-roles", .text,
       help: "JSON document of certificate roles that a new cluster starts with")
@@ -133,8 +150,7 @@ extension StoreConfiguration {
   public init(_ values: FlagValues) throws(ConfigurationError) {
     if let operand = values.operands.first { throw .notAFlag(operand) }
     name = values.text("name")
-    let folder = values.text("data-dir")
-    dataDirectory = folder.isEmpty ? "\(name).etcd" : folder
+    dataDirectory = Self.dataDirectory(values)
 
     listenClientURLs = try Self.bindable(values.text("listen-client-urls"))
     listenPeerURLs = try Self.bindable(values.text("listen-peer-urls"))
@@ -146,16 +162,15 @@ extension StoreConfiguration {
     advertiseClientURLs = try MemberURL.list(values.text("advertise-client-urls"))
 
     clusterToken = values.text("initial-cluster-token")
-    let advertised = try MemberURL.list(values.text("initial-advertise-peer-urls"))
-    let alone = advertised.map { "\(values.text("name"))=\($0)" }.joined(separator: ",")
-    let members = values.text("initial-cluster")
-    cluster = try InitialCluster(parsing: members.isEmpty ? alone : members, token: clusterToken)
-    local = try cluster.member(named: name, advertising: advertised)
+    (cluster, local) = try Self.founding(values)
     mayBootstrap = try Self.mayBootstrap(values.text("initial-cluster-state"))
+    forcesNewCluster = values.boolean("force-new-cluster")
+    learnersMax = try Self.positive("max-learners", values)
+    mootFlags = EtcdOptions.moot.map(\.key).filter(values.isGiven)
 
     (heartbeatInterval, electionTicks) = try Self.timing(values)
     clientTLS = try Self.tls(values, prefix: "", urls: listenClientURLs)
-    peerTLS = try Self.tls(values, prefix: "peer-", urls: listenPeerURLs + advertised)
+    peerTLS = try Self.tls(values, prefix: "peer-", urls: listenPeerURLs + local.peerURLs)
 
     let quota = values.integer("quota-backend-bytes")
     quotaBytes = quota < 0 ? nil : quota == 0 ? Limits.quotaBackendBytes : UInt64(quota)
@@ -177,6 +192,22 @@ extension StoreConfiguration {
     let roles = values.text("certificate-roles")
     certificateRolesFile = roles.isEmpty ? nil : roles
     logLevel = values.text("log-level")
+  }
+
+  static func dataDirectory(_ values: FlagValues) -> String {
+    values.text("data-dir").isEmpty ? "\(values.text("name")).etcd" : values.text("data-dir")
+  }
+
+  /// Reads the members that a cluster begins with, and which of them this one is.
+  static func founding(
+    _ values: FlagValues
+  ) throws(ConfigurationError) -> (InitialCluster, InitialCluster.Member) {
+    let advertised = try MemberURL.list(values.text("initial-advertise-peer-urls"))
+    let alone = advertised.map { "\(values.text("name"))=\($0)" }.joined(separator: ",")
+    let members = values.text("initial-cluster")
+    let cluster = try InitialCluster(
+      parsing: members.isEmpty ? alone : members, token: values.text("initial-cluster-token"))
+    return (cluster, try cluster.member(named: values.text("name"), advertising: advertised))
   }
 
   /// Listeners take an address or `localhost`; a name could change where a member listens.

@@ -1,5 +1,8 @@
 public import Base
 import Crypto
+import EtcdAPI
+import KVStore
+public import Member
 
 /// The members that a new cluster starts with, and the ids that follow from them.
 ///
@@ -27,7 +30,7 @@ public struct InitialCluster: Hashable, Sendable {
         throw .malformedInitialCluster(String(part))
       }
       let name = String(part[..<equals].drop { $0 == " " })
-      let url = try MemberURL(parsing: String(part[part.index(after: equals)...]))
+      let url = try MemberURL(flag: String(part[part.index(after: equals)...]))
       guard !name.isEmpty else { throw .malformedInitialCluster(String(part)) }
       guard seen.insert(url.text).inserted else { throw .duplicatePeerURLs(url.text) }
       urls[name, default: []].append(url)
@@ -40,11 +43,23 @@ public struct InitialCluster: Hashable, Sendable {
     id = Self.clusterID(members.map(\.id))
   }
 
+  var roster: Roster {
+    Roster(
+      members: members.map { member in
+        var entry = EtcdAPI.Member()
+        (entry.id, entry.name) = (member.id.value, member.name)
+        entry.peerURLs = member.peerURLs.map(\.text)
+        return entry
+      })
+  }
+
+  func member(named name: String) -> Member? { members.first { $0.name == name } }
+
   /// The member with this name whose URLs are `advertised`.
   public func member(
     named name: String, advertising advertised: [MemberURL]
   ) throws(ConfigurationError) -> Member {
-    guard let member = members.first(where: { $0.name == name }) else {
+    guard let member = member(named: name) else {
       throw .localNameMissing(name)
     }
     guard member.peerURLs == advertised.sorted() else {

@@ -11,21 +11,23 @@ public enum StoreProcess {
   /// Serves on the calling thread until a signal or a failure. Says on the log what went wrong.
   ///
   /// Returns the process' exit code: 0 after a signal, 1 after a failure.
-  public static func run(_ configuration: StoreConfiguration, logger: Logger) -> Int32 {
+  public static func run(_ configuration: StoreConfiguration, level: LogLevel) -> Int32 {
     do {
-      return try serve(configuration, logger)
+      return try serve(configuration, level)
     } catch {
-      logger.error("not started: \(error.description)")
+      Logger("store", minimum: level).error("not started: \(error.description)")
       return 1
     }
   }
 
+  /// How long the end of the process waits for a reader of its log.
+  private static let logPatience = Duration.seconds(1)
+
   private static func serve(
-    _ configuration: StoreConfiguration, _ logger: Logger
+    _ configuration: StoreConfiguration, _ level: LogLevel
   ) throws(StartError) -> Int32 {
     // A signal's default action must not end the process in the middle of a write to a socket.
     Signal.pipe.ignore()
-    raiseOpenFilesLimit(logger)
     let loop = try system("event loop") { () throws(Errno) in try EventLoop() }
     let shell = Shell()
     let signals = try system("signals") { () throws(Errno) in
@@ -33,14 +35,23 @@ public enum StoreProcess {
       try SignalSource([.terminate, .interrupt], loop: loop) { shell.server?.leave($0) }
     }
     defer { signals.close() }
+    // What waits before and after the member's life does so here, where no client is heard.
+    let aside = try system("event loop") { () throws(Errno) in try EventLoop() }
+    let log = try system("threads") { () throws(Errno) in try QueuedLog(write: writeToLog) }
+    defer { drain(log, on: aside) }
+    let logger = Logger("store", minimum: level, sink: log.add)
+    raiseOpenFilesLimit(logger)
+    for flag in configuration.mootFlags { logger.warn("--\(flag) has no effect on this store") }
     let workers = try system("threads") { () throws(Errno) in try WorkerPool() }
+    // Before its own port is open: members that begin together then do not wait for each other.
+    let admitted = try admit(configuration, workers, on: aside)
 
     // Ports first: whoever holds them may hold the data directory, too.
     let clients = ClientPort(loop: loop, configuration: configuration, logger: logger)
     try listen(clients, configuration, workers)
     let peers = try makePeers(configuration, loop, logger, workers, shell)
 
-    let directory = try openDataDirectory(configuration)
+    let directory = try LockedDirectory(configuration.dataDirectory)
     let disk = try system("data directory \(configuration.dataDirectory)") {
       () throws(Errno) in
       try DiskThread(root: configuration.dataDirectory, loop: loop) { token, error in
@@ -51,9 +62,12 @@ public enum StoreProcess {
       () throws(Errno) in
       try AppliedMarkFile(dataDirectory: configuration.dataDirectory, logger: logger)
     }
-    let member = try recover(configuration, disk: disk, mark: mark.past)
+    var affiliation =
+      if let admitted { admitted } else { try self.affiliation(configuration, disk: disk) }
+    let member = try recover(configuration, &affiliation, disk: disk, mark: mark.past, logger)
     let server = StoreServer(
-      configuration, member: member, disk: disk, mark: mark, loop: loop, logger: logger)
+      configuration, affiliation, member: member,
+      parts: StoreServer.Parts(disk: disk, mark: mark, log: log, logger: logger), loop: loop)
     shell.server = server
     let code = server.run(clients: clients, peers: peers)
     disk.close()
@@ -74,13 +88,18 @@ public enum StoreProcess {
     }
   }
 
-  /// Keeps the data directory locked while it lives.
-  private final class LockedDirectory {
-    let descriptor: FileDescriptor
-
-    init(_ descriptor: consuming FileDescriptor) {
-      self.descriptor = descriptor
+  @Sendable private static func writeToLog(_ lines: Bytes) {
+    do {
+      try StandardStream.error.write(lines)
+    } catch {
+      // Nobody is left to tell.
     }
+  }
+
+  private static func drain(_ log: QueuedLog, on loop: EventLoop) {
+    let looks = loop.scheduleRepeating(every: .milliseconds(1)) {}
+    _ = loop.run(atMost: logPatience) { log.isDrained }
+    looks.cancel()
   }
 
   private static func raiseOpenFilesLimit(_ logger: Logger) {
@@ -183,54 +202,105 @@ public enum StoreProcess {
 
   // MARK: - Data
 
-  /// Makes the data directory where it is missing, and locks it.
-  private static func openDataDirectory(
-    _ configuration: StoreConfiguration
-  ) throws(StartError) -> LockedDirectory {
-    let path = configuration.dataDirectory
+  /// Returns what the member is to be, or nil where its directory names one already.
+  private static func admit(
+    _ configuration: StoreConfiguration, _ workers: WorkerPool, on loop: EventLoop
+  ) throws(StartError) -> Affiliation? {
+    let folder = configuration.dataDirectory
+    guard !Files.exists(folder + "/member/snap") else { throw .directoryOfEtcd(folder) }
+    guard !Files.exists(folder + "/member") else { return nil }
+    guard !configuration.forcesNewCluster else { throw .nothingToRescue(folder) }
+    let settings: ChannelSettings
     do {
-      try Files.makeFolders(path, mode: 0o700)
-      if !configuration.mayBootstrap, try Files.list(path).isEmpty {
-        throw StartError.nothingToRestart(path)
-      }
-      let folder = try Files.open(path, [.read, .folder])
-      guard try folder.tryLock() else { throw StartError.inUse(path) }
-      return LockedDirectory(folder)
-    } catch let error as StartError {
-      throw error
-    } catch let error as Errno {
-      throw .dataDirectory(path, error)
+      settings = try PeerTransport.settings(configuration, workers).dial
     } catch {
-      preconditionFailure("only errors of the system are thrown here: \(error)")
+      throw .tls(error)
     }
+    return try Admission(configuration: configuration).decide(settings, loop: loop)
+  }
+
+  private static func affiliation(
+    _ configuration: StoreConfiguration, disk: DiskThread
+  ) throws(StartError) -> Affiliation {
+    let folder = configuration.dataDirectory
+    let stored = try reading(folder) { () throws(MemberError) in try MemberIdentity.read(from: disk)
+    }
+    guard let stored else { return Affiliation(founding: configuration) }
+    return .of(stored, kept: try Affiliation.read(in: folder), configuration: configuration)
   }
 
   private static func recover(
-    _ configuration: StoreConfiguration, disk: DiskThread, mark: AppliedMark?
+    _ configuration: StoreConfiguration, _ affiliation: inout Affiliation, disk: DiskThread,
+    mark: AppliedMark?, _ logger: Logger
   ) throws(StartError) -> StoreMember {
+    let folder = configuration.dataDirectory
+    var setup = try setup(configuration, affiliation)
+    let stored = try reading(folder) { () throws(MemberError) in try MemberIdentity.read(from: disk)
+    }
+    // One that joins could not tell its ids from its flags, so they are on disk before it is.
+    if stored == nil { try keep(affiliation, in: folder) }
+    if configuration.forcesNewCluster, stored == affiliation.identity {
+      let alone = try reading(folder) { () throws(MemberError) in
+        try StoreMember.forceNewCluster(setup, disk: disk)
+      }
+      affiliation.roster = alone ?? affiliation.roster
+      setup.roster = affiliation.roster
+      logger.warn(
+        (alone == nil ? "this member is alone already" : "this member is now a cluster of one")
+          + ": start it without --force-new-cluster before others are added")
+    }
+    let time = Moment(instant: Machine.now(), wall: Machine.wallTime())
+    let member: StoreMember
+    do throws(MemberError) {
+      member = try StoreMember.recover(
+        setup, disk: disk, time: time, seed: Machine.randomWord(), mark: mark)
+    } catch {
+      throw .member(error, directory: folder)
+    }
+    affiliation.roster = member.peers.roster
+    if try Affiliation.read(in: folder) != affiliation { try keep(affiliation, in: folder) }
+    return member
+  }
+
+  private static func keep(_ affiliation: Affiliation, in folder: String) throws(StartError) {
+    do {
+      try affiliation.write(in: folder)
+    } catch {
+      throw .dataDirectory(folder, error)
+    }
+  }
+
+  private static func reading<Value>(
+    _ folder: String, _ body: () throws(MemberError) -> Value
+  ) throws(StartError) -> Value {
+    do {
+      return try body()
+    } catch {
+      throw .member(error, directory: folder)
+    }
+  }
+
+  private static func setup(
+    _ configuration: StoreConfiguration, _ affiliation: Affiliation
+  ) throws(StartError) -> MemberConfiguration {
+    let own = MemberConfiguration.InitialMember(
+      id: affiliation.identity.member, name: configuration.name,
+      peerURLs: configuration.local.peerURLs.map(\.text))
     var setup = MemberConfiguration(
-      id: configuration.local.id, clusterID: configuration.cluster.id,
-      initialMembers: configuration.cluster.members.map { member in
-        MemberConfiguration.InitialMember(
-          id: member.id, name: member.name, peerURLs: member.peerURLs.map(\.text))
-      },
+      id: own.id, clusterID: affiliation.identity.cluster, initialMembers: [own],
       clientURLs: configuration.advertiseClientURLs.map(\.text),
       heartbeat: configuration.heartbeatInterval, electionTicks: configuration.electionTicks)
+    if !affiliation.roster.members.isEmpty { setup.roster = affiliation.roster }
+    setup.limits.learnersMax = configuration.learnersMax
     setup.limits.quotaBytes = configuration.quotaBytes ?? .max
     setup.limits.autoCompaction = configuration.autoCompaction
     setup.limits.transactionOperationsMax = configuration.transactionOperationsMax
     setup.limits.requestBytesMax = configuration.requestBytesMax
     setup.limits.watchProgressPeriod = configuration.watchProgressInterval
     if let path = configuration.certificateRolesFile {
-      setup.certificateRoles = try readRoles(path)
+      setup.certificateRoles = try readRoles(path).document
     }
-    let time = Moment(instant: Machine.now(), wall: Machine.wallTime())
-    do {
-      return try StoreMember.recover(
-        setup, disk: disk, time: time, seed: Machine.randomWord(), mark: mark)
-    } catch {
-      throw .member(error, directory: configuration.dataDirectory)
-    }
+    return setup
   }
 
   private static func rest(_ mark: AppliedMarkFile, _ logger: Logger) {
@@ -244,7 +314,9 @@ public enum StoreProcess {
   }
 
   /// Checked here, where a user is there to read what is wrong with it.
-  private static func readRoles(_ path: String) throws(StartError) -> Bytes {
+  static func readRoles(
+    _ path: String
+  ) throws(StartError) -> (document: Bytes, roles: CertificateRoles) {
     let document: Bytes
     do {
       document = try Files.read(path)
@@ -252,10 +324,9 @@ public enum StoreProcess {
       throw .roles(path: path, error)
     }
     do {
-      _ = try CertificateRoles(parsing: document)
+      return (document, try CertificateRoles(parsing: document))
     } catch {
       throw .rolesInvalid(path: path, error)
     }
-    return document
   }
 }

@@ -1,0 +1,96 @@
+import Base
+import Bolt
+import Protobuf
+
+/// The buckets of a backup, which are those of etcd's own file and one more:
+///
+///     key       revision (main u64, `_`, sub u64, and `t` for a deletion) -> mvccpb.KeyValue
+///     lease     id u64 -> leasepb.Lease
+///     meta      how far history is compacted
+///     keelson   the certificate roles, the cluster time, and who wrote each revision when
+///
+/// Numbers in keys are big-endian. The other buckets of etcd stay empty.
+enum BackupSchema {
+  static let keys: Bytes = "key"
+  static let leases: Bytes = "lease"
+  static let meta: Bytes = "meta"
+  static let own: Bytes = "keelson"
+
+  /// Keys of `meta`. etcd sets the first when a compaction has ended, the second when it begins.
+  static let compactions: [Bytes] = ["finishedCompactRev", "scheduledCompactRev"]
+
+  /// Keys of `own`. The first holds the roles' revision (varint) and their document, the second
+  /// milliseconds (varint). Those with the prefix hold runs of a revision, wall milliseconds
+  /// (varints) and a user's name behind its length.
+  static let roles: Bytes = "roles"
+  static let time: Bytes = "time"
+  static let writersPrefix: Bytes = "writers"
+
+  private static let revisionBytes = 17
+
+  static func key(main: Int64, sub: Int = 0, isTombstone: Bool = false) -> Bytes {
+    var key = ByteBuffer(capacity: revisionBytes + 1)
+    key.write(bigEndian: main)
+    key.write(UInt8(ascii: "_"))
+    key.write(bigEndian: Int64(sub))
+    if isTombstone { key.write(UInt8(ascii: "t")) }
+    return key.take()
+  }
+
+  /// Reads what `key` writes; nil for anything else, and for revisions that no store reaches.
+  static func revision(_ key: Bytes) -> (main: Int64, sub: Int, isTombstone: Bool)? {
+    let isTombstone = key.count == revisionBytes + 1 && key[revisionBytes] == UInt8(ascii: "t")
+    guard isTombstone || key.count == revisionBytes else { return nil }
+    func number(at offset: Int) -> UInt64 {
+      (offset..<offset + 8).reduce(0) { $0 << 8 | UInt64(key[$1]) }
+    }
+    let (main, sub) = (number(at: 0), number(at: 9))
+    guard main < 1 << 61, sub < 1 << 31 else { return nil }
+    return (Int64(main), Int(sub), isTombstone)
+  }
+
+  static func key(of record: LogRecord) -> Bytes {
+    key(main: record.main, sub: record.sub, isTombstone: record.isTombstone)
+  }
+
+  /// Returns the part of a record's memory that etcd keeps. Of a deletion that is only the key.
+  static func value(of record: LogRecord) -> Range<Int> {
+    record.isTombstone ? record.body.lowerBound..<record.keyRange.upperBound : record.body
+  }
+
+  static func entry(of record: LogRecord) -> BoltEntry {
+    BoltEntry(key: key(of: record), value: record.memory.bytes(value(of: record)))
+  }
+
+  static func entry(of lease: Manifest.LeaseRecord) -> BoltEntry {
+    var (key, value) = (ByteBuffer(), ByteBuffer())
+    key.write(bigEndian: lease.id)
+    value.write(varint: UInt64(bitPattern: lease.id), field: 1)
+    value.write(varint: UInt64(bitPattern: lease.grantedSeconds), field: 2)
+    return BoltEntry(key: key.take(), value: value.take())
+  }
+
+  static func lease(_ value: Bytes) throws(ProtobufError) -> (id: Int64, seconds: Int64) {
+    var lease: (id: Int64, seconds: Int64) = (0, 0)
+    var reader = ProtobufReader(value)
+    while let field = try reader.nextField() {
+      switch field.number {
+      case 1: lease.id = try reader.readInt64(field)
+      case 2: lease.seconds = try reader.readInt64(field)
+      default: try reader.skip(field)
+      }
+    }
+    return lease
+  }
+
+  /// Returns the bucket `meta`. A restore by etcd sets the place in the log anew, but etcd 3.6
+  /// tells the file's version by whether a term and a configuration are there at all.
+  static func metaEntries(compacted: Int64) -> [BoltEntry] {
+    let one = Bytes([0, 0, 0, 0, 0, 0, 0, 1])
+    let marks = compactions.map { BoltEntry(key: $0, value: key(main: compacted)) }
+    return [
+      BoltEntry(key: "confState", value: #"{"voters":[1],"auto_leave":false}"#),
+      BoltEntry(key: "consistent_index", value: one),
+    ] + (compacted > 0 ? marks : []) + [BoltEntry(key: "term", value: one)]
+  }
+}

@@ -1,0 +1,149 @@
+public import Base
+import Bolt
+
+/// A backup in the making: the state at one revision, written as etcd's file in slices.
+///
+/// It holds the log's segments as they were at its start. Writes and compactions go on beside it,
+/// but the memory that a compaction frees comes back only once the backup is dropped.
+public struct BackupWriting {
+  private let parts: [Part]
+  private let segments: [LogSegment]
+  private let compacted: Int64
+  private var place = Place()
+  private var plan = BoltPlan()
+  /// Nil during the first pass, which only makes the plan.
+  private var writer: BoltWriter?
+  /// The bytes that are still to come, once the first one has.
+  public private(set) var remainingBytes: UInt64 = 0
+  public private(set) var isFinished = false
+
+  /// A run of one bucket's entries.
+  private struct Part {
+    let bucket: Bytes
+    var content = Content.entries([])
+  }
+
+  private enum Content {
+    case entries([BoltEntry])
+    case records
+    case writers
+  }
+
+  private struct Place {
+    var part = 0
+    var segment = 0
+    var index = 0
+  }
+
+  /// Handling an entry takes about as long as copying so many bytes.
+  private static let entryCost = 256
+
+  fileprivate init(_ space: borrowing KeySpace) {
+    segments = space.log.segments
+    compacted = space.compacted
+    var (roles, time) = (ByteBuffer(), ByteBuffer())
+    roles.write(varint: UInt64(space.certificateRolesRevision))
+    roles.write(space.certificateRoles?.document ?? Bytes())
+    time.write(varint: space.clusterMilliseconds)
+    let own = [
+      BoltEntry(key: BackupSchema.roles, value: roles.take()),
+      BoltEntry(key: BackupSchema.time, value: time.take()),
+    ]
+    let leases = space.lessor.records.map(BackupSchema.entry).sorted { $0.key < $1.key }
+    let empty: [Bytes] = ["alarm", "auth", "authRoles", "authUsers", "cluster"]
+    parts =
+      empty.map { Part(bucket: $0) } + [
+        Part(bucket: BackupSchema.own, content: .entries(own)),
+        Part(bucket: BackupSchema.own, content: .writers),
+        Part(bucket: BackupSchema.keys, content: .records),
+        Part(bucket: BackupSchema.leases, content: .entries(leases)),
+        Part(bucket: "members"), Part(bucket: "members_removed"),
+        Part(
+          bucket: BackupSchema.meta,
+          content: .entries(BackupSchema.metaEntries(compacted: compacted))),
+      ]
+  }
+
+  /// Goes through about `bytesMax` bytes of the state, and returns the file's next bytes. There are
+  /// none during the first half of the work.
+  public mutating func next(bytesMax: Int) -> Bytes {
+    precondition(!isFinished, "a backup ends once")
+    var buffer = ByteBuffer()
+    var left = bytesMax
+    while left > 0, place.part < parts.count {
+      if writer == nil { plan.begin(bucket: parts[place.part].bucket) }
+      guard let entry = step(&left) else { continue }
+      left -= entry.value.count
+      if writer == nil { plan.add(entry) } else { writer?.add(entry, into: &buffer) }
+    }
+    if place.part == parts.count { endPass(into: &buffer) }
+    remainingBytes -= UInt64(buffer.count)
+    return buffer.take()
+  }
+
+  private mutating func endPass(into buffer: inout ByteBuffer) {
+    guard writer == nil else {
+      writer?.finish(into: &buffer)
+      isFinished = true
+      return
+    }
+    let begun = BoltWriter(plan)
+    begun.begin(into: &buffer)
+    (writer, remainingBytes, plan, place) = (begun, begun.size, BoltPlan(), Place())
+  }
+
+  /// Moves on by one place, and returns the entry that stood there, if one did.
+  private mutating func step(_ left: inout Int) -> BoltEntry? {
+    left -= Self.entryCost
+    switch parts[place.part].content {
+    case .entries(let entries) where place.index < entries.count:
+      place.index += 1
+      return entries[place.index - 1]
+    case .records where place.segment < segments.count:
+      return nextRecord()
+    case .writers where place.segment < segments.count:
+      left -= segments[place.segment].bytes
+      place.segment += 1
+      return writers(inSegment: place.segment - 1)
+    case .entries, .records, .writers:
+      place = Place(part: place.part + 1)
+      return nil
+    }
+  }
+
+  private mutating func nextRecord() -> BoltEntry? {
+    let (segment, slot) = (place.segment, place.index)
+    guard slot < segments[segment].count else {
+      place = Place(part: place.part, segment: segment + 1)
+      return nil
+    }
+    place.index += 1
+    let record = segments[segment].record(slot)
+    let isKept = record.isKept(superseded: segments[segment].superseded[slot], at: compacted)
+    return isKept ? BackupSchema.entry(of: record) : nil
+  }
+
+  private func writers(inSegment position: Int) -> BoltEntry {
+    var (key, value) = (ByteBuffer(), ByteBuffer())
+    key.write(BackupSchema.writersPrefix)
+    key.write(bigEndian: UInt64(position))
+    var last: Int64 = 0
+    for slot in 0..<segments[position].count {
+      let record = segments[position].record(slot)
+      guard record.main != last else { continue }
+      last = record.main
+      value.write(varint: UInt64(record.main))
+      value.write(varint: UInt64(bitPattern: record.wallMilliseconds))
+      value.write(prefixed: record.user)
+    }
+    return BoltEntry(key: key.take(), value: value.take())
+  }
+}
+
+extension KeySpace {
+  /// Begins a backup of the state as it is now; for the administrator.
+  public func beginBackup(identity: ClientIdentity?) throws(KVError) -> BackupWriting {
+    try authorize(.administrator, identity)
+    return BackupWriting(self)
+  }
+}

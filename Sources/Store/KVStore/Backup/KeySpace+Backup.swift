@@ -1,0 +1,158 @@
+import Base
+public import Bolt
+import EtcdAPI
+import Protobuf
+
+/// Why a file is no backup that can be restored.
+public enum BackupError: Error, Hashable, Sendable {
+  case file(BoltError)
+  /// It is a bbolt file, but of another program than etcd.
+  case noKeys
+  /// An entry of this bucket is malformed or out of order.
+  case damaged(bucket: String)
+  /// A key hangs on a lease that the backup does not have.
+  case leaseMissing(Int64)
+}
+
+extension BoltReader {
+  /// Whether Keelson wrote this backup. One of etcd says nothing about certificate roles.
+  public var hasCertificateRoles: Bool { bucketNames.contains(BackupSchema.own) }
+
+  /// Returns the checksum that `etcdutl snapshot status` prints: of every name, key and value.
+  public func statusHash() throws(BackupError) -> UInt32 {
+    var checksum = CRC32C()
+    for bucket in bucketNames {
+      checksum.update(bucket)
+      try visit(bucket) { entry in
+        checksum.update(entry.key)
+        checksum.update(entry.value)
+      }
+    }
+    return checksum.value
+  }
+
+  /// Whatever `body` throws but a `BackupError` means that the bucket is damaged.
+  fileprivate func visit(_ bucket: Bytes, _ body: (BoltEntry) throws -> Void) throws(BackupError) {
+    do {
+      var cursor = try entries(of: bucket)
+      while let entry = try cursor.next() { try body(entry) }
+    } catch let error as BoltError {
+      throw .file(error)
+    } catch {
+      throw error as? BackupError ?? .damaged(bucket: bucket.text)
+    }
+  }
+}
+
+extension KeySpace {
+  /// Who wrote a revision, and when.
+  private struct Writer {
+    var revision: Int64 = 0
+    var wall = WallTime(milliseconds: 0)
+    var user = Bytes()
+  }
+
+  /// Reads the state out of a backup of etcd or Keelson: every key with its history, and every
+  /// lease, which has its whole time again. Alarms, and etcd's users and roles, are left behind.
+  public static func restored(
+    from backup: BoltReader, configuration: KeySpaceConfiguration = KeySpaceConfiguration()
+  ) throws(BackupError) -> KeySpace {
+    guard backup.bucketNames.contains(BackupSchema.keys) else { throw .noKeys }
+    var space = KeySpace(configuration: configuration)
+    var writers = Deque<Writer>()
+    try backup.visit(BackupSchema.own) { try space.restore(own: $0, into: &writers) }
+    try backup.visit(BackupSchema.leases) { try space.restore(lease: $0) }
+    var last = (main: Int64(1), sub: Int.max)
+    try backup.visit(BackupSchema.keys) { entry in
+      guard let place = BackupSchema.revision(entry.key), last < (place.main, place.sub) else {
+        throw BackupError.damaged(bucket: BackupSchema.keys.text)
+      }
+      last = (place.main, place.sub)
+      // `etcdutl snapshot restore --bump-revision` leaves a revision without a key.
+      if entry.value.isEmpty { return }
+      while let first = writers.first, first.revision < place.main { _ = writers.popFirst() }
+      let writer = writers.first.flatMap { $0.revision == place.main ? $0 : nil } ?? Writer()
+      try space.restore(KeyValue(decoding: entry.value), at: place, by: writer)
+    }
+    try backup.visit(BackupSchema.meta) { entry in
+      guard BackupSchema.compactions.contains(entry.key) else { return }
+      space.compacted = max(space.compacted, BackupSchema.revision(entry.value)?.main ?? -1)
+    }
+    // A compaction may have taken the last revisions, if they were deletions.
+    space.revision = max(last.main, space.compacted)
+    try space.attachRestoredLeases()
+    return space
+  }
+
+  private mutating func restore(own entry: BoltEntry, into writers: inout Deque<Writer>) throws {
+    var reader = FormatReader(entry.value)
+    if entry.key == BackupSchema.roles {
+      let revision = try reader.readVarint()
+      let document = entry.value.dropFirst(reader.offset).detached
+      certificateRoles = document.isEmpty ? nil : try CertificateRoles(parsing: document)
+      certificateRolesRevision = Int64(min(revision, 1 << 61))
+    } else if entry.key == BackupSchema.time {
+      clusterMilliseconds = min(try reader.readVarint(), 1 << 61)
+    } else if entry.key.hasPrefix(BackupSchema.writersPrefix) {
+      while !reader.isAtEnd {
+        writers.append(
+          Writer(
+            revision: Int64(bitPattern: try reader.readVarint()),
+            wall: WallTime(milliseconds: Int64(bitPattern: try reader.readVarint())),
+            user: try reader.readPrefixed()))
+      }
+    }
+  }
+
+  private mutating func restore(lease entry: BoltEntry) throws {
+    let (id, seconds) = try BackupSchema.lease(entry.value)
+    guard id != 0, seconds >= 0, !lessor.contains(id) else {
+      throw BackupError.damaged(bucket: BackupSchema.leases.text)
+    }
+    lessor.grant(id, seconds: seconds, expiry: expiry(after: seconds))
+  }
+
+  private mutating func restore(
+    _ pair: KeyValue, at place: (main: Int64, sub: Int, isTombstone: Bool), by writer: Writer
+  ) throws(BackupError) {
+    let counts = 1...place.main
+    let isPut =
+      pair.modRevision == place.main && counts.contains(pair.createRevision)
+      && counts.contains(pair.version)
+    guard (1...LogRecord.keyBytesMax).contains(pair.key.count), isPut || place.isTombstone else {
+      throw .damaged(bucket: BackupSchema.keys.text)
+    }
+    let mark = place.isTombstone ? KeyTree.uncounted : 0
+    let replaced = tree.set(pair.key, to: log.nextOrdinal | mark)
+    let put = LogChange.Put(
+      value: pair.value, createRevision: pair.createRevision, version: pair.version,
+      lease: pair.lease)
+    let change = LogChange(
+      main: place.main, sub: place.sub, key: pair.key,
+      previous: (replaced ?? 0) & ~KeyTree.uncounted, put: place.isTombstone ? nil : put)
+    _ = log.append(change, wall: writer.wall, user: writer.user)
+  }
+
+  private mutating func attachRestoredLeases() throws(BackupError) {
+    if let missing = attachLeases() { throw .leaseMissing(missing.knownFields.lease) }
+  }
+
+  /// Puts other certificate roles in force in a state that no member serves yet.
+  public mutating func setCertificateRoles(_ roles: CertificateRoles?) {
+    certificateRoles = roles
+    certificateRolesRevision = roles == nil ? 0 : certificateRolesRevision + 1
+  }
+
+  /// Makes this the first state of a cluster of other members, after a restore or the loss of a
+  /// majority.
+  ///
+  /// Clients may have seen revisions that the state lacks. So it skips as many as it is told, and
+  /// marks all before them compacted: every watch then ends, and its client lists anew.
+  public mutating func beginAnew(with roster: Roster, skippingRevisions skipped: Int64) {
+    precondition((0...1 << 60).contains(skipped), "revisions have room to count on")
+    adopt(roster)
+    guard skipped > 0 else { return }
+    revision += skipped
+    compacted = revision
+  }
+}

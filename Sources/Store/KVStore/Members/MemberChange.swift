@@ -1,0 +1,113 @@
+public import Base
+public import EtcdAPI
+public import Protobuf
+
+/// A client's wish to change the roster, as the body of a command.
+///
+/// Only the leader knows who is alive, so it adds its verdict before it proposes the command. It is
+/// encoded as a protobuf message: action (field 1), member (2), and new roster (3) or refusal (4).
+public struct MemberChange: Hashable, Sendable {
+  public enum Action: UInt64, Sendable {
+    case add = 1
+    case remove = 2
+    case update = 3
+    case promote = 4
+  }
+
+  public var action: Action
+  /// The member's id; with its peer URLs where it is added or updated.
+  public var member: Member
+  public var verdict: Result<Roster, MemberRefusal> = .failure(.overtaken)
+
+  public init(_ action: Action, _ member: Member) {
+    self.action = action
+    self.member = member
+  }
+
+  public var id: NodeID { NodeID(member.id) }
+
+  public var encoded: Bytes {
+    var buffer = ByteBuffer()
+    buffer.write(varint: action.rawValue, field: 1)
+    buffer.write(message: member, field: 2)
+    switch verdict {
+    case .success(let roster): buffer.write(bytes: roster.encoded, field: 3)
+    case .failure(let refusal): buffer.write(varint: refusal.rawValue, field: 4)
+    }
+    return buffer.take()
+  }
+
+  public init(decoding bytes: Bytes) throws(ProtobufError) {
+    self.init(.update, Member())
+    var reader = ProtobufReader(bytes)
+    while let field = try reader.nextField() {
+      switch field.number {
+      case 1: action = Action(rawValue: try reader.readUInt64(field)) ?? .update
+      case 2: member = try Member(decoding: reader.readBytes(field))
+      case 3: verdict = .success(try Roster(decoding: reader.readBytes(field)))
+      case 4:
+        verdict = .failure(MemberRefusal(rawValue: try reader.readUInt64(field)) ?? .overtaken)
+      default: try reader.skip(field)
+      }
+    }
+  }
+}
+
+/// Why the roster was not changed. The numbers are part of the log's format.
+public enum MemberRefusal: UInt64, Error, Sendable {
+  /// Another change came between the leader's verdict and its place in the log.
+  case overtaken = 1
+  case notFound = 2
+  case idExists = 3
+  case peerURLsExist = 4
+  case notEnoughStarted = 5
+  /// Too few of the voters answer: after the change they would be no majority.
+  case unhealthy = 6
+  case notLearner = 7
+  case learnerNotReady = 8
+  case tooManyLearners = 9
+  case tooManyMembers = 10
+
+  var status: EtcdStatus {
+    switch self {
+    case .overtaken:
+      EtcdStatus(code: 9, text: "etcdserver: another change of members came first, try again")
+    case .notFound: .memberNotFound
+    case .idExists: .memberIDExists
+    case .peerURLsExist: .peerURLsExist
+    case .notEnoughStarted: .notEnoughStartedMembers
+    case .unhealthy: .unhealthy
+    case .notLearner: .memberNotLearner
+    case .learnerNotReady: .learnerNotReady
+    case .tooManyLearners: .tooManyLearners
+    case .tooManyMembers: EtcdStatus(code: 9, text: "etcdserver: too many members in cluster")
+    }
+  }
+}
+
+extension KeySpace {
+  /// Puts the roster of a verdict in force, if it follows the present one. The answer is empty: the
+  /// member that was asked answers once Raft's configuration has followed.
+  mutating func applyMemberChange(_ command: Command) throws(KVError) {
+    try authorize(.administrator, command.identity)
+    let change: MemberChange
+    do throws(ProtobufError) {
+      change = try MemberChange(decoding: command.body)
+    } catch {
+      throw .malformed(error)
+    }
+    switch change.verdict {
+    case .failure(let refusal): throw .member(refusal)
+    case .success(let next):
+      guard next.version == (roster?.version ?? 0) + 1 else { throw .member(.overtaken) }
+      adopt(next)
+    }
+  }
+
+  /// Takes a roster, and forgets what was known of those who are not on it.
+  mutating func adopt(_ next: Roster) {
+    roster = next
+    memberAttributes.removeAll { next[$0.member] == nil }
+    alarmMembers.removeAll { next.hasRemoved(NodeID($0.memberID)) }
+  }
+}

@@ -1,0 +1,106 @@
+public import Base
+import EtcdAPI
+public import KVStore
+import Raft
+import WAL
+
+/// Gives a data directory the first state of a new cluster. No member may run in it meanwhile, and
+/// every call blocks.
+extension StoreMember {
+  /// Revisions that a rescued cluster skips, as Kubernetes advises for a restore of etcd. At 1,000
+  /// writes a second they cover eleven days.
+  public static let skippedRevisions: Int64 = 1_000_000_000
+
+  /// Makes an empty directory that of a member whose state is a backup's. Every member of `roster`
+  /// must be made of the same backup.
+  public static func restore(
+    _ backup: consuming KeySpace, as configuration: MemberConfiguration, among roster: Roster,
+    skippingRevisions skipped: Int64, disk: any Disk, salt: UInt64
+  ) throws(MemberError) {
+    try create(configuration, [], disk, salt: salt)
+    var state = backup
+    state.beginAnew(with: roster, skippingRevisions: skipped)
+    // The state stands behind an entry that no log holds, so whoever joins is sent a snapshot.
+    let last = EntryID(term: Term(1), index: LogIndex(1))
+    try install(state, at: last, voters: roster.voters, floor: .zero, besides: [], disk)
+  }
+
+  /// Makes the member of this directory a cluster by itself: etcd's `--force-new-cluster`.
+  ///
+  /// Every entry of its log counts as committed, since any may have been acknowledged. The step is
+  /// atomic. Returns the new roster, or nil where the member is alone already and nothing changed.
+  public static func forceNewCluster(
+    _ configuration: MemberConfiguration, disk: any Disk
+  ) throws(MemberError) -> Roster? {
+    var stored = try loadCheckpoint(configuration, disk)
+    let recovery = try recoverLog(configuration, behind: stored, disk)
+    let snapshot = stored.checkpoint.snapshot
+    // Raft decides which of the entries follow the checkpoint, and which configuration is in force.
+    let raft = RaftNode(
+      configuration: RaftConfiguration(
+        id: configuration.id, electionTicks: configuration.electionTicks, seed: 0),
+      recovered: RecoveredState(
+        hardState: recovery.hardState, snapshot: snapshot, entries: recovery.entries,
+        committed: snapshot.last.index))
+    if raft.configuration == ClusterConfiguration(voters: [configuration.id]) { return nil }
+    for entry in raft.entries(from: raft.firstIndex, through: raft.lastIndex) {
+      try replay(entry, on: &stored.keySpace)
+    }
+    let roster = soleRoster(configuration, after: stored.keySpace.roster, among: raft.configuration)
+    stored.keySpace.beginAnew(with: roster, skippingRevisions: skippedRevisions)
+    let term = max(raft.term, raft.term(at: raft.lastIndex) ?? .zero)
+    try install(
+      stored.keySpace, at: EntryID(term: term, index: raft.lastIndex.next),
+      voters: [configuration.id], floor: stored.floor, besides: stored.checkpoint.segments, disk)
+    return roster
+  }
+
+  private static func replay(_ entry: Entry, on state: inout KeySpace) throws(MemberError) {
+    guard entry.kind == .command else { return }
+    do throws(KVFormatError) {
+      var outcomes = AppliedOutcomes()
+      let batch = try CommandBatch(decoding: entry.payload)
+      state.apply(batch, answering: NodeID(0), header: ResponseHeader(), into: &outcomes)
+    } catch {
+      throw .state(error)
+    }
+  }
+
+  /// Everybody else counts as removed, so that one who comes back is sent away.
+  private static func soleRoster(
+    _ configuration: MemberConfiguration, after applied: Roster?, among raft: ClusterConfiguration
+  ) -> Roster {
+    let known = configuration.firstRoster
+    let last = applied.flatMap { $0.version > known.version ? $0 : nil } ?? known
+    let others = Set((last.members + last.removed).map(\.id) + raft.members.map(\.value))
+    let removed = others.subtracting([configuration.id.value]).sorted().map { id in
+      var member = Member()
+      member.id = id
+      return member
+    }
+    return Roster(version: last.version + 1, members: [configuration.ownEntry], removed: removed)
+  }
+
+  /// Writes a state as the directory's checkpoint. The next start finds the log behind it, and
+  /// begins that anew.
+  private static func install(
+    _ state: borrowing KeySpace, at last: EntryID, voters: [NodeID], floor: WALPosition,
+    besides written: [SegmentID], _ disk: any Disk
+  ) throws(MemberError) {
+    let content = state.checkpoint()
+    let manifest = CheckpointManifest(
+      snapshot: SnapshotMetadata(last: last, configuration: ClusterConfiguration(voters: voters)),
+      floor: floor, state: content.manifest)
+    do throws(DiskError) {
+      for id in Set(content.segments).subtracting(written).sorted() {
+        guard let bytes = state.segment(id) else { preconditionFailure("a state has its segments") }
+        for piece in pieces(CheckpointManifest.file(id), bytes, bytesMax: bytes.count) {
+          try disk.perform(piece)
+        }
+      }
+      try disk.perform([.syncFolder(MemberDirectory.checkpoints)] + replaceManifest(manifest))
+    } catch {
+      throw .disk(error)
+    }
+  }
+}

@@ -1,0 +1,30 @@
+import Base
+import Crypto
+import EtcdAPI
+import Member
+import Protobuf
+
+/// Follows the backups that clients read, to end each with its SHA-256 as etcd does.
+struct BackupChecksums {
+  private var digests: [RequestOrigin: Digest] = [:]
+
+  /// Takes a SnapshotResponse of the core's.
+  mutating func sent(_ message: Bytes, to origin: RequestOrigin) {
+    let digest = digests[origin] ?? Digest(.sha256)
+    digests[origin] = digest
+    do throws(ProtobufError) {
+      digest.update(try SnapshotResponse(decoding: message).blob)
+    } catch {
+      preconditionFailure("the core's own message cannot be read: \(error)")
+    }
+  }
+
+  /// Forgets a backup, and returns the message that would end it; nil for any other call.
+  @discardableResult
+  mutating func end(_ origin: RequestOrigin) -> Bytes? {
+    guard let digest = digests.removeValue(forKey: origin) else { return nil }
+    var response = SnapshotResponse()
+    response.blob = digest.finish()
+    return response.encoded
+  }
+}

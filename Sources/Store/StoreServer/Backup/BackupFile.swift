@@ -1,0 +1,96 @@
+import Base
+import Bolt
+import Crypto
+import KVStore
+import Linux
+
+/// A backup on disk, of Keelson or etcd: a bbolt file, and behind it its SHA-256.
+public final class BackupFile {
+  public let path: String
+  private let file: FileDescriptor
+  /// The length without the checksum.
+  private let imageBytes: UInt64
+  private let hasChecksum: Bool
+
+  /// What `snapshot status` prints.
+  public struct Status: Hashable, Sendable {
+    public let hash: UInt32
+    public let revision: Int64
+    /// Keys that exist at that revision.
+    public let keys: Int
+    public let bytes: UInt64
+  }
+
+  private static let checksumBytes: UInt64 = 32
+  private static let readBytes: UInt64 = 1 << 20
+
+  public init(_ path: String) throws(RestoreError) {
+    self.path = path
+    let size: UInt64
+    do throws(Errno) {
+      file = try Files.open(path, .read)
+      size = try file.status().size
+    } catch {
+      throw .system(path, error)
+    }
+    // Pages have a multiple of 512 bytes, which is how etcd tells too.
+    hasChecksum = size % 512 == Self.checksumBytes
+    imageBytes = hasChecksum ? size - Self.checksumBytes : size
+  }
+
+  /// Reads all of it, and so fails for any file that could not be restored.
+  public func status() throws(RestoreError) -> Status {
+    let reader = try reader()
+    if hasChecksum { try verifyChecksum() }
+    let state = try state(of: reader)
+    return Status(
+      hash: try statusHash(of: reader), revision: state.revision, keys: state.keyCount,
+      bytes: imageBytes)
+  }
+
+  func verifyChecksum() throws(RestoreError) {
+    guard hasChecksum else { throw .checksumMissing(path) }
+    let digest = Digest(.sha256)
+    let expected: Bytes
+    do throws(Errno) {
+      for offset in stride(from: 0, to: imageBytes, by: Int(Self.readBytes)) {
+        digest.update(try file.read(Int(min(Self.readBytes, imageBytes - offset)), at: offset))
+      }
+      expected = try file.read(Int(Self.checksumBytes), at: imageBytes)
+    } catch {
+      throw .system(path, error)
+    }
+    guard digest.finish() == expected else { throw .checksumWrong(path) }
+  }
+
+  func reader() throws(RestoreError) -> BoltReader {
+    do throws(BoltError) {
+      return try BoltReader(size: imageBytes) { [self] offset, count in
+        do throws(Errno) {
+          return try file.read(count, at: offset)
+        } catch {
+          // The reader names the page that it did not get.
+          return Bytes()
+        }
+      }
+    } catch {
+      throw .backup(path, .file(error))
+    }
+  }
+
+  func state(of reader: BoltReader) throws(RestoreError) -> KeySpace {
+    do throws(BackupError) {
+      return try KeySpace.restored(from: reader)
+    } catch {
+      throw .backup(path, error)
+    }
+  }
+
+  func statusHash(of reader: BoltReader) throws(RestoreError) -> UInt32 {
+    do throws(BackupError) {
+      return try reader.statusHash()
+    } catch {
+      throw .backup(path, error)
+    }
+  }
+}

@@ -1,0 +1,212 @@
+public import Base
+import Bolt
+import EtcdAPI
+import EventLoop
+import KVStore
+import Linux
+import Member
+
+/// `keelson store snapshot restore`: makes one member's data directory out of a backup.
+///
+/// The directory is built beside its place and renamed when it is whole.
+public struct BackupRestore {
+  private let values: FlagValues
+  private let folder: String
+
+  /// What was made.
+  public struct Outcome: Sendable {
+    public let folder: String
+    public let keys: Int
+    /// The backup's revision, and the one at which the member begins.
+    public let revisions: (backup: Int64, first: Int64)
+    /// Where `--in-place` has put the directory that was there.
+    public let former: String?
+  }
+
+  /// The names are those of `etcdutl snapshot restore`.
+  public static let flags: FlagSet = {
+    var flags = FlagSet(command: "keelson store snapshot restore", operands: "FILE")
+    flags.declare("data-dir", .text, help: "the data directory to make (default NAME.etcd)")
+    StoreConfiguration.declareFounding(&flags)
+    flags.declare(
+      "in-place", .boolean,
+      help: "replace the stopped member of --data-dir, keeping its name and its peers")
+    flags.declare(
+      "certificate-roles", .text, help: "JSON document that replaces the backup's roles, or none")
+    flags.declare(
+      "bump-revision", .integer, default: "\(StoreMember.skippedRevisions)",
+      help: "revisions to skip, so that none is handed out twice; 0 keeps the history")
+    flags.declare("mark-compacted", .boolean, help: "end older watches: always so after a bump")
+    flags.declare("skip-hash-check", .boolean, help: "for a copy of etcd's member/snap/db")
+    return flags
+  }()
+
+  public init(_ values: FlagValues) {
+    self.values = values
+    var folder = StoreConfiguration.dataDirectory(values)
+    while folder.count > 1, folder.hasSuffix("/") { folder.removeLast() }
+    self.folder = folder
+  }
+
+  public func run(from backup: BackupFile) throws(RestoreError) -> Outcome {
+    let skipped = values.integer("bump-revision")
+    guard (0...1 << 50).contains(skipped) else {
+      throw .flags(
+        skipped < 0
+          ? .negative(flag: "bump-revision") : .tooLarge(flag: "bump-revision", max: 1 << 50))
+    }
+    let isInPlace = values.boolean("in-place")
+    let lock = isInPlace ? try starting { () throws(StartError) in try lockFolder() } : nil
+    defer { extendLifetime(lock) }
+    let planned = isInPlace ? try keptAffiliation() : try flaggedAffiliation()
+    let reader = try backup.reader()
+    if !values.boolean("skip-hash-check") { try backup.verifyChecksum() }
+    guard reader.hasCertificateRoles || values.isGiven("certificate-roles") else {
+      throw .rolesUnknown(backup.path)
+    }
+    var state = try backup.state(of: reader)
+    if values.isGiven("certificate-roles") { state.setCertificateRoles(try roles()) }
+    let (keys, revision) = (state.keyCount, state.revision)
+    let affiliation = Self.affiliation(planned, hash: try backup.statusHash(of: reader), skipped)
+    // A second restore would hand out the revisions of the first again, under the same id.
+    if isInPlace, affiliation.identity == planned.identity {
+      throw .restoredBefore(folder, skipped: skipped)
+    }
+    let former = try replaceFolder(by: state, affiliation, skipping: skipped)
+    return Outcome(
+      folder: folder, keys: keys, revisions: (revision, revision + skipped), former: former)
+  }
+
+  // MARK: - Whose directory it is to be
+
+  private func lockFolder() throws(StartError) -> LockedDirectory {
+    guard Files.exists(folder) else { throw .dataDirectory(folder, .notFound) }
+    return try LockedDirectory(folder)
+  }
+
+  private func keptAffiliation() throws(RestoreError) -> Affiliation {
+    let kept = try starting { () throws(StartError) in try Affiliation.read(in: folder) }
+    guard let kept, kept.roster[kept.identity.member] != nil else { throw .noMember(folder) }
+    return kept
+  }
+
+  private func flaggedAffiliation() throws(RestoreError) -> Affiliation {
+    // A file system of its own has this folder from the start.
+    let names = try system { () throws(Errno) in Files.exists(folder) ? try Files.list(folder) : []
+    }
+    guard names.allSatisfy({ $0 == Self.lostAndFound }) else { throw .directoryNotEmpty(folder) }
+    do throws(ConfigurationError) {
+      let (cluster, local) = try StoreConfiguration.founding(values)
+      return Affiliation(
+        identity: MemberIdentity(cluster: cluster.id, member: local.id), roster: cluster.roster)
+    } catch {
+      throw .flags(error)
+    }
+  }
+
+  /// The cluster's id follows from the backup, the skipped revisions and the members, and from
+  /// nothing else. So all that are restored alike agree, and refuse those that are not.
+  private static func affiliation(
+    _ planned: Affiliation, hash: UInt32, _ skipped: Int64
+  ) -> Affiliation {
+    let words = [UInt64(hash), UInt64(skipped)] + planned.roster.members.map(\.id)
+    let cluster = words.reduce(UInt64(0)) { mixed, word in
+      var mixer = PRNG(seed: mixed ^ word)
+      return mixer.next()
+    }
+    return Affiliation(
+      identity: MemberIdentity(cluster: cluster | 1, member: planned.identity.member),
+      roster: Roster(version: 1, members: planned.roster.members))
+  }
+
+  private func roles() throws(RestoreError) -> CertificateRoles? {
+    let path = values.text("certificate-roles")
+    if path == "none" { return nil }
+    return try starting { () throws(StartError) in try StoreProcess.readRoles(path).roles }
+  }
+
+  // MARK: - The directory
+
+  private static let lostAndFound = "lost+found"
+
+  /// Works within the directory, which may be a mount point. The file that names the member moves
+  /// last, so that no member starts from half of a restore.
+  private func replaceFolder(
+    by state: consuming KeySpace, _ affiliation: Affiliation, skipping skipped: Int64
+  ) throws(RestoreError) -> String? {
+    let draft = "\(folder)/\(Self.draftName)"
+    let loop = try system { () throws(Errno) in try EventLoop() }
+    let disk = try system { () throws(Errno) in
+      try Files.removeTree(draft)
+      try Files.makeFolders(draft)
+      try affiliation.write(in: draft)
+      return try DiskThread(root: draft, loop: loop) { _, _ in }
+    }
+    defer { disk.close() }
+    do throws(MemberError) {
+      try StoreMember.restore(
+        state, as: affiliation.memberConfiguration, among: affiliation.roster,
+        skippingRevisions: skipped, disk: disk, salt: Machine.randomWord())
+    } catch {
+      throw .start(description: StartError.member(error, directory: draft).description)
+    }
+    return try system { () throws(Errno) in
+      let former = try putAside()
+      try Self.move(Files.list(draft), from: draft, to: folder)
+      try Files.removeFolder(draft)
+      return former
+    }
+  }
+
+  private static let draftName = "restoring"
+  private static let formerPrefix = "before-restore-"
+
+  /// Moves the member that was here into a folder of its own, and returns that.
+  private func putAside() throws(Errno) -> String? {
+    let names = try Files.list(folder).filter { name in
+      name != Self.lostAndFound && name != Self.draftName && !name.hasPrefix(Self.formerPrefix)
+    }
+    guard !names.isEmpty else { return nil }
+    let former = "\(folder)/\(Self.formerPrefix)\(Machine.wallTime().milliseconds)"
+    try Files.makeFolder(former)
+    try Self.move(names, from: folder, to: former)
+    return former
+  }
+
+  private static func move(_ names: [String], from source: String, to target: String) throws(Errno)
+  {
+    for name in names.filter({ $0 != "member" }) + names.filter({ $0 == "member" }) {
+      try Files.rename("\(source)/\(name)", to: "\(target)/\(name)")
+      try Files.syncFolder(target)
+    }
+    try Files.syncFolder(source)
+  }
+
+  private func system<Value>(_ body: () throws(Errno) -> Value) throws(RestoreError) -> Value {
+    do {
+      return try body()
+    } catch {
+      throw .system(folder, error)
+    }
+  }
+
+  private func starting<Value>(_ body: () throws(StartError) -> Value) throws(RestoreError) -> Value
+  {
+    do {
+      return try body()
+    } catch {
+      throw .start(description: error.description)
+    }
+  }
+}
+
+extension Affiliation {
+  /// The least that making a directory needs.
+  fileprivate var memberConfiguration: MemberConfiguration {
+    let own = MemberConfiguration.InitialMember(id: identity.member, name: "", peerURLs: [])
+    var configuration = MemberConfiguration(
+      id: identity.member, clusterID: identity.cluster, initialMembers: [own])
+    configuration.roster = roster
+    return configuration
+  }
+}

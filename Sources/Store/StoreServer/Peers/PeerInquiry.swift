@@ -1,0 +1,83 @@
+import Base
+import EventLoop
+import KVStore
+import Linux
+import Member
+import Protobuf
+import Transport
+
+/// Asks one member who the members are, on behalf of one that has no identity yet.
+///
+///     hello of nobody --> its hello, its roster, the end
+final class PeerInquiry: ChannelDelegate {
+  struct Answer {
+    let cluster: UInt64
+    /// Only members that have started have a name in it.
+    let roster: Roster
+  }
+
+  private let url: MemberURL
+  private var channel: Channel?
+  private var reader = PeerWireReader()
+  private var payloads: [Bytes] = []
+  private var reason = "no answer in time"
+  private(set) var answer: Answer?
+
+  /// Blocks while the host's name is looked up.
+  init(_ url: MemberURL, _ settings: ChannelSettings, loop: EventLoop) {
+    self.url = url
+    var settings = settings
+    if !url.isSecure { settings.tls = nil }
+    do {
+      guard let address = try Resolver.resolve(url.host, port: url.port).first else { return }
+      channel = try Channel(
+        to: address, serverName: url.host, loop: loop, settings: settings, delegate: self)
+    } catch {
+      reason = "\(error)"
+    }
+  }
+
+  var isOver: Bool { channel == nil }
+
+  /// Says why there is no answer.
+  var trouble: String { "\(url): \(reason)" }
+
+  func cancel() {
+    channel.take()?.abort()
+  }
+
+  func opened(_ channel: Channel) {
+    var buffer = ByteBuffer()
+    PeerWire.write(PeerHello.inquiry.encoded, into: &buffer)
+    channel.write(&buffer)
+  }
+
+  func received(_ bytes: Bytes, on channel: Channel) {
+    do {
+      try reader.receive(bytes, into: &payloads)
+      guard let hello = try payloads.first.map(PeerHello.init(decoding:)) else { return }
+      if hello.verdict != .accepted {
+        reason = "it runs a release that takes no new members"
+      } else if payloads.count > 1 {
+        answer = Answer(cluster: hello.cluster, roster: try Roster(decoding: payloads[1]))
+      } else {
+        return
+      }
+    } catch {
+      reason = "it is no member's peer port"
+    }
+    cancel()
+  }
+
+  func peerClosed(_ channel: Channel) {
+    reason = "it hung up"
+    cancel()
+  }
+
+  func congestionChanged(_ channel: Channel) {}
+
+  func closed(_ channel: Channel, because cause: ChannelCloseReason) {
+    guard self.channel.take() != nil else { return }
+    reason = if case .connection(let error) = cause { error.description } else { "\(cause)" }
+  }
+}

@@ -1,0 +1,53 @@
+import Base
+import EventLoop
+import Linux
+
+/// Writes a member's log on a thread of its own, so that a reader who stalls holds up no client.
+/// Lines that find the queue full are dropped and counted.
+final class QueuedLog: Sendable {
+  private let queue = Guarded(Queue())
+  private let writer: WorkerPool
+  private let write: @Sendable (Bytes) -> Void
+
+  private struct Queue {
+    var waiting = ByteBuffer()
+    var isWriting = false
+    var dropped: UInt64 = 0
+  }
+
+  private static let bytesMax = 1 << 20
+
+  /// The thread begins with the first line, and inherits the signals that are blocked by then.
+  init(write: @escaping @Sendable (Bytes) -> Void) throws(Errno) {
+    writer = try WorkerPool(threads: 1)
+    self.write = write
+  }
+
+  var droppedLines: UInt64 { queue.with { $0.dropped } }
+  var isDrained: Bool { queue.with { !$0.isWriting } }
+
+  /// Never waits. Any thread.
+  func add(_ line: String) {
+    let mustStart = queue.with { queue in
+      guard queue.waiting.count < Self.bytesMax else {
+        queue.dropped += 1
+        return false
+      }
+      queue.waiting.write(line + "\n")
+      defer { queue.isWriting = true }
+      return !queue.isWriting
+    }
+    if mustStart { writer.run { [self] in drain() } }
+  }
+
+  private func drain() {
+    while true {
+      let lines = queue.with { queue in
+        queue.isWriting = !queue.waiting.isEmpty
+        return queue.waiting.take()
+      }
+      if lines.isEmpty { return }
+      write(lines)
+    }
+  }
+}

@@ -1,0 +1,115 @@
+import Base
+import EtcdAPI
+import KVStore
+import Linux
+import Member
+import Protobuf
+
+/// Which cluster a member belongs to, and where it finds the others: the file `peers` of its data
+/// directory.
+///
+/// Flags decide this only for a directory that is new. After that members and addresses may change,
+/// and the flags need not follow.
+///
+/// Little-endian: magic `KEELPRS\n`, version u32, CRC-32C u32 of the rest, cluster id u64, member
+/// id u64, the token and the roster, each behind its length (varint).
+struct Affiliation: Equatable {
+  let identity: MemberIdentity
+  /// The token under which this member founded its cluster; empty if it joined or was restored.
+  var token = ""
+  var roster: Roster
+
+  private static let magic: Bytes = "KEELPRS\n"
+  private static let version: UInt32 = 1
+}
+
+extension Affiliation {
+  /// Returns what the flags say of a cluster that begins.
+  init(founding configuration: StoreConfiguration) {
+    identity = MemberIdentity(cluster: configuration.cluster.id, member: configuration.local.id)
+    token = configuration.clusterToken
+    roster = configuration.cluster.roster
+  }
+
+  /// Decides whose member a directory is. If the flags are those of another member or cluster, it
+  /// returns what they say, and the member then refuses the directory.
+  static func of(
+    _ stored: MemberIdentity, kept: Affiliation?, configuration: StoreConfiguration
+  ) -> Affiliation {
+    let founding = Affiliation(founding: configuration)
+    guard var kept, kept.identity == stored else {
+      // The first release kept no such file, and a rescue needs no peers.
+      let isRescue = configuration.forcesNewCluster && stored.cluster != founding.identity.cluster
+      return isRescue ? Affiliation(identity: stored, roster: Roster()) : founding
+    }
+    guard stored == founding.identity || kept.admits(configuration) else { return founding }
+    // Until the cluster keeps a roster, a name in the flags says where that member is now.
+    for (place, member) in kept.roster.members.enumerated() where kept.roster.version == 0 {
+      guard let moved = configuration.cluster.member(named: member.name) else { continue }
+      kept.roster.members[place].peerURLs = moved.peerURLs.map(\.text)
+    }
+    return kept
+  }
+
+  /// Whether the flags differ from the first ones in no more than members and addresses.
+  private func admits(_ configuration: StoreConfiguration) -> Bool {
+    guard !token.isEmpty else {
+      return !roster.members.contains {
+        $0.name == configuration.name && $0.id != identity.member.value
+      }
+    }
+    return token == configuration.clusterToken
+      && roster[identity.member]?.name == configuration.name
+  }
+
+  // MARK: - The file
+
+  private static func path(in folder: String) -> String { folder + "/peers" }
+
+  /// Returns nil where the directory has no such file.
+  static func read(in folder: String) throws(StartError) -> Affiliation? {
+    let bytes: Bytes
+    do throws(Errno) {
+      bytes = try Files.read(path(in: folder))
+    } catch {
+      if error == .notFound { return nil }
+      throw .dataDirectory(folder, error)
+    }
+    guard let kept = Affiliation(decoding: bytes) else { throw .peersDamaged(path(in: folder)) }
+    return kept
+  }
+
+  func write(in folder: String) throws(Errno) {
+    try Files.replace(Self.path(in: folder), with: encoded)
+  }
+
+  var encoded: Bytes {
+    var buffer = ByteBuffer()
+    buffer.write(Self.magic)
+    buffer.write(littleEndian: Self.version)
+    buffer.write(littleEndian: UInt32(0))
+    buffer.write(littleEndian: identity.cluster)
+    buffer.write(littleEndian: identity.member.value)
+    buffer.write(prefixed: Bytes(token))
+    buffer.write(prefixed: roster.encoded)
+    buffer.patch(littleEndian: buffer.checksum(of: 16..<buffer.count), at: 12)
+    return buffer.take()
+  }
+
+  init?(decoding bytes: Bytes) {
+    var reader = ByteReader(bytes)
+    do {
+      guard try reader.readBytes(Self.magic.count) == Self.magic,
+        try reader.readInteger(littleEndian: UInt32.self) == Self.version,
+        try reader.readInteger(littleEndian: UInt32.self) == CRC32C.checksum(bytes.dropFirst(16))
+      else { return nil }
+      let cluster = try reader.readInteger(littleEndian: UInt64.self)
+      let member = NodeID(try reader.readInteger(littleEndian: UInt64.self))
+      self.init(
+        identity: MemberIdentity(cluster: cluster, member: member),
+        token: try reader.readPrefixed().text, roster: try Roster(decoding: reader.readPrefixed()))
+    } catch {
+      return nil
+    }
+  }
+}

@@ -1,0 +1,19 @@
+import Linux
+
+/// Keeps a data directory locked while it lives.
+final class LockedDirectory {
+  private let descriptor: FileDescriptor
+
+  /// Makes the directory where it is missing.
+  init(_ path: String) throws(StartError) {
+    let isFree: Bool
+    do throws(Errno) {
+      try Files.makeFolders(path, mode: 0o700)
+      descriptor = try Files.open(path, [.read, .folder])
+      isFree = try descriptor.tryLock()
+    } catch {
+      throw .dataDirectory(path, error)
+    }
+    guard isFree else { throw .inUse(path) }
+  }
+}

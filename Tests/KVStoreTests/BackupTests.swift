@@ -1,0 +1,66 @@
+import Base
+import Bolt
+import EtcdAPI
+import KVStore
+import Testing
+
+@Suite struct `A backup` {
+  private func filled() throws -> Store {
+    let store = Store()
+    try store.grant(5, ttl: 60)
+    var random = PRNG(seed: 3)
+    for step in 0..<600 {
+      let key = Bytes("k\(random.below(40))")
+      if random.chance(Ratio(1, in: 5)) {
+        try store.delete(key, random.chance(Ratio(1, in: 8)) ? Bytes(key.text + "9") : "")
+      } else {
+        try store.put(key, Bytes("v\(step)"), lease: random.chance(Ratio(1, in: 6)) ? 5 : 0)
+      }
+    }
+    try store.compact(200)
+    return store
+  }
+
+  private func restore(_ writing: inout BackupWriting, meanwhile: () throws -> Void) throws -> Store
+  {
+    var buffer = ByteBuffer()
+    while !writing.isFinished {
+      buffer.write(writing.next(bytesMax: 1_000))
+      try meanwhile()
+    }
+    let file = buffer.take()
+    let restored = Store()
+    restored.space = try KeySpace.restored(
+      from: BoltReader(size: UInt64(file.count)) { file.dropFirst(Int($0)).prefix($1) })
+    return restored
+  }
+
+  @Test func `holds every revision and lease of its start, whatever happens meanwhile`() throws {
+    let (store, twin) = (try filled(), try filled())
+    var writing = try store.space.beginBackup(identity: nil)
+    let restored = try restore(&writing) {
+      try store.put("k1", "later")
+      try store.compact(store.space.revision)
+      store.finishCompaction()
+    }
+    #expect(restored.space.revision == twin.space.revision)
+    for revision in 200...twin.space.revision {
+      let found = try restored.range("k", "l", revision: revision).kvs
+      #expect(found == (try twin.range("k", "l", revision: revision).kvs), "at \(revision)")
+    }
+    #expect(throws: KVError.compacted) { try restored.range("k", "l", revision: 199) }
+    let held = try twin.timeToLive(5, keys: true).keys
+    #expect(try !held.isEmpty && restored.timeToLive(5, keys: true).keys == held)
+  }
+
+  @Test func `that begins anew hands out no revision twice, and ends older watches`() throws {
+    let store = try filled()
+    var writing = try store.space.beginBackup(identity: nil)
+    let restored = try restore(&writing) {}
+    restored.space.beginAnew(with: Roster(version: 1), skippingRevisions: 1_000)
+    #expect(try restored.range("k", "l").kvs == store.range("k", "l").kvs)
+    #expect(try restored.put("k1").header?.revision == store.space.revision + 1_001)
+    restored.watch(WatchCreateRequest(key: "k1", startRevision: store.space.revision + 5))
+    #expect(restored.pump()[1]?.last?.canceled == true)
+  }
+}
