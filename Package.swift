@@ -86,7 +86,7 @@ let table = [
     ]),
   Row(
     "StoreCommands", "Store", .shell,
-    ["Base", "JSON", "Protobuf", "EtcdAPI", "StoreClient"]),
+    ["Base", "Linux", "JSON", "Protobuf", "Crypto", "EtcdAPI", "StoreClient"]),
 
   Row("Informers", "ControlPlane", .pure, ["Base", "EtcdAPI"]),
   Row("NetworkRecords", "ControlPlane", .pure, ["Base", "IP", "JSON"]),

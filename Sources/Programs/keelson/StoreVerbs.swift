@@ -40,7 +40,8 @@ enum StoreVerbs {
   private static func table(_ name: String, _ commands: [StoreCommand]) -> Command {
     let table = CommandTable(
       program: "keelson store \(name)", summary: summary(of: name),
-      rows: commands.map { row($0, $0.path[1]) })
+      rows: commands.map { row($0, $0.path[1]) }
+        + (name == "snapshot" ? [.snapshotStatus, .snapshotRestore] : []))
     return Command(table, name: name)
   }
 
@@ -48,7 +49,8 @@ enum StoreVerbs {
     switch group {
     case "lease": "Grant, renew, list and revoke leases."
     case "alarm": "List and disarm alarms."
-    case "member": "List the cluster's members."
+    case "member": "List, add, replace and remove members."
+    case "snapshot": "Save, inspect and restore backups."
     case "endpoint": "Ask endpoints for status, health and hash."
     case "certificate-roles": "Show and replace what certificates may do."
     default: preconditionFailure("a group of verbs without a summary")

@@ -70,6 +70,26 @@ public struct UnaryRequest: Hashable, Sendable {
     UnaryRequest(.memberList, request, .repeatable)
   }
 
+  public static func memberAdd(_ request: MemberAddRequest) -> UnaryRequest {
+    UnaryRequest(.memberAdd, request, .onlyUnseen)
+  }
+
+  public static func memberRemove(_ request: MemberRemoveRequest) -> UnaryRequest {
+    UnaryRequest(.memberRemove, request, .onlyUnseen)
+  }
+
+  public static func memberUpdate(_ request: MemberUpdateRequest) -> UnaryRequest {
+    UnaryRequest(.memberUpdate, request, .onlyUnseen)
+  }
+
+  public static func memberPromote(_ request: MemberPromoteRequest) -> UnaryRequest {
+    UnaryRequest(.memberPromote, request, .onlyUnseen)
+  }
+
+  public static func moveLeader(_ request: MoveLeaderRequest) -> UnaryRequest {
+    UnaryRequest(.moveLeader, request, .onlyUnseen)
+  }
+
   public static func status() -> UnaryRequest {
     UnaryRequest(.status, StatusRequest(), .repeatable)
   }

@@ -179,6 +179,40 @@ public final class StoreClient: Sendable {
     try await call(.memberList(MemberListRequest(linearizable: linearizable)))
   }
 
+  public func memberAdd(
+    peerURLs: [String], isLearner: Bool
+  ) async throws(StoreError) -> MemberAddResponse {
+    try await call(.memberAdd(MemberAddRequest(peerURLs: peerURLs, isLearner: isLearner)))
+  }
+
+  /// Returns once the cluster no longer counts on the member, which may then be switched off.
+  public func memberRemove(id: UInt64) async throws(StoreError) -> MemberRemoveResponse {
+    try await call(.memberRemove(MemberRemoveRequest(id: id)))
+  }
+
+  public func memberUpdate(
+    id: UInt64, peerURLs: [String]
+  ) async throws(StoreError) -> MemberUpdateResponse {
+    try await call(.memberUpdate(MemberUpdateRequest(id: id, peerURLs: peerURLs)))
+  }
+
+  public func memberPromote(id: UInt64) async throws(StoreError) -> MemberPromoteResponse {
+    try await call(.memberPromote(MemberPromoteRequest(id: id)))
+  }
+
+  /// Only the leader takes this call: use a client with its endpoint alone.
+  public func moveLeader(to id: UInt64) async throws(StoreError) -> MoveLeaderResponse {
+    try await call(.moveLeader(MoveLeaderRequest(targetID: id)))
+  }
+
+  /// Returns a backup of the member at the first endpoint. It begins with the call for a piece.
+  public func backup() -> StoreBackup {
+    let inbox = Inbox<Bytes?>(on: loop) { [connections] in
+      BackupStream(connections: connections.value).owner
+    }
+    return StoreBackup(subscription: Subscription(inbox))
+  }
+
   /// Of the member that the client is connected to: use a client with one endpoint.
   public func status() async throws(StoreError) -> StatusResponse {
     try await call(.status())

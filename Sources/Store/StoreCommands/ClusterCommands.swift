@@ -41,19 +41,6 @@ extension StoreCommand {
     }
   }
 
-  static let memberList = StoreCommand(
-    "member", "list", summary: "List all members of the cluster."
-  ) { (_, session) async throws(CommandFailure) in
-    let response = try await session.ask { (client) async throws(StoreError) in
-      try await client.memberList()
-    }
-    try session.emit { (out) throws(CommandFailure) in
-      try session.printer.render(response, into: &out)
-    }
-  }
-
-  // MARK: - Endpoints
-
   private static let endpointStatus = StoreCommand(
     "endpoint", "status", summary: "Print each endpoint's status.", flags: declareCluster
   ) { (values, session) async throws(CommandFailure) in
@@ -158,7 +145,25 @@ extension CommandSession {
     return (answers, failures)
   }
 
-  private func ask<Response: Sendable>(
+  /// Returns the status of every endpoint that answers; fails only where none does.
+  func statuses() async throws(CommandFailure) -> [EndpointAnswer<StatusResponse>] {
+    let results = await concurrently(configuration.endpoints) { endpoint in
+      await ask(endpoint) { (client) async throws(StoreError) in try await client.status() }
+    }
+    var answers: [EndpointAnswer<StatusResponse>] = []
+    var failure = StoreError.timedOut(cause: nil)
+    for (endpoint, result) in zip(configuration.endpoints, results) {
+      switch result {
+      case .success(let status):
+        answers.append(EndpointAnswer(endpoint: endpoint, response: status))
+      case .failure(let error): failure = error
+      }
+    }
+    guard !answers.isEmpty else { throw CommandFailure(failure) }
+    return answers
+  }
+
+  func ask<Response: Sendable>(
     _ endpoint: String, _ body: @Sendable (StoreClient) async throws(StoreError) -> Response
   ) async -> Result<Response, StoreError> {
     var single = configuration

@@ -58,6 +58,14 @@ extension StoreError {
       "The client certificate's role does not cover this key (see 'certificate-roles get')."
     case .status(.noSpace):
       "Compact old revisions, delete what is not needed, then 'keelson store alarm disarm'."
+    case .status(.notCapable):
+      "A member runs an older Keelson, or has not yet said what it runs. Upgrade or start it."
+    case .status(.invalidMemberURLs): "A peer URL looks like http://10.0.0.4:2380."
+    case .status(.tooManyLearners): "Promote or remove a learner, or raise --max-learners."
+    case .status(.badLeaderTransferee): "Only a member that has started and votes can lead."
+    case .status(.unhealthy), .status(.notEnoughStartedMembers):
+      "The members that answer would be no majority afterwards. Remove the absent ones first."
+    case .status(.learnerNotReady): "Start it, and try again when it has caught up."
     case .status(.compacted), .compacted: "Read without --rev, or at a newer revision."
     case .status, .watchCanceled, .leaseExpired, .malformedResponse, .endpoint, .credentials,
       .cancelled:

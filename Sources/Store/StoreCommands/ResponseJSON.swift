@@ -211,7 +211,7 @@ extension MemberListResponse {
 }
 
 extension Member {
-  fileprivate var goJSON: JSONValue {
+  var goJSON: JSONValue {
     goObject {
       $0.add("ID", nonzero: id)
       $0.add("name", nonempty: name)

@@ -33,7 +33,8 @@ public struct StoreCommand: Sendable {
   /// All verbs, in the order in which `help` lists them.
   public static let all: [StoreCommand] =
     [.get, .put, .delete, .txn, .compact, .watch] + leaseCommands + alarmCommands
-    + [.memberList] + endpointCommands + certificateRolesCommands + [.diff]
+    + memberCommands + [.moveLeader, .snapshotSave] + endpointCommands
+    + certificateRolesCommands + [.diff]
 
   /// The arguments with the flags that stand before the verb moved behind it, where etcdctl takes
   /// them too: `--endpoints x lease list` becomes `lease list --endpoints x`.

@@ -90,8 +90,10 @@ private final class TransportConnection: MemberConnection {
     _ method: MethodPath, _ first: Bytes, handler: @escaping (StreamEvent) -> Void
   ) -> any MemberStream {
     let stream = TransportStream(connection: self)
+    // A backup is needed most where there is no leader.
+    let metadata = method == .snapshot ? HeaderFields() : Self.wantsLeader
     stream.call = client.value.start(
-      Bytes(method.rawValue), metadata: Self.wantsLeader, timeout: nil
+      Bytes(method.rawValue), metadata: metadata, timeout: nil
     ) { [endpoint] event in
       switch event {
       case .opened, .writable: break
@@ -101,6 +103,7 @@ private final class TransportConnection: MemberConnection {
       }
     }
     stream.send(first)
+    if !method.isClientStreaming { stream.call?.halfClose() }
     return stream
   }
 }

@@ -1,0 +1,37 @@
+import Base
+import JSON
+
+/// What `snapshot status` tells of a backup, in the formats of etcdutl.
+public struct BackupSummary: Sendable {
+  private let hash: UInt32
+  private let numbers: (revision: Int64, keys: Int64, bytes: Int64)
+
+  public init(hash: UInt32, revision: Int64, keys: Int, bytes: UInt64) {
+    self.hash = hash
+    numbers = (revision, Int64(keys), Int64(bytes))
+  }
+
+  /// `format` is the value of `--write-out`.
+  public func text(format: String) throws(CommandFailure) -> String {
+    let (revision, keys, bytes) = numbers
+    let cells = [GoText.hex(UInt64(hash)), "\(revision)", "\(keys)", GoText.humanized(bytes)]
+    switch try OutputFormat(parsing: format) {
+    case .simple: return cells.joined(separator: ", ") + "\n"
+    case .json:
+      var object = GoObject()
+      let names = ["hash", "revision", "totalKey", "totalSize"]
+      for (name, number) in zip(names, [Int64(hash), revision, keys, bytes]) {
+        object.add(name, .number(JSONNumber(number)))
+      }
+      return object.value.text() + "\n"
+    case .fields:
+      return
+        "\"Hash\" : \(hash)\n\"Revision\" : \(revision)\n\"Keys\" : \(keys)\n\"Size\" : \(bytes)\n"
+    case .table:
+      var table = TextTable(["hash", "revision", "total keys", "total size"])
+      table.add(cells)
+      return table.text
+    case .protobuf: throw OutputFormat.protobuf.unsupported
+    }
+  }
+}

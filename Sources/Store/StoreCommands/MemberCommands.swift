@@ -1,0 +1,162 @@
+import Base
+import EtcdAPI
+import StoreClient
+
+/// The verbs that list and change members. They take a member's id, name or peer URL.
+extension StoreCommand {
+  static let memberCommands: [StoreCommand] = [
+    memberList, memberAdd, memberRemove, memberUpdate, memberPromote, memberReplace,
+  ]
+
+  private static let memberList = StoreCommand(
+    "member", "list", summary: "List all members of the cluster."
+  ) { (_, session) async throws(CommandFailure) in
+    let response = try await session.ask { (client) async throws(StoreError) in
+      try await client.memberList()
+    }
+    try session.emit { (out) throws(CommandFailure) in
+      try session.printer.render(response, into: &out)
+    }
+  }
+
+  // MARK: - Endpoints
+
+  private static let memberAdd = StoreCommand(
+    "member", "add", operands: "NAME", summary: "Announce a member, which may then start.",
+    flags: { flags in
+      declarePeerURLs(&flags)
+      flags.declare("learner", .boolean, help: "Give it no vote before it is promoted")
+    }
+  ) { (values, session) async throws(CommandFailure) in
+    let name = try operand(of: values, "the new member's name")
+    try await session.add(name, at: peerURLs(values), isLearner: values.boolean("learner"))
+  }
+
+  private static let memberRemove = StoreCommand(
+    "member", "remove", operands: "MEMBER", summary: "Remove a member, which then stops."
+  ) { (values, session) async throws(CommandFailure) in
+    try await session.remove(session.member(operand(of: values)))
+  }
+
+  private static let memberUpdate = StoreCommand(
+    "member", "update", operands: "MEMBER", summary: "Tell the others a member's new peer URLs.",
+    flags: declarePeerURLs
+  ) { (values, session) async throws(CommandFailure) in
+    let urls = try peerURLs(values)
+    let member = try await session.member(operand(of: values))
+    let response = try await session.ask { (client) async throws(StoreError) in
+      try await client.memberUpdate(id: member.id, peerURLs: urls)
+    }
+    try session.tell(MemberOutcome("updated in", member, response.header, response.members))
+  }
+
+  private static let memberPromote = StoreCommand(
+    "member", "promote", operands: "MEMBER", summary: "Give a learner that has caught up its vote."
+  ) { (values, session) async throws(CommandFailure) in
+    let member = try await session.member(operand(of: values))
+    let response = try await session.ask { (client) async throws(StoreError) in
+      try await client.memberPromote(id: member.id)
+    }
+    try session.tell(MemberOutcome("promoted in", member, response.header, response.members))
+  }
+
+  private static let memberReplace = StoreCommand(
+    "member", "replace", operands: "MEMBER",
+    summary: "Let a member whose data is lost start again with an empty directory."
+  ) { (values, session) async throws(CommandFailure) in
+    let member = try await session.member(operand(of: values))
+    try await session.remove(member)
+    do throws(CommandFailure) {
+      try await session.add(member.name, at: member.peerURLs, isLearner: member.isLearner)
+    } catch {
+      let urls = member.peerURLs.joined(separator: ",")
+      throw CommandFailure(
+        error.code, error.message,
+        hint:
+          "It is removed. Go on with 'keelson store member add \(member.name) --peer-urls \(urls)'."
+      )
+    }
+  }
+
+  static let moveLeader = StoreCommand(
+    "move-leader", operands: "MEMBER", summary: "Hand leadership to another member."
+  ) { (values, session) async throws(CommandFailure) in
+    let heir = try await session.member(operand(of: values)).id
+    let statuses = try await session.statuses()
+    guard let leader = statuses.first(where: { $0.response.leader == $0.response.header?.memberID })
+    else {
+      throw CommandFailure(
+        .badArguments, "no leader endpoint given at \(session.configuration.endpoints)",
+        hint: "Name every member in --endpoints.")
+    }
+    let result = await session.ask(leader.endpoint) { (client) async throws(StoreError) in
+      try await client.moveLeader(to: heir)
+    }
+    if case .failure(let error) = result { throw CommandFailure(error) }
+    let (old, new) = (GoText.hex(leader.response.leader), GoText.hex(heir))
+    session.console.write(Bytes("Leadership transferred from \(old) to \(new)\n"))
+  }
+
+  private static func operand(
+    of values: FlagValues, _ what: String = "a member's id, name or peer URL"
+  ) throws(CommandFailure) -> String {
+    guard values.operands.count == 1, !values.operands[0].isEmpty else {
+      throw CommandFailure(.badArguments, "expected one argument: \(what)")
+    }
+    return values.operands[0]
+  }
+
+  @Sendable private static func declarePeerURLs(_ flags: inout FlagSet) {
+    flags.declare("peer-urls", .text, help: "The member's peer URLs, separated by commas")
+  }
+
+  private static func peerURLs(_ values: FlagValues) throws(CommandFailure) -> [String] {
+    let urls = values.text("peer-urls").split(separator: ",").map(String.init)
+    guard !urls.isEmpty else {
+      throw CommandFailure(
+        .badArguments, "member peer urls not provided", hint: "Add --peer-urls http://HOST:2380.")
+    }
+    return urls
+  }
+}
+
+extension CommandSession {
+  fileprivate func member(_ word: String) async throws(CommandFailure) -> Member {
+    let members = try await ask { (client) async throws(StoreError) in
+      try await client.memberList().members
+    }
+    let id = UInt64(word, radix: 16)
+    if let member = members.first(where: { $0.id == id }) { return member }
+    let named = members.filter { $0.name == word || $0.peerURLs.contains(word) }
+    guard named.count == 1 else {
+      throw CommandFailure(
+        .error,
+        named.isEmpty ? EtcdStatus.memberNotFound.text : "several members are named \(word)",
+        hint: "See 'keelson store member list'. Before its first start, give its id or peer URL.")
+    }
+    return named[0]
+  }
+
+  fileprivate func add(
+    _ name: String, at urls: [String], isLearner: Bool
+  ) async throws(CommandFailure) {
+    let response = try await ask { (client) async throws(StoreError) in
+      try await client.memberAdd(peerURLs: urls, isLearner: isLearner)
+    }
+    let member = response.member ?? Member()
+    var outcome = MemberOutcome("added to", member, response.header, response.members)
+    outcome.newName = name
+    try tell(outcome)
+  }
+
+  fileprivate func remove(_ member: Member) async throws(CommandFailure) {
+    let response = try await ask { (client) async throws(StoreError) in
+      try await client.memberRemove(id: member.id)
+    }
+    try tell(MemberOutcome("removed from", member, response.header, response.members))
+  }
+
+  fileprivate func tell(_ outcome: MemberOutcome) throws(CommandFailure) {
+    try emit { (out) throws(CommandFailure) in try printer.render(outcome, into: &out) }
+  }
+}

@@ -1,0 +1,52 @@
+import Base
+import EtcdAPI
+import JSON
+
+/// What a change did to a member, and who the members are behind it.
+struct MemberOutcome {
+  /// The words between the member and the cluster, such as "added to".
+  let verb: String
+  let member: Member
+  let list: MemberListResponse
+  /// The name under which a member that was added is to start.
+  var newName: String?
+
+  init(_ verb: String, _ member: Member, _ header: ResponseHeader?, _ members: [Member]) {
+    self.verb = verb
+    self.member = member
+    list = MemberListResponse(header: header, members: members)
+  }
+}
+
+extension ResponsePrinter {
+  func render(_ outcome: MemberOutcome, into out: inout ByteBuffer) throws(CommandFailure) {
+    guard style.format != .json || outcome.newName == nil else {
+      var object = GoObject()
+      object.add(header: outcome.list.header)
+      object.add("member", outcome.member.goJSON)
+      object.add("members", nonempty: outcome.list.members.map(\.goJSON))
+      return out.writeLine(goJSON: object.value)
+    }
+    guard style.format == .simple else { return try render(outcome.list, into: &out) }
+    let (member, cluster) = (padded(outcome.member.id), padded(outcome.list.header?.clusterID ?? 0))
+    out.writeLine("Member \(member) \(outcome.verb) cluster \(cluster)")
+    guard let name = outcome.newName else { return }
+    let all = outcome.list.members.flatMap { member in
+      // One that never started has no name, and --initial-cluster needs some.
+      let known = member.name.isEmpty ? GoText.hex(member.id) : member.name
+      return member.peerURLs.map { "\(member.id == outcome.member.id ? name : known)=\($0)" }
+    }
+    out.writeLine("")
+    out.writeLine("ETCD_NAME=\(GoText.quoted(name))")
+    out.writeLine("ETCD_INITIAL_CLUSTER=\(GoText.quoted(all.joined(separator: ",")))")
+    let own = outcome.member.peerURLs.joined(separator: ",")
+    out.writeLine("ETCD_INITIAL_ADVERTISE_PEER_URLS=\(GoText.quoted(own))")
+    out.writeLine("ETCD_INITIAL_CLUSTER_STATE=\"existing\"")
+  }
+
+  /// Go's `%16x`.
+  private func padded(_ id: UInt64) -> String {
+    let digits = GoText.hex(id)
+    return String(repeating: " ", count: 16 - digits.count) + digits
+  }
+}

@@ -1,0 +1,86 @@
+import Base
+import Crypto
+import EtcdAPI
+import Linux
+import StoreClient
+
+extension StoreCommand {
+  static let snapshotSave = StoreCommand(
+    "snapshot", "save", operands: "FILE", summary: "Write a backup of the store into a file."
+  ) { (values, session) async throws(CommandFailure) in
+    guard values.operands.count == 1 else {
+      throw CommandFailure(.badArguments, "snapshot save expects one argument: the file to write")
+    }
+    let path = values.operands[0]
+    // A member that is cut off would send an old state.
+    let newest = try await session.statuses().max {
+      $0.response.raftAppliedIndex < $1.response.raftAppliedIndex
+    }
+    let client = try session.client(of: newest?.endpoint ?? "")
+    try await BackupDraft(for: path).fill(from: client.backup())
+    session.console.write(Bytes("Snapshot saved at \(path)\n"))
+  }
+}
+
+/// A backup on its way to disk. It takes its name only when it is whole, checked and durable.
+private final class BackupDraft {
+  private let path: String
+  private let file: FileDescriptor
+  private var isKept = false
+
+  private static let checksumBytes = 32
+
+  init(for path: String) throws(CommandFailure) {
+    self.path = path
+    do {
+      file = try Files.open(path + ".part", [.write, .create, .truncate])
+    } catch {
+      throw CommandFailure(.io, "could not open \(path).part: \(error)")
+    }
+  }
+
+  deinit {
+    guard !isKept else { return }
+    do {
+      try Files.remove(path + ".part")
+    } catch {
+      // The failure that came before is the one to tell.
+    }
+  }
+
+  func fill(from backup: StoreBackup) async throws(CommandFailure) {
+    let digest = Digest(.sha256)
+    // The checksum comes as a message of its own, so each piece counts once another follows it.
+    var last = Bytes()
+    while let piece = try await Self.next(of: backup) {
+      try writing { () throws(Errno) in try file.write(piece) }
+      digest.update(last)
+      last = piece
+    }
+    guard last.count == Self.checksumBytes, last == digest.finish() else {
+      throw CommandFailure(.error, "the backup does not match its SHA-256: nothing was saved")
+    }
+    try writing { () throws(Errno) in
+      try file.sync()
+      try Files.rename(path + ".part", to: path)
+      isKept = true
+      try Files.syncFolder(Files.folder(of: path))
+    }
+  }
+
+  private static func next(of backup: StoreBackup) async throws(CommandFailure) -> Bytes? {
+    do {
+      return try await backup.next()
+    } catch {
+      throw CommandFailure(error)
+    }
+  }
+
+  private func writing(_ body: () throws(Errno) -> Void) throws(CommandFailure) {
+    do {
+      try body()
+    } catch {
+      throw CommandFailure(.io, "could not write \(path): \(error)")
+    }
+  }
+}
