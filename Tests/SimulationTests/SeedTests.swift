@@ -19,6 +19,12 @@ import Testing
     #expect(report.violations == [])
   }
 
+  @Test func `keep every promise while they are replaced`() {
+    let reports = (UInt64(1)...4).map(Simulation.runReplacingMembers)
+    #expect(reports.flatMap(\.violations) == [])
+    #expect(reports.map(\.counters.replacements).reduce(0, +) >= 4)
+  }
+
   @Test(arguments: [UInt64(3), 7, 30])
   func `replay exactly`(seed: UInt64) {
     #expect(Simulation.run(seed: seed) == Simulation.run(seed: seed))

@@ -11,6 +11,8 @@ struct ClientConnection {
     case prober
     /// Calls a host's member as soon as it has started, which must show this revision.
     case first(Int, owed: Int64)
+    /// Changes the members.
+    case administrator
     /// Nobody waits for the answer.
     case nobody
   }
@@ -129,6 +131,7 @@ extension World {
       clients[client].received(reply, on: connection)
     case .prober: proberReceived(connection, reply)
     case .first(let host, let owed): firstCallerReceived(host, owed, reply)
+    case .administrator: administrator?.received(reply, on: connection)
     case .nobody: break
     }
   }

@@ -11,7 +11,7 @@ struct FaultPlan {
     case diskFull, syncError, slowLink, clockJump
   }
 
-  let memberCount: Int
+  var memberCount: Int
   let clientCount: Int
   let heartbeat: Duration
   let faultTime: Duration

@@ -1,3 +1,5 @@
+import Base
+
 #if PLANTED_BUGS
   import Member
   import StoreCalls
@@ -29,6 +31,8 @@ public enum Simulation {
     public var snapshots = 0
     public var leaseEnds = 0
     public var searchSteps = 0
+    /// Members that were removed, and whose successors joined.
+    public var replacements = 0
 
     public init() {}
   }
@@ -84,6 +88,16 @@ public enum Simulation {
   /// Runs one seed to its end. Deterministic.
   public static func run(seed: UInt64, sabotage: Sabotage? = nil) -> Report {
     run(World(seed: seed, sabotage: sabotage), seed)
+  }
+
+  /// Runs one seed in which members lose their disks, or are removed, and are replaced.
+  public static func runReplacingMembers(seed: UInt64) -> Report {
+    var random = PRNG(seed: seed)
+    var plan = FaultPlan(random: &random)
+    plan.memberCount = 3
+    let world = World(plan: plan, random: random, sabotage: nil)
+    world.administrator = Administrator(of: world)
+    return run(world, seed)
   }
 
   private static func run(_ world: World, _ seed: UInt64) -> Report {

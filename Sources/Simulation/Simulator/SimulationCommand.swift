@@ -21,7 +21,8 @@ public struct SimulationCommand: Sendable {
     flags.declare("first", .integer, default: "1", help: "the first seed")
     flags.declare(
       "scenario", .text, default: "all",
-      help: "store: the members alone; control-plane: reconcilers and nodes on them; "
+      help: "store: the members alone; members: they are replaced meanwhile; "
+        + "control-plane: reconcilers and nodes on them; "
         + "workloads: one controller in each seed; "
         + "pod-life: one pod, with a kill behind every effect; or all")
     flags.declare("story", .text, help: "only this story of the scenario workloads: \(stories)")
@@ -41,7 +42,7 @@ public struct SimulationCommand: Sendable {
     else {
       complain(
         "--seeds: at least 1; --first: at least 0; "
-          + "--scenario: store, control-plane, workloads, pod-life, all")
+          + "--scenario: store, members, control-plane, workloads, pod-life, all")
       return 2
     }
     let story = values.isGiven("story") ? values.text("story") : nil
@@ -67,6 +68,10 @@ public struct SimulationCommand: Sendable {
     for seed in range.seeds where scenario.includes(.store) {
       let report = Simulation.run(seed: seed)
       if tell(report.violations, "store", seed, report.trace) { failed += 1 }
+    }
+    for seed in range.seeds where scenario.includes(.members) {
+      let report = Simulation.runReplacingMembers(seed: seed)
+      if tell(report.violations, "members", seed, report.trace) { failed += 1 }
     }
     for seed in range.seeds where scenario.includes(.controlPlane) {
       let report = ControlSimulation.run(seed: seed, options: options)
@@ -140,6 +145,7 @@ public struct SimulationCommand: Sendable {
 
 private enum Scenario: String {
   case store
+  case members
   case controlPlane = "control-plane"
   case workloads
   case podLife = "pod-life"

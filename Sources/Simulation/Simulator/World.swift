@@ -26,6 +26,7 @@ final class World {
     case unpause(host: Int)
     case heal
     case sample
+    case administer
     case control(ControlCluster.Happening)
   }
 
@@ -69,6 +70,8 @@ final class World {
   var revisionTimes: [Instant] = []
   /// What runs on the store, where this is more than a history of the store alone.
   var control: ControlCluster?
+  /// Replaces members, in the histories that are about that.
+  var administrator: Administrator?
 
   convenience init(seed: UInt64, sabotage: Simulation.Sabotage?) {
     var random = PRNG(seed: seed)
@@ -111,6 +114,7 @@ final class World {
     }
     queue.plan(.heal, after: plan.faultTime)
     runUntil(Instant(nanoseconds: 0) + plan.faultTime + plan.healingTime) { false }
+    administrator?.finish()
     finish()
   }
 
@@ -148,6 +152,7 @@ final class World {
     case .unpause(let host): unpause(host)
     case .heal: heal()
     case .sample: sample()
+    case .administer: administrator?.act()
     case .control(let happening): control?.happen(happening)
     }
   }

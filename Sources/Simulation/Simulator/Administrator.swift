@@ -1,0 +1,121 @@
+import Base
+import EtcdAPI
+import KVStore
+import Member
+import Protobuf
+
+/// Replaces one member after another while the faults last, as the manual tells a person to.
+///
+/// It asks any member, repeats what is not answered, and knows no more than the answers tell.
+final class Administrator {
+  private enum Step: Equatable {
+    case choose
+    case remove
+    /// A member that was removed while it lived has to stop by itself.
+    case awaitStop
+    case add(isLearner: Bool)
+    case join(isLearner: Bool)
+    case promote
+    case done
+  }
+
+  private unowned let world: World
+  private var step = Step.choose
+  /// The machine whose member is being replaced.
+  private var host: Host
+  /// The connection of the call that was made last.
+  private var connection: Int?
+
+  private static let patience = Duration.seconds(60)
+
+  init(of world: World) {
+    self.world = world
+    host = world.hosts[0]
+    world.queue.plan(.administer, after: .milliseconds(1_000 + world.random.below(3_000)))
+  }
+
+  func act() {
+    switch step {
+    case .choose: choose()
+    case .remove: call(.memberRemove, MemberRemoveRequest(id: host.id.value))
+    case .awaitStop:
+      if host.isVacant { step = .add(isLearner: world.random.chance(Ratio(1, in: 2))) }
+    case .add(let isLearner):
+      call(.memberAdd, MemberAddRequest(peerURLs: peerURLs, isLearner: isLearner))
+    case .join(let isLearner): join(isLearner: isLearner)
+    case .promote: call(.memberPromote, MemberPromoteRequest(id: host.id.value))
+    case .done: return
+    }
+    world.queue.plan(.administer, after: .milliseconds(50 + world.random.below(600)))
+  }
+
+  func received(_ reply: World.Reply, on connection: Int) {
+    guard connection == self.connection else { return }
+    let status: EtcdStatus = if case .end(_, let status) = reply { status } else { .ok }
+    // A refusal may tell that an earlier call, whose answer was lost, has done the work.
+    switch (step, status) {
+    case (.remove, .ok), (.remove, .memberNotFound): step = .awaitStop
+    case (.add(let isLearner), .ok), (.add(let isLearner), .peerURLsExist):
+      step = .join(isLearner: isLearner)
+    case (.promote, .ok), (.promote, .memberNotLearner): step = .choose
+    default: return
+    }
+    self.connection = nil
+  }
+
+  /// Once the faults have ended, the replacement that is under way has to end too.
+  func finish() {
+    let isDone = world.runUntil(world.queue.now + Self.patience) { step == .done }
+    guard world.violations.isEmpty else { return }
+    guard isDone else {
+      return world.violations.append("m\(host.number + 1) is not replaced: stuck at \(step)")
+    }
+    world.runUntil(world.queue.now + world.plan.healingTime) { false }
+  }
+
+  private var peerURLs: [String] { ["http://127.0.0.1:\(2380 + host.number)"] }
+
+  private func choose() {
+    guard !world.isCalm else { return step = .done }
+    host = world.hosts[world.random.below(world.hosts.count)]
+    if world.random.chance(Ratio(1, in: 4)) {
+      return call(.moveLeader, MoveLeaderRequest(targetID: host.id.value))
+    }
+    host.isLeaving = true
+    connection = nil
+    step = .remove
+    // Later the newest member may not vote yet, and a lost disk would be one of two.
+    if world.counters.replacements == 0, world.random.chance(Ratio(1, in: 2)) {
+      host.isVacant = true
+      world.crash(host.number)
+    }
+  }
+
+  /// Starts the successor on an empty disk, once a member that runs expects it.
+  private func join(isLearner: Bool) {
+    let rosters = world.hosts.compactMap { $0.member?.listedRoster }
+    guard let roster = rosters.max(by: { $0.version < $1.version }),
+      let entry = roster.members.first(where: { $0.peerURLs == peerURLs && $0.id != host.id.value })
+    else { return }
+    host.id = NodeID(entry.id)
+    host.disk = SimulatedDisk(random: world.random.fork())
+    (host.mark, host.past) = (nil, PastState())
+    (host.isLeaving, host.isVacant) = (false, false)
+    host.configuration.id = host.id
+    host.configuration.initialMembers = [
+      MemberConfiguration.InitialMember(
+        id: host.id, name: "m\(host.number + 1)", peerURLs: peerURLs)
+    ]
+    host.configuration.roster = roster
+    world.counters.replacements += 1
+    world.start(host.number)
+    step = isLearner ? .promote : .choose
+  }
+
+  private func call(_ method: Method, _ request: some ProtobufMessage) {
+    let asked = world.openConnection(.administrator, to: world.random.below(world.hosts.count))
+    connection = asked
+    world.sendItem(
+      .request(world.nextOrigin(on: asked), method, nil, body: request.encoded), on: asked)
+  }
+}
