@@ -82,7 +82,7 @@ struct BenchPlan: Sendable {
     flags.declare("members", .integer, default: "3", help: "of the store")
     flags.declare("in-a-row", .integer, default: "20", help: "pods started one by one; 0: none")
     flags.declare("at-once", .integer, default: "8", help: "pods started together; 0: none")
-    flags.declare("rounds", .integer, default: "10", help: "how often pods are started together")
+    flags.declare("rounds", .integer, default: "30", help: "how often pods are started together")
     flags.declare("idle", .integer, default: "110", help: "pods that do nothing; 0: none")
     flags.declare("probed", .integer, default: "10", help: "pods probed each second; 0: none")
     flags.declare("window", .duration, default: "30s", help: "how long CPU time is counted")
