@@ -4,7 +4,7 @@
     python3 lab.py --run COMMAND...               runs a command with kubectl and keelson at hand
 
 It needs root. The program is $KEELSON, or .build/debug/keelson. A run fails also if anything is
-left after `keelson down --purge`. A test looks like this:
+left after `keelson down --purge`. Back-offs begin at 1 s here. A test looks like this:
 
     class Greeting(lab.Case):
         def test_reaches_the_log(self):

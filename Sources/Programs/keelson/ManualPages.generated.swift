@@ -157,7 +157,8 @@ containers.
    namespaces), the network and the volumes.
 3. Init containers run one after the other. A sidecar among them need only have started.
 4. The main containers start; then come `postStart`, the startup probe, and the other probes.
-5. At the end come `preStop`, the stop signal, and SIGKILL after the grace period. Sidecars end last, in reverse order,
+5. At the end come `preStop`, the stop signal, and SIGKILL after the grace period. The hook's time counts against
+   that period; one that outlasts it is cut off, and the container gets 2 s more. Sidecars end last, in reverse order,
    and do not keep a pod from succeeding. A deleted pod first leaves its Services, as told below.
 6. Network, volumes and sandbox are removed. Logs stay until the pod is deleted.
 
@@ -171,7 +172,7 @@ containers.
 | `ErrImagePull`, `ImagePullBackOff`, `ErrImageNeverPull`, `InvalidImageName` | no image: `keelson help images` |
 | `CreateContainerConfigError` | a variable's ConfigMap, Secret or key is missing, or a field is not honoured; the message names it |
 | `CreateContainerError` | the pod's supervisor cannot work, as on a full disk |
-| `CrashLoopBackOff` | it ended again soon after a restart, or could not be started, as with a profile that the host lacks |
+| `CrashLoopBackOff` | it ended again soon after a restart, or could not be started, as with a mistyped command; without restarts that is `StartError` |
 
 The first restart comes at once. Then the waits are 10 s (the agent's `--restart-backoff`), 20 s and so on up to 5
 minutes; a run of 10 minutes clears them. Failed pulls wait as long. Each start reads its variables anew and follows
@@ -1371,9 +1372,12 @@ keelson store serve --name m1 --data-dir /srv/m1 \
 Start m2 and m3 likewise, each with its own name, folder and URLs: one member alone waits for a second. Ask them with
 `--endpoints http://127.0.0.1:2379`, since the verbs otherwise go to the cluster of `up`.
 
-It serves gRPC (KV, Watch, Lease, Cluster's member list, Maintenance's status, hashes and alarms) over HTTP/2, plain
+`--config-file` reads etcd's YAML file in place of flags and environment. Flags that tune parts of etcd which this store
+does not have, such as `--snapshot-count`, are taken with a warning; other unknown ones are refused by name.
+
+It serves gRPC (KV, Watch, Lease, Cluster and Maintenance) over HTTP/2, plain
 or with TLS, and `/health`, `/livez`, `/readyz`, `/version` and `/metrics` on the same port. Requests may be
-compressed with gzip; answers are not.
+compressed with gzip; answers are not. See `keelson help members` and `keelson help backups` for how it is kept running.
 
 - **History.** With `--auto-compaction-retention 5m` the leader drops history once it is older: every five
   minutes, or every hour where more is kept. `--auto-compaction-mode revision` keeps so many revisions. Off by
@@ -1385,6 +1389,9 @@ compressed with gzip; answers are not.
   before. It asks a leader, or, without one, reads in its data directory how far it was. After a power loss
   without a leader it waits for one, since it may have had more than its disk tells.
 - **Stop.** On SIGTERM it answers the calls under way, ends watches and exits.
+- **Long reads** run in slices, also sorted and filtered ones, and short reads pass them.
+- **The log** on standard error never holds a member up. Lines that nobody reads in time are dropped, and counted in
+  `keelson_log_lines_dropped_total`.
 - **Addresses.** `0.0.0.0` and `[::]` both listen on IPv4 and IPv6.
 - **Certificates.** Every certificate in a CA file is trusted by itself, also an intermediate one. Keys with a
   pass phrase are refused: write them without one by `openssl pkey -in FILE -out NEW_FILE`. What a certificate
@@ -1392,20 +1399,139 @@ compressed with gzip; answers are not.
 
 ## Limits
 
-- Membership changes, `MoveLeader`, `Snapshot`, `Defragment`, etcd's users and roles, its lock and election
-  services and the JSON gateway are not served: these calls end UNIMPLEMENTED.
-- `--initial-cluster-state existing` restarts a member that has data; it joins none.
-- A member whose data directory is lost or damaged cannot be replaced. The others serve as long as they are a majority.
-  Never give it an older copy of its directory: it may have voted and acknowledged writes since. For full strength
-  again, restore a backup of all members, or start a new cluster and apply your manifests there.
+- etcd's users and roles, its lock and election services, `Downgrade` and the JSON gateway are not served: these calls
+  end UNIMPLEMENTED. `Defragment` answers at once, since there is nothing for it to do.
+- Data directories and backups are not encrypted.
 - A full disk stops a member with a message that says so. Nothing acknowledged is lost.
 - `HashKV`, the restoring of a snapshot and a single `DeleteRange` over very many keys run in one go: other
   requests wait for them.
 - After a restart, or with a new leader, a lease has what the log says was left of it; etcd gives it its whole time
   anew.
-- Of etcd's flags those that `keelson store serve --help` lists are taken; others are refused by name.
 - A damaged last batch of the log cannot be told from a torn write. It was acknowledged only if a quorum has it
   elsewhere.
+
+"""#),
+  ManualPage(topic: "members", title: "Changing the store's members", text: #"""
+# Changing the store's members
+
+Members are added, replaced, moved and removed while the store serves. etcdctl's `member` verbs work as well; ours also
+take a member's peer URL, or its name once it has started, where those need its id. For members of your own, name them
+all in `--endpoints`.
+
+A change is refused where the members that answer would be no majority behind it. Remove what is lost before you add.
+
+## A disk is lost
+
+```sh
+keelson store member replace m3
+```
+
+Then start m3 with the flags that it always had and an empty data directory. It finds out from the others of its
+`--initial-cluster` that it is expected, and gets a new id and all data.
+
+Do the same for a damaged directory. **Never start a member from an older copy of its directory**: it may have voted and
+acknowledged writes since. It stops and says so if the leader has seen it with a longer log; a leader that was elected
+later cannot tell.
+
+## More members, or fewer
+
+```sh
+keelson store member add m4 --peer-urls http://10.0.0.4:2380
+keelson store member remove m1
+keelson store move-leader m2
+```
+
+`add` prints the environment with which the new member starts (`--initial-cluster-state existing`). It gets its vote
+only once it has caught up, so a wrong address never costs the quorum: remove it again, by its id, before you add
+another. A member that is removed hands over its leadership, and exits with 0. Its directory cannot be used again.
+
+With `--learner` a member gets no vote before `keelson store member promote m4`. Until then it answers status calls and
+serializable reads only, so keep it out of your clients' endpoints. `--max-learners` allows more than one.
+
+## A new address
+
+```sh
+keelson store member update m2 --peer-urls http://10.0.0.7:2380
+```
+
+Without this the others go on calling its old address, and it finds no leader. Then start m2 with its new peer URLs,
+also in its own `--initial-cluster`. The others need no new flags: each member keeps its cluster's id and its peers in
+the file `peers` of its data directory. Client URLs follow `--advertise-client-urls` at every start.
+
+## The majority is lost
+
+Stop the survivor, and start it once with `--force-new-cluster` beside its usual flags. It becomes a cluster of one with
+everything that its log holds; writes that only the others had are lost. Revisions skip a billion, and all before are
+compacted, so that every client lists anew. Start it again **without the flag**, which would remove every other member
+at the next start, and add members as above. Make sure that the others stay off: two of them would still be the old
+cluster. Without a survivor: `keelson help backups`.
+
+## Upgrades
+
+Restart one member after another with the new program. Each member publishes the newest format of the log that it knows,
+and changes of members end with "not capable" until all know theirs. Behind the first such change, a rescue or a
+restore, a program without these verbs no longer opens the directories.
+
+## Limits
+
+- A cluster has at most 32 members.
+- One lost member may be removed although it was never upgraded, but not two.
+- `up` always runs the members that it made, at their first addresses.
+
+"""#),
+  ManualPage(topic: "backups", title: "Backups of the store", text: #"""
+# Backups of the store
+
+A backup is one file in etcd's format. etcd restores ours, and we restore those of etcd 3.
+
+```sh
+keelson store snapshot save backup.db
+keelson store snapshot status backup.db -w table
+```
+
+`save` asks the endpoint that is furthest ahead, and needs no leader. The file gets its name only when it is whole,
+checked and durable. It holds every key with its history, every lease and the certificate roles. Secrets are in it as
+they are, so keep it as you keep the data directories. `status` reads all of it: a file that it accepts can be restored.
+
+## Going back
+
+Stop all members, restore **each from the same file**, and start them as before:
+
+```sh
+keelson store snapshot restore backup.db --data-dir /srv/m1 --in-place
+```
+
+The member keeps its name and its peers. What was in the directory moves to a folder `before-restore-...` within it,
+which you may delete. For a new directory, or other members, say who they are, as with etcdutl:
+
+```sh
+keelson store snapshot restore backup.db --data-dir /srv/m1 --name m1 \
+  --initial-advertise-peer-urls http://10.0.0.1:2380 \
+  --initial-cluster m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380,m3=http://10.0.0.3:2380
+```
+
+- **Revisions** go on a billion behind the backup's, and all before are compacted. Clients have seen revisions that the
+  backup lacks: so their watches end and they list anew, and none has to be restarted. `--bump-revision 0` keeps the
+  history, for a store that nobody has used since. To go back to the same file a second time, give a larger number:
+  `--in-place` refuses the same one.
+- **Leases** have their whole time again.
+- **The cluster gets a new id**, which follows from the backup, that number and the members' ids. Members that differ in
+  these refuse each other, and those that were not restored. Where one was added later or has moved, its id no longer
+  follows from flags: restore all in place, or all into new directories.
+
+## From etcd
+
+etcd's data directories cannot be served: restore a backup. It has no certificate roles, and without them every client
+may do everything. So `restore` asks for `--certificate-roles FILE` (`keelson help roles`) or `--certificate-roles
+none`. etcd's users, roles and alarms are left behind. A copy of etcd's `member/snap/db` has no checksum, and needs
+`--skip-hash-check`.
+
+## Limits
+
+- A member sends four backups at a time, and ends one that is not read for 30 seconds, since each holds on to history
+  that a compaction would free.
+- `status` and `restore` need the memory that a member with this data needs.
+- `status` counts the keys that exist; etcdctl 3.4 counts revisions and its own entries too.
 
 """#),
   ManualPage(topic: "roles", title: "Certificate roles", text: #"""
@@ -1820,8 +1946,12 @@ Each pod has one small process, `keelson pod-supervisor`, that is the parent of 
 the logs, records exit codes, and serves `exec` and `attach`. It needs neither the agent nor the store.
 Each begins as a copy of the node's `keelson supervisor-template`, and so shares most of its memory with the others.
 
-New pods begin in turns, one more at once than the node has processors. A turn ends with the pod's first container, when
-the pod has to wait for an image or a Secret, or after 250 ms. While pods keep starting, Events wait for up to 3 s.
+For its first 10 s a supervisor runs runc from a sealed copy in memory, which saves runc from executing itself anew; `ps`
+then shows a number as runc's short name. An updated runc is used at once.
+
+New pods begin in turns, as many at once as the node has processors, and two at least. A turn ends with the pod's first
+container, when the pod has to wait for an image or a Secret, or after 250 ms. While pods keep starting, Events wait for up
+to 3 s.
 
 ## The pod's folder
 
@@ -1834,7 +1964,7 @@ It is `pods/<uid>` in the node's folder, and goes with the pod.
 | `lock`, `supervisor.log` | the supervisor's pid, and its own errors |
 | `logs/<container>/<attempt>.log` | the output; attempts count from 1 |
 | `containers/<container>/` | runc's `config.json` and the root file system |
-| `run/<container>/` | fifos and runc's state: `runc --root run/<container>/runc list` |
+| `run/<container>/` | fifos, and runc's log and state: `runc --root run/<container>/runc list` |
 | `sandbox/`, `volumes/` | the shared namespaces, and the volumes |
 | `streams`, `calls/`, `exits/`, `pause` | the supervisor's socket and working files |
 
@@ -1896,7 +2026,7 @@ upward and impure edges; `Tests/TidyTests` refuse what it cannot see.
 | Base | `Base` bytes, containers, time, seams; `IP` addresses and ranges; `Netlink` the kernel's messages; `CLinux`, `Linux` typed system calls |
 | Protocols | `JSON`, `Protobuf`, `Deflate`, `HTTP` (HTTP/1.1, HTTP/2, HPACK, gRPC), `WebSocket`, `SPDY`, `DNS`; `Crypto` (TLS, X.509) |
 | Runtime | `EventLoop` epoll loop, disk thread, workers, logs, metrics; `Transport` servers and clients |
-| Store | `Raft`, `WAL`, `EtcdAPI`, `KVStore`, `Member`, `StoreCalls` the store's client as a value (pure); `StoreServer` and `StoreClient` their shells; `StoreCommands` the command line |
+| Store | `Raft`, `WAL`, `EtcdAPI`, `Bolt` the file format of backups, `KVStore`, `Member`, `StoreCalls` the store's client as a value (pure); `StoreServer` and `StoreClient` their shells; `StoreCommands` the command line |
 | ControlPlane | `NetworkRecords` the values under `/network/`; `Objects` kinds, schema, quantities, patches; `Registry` intents to transactions; `Reconcilers`; `Informers` local copies of key ranges; `Component` queues, elections, the fence; `API` an API server as a value (all pure); `ReconcilerRuntime` and `APIServer` their shells |
 | DataPlane | `Node` the cores of agent and pod supervisor, `Images` names, manifests and pulls, `PodStreams` exec, attach and port-forward, `ServiceTable` the proxy's table and plans, `ClusterNames` the name server (all pure); `NodeAgent`, `ImageStore`, `ServiceProxy`, `ClusterDNS` and `NetworkSource` their shells |
 | Simulation | `Simulator` |
@@ -2035,6 +2165,8 @@ hundred kills, 2,000 seeds and optimized tests.
   suite runs on IPVS under Debian's kernel, which `second_kernel.py` emulates. `names/name_rig.py` asks the name server
   with dig, glibc, musl and Python, and `cluster/three_nodes.py` lives through a user's first hour.
 - etcdctl, and folders that released versions wrote (`Fixtures/released/`).
+- etcd, which restores our backups as we do its: `python3 Fixtures/store/operations.py`, which also replaces, moves and
+  rescues members under writes. `Fixtures/store/upgrade.py OLD_KEELSON` upgrades them one by one from an older program.
 
 ## Simulating
 
@@ -2047,7 +2179,8 @@ KEELSON_PLANTED_BUGS=1 swift build -c release --scratch-path .build-planted --pr
 
 A history of the store is three real members under seeded faults of disk, network and clock, used through the product's
 own client. Checkers hold it to
-linearizability, whole watches, leases and equal states.
+linearizability, whole watches, leases and equal states. In `--scenario members` one member after another loses its disk
+or is removed meanwhile, and its successor joins as a voter or a learner.
 
 A history of the control plane is the real reconcilers, component and agents on such members. Processes are killed behind
 any write, stopped past their lease and resumed, watches fall behind, nodes die, and a seeded user edits, scales and
@@ -2125,6 +2258,23 @@ one run, with work of the lowest priority beside it. The CPU time in brackets is
 
 An autoscaler whose ten pods double their usage just after it has looked has twenty after 15.1 s, which is one period.
 
+## Containers
+
+As root, with `keelson` built as above, `swift run -c release podbench` starts pods whose image is present, and waits by
+watch until they are Ready. In the same run it starts a bundle with `runc create` and `runc start` alone. Medians, in
+milliseconds since the pod was created; for eight at once, of 30 rounds, since ten scatter by 15 ms:
+
+| | bound | sandbox | network | bundle | Ready | runc alone | above runc |
+|---|---|---|---|---|---|---|---|
+| 20 in a row | 6.9 | 12 | 16 | 28 | 74.5 | 45.4 | 29.1 |
+| 8 at once | 18.7 | 124 | 130 | 137 | 198.0 | 170.7 | 27.3 |
+
+The sandbox includes the wait for a turn, of which a node has one for each processor.
+
+With `--window 20s`: 110 idle pods cost their agent and supervisors 0.3 % of one core, and 111 file watches. A pod's
+supervisor has a proportional set size of 397 KiB, beside 401 KiB for conmon with a pause process. An exec probe costs
+4.1 ms of CPU with its command, and 34.8 ms by `runc exec`.
+
 ## Services and names
 
 As root, `swift run -c release netbench` writes records straight into one member without TLS, and measures the proxy on
@@ -2168,7 +2318,7 @@ is killed under 10,000 pods is ready again after 0.8 s, and after 1.7 s where an
 ## Memory and idle time
 
 Resident with shared pages (and private), release build, after `keelson up --demo`: a member 18 MiB (3 MiB), an agent
-17 MiB (2 MiB), a pod's supervisor 12 MiB (1.3 MiB), the supervisor of `up` 11 MiB (1.3 MiB). With no change all processes
+17 MiB (2 MiB), the supervisor of `up` 11 MiB (1.3 MiB). With no change all processes
 together use about 1 % of one core. A million keys with 256-byte values take about 420 MiB in the store's memory.
 
 """#),
