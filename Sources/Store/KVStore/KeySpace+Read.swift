@@ -101,7 +101,8 @@ extension KeySpace {
     if revision > self.revision { throw .futureRevision }
     if revision > 0 && revision < compacted { throw .compacted }
     let through = revision > 0 ? revision : self.revision
-    // Of the compacted history etcd takes what is still current, or all where no key is left.
+    // Of the records up to the compaction, etcd hashes only those that are still their key's
+    // current value. If no key exists any more, it hashes all that the compaction has kept.
     let all = KeyRange(key: Bytes([0]), rangeEnd: Bytes([0]))
     let current = count(all, at: through, current: self.revision) > 0 ? through : compacted
     var checksum = CRC32C()

@@ -1,7 +1,7 @@
 import Base
 import JSON
 
-/// What `snapshot status` tells of a backup, in the formats of etcdutl.
+/// Prints a backup's hash, revision, key count and size for `snapshot status`, as etcdutl does.
 public struct BackupSummary: Sendable {
   private let hash: UInt32
   private let numbers: (revision: Int64, keys: Int64, bytes: Int64)

@@ -45,7 +45,7 @@ extension BoltReader {
 }
 
 extension KeySpace {
-  /// Who wrote a revision, and when.
+  /// Records which client wrote a revision, and at what time.
   private struct Writer {
     var revision: Int64 = 0
     var wall = WallTime(milliseconds: 0)

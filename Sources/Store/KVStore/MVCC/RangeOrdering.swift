@@ -10,7 +10,7 @@ struct RangeOrdering {
   private let request: RangeRequest
   /// The first of the heap is the one that comes last in the answer.
   private var heap = Heap<Item>()
-  /// What has left the heap; the answer's first record is the last one here.
+  /// Holds the records that were taken out of the heap, in the reverse of the answer's order.
   private var reversed: [LogRecord] = []
   /// How many records were added.
   private(set) var count = 0

@@ -2,7 +2,7 @@ public import Base
 public import EtcdAPI
 public import Protobuf
 
-/// Who is to be a member of the cluster, and where each is reached.
+/// A roster lists the members that the cluster should have, with their peer URLs.
 ///
 /// This is the desired state, and the leader makes the actual one, Raft's configuration, follow it.
 /// It is encoded as a protobuf message: the version (field 1), members (2) and removed ones (3).

@@ -4,7 +4,7 @@ public import KVStore
 import Protobuf
 import Raft
 
-/// What one member knows of who the members are.
+/// Holds one member's view of the cluster's membership, and the changes that are under way.
 ///
 ///     client --> leader's verdict --> roster (replicated) --> leader --> Raft's configuration
 ///                                        \--> every member's peers, which it keeps on its disk
@@ -13,7 +13,7 @@ struct Membership {
   var configuration: ClusterConfiguration
   /// The newest roster that this member has applied or heard of, with the names that it knows.
   var known: Roster
-  /// What the shell was told last.
+  /// These peers were last handed to the server, by the effect `peers` or at the start.
   var peers = Peers()
   /// Something was applied or heard from which other peers, or another configuration, may follow.
   var isChanged = true
@@ -72,8 +72,8 @@ struct PeerLiveness {
   }
 }
 
-/// What a member publishes of itself: etcd's `Member` message with one more field, which the first
-/// release skips.
+/// Each member publishes this record about itself. It is etcd's `Member` message with one more
+/// field, which the first release skips.
 struct MemberRecord: Equatable {
   var member = Member()
   /// The newest format of the log that the member knows.
