@@ -33,23 +33,21 @@ import Testing
           ? 0 : max(store.space.compactRevision, store.space.revision - 2),
         keysOnly: random.below(4) == 0)
       let expected = try store.range(request)
-      var buffer = ByteBuffer()
-      var reading = try store.space.beginRange(
-        request, identity: nil, header: Store.header, into: &buffer)
+      var reading = try store.space.beginRange(request, identity: nil, header: Store.header)
       while !reading.isFinished {
-        store.space.continueRange(
-          &reading, keysMax: 1 + random.below(9), bytesMax: 1 + random.below(200), into: &buffer)
+        store.space.continueRange(&reading, keysMax: 1 + random.below(9))
         try store.put(Bytes("k\(random.below(70))"), "new")
         try store.delete(Bytes("k\(random.below(70))"))
         if random.below(4) == 0 { try store.compact(store.space.revision) }
         store.finishCompaction()
       }
+      var (answer, buffer) = (reading.answer, ByteBuffer())
+      while !answer.isWritten { answer.write(bytesMax: 1 + random.below(200), into: &buffer) }
+      #expect(buffer.count == answer.byteCount)
       #expect(try RangeResponse(decoding: buffer.take()) == expected)
     }
     let request = RangeRequest(key: "k", rangeEnd: "l")
-    var buffer = ByteBuffer()
-    let reading = try store.space.beginRange(
-      request, identity: nil, header: Store.header, into: &buffer)
+    let reading = try store.space.beginRange(request, identity: nil, header: Store.header)
     try store.put("k1")
     try store.compact(store.space.revision)
     let isHeld = !store.space.isCompacting

@@ -9,8 +9,13 @@ import WAL
 @testable import Member
 
 @Suite struct `Ranges longer than a turn` {
-  private func filled(keys: Int = 3000) throws -> (cluster: TestCluster, id: NodeID) {
-    let cluster = try TestCluster(1) { $0.limits.readBytesPerTurn = 16 << 10 }
+  private func filled(
+    keys: Int = 3000, _ change: (inout MemberLimits) -> Void = { _ in }
+  ) throws -> (cluster: TestCluster, id: NodeID) {
+    let cluster = try TestCluster(1) { configuration in
+      configuration.limits.readBytesPerTurn = 16 << 10
+      change(&configuration.limits)
+    }
     let id = try cluster.awaitLeader()
     for start in stride(from: 0, to: keys, by: 100) {
       let items = (start..<start + 100).map { number in
@@ -64,6 +69,29 @@ import WAL
       let messages = try #require(cluster.answers[origin]).decoded(RangeResponse.self)
       #expect(messages.map(\.count) == [3000])
     }
+  }
+
+  @Test func `are written no faster than their client takes them`() throws {
+    let (cluster, id) = try filled()
+    let origin = cluster.send(id, .range, everything())
+    while cluster.answers[origin] == nil { cluster.step(id, .resume) }
+    cluster.step(id, clients: [.congested(origin)])
+    cluster.settle()
+    let sent = try #require(cluster.answers[origin]?.messages.first).count
+    #expect(sent < 8 << 10 && cluster.answers[origin]?.end == nil)
+    cluster.step(id, clients: [.writable(origin)])
+    cluster.settle()
+    #expect(try cluster.answers[origin]?.decoded(RangeResponse.self).first?.kvs.count == 3000)
+  }
+
+  @Test func `count towards too many requests while they wait`() throws {
+    let (cluster, id) = try filled { $0.requestsPendingMax = 120 }
+    var origins: [RequestOrigin] = []
+    for _ in 0..<200 { origins.append(cluster.send(id, .range, everything())) }
+    cluster.settle()
+    let ends = origins.map { cluster.answers[$0]?.end }
+    #expect(Set(ends) == [.ok, .tooManyRequests])
+    #expect(ends.prefix(120).allSatisfy { $0 == .ok })
   }
 
   @Test func `that are sorted or filtered take turns too`() throws {

@@ -172,6 +172,10 @@ final class TestCluster {
       case .answer(let origin, let range):
         answers[origin, default: Answers()].messages.append(buffer[range])
         answers[origin]?.end = .ok
+      case .longAnswer(let origin, _): answers[origin] = Answers(messages: [Bytes()])
+      case .part(let origin, let range):
+        let parts = (answers[origin]?.messages ?? []) + [buffer[range]]
+        answers[origin]?.messages = [Bytes(joining: parts)]
       case .end(let origin, let status):
         answers[origin, default: Answers()].end = status
       }

@@ -338,6 +338,20 @@ final class HTTP2ServerHalf {
     http2.sendMessage(stream: stream, message)
   }
 
+  func beginMessage(byteCount: UInt32, on stream: UInt32) {
+    sendCallHeaders(on: stream)
+    // The prefix of a gRPC message: not compressed, and its length.
+    var prefix = ByteBuffer()
+    prefix.write(UInt8(0))
+    prefix.write(bigEndian: byteCount)
+    sendMessagePart(prefix.take(), on: stream)
+  }
+
+  func sendMessagePart(_ part: Bytes, on stream: UInt32) {
+    guard case .call = streams[stream] else { return }
+    http2.sendData(stream: stream, part, endStream: false)
+  }
+
   func sendStatus(_ status: GRPCStatus, on stream: UInt32) {
     guard ended(stream) else { return }
     http2.sendStatus(stream: stream, status)

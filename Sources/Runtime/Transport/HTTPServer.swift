@@ -304,6 +304,16 @@ public final class HTTPServer {
     connections[stream.connection]?.sendMessage(message, on: stream.stream)
   }
 
+  /// Announces a message whose bytes follow by `sendMessagePart`, with nothing else between them.
+  public func beginMessage(byteCount: UInt32, on stream: HTTPStreamID) {
+    connections[stream.connection]?.beginMessage(byteCount: byteCount, on: stream.stream)
+  }
+
+  /// Sends the next bytes of the message that `beginMessage` announced.
+  public func sendMessagePart(_ part: Bytes, on stream: HTTPStreamID) {
+    connections[stream.connection]?.sendMessagePart(part, on: stream.stream)
+  }
+
   /// A stream's headers ahead of its first message: a client learns that the stream stands.
   public func sendCallHeaders(on stream: HTTPStreamID) {
     connections[stream.connection]?.sendCallHeaders(on: stream.stream)

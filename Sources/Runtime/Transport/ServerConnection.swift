@@ -233,6 +233,14 @@ final class ServerConnection: Channel {
     withHTTP2 { $0.sendMessage(message, on: stream) }
   }
 
+  func beginMessage(byteCount: UInt32, on stream: UInt32) {
+    withHTTP2 { $0.beginMessage(byteCount: byteCount, on: stream) }
+  }
+
+  func sendMessagePart(_ part: Bytes, on stream: UInt32) {
+    withHTTP2 { $0.sendMessagePart(part, on: stream) }
+  }
+
   func sendCallHeaders(on stream: UInt32) {
     withHTTP2 { $0.sendCallHeaders(on: stream) }
   }

@@ -28,6 +28,8 @@ struct ClientConnection {
   /// Nothing passes before; then all that waited does.
   var clearFrom = Instant(nanoseconds: 0)
   var nextStream: UInt32 = 1
+  /// The long answers that have not ended, by their streams. Looked up only.
+  var longAnswers: [UInt32: (byteCount: Int, parts: [Bytes])] = [:]
 }
 
 extension World {
@@ -100,14 +102,27 @@ extension World {
         planReply(origin, .message(stream: origin.stream, bytes[range], isLast: false))
       case .answer(let origin, let range):
         planReply(origin, .message(stream: origin.stream, bytes[range], isLast: true))
-      case .end(let origin, let status):
-        planReply(origin, .end(stream: origin.stream, status))
+      case .longAnswer(let origin, let count):
+        connections[origin.number].longAnswers[origin.stream] = (count, [])
+      case .part(let origin, let range):
+        connections[origin.number].longAnswers[origin.stream]?.parts.append(bytes[range])
+      case .end(let origin, let status): planEnd(origin, status)
       }
     }
   }
 
+  private func planEnd(_ origin: RequestOrigin, _ status: EtcdStatus) {
+    guard let long = connections[origin.number].longAnswers.removeValue(forKey: origin.stream)
+    else { return planReply(origin, .end(stream: origin.stream, status)) }
+    let answer = Bytes(joining: long.parts)
+    if answer.count != long.byteCount {
+      violations.append("an answer of \(long.byteCount) bytes comes with \(answer.count)")
+    }
+    planReply(origin, .message(stream: origin.stream, answer, isLast: true))
+  }
+
   private func planReply(_ origin: RequestOrigin, _ reply: Reply) {
-    let connection = Int(origin.connection) - 1
+    let connection = origin.number
     guard connections.indices.contains(connection) else {
       violations.append("a reply for a connection that never was: \(origin)")
       return
@@ -147,4 +162,9 @@ extension World {
     connections[connection].isOpen = false
     if case .client(let number) = connections[connection].owner { clients[number].lost(connection) }
   }
+}
+
+extension RequestOrigin {
+  /// The place of its connection in `World.connections`.
+  fileprivate var number: Int { Int(connection) - 1 }
 }

@@ -100,6 +100,7 @@ struct FaultPlan {
     configuration.limits.snapshotChunkBytes = scale * 1 << 10
     configuration.limits.checkpointWriteBytes = scale * 4 << 10
     configuration.limits.appliedBytesPerTurn = scale * 2 << 10
+    configuration.limits.readBytesPerTurn = scale * 4 << 10
     configuration.keySpace.segmentBytes = scale * 4 << 10
   }
 }

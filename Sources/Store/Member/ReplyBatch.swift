@@ -8,6 +8,9 @@ public struct ReplyBatch: Sendable {
     case message(RequestOrigin, bytes: Range<Int>)
     /// A unary call's only message: the stream ends with status OK behind it.
     case answer(RequestOrigin, bytes: Range<Int>)
+    /// A unary call's only message has so many bytes. They follow in parts, and then its `end`.
+    case longAnswer(RequestOrigin, byteCount: Int)
+    case part(RequestOrigin, bytes: Range<Int>)
     /// The stream ends with this status.
     case end(RequestOrigin, EtcdStatus)
   }

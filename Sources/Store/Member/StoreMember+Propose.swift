@@ -110,7 +110,8 @@ extension StoreMember {
 
   /// Whether a further request is one too many.
   var isFull: Bool {
-    pending.count + reads.count + catchUp.count >= configuration.limits.requestsPendingMax
+    pending.count + reads.count + ranges.count + catchUp.count
+      >= configuration.limits.requestsPendingMax
       || gathered.bytes >= configuration.limits.gatheredBytesMax
   }
 

@@ -3,14 +3,17 @@ import EtcdAPI
 import KVStore
 
 /// Ranges too long for one turn: they are read on, turn by turn, at the revision at which they
-/// began.
+/// began. An answer too long for one turn is written part by part, as fast as its client takes it.
 struct OpenRanges {
   struct Open {
     let read: WaitingRead
     let request: RangeRequest
     var reading: RangeReading
-    /// The response so far.
-    var buffer: ByteBuffer
+  }
+
+  struct Sending {
+    let origin: RequestOrigin
+    var answer: RangeAnswer
   }
 
   /// Ranges of one size, which wait only for each other.
@@ -19,25 +22,31 @@ struct OpenRanges {
     /// Wait for one of the open ones to end.
     var waiting = Deque<(read: WaitingRead, request: RangeRequest)>()
 
-    var isEmpty: Bool { open.isEmpty && waiting.isEmpty }
+    var count: Int { open.count + waiting.count }
   }
 
-  /// Responses of one lane that grow at once: each may become as large as the data.
+  /// So many ranges of one lane are read at once. Each holds compactions back.
   static let openMax = 4
   /// A range that looks at no more keys takes the first lane, and any other the second.
   static let shortKeysMax = 2048
   /// Keys that one step looks at, and that one turn does.
   static let keysPerStep = 256
-  static let bytesPerStep = 256 << 10
   static let keysPerTurn = 8192
   /// A range that ends within so many steps is not kept open: a page of a list has 500 keys.
   static let stepsAtOnce = 4
+  static let partsPerTurn = 4
 
   var lanes = [Lane(), Lane()]
   /// The keys that ranges have looked at in this part of the turn.
   var keysRead = 0
 
-  var isEmpty: Bool { lanes[0].isEmpty && lanes[1].isEmpty }
+  /// The long answers whose clients take more, in the order of their turns.
+  var sending = Deque<Sending>()
+  /// The long answers whose clients have not taken the last parts. Looked up only.
+  var congested: [RequestOrigin: RangeAnswer] = [:]
+
+  var count: Int { lanes[0].count + lanes[1].count + sending.count + congested.count }
+  var hasWork: Bool { count > congested.count }
 }
 
 extension StoreMember {
@@ -63,51 +72,35 @@ extension StoreMember {
   }
 
   private mutating func beginRange(_ read: WaitingRead, _ request: RangeRequest, in lane: Int) {
-    let start = reply.buffer.count
     var reading: RangeReading
     do throws(KVError) {
-      reading = try keySpace.beginRange(
-        request, identity: read.identity, header: header, into: &reply.buffer)
+      reading = try keySpace.beginRange(request, identity: read.identity, header: header)
     } catch {
       reply.items.append(.end(read.origin, error.status))
       return
     }
-    // Most ranges end here, in the buffer that leaves with this turn.
-    var steps = 0
-    while !reading.isFinished, steps < OpenRanges.stepsAtOnce,
-      reply.buffer.count - start < configuration.limits.readBytesPerTurn / 4
-    {
-      keySpace.continueRange(
-        &reading, keysMax: OpenRanges.keysPerStep, bytesMax: OpenRanges.bytesPerStep,
-        into: &reply.buffer)
-      steps += 1
+    for _ in 0..<OpenRanges.stepsAtOnce where !reading.isFinished {
+      keySpace.continueRange(&reading, keysMax: OpenRanges.keysPerStep)
     }
     ranges.keysRead += reading.keysSeen
-    if reading.isFinished {
-      reply.items.append(.answer(read.origin, bytes: start..<reply.buffer.count))
-      return
-    }
-    var buffer = ByteBuffer()
-    buffer.write(reply.buffer.bytes.dropFirst(start))
-    reply.buffer.truncate(to: start)
-    ranges.lanes[lane].open.append(
-      OpenRanges.Open(read: read, request: request, reading: reading, buffer: buffer))
+    guard !reading.isFinished else { return send(reading.answer, to: read.origin) }
+    ranges.lanes[lane].open.append(OpenRanges.Open(read: read, request: request, reading: reading))
   }
 
-  /// Reads on in the open ranges. Lanes with work share what this turn has room for.
+  /// Reads on in the open ranges, and sends on. Lanes with work share what this turn has room for.
   mutating func continueRanges() {
-    let busy = ranges.lanes.indices.filter { !ranges.lanes[$0].isEmpty }
+    let busy = ranges.lanes.indices.filter { ranges.lanes[$0].count > 0 }
     for lane in busy {
       continueRanges(
         in: lane, keysMax: OpenRanges.keysPerTurn / busy.count,
         bytesMax: configuration.limits.readBytesPerTurn / busy.count)
     }
+    sendParts()
   }
 
   private mutating func continueRanges(in lane: Int, keysMax: Int, bytesMax: Int) {
     ranges.keysRead = 0
     let start = reply.buffer.count
-    var bytes = 0
     repeat {
       if ranges.lanes[lane].open.count < OpenRanges.openMax,
         let next = ranges.lanes[lane].waiting.popFirst()
@@ -116,26 +109,71 @@ extension StoreMember {
         continue
       }
       guard var open = ranges.lanes[lane].open.popFirst() else { return }
-      let before = open.buffer.count
-      keySpace.continueRange(
-        &open.reading, keysMax: OpenRanges.keysPerStep, bytesMax: OpenRanges.bytesPerStep,
-        into: &open.buffer)
+      keySpace.continueRange(&open.reading, keysMax: OpenRanges.keysPerStep)
       ranges.keysRead += OpenRanges.keysPerStep
-      bytes += open.buffer.count - before
       if open.reading.isFinished {
-        // A reply of its own: a large response is not copied behind others.
-        var whole = ReplyBatch()
-        whole.items.append(.answer(open.read.origin, bytes: 0..<open.buffer.count))
-        whole.buffer = open.buffer
-        effects.append(.reply(whole))
+        send(open.reading.answer, to: open.read.origin)
       } else {
         ranges.lanes[lane].open.append(open)
       }
-    } while ranges.keysRead < keysMax && bytes + reply.buffer.count - start < bytesMax
+    } while ranges.keysRead < keysMax && reply.buffer.count - start < bytesMax
   }
+
+  // MARK: - Sending
+
+  private mutating func send(_ answer: RangeAnswer, to origin: RequestOrigin) {
+    var answer = answer
+    guard answer.byteCount <= configuration.limits.readBytesPerTurn / 4 else {
+      var beginning = ReplyBatch()
+      beginning.items = [.longAnswer(origin, byteCount: answer.byteCount)]
+      effects.append(.reply(beginning))
+      return ranges.sending.append(OpenRanges.Sending(origin: origin, answer: answer))
+    }
+    let start = reply.buffer.count
+    answer.write(into: &reply.buffer)
+    reply.items.append(.answer(origin, bytes: start..<reply.buffer.count))
+  }
+
+  /// Sends one part of each of the next few long answers. Each part has a small buffer of its own,
+  /// which the allocator uses again, where a large one would be new pages every time.
+  private mutating func sendParts() {
+    let partBytes = configuration.limits.readBytesPerTurn / OpenRanges.partsPerTurn / 2
+    for _ in 0..<min(OpenRanges.partsPerTurn, ranges.sending.count) {
+      guard var next = ranges.sending.popFirst() else { return }
+      var part = ReplyBatch()
+      next.answer.write(bytesMax: partBytes, into: &part.buffer)
+      part.items = [.part(next.origin, bytes: 0..<part.buffer.count)]
+      if next.answer.isWritten {
+        part.items.append(.end(next.origin, .ok))
+      } else {
+        ranges.sending.append(next)
+      }
+      effects.append(.reply(part))
+    }
+  }
+
+  mutating func setAnswerCongested(_ origin: RequestOrigin, _ isCongested: Bool) {
+    if isCongested {
+      ranges.congested[origin] = takeAnswer(for: origin)
+    } else if let answer = takeAnswer(for: origin) {
+      ranges.sending.append(OpenRanges.Sending(origin: origin, answer: answer))
+    }
+  }
+
+  private mutating func takeAnswer(for origin: RequestOrigin) -> RangeAnswer? {
+    var found = ranges.congested.removeValue(forKey: origin)
+    for _ in 0..<ranges.sending.count {
+      guard let next = ranges.sending.popFirst() else { break }
+      if next.origin == origin { found = next.answer } else { ranges.sending.append(next) }
+    }
+    return found
+  }
+
+  // MARK: - Interruptions
 
   /// The client is gone.
   mutating func abandonRange(of origin: RequestOrigin) {
+    _ = takeAnswer(for: origin)
     for lane in ranges.lanes.indices {
       for _ in 0..<ranges.lanes[lane].waiting.count {
         guard let next = ranges.lanes[lane].waiting.popFirst() else { break }

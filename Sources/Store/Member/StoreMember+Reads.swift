@@ -25,7 +25,7 @@ extension StoreMember {
         answer(read)
       }
     }
-    if !ranges.isEmpty { continueRanges() }
+    if ranges.hasWork { continueRanges() }
   }
 
   private mutating func answer(_ read: WaitingRead) {

@@ -14,14 +14,16 @@ extension StoreMember {
       streams.keepAlives[origin] = nil
       catchUp.watches.removeAll { $0.origin == origin }
       closeWatches(origin)
-      if !ranges.isEmpty { abandonRange(of: origin) }
+      if ranges.count > 0 { abandonRange(of: origin) }
       backups.removeAll { $0.origin == origin }
     case .congested(let origin):
       setCongested(origin, true)
       setBackupCongested(origin, true)
+      setAnswerCongested(origin, true)
     case .writable(let origin):
       setCongested(origin, false)
       setBackupCongested(origin, false)
+      setAnswerCongested(origin, false)
     }
   }
 

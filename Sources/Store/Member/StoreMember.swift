@@ -114,7 +114,7 @@ public struct StoreMember: ~Copyable, Core {
   public var hasBacklog: Bool {
     !isStopped
       && (applied.index < raft.commitIndex || reads.isReady(applied: applied.index)
-        || !ranges.isEmpty || isWatchBacklogged || isCompactionDue || hasBackupToSend)
+        || ranges.hasWork || isWatchBacklogged || isCompactionDue || hasBackupToSend)
   }
 
   /// A compaction waits while a peer fetches the segments that it would rewrite.

@@ -80,4 +80,10 @@ extension EtcdStatus {
     code: 13, text: "grpc: a unary call has exactly one request message")
   static let noMessage = EtcdStatus(
     code: 13, text: "grpc: the call ended without a request message")
+
+  /// Returns what grpc-go says in place of a message above etcd's limit.
+  static func tooLong(byteCount: Int) -> EtcdStatus {
+    EtcdStatus(
+      code: 8, text: "grpc: trying to send message larger than max (\(byteCount) vs. \(Int32.max))")
+  }
 }

@@ -223,17 +223,32 @@ final class ClientPort: HTTPServerDelegate {
       switch item {
       case .message(let origin, let range): deliver(message: bytes[range], to: origin)
       case .answer(let origin, let range): deliver(answer: bytes[range], to: origin)
+      case .longAnswer(let origin, let count): announce(byteCount: count, to: origin)
+      case .part(let origin, let range):
+        send(to: origin) { server, stream in server.sendMessagePart(bytes[range], on: stream) }
       case .end(let origin, let status): deliver(end: status, to: origin)
       }
     }
   }
 
   private func deliver(message: Bytes, to origin: RequestOrigin) {
-    guard let method = calls.method(of: origin), let server else { return }
-    if method == .snapshot { checksums.sent(message, to: origin) }
+    if calls.method(of: origin) == .snapshot { checksums.sent(message, to: origin) }
+    send(to: origin) { server, stream in server.sendMessage(message, on: stream) }
+  }
+
+  private func announce(byteCount: Int, to origin: RequestOrigin) {
+    send(to: origin) { server, stream in
+      guard byteCount <= Int32.max else { return refuse(stream, .tooLong(byteCount: byteCount)) }
+      server.beginMessage(byteCount: UInt32(byteCount), on: stream)
+    }
+  }
+
+  /// Writes to a call that stays open, and tells the core once its client falls behind.
+  private func send(to origin: RequestOrigin, _ write: (HTTPServer, HTTPStreamID) -> Void) {
+    guard calls.method(of: origin) != nil, let server else { return }
     let stream = HTTPStreamID(connection: origin.connection, stream: origin.stream)
     let wasCongested = server.isCongested(stream)
-    server.sendMessage(message, on: stream)
+    write(server, stream)
     if !wasCongested, server.isCongested(stream) { owner?.take(.congested(origin)) }
   }
 

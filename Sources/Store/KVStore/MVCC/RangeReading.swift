@@ -1,8 +1,8 @@
-public import Base
+import Base
 public import EtcdAPI
 import Protobuf
 
-/// A range that is answered over several turns, all at the revision at which it began.
+/// A range that is read over several turns, all at the revision at which it began.
 ///
 /// While it is open no compaction removes what it has yet to read: end it by reading to its end or
 /// by `abandonRange`.
@@ -19,19 +19,12 @@ public struct RangeReading {
   /// The keys that were looked at are not all of the range.
   fileprivate var isCut = false
   fileprivate var ordering: RangeOrdering?
-  /// Whether the response is whole.
+  /// The response, which is whole once the reading is finished.
+  public fileprivate(set) var answer: RangeAnswer
   public fileprivate(set) var isFinished = false
 
   /// Sorting a key takes about as long as reading so many.
   fileprivate static let sortingCost = 4
-
-  fileprivate func write(_ record: LogRecord, into buffer: inout ByteBuffer) {
-    if request.keysOnly {
-      record.writeWithoutValue(into: &buffer, field: 2)
-    } else {
-      record.write(into: &buffer, field: 2)
-    }
-  }
 }
 
 extension KeySpace {
@@ -41,65 +34,51 @@ extension KeySpace {
     return min(request.readLimit, count(range, at: revision, current: revision))
   }
 
-  /// Writes the beginning of a RangeResponse, or the whole of it for a single key or a count. The
-  /// request was checked by `RequestCheck.range`.
+  /// Begins to read the keys of a range, which was checked by `RequestCheck.range`. A single key
+  /// and a count need no steps: `range` answers those.
   public mutating func beginRange(
-    _ request: RangeRequest, identity: ClientIdentity?, header: ResponseHeader,
-    into buffer: inout ByteBuffer
+    _ request: RangeRequest, identity: ClientIdentity?, header: ResponseHeader
   ) throws(KVError) -> RangeReading {
+    precondition(!request.rangeEnd.isEmpty && !request.countOnly, "there are keys to read")
     if let permissions = try permissions(identity) { try check(request, permissions) }
     let readRevision = try readRevision(request, current: revision)
     let range = KeyRange(key: request.key, rangeEnd: request.rangeEnd).detached
-    var reading = RangeReading(
+    var (head, answer) = (AnswerWriter(header), RangeAnswer(isKeysOnly: request.keysOnly))
+    head.writeHeader(revision)
+    answer.head = head.buffer.take()
+    pins.append(readRevision)
+    return RangeReading(
       request: request, range: range, revision: readRevision, next: range.start,
-      ordering: request.isSorted ? RangeOrdering(request) : nil)
-    let isWhole = range.isSingle || request.countOnly
-    let current = revision
-    answer(header, into: &buffer) { writer in
-      if isWhole {
-        answerRange(request, at: readRevision, current: current, &writer, .whole)
-      } else {
-        writer.writeHeader(current)
-      }
-    }
-    reading.isFinished = isWhole
-    if !isWhole { pins.append(readRevision) }
-    return reading
+      ordering: request.isSorted ? RangeOrdering(request) : nil, answer: answer)
   }
 
-  /// Writes the next part of the response, over at most `keysMax` keys and no more once it has
-  /// `bytesMax` bytes, and its end once the range is read. The parts follow each other in `buffer`.
-  public mutating func continueRange(
-    _ reading: inout RangeReading, keysMax: Int, bytesMax: Int = 1 << 20,
-    into buffer: inout ByteBuffer
-  ) {
+  /// Reads on over at most `keysMax` keys.
+  public mutating func continueRange(_ reading: inout RangeReading, keysMax: Int) {
     precondition(!reading.isFinished && keysMax > 0, "an open range is read in steps")
-    let end = buffer.count + bytesMax
     let keys = reading.ordering == nil ? keysMax : max(1, keysMax / RangeReading.sortingCost)
     if let next = reading.next {
-      scan(&reading, from: next, keys: keys, into: &buffer, until: end)
+      scan(&reading, from: next, keys: keys)
       if reading.next != nil { return }
     }
     var left = 2 * keys
     while reading.ordering?.isEmpty == false {
-      guard left > 0, buffer.count < end else { return }
+      guard left > 0 else { return }
       left -= 1
-      if let record = reading.ordering?.next() { reading.write(record, into: &buffer) }
+      if let record = reading.ordering?.next() { reading.answer.add(record) }
     }
     let count =
       reading.isCut
       ? count(reading.range, at: reading.revision, current: revision) : reading.keysSeen
-    if reading.accepted > reading.request.answerLimit { buffer.write(varint: 1, field: 3) }
-    if count > 0 { buffer.write(varint: UInt64(count), field: 4) }
+    var tail = ByteBuffer()
+    if reading.accepted > reading.request.answerLimit { tail.write(varint: 1, field: 3) }
+    if count > 0 { tail.write(varint: UInt64(count), field: 4) }
+    reading.answer.tail = tail.take()
     abandonRange(reading)
     reading.isFinished = true
   }
 
-  /// Looks at the next keys, and writes or sorts those that pass the filters.
-  private func scan(
-    _ reading: inout RangeReading, from next: Bytes, keys: Int, into buffer: inout ByteBuffer,
-    until end: Int
-  ) {
+  /// Looks at the next keys, and takes or sorts those that pass the filters.
+  private func scan(_ reading: inout RangeReading, from next: Bytes, keys: Int) {
     let isNewest = reading.revision == revision
     let (answerLimit, readLimit) = (reading.request.answerLimit, reading.request.readLimit)
     var values: [UInt64] = []
@@ -118,12 +97,7 @@ extension KeySpace {
         (reading.isCut, reading.next) = (true, nil)
         return
       }
-      guard isPlain else { continue }
-      reading.write(record, into: &buffer)
-      if buffer.count >= end {
-        reading.next = record.key.successor
-        return
-      }
+      if isPlain { reading.answer.add(record) }
     }
     reading.next = hasMore ? tree.key(at: cursor) : nil
   }
