@@ -31,6 +31,18 @@ import Testing
     }
   }
 
+  /// etcd 3.4 looks at all puts first; 3.6 goes through the operations once (`checkTxn`).
+  @Test func `of two errors in a transaction the first one counts`() {
+    let read = RequestOp(request: .range(RangeRequest(key: "a", revision: 2)))
+    let write = RequestOp(request: .put(PutRequest(key: "a", lease: 9)))
+    #expect(throws: KVError.compacted) {
+      try store.transaction(TxnRequest(success: [read, write]))
+    }
+    #expect(throws: KVError.leaseNotFound) {
+      try store.transaction(TxnRequest(success: [write, read]))
+    }
+  }
+
   @Test func `a sort target without an order cuts first, and with one sorts first`() throws {
     var request = RangeRequest(key: "a", rangeEnd: "z", limit: 1, sortTarget: .mod)
     #expect(try store.range(request).kvs.map(\.key) == ["b"])

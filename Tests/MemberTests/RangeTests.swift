@@ -114,8 +114,34 @@ import WAL
     var page = everything(limit: 500)
     page.rangeEnd = "k10600"
     let origin = cluster.send(id, .range, page)
-    while cluster.answers[origin] == nil { cluster.settle(rounds: 1) }
-    #expect(long.allSatisfy { cluster.answers[$0] == nil })
+    while cluster.answers[origin]?.end == nil { cluster.settle(rounds: 1) }
+    #expect(long.allSatisfy { cluster.answers[$0]?.end == nil })
+  }
+
+  @Test func `are deleted in turns, and nobody sees a part of that`() throws {
+    let (cluster, id) = try filled { $0.deletedKeysPerTurn = 100 }
+    let revision = try cluster.figures(id).revision
+    let deletion = cluster.send(id, .deleteRange, DeleteRangeRequest(key: "k", rangeEnd: "l"))
+    while try cluster.figures(id).keys == 3000 { cluster.settle(rounds: 1) }
+    try #require(cluster.figures(id).keys > 2500)
+    let create = WatchCreateRequest(key: "k", rangeEnd: "l")
+    let watch = cluster.send(id, .watch, WatchRequest(requestUnion: .create(create)))
+    let read = cluster.send(id, .range, RangeRequest(key: "k", rangeEnd: "l", serializable: true))
+    cluster.settle()
+    #expect(try cluster.answers[deletion]?.decoded(DeleteRangeResponse.self).first?.deleted == 3000)
+    let found = try #require(cluster.answers[read]?.decoded(RangeResponse.self).first)
+    #expect(found.count == 0 && found.header?.revision == revision + 1)
+    #expect(
+      try cluster.answers[watch]?.decoded(WatchResponse.self).map(\.events.count) == [0, 3000])
+  }
+
+  @Test func `are hashed in turns, as they were at the start`() throws {
+    let (cluster, id) = try filled(keys: 20_000)
+    let expected: HashKVResponse = try cluster.call(id, .hashKV, HashKVRequest())
+    let origin = cluster.send(id, .hashKV, HashKVRequest())
+    #expect(cluster.answers[origin] == nil)
+    _ = try cluster.put(id, "k29999", "changed")
+    #expect(try cluster.answers[origin]?.decoded() == [expected])
   }
 
   @Test func `end where their client is gone`() throws {

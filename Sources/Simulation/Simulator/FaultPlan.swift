@@ -101,6 +101,7 @@ struct FaultPlan {
     configuration.limits.checkpointWriteBytes = scale * 4 << 10
     configuration.limits.appliedBytesPerTurn = scale * 2 << 10
     configuration.limits.readBytesPerTurn = scale * 4 << 10
+    configuration.limits.deletedKeysPerTurn = scale * 2
     configuration.keySpace.segmentBytes = scale * 4 << 10
   }
 }

@@ -40,6 +40,9 @@ public struct KeySpace: ~Copyable {
   /// Nil until the members are changed for the first time.
   public internal(set) var roster: Roster?
   var compaction: CompactionProgress?
+  /// A long deletion that is not finished, and the commands of its batch from its own on.
+  var deletion: Deletion?
+  private var unapplied: ArraySlice<Command> = []
   /// Revisions at which ranges are being read over several turns.
   var pins: [Int64] = []
   var hub = WatchHub()
@@ -87,22 +90,40 @@ extension KeySpace {
   /// Applies every command in order, deterministically, and answers those that came from `local`.
   ///
   /// The batch's time first ends the leases that are due. `header` gives everything but the
-  /// revision.
+  /// revision. A DeleteRange of more than `deletedKeysMax` keys interrupts the batch: see
+  /// `isApplying`.
   public mutating func apply(
     _ batch: CommandBatch, answering local: NodeID, header: ResponseHeader,
-    into outcomes: inout AppliedOutcomes
+    deletedKeysMax: Int = .max, into outcomes: inout AppliedOutcomes
   ) {
+    precondition(!isApplying, "batches are applied one after the other")
     clusterMilliseconds = max(clusterMilliseconds, batch.clusterMilliseconds)
     wall = batch.wallTime
     expireLeases()
+    unapplied = batch.commands[...]
+    continueApplying(
+      answering: local, header: header, deletedKeysMax: deletedKeysMax, into: &outcomes)
+  }
+
+  /// Whether the state stands in the middle of a revision. Until `continueApplying` has ended that,
+  /// nothing may be read, told to watchers, compacted or checkpointed.
+  public var isApplying: Bool { deletion != nil }
+
+  /// Goes on with the batch that was interrupted.
+  public mutating func continueApplying(
+    answering local: NodeID, header: ResponseHeader, deletedKeysMax: Int,
+    into outcomes: inout AppliedOutcomes
+  ) {
     var writer = AnswerWriter(header)
     swap(&writer.buffer, &outcomes.buffer)
-    for command in batch.commands {
+    defer { swap(&writer.buffer, &outcomes.buffer) }
+    while let command = unapplied.first {
       writer.isWanted = command.origin == local
       let start = writer.buffer.count
       let result: AppliedOutcomes.Result
       do throws(KVError) {
-        try apply(command, into: &writer)
+        try apply(command, deletedKeysMax: deletedKeysMax, into: &writer)
+        if isApplying { return }
         result = .answer(start..<writer.buffer.count)
       } catch {
         writer.buffer.truncate(to: start)
@@ -111,16 +132,18 @@ extension KeySpace {
       if writer.isWanted {
         outcomes.items.append(AppliedOutcomes.Item(request: command.request, result: result))
       }
+      unapplied.removeFirst()
     }
-    swap(&writer.buffer, &outcomes.buffer)
+    // An empty slice would still hold the batch.
+    unapplied = []
   }
 
   private mutating func apply(
-    _ command: Command, into writer: inout AnswerWriter
+    _ command: Command, deletedKeysMax: Int, into writer: inout AnswerWriter
   ) throws(KVError) {
     switch command.kind {
     case .put: try applyPut(command, &writer)
-    case .deleteRange: try applyDeleteRange(command, &writer)
+    case .deleteRange: try applyDeleteRange(command, keysMax: deletedKeysMax, &writer)
     case .transaction: try applyTransaction(command, &writer)
     case .compact: try applyCompact(command, &writer)
     case .leaseGrant: try applyLeaseGrant(command, &writer)
@@ -153,15 +176,22 @@ extension KeySpace {
   }
 
   private mutating func applyDeleteRange(
-    _ command: Command, _ writer: inout AnswerWriter
+    _ command: Command, keysMax: Int, _ writer: inout AnswerWriter
   ) throws(KVError) {
+    var open = if let begun = deletion.take() { begun } else { try beginDeletion(command) }
+    if advance(&open, keysMax: keysMax, &writer, .whole) {
+      commit(open.write)
+    } else {
+      deletion = open
+    }
+  }
+
+  private func beginDeletion(_ command: Command) throws(KVError) -> Deletion {
     let request: DeleteRangeRequest = try RequestCheck.decode(command.body)
     if let permissions = try permissions(command.identity) { try check(request, permissions) }
     try refuseWhenCorrupt()
     try RequestCheck.check(request)
-    var write = beginWrite(command)
-    deleteRange(request, &write, &writer, .whole)
-    commit(write)
+    return Deletion(request, in: beginWrite(command))
   }
 
   private mutating func applyTransaction(

@@ -105,6 +105,8 @@ public struct MemberLimits: Hashable, Sendable {
   public var batchBytesMax = 1 << 20
   /// Payload bytes applied in one turn, but at least one entry: about 2 ms.
   public var appliedBytesPerTurn = 256 << 10
+  /// Keys that a DeleteRange deletes in one turn: about 2 ms.
+  public var deletedKeysPerTurn = 4096
   /// Log bytes behind the last checkpoint that start the next one. Their entries are in memory, and
   /// a restart replays them.
   public var checkpointLogBytes: UInt64 = 4 << 20

@@ -7,13 +7,15 @@ import Raft
 extension StoreMember {
   /// Applies committed entries in order, as many as one turn has room for.
   mutating func applyCommitted() {
+    // The turn that ends a long deletion is for the reads that have waited.
+    guard !keySpace.isApplying else { return apply(batch: nil) }
     var bytes = 0
     while applied.index < raft.commitIndex, bytes < configuration.limits.appliedBytesPerTurn {
       // A few at a time: most turns have one.
       let last = min(raft.commitIndex.value, applied.index.value + 16)
       for entry in raft.entries(from: applied.index.next, through: LogIndex(last)) {
         apply(entry)
-        guard !isStopped else { return }
+        guard !isStopped, !keySpace.isApplying else { return }
         bytes += entry.payload.count
         if bytes >= configuration.limits.appliedBytesPerTurn { return }
       }
@@ -39,7 +41,7 @@ extension StoreMember {
       membership.isChanged = true
     case .command:
       do throws(KVFormatError) {
-        apply(try CommandBatch(decoding: entry.payload))
+        apply(batch: try CommandBatch(decoding: entry.payload))
       } catch {
         stop(.undecodable(entry.index))
       }
@@ -56,19 +58,30 @@ extension StoreMember {
       revision: keySpace.revision, raftTerm: raft.term.value)
   }
 
-  private mutating func apply(_ batch: CommandBatch) {
-    appliedAt = now.instant
-    counters.proposalsCommitted += UInt64(batch.commands.count)
-    counters.proposalsApplied += UInt64(batch.commands.count)
+  /// Applies a batch or, for nil, goes on with the one that a long deletion has interrupted.
+  private mutating func apply(batch: CommandBatch?) {
     var outcomes = AppliedOutcomes()
+    let (id, keysMax) = (configuration.id, configuration.limits.deletedKeysPerTurn)
     // Answers are written where the reply's other messages are: no copy.
     swap(&outcomes.buffer, &reply.buffer)
-    keySpace.apply(batch, answering: configuration.id, header: header, into: &outcomes)
-    swap(&outcomes.buffer, &reply.buffer)
-    if batch.commands.contains(where: { $0.kind == .memberChange || $0.kind == .memberAttributes })
-    {
-      membership.isChanged = true
+    if let batch {
+      appliedAt = now.instant
+      counters.proposalsCommitted += UInt64(batch.commands.count)
+      counters.proposalsApplied += UInt64(batch.commands.count)
+      keySpace.apply(batch, answering: id, header: header, deletedKeysMax: keysMax, into: &outcomes)
+    } else {
+      keySpace.continueApplying(
+        answering: id, header: header, deletedKeysMax: keysMax, into: &outcomes)
     }
+    swap(&outcomes.buffer, &reply.buffer)
+    let mayChangeMembers = batch?.commands.contains {
+      $0.kind == .memberChange || $0.kind == .memberAttributes
+    }
+    if mayChangeMembers ?? true { membership.isChanged = true }
+    answer(outcomes)
+  }
+
+  private mutating func answer(_ outcomes: AppliedOutcomes) {
     for item in outcomes.items {
       guard let write = pending.remove(item.request) else { continue }
       // A write of this process is committed behind all that earlier ones had.

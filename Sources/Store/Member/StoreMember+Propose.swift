@@ -110,7 +110,7 @@ extension StoreMember {
 
   /// Whether a further request is one too many.
   var isFull: Bool {
-    pending.count + reads.count + ranges.count + catchUp.count
+    pending.count + reads.count + ranges.count + hashes.count + catchUp.count
       >= configuration.limits.requestsPendingMax
       || gathered.bytes >= configuration.limits.gatheredBytesMax
   }

@@ -52,10 +52,11 @@ extension StoreMember {
         try keySpace.certificateRolesGet(
           identity: read.identity, header: header, into: &reply.buffer)
       case .hashKV(let request):
-        try keySpace.hashKV(
-          request, identity: read.identity, header: header, into: &reply.buffer)
+        let reading = try keySpace.beginHashKV(request, identity: read.identity)
+        return hashes.append(OpenHash(origin: read.origin, reading: reading))
       case .hash:
-        try keySpace.hashWhole(identity: read.identity, header: header, into: &reply.buffer)
+        let reading = try keySpace.beginHash(identity: read.identity)
+        return hashes.append(OpenHash(origin: read.origin, reading: reading))
       case .status:
         statusResponse(header).encode(into: &reply.buffer)
       case .defragment:

@@ -15,6 +15,7 @@ extension StoreMember {
       catchUp.watches.removeAll { $0.origin == origin }
       closeWatches(origin)
       if ranges.count > 0 { abandonRange(of: origin) }
+      abandonHash(of: origin)
       backups.removeAll { $0.origin == origin }
     case .congested(let origin):
       setCongested(origin, true)

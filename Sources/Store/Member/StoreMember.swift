@@ -41,6 +41,7 @@ public struct StoreMember: ~Copyable, Core {
   var reads = ReadQueue()
   var ranges = OpenRanges()
   var backups: [OpenBackup] = []
+  var hashes = Deque<OpenHash>()
   /// Set while this member leads and may propose.
   var clock: ClusterClock?
   var streams = ClientStreams()
@@ -113,8 +114,9 @@ public struct StoreMember: ~Copyable, Core {
   /// Work was put off so that a turn stays short: step `.resume` after what else is due.
   public var hasBacklog: Bool {
     !isStopped
-      && (applied.index < raft.commitIndex || reads.isReady(applied: applied.index)
-        || ranges.hasWork || isWatchBacklogged || isCompactionDue || hasBackupToSend)
+      && (applied.index < raft.commitIndex || keySpace.isApplying
+        || reads.isReady(applied: applied.index) || ranges.hasWork || !hashes.isEmpty
+        || isWatchBacklogged || isCompactionDue || hasBackupToSend)
   }
 
   /// A compaction waits while a peer fetches the segments that it would rewrite.
@@ -157,26 +159,33 @@ public struct StoreMember: ~Copyable, Core {
     // Behind it: what came in the same turn as the time's end is answered by what it did.
     if isExpiryDue { expireRequests() }
     isExpiryDue = false
-    advanceCatchUp()
+    if !keySpace.isApplying { advanceCatchUp() }
     markApplied()
     advanceMembership()
     dispatchWrites()
     beginReads()
-    answerReads()
-    continueBackups()
     flushLog()
-    advanceCheckpoint()
-    if isCompactionDue {
-      keySpace.compactSlice(bytesMax: configuration.limits.compactionBytesPerTurn)
-      if !keySpace.hasCompactionBegun { compactionEnded() }
-    }
-    pumpWatches()
+    // In the middle of a long deletion only Raft goes on, so that a leader keeps its office.
+    if !keySpace.isApplying { serveState() }
     if !reply.isEmpty {
       effects.append(.reply(reply))
       reply = ReplyBatch()
     }
     raftFrames.endTurn()
     if membership.isDismissed { stop(.removed) }
+  }
+
+  /// Does one turn's share of all that looks at the key space.
+  private mutating func serveState() {
+    answerReads()
+    continueHashes()
+    continueBackups()
+    advanceCheckpoint()
+    if isCompactionDue {
+      keySpace.compactSlice(bytesMax: configuration.limits.compactionBytesPerTurn)
+      if !keySpace.hasCompactionBegun { compactionEnded() }
+    }
+    pumpWatches()
   }
 
   // MARK: - Raft

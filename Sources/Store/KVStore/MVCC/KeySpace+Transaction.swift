@@ -67,7 +67,9 @@ extension KeySpace {
         writer.end(body)
       case .deleteRange(let request):
         let body = writer.begin(field: 3)
-        deleteRange(request, &write, &writer, .nested)
+        var deletion = Deletion(request, in: write)
+        _ = advance(&deletion, keysMax: .max, &writer, .nested)
+        write = deletion.write
         writer.end(body)
       case .txn:
         let body = writer.begin(field: 4)

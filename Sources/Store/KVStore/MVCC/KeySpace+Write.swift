@@ -67,46 +67,4 @@ extension KeySpace {
     writer.writeHeader(write.main, form)
     if request.prevKv, let old { writer.write(old, field: 2) }
   }
-
-  mutating func deleteRange(
-    _ request: DeleteRangeRequest, _ write: inout WriteContext, _ writer: inout AnswerWriter,
-    _ form: AnswerWriter.HeaderForm
-  ) {
-    let values = liveValues(KeyRange(key: request.key, rangeEnd: request.rangeEnd))
-    var deleted: [LogRecord] = []
-    for value in values {
-      guard let record = log.record(value) else {
-        preconditionFailure("the index names a record that the log lacks")
-      }
-      delete(record, &write)
-      if request.prevKv && writer.isWanted { deleted.append(record) }
-    }
-    writer.writeHeader(visibleRevision(write), form)
-    writer.write(Int64(values.count), field: 2)
-    for record in deleted { writer.write(record, field: 3) }
-  }
-
-  /// Deletes the key whose newest record this is.
-  mutating func delete(_ record: LogRecord, _ write: inout WriteContext) {
-    let key = record.key
-    let ordinal = log.nextOrdinal
-    _ = tree.set(key, to: ordinal | KeyTree.uncounted)
-    lessor.detach(key, from: record.knownFields.lease)
-    let change = LogChange(
-      main: write.main, sub: write.sub, key: key, previous: record.ordinal, put: nil)
-    _ = log.append(change, wall: wall, user: write.user)
-    write.sub += 1
-  }
-
-  /// Index values of the keys in a range that exist now.
-  func liveValues(_ range: KeyRange) -> [UInt64] {
-    if range.isSingle {
-      guard let value = tree.find(range.start), value & KeyTree.uncounted == 0 else { return [] }
-      return [value]
-    }
-    var values: [UInt64] = []
-    var cursor = tree.cursor(from: range.start, to: range.end)
-    _ = tree.read(&cursor, limit: .max, countedOnly: true, into: &values)
-    return values
-  }
 }

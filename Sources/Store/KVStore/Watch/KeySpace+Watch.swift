@@ -98,7 +98,8 @@ extension KeySpace {
     }
     if hub.count == 0 {
       hub.position = revision
-      hub.nextOrdinal = log.nextOrdinal
+      // The records of an unfinished deletion belong to the next revision.
+      hub.nextOrdinal = log.nextOrdinal - UInt64(deletion?.write.sub ?? 0)
     }
     let slot = hub.add(
       Watcher(

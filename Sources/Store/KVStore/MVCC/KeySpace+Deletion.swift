@@ -1,0 +1,68 @@
+import Base
+import EtcdAPI
+
+/// The deletion of a range of keys, which may take several steps. All go in one revision.
+struct Deletion {
+  let request: DeleteRangeRequest
+  var write: WriteContext
+  /// The first key that was not looked at; nil once there is none.
+  fileprivate var next: Bytes?
+  fileprivate var count = 0
+  /// The deleted values, where the client waits for them.
+  fileprivate var previous: [LogRecord] = []
+
+  init(_ request: DeleteRangeRequest, in write: WriteContext) {
+    (self.request, self.write, next) = (request, write, request.key)
+  }
+}
+
+extension KeySpace {
+  /// Deletes at most `keysMax` further keys. Once none is left, it writes the response and returns
+  /// true.
+  mutating func advance(
+    _ deletion: inout Deletion, keysMax: Int, _ writer: inout AnswerWriter,
+    _ form: AnswerWriter.HeaderForm
+  ) -> Bool {
+    for value in nextValues(of: &deletion, keysMax: keysMax) {
+      guard let record = log.record(value) else {
+        preconditionFailure("the index names a record that the log lacks")
+      }
+      delete(record, &deletion.write)
+      deletion.count += 1
+      if deletion.request.prevKv && writer.isWanted { deletion.previous.append(record) }
+    }
+    guard deletion.next == nil else { return false }
+    writer.writeHeader(visibleRevision(deletion.write), form)
+    writer.write(Int64(deletion.count), field: 2)
+    for record in deletion.previous { writer.write(record, field: 3) }
+    return true
+  }
+
+  /// Returns the index values of the next keys that exist, and moves on behind them.
+  private func nextValues(of deletion: inout Deletion, keysMax: Int) -> [UInt64] {
+    guard let start = deletion.next.take() else { return [] }
+    let range = KeyRange(key: start, rangeEnd: deletion.request.rangeEnd)
+    if range.isSingle {
+      guard let value = tree.find(start), value & KeyTree.uncounted == 0 else { return [] }
+      return [value]
+    }
+    var values: [UInt64] = []
+    var cursor = tree.cursor(from: start, to: range.end)
+    if tree.read(&cursor, limit: keysMax, countedOnly: true, into: &values) {
+      deletion.next = tree.key(at: cursor)
+    }
+    return values
+  }
+
+  /// Deletes the key whose newest record this is.
+  mutating func delete(_ record: LogRecord, _ write: inout WriteContext) {
+    let key = record.key
+    let ordinal = log.nextOrdinal
+    _ = tree.set(key, to: ordinal | KeyTree.uncounted)
+    lessor.detach(key, from: record.knownFields.lease)
+    let change = LogChange(
+      main: write.main, sub: write.sub, key: key, previous: record.ordinal, put: nil)
+    _ = log.append(change, wall: wall, user: write.user)
+    write.sub += 1
+  }
+}

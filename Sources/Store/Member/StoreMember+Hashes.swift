@@ -1,0 +1,26 @@
+import Base
+import EtcdAPI
+import KVStore
+
+/// A hash that a client waits for. Hashes are computed one after the other, a slice in each turn.
+struct OpenHash {
+  let origin: RequestOrigin
+  var reading: HashReading
+}
+
+extension StoreMember {
+  mutating func continueHashes() {
+    guard var hash = hashes.popFirst() else { return }
+    hash.reading.advance(bytesMax: configuration.limits.readBytesPerTurn)
+    guard hash.reading.isFinished else { return hashes.prepend(hash) }
+    let start = reply.buffer.count
+    hash.reading.write(header: header, into: &reply.buffer)
+    reply.items.append(.answer(hash.origin, bytes: start..<reply.buffer.count))
+  }
+
+  mutating func abandonHash(of origin: RequestOrigin) {
+    for _ in 0..<hashes.count {
+      if let hash = hashes.popFirst(), hash.origin != origin { hashes.append(hash) }
+    }
+  }
+}
