@@ -105,7 +105,8 @@ private struct ModelRun {
     case 19: cancelWatch()
     case 20: congest()
     case 21: if step % 5 == 0 { try restart() }
-    default: store.space.compactSlice(bytesMax: 1)
+    default:
+      store.space.compactSlice(bytesMax: 1 << random.below(12), leavesHoles: random.below(4) > 0)
     }
     if random.below(3) > 0 { try pump() }
     #expect(store.space.revision == model.revision)

@@ -102,6 +102,7 @@ struct FaultPlan {
     configuration.limits.appliedBytesPerTurn = scale * 2 << 10
     configuration.limits.readBytesPerTurn = scale * 4 << 10
     configuration.limits.deletedKeysPerTurn = scale * 2
+    configuration.limits.compactionBytesPerTurn = scale * 2 << 10
     configuration.keySpace.segmentBytes = scale * 4 << 10
   }
 }

@@ -37,8 +37,9 @@ public struct Command: Hashable, Sendable {
     /// Body: a `MemberChange`.
     case memberChange = 12
 
-    /// The newest format of the log that this program knows.
-    public static let newestFormat: UInt64 = 2
+    /// The newest format of the log that this program knows. Format 2 brought the roster, and
+    /// format 3 holes in segments.
+    public static let newestFormat: UInt64 = 3
 
     /// The format that brought this kind. A member stops at a kind that it does not know, so none
     /// may be proposed before every member has published that it knows its format.

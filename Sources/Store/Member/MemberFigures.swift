@@ -22,6 +22,8 @@ public struct MemberFigures: Sendable {
 
   public var revision: Int64
   public var compactRevision: Int64
+  /// A compaction has not yet given back all that it can.
+  public var isCompacting: Bool
   public var keys: Int
   /// Bytes of the revision log in memory, and of those that compaction could not drop.
   public var sizeBytes: UInt64

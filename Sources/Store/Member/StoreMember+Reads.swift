@@ -60,8 +60,8 @@ extension StoreMember {
       case .status:
         statusResponse(header).encode(into: &reply.buffer)
       case .defragment:
-        // A compaction gives room back by itself, so scripts written for etcd find nothing to do.
-        try keySpace.authorize(.administrator, read.identity)
+        try keySpace.beginDefragmentation(identity: read.identity)
+        return defragmenting.append(read.origin)
       }
       reply.items.append(.answer(read.origin, bytes: start..<reply.buffer.count))
     } catch {

@@ -41,6 +41,8 @@ public struct StoreMember: ~Copyable, Core {
   var reads = ReadQueue()
   var ranges = OpenRanges()
   var backups: [OpenBackup] = []
+  /// These clients wait for the end of a defragmentation.
+  var defragmenting: [RequestOrigin] = []
   var hashes = Deque<OpenHash>()
   /// Set while this member leads and may propose.
   var clock: ClusterClock?
@@ -119,9 +121,6 @@ public struct StoreMember: ~Copyable, Core {
         || isWatchBacklogged || isCompactionDue || hasBackupToSend)
   }
 
-  /// A compaction waits while a peer fetches the segments that it would rewrite.
-  private var isCompactionDue: Bool { keySpace.isCompacting && checkpoint.servingTicks == 0 }
-
   /// Says how far this member is, before any answer that shows it. Until it has caught up, the last
   /// process' mark stays: it tells more.
   private mutating func markApplied() {
@@ -180,11 +179,8 @@ public struct StoreMember: ~Copyable, Core {
     answerReads()
     continueHashes()
     continueBackups()
+    continueCompaction()
     advanceCheckpoint()
-    if isCompactionDue {
-      keySpace.compactSlice(bytesMax: configuration.limits.compactionBytesPerTurn)
-      if !keySpace.hasCompactionBegun { compactionEnded() }
-    }
     pumpWatches()
   }
 

@@ -23,6 +23,10 @@ public struct Checkpoint: Hashable, Sendable {
 ///
 /// Version 2 has the roster behind the tail segment. It is written only where there is one, so a
 /// cluster whose members were never changed stays readable for the first release.
+///
+/// Version 3 is written only where a segment has holes. Behind the tail segment it has a byte that
+/// says whether the roster follows, and then for each sealed segment a list of its holes, each as
+/// its distance in bytes from the one before.
 struct Manifest {
   static let magic: UInt32 = 0x4E41_4D4B  // "KMAN"
 
@@ -38,6 +42,8 @@ struct Manifest {
   var attributes: [KeySpace.MemberAttributes] = []
   var roster: Roster?
   var segments: [SegmentID] = []
+  /// For each of the segments, this lists where its holes start.
+  var holes: [[UInt32]] = []
   var tail = Bytes()
 
   struct LeaseRecord {
@@ -51,7 +57,8 @@ struct Manifest {
   func encode() -> Bytes {
     var buffer = ByteBuffer(capacity: tail.count + 1024)
     buffer.write(littleEndian: Manifest.magic)
-    buffer.write(roster == nil ? 1 as UInt8 : 2)
+    let hasHoles = holes.contains { !$0.isEmpty }
+    buffer.write(hasHoles ? 3 : roster == nil ? 1 as UInt8 : 2)
     buffer.write(varint: UInt64(revision))
     buffer.write(varint: UInt64(compacted + 1))
     buffer.write(varint: clusterMilliseconds)
@@ -82,7 +89,9 @@ struct Manifest {
       buffer.write(littleEndian: segment.checksum)
     }
     buffer.write(prefixed: tail)
+    if hasHoles { buffer.write(roster == nil ? 0 as UInt8 : 1) }
     if let roster { buffer.write(prefixed: roster.encoded) }
+    if hasHoles { writeHoles(into: &buffer) }
     let body = buffer.take()
     var whole = ByteBuffer(capacity: body.count + 4)
     whole.write(body)
@@ -90,12 +99,23 @@ struct Manifest {
     return whole.take()
   }
 
+  private func writeHoles(into buffer: inout ByteBuffer) {
+    for offsets in holes {
+      buffer.write(varint: UInt64(offsets.count))
+      var last: UInt32 = 0
+      for offset in offsets {
+        buffer.write(varint: UInt64(offset - last))
+        last = offset
+      }
+    }
+  }
+
   init(decoding bytes: Bytes) throws(KVFormatError) {
     guard bytes.count >= 9 else { throw .truncated(offset: bytes.count) }
     var reader = FormatReader(bytes[0..<bytes.count - 4])
     guard try reader.readInteger(UInt32.self) == Manifest.magic else { throw .wrongMagic }
     let version = try reader.readUInt8()
-    guard (1...2).contains(version) else { throw .unknownVersion(version) }
+    guard (1...3).contains(version) else { throw .unknownVersion(version) }
     var trailer = FormatReader(bytes[bytes.count - 4..<bytes.count])
     let expected = try trailer.readInteger(UInt32.self)
     let actual = CRC32C.checksum(bytes[0..<bytes.count - 4])
@@ -124,8 +144,22 @@ struct Manifest {
           checksum: try reader.readInteger(UInt32.self)))
     }
     tail = try reader.readPrefixed()
-    if version == 2 { try readRoster(&reader) }
+    let hasRoster = version == 3 ? try reader.readUInt8() != 0 : version == 2
+    if hasRoster { try readRoster(&reader) }
+    for _ in segments { holes.append(version == 3 ? try Manifest.readHoles(&reader) : []) }
     guard reader.isAtEnd else { throw .trailingBytes(count: reader.remaining) }
+  }
+
+  private static func readHoles(_ reader: inout FormatReader) throws(KVFormatError) -> [UInt32] {
+    var offsets: [UInt32] = []
+    for _ in 0..<(try reader.readCount(itemBytesMin: 1)) {
+      let (distance, last) = (try reader.readVarint(), offsets.last ?? 0)
+      guard distance <= UInt32.max - last else {
+        throw .outOfRange(distance, offset: reader.offset)
+      }
+      offsets.append(last + UInt32(distance))
+    }
+    return offsets
   }
 
   private mutating func readRoster(_ reader: inout FormatReader) throws(KVFormatError) {
@@ -190,6 +224,7 @@ extension KeySpace {
     manifest.attributes = memberAttributes
     manifest.roster = roster
     manifest.segments = log.identities
+    manifest.holes = log.segments.dropLast().map(\.holes)
     let tail = log.segments[log.tail].memory
     manifest.tail = tail.bytes(0..<tail.count)
     return Checkpoint(segments: log.identities, manifest: manifest.encode())

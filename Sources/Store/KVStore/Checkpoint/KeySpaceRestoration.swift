@@ -11,6 +11,7 @@ public struct KeySpaceRestoration: ~Copyable {
   private var added = 0
   private var lastOrdinal: UInt64 = 0
   private var lastRevision: Int64 = 0
+  private var hasLeasedRecords = false
 
   public init(
     manifest bytes: Bytes, configuration: KeySpaceConfiguration = KeySpaceConfiguration()
@@ -50,16 +51,25 @@ public struct KeySpaceRestoration: ~Copyable {
     added < manifest.segments.count ? manifest.segments[added] : nil
   }
 
-  /// Adds the segment that `next` names.
+  /// Adds a copy of the segment that `next` names.
   public mutating func add(_ bytes: Bytes) throws(KVFormatError) {
+    try add(bytes.isEmpty ? nil : SegmentMemory(copying: bytes))
+  }
+
+  /// Adds the segment that `next` names, which stays in its file and takes no memory.
+  public mutating func add(mapped file: any MappedFile) throws(KVFormatError) {
+    try add(SegmentMemory(file))
+  }
+
+  private mutating func add(_ memory: SegmentMemory?) throws(KVFormatError) {
     guard let id = next else { preconditionFailure("all segments were added") }
-    guard UInt64(bytes.count) == id.length, CRC32C.checksum(bytes) == id.checksum else {
-      throw .wrongSegment(id)
-    }
-    let segment = try read(bytes, capacity: bytes.count, isSealed: true)
-    guard !segment.isEmpty, segment.firstRevision == id.firstRevision else {
-      throw .wrongSegment(id)
-    }
+    guard let memory, UInt64(memory.count) == id.length else { throw .wrongSegment(id) }
+    var checksum = CRC32C()
+    memory.update(&checksum, with: 0..<memory.count)
+    guard checksum.value == id.checksum else { throw .wrongSegment(id) }
+    let segment = try read(memory, holes: manifest.holes[added], isSealed: true)
+    let first = LogRecord(memory: memory, offset: LogSegment.prefaceBytes)
+    guard !segment.isEmpty, first.main == id.firstRevision else { throw .wrongSegment(id) }
     space.log.adopt(segment, id)
     try index(segment)
     added += 1
@@ -68,18 +78,19 @@ public struct KeySpaceRestoration: ~Copyable {
   /// The state, once every segment was added.
   public consuming func finish() throws(KVFormatError) -> KeySpace {
     precondition(next == nil, "a segment is missing")
-    let capacity = max(space.configuration.segmentBytes, manifest.tail.count)
-    let tail = try read(manifest.tail, capacity: capacity, isSealed: false)
+    let memory = SegmentMemory(capacity: max(space.configuration.segmentBytes, manifest.tail.count))
+    memory.append(manifest.tail)
+    let tail = try read(memory, holes: [], isSealed: false)
     guard lastOrdinal < manifest.nextOrdinal else {
       throw .outOfRange(lastOrdinal, offset: 0)
     }
     space.log.adopt(tail: tail, nextOrdinal: manifest.nextOrdinal)
     try index(tail)
-    if let record = space.attachLeases() { throw .inconsistentRecord(offset: record.offset) }
-    // What the compaction had not yet removed is found by looking again.
-    if manifest.compacted > 0 {
-      space.compaction = CompactionProgress(target: manifest.compacted)
+    if hasLeasedRecords, let record = space.attachLeases() {
+      throw .inconsistentRecord(offset: record.offset)
     }
+    // What the compaction had not yet removed is found by looking again.
+    if manifest.compacted > 0 { space.beginCompaction() }
     space.hub.position = manifest.revision
     space.hub.nextOrdinal = manifest.nextOrdinal
     return space
@@ -87,35 +98,41 @@ public struct KeySpaceRestoration: ~Copyable {
 
   /// Checks the shape of every record before anything is made of it.
   private mutating func read(
-    _ bytes: Bytes, capacity: Int, isSealed: Bool
+    _ memory: SegmentMemory, holes: [UInt32], isSealed: Bool
   ) throws(KVFormatError) -> LogSegment {
-    var preface = FormatReader(bytes)
+    var preface = FormatReader(memory.bytes(0..<min(memory.count, LogSegment.prefaceBytes)))
     guard try preface.readInteger(UInt32.self) == LogSegment.magic else { throw .wrongMagic }
     let version = try preface.readUInt8()
     guard version == LogSegment.version else { throw .unknownVersion(version) }
-    guard bytes.count >= LogSegment.prefaceBytes, bytes.count <= Int(UInt32.max) else {
-      throw .truncated(offset: bytes.count)
+    guard memory.count >= LogSegment.prefaceBytes, memory.count <= Int(UInt32.max) else {
+      throw .truncated(offset: memory.count)
     }
-    var segment = LogSegment(capacity: capacity, copying: bytes, isSealed: isSealed)
+    var segment = LogSegment(memory, isSealed: isSealed)
+    var holes = holes[...]
     var offset = LogSegment.prefaceBytes
-    while offset < bytes.count {
-      let record = LogRecord(memory: segment.memory, offset: offset)
-      guard LogRecord.isWhole(bytes, at: offset), isPlausible(record) else {
+    while offset < memory.count {
+      let record = LogRecord(memory: memory, offset: offset)
+      guard record.isWhole, let fields = record.fields, isPlausible(record, fields) else {
         throw .inconsistentRecord(offset: offset)
       }
-      lastOrdinal = record.ordinal
-      lastRevision = record.main
-      segment.noteAppended(at: offset, superseded: 0)
+      (lastOrdinal, lastRevision) = (record.ordinal, record.main)
+      if fields.lease != 0 { hasLeasedRecords = true }
+      if holes.first == UInt32(offset) {
+        holes.removeFirst()
+        segment.noteHole(at: offset)
+      } else {
+        segment.noteAppended(at: offset, superseded: 0)
+      }
       offset = record.range.upperBound
     }
+    if let stray = holes.first { throw .inconsistentRecord(offset: Int(stray)) }
     return segment
   }
 
-  private func isPlausible(_ record: LogRecord) -> Bool {
+  private func isPlausible(_ record: LogRecord, _ fields: LogRecord.Fields) -> Bool {
     guard record.ordinal > lastOrdinal, record.ordinal < manifest.nextOrdinal,
       record.previous < record.ordinal, record.main >= lastRevision, record.main > 1,
-      record.main <= manifest.revision, let fields = record.fields,
-      fields.modRevision == record.main
+      record.main <= manifest.revision, fields.modRevision == record.main
     else { return false }
     if record.isTombstone {
       return fields.createRevision == 0 && fields.version == 0 && fields.lease == 0
@@ -161,26 +178,20 @@ extension KeySpace {
 }
 
 extension LogRecord {
-  /// Whether a record's lengths lie within `bytes` and its body begins with its key, so that the
-  /// view's properties may be read.
-  static func isWhole(_ bytes: Bytes, at offset: Int) -> Bool {
-    guard bytes.count - offset >= headerBytes else { return false }
-    func length(_ position: Int) -> Int {
-      (0..<4).reduce(0) { $0 | Int(bytes[offset + position + $1]) << (8 * $1) }
-    }
-    let body = length(0)
-    let key = length(4)
-    let user = length(44)
+  /// Whether the record's lengths lie within its memory and its body begins with its key, so that
+  /// the view's properties may be read.
+  fileprivate var isWhole: Bool {
+    let room = memory.count - offset - Self.headerBytes
+    guard room >= 0 else { return false }
+    let key = keyLength
     let prefix = 1 + varintLength(UInt64(key))
-    guard body + user <= bytes.count - offset - headerBytes, key > 0, prefix + key <= body else {
-      return false
-    }
-    let start = offset + headerBytes
-    guard bytes[start] == 0x0A else { return false }
+    guard bodyLength + userLength <= room, key > 0, prefix + key <= bodyLength else { return false }
+    let start = offset + Self.headerBytes
+    guard memory[start] == 0x0A else { return false }
     var rest = key
     for position in start + 1..<start + prefix {
       let isLast = position == start + prefix - 1
-      guard bytes[position] == UInt8(rest & 0x7F) | (isLast ? 0 : 0x80) else { return false }
+      guard memory[position] == UInt8(rest & 0x7F) | (isLast ? 0 : 0x80) else { return false }
       rest >>= 7
     }
     return rest == 0

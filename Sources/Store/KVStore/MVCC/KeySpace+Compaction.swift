@@ -3,25 +3,26 @@ import EtcdAPI
 
 /// A physical compaction that is under way, segment by segment in the order of the log.
 ///
-/// Each goes through three steps, all of them in slices: what is kept is copied to a new segment;
-/// the new one takes the old one's place; keys whose last record was a deletion leave the index.
+/// Each goes through three steps: its records are sifted; those that go become holes, or the others
+/// are copied to a new segment; keys whose last record was a deletion leave the index.
 struct CompactionProgress {
   let target: Int64
+  /// Every hole is to be closed, because a client has asked for a defragmentation.
+  var closesHoles = false
   /// The first ordinal of the next segment to look at.
   var next: UInt64 = 0
-  var rewrite: Rewrite?
+  var sifting: Sifting?
   var cleanup: Cleanup?
 
-  /// A copy in the making, of one segment or of two small neighbours.
-  struct Rewrite {
-    /// Where the old ones are: the log's sealed segments do not move while one is rewritten.
-    let positions: Range<Int>
-    var segment: LogSegment
-    /// What was copied, by old segment and slot, and what comes next.
-    var kept: [(position: Int, slot: Int)] = []
-    var position: Int
+  /// What stays of one segment, as far as it was looked at.
+  struct Sifting {
+    /// The log's sealed segments do not move while one is sifted.
+    let position: Int
     var slot = 0
-    var deleted: [(position: Int, slot: Int)] = []
+    var kept: [Int] = []
+    var keptBytes = 0
+    /// The deletions that go, and are their keys' last records.
+    var deleted: [LogRecord] = []
   }
 
   /// Deletions that are gone from the log and not yet from the index, in segments that are kept for
@@ -45,8 +46,23 @@ extension KeySpace {
     compacted = request.revision
     let tail = log.segments[log.tail]
     if tail.supersededBytes > tail.bytes / 2 { log.seal() }
-    compaction = CompactionProgress(target: request.revision)
+    beginCompaction()
     writer.writeHeader(revision)
+  }
+
+  /// Begins at the log's start. What the compaction before has left undone is done too.
+  mutating func beginCompaction() {
+    compaction = CompactionProgress(
+      target: compacted, closesHoles: compaction?.closesHoles ?? false,
+      cleanup: compaction?.cleanup)
+  }
+
+  /// Begins to rewrite the segments that have holes, at this member alone; for the administrator.
+  /// It has ended once `hasCompactionBegun` is false.
+  public mutating func beginDefragmentation(identity: ClientIdentity?) throws(KVError) {
+    try authorize(.administrator, identity)
+    beginCompaction()
+    compaction?.closesHoles = true
   }
 
   /// Whether a compaction has not yet given back all that it can.
@@ -62,15 +78,23 @@ extension KeySpace {
 
   /// Removes what the last compaction left behind, looking at about `bytesMax` bytes. Changes
   /// nothing that a read, a watch or a hash can see.
-  public mutating func compactSlice(bytesMax: Int) {
+  ///
+  /// With `leavesHoles` a segment is rewritten only once a quarter of it is stale. Its checkpoints
+  /// then need a program that knows format 3 of the log.
+  public mutating func compactSlice(bytesMax: Int, leavesHoles: Bool = false) {
     var left = bytesMax
     guard isCompacting, var progress = compaction else { return }
     compaction = nil
     while left > 0 {
       if progress.cleanup != nil {
         cleanIndex(&progress, &left)
-      } else if progress.rewrite != nil {
-        copyKept(&progress, &left)
+      } else if var sifting = progress.sifting.take() {
+        sift(&sifting, at: progress.target, &left)
+        if sifting.slot < log.segments[sifting.position].count {
+          progress.sifting = sifting
+        } else {
+          finish(sifting, &progress, leavesHoles: leavesHoles)
+        }
       } else if !beginSegment(&progress) {
         return
       }
@@ -78,73 +102,65 @@ extension KeySpace {
     compaction = progress
   }
 
-  /// Chooses the next segment that has something to lose; false: there is none.
+  /// Chooses the next segment that may have something to lose; false: there is none.
   private func beginSegment(_ progress: inout CompactionProgress) -> Bool {
-    var position = partition(log.tail) { log.segments[$0].firstOrdinal < progress.next }
-    while position < log.tail, log.segments[position].firstRevision < progress.target,
-      log.segments[position].supersededBytes == 0, log.segments[position].tombstoneCount == 0
-    {
-      position += 1
+    let start = partition(log.tail) { log.segments[$0].firstOrdinal < progress.next }
+    for position in start..<log.tail {
+      let segment = log.segments[position]
+      let hasStale = segment.supersededBytes > 0 || segment.tombstoneCount > 0
+      let isDue = hasStale && segment.firstRevision < progress.target
+      guard isDue || (progress.closesHoles && !segment.holes.isEmpty) else { continue }
+      progress.next = segment.lastOrdinal + 1
+      progress.sifting = CompactionProgress.Sifting(position: position)
+      return true
     }
-    guard position < log.tail, log.segments[position].firstRevision < progress.target else {
-      return false
-    }
-    progress.next = log.segments[position].lastOrdinal + 1
-    // Small neighbours become one segment, so that their number follows the data.
-    let isSmall = position > 0 && log.segments[position - 1].bytes < log.segmentBytes / 4
-    let positions = (isSmall ? position - 1 : position)..<position + 1
-    let capacity = positions.reduce(0) { $0 + log.segments[$1].bytes }
-    progress.rewrite = CompactionProgress.Rewrite(
-      positions: positions, segment: LogSegment(capacity: capacity),
-      position: positions.lowerBound)
-    return true
+    return false
   }
 
-  private mutating func copyKept(_ progress: inout CompactionProgress, _ left: inout Int) {
-    guard var rewrite = progress.rewrite else { return }
-    progress.rewrite = nil
-    while left > 0, rewrite.position < rewrite.positions.upperBound {
-      let source = log.segments[rewrite.position]
-      while left > 0, rewrite.slot < source.count {
-        let record = source.record(rewrite.slot)
-        let replaced = source.superseded[rewrite.slot]
-        left -= record.length
-        if record.isKept(superseded: replaced, at: progress.target) {
-          rewrite.segment.copy(rewrite.slot, of: source)
-          rewrite.kept.append((rewrite.position, rewrite.slot))
-        } else if replaced == 0 {
-          rewrite.deleted.append((rewrite.position, rewrite.slot))
-        }
-        rewrite.slot += 1
-      }
-      if rewrite.slot == source.count {
-        rewrite.position += 1
-        rewrite.slot = 0
-      }
-    }
-    guard rewrite.position == rewrite.positions.upperBound else {
-      progress.rewrite = rewrite
-      return
-    }
-    install(&rewrite, &progress)
-  }
-
-  /// Puts the copy in the place of the old segments.
-  private mutating func install(
-    _ rewrite: inout CompactionProgress.Rewrite, _ progress: inout CompactionProgress
+  private func sift(
+    _ sifting: inout CompactionProgress.Sifting, at target: Int64, _ left: inout Int
   ) {
-    let total = rewrite.positions.reduce(0) { $0 + log.segments[$1].count }
-    if rewrite.kept.count == total && rewrite.positions.count == 1 { return }
-    // Records that were replaced since they were copied.
-    for (slot, old) in rewrite.kept.enumerated() {
-      let replaced = log.segments[old.position].superseded[old.slot]
-      if replaced != rewrite.segment.superseded[slot] {
-        rewrite.segment.supersede(slot, by: replaced)
+    let segment = log.segments[sifting.position]
+    while left > 0, sifting.slot < segment.count {
+      let record = segment.record(sifting.slot)
+      let replaced = segment.superseded[sifting.slot]
+      left -= record.length
+      if record.isKept(superseded: replaced, at: target) {
+        sifting.kept.append(sifting.slot)
+        sifting.keptBytes += record.length
+      } else if replaced == 0 {
+        sifting.deleted.append(record)
       }
+      sifting.slot += 1
     }
-    let deleted = rewrite.deleted.map { log.segments[$0.position].record($0.slot) }
-    log.replace(rewrite.positions, by: rewrite.segment)
-    if !deleted.isEmpty { progress.cleanup = CompactionProgress.Cleanup(records: deleted) }
+  }
+
+  /// Takes out of a segment what was not kept.
+  private mutating func finish(
+    _ sifting: CompactionProgress.Sifting, _ progress: inout CompactionProgress, leavesHoles: Bool
+  ) {
+    let segment = log.segments[sifting.position]
+    let mustClose = progress.closesHoles && !segment.holes.isEmpty
+    guard sifting.kept.count < segment.count || mustClose else { return }
+    if leavesHoles, !progress.closesHoles, sifting.keptBytes > segment.memory.count / 4 * 3 {
+      log.thin(sifting.position, keeping: sifting.kept)
+    } else {
+      rewrite(sifting)
+    }
+    if !sifting.deleted.isEmpty {
+      progress.cleanup = CompactionProgress.Cleanup(records: sifting.deleted)
+    }
+  }
+
+  private mutating func rewrite(_ sifting: CompactionProgress.Sifting) {
+    let position = sifting.position
+    // Small neighbours become one segment, so that their number follows the data.
+    let isAfterSmall = position > 0 && log.segments[position - 1].bytes < log.segmentBytes / 4
+    let before = isAfterSmall ? log.segments[position - 1] : nil
+    var copy = LogSegment(capacity: (before?.bytes ?? LogSegment.prefaceBytes) + sifting.keptBytes)
+    if let before { for slot in 0..<before.count { copy.copy(slot, of: before) } }
+    for slot in sifting.kept { copy.copy(slot, of: log.segments[position]) }
+    log.replace((isAfterSmall ? position - 1 : position)..<position + 1, by: copy)
   }
 
   private mutating func cleanIndex(_ progress: inout CompactionProgress, _ left: inout Int) {

@@ -30,6 +30,9 @@ public struct SegmentID: Hashable, Comparable, Sendable {
 /// A run of the revision log: consecutive records, and where each starts.
 ///
 /// Format, version 1: magic `KSEG`, version (1 byte), three zero bytes, then records.
+///
+/// A sealed segment may have holes: records that a compaction has removed, and whose bytes stay so
+/// that the file need not be written again. A checkpoint's manifest lists them.
 struct LogSegment {
   static let magic: UInt32 = 0x4745_534B  // "KSEG"
   static let version: UInt8 = 1
@@ -49,6 +52,9 @@ struct LogSegment {
   /// Bytes of records that were replaced.
   private(set) var supersededBytes = 0
   private(set) var tombstoneCount = 0
+  /// Where each hole starts, in order.
+  private(set) var holes: [UInt32] = []
+  private var holeBytes = 0
   private var checksum = CRC32C()
   private var checksummed = 0
 
@@ -59,17 +65,17 @@ struct LogSegment {
     for _ in 0..<3 { memory.append(0) }
   }
 
-  /// A copy of a whole segment, of which each record is to be noted. A sealed one has its identity
-  /// and needs no checksum again.
-  init(capacity: Int, copying bytes: Bytes, isSealed: Bool) {
-    memory = SegmentMemory(capacity: max(capacity, bytes.count))
-    memory.append(bytes)
-    if isSealed { checksummed = bytes.count }
+  /// Takes the bytes of a whole segment, of which each record is still to be noted. A sealed one
+  /// has its identity and needs no checksum again.
+  init(_ memory: SegmentMemory, isSealed: Bool) {
+    self.memory = memory
+    if isSealed { checksummed = memory.count }
   }
 
   var count: Int { offsets.count }
   var isEmpty: Bool { offsets.isEmpty }
-  var bytes: Int { memory.count }
+  /// The length without the holes.
+  var bytes: Int { memory.count - holeBytes }
 
   func record(_ slot: Int) -> LogRecord {
     LogRecord(memory: memory, offset: Int(offsets[slot]))
@@ -129,6 +135,30 @@ struct LogSegment {
     if record.isTombstone { tombstoneCount += 1 }
     // In steps, so that sealing a segment does not stall.
     if memory.count - checksummed >= 1 << 16 { updateChecksum() }
+  }
+
+  /// Notes a record that is to be passed over.
+  mutating func noteHole(at offset: Int) {
+    holes.append(UInt32(offset))
+    holeBytes += LogRecord(memory: memory, offset: offset).length
+  }
+
+  /// Returns this sealed segment with holes in place of all records but those in `slots`, which
+  /// ascend.
+  func keeping(_ slots: [Int]) -> LogSegment {
+    var thinned = LogSegment(memory, isSealed: true)
+    (thinned.holes, thinned.holeBytes) = (holes, holeBytes)
+    var kept = slots[...]
+    for slot in 0..<count {
+      if kept.first == slot {
+        kept.removeFirst()
+        thinned.noteAppended(at: Int(offsets[slot]), superseded: superseded[slot])
+      } else {
+        thinned.noteHole(at: Int(offsets[slot]))
+      }
+    }
+    thinned.holes.sort()
+    return thinned
   }
 
   /// The identity of a segment that will not change any more.

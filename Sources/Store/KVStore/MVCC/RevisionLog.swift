@@ -14,7 +14,7 @@ struct RevisionLog: ~Copyable {
   /// First ordinals of the segments: searched without touching them.
   private var starts: [UInt64]
   private(set) var nextOrdinal: UInt64 = 1
-  /// Bytes of all segments.
+  /// Bytes of all segments, without their holes.
   private(set) var bytes: Int
 
   init(segmentBytes: Int) {
@@ -178,6 +178,15 @@ struct RevisionLog: ~Copyable {
     segments.replaceSubrange(range, with: CollectionOfOne(sealed))
     identities.replaceSubrange(range, with: CollectionOfOne(identity))
     starts.replaceSubrange(range, with: CollectionOfOne(sealed.firstOrdinal))
+  }
+
+  /// Makes holes of a sealed segment's records but those in `slots`, of which there is one at least.
+  mutating func thin(_ position: Int, keeping slots: [Int]) {
+    precondition(position < tail && !slots.isEmpty, "a sealed segment remains")
+    let thinned = segments[position].keeping(slots)
+    bytes += thinned.bytes - segments[position].bytes
+    segments[position] = thinned
+    starts[position] = thinned.firstOrdinal
   }
 
   /// Takes over a sealed segment of a checkpoint; the tail is still empty.

@@ -42,16 +42,9 @@ extension StoreMember {
   /// Whether every member that has to read the change knows its format. One that is being removed
   /// need not, unless it leads: its disk may have been lost before the upgrade.
   private func isUnderstood(_ change: MemberChange) -> Bool {
-    let roster = listedRoster
-    let format = Command.Kind.memberChange.format
-    return roster.members.map { NodeID($0.id) }.allSatisfy { id in
+    listedRoster.members.map { NodeID($0.id) }.allSatisfy { id in
       if change.action == .remove, id == change.id, id != raft.leader { return true }
-      // The one that judges may be asked before it has published itself.
-      if id == configuration.id, id == raft.leader || roster.members.count == 1 {
-        return configuration.format >= format
-      }
-      // Only a program that knows rosters can have joined by one.
-      return record(of: id).map { $0.format >= format } ?? (roster.version > 0)
+      return format(of: id) >= Command.Kind.memberChange.format
     }
   }
 

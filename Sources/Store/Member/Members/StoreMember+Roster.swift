@@ -32,6 +32,17 @@ extension StoreMember {
     return published.flatMap { MemberRecord(decoding: $0.record) }
   }
 
+  /// Returns the newest format of the log that a member is known to know.
+  func format(of id: NodeID) -> UInt64 {
+    // The one that judges may be asked before it has published itself.
+    if id == configuration.id, id == raft.leader || membership.known.members.count == 1 {
+      return configuration.format
+    }
+    // A successor that has not started must not hold the others back. Its program is a new one,
+    // since the first release cannot join.
+    return record(of: id)?.format ?? (membership.known.version > 0 ? configuration.format : 1)
+  }
+
   /// Takes a roster that a peer has applied. A member that was away would otherwise not know its
   /// leader, if that one has joined since.
   mutating func hear(of roster: Roster) {
@@ -49,6 +60,8 @@ extension StoreMember {
     if membership.isChanged {
       membership.isChanged = false
       reviewPeers()
+      membership.commonFormat =
+        membership.known.members.map { format(of: NodeID($0.id)) }.min() ?? 1
       followRoster()
     }
     if !membership.awaited.isEmpty { answerAwaitedChanges() }

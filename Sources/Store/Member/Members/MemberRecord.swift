@@ -1,0 +1,39 @@
+import Base
+import EtcdAPI
+import Protobuf
+
+/// Each member publishes this record about itself. It is etcd's `Member` message with one more
+/// field, which the first release skips.
+struct MemberRecord: Equatable {
+  var member = Member()
+  /// The newest format of the log that the member knows.
+  var format: UInt64 = 1
+
+  private static let formatField: UInt32 = 100
+
+  var encoded: Bytes {
+    var buffer = ByteBuffer()
+    member.encode(into: &buffer)
+    if format > 1 { buffer.write(varint: format, field: Self.formatField) }
+    return buffer.take()
+  }
+}
+
+extension MemberRecord {
+  /// Fails for a record of a later version that this one cannot read.
+  init?(decoding bytes: Bytes) {
+    do throws(ProtobufError) {
+      self.init(member: try Member(decoding: bytes))
+      var reader = ProtobufReader(bytes)
+      while let field = try reader.nextField() {
+        if field.number == Self.formatField {
+          format = try reader.readUInt64(field)
+        } else {
+          try reader.skip(field)
+        }
+      }
+    } catch {
+      return nil
+    }
+  }
+}

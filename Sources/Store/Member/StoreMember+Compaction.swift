@@ -1,0 +1,33 @@
+import Base
+import EtcdAPI
+import KVStore
+
+/// Gives back the room of what was compacted, a slice in each turn.
+extension StoreMember {
+  /// A member of an older format could not read a snapshot whose segments have holes.
+  private static let formatWithHoles: UInt64 = 3
+
+  /// A compaction waits while a peer fetches the segments that it would rewrite.
+  var isCompactionDue: Bool { keySpace.isCompacting && checkpoint.servingTicks == 0 }
+
+  mutating func continueCompaction() {
+    if isCompactionDue {
+      keySpace.compactSlice(
+        bytesMax: configuration.limits.compactionBytesPerTurn,
+        leavesHoles: membership.commonFormat >= Self.formatWithHoles)
+      if !keySpace.hasCompactionBegun { compactionEnded() }
+    }
+    guard !defragmenting.isEmpty, !keySpace.hasCompactionBegun else { return }
+    // The response has no field that etcd fills.
+    reply.items += defragmenting.map { .answer($0, bytes: 0..<0) }
+    defragmenting = []
+  }
+
+  /// What was rewritten lies in memory, and its old files on disk, until the next checkpoint: an
+  /// idle store would wait long for that.
+  private mutating func compactionEnded() {
+    effects.append(.report(.compacted(revision: keySpace.compactRevision)))
+    let kept = Set(keySpace.segments)
+    if !checkpoint.stored.segments.allSatisfy(kept.contains) { checkpoint.isWanted = true }
+  }
+}
