@@ -308,7 +308,9 @@ extension MemberError {
       case .notFound: false
       case .failed: true
       }
-    case .otherCluster, .otherMember, .identityLost, .corrupt, .unknownVersion, .state, .log: false
+    case .otherCluster, .otherMember, .identityLost, .corrupt, .unknownVersion, .keyMissing, .state,
+      .log:
+      false
     }
   }
 }

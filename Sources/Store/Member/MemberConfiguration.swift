@@ -55,6 +55,8 @@ public struct MemberConfiguration: Sendable {
   /// The same at every member.
   public var keySpace: KeySpaceConfiguration
   public var wal: WriteAheadLog.Configuration
+  /// Members may differ, and a start brings all of the directory under the current key.
+  public var encryption = Encryption()
 
   public init(
     id: NodeID, clusterID: UInt64, initialMembers: [InitialMember], clientURLs: [String] = [],

@@ -15,6 +15,8 @@ public enum MemberError: Error, Equatable {
   /// A file of the directory is not what was written.
   case corrupt(file: FilePath, offset: UInt64)
   case unknownVersion(file: FilePath, version: UInt32)
+  /// The file is encrypted with a key of this name, which the member was not given.
+  case keyMissing(file: FilePath, key: UInt64)
   /// The checkpoint's files are whole, but not a state that this version reads.
   case state(KVFormatError)
   /// The log: `missing` means what `identityLost` says.

@@ -165,9 +165,7 @@ extension StoreMember {
       snapshots.collected[segment] = bytes
       snapshots.filesWriting += 1
       checkpoint.files.insert(segment)
-      let file = CheckpointManifest.file(segment)
-      submit(
-        [.create(file, size: 0), .write(file, offset: 0, bytes), .sync(file)], .snapshotSegment)
+      submit(Array(configuration.writing(bytes, as: segment).joined()), .snapshotSegment)
     }
     snapshots.receiving = receiving
     if receiving.missing.isEmpty { installSnapshot() } else { fetch() }
@@ -204,9 +202,7 @@ extension StoreMember {
     receiving.isInstalling = true
     snapshots.receiving = receiving
     manifest.floor = log.durable
-    submit(
-      [.syncFolder(MemberDirectory.checkpoints)] + Self.replaceManifest(manifest), .snapshotManifest
-    )
+    submit(configuration.writing(manifest), .snapshotManifest)
   }
 
   mutating func snapshotSegmentWritten() {

@@ -198,7 +198,10 @@ public struct StoreMember: ~Copyable, Core {
       switch effect {
       case .store(let request):
         storesBegun = request.sequence
-        log.append(request)
+        log.append(
+          StoreRequest(
+            sequence: request.sequence, hardState: request.hardState,
+            entries: configuration.sealed(request.entries)))
       case .send(let message):
         effects.append(.send(raftFrames.frame(message), to: message.to))
       case .sendWhenStored(let message):
@@ -296,7 +299,8 @@ public struct StoreMember: ~Copyable, Core {
   /// No entry may be longer than what the log can hold: such a peer is set up otherwise.
   private func fitsLog(_ message: Message) -> Bool {
     guard case .append(_, let entries, _) = message.body else { return true }
-    return entries.allSatisfy { $0.payload.count <= log.configuration.entryBytesMax }
+    let bytesMax = log.configuration.entryBytesMax - Encryption.overheadBytesMax
+    return entries.allSatisfy { $0.payload.count <= bytesMax }
   }
 
   // MARK: - The log

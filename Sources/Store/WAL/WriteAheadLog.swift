@@ -307,6 +307,40 @@ public struct WriteAheadLog: Sendable {
 
   // MARK: - Segments
 
+  /// Returns what replaces all files of this log by one that holds `entries` behind `checkpoint`.
+  /// The log must be recovered afterwards, which removes the old files.
+  ///
+  /// One rename makes the step atomic: the new segment leaves out a generation, and recovery reads
+  /// nothing in front of such a gap.
+  public func replacement(behind checkpoint: EntryID, _ entries: [Entry]) -> [DiskOperation] {
+    precondition(!isWriting && !hasWaiting, "only a log at rest is replaced")
+    let records = entries.map(WALRecord.entry)
+    let bodyBytes = records.reduce(0) { $0 + $1.size }
+    let needed = WALSegment.sectorBytes + WALSegment.sectors(WALBatchHeader.bytes + bodyBytes)
+    let segment = Segment(
+      generation: end.generation + 2, bytes: max(needed, configuration.segmentBytes),
+      lastIndex: .zero)
+    var next = WriteAheadLog(
+      configuration: configuration, salt: salt, segments: [segment],
+      end: WALPosition(generation: segment.generation, offset: UInt64(WALSegment.sectorBytes)),
+      chain: chain, hardState: hardState, last: checkpoint)
+    var buffer = ByteBuffer()
+    WALSegmentHeader(
+      salt: salt, generation: segment.generation, segmentBytes: UInt64(segment.bytes),
+      durable: durable, chain: chain, hardState: hardState, last: checkpoint
+    ).encode(into: &buffer)
+    let pieces =
+      records.isEmpty
+      ? [buffer.take()] : next.encode(records, bodyBytes: bodyBytes, behind: &buffer)
+    let draft = WALSegment.spare(spareNext, in: configuration.folder)
+    return [
+      .create(draft, size: segment.bytes), .write(draft, offset: 0, Bytes(joining: pieces)),
+      .sync(draft),
+      .rename(draft, to: WALSegment.file(segment.generation, in: configuration.folder)),
+      .syncFolder(configuration.folder),
+    ]
+  }
+
   /// Segment files that hold the log.
   public var segmentCount: Int { segments.count }
 

@@ -82,6 +82,8 @@ struct ClusterCommands {
   private func storeFlags(_ member: ClusterPlan.Member) -> [String] {
     let peers = plan.members.map { "\($0.name)=\($0.peerURL)" }
     let certificate = "members/\(member.name)"
+    let keys = folder.key("store-encryption")
+    let encryption = Files.exists(keys) ? ["--encryption-key-file", keys] : []
     return [
       "--name", member.name, "--data-dir", folder.data(of: member.name),
       "--listen-client-urls", hosts.map(member.clientURL(at:)).joined(separator: ","),
@@ -100,7 +102,7 @@ struct ClusterCommands {
       "--peer-key-file", folder.key("\(certificate)-peer"),
       "--peer-trusted-ca-file", folder.certificate("peer-ca"), "--peer-client-cert-auth",
       "--certificate-roles", folder.rolesFile,
-    ]
+    ] + encryption
   }
 
   private func serverFlags(_ server: ClusterAPIServer) -> [String] {

@@ -28,6 +28,7 @@ public struct BackupRestore {
     var flags = FlagSet(command: "keelson store snapshot restore", operands: "FILE")
     flags.declare("data-dir", .text, help: "the data directory to make (default NAME.etcd)")
     StoreConfiguration.declareFounding(&flags)
+    StoreConfiguration.declareEncryption(&flags)
     flags.declare(
       "in-place", .boolean,
       help: "replace the stopped member of --data-dir, keeping its name and its peers")
@@ -134,6 +135,10 @@ public struct BackupRestore {
   private func replaceFolder(
     by state: consuming KeySpace, _ affiliation: Affiliation, skipping skipped: Int64
   ) throws(RestoreError) -> String? {
+    var setup = affiliation.memberConfiguration
+    setup.encryption = try starting { () throws(StartError) in
+      try KeyFile.read(values.text("encryption-key-file"))
+    }
     let draft = "\(folder)/\(Self.draftName)"
     let loop = try system { () throws(Errno) in try EventLoop() }
     let disk = try system { () throws(Errno) in
@@ -145,7 +150,7 @@ public struct BackupRestore {
     defer { disk.close() }
     do throws(MemberError) {
       try StoreMember.restore(
-        state, as: affiliation.memberConfiguration, among: affiliation.roster,
+        state, as: setup, among: affiliation.roster,
         skippingRevisions: skipped, disk: disk, salt: Machine.randomWord())
     } catch {
       throw .start(description: StartError.member(error, directory: draft).description)

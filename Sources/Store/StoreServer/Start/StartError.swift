@@ -26,6 +26,7 @@ package enum StartError: Error {
   case peersDamaged(String)
   case roles(path: String, Errno)
   case rolesInvalid(path: String, CertificateRolesError)
+  case keyFile(String, KeyFile.Fault)
   case tls(CryptoError)
   case member(MemberError, directory: String)
   case system(String, Errno)
@@ -69,6 +70,7 @@ extension StartError {
     case .roles(let path, let error): "--certificate-roles \(path): \(error)"
     case .rolesInvalid(let path, let error):
       "--certificate-roles \(path) is no document of certificate roles: \(error)"
+    case .keyFile(let path, let fault): "--encryption-key-file \(path): \(fault)"
     case .tls(let error): "TLS: \(Self.text(of: error))"
     case .member(let error, let directory): Self.text(of: error, directory)
     case .system(let what, let error): "\(what): \(error)"
@@ -107,6 +109,9 @@ extension StartError {
     case .unknownVersion(let file, let version):
       "\(directory)/\(file.text) has format version \(version), which this program does not know. "
         + "Start the program that wrote it."
+    case .keyMissing(let file, let key):
+      "\(directory)/\(file.text) is encrypted with the key \(Hex.digits(key)), which is not in "
+        + "--encryption-key-file. Give a file that has it on any of its lines. Nothing was changed."
     case .state(let error):
       "data directory \(directory): the checkpoint cannot be read: \(error). " + lostMember
     case .log(let error): text(of: error, directory)

@@ -43,6 +43,8 @@ public struct StoreConfiguration: Hashable, Sendable {
   public let watchProgressInterval: Duration
   /// A JSON document that a new cluster's certificate roles are read from.
   public let certificateRolesFile: String?
+  /// The path of `--encryption-key-file`, which is empty where none is given.
+  public let encryptionKeyFile: String
   public let logLevel: String
 
   /// How long a request may wait for its answer: etcd's 5 s and two election time-outs.
@@ -126,7 +128,14 @@ extension StoreConfiguration {
       help: "JSON document of certificate roles that a new cluster starts with")
   }
 
+  static func declareEncryption(_ flags: inout FlagSet) {
+    flags.declare(
+      "encryption-key-file", .text, help: "keys for the data directory, of which the first encrypts"
+    )
+  }
+
   private static func declareSecurity(_ flags: inout FlagSet) {
+    declareEncryption(&flags)
     flags.declare("cert-file", .text, help: "PEM certificate for the client port")
     flags.declare("key-file", .text, help: "PEM key of that certificate")
     flags.declare(
@@ -191,6 +200,7 @@ extension StoreConfiguration {
     }
     let roles = values.text("certificate-roles")
     certificateRolesFile = roles.isEmpty ? nil : roles
+    encryptionKeyFile = values.text("encryption-key-file")
     logLevel = values.text("log-level")
   }
 

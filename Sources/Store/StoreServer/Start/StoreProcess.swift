@@ -253,13 +253,26 @@ public enum StoreProcess {
     let member: StoreMember
     do throws(MemberError) {
       member = try StoreMember.recover(
-        setup, disk: disk, time: time, seed: Machine.randomWord(), mark: mark)
+        setup, disk: disk, time: time, seed: Machine.randomWord(), mark: mark,
+        map: { mapping(of: $0, in: folder) })
     } catch {
       throw .member(error, directory: folder)
+    }
+    if let key = setup.encryption.current {
+      logger.info("the data directory is encrypted", ["key": Hex.digits(key.name)])
     }
     affiliation.roster = member.peers.roster
     if try Affiliation.read(in: folder) != affiliation { try keep(affiliation, in: folder) }
     return member
+  }
+
+  private static func mapping(of file: FilePath, in folder: String) -> FileMapping? {
+    do {
+      return try FileMapping("\(folder)/\(file.text)")
+    } catch {
+      // The member reads the file instead, and says why if that fails too.
+      return nil
+    }
   }
 
   private static func keep(_ affiliation: Affiliation, in folder: String) throws(StartError) {
@@ -291,6 +304,7 @@ public enum StoreProcess {
       clientURLs: configuration.advertiseClientURLs.map(\.text),
       heartbeat: configuration.heartbeatInterval, electionTicks: configuration.electionTicks)
     if !affiliation.roster.members.isEmpty { setup.roster = affiliation.roster }
+    setup.encryption = try KeyFile.read(configuration.encryptionKeyFile)
     setup.limits.learnersMax = configuration.learnersMax
     setup.limits.quotaBytes = configuration.quotaBytes ?? .max
     setup.limits.autoCompaction = configuration.autoCompaction

@@ -22,7 +22,7 @@ extension StoreMember {
     state.beginAnew(with: roster, skippingRevisions: skipped)
     // The state stands behind an entry that no log holds, so whoever joins is sent a snapshot.
     let last = EntryID(term: Term(1), index: LogIndex(1))
-    try install(state, at: last, voters: roster.voters, floor: .zero, besides: [], disk)
+    try install(state, at: last, voters: roster.voters, floor: .zero, as: configuration, disk)
   }
 
   /// Makes the member of this directory a cluster by itself: etcd's `--force-new-cluster`.
@@ -32,15 +32,14 @@ extension StoreMember {
   public static func forceNewCluster(
     _ configuration: MemberConfiguration, disk: any Disk
   ) throws(MemberError) -> Roster? {
-    var stored = try loadCheckpoint(configuration, disk)
-    let recovery = try recoverLog(configuration, behind: stored, disk)
+    var stored = try StateLoader(configuration, disk).load()
     let snapshot = stored.checkpoint.snapshot
     // Raft decides which of the entries follow the checkpoint, and which configuration is in force.
     let raft = RaftNode(
       configuration: RaftConfiguration(
         id: configuration.id, electionTicks: configuration.electionTicks, seed: 0),
       recovered: RecoveredState(
-        hardState: recovery.hardState, snapshot: snapshot, entries: recovery.entries,
+        hardState: stored.hardState, snapshot: snapshot, entries: stored.entries,
         committed: snapshot.last.index))
     if raft.configuration == ClusterConfiguration(voters: [configuration.id]) { return nil }
     for entry in raft.entries(from: raft.firstIndex, through: raft.lastIndex) {
@@ -51,7 +50,7 @@ extension StoreMember {
     let term = max(raft.term, raft.term(at: raft.lastIndex) ?? .zero)
     try install(
       stored.keySpace, at: EntryID(term: term, index: raft.lastIndex.next),
-      voters: [configuration.id], floor: stored.floor, besides: stored.checkpoint.segments, disk)
+      voters: [configuration.id], floor: stored.log.durable, as: configuration, disk)
     return roster
   }
 
@@ -85,20 +84,20 @@ extension StoreMember {
   /// begins that anew.
   private static func install(
     _ state: borrowing KeySpace, at last: EntryID, voters: [NodeID], floor: WALPosition,
-    besides written: [SegmentID], _ disk: any Disk
+    as configuration: MemberConfiguration, _ disk: any Disk
   ) throws(MemberError) {
     let content = state.checkpoint()
     let manifest = CheckpointManifest(
       snapshot: SnapshotMetadata(last: last, configuration: ClusterConfiguration(voters: voters)),
       floor: floor, state: content.manifest)
     do throws(DiskError) {
-      for id in Set(content.segments).subtracting(written).sorted() {
+      // Whoever has loaded or made the directory has left only whole segments in it.
+      let written = Set(try disk.list(MemberDirectory.checkpoints))
+      for id in content.segments where !written.contains(id.fileName) {
         guard let bytes = state.segment(id) else { preconditionFailure("a state has its segments") }
-        for piece in pieces(CheckpointManifest.file(id), bytes, bytesMax: bytes.count) {
-          try disk.perform(piece)
-        }
+        try disk.perform(Array(configuration.writing(bytes, as: id).joined()))
       }
-      try disk.perform([.syncFolder(MemberDirectory.checkpoints)] + replaceManifest(manifest))
+      try disk.perform(configuration.writing(manifest))
     } catch {
       throw .disk(error)
     }

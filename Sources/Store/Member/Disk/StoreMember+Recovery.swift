@@ -7,10 +7,11 @@ extension StoreMember {
   /// Starts a member from its data directory, which is made where it is empty. Blocks.
   ///
   /// `seed`: random, another one at every start. `mark`: the last one that a process of this member
-  /// gave; nil where it is lost, as with a machine's power.
+  /// gave; nil where it is lost, as with a machine's power. `map` may give a file of the directory as
+  /// memory, which spares its copy.
   public static func recover(
     _ configuration: MemberConfiguration, disk: any Disk, time: Moment, seed: UInt64,
-    mark: AppliedMark?
+    mark: AppliedMark?, map: @escaping (FilePath) -> (any MappedFile)? = { _ in nil }
   ) throws(MemberError) -> StoreMember {
     let limits = configuration.limits
     precondition(
@@ -21,46 +22,31 @@ extension StoreMember {
     if case .new(let leftovers) = try MemberDirectory.inspect(configuration, disk) {
       try create(configuration, leftovers, disk, salt: random.next())
     }
-    let stored = try loadCheckpoint(configuration, disk)
-    let recovery = try recoverLog(configuration, behind: stored, disk)
+    let stored = try StateLoader(configuration, disk, map: map).load()
     let past = OwnPast(
-      mark: mark, checkpoint: stored.checkpoint.snapshot.last, entries: recovery.entries)
+      mark: mark, checkpoint: stored.checkpoint.snapshot.last, entries: stored.entries)
     let raft = RaftNode(
       configuration: RaftConfiguration(
         id: configuration.id, electionTicks: configuration.electionTicks, seed: random.next(),
         logTailBytesMax: configuration.logTailBytesMax,
         logLackedBytesMax: configuration.logLackedBytesMax),
       recovered: RecoveredState(
-        hardState: recovery.hardState, snapshot: stored.checkpoint.snapshot,
-        entries: recovery.entries, committed: past.committed))
+        hardState: stored.hardState, snapshot: stored.checkpoint.snapshot,
+        entries: stored.entries, committed: past.committed))
     var member = StoreMember(
-      configuration, raft, recovery.log, stored, past, time: time, random: random)
+      configuration, raft, stored, past, time: time, random: random)
     member.findPeers()
     return member
   }
 
-  static func recoverLog(
-    _ configuration: MemberConfiguration, behind stored: borrowing LoadedCheckpoint,
-    _ disk: any Disk
-  ) throws(MemberError) -> WALRecovery {
-    do throws(WALError) {
-      return try WriteAheadLog.recover(
-        configuration.wal, from: disk, checkpoint: stored.checkpoint.snapshot.last,
-        floor: stored.floor)
-    } catch {
-      if case .disk(let error) = error { throw .disk(error) }
-      throw .log(error)
-    }
-  }
-
   private init(
-    _ configuration: MemberConfiguration, _ raft: RaftNode, _ log: WriteAheadLog,
-    _ stored: consuming LoadedCheckpoint, _ past: OwnPast, time: Moment, random: PRNG
+    _ configuration: MemberConfiguration, _ raft: RaftNode,
+    _ stored: consuming StoredState, _ past: OwnPast, time: Moment, random: PRNG
   ) {
     var random = random
     self.configuration = configuration
     self.raft = raft
-    self.log = log
+    log = stored.log
     checkpoint = CheckpointState(
       stored: stored.checkpoint, files: Set(stored.checkpoint.segments))
     applied = stored.checkpoint.snapshot.last
@@ -101,7 +87,7 @@ extension StoreMember {
       try disk.perform(
         MemberDirectory.creation(
           configuration, leftovers: leftovers,
-          contents: logOperations + replaceManifest(manifest)))
+          contents: logOperations + configuration.writing(manifest)))
     } catch {
       throw .disk(error)
     }
@@ -133,93 +119,5 @@ struct OwnPast {
     }
     committed = mark.applied.index
     whole = committed
-  }
-}
-
-/// What recovery read of the newest checkpoint.
-struct LoadedCheckpoint: ~Copyable {
-  let checkpoint: StoredCheckpoint
-  let floor: WALPosition
-  var keySpace: KeySpace
-}
-
-extension StoreMember {
-  /// Reads the manifest and the segments that it names; removes files that nothing names.
-  static func loadCheckpoint(
-    _ configuration: MemberConfiguration, _ disk: any Disk
-  ) throws(MemberError) -> LoadedCheckpoint {
-    var manifest = try loadManifest(disk)
-    let floor = manifest.floor
-    var segments: [SegmentID] = []
-    var restoration: KeySpaceRestoration
-    do throws(KVFormatError) {
-      restoration = try KeySpaceRestoration(
-        manifest: manifest.state, configuration: configuration.keySpace)
-    } catch {
-      throw .state(error)
-    }
-    while let id = restoration.next {
-      segments.append(id)
-      let bytes = try read(CheckpointManifest.file(id), disk)
-      do throws(KVFormatError) {
-        try restoration.add(bytes)
-      } catch {
-        if case .wrongSegment = error {
-          throw .corrupt(file: CheckpointManifest.file(id), offset: 0)
-        }
-        throw .state(error)
-      }
-    }
-    let keySpace: KeySpace
-    do throws(KVFormatError) {
-      keySpace = try restoration.finish()
-    } catch {
-      throw .state(error)
-    }
-    try removeStrays(segments, disk)
-    manifest.floor = .zero
-    return LoadedCheckpoint(
-      checkpoint: StoredCheckpoint(
-        snapshot: manifest.snapshot, manifest: manifest.encoded(), segments: segments),
-      floor: floor, keySpace: keySpace)
-  }
-
-  private static func loadManifest(_ disk: any Disk) throws(MemberError) -> CheckpointManifest {
-    let file = CheckpointManifest.file
-    let bytes = try read(file, disk)
-    do throws(CheckpointManifest.DecodingError) {
-      return try CheckpointManifest(decoding: bytes)
-    } catch {
-      switch error {
-      case .unknownVersion(let version): throw .unknownVersion(file: file, version: version)
-      case .damaged(let offset): throw .corrupt(file: file, offset: UInt64(offset))
-      }
-    }
-  }
-
-  private static func read(_ file: FilePath, _ disk: any Disk) throws(MemberError) -> Bytes {
-    do throws(DiskError) {
-      let size = try disk.size(file)
-      return try disk.read(file, offset: 0, count: Int(clamping: size))
-    } catch {
-      // The directory has its name, so the file was there.
-      if case .notFound = error { throw .corrupt(file: file, offset: 0) }
-      throw .disk(error)
-    }
-  }
-
-  private static func removeStrays(
-    _ segments: [SegmentID], _ disk: any Disk
-  ) throws(MemberError) {
-    let folder = MemberDirectory.checkpoints
-    let needed = Set(segments.map { CheckpointManifest.file($0) } + [CheckpointManifest.file])
-    do throws(DiskError) {
-      let strays = try disk.list(folder).map { FilePath("\(folder.text)/\($0)") }
-        .filter { !needed.contains($0) }
-      // Also without strays: the process before may have ended because a sync of names failed.
-      try disk.perform(strays.map { .remove($0) } + [.syncFolder(folder), .syncFolder(nil)])
-    } catch {
-      throw .disk(error)
-    }
   }
 }

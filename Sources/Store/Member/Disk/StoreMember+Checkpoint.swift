@@ -74,33 +74,6 @@ extension StoreMember {
       manifest: manifest, missing: missing)
   }
 
-  /// Submissions that write a file from its start, each short and each synced.
-  static func pieces(_ file: FilePath, _ bytes: Bytes, bytesMax: Int) -> [[DiskOperation]] {
-    var pieces: [[DiskOperation]] = [[.create(file, size: 0)]]
-    var offset = 0
-    while offset < bytes.count {
-      let end = min(offset + bytesMax, bytes.count)
-      pieces[pieces.count - 1] += [
-        .write(file, offset: UInt64(offset), bytes[offset..<end]), .sync(file),
-      ]
-      pieces.append([])
-      offset = end
-    }
-    return pieces.filter { !$0.isEmpty }
-  }
-
-  /// What puts a manifest in the place of the one before, all or nothing.
-  static func replaceManifest(_ manifest: CheckpointManifest) -> [DiskOperation] {
-    let bytes = manifest.encoded()
-    return [
-      .create(CheckpointManifest.fileNew, size: bytes.count),
-      .write(CheckpointManifest.fileNew, offset: 0, bytes),
-      .sync(CheckpointManifest.fileNew),
-      .rename(CheckpointManifest.fileNew, to: CheckpointManifest.file),
-      .syncFolder(MemberDirectory.checkpoints),
-    ]
-  }
-
   private mutating func submitCheckpointStep() {
     guard var writing = checkpoint.writing, !writing.isSubmitted else { return }
     writing.isSubmitted = true
@@ -115,19 +88,13 @@ extension StoreMember {
         return
       }
       checkpoint.files.insert(segment)
-      let limits = configuration.limits
-      for piece in Self.pieces(
-        CheckpointManifest.file(segment), bytes, bytesMax: limits.checkpointWriteBytes)
-      {
-        writing.pieces.append(piece)
-      }
+      for piece in configuration.writing(bytes, as: segment) { writing.pieces.append(piece) }
       if let piece = writing.pieces.popFirst() { submit(piece, .checkpoint) }
     } else {
       var manifest = writing.manifest
       manifest.floor = log.durable
       writing.isManifestSubmitted = true
-      submit(
-        [.syncFolder(MemberDirectory.checkpoints)] + Self.replaceManifest(manifest), .checkpoint)
+      submit(configuration.writing(manifest), .checkpoint)
     }
     checkpoint.writing = writing
   }
@@ -170,8 +137,10 @@ extension StoreMember {
   // MARK: - Mapped files
 
   /// Sealed segments that lie in memory and, durable, in files of the newest checkpoint. Those
-  /// files do not change; one that no checkpoint needs loses its name.
+  /// files do not change; one that no checkpoint needs loses its name. Encrypted files cannot be
+  /// read in place.
   public var mappableSegments: [(segment: SegmentID, file: FilePath)] {
+    guard configuration.encryption.current == nil else { return [] }
     let stored = Set(checkpoint.stored.segments)
     return keySpace.unmappedSegments.filter(stored.contains).map {
       ($0, CheckpointManifest.file($0))

@@ -1,0 +1,81 @@
+public import Base
+internal import COpenSSL
+
+/// A key of 256 bits that encrypts and authenticates any number of messages.
+///
+/// Each message has a key of its own: the HMAC-SHA256 of 16 random bytes under this one. With that
+/// it is sealed by AES-256-GCM (NIST SP 800-38D) under a nonce of zeros. Random nonces under a
+/// single key would be safe for 2^32 messages only, which a busy log writes within weeks.
+///
+/// A sealed message is the 16 random bytes, the ciphertext and a tag of 16 bytes.
+public struct SymmetricKey: Sendable {
+  public static let byteCount = 32
+  private static let saltBytes = 16
+  private static let tagBytes = 16
+  private static let nonce = [UInt8](repeating: 0, count: 12)
+
+  private let secret: [UInt8]
+
+  /// Fails unless there are exactly `byteCount` bytes.
+  public init?(_ secret: Bytes) {
+    guard secret.count == Self.byteCount else { return nil }
+    self.secret = secret.array
+  }
+
+  /// Tells keys apart, and gives nothing of this one away.
+  public var fingerprint: UInt64 {
+    derive(from: "fingerprint").prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+  }
+
+  /// Encrypts a message of less than 2 GiB, and binds it to `context`, which is not stored.
+  public func seal(_ plain: Bytes, context: Bytes) -> Bytes {
+    let salt = SecureRandom.bytes(Self.saltBytes)
+    var tag = [UInt8](repeating: 0, count: Self.tagBytes)
+    guard let body = crypt(plain, salt: salt, context: context, tag: &tag, isSealing: true) else {
+      preconditionFailure("OpenSSL lacks AES-GCM: \(takeLibraryReason())")
+    }
+    return Bytes(joining: [salt, body, Bytes(tag)])
+  }
+
+  /// Returns nil unless this key has sealed exactly these bytes for this context.
+  public func open(_ sealed: Bytes, context: Bytes) -> Bytes? {
+    let end = sealed.count - Self.tagBytes
+    guard end >= Self.saltBytes, end <= Int32.max else { return nil }
+    var tag = sealed.dropFirst(end).array
+    return crypt(
+      sealed[Self.saltBytes..<end], salt: sealed.prefix(Self.saltBytes), context: context,
+      tag: &tag, isSealing: false)
+  }
+
+  private func derive(from input: Bytes) -> [UInt8] {
+    var key = [UInt8](repeating: 0, count: Self.byteCount)
+    // Safety: each array is borrowed for the call, and its count is given with it.
+    let made = unsafe EVP_Q_mac(
+      nil, "HMAC", nil, "SHA256", nil, secret, secret.count, input.array, input.count, &key,
+      Self.byteCount, nil)
+    precondition(unsafe made != nil, "OpenSSL lacks HMAC-SHA256")
+    return key
+  }
+
+  /// Encrypts and fills in the tag, or decrypts and checks it.
+  private func crypt(
+    _ input: Bytes, salt: Bytes, context: Bytes, tag: inout [UInt8], isSealing: Bool
+  ) -> Bytes? {
+    // Safety: the cipher is freed here. GCM writes as many bytes as it reads, and none at its end.
+    let cipher = unsafe EVP_CIPHER_CTX_new()
+    defer { unsafe EVP_CIPHER_CTX_free(cipher) }
+    let (source, key, tagBytes) = (input.array, derive(from: salt), Int32(Self.tagBytes))
+    var output = [UInt8](repeating: 0, count: source.count)
+    var (count, end): (Int32, UInt8) = (0, 0)
+    guard
+      unsafe EVP_CipherInit_ex(cipher, EVP_aes_256_gcm(), nil, key, Self.nonce, isSealing ? 1 : 0)
+        == 1,
+      unsafe EVP_CipherUpdate(cipher, nil, &count, context.array, Int32(context.count)) == 1,
+      unsafe EVP_CipherUpdate(cipher, &output, &count, source, Int32(source.count)) == 1,
+      unsafe isSealing || EVP_CIPHER_CTX_ctrl(cipher, EVP_CTRL_GCM_SET_TAG, tagBytes, &tag) == 1,
+      unsafe EVP_CipherFinal_ex(cipher, &end, &count) == 1,
+      unsafe !isSealing || EVP_CIPHER_CTX_ctrl(cipher, EVP_CTRL_GCM_GET_TAG, tagBytes, &tag) == 1
+    else { return nil }
+    return Bytes(output)
+  }
+}

@@ -1,0 +1,52 @@
+import Base
+import KVStore
+import Raft
+import WAL
+
+/// Turns what a member keeps into what its disk is given, encrypted where that is asked for.
+extension MemberConfiguration {
+  /// Returns the submissions that write a segment, each short and each synced. They write to the
+  /// segment's own file unless another one is named.
+  func writing(_ bytes: Bytes, as id: SegmentID, to draft: FilePath? = nil) -> [[DiskOperation]] {
+    let stored = encryption.seal(bytes, for: CheckpointManifest.file(id))
+    let file = draft ?? CheckpointManifest.file(id)
+    // What the encryption adds is not worth a sync of its own.
+    let step = limits.checkpointWriteBytes + stored.count - bytes.count
+    return stride(from: 0, to: stored.count, by: step).map { offset in
+      let piece = stored.dropFirst(offset).prefix(step)
+      let creation: [DiskOperation] = offset == 0 ? [.create(file, size: 0)] : []
+      return creation + [.write(file, offset: UInt64(offset), piece), .sync(file)]
+    }
+  }
+
+  /// Returns what puts a manifest in the place of the one before, all or nothing, once the names of
+  /// its segments are durable.
+  func writing(_ manifest: CheckpointManifest) -> [DiskOperation] {
+    let bytes = encryption.seal(manifest.encoded(), for: CheckpointManifest.file)
+    return [
+      .syncFolder(MemberDirectory.checkpoints),
+      .create(CheckpointManifest.fileNew, size: bytes.count),
+      .write(CheckpointManifest.fileNew, offset: 0, bytes),
+      .sync(CheckpointManifest.fileNew),
+      .rename(CheckpointManifest.fileNew, to: CheckpointManifest.file),
+      .syncFolder(MemberDirectory.checkpoints),
+    ]
+  }
+
+  /// Returns entries as the log stores them. Only commands hold anything of a client's.
+  func sealed(_ entries: [Entry]) -> [Entry] {
+    guard encryption.current != nil else { return entries }
+    return entries.map { entry in
+      guard entry.kind == .command else { return entry }
+      let payload = encryption.seal(entry.payload, for: wal.folder, part: " \(entry.id)")
+      return Entry(id: entry.id, kind: entry.kind, payload: payload)
+    }
+  }
+
+  /// Reads an entry that `sealed` has returned.
+  func opened(_ entry: Entry) throws(MemberError) -> Entry {
+    guard Encryption.keyName(of: entry.payload) != nil else { return entry }
+    let payload = try encryption.open(entry.payload, of: wal.folder, part: " \(entry.id)")
+    return Entry(id: entry.id, kind: entry.kind, payload: payload)
+  }
+}

@@ -1,0 +1,152 @@
+import Base
+import KVStore
+import Raft
+import WAL
+
+/// What a data directory holds: the state of its newest checkpoint, and the log behind that.
+struct StoredState: ~Copyable {
+  let checkpoint: StoredCheckpoint
+  var keySpace: KeySpace
+  var log: WriteAheadLog
+  let hardState: HardState
+  /// The entries behind the checkpoint, decrypted.
+  let entries: [Entry]
+}
+
+/// Reads a data directory, and mends what a crash has left in it. Every call blocks.
+///
+/// Whatever is not encrypted as the configuration asks is written anew, file by file, and the
+/// manifest last. So a manifest under the current key says that no older log is left, and a start
+/// that was interrupted goes on where it was.
+struct StateLoader {
+  private let configuration: MemberConfiguration
+  private let disk: any Disk
+  private let map: (FilePath) -> (any MappedFile)?
+  /// These are stored under another key than the current one.
+  private var staleSegments: [SegmentID] = []
+  private var isManifestStale = false
+
+  private static let draft: FilePath = "checkpoint/segment.new"
+
+  init(
+    _ configuration: MemberConfiguration, _ disk: any Disk,
+    map: @escaping (FilePath) -> (any MappedFile)? = { _ in nil }
+  ) {
+    (self.configuration, self.disk, self.map) = (configuration, disk, map)
+  }
+
+  consuming func load() throws(MemberError) -> StoredState {
+    var manifest = try loadManifest()
+    let keySpace = try loadKeySpace(manifest.state)
+    try removeStrays(keySpace.segments)
+    let recovery = try recoverLog(behind: manifest)
+    var (log, entries) = (recovery.log, [Entry]())
+    for entry in recovery.entries { entries.append(try configuration.opened(entry)) }
+    let isLogStale = recovery.entries.contains {
+      $0.kind == .command && !configuration.encryption.isCurrent($0.payload)
+    }
+    if isManifestStale || isLogStale || !staleSegments.isEmpty {
+      try rewriteSegments(of: keySpace)
+      try perform(log.replacement(behind: manifest.snapshot.last, configuration.sealed(entries)))
+      log = try recoverLog(behind: manifest).log
+      manifest.floor = log.durable
+      try perform(configuration.writing(manifest))
+    }
+    manifest.floor = .zero
+    return StoredState(
+      checkpoint: StoredCheckpoint(
+        snapshot: manifest.snapshot, manifest: manifest.encoded(), segments: keySpace.segments),
+      keySpace: keySpace, log: log, hardState: recovery.hardState, entries: entries)
+  }
+
+  private mutating func loadManifest() throws(MemberError) -> CheckpointManifest {
+    let file = CheckpointManifest.file
+    let stored = try read(file)
+    isManifestStale = !configuration.encryption.isCurrent(stored)
+    let bytes = try configuration.encryption.open(stored, of: file)
+    do throws(CheckpointManifest.DecodingError) {
+      return try CheckpointManifest(decoding: bytes)
+    } catch {
+      switch error {
+      case .unknownVersion(let version): throw .unknownVersion(file: file, version: version)
+      case .damaged(let offset): throw .corrupt(file: file, offset: UInt64(offset))
+      }
+    }
+  }
+
+  private mutating func loadKeySpace(_ manifest: Bytes) throws(MemberError) -> KeySpace {
+    do {
+      var restoration = try KeySpaceRestoration(
+        manifest: manifest, configuration: configuration.keySpace)
+      while let id = restoration.next {
+        let file = CheckpointManifest.file(id)
+        let header = try read(file, count: Encryption.headerBytes)
+        let isCurrent = configuration.encryption.isCurrent(header)
+        if !isCurrent { staleSegments.append(id) }
+        if isCurrent, configuration.encryption.current == nil, let mapped = map(file) {
+          try restoration.add(mapped: mapped)
+        } else {
+          try restoration.add(configuration.encryption.open(read(file), of: file))
+        }
+      }
+      return try restoration.finish()
+    } catch KVFormatError.wrongSegment(let id) {
+      throw .corrupt(file: CheckpointManifest.file(id), offset: 0)
+    } catch let error as KVFormatError {
+      throw .state(error)
+    } catch let error as MemberError {
+      throw error
+    } catch {
+      preconditionFailure("nothing else is thrown here: \(error)")
+    }
+  }
+
+  private func recoverLog(behind manifest: CheckpointManifest) throws(MemberError) -> WALRecovery {
+    do throws(WALError) {
+      return try WriteAheadLog.recover(
+        configuration.wal, from: disk, checkpoint: manifest.snapshot.last, floor: manifest.floor)
+    } catch {
+      if case .disk(let error) = error { throw .disk(error) }
+      throw .log(error)
+    }
+  }
+
+  private func rewriteSegments(of keySpace: borrowing KeySpace) throws(MemberError) {
+    for id in staleSegments {
+      guard let bytes = keySpace.segment(id) else { preconditionFailure("it was just loaded") }
+      let writes = configuration.writing(bytes, as: id, to: Self.draft).joined()
+      try perform(writes + [.rename(Self.draft, to: CheckpointManifest.file(id))])
+    }
+  }
+
+  private func removeStrays(_ segments: [SegmentID]) throws(MemberError) {
+    let folder = MemberDirectory.checkpoints
+    let needed = Set(segments.map { CheckpointManifest.file($0) } + [CheckpointManifest.file])
+    do throws(DiskError) {
+      let strays = try disk.list(folder).map { FilePath("\(folder.text)/\($0)") }
+        .filter { !needed.contains($0) }
+      // Also without strays: the process before may have ended because a sync of names failed.
+      try disk.perform(strays.map { .remove($0) } + [.syncFolder(folder), .syncFolder(nil)])
+    } catch {
+      throw .disk(error)
+    }
+  }
+
+  private func read(_ file: FilePath, count: Int = .max) throws(MemberError) -> Bytes {
+    do throws(DiskError) {
+      return try disk.read(file, offset: 0, count: min(count, Int(clamping: try disk.size(file))))
+    } catch {
+      // The directory has its name, so the file was there.
+      if case .notFound = error { throw .corrupt(file: file, offset: 0) }
+      throw .disk(error)
+    }
+  }
+
+  private func perform(_ operations: [DiskOperation]) throws(MemberError) {
+    do throws(DiskError) {
+      try disk.perform(operations)
+    } catch {
+      throw .disk(error)
+    }
+  }
+}

@@ -1,0 +1,78 @@
+import Base
+import Crypto
+import JSON
+package import Linux
+import Member
+
+/// Reads the file of `--encryption-key-file`: a key on each line, of which the first encrypts and
+/// all decrypt.
+///
+/// A key is 32 bytes in base64 or hexadecimal. `none` in the first place stores data in the clear
+/// again. Empty lines, and whatever follows a `#`, are passed over.
+package enum KeyFile {
+  /// What is wrong with a key file. No message repeats a line, since it may be most of a key.
+  package enum Fault: Error, Hashable, Sendable {
+    case unreadable(Errno)
+    case empty
+    case notAKey(line: Int)
+  }
+
+  private struct Key: EncryptionKey {
+    let key: SymmetricKey
+    let name: UInt64
+
+    func seal(_ plain: Bytes, context: Bytes) -> Bytes { key.seal(plain, context: context) }
+    func open(_ sealed: Bytes, context: Bytes) -> Bytes? { key.open(sealed, context: context) }
+  }
+
+  /// An empty path stands for no encryption.
+  static func read(_ path: String) throws(StartError) -> Encryption {
+    guard !path.isEmpty else { return Encryption() }
+    let content: Bytes
+    do {
+      content = try Files.read(path)
+    } catch {
+      throw .keyFile(path, .unreadable(error))
+    }
+    do {
+      return try encryption(in: content)
+    } catch {
+      throw .keyFile(path, error)
+    }
+  }
+
+  static func encryption(in content: Bytes) throws(Fault) -> Encryption {
+    var keys: [Key?] = []
+    let lines = text(of: content).split(
+      omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+    for (place, line) in lines.enumerated() {
+      let word = String(line.prefix { $0 != "#" }.filter { !$0.isWhitespace })
+      if word.isEmpty { continue }
+      let key = [Hex.decode(word), Base64.decode(word)].compactMap { $0.flatMap(SymmetricKey.init) }
+      guard !key.isEmpty || word == "none" else { throw .notAKey(line: place + 1) }
+      keys.append(key.first.map { Key(key: $0, name: $0.fingerprint) })
+    }
+    guard let current = keys.first else { throw .empty }
+    return Encryption(current: current, former: keys.dropFirst().compactMap { $0 })
+  }
+
+  /// Editors of Windows write marks of the byte order, and UTF-16.
+  private static func text(of content: Bytes) -> String {
+    do {
+      return String(try YAMLEncoding.utf8(content).text.drop { $0 == "\u{FEFF}" })
+    } catch {
+      return content.text
+    }
+  }
+}
+
+extension KeyFile.Fault: CustomStringConvertible {
+  package var description: String {
+    let advice = "A key is one line of 32 bytes in base64: openssl rand -base64 32"
+    return switch self {
+    case .unreadable(let error): "\(error)"
+    case .empty: "it holds no key. \(advice)"
+    case .notAKey(let line): "line \(line) is no key. \(advice)"
+    }
+  }
+}
