@@ -51,7 +51,14 @@ import WAL
     ("gone", .gone(snapshot: LogIndex(16))),
     ("introduction", .introduction),
     ("introduced", .introduced(isKnown: true)),
+    ("promises", .promises(promise(1), found: promise(4), yours: promise(7))),
+    ("ping", .ping(17)),
+    ("pong", .pong(18)),
   ]
+
+  private static func promise(_ start: UInt64) -> Promise {
+    Promise(start: start, position: DiskPosition(term: Term(start + 1), index: LogIndex(start + 2)))
+  }
 
   @Test func `frames are what they were`() throws {
     for (name, frame) in Self.frames {

@@ -116,6 +116,29 @@ import Testing
     }
     #expect(had > has)
   }
+
+  @Test func `are brought about by such a follower although all its peers have restarted`() throws {
+    let (cluster, leader, followers) = try running()
+    let (id, node) = (followers[0], try cluster.node(followers[0]))
+    let older = try running().cluster.node(id).disk
+    for value in 0..<5 { _ = try cluster.put(leader, "a", Bytes("\(value)")) }
+    cluster.pass(.seconds(7))
+    for member in cluster.ids { try cluster.kill(member) }
+    (node.disk, node.mark) = (older, nil)
+    for member in [id, followers[1]] { try cluster.start(member) }
+    cluster.step(followers[1], .connected(id))
+    cluster.pass(.seconds(5))
+    #expect(node.stopped.map { if case .rolledBack = $0 { true } else { false } } == true)
+    #expect(cluster.leader == nil)
+    try cluster.kill(id)
+    try cluster.start(leader)
+    _ = try cluster.awaitLeader()
+    cluster.step(followers[1], .replacementAsked(id))
+    cluster.pass(.seconds(1))
+    let successor = try cluster.join(at: node.configuration.ownEntry.peerURLs[0], asking: leader)
+    cluster.pass(.seconds(2))
+    #expect(try successor != id && cluster.value(successor, "a") == "4")
+  }
 }
 
 extension TestCluster {

@@ -242,7 +242,7 @@ extension World {
       counters.compactions += 1
     case .checkpointed:
       counters.checkpoints += 1
-    case .snapshotOffered:
+    case .snapshotOffered, .roundTrip:
       break
     case .snapshotInstalled:
       counters.snapshots += 1

@@ -38,7 +38,7 @@ public struct Command: Hashable, Sendable {
     case memberChange = 12
 
     /// The newest format of the log that this program knows. Format 2 brought the roster, and
-    /// format 3 holes in segments.
+    /// format 3 holes in segments, promises between members, and imports.
     public static let newestFormat: UInt64 = 3
 
     /// The format that brought this kind. A member stops at a kind that it does not know, so none

@@ -128,6 +128,8 @@ public struct MemberLimits: Hashable, Sendable {
   public var autoCompaction = AutoCompactionPolicy.off
   /// etcd's `--watch-progress-notify-interval`.
   public var watchProgressPeriod: Duration = .seconds(600)
+  /// What peers have promised is written to disk no more often, and at once when one of them goes.
+  public var promisesWritePeriod = Duration.seconds(5)
   /// `--max-learners`. Members may differ: the leader's counts.
   public var learnersMax = 1
   /// etcd's least time to live: 1.5 election time-outs, rounded up, in seconds.

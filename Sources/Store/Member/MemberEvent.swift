@@ -16,6 +16,8 @@ public enum MemberEvent: Sendable, CoreEvent {
   case disconnected(NodeID)
   /// A peer has refused the connection, because this member was removed from the cluster.
   case dismissed
+  /// This peer has found its disk to be an older copy, and wants a successor in its place.
+  case replacementAsked(NodeID)
   case diskCompleted(DiskToken)
   case diskFailed(DiskToken, DiskError)
 }
@@ -49,6 +51,8 @@ public enum MemberReport: Equatable, Sendable {
   /// A peer lacks entries that are gone: it was offered the newest checkpoint, at least this one.
   case snapshotOffered(to: NodeID, LogIndex)
   case snapshotInstalled(LogIndex)
+  /// A peer has answered a question after this time.
+  case roundTrip(to: NodeID, Duration)
   /// A peer sent bytes that are no frame of this version.
   case malformedFrame(from: NodeID, PeerFrameError)
 }
@@ -62,8 +66,8 @@ public enum StopReason: Equatable, Sendable {
   /// The cluster knows this member, whose log is empty: its data directory was lost. It must be
   /// removed from the cluster and added anew.
   case alreadyBootstrapped
-  /// The leader knows that this member had its log up to here, and the log ends before: the data
-  /// directory is an older copy. The member must be replaced.
+  /// A peer knows that this member's disk was further than it is: the data directory is an older
+  /// copy. The member must be replaced.
   case rolledBack(had: LogIndex, has: LogIndex)
   /// The entry or snapshot at this index is committed, and cannot be read: going on would diverge.
   case undecodable(LogIndex)

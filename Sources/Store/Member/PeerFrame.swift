@@ -27,6 +27,11 @@ enum PeerFrame: Equatable {
   case roster(Roster)
   /// The receiver was removed from the cluster, and may stop.
   case dismissed
+  /// The sender's promise, the disk that it started with, and what it remembers of the receiver.
+  case promises(Promise, found: Promise, yours: Promise)
+  /// Asks for this number back at once, to measure the round trip.
+  case ping(UInt64)
+  case pong(UInt64)
 
   static let version: UInt8 = 1
 
@@ -41,6 +46,9 @@ enum PeerFrame: Equatable {
     case introduced = 8
     case roster = 9
     case dismissed = 10
+    case promises = 11
+    case ping = 12
+    case pong = 13
   }
 
   /// The frame of a message between Raft nodes but for an append's entries, which follow.
@@ -98,6 +106,15 @@ enum PeerFrame: Equatable {
       buffer.write(roster.encoded)
     case .dismissed:
       buffer.write(Kind.dismissed.rawValue)
+    case .promises(let own, let found, let yours):
+      buffer.write(Kind.promises.rawValue)
+      for promise in [own, found, yours] { promise.encode(into: &buffer) }
+    case .ping(let number):
+      buffer.write(Kind.ping.rawValue)
+      buffer.write(littleEndian: number)
+    case .pong(let number):
+      buffer.write(Kind.pong.rawValue)
+      buffer.write(littleEndian: number)
     }
     return buffer.take()
   }
@@ -128,6 +145,7 @@ enum PeerFrame: Equatable {
     case .introduced:
       guard body.count == 1, body[0] <= 1 else { throw .malformed }
       self = .introduced(isKnown: body[0] == 1)
+    case .promises, .ping, .pong: self = try Self.fixed(kind, body)
     case .fetch, .chunk, .gone:
       do throws(ByteReaderError) {
         self = try Self.snapshot(kind, body)
@@ -135,6 +153,25 @@ enum PeerFrame: Equatable {
         throw .malformed
       }
     }
+  }
+
+  /// Reads a frame whose kind says how long it is.
+  private static func fixed(_ kind: Kind, _ body: Bytes) throws(PeerFrameError) -> PeerFrame {
+    var reader = ByteReader(body)
+    let frame: PeerFrame
+    do throws(ByteReaderError) {
+      if kind == .promises {
+        let (own, found) = (try Promise(from: &reader), try Promise(from: &reader))
+        frame = .promises(own, found: found, yours: try Promise(from: &reader))
+      } else {
+        let number = try reader.readInteger(littleEndian: UInt64.self)
+        frame = kind == .ping ? .ping(number) : .pong(number)
+      }
+    } catch {
+      throw .malformed
+    }
+    guard reader.isAtEnd else { throw .malformed }
+    return frame
   }
 
   private static func forward(_ body: Bytes) throws(PeerFrameError) -> PeerFrame {

@@ -176,20 +176,22 @@ extension StoreMember {
         && !keySpace.hasAlarm(.corrupt))
     guard let revision = autoCompaction.due(at: now.instant, situation) else { return }
     effects.append(.report(.autoCompactionBegun(revision: revision)))
-    // Where roles are in force, the store itself compacts as its administrator would.
-    let identity = ClientIdentity(
-      commonName: Bytes(), organizations: [CertificateRoles.administrator])
-    proposeOwn(
-      .compaction, .compact, CompactionRequest(revision: revision).encoded, as: identity)
+    proposeOwn(.compaction, .compact, CompactionRequest(revision: revision).encoded, as: .store)
   }
 
-  private mutating func proposeOwn(
+  mutating func proposeOwn(
     _ topic: OwnProposals.Topic, _ kind: Command.Kind, _ body: Bytes,
     as identity: ClientIdentity? = nil
   ) {
     own.note(topic, number: pending.nextNumber)
     propose(kind, body, identity, for: .own)
   }
+}
+
+extension ClientIdentity {
+  /// Where roles are in force, the store itself acts as its administrator would.
+  static let store = ClientIdentity(
+    commonName: Bytes(), organizations: [CertificateRoles.administrator])
 }
 
 /// What a member has proposed of itself: one at a time of each.
@@ -199,9 +201,10 @@ struct OwnProposals {
     case roles
     case alarm
     case compaction
+    case replacement
   }
 
-  private var numbers: [UInt64?] = [nil, nil, nil, nil]
+  private var numbers: [UInt64?] = [nil, nil, nil, nil, nil]
   /// Ticks under a leader for which certificate roles were lacking.
   var ticksWithoutRoles = 0
 

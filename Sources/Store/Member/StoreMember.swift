@@ -49,6 +49,7 @@ public struct StoreMember: ~Copyable, Core {
   var streams = ClientStreams()
   var membership: Membership
   var introduction: Introduction
+  var promises: Promises
 
   var raftFrames = RaftFrames()
   /// Messages that wait for the log to be durable up to a store effect.
@@ -99,12 +100,16 @@ public struct StoreMember: ~Copyable, Core {
     case .client(let event): take(event)
     case .received(let bytes, let peer): receive(bytes, from: peer)
     case .connected(let peer):
+      exchangePromises(with: peer)
       shareRoster(with: peer)
       snapshotPeerConnected(peer)
     case .disconnected(let peer):
       membership.liveness.disconnected(peer)
       advance(.disconnected(peer))
+      // Behind what an election has to write, which is more urgent.
+      promises.nextWrite = now.instant
     case .dismissed: membership.isDismissed = true
+    case .replacementAsked(let peer): proposeReplacement(of: peer)
     case .diskCompleted(let token): diskCompleted(token)
     case .diskFailed(_, let error):
       log.failed()
@@ -147,6 +152,7 @@ public struct StoreMember: ~Copyable, Core {
     maintain()
     tickSnapshot()
     tickIntroduction()
+    tickPromises()
   }
 
   /// What every turn ends with. Order: replication leaves before the local disk is asked, and
@@ -292,6 +298,10 @@ public struct StoreMember: ~Copyable, Core {
     case .introduced(let isKnown):
       introduced(to: peer, isKnown: isKnown)
     case .roster(let roster): hear(of: roster)
+    case .promises(let promise, let found, let own):
+      receive(promise, found: found, own: own, from: peer)
+    case .ping(let number): send(.pong(number), to: peer)
+    case .pong(let number): receivePong(number, from: peer)
     case .dismissed: membership.isDismissed = true
     }
   }
@@ -329,6 +339,7 @@ public struct StoreMember: ~Copyable, Core {
   private mutating func diskCompleted(_ token: DiskToken) {
     switch diskQueue.end(token) {
     case .log:
+      promises.durableTerm = log.hardState.term
       if let sequence = log.completed() {
         storesDone = sequence
         releaseHeld()

@@ -10,7 +10,7 @@ import Transport
 /// What the core counts is copied in before each rendering; what the server sees is counted as it
 /// happens.
 final class StoreMetrics: Sendable {
-  private let registry: MetricsRegistry
+  let registry: MetricsRegistry
   private let figures: FiguresBox
   /// By `Method.rawValue`.
   private let startedCalls: [Counter]
@@ -21,6 +21,7 @@ final class StoreMetrics: Sendable {
   let healthSuccesses: Counter
   let healthFailures: Counter
   let syncSeconds: Histogram
+  let commitSeconds: Histogram
   let writtenBytes: Counter
   let receivedBytes: Counter
   let sentBytes: Counter
@@ -50,6 +51,9 @@ final class StoreMetrics: Sendable {
     syncSeconds = registry.histogram(
       "etcd_disk_wal_fsync_duration_seconds",
       help: "Time from handing a write to the disk thread until it is synced.")
+    commitSeconds = registry.histogram(
+      "etcd_disk_backend_commit_duration_seconds",
+      help: "Time from handing a piece of a checkpoint to the disk thread until it is synced.")
     writtenBytes = registry.counter(
       "etcd_disk_wal_write_bytes_total", help: "Total number of bytes written to disk.")
     receivedBytes = registry.counter(

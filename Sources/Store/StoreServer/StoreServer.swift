@@ -20,14 +20,15 @@ final class StoreServer: PeerTransportDelegate {
   let loop: EventLoop
   let logger: Logger
   let metrics: StoreMetrics
+  private let peerMetrics: PeerMetrics
   private let parts: Parts
   /// As the data directory has it.
   private var affiliation: Affiliation
   private let host: CoreHost<StoreMember>
   private var peers: PeerTransport?
   private(set) var clients: ClientPort?
-  /// When each submission with a sync was handed to the disk thread.
-  private var syncsBegun: [DiskToken: Instant] = [:]
+  /// When each submission with a sync was handed to the disk thread, and where its time counts.
+  private var syncsBegun: [DiskToken: (at: Instant, seconds: Histogram)] = [:]
   private var isResumeScheduled = false
   private var timers: [RepeatingTimer] = []
   private var phase = Phase.serving
@@ -40,11 +41,18 @@ final class StoreServer: PeerTransportDelegate {
     let logger: Logger
   }
 
+  /// How a member's life in this process has ended.
+  enum Ending: Equatable {
+    case exit(code: Int32)
+    /// Its directory was refused as an older copy, and is marked for `Rebuild`.
+    case rebuild
+  }
+
   private enum Phase {
     case serving
     /// A signal asked for the end: leadership is handed over, and clients get their answers.
     case leaving
-    case stopped(exitCode: Int32)
+    case stopped(Ending)
   }
 
   private enum Bounds {
@@ -64,11 +72,12 @@ final class StoreServer: PeerTransportDelegate {
     metrics = StoreMetrics(
       member: affiliation.identity.member, version: member.configuration.version,
       figures: member.figures, log: parts.log)
+    peerMetrics = PeerMetrics(metrics.registry)
     host = CoreHost(member, on: loop)
   }
 
-  /// Serves until a signal or a failure: the process' exit code.
-  func run(clients: ClientPort, peers: PeerTransport) -> Int32 {
+  /// Serves until a signal or a failure.
+  func run(clients: ClientPort, peers: PeerTransport) -> Ending {
     self.clients = clients
     self.peers = peers
     clients.attach(self)
@@ -79,6 +88,7 @@ final class StoreServer: PeerTransportDelegate {
     peers.assume(affiliation.identity)
     peers.listRoster = { [unowned self] in host.core.listedRoster }
     peers.onDismissal = { [unowned self] in host.take(.dismissed) }
+    peers.onReplacementWish = { [unowned self] in host.take(.replacementAsked($0)) }
     talk(to: host.core.peers)
     peers.dialAll()
     mapSegments()
@@ -91,8 +101,8 @@ final class StoreServer: PeerTransportDelegate {
         "peers": configuration.listenPeerURLs.map(\.text).joined(separator: ","),
       ])
     loop.run()
-    guard case .stopped(let code) = phase else { return 0 }
-    return code
+    guard case .stopped(let ending) = phase else { return .exit(code: 0) }
+    return ending
   }
 
   // MARK: - Events
@@ -106,12 +116,16 @@ final class StoreServer: PeerTransportDelegate {
 
   func peerConnected(_ peer: NodeID) { host.take(.connected(peer)) }
   func peerDisconnected(_ peer: NodeID) { host.take(.disconnected(peer)) }
-  func peerReceived(_ frame: Bytes, from peer: NodeID) { host.take(.received(frame, from: peer)) }
+
+  func peerReceived(_ frame: Bytes, from peer: NodeID) {
+    peerMetrics[peer].receivedBytes.increment(by: UInt64(frame.count))
+    host.take(.received(frame, from: peer))
+  }
 
   /// The disk thread's answer, on the loop.
   func diskAnswered(_ token: DiskToken, _ error: DiskError?) {
     if let begun = syncsBegun.removeValue(forKey: token) {
-      metrics.syncSeconds.observe(Machine.now() - begun)
+      begun.seconds.observe(Machine.now() - begun.at)
     }
     host.take(error.map { .diskFailed(token, $0) } ?? .diskCompleted(token))
   }
@@ -131,7 +145,7 @@ final class StoreServer: PeerTransportDelegate {
   private func perform(_ effect: MemberEffect) {
     switch effect {
     case .disk(let operations, let token): submit(operations, token)
-    case .send(let frame, let peer): peers?.send(frame, to: peer)
+    case .send(let frame, let peer): send(frame, to: peer)
     case .mark(let mark): parts.mark.write(mark)
     case .reply(let batch): clients?.deliver(batch)
     case .peers(let peers): talk(to: peers)
@@ -139,6 +153,14 @@ final class StoreServer: PeerTransportDelegate {
     case .report(let report): log(report)
     case .stop(let reason): stop(because: reason)
     }
+  }
+
+  private func send(_ frame: [Bytes], to peer: NodeID) {
+    guard let peers, peers.isConnected(to: peer) else {
+      return peerMetrics[peer].sendFailures.increment()
+    }
+    peerMetrics[peer].sentBytes.increment(by: UInt64(frame.reduce(0) { $0 + $1.count }))
+    peers.send(frame, to: peer)
   }
 
   /// The loop waits for the disk here, which happens once for each change of members.
@@ -159,15 +181,16 @@ final class StoreServer: PeerTransportDelegate {
   }
 
   private func submit(_ operations: [DiskOperation], _ token: DiskToken) {
-    var hasSync = false
+    var seconds: Histogram?
     for operation in operations {
       switch operation {
       case .write(_, _, let bytes): metrics.writtenBytes.increment(by: UInt64(bytes.count))
-      case .sync: hasSync = true
+      case .sync(let file):
+        seconds = file.text.hasPrefix("wal/") ? metrics.syncSeconds : metrics.commitSeconds
       case .makeFolder, .create, .syncFolder, .rename, .remove: break
       }
     }
-    if hasSync { syncsBegun[token] = Machine.now() }
+    if let seconds { syncsBegun[token] = (Machine.now(), seconds) }
     parts.disk.submit(operations, token: token)
   }
 
@@ -193,6 +216,7 @@ final class StoreServer: PeerTransportDelegate {
     case .snapshotInstalled(let index):
       logger.info("snapshot installed", ["index": index])
       mapSegments()
+    case .roundTrip(let peer, let time): peerMetrics[peer].roundTripSeconds.observe(time)
     case .malformedFrame(let peer, let error):
       logger.warn("malformed frame", ["peer": peer, "error": "\(error)"])
     }
@@ -233,7 +257,7 @@ final class StoreServer: PeerTransportDelegate {
   /// A signal: hands leadership over, so that the others need no election, lets clients go in
   /// order, then ends. A second signal ends at once.
   func leave(_ signal: Signal) {
-    guard case .serving = phase else { return finish(exitCode: 0) }
+    guard case .serving = phase else { return finish(.exit(code: 0)) }
     logger.info("leaving", ["signal": signal.number])
     phase = .leaving
     clients?.drain()
@@ -250,7 +274,7 @@ final class StoreServer: PeerTransportDelegate {
       || loop.now - since >= election * Bounds.handOverElections
     let isDrained =
       clients?.isDrained != false || loop.now - since >= configuration.requestTimeout
-    if isHandedOver && isDrained { finish(exitCode: 0) }
+    if isHandedOver && isDrained { finish(.exit(code: 0)) }
   }
 
   private func stop(because reason: StopReason) {
@@ -261,25 +285,31 @@ final class StoreServer: PeerTransportDelegate {
         ["error": StartError.text(of: error, configuration.dataDirectory)])
     case .removed:
       logger.warn("stopped: this member was removed from the cluster, and its data is not needed")
-      return finish(exitCode: 0)
+      return finish(.exit(code: 0))
     case .alreadyBootstrapped:
       logger.error(
         "stopped: " + StartError.alreadyBootstrapped(name: configuration.name).description)
     case .rolledBack(let had, let has):
       logger.error(
-        "stopped: the data directory is older than what this member has acknowledged. "
-          + StartError.replacement(of: configuration.name), ["acknowledged": had, "log-ends": has])
+        "refused: the data directory is older than what this member has acknowledged",
+        ["acknowledged": had, "log-ends": has])
+      do throws(Errno) {
+        try affiliation.write(in: configuration.dataDirectory, named: Rebuild.marker)
+        return finish(.rebuild)
+      } catch {
+        logger.error(StartError.replacement(of: configuration.name), ["error": error])
+      }
     case .undecodable(let index):
       logger.error(
         "stopped: what is committed at this index cannot be read by this version",
         ["index": index])
     }
-    finish(exitCode: 1)
+    finish(.exit(code: 1))
   }
 
-  private func finish(exitCode: Int32) {
+  private func finish(_ ending: Ending) {
     if case .stopped = phase { return }
-    phase = .stopped(exitCode: exitCode)
+    phase = .stopped(ending)
     host.close()
     for timer in timers { timer.cancel() }
     clients?.close()

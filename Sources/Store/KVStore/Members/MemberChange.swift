@@ -5,18 +5,23 @@ public import Protobuf
 /// A client's wish to change the roster, as the body of a command.
 ///
 /// Only the leader knows who is alive, so it adds its verdict before it proposes the command. It is
-/// encoded as a protobuf message: action (field 1), member (2), and new roster (3) or refusal (4).
+/// encoded as a protobuf message: action (field 1), member (2), new roster (3) or refusal (4), and
+/// successor (5).
 public struct MemberChange: Hashable, Sendable {
   public enum Action: UInt64, Sendable {
     case add = 1
     case remove = 2
     case update = 3
     case promote = 4
+    /// Removes the member, and adds its successor under the same URLs.
+    case replace = 5
   }
 
   public var action: Action
   /// The member's id; with its peer URLs where it is added or updated.
   public var member: Member
+  /// The id of the member that takes the place of one that is replaced.
+  public var successor: UInt64 = 0
   public var verdict: Result<Roster, MemberRefusal> = .failure(.overtaken)
 
   public init(_ action: Action, _ member: Member) {
@@ -34,6 +39,7 @@ public struct MemberChange: Hashable, Sendable {
     case .success(let roster): buffer.write(bytes: roster.encoded, field: 3)
     case .failure(let refusal): buffer.write(varint: refusal.rawValue, field: 4)
     }
+    if successor != 0 { buffer.write(varint: successor, field: 5) }
     return buffer.take()
   }
 
@@ -47,6 +53,7 @@ public struct MemberChange: Hashable, Sendable {
       case 3: verdict = .success(try Roster(decoding: reader.readBytes(field)))
       case 4:
         verdict = .failure(MemberRefusal(rawValue: try reader.readUInt64(field)) ?? .overtaken)
+      case 5: successor = try reader.readUInt64(field)
       default: try reader.skip(field)
       }
     }

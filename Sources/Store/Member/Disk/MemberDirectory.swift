@@ -25,6 +25,7 @@ public struct MemberIdentity: Hashable, Sendable {
 /// - `member.new`: the same while the directory is made; what else is there means nothing then.
 /// - `applied`: how far the last process was, where it ended in order (`AppliedMark`); the shell's.
 /// - `peers`: where the other members are, as far as this one knows; the shell's too.
+/// - `promises`: how far the other members' disks were (`PromiseLedger`).
 /// - `wal/`: the log. `checkpoint/`: the manifest and the segments that it names.
 enum MemberDirectory {
   static let identity: FilePath = "member"

@@ -34,14 +34,15 @@ extension StoreMember {
         hardState: stored.hardState, snapshot: stored.checkpoint.snapshot,
         entries: stored.entries, committed: past.committed))
     var member = StoreMember(
-      configuration, raft, stored, past, time: time, random: random)
+      configuration, raft, stored, past, PromiseLedger(on: disk), time: time, random: random)
     member.findPeers()
     return member
   }
 
   private init(
     _ configuration: MemberConfiguration, _ raft: RaftNode,
-    _ stored: consuming StoredState, _ past: OwnPast, time: Moment, random: PRNG
+    _ stored: consuming StoredState, _ past: OwnPast, _ ledger: PromiseLedger, time: Moment,
+    random: PRNG
   ) {
     var random = random
     self.configuration = configuration
@@ -64,6 +65,10 @@ extension StoreMember {
     // Numbers of another life never come near: 2^32 of them take longer than any process lives.
     pending = PendingWrites(firstNumber: (random.next() >> 32) << 32)
     forwards = ForwardLedger(life: random.next())
+    let found = DiskPosition(term: raft.term, index: raft.lastIndex)
+    promises = Promises(
+      found: Promise(start: random.next(), position: found), durableTerm: raft.term, ledger: ledger,
+      nextWrite: time.instant)
     self.random = random
     autoCompaction = AutoCompaction(configuration.limits.autoCompaction, at: time.instant)
     keySpace = stored.keySpace

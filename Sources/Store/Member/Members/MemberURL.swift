@@ -1,3 +1,5 @@
+public import EtcdAPI
+
 /// Where a member listens or is reached: `http://host:port` or `https://host:port`.
 public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible {
   /// As it was written: member ids are hashes of these texts.
@@ -33,6 +35,18 @@ public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible
     self.isSecure = scheme.isSecure
     self.host = String(host)
     self.port = port
+  }
+
+  /// Returns the peer URLs of a member of a roster.
+  public static func all(of member: Member) -> [MemberURL] {
+    member.peerURLs.compactMap { text in
+      do {
+        return try MemberURL(parsing: text)
+      } catch {
+        // The roster takes no such URL, so a peer has made it up.
+        return nil
+      }
+    }
   }
 
   /// Whether these may be a member's peer URLs: one at least, each as it would be written here.

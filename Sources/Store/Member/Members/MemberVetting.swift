@@ -34,10 +34,17 @@ struct MemberVetting {
     case (.add, _):
       try checkAddition(of: change.member)
       members.append(change.member)
-    case (.remove, let place?):
+    case (.remove, let place?), (.replace, let place?):
       try checkRemoval(of: change.id)
-      removed.append(members.remove(at: place))
+      let gone = members.remove(at: place)
+      removed.append(gone)
       for old in removed.indices.dropLast(Self.removedURLsKept) { removed[old].peerURLs = [] }
+      guard change.action == .replace else { break }
+      var successor = Member()
+      successor.id = change.successor
+      (successor.peerURLs, successor.isLearner) = (gone.peerURLs, gone.isLearner)
+      try checkID(of: successor)
+      members.append(successor)
     case (.update, let place?):
       try checkURLs(of: change.member)
       members[place].peerURLs = change.member.peerURLs
@@ -46,7 +53,7 @@ struct MemberVetting {
       guard isReady(change.id) else { throw .learnerNotReady }
       guard hasMajority(of: keptVoters + [change.id]) else { throw .unhealthy }
       members[place].isLearner = false
-    case (.remove, nil), (.update, nil), (.promote, nil): throw .notFound
+    case (.remove, nil), (.update, nil), (.promote, nil), (.replace, nil): throw .notFound
     }
     return Roster(version: roster.version + 1, members: members, removed: removed)
   }
@@ -59,15 +66,19 @@ struct MemberVetting {
     return ClusterConfiguration(voters: next, learners: learners)
   }
 
-  private func checkAddition(of member: Member) throws(MemberRefusal) {
+  private func checkID(of member: Member) throws(MemberRefusal) {
     let id = NodeID(member.id)
-    guard roster[id] == nil, !roster.hasRemoved(id) else { throw .idExists }
+    guard id.value != 0, roster[id] == nil, !roster.hasRemoved(id) else { throw .idExists }
+  }
+
+  private func checkAddition(of member: Member) throws(MemberRefusal) {
+    try checkID(of: member)
     try checkURLs(of: member)
     guard roster.members.count < Self.membersMax else { throw .tooManyMembers }
     if member.isLearner {
       guard roster.members.count(where: \.isLearner) < learnersMax else { throw .tooManyLearners }
     } else if roster.voters.count > 1 {
-      let next = roster.voters + [id]
+      let next = roster.voters + [NodeID(member.id)]
       guard next.count(where: started.contains) > next.count / 2 else { throw .notEnoughStarted }
       guard hasMajority(of: next) else { throw .unhealthy }
     }

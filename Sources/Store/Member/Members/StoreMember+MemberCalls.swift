@@ -41,10 +41,11 @@ extension StoreMember {
 
   /// Whether every member that has to read the change knows its format. One that is being removed
   /// need not, unless it leads: its disk may have been lost before the upgrade.
-  private func isUnderstood(_ change: MemberChange) -> Bool {
-    listedRoster.members.map { NodeID($0.id) }.allSatisfy { id in
-      if change.action == .remove, id == change.id, id != raft.leader { return true }
-      return format(of: id) >= Command.Kind.memberChange.format
+  func isUnderstood(_ change: MemberChange) -> Bool {
+    let needed = change.action == .replace ? Promises.format : Command.Kind.memberChange.format
+    let isLeaving = change.action == .remove || change.action == .replace
+    return listedRoster.members.map { NodeID($0.id) }.allSatisfy { id in
+      (isLeaving && id == change.id && id != raft.leader) || format(of: id) >= needed
     }
   }
 
@@ -110,7 +111,7 @@ extension StoreMember {
       switch change.action {
       case .add, .update: return true
       case .promote: return applied.voters.contains(change.id) && !applied.isJoint
-      case .remove:
+      case .remove, .replace:
         let isOwnEnd = change.id == configuration.id && membership.isDismissed
         return isOwnEnd || !applied.members.contains(change.id)
       }

@@ -92,10 +92,11 @@ public struct BackupRestore {
   }
 
   private func flaggedAffiliation() throws(RestoreError) -> Affiliation {
-    // A file system of its own has this folder from the start.
     let names = try system { () throws(Errno) in Files.exists(folder) ? try Files.list(folder) : []
     }
-    guard names.allSatisfy({ $0 == Self.lostAndFound }) else { throw .directoryNotEmpty(folder) }
+    guard names.allSatisfy({ $0 == FormerData.lostAndFound }) else {
+      throw .directoryNotEmpty(folder)
+    }
     do throws(ConfigurationError) {
       let (cluster, local) = try StoreConfiguration.founding(values)
       return Affiliation(
@@ -128,10 +129,8 @@ public struct BackupRestore {
 
   // MARK: - The directory
 
-  private static let lostAndFound = "lost+found"
+  private static let draftName = "restoring"
 
-  /// Works within the directory, which may be a mount point. The file that names the member moves
-  /// last, so that no member starts from half of a restore.
   private func replaceFolder(
     by state: consuming KeySpace, _ affiliation: Affiliation, skipping skipped: Int64
   ) throws(RestoreError) -> String? {
@@ -156,35 +155,11 @@ public struct BackupRestore {
       throw .start(description: StartError.member(error, directory: draft).description)
     }
     return try system { () throws(Errno) in
-      let former = try putAside()
-      try Self.move(Files.list(draft), from: draft, to: folder)
+      let former = try FormerData.putAside(in: folder, before: "restore", keeping: Self.draftName)
+      try FormerData.move(Files.list(draft), from: draft, to: folder)
       try Files.removeFolder(draft)
       return former
     }
-  }
-
-  private static let draftName = "restoring"
-  private static let formerPrefix = "before-restore-"
-
-  /// Moves the member that was here into a folder of its own, and returns that.
-  private func putAside() throws(Errno) -> String? {
-    let names = try Files.list(folder).filter { name in
-      name != Self.lostAndFound && name != Self.draftName && !name.hasPrefix(Self.formerPrefix)
-    }
-    guard !names.isEmpty else { return nil }
-    let former = "\(folder)/\(Self.formerPrefix)\(Machine.wallTime().milliseconds)"
-    try Files.makeFolder(former)
-    try Self.move(names, from: folder, to: former)
-    return former
-  }
-
-  private static func move(_ names: [String], from source: String, to target: String) throws(Errno)
-  {
-    for name in names.filter({ $0 != "member" }) + names.filter({ $0 == "member" }) {
-      try Files.rename("\(source)/\(name)", to: "\(target)/\(name)")
-      try Files.syncFolder(target)
-    }
-    try Files.syncFolder(source)
   }
 
   private func system<Value>(_ body: () throws(Errno) -> Value) throws(RestoreError) -> Value {

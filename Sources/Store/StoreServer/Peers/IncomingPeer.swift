@@ -61,7 +61,8 @@ final class IncomingPeer: ChannelDelegate {
 
   private func greet(_ hello: PeerHello, on channel: Channel) {
     cancelTimer()
-    let isInquiry = hello == .inquiry
+    let isInquiry = hello.isInquiry
+    if isInquiry, hello.cluster == transport.cluster { transport.onReplacementWish(hello.from) }
     let verdict = isInquiry ? .accepted : transport.judge(hello, on: number)
     let answer = PeerHello(
       cluster: transport.cluster, from: transport.local, to: hello.from, verdict: verdict)

@@ -1,4 +1,5 @@
 public import Base
+import Member
 
 /// The first payload on a peer connection: the dialler names itself and whom it wants, the
 /// acceptor answers with its own, or with the reason why it hangs up.
@@ -28,8 +29,13 @@ public struct PeerHello: Hashable, Sendable {
     self.verdict = verdict
   }
 
-  /// The hello of somebody who is no member yet. The answer is followed by the roster.
-  static let inquiry = PeerHello(cluster: 0, from: NodeID(0), to: NodeID(0))
+  /// Returns the hello of somebody who is no member yet, or who wants a successor for the member
+  /// that it was. The answer is followed by the roster.
+  static func inquiry(replacing former: MemberIdentity?) -> PeerHello {
+    PeerHello(cluster: former?.cluster ?? 0, from: former?.member ?? NodeID(0), to: NodeID(0))
+  }
+
+  var isInquiry: Bool { to == NodeID(0) }
 
   /// "KEELPEER": nothing else that dials by mistake starts with it.
   static let magic: UInt64 = 0x5245_4550_4C45_454B

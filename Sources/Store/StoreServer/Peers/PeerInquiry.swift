@@ -17,6 +17,7 @@ final class PeerInquiry: ChannelDelegate {
   }
 
   private let url: MemberURL
+  private let hello: PeerHello
   private var channel: Channel?
   private var reader = PeerWireReader()
   private var payloads: [Bytes] = []
@@ -24,8 +25,8 @@ final class PeerInquiry: ChannelDelegate {
   private(set) var answer: Answer?
 
   /// Blocks while the host's name is looked up.
-  init(_ url: MemberURL, _ settings: ChannelSettings, loop: EventLoop) {
-    self.url = url
+  init(_ url: MemberURL, saying hello: PeerHello, _ settings: ChannelSettings, loop: EventLoop) {
+    (self.url, self.hello) = (url, hello)
     var settings = settings
     if !url.isSecure { settings.tls = nil }
     do {
@@ -48,7 +49,7 @@ final class PeerInquiry: ChannelDelegate {
 
   func opened(_ channel: Channel) {
     var buffer = ByteBuffer()
-    PeerWire.write(PeerHello.inquiry.encoded, into: &buffer)
+    PeerWire.write(hello.encoded, into: &buffer)
     channel.write(&buffer)
   }
 

@@ -30,6 +30,8 @@ package final class PeerTransport: Network {
   var listRoster: () -> Roster = { Roster() }
   /// Runs when a peer says that this member was removed.
   var onDismissal: () -> Void = {}
+  /// Runs when a peer whose disk is an older copy asks for a successor.
+  var onReplacementWish: (NodeID) -> Void = { _ in }
   private let flagged: InitialCluster
   private let workers: WorkerPool
   private var dismissed: [NodeID] = []
@@ -119,14 +121,7 @@ package final class PeerTransport: Network {
   /// The flags' URLs for its name are tried too. So members that all have moved, and cannot commit
   /// their new addresses, find each other.
   private func urls(of member: Member) -> [MemberURL] {
-    let listed = member.peerURLs.compactMap { text -> MemberURL? in
-      do {
-        return try MemberURL(parsing: text)
-      } catch {
-        // The roster takes no such URL, so a peer has made it up.
-        return nil
-      }
-    }
+    let listed = MemberURL.all(of: member)
     let flags = flagged.member(named: member.name)?.peerURLs ?? []
     return listed + flags.filter { !listed.contains($0) }
   }
@@ -160,6 +155,8 @@ package final class PeerTransport: Network {
   package func send(_ frame: [Bytes], to peer: NodeID) {
     outgoing[peer]?.send(frame)
   }
+
+  func isConnected(to peer: NodeID) -> Bool { outgoing[peer]?.isConnected ?? false }
 
   /// Peers to whom frames flow.
   package var connectedCount: Int { outgoing.values.count { $0.isConnected } }

@@ -64,23 +64,24 @@ extension Affiliation {
 
   // MARK: - The file
 
-  private static func path(in folder: String) -> String { folder + "/peers" }
-
   /// Returns nil where the directory has no such file.
-  static func read(in folder: String) throws(StartError) -> Affiliation? {
+  static func read(in folder: String, named name: String = "peers") throws(StartError)
+    -> Affiliation?
+  {
+    let path = "\(folder)/\(name)"
     let bytes: Bytes
     do throws(Errno) {
-      bytes = try Files.read(path(in: folder))
+      bytes = try Files.read(path)
     } catch {
       if error == .notFound { return nil }
       throw .dataDirectory(folder, error)
     }
-    guard let kept = Affiliation(decoding: bytes) else { throw .peersDamaged(path(in: folder)) }
+    guard let kept = Affiliation(decoding: bytes) else { throw .peersDamaged(path) }
     return kept
   }
 
-  func write(in folder: String) throws(Errno) {
-    try Files.replace(Self.path(in: folder), with: encoded)
+  func write(in folder: String, named name: String = "peers") throws(Errno) {
+    try Files.replace("\(folder)/\(name)", with: encoded)
   }
 
   var encoded: Bytes {

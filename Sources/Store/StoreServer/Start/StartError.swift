@@ -20,6 +20,8 @@ package enum StartError: Error {
   case notAdded(name: String, peerURLs: String)
   /// The data directory is empty, but its member has taken part before.
   case alreadyBootstrapped(name: String)
+  /// The data directory is an older copy, and the other members have not made room for a successor.
+  case notReplaced(String)
   case nothingToRescue(String)
   /// The data directory is one that etcd has made.
   case directoryOfEtcd(String)
@@ -60,6 +62,10 @@ extension StartError {
     case .alreadyBootstrapped(let name):
       "member has already been bootstrapped, and its data directory is empty. "
         + Self.replacement(of: name)
+    case .notReplaced(let path):
+      "data directory \(path) is an older copy, and the other members have not replaced this one: "
+        + "they need a majority among themselves. Start them, and then this member again. If they "
+        + "are lost, start the member with the newest data with --force-new-cluster."
     case .nothingToRescue(let path):
       "data directory \(path) holds no member, and --force-new-cluster would lose everything. "
         + "Give the survivor's directory, or restore a backup."

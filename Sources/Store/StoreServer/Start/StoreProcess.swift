@@ -13,7 +13,9 @@ public enum StoreProcess {
   /// Returns the process' exit code: 0 after a signal, 1 after a failure.
   public static func run(_ configuration: StoreConfiguration, level: LogLevel) -> Int32 {
     do {
-      return try serve(configuration, level)
+      while true {
+        if case .exit(let code) = try serve(configuration, level) { return code }
+      }
     } catch {
       Logger("store", minimum: level).error("not started: \(error.description)")
       return 1
@@ -25,7 +27,7 @@ public enum StoreProcess {
 
   private static func serve(
     _ configuration: StoreConfiguration, _ level: LogLevel
-  ) throws(StartError) -> Int32 {
+  ) throws(StartError) -> StoreServer.Ending {
     // A signal's default action must not end the process in the middle of a write to a socket.
     Signal.pipe.ignore()
     let loop = try system("event loop") { () throws(Errno) in try EventLoop() }
@@ -44,7 +46,7 @@ public enum StoreProcess {
     for flag in configuration.mootFlags { logger.warn("--\(flag) has no effect on this store") }
     let workers = try system("threads") { () throws(Errno) in try WorkerPool() }
     // Before its own port is open: members that begin together then do not wait for each other.
-    let admitted = try admit(configuration, workers, on: aside)
+    let admitted = try admit(configuration, workers, logger, on: aside)
 
     // Ports first: whoever holds them may hold the data directory, too.
     let clients = ClientPort(loop: loop, configuration: configuration, logger: logger)
@@ -69,12 +71,13 @@ public enum StoreProcess {
       configuration, affiliation, member: member,
       parts: StoreServer.Parts(disk: disk, mark: mark, log: log, logger: logger), loop: loop)
     shell.server = server
-    let code = server.run(clients: clients, peers: peers)
+    let ending = server.run(clients: clients, peers: peers)
+    shell.server = nil
     disk.close()
-    if code == 0 { rest(mark, logger) }
-    logger.info("ended", ["exit-code": code])
+    if ending == .exit(code: 0) { rest(mark, logger) }
+    if case .exit(let code) = ending { logger.info("ended", ["exit-code": code]) }
     withExtendedLifetime(directory) {}
-    return code
+    return ending
   }
 
   /// Stands between the parts that are made before the server and the server.
@@ -204,18 +207,20 @@ public enum StoreProcess {
 
   /// Returns what the member is to be, or nil where its directory names one already.
   private static func admit(
-    _ configuration: StoreConfiguration, _ workers: WorkerPool, on loop: EventLoop
+    _ configuration: StoreConfiguration, _ workers: WorkerPool, _ logger: Logger, on loop: EventLoop
   ) throws(StartError) -> Affiliation? {
     let folder = configuration.dataDirectory
     guard !Files.exists(folder + "/member/snap") else { throw .directoryOfEtcd(folder) }
-    guard !Files.exists(folder + "/member") else { return nil }
-    guard !configuration.forcesNewCluster else { throw .nothingToRescue(folder) }
     let settings: ChannelSettings
     do {
       settings = try PeerTransport.settings(configuration, workers).dial
     } catch {
       throw .tls(error)
     }
+    let rebuild = Rebuild(configuration: configuration, logger: logger)
+    if let successor = try rebuild.run(settings, loop: loop) { return successor }
+    guard !Files.exists(folder + "/member") else { return nil }
+    guard !configuration.forcesNewCluster else { throw .nothingToRescue(folder) }
     return try Admission(configuration: configuration).decide(settings, loop: loop)
   }
 

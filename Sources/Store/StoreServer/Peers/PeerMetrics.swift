@@ -1,0 +1,38 @@
+import Base
+import EventLoop
+
+/// Counts what passes between this member and each of its peers, under etcd's names.
+final class PeerMetrics {
+  struct Peer {
+    let sentBytes: Counter
+    let receivedBytes: Counter
+    let sendFailures: Counter
+    let roundTripSeconds: Histogram
+  }
+
+  private let registry: MetricsRegistry
+  private var peers: [NodeID: Peer] = [:]
+
+  init(_ registry: MetricsRegistry) {
+    self.registry = registry
+  }
+
+  subscript(id: NodeID) -> Peer {
+    if let known = peers[id] { return known }
+    let made = Peer(
+      sentBytes: registry.counter(
+        "etcd_network_peer_sent_bytes_total", help: "Bytes of frames that were sent to a peer.",
+        labels: ["To": id.description]),
+      receivedBytes: registry.counter(
+        "etcd_network_peer_received_bytes_total", help: "Bytes of frames that a peer has sent.",
+        labels: ["From": id.description]),
+      sendFailures: registry.counter(
+        "etcd_network_peer_sent_failures_total", help: "Frames for a peer that was not connected.",
+        labels: ["To": id.description]),
+      roundTripSeconds: registry.histogram(
+        "etcd_network_peer_round_trip_time_seconds",
+        help: "Time from a question to a peer until its answer.", labels: ["To": id.description]))
+    peers[id] = made
+    return made
+  }
+}

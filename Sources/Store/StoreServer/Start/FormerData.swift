@@ -1,0 +1,34 @@
+import Base
+import Linux
+
+/// Puts the files of a data directory aside, into a folder within it. The directory itself stays,
+/// since it may be a mount point.
+enum FormerData {
+  /// A file system of its own has this folder from the start.
+  static let lostAndFound = "lost+found"
+  private static let prefix = "before-"
+
+  /// Moves everything but `kept` into `before-OCCASION-TIME`, and returns that folder; nil where
+  /// there was nothing to move.
+  static func putAside(
+    in folder: String, before occasion: String, keeping kept: String
+  ) throws(Errno) -> String? {
+    let names = try Files.list(folder).filter { name in
+      name != lostAndFound && name != kept && !name.hasPrefix(prefix)
+    }
+    guard !names.isEmpty else { return nil }
+    let former = "\(folder)/\(prefix)\(occasion)-\(Machine.wallTime().milliseconds)"
+    try Files.makeFolder(former)
+    try move(names, from: folder, to: former)
+    return former
+  }
+
+  /// The file that names the member moves last, so that no member starts from half of the files.
+  static func move(_ names: [String], from source: String, to target: String) throws(Errno) {
+    for name in names.filter({ $0 != "member" }) + names.filter({ $0 == "member" }) {
+      try Files.rename("\(source)/\(name)", to: "\(target)/\(name)")
+      try Files.syncFolder(target)
+    }
+    try Files.syncFolder(source)
+  }
+}

@@ -1,0 +1,48 @@
+import Base
+import EventLoop
+import KVStore
+import Linux
+import Member
+import Transport
+
+/// Rebuilds a member whose data directory has turned out to be an older copy.
+///
+///     refused --> asks the others for a successor --> puts its files aside --> joins as that one
+///
+/// The file `rolled-back` stands in the directory from the first step to the third, so that the
+/// member never takes part again under its old id. It has the format of `peers`.
+struct Rebuild {
+  static let marker = "rolled-back"
+
+  let configuration: StoreConfiguration
+  let logger: Logger
+
+  private var folder: String { configuration.dataDirectory }
+
+  /// Returns what the member is to be from now on, or nil where its directory was not refused.
+  /// Asks on a loop of its own, and blocks.
+  func run(_ settings: ChannelSettings, loop: EventLoop) throws(StartError) -> Affiliation? {
+    guard let refused = try Affiliation.read(in: folder, named: Self.marker) else { return nil }
+    let lock = try LockedDirectory(folder)
+    defer { extendLifetime(lock) }
+    var successor: Affiliation?
+    // A last survivor is better than none, however old.
+    if !configuration.forcesNewCluster {
+      logger.warn("asking the other members to replace this one, whose data is an older copy")
+      let admission = Admission(configuration: configuration, predecessor: refused)
+      successor = try admission.decide(settings, loop: loop)
+    }
+    do throws(Errno) {
+      if successor != nil,
+        let former = try FormerData.putAside(in: folder, before: "rebuild", keeping: Self.marker)
+      {
+        logger.warn("rebuilding under a new id; the older copy may be deleted", ["folder": former])
+      }
+      try Files.remove("\(folder)/\(Self.marker)")
+      try Files.syncFolder(folder)
+    } catch {
+      throw .dataDirectory(folder, error)
+    }
+    return successor
+  }
+}
