@@ -9,6 +9,21 @@ import WAL
 @testable import Member
 
 @Suite struct `Members that answer clients` {
+  @Test(arguments: [1, 3])
+  func `has a leader without waiting for a time-out when it starts`(count: Int) throws {
+    let cluster = try TestCluster(count)
+    for id in cluster.ids { cluster.step(id, .started) }
+    cluster.pass(.milliseconds(300))
+    let leader = try #require(cluster.leader)
+    guard let follower = cluster.ids.first(where: { $0 != leader }) else { return }
+    let term = try cluster.figures(leader).term
+    try cluster.kill(follower)
+    try cluster.start(follower)
+    cluster.step(follower, .started)
+    cluster.pass(.seconds(2))
+    #expect(try cluster.leader == leader && cluster.figures(leader).term == term)
+  }
+
   @Test func `one member alone elects itself, writes and reads`() throws {
     let cluster = try TestCluster(1)
     let id = try cluster.awaitLeader()

@@ -95,6 +95,7 @@ extension World {
     queue.plan(.tick(host: number, life: host.life), after: plan.heartbeat)
     for peer in hosts.indices where peer != number { planConnect(number, peer) }
     callFirst(number)
+    give(host, .started)
   }
 
   private func recoveryFailed(_ host: Host, _ error: MemberError) {

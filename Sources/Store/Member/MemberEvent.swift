@@ -3,6 +3,8 @@ public import Raft
 
 /// What can happen to a member.
 public enum MemberEvent: Sendable, CoreEvent {
+  /// The process has begun to serve.
+  case started
   /// One `--heartbeat-interval` has passed.
   case tick
   /// Go on with work that was put off for the sake of others (`StoreMember.hasBacklog`).

@@ -50,6 +50,7 @@ public struct StoreMember: ~Copyable, Core {
   var membership: Membership
   var introduction: Introduction
   var promises: Promises
+  var earlyCampaign: EarlyCampaign?
 
   var raftFrames = RaftFrames()
   /// Messages that wait for the log to be durable up to a store effect.
@@ -95,6 +96,7 @@ public struct StoreMember: ~Copyable, Core {
 
   private mutating func handle(_ event: MemberEvent) {
     switch event {
+    case .started: beginEarlyCampaign()
     case .tick: tick()
     case .resume: break
     case .client(let event): take(event)
@@ -103,6 +105,7 @@ public struct StoreMember: ~Copyable, Core {
       exchangePromises(with: peer)
       shareRoster(with: peer)
       snapshotPeerConnected(peer)
+      campaignEarly()
     case .disconnected(let peer):
       membership.liveness.disconnected(peer)
       advance(.disconnected(peer))
@@ -145,6 +148,7 @@ public struct StoreMember: ~Copyable, Core {
     // Learners catch up, and peers come back, without an event of their own.
     if membership.known.version > 0 { membership.isChanged = true }
     advance(.tick)
+    campaignEarly()
     isExpiryDue = true
     expireBackups()
     returnRefused()

@@ -91,6 +91,7 @@ final class StoreServer: PeerTransportDelegate {
     peers.onReplacementWish = { [unowned self] in host.take(.replacementAsked($0)) }
     talk(to: host.core.peers)
     peers.dialAll()
+    loop.submitLocally { [host] in host.take(.started) }
     mapSegments()
     logger.info(
       "serving",
