@@ -95,6 +95,10 @@ class Members(Case):
         store([c], "member", "add", "a", "--peer-urls", a.peer)
         a.start([a, c], *EXISTING)
         a.await_health()
+        # The flag was forgotten in a service file.
+        c.kill()
+        c.start([a, b, c], "--force-new-cluster")
+        c.await_health()
         self.assert_keys(writer.acknowledged, [a, c])
 
 

@@ -244,15 +244,11 @@ public enum StoreProcess {
     }
     // One that joins could not tell its ids from its flags, so they are on disk before it is.
     if stored == nil { try keep(affiliation, in: folder) }
-    if configuration.forcesNewCluster, stored == affiliation.identity {
-      let alone = try reading(folder) { () throws(MemberError) in
-        try StoreMember.forceNewCluster(setup, disk: disk)
-      }
-      affiliation.roster = alone ?? affiliation.roster
-      setup.roster = affiliation.roster
-      logger.warn(
-        (alone == nil ? "this member is alone already" : "this member is now a cluster of one")
-          + ": start it without --force-new-cluster before others are added")
+    if stored == affiliation.identity,
+      let alone = try Rescue.run(
+        setup, isAsked: configuration.forcesNewCluster, in: folder, disk: disk, logger)
+    {
+      (affiliation.roster, setup.roster) = (alone, alone)
     }
     let time = Moment(instant: Machine.now(), wall: Machine.wallTime())
     let member: StoreMember
