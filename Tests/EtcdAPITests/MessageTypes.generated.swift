@@ -128,4 +128,6 @@ let messageTypes: [String: any ProtobufMessage.Type] = [
   "keelsonpb.CertificateRolesGetResponse": CertificateRolesGetResponse.self,
   "keelsonpb.CertificateRolesApplyRequest": CertificateRolesApplyRequest.self,
   "keelsonpb.CertificateRolesApplyResponse": CertificateRolesApplyResponse.self,
+  "keelsonpb.ImportRequest": ImportRequest.self,
+  "keelsonpb.ImportResponse": ImportResponse.self,
 ]

@@ -123,3 +123,9 @@ extension EtcdStatus {
     EtcdStatus(code: 12, text: "unknown method \(path)")
   }
 }
+
+extension EtcdStatus {
+  /// Keelson's own: the changes of an import do not follow what the store has.
+  public static let importOutOfOrder = EtcdStatus(
+    code: 9, text: "import: these changes do not follow the store's last one")
+}

@@ -75,6 +75,9 @@ public enum MethodPath: String, CaseIterable, Sendable {
   case certificateRolesGet = "/keelsonpb.CertificateRoles/Get"
   case certificateRolesApply = "/keelsonpb.CertificateRoles/Apply"
 
+  // keelsonpb.Import
+  case importApply = "/keelsonpb.Import/Apply"
+
   /// The client may send several messages.
   public var isClientStreaming: Bool {
     switch self {

@@ -36,6 +36,8 @@ public struct Command: Hashable, Sendable {
     case memberAlarm = 11
     /// Body: a `MemberChange`.
     case memberChange = 12
+    /// Body: an ImportRequest.
+    case importing = 13
 
     /// The newest format of the log that this program knows. Format 2 brought the roster, and
     /// format 3 holes in segments, promises between members, and imports.
@@ -43,7 +45,7 @@ public struct Command: Hashable, Sendable {
 
     /// The format that brought this kind. A member stops at a kind that it does not know, so none
     /// may be proposed before every member has published that it knows its format.
-    public var format: UInt64 { self == .memberChange ? 2 : 1 }
+    public var format: UInt64 { self == .importing ? 3 : self == .memberChange ? 2 : 1 }
   }
 
   public var kind: Kind

@@ -20,6 +20,7 @@ public enum KVError: Error, Hashable, Sendable {
   case corrupt
   case permissionDenied
   case member(MemberRefusal)
+  case importOutOfOrder
   /// The body is not the message that the method takes.
   case malformed(ProtobufError)
   case malformedCertificateRoles(CertificateRolesError)
@@ -45,6 +46,7 @@ extension KVError {
     case .corrupt: .corrupt
     case .permissionDenied: .permissionDenied
     case .member(let refusal): refusal.status
+    case .importOutOfOrder: .importOutOfOrder
     // gRPC's own answer to a message that it cannot read.
     case .malformed(let error):
       EtcdStatus(code: 13, text: "grpc: error while unmarshalling request: \(error)")

@@ -155,6 +155,7 @@ extension KeySpace {
     case .memberAlarm: try applyAlarm(command, &writer)
     case .certificateRoles: try applyCertificateRoles(command, &writer)
     case .memberAttributes: applyMemberAttributes(command)
+    case .importing: try applyImport(command, &writer)
     case .memberChange: try applyMemberChange(command)
     }
   }

@@ -25,6 +25,7 @@ public enum Method: UInt8, Sendable, CaseIterable {
   case hash
   case memberAdd, memberRemove, memberUpdate, memberPromote, moveLeader
   case snapshot, defragment
+  case importApply
 
   /// Both directions stay open and carry many messages.
   public var isStream: Bool { self == .watch || self == .leaseKeepAlive }

@@ -145,8 +145,8 @@ extension StoreMember {
     while !gathered.isEmpty {
       var commands = Array(gathered.prefix(bytesMax: configuration.limits.batchBytesMax))
       let count = commands.count
-      if commands.contains(where: { $0.kind == .memberChange }) {
-        commands = commands.compactMap { $0.kind == .memberChange ? vetted($0) : $0 }
+      if commands.contains(where: { $0.kind.format > 1 }) {
+        commands = commands.compactMap { vetted($0) }
       }
       guard proposeBatch(commands) else { return }
       gathered.removeFirst(count)

@@ -32,7 +32,9 @@ extension StoreMember {
   private mutating func take(
     _ origin: RequestOrigin, _ method: Method, _ identity: ClientIdentity?, _ body: Bytes
   ) {
-    guard body.count <= configuration.limits.requestBytesMax else {
+    // The largest put that etcd has taken comes with its revisions now.
+    let allowance = method == .importApply ? 1 << 10 : 0
+    guard body.count <= configuration.limits.requestBytesMax + allowance else {
       refuse(origin, method, .requestTooLarge)
       return
     }
@@ -51,7 +53,7 @@ extension StoreMember {
         .hashKV, .certificateRolesGet, .snapshot, .defragment:
         try takeRead(origin, method, identity, body)
       case .put, .deleteRange, .compact, .leaseGrant, .leaseRevoke, .alarm,
-        .certificateRolesApply:
+        .certificateRolesApply, .importApply:
         try takeWrite(origin, method, identity, body)
       case .memberAdd, .memberRemove, .memberUpdate, .memberPromote:
         try takeMemberChange(origin, method, identity, body)
@@ -113,7 +115,8 @@ extension StoreMember {
     case .defragment:
       queue(.defragment, origin, identity, isSerializable: true)
     case .put, .deleteRange, .compact, .leaseGrant, .leaseRevoke, .alarm, .watch,
-      .leaseKeepAlive, .certificateRolesApply, .memberAdd, .memberRemove, .memberUpdate,
+      .leaseKeepAlive, .certificateRolesApply, .importApply, .memberAdd, .memberRemove,
+      .memberUpdate,
       .memberPromote, .moveLeader:
       preconditionFailure("not a read")
     }
@@ -170,6 +173,11 @@ extension StoreMember {
       let request = try RequestCheck.decode(body, as: CertificateRolesApplyRequest.self)
       try RequestCheck.certificateRoles(request.document)
       propose(.certificateRoles, request.document, identity, for: client)
+    case .importApply:
+      try keySpace.authorize(.administrator, identity)
+      try refuseWhenOverQuota(isPut: true)
+      guard isUnderstood(.importing) else { return end(client, .notCapable) }
+      propose(.importing, body, identity, for: client)
     case .range, .transaction, .watch, .leaseKeepAlive, .leaseTimeToLive, .leaseLeases,
       .memberList, .status, .hash, .hashKV, .certificateRolesGet, .snapshot, .defragment,
       .memberAdd, .memberRemove, .memberUpdate, .memberPromote, .moveLeader:

@@ -102,6 +102,11 @@ public struct UnaryRequest: Hashable, Sendable {
     UnaryRequest(.hashKV, request, .repeatable)
   }
 
+  /// The store knows a request of an import that it has carried out before.
+  public static func applyImport(_ request: ImportRequest) -> UnaryRequest {
+    UnaryRequest(.importApply, request, .repeatable)
+  }
+
   public static func certificateRoles() -> UnaryRequest {
     UnaryRequest(.certificateRolesGet, CertificateRolesGetRequest(), .repeatable)
   }

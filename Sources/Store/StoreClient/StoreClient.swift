@@ -227,6 +227,11 @@ public final class StoreClient: Sendable {
     try await call(.hashKV(HashKVRequest(revision: revision)))
   }
 
+  /// Gives the store changes of another one. An empty request only asks how far it is.
+  public func applyImport(_ request: ImportRequest) async throws(StoreError) -> ImportResponse {
+    try await call(.applyImport(request))
+  }
+
   /// The certificate roles in force, as the JSON document that was applied.
   public func certificateRoles() async throws(StoreError) -> CertificateRolesGetResponse {
     try await call(.certificateRoles())

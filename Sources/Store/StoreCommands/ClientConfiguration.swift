@@ -80,7 +80,7 @@ public struct ClientConfiguration: Hashable, Sendable {
 
 extension FlagValues {
   /// nil where empty.
-  fileprivate func givenText(_ name: String) -> String? {
+  func givenText(_ name: String) -> String? {
     let text = text(name)
     return text.isEmpty ? nil : text
   }

@@ -33,7 +33,7 @@ public struct StoreCommand: Sendable {
   /// All verbs, in the order in which `help` lists them.
   public static let all: [StoreCommand] =
     [.get, .put, .delete, .txn, .compact, .watch] + leaseCommands + alarmCommands
-    + memberCommands + [.moveLeader, .snapshotSave] + endpointCommands
+    + memberCommands + [.moveLeader, .snapshotSave, .importing] + endpointCommands
     + certificateRolesCommands + [.diff]
 
   /// The arguments with the flags that stand before the verb moved behind it, where etcdctl takes
@@ -151,7 +151,7 @@ struct CommandSession: Sendable {
     return try client(single)
   }
 
-  private func client(_ configuration: ClientConfiguration) throws(CommandFailure) -> StoreClient {
+  func client(_ configuration: ClientConfiguration) throws(CommandFailure) -> StoreClient {
     do {
       return try console.connect(configuration)
     } catch {

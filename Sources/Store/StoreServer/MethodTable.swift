@@ -76,6 +76,7 @@ public struct MethodTable: Sendable {
     .hashKV: .core(.hashKV),
     .certificateRolesGet: .core(.certificateRolesGet),
     .certificateRolesApply: .core(.certificateRolesApply),
+    .importApply: .core(.importApply),
     .healthCheck: .healthCheck,
   ]
 }

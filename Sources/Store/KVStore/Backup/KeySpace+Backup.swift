@@ -122,6 +122,14 @@ extension KeySpace {
     guard (1...LogRecord.keyBytesMax).contains(pair.key.count), isPut || place.isTombstone else {
       throw .damaged(bucket: BackupSchema.keys.text)
     }
+    append(pair, at: place, wall: writer.wall, user: writer.user)
+  }
+
+  /// Appends a change that another store has made, with the numbers that it has there.
+  mutating func append(
+    _ pair: KeyValue, at place: (main: Int64, sub: Int, isTombstone: Bool), wall: WallTime,
+    user: Bytes
+  ) {
     let mark = place.isTombstone ? KeyTree.uncounted : 0
     let replaced = tree.set(pair.key, to: log.nextOrdinal | mark)
     let put = LogChange.Put(
@@ -130,7 +138,7 @@ extension KeySpace {
     let change = LogChange(
       main: place.main, sub: place.sub, key: pair.key,
       previous: (replaced ?? 0) & ~KeyTree.uncounted, put: place.isTombstone ? nil : put)
-    _ = log.append(change, wall: writer.wall, user: writer.user)
+    _ = log.append(change, wall: wall, user: user)
   }
 
   private mutating func attachRestoredLeases() throws(BackupError) {

@@ -53,6 +53,13 @@ struct Lessor {
     queue.insert(Due(expiry: expiry, id: id))
   }
 
+  /// Grants a lease, or gives one that exists other times, which may be shorter.
+  mutating func set(_ id: Int64, seconds: Int64, expiry: UInt64) {
+    let keys = leases.removeValue(forKey: id)?.keys ?? []
+    grant(id, seconds: seconds, expiry: expiry)
+    leases[id]?.keys = keys
+  }
+
   mutating func renew(_ id: Int64, expiry: UInt64) {
     leases[id]?.expiry = expiry
   }

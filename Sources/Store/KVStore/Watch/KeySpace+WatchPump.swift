@@ -122,7 +122,8 @@ extension KeySpace {
     var lost: [Int] = []
     var slots: [Int] = []
     guard var place = log.place(atOrAfter: hub.nextOrdinal) else {
-      preconditionFailure("a revision behind the watchers' position has records")
+      // An import has skipped revisions.
+      return hub.position = revision
     }
     scan: while place.segment < log.segments.count {
       let segment = log.segments[place.segment]

@@ -49,8 +49,12 @@ extension StoreMember {
     }
   }
 
-  /// Returns the command with this leader's verdict; nil for one that must not enter the log.
+  /// Returns the command, with this leader's verdict if it changes members; nil for one that must
+  /// not enter the log.
   func vetted(_ command: Command) -> Command? {
+    guard command.kind == .memberChange else {
+      return command.kind.format == 1 || isUnderstood(command.kind) ? command : nil
+    }
     var change: MemberChange
     do throws(ProtobufError) {
       change = try MemberChange(decoding: command.body)

@@ -43,6 +43,11 @@ extension StoreMember {
     return record(of: id)?.format ?? (membership.known.version > 0 ? configuration.format : 1)
   }
 
+  /// Whether every member can read a command of this kind.
+  func isUnderstood(_ kind: Command.Kind) -> Bool {
+    listedRoster.members.allSatisfy { format(of: NodeID($0.id)) >= kind.format }
+  }
+
   /// Takes a roster that a peer has applied. A member that was away would otherwise not know its
   /// leader, if that one has joined since.
   mutating func hear(of roster: Roster) {

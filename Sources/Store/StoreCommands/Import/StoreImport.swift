@@ -1,0 +1,176 @@
+import Base
+import EtcdAPI
+import Protobuf
+import StoreClient
+
+/// Moves the keys of a running etcd into an empty store, under the revisions that they have there.
+///
+///     copy --> compare --> follow by a watch --Enter, and a quiet second--> leases --> done
+///
+/// It only reads from etcd. One that was interrupted behind its copy goes on with the comparison.
+struct StoreImport {
+  private let source: ImportPeer
+  private let target: ImportPeer
+  private let console: CommandConsole
+  /// How many changes the target has, and its revision.
+  private var changes: Int64 = 0
+  private var revision: Int64 = 0
+
+  static let startAnew =
+    "An import needs a store that nobody else writes to. Start its members with empty data "
+    + "directories, and run it again. etcd was not changed."
+  private static let requestBytes = 512 << 10
+  private static let leasesPerRequest = 10_000
+  private static let tick = Duration.milliseconds(100)
+  /// For so many ticks etcd must have no write before the cut-over.
+  private static let quietTicks = 10
+
+  private enum Input: Sendable {
+    case events([Event])
+    case enter
+    case tick
+    case failed(StoreError)
+  }
+
+  init(source: ImportPeer, target: ImportPeer, console: CommandConsole) {
+    (self.source, self.target, self.console) = (source, target, console)
+  }
+
+  mutating func run(waitsForEnter: Bool) async throws(CommandFailure) {
+    let newest = try await source.revision()
+    try await apply(ImportRequest())
+    if changes == 0 { try await copy(at: newest) }
+    let keys = try await compare()
+    say("The store has the same \(keys) keys as etcd at revision \(revision), and follows it.")
+    if waitsForEnter { say("Stop the API servers, and then press Enter to cut over.") }
+    try await follow(waitsForEnter: waitsForEnter)
+    let leases = try await moveLeases()
+    say("Cut over at revision \(revision), with \(leases) leases. etcd is not followed any more.")
+    let endpoints = target.client.endpoints.map(\.text).joined(separator: ",")
+    say("Start the API servers with --etcd-servers=\(endpoints)")
+  }
+
+  private func say(_ line: String) { console.write(Bytes(line + "\n")) }
+
+  /// The store takes changes in the order of their revisions, so all keys are read first.
+  private mutating func copy(at copied: Int64) async throws(CommandFailure) {
+    say("Copying revision \(copied).")
+    var pairs: [KeyValue] = []
+    try await source.readPages(at: copied) { _, page in pairs += page.kvs }
+    pairs.sort { $0.modRevision < $1.modRevision }
+    try await send(pairs.lazy.map { Event(kv: $0) })
+    try await apply(ImportRequest(copiedRevision: copied))
+  }
+
+  /// Reads both stores at the target's revision, and returns how many keys they have.
+  private func compare() async throws(CommandFailure) -> Int {
+    var count = 0
+    try await source.readPages(at: revision) { (request, theirs) async throws(CommandFailure) in
+      let ours = try await target.read(request)
+      guard ours.kvs == theirs.kvs, ours.more == theirs.more else {
+        throw CommandFailure(
+          .error, "the store is neither empty nor a copy of etcd", hint: Self.startAnew)
+      }
+      count += ours.kvs.count
+    }
+    return count
+  }
+
+  /// Applies etcd's changes until the cut-over is wanted and no more come.
+  private mutating func follow(waitsForEnter: Bool) async throws(CommandFailure) {
+    let (inputs, sink) = AsyncStream<Input>.makeStream()
+    let feeding = Task { [source, console, revision] in
+      await Self.feed(sink, from: source, behind: revision, waitsForEnter ? console : nil)
+    }
+    defer { feeding.cancel() }
+    var isWanted = !waitsForEnter
+    var (quiet, waited) = (0, 0)
+    var lastKey = Bytes()
+    for await input in inputs {
+      switch input {
+      case .events(let events):
+        try await send(events)
+        (quiet, lastKey) = (0, events.last?.kv?.key ?? lastKey)
+      case .enter: isWanted = true
+      case .failed(let error): throw source.failure(error)
+      case .tick:
+        guard isWanted else { continue }
+        (quiet, waited) = (quiet + 1, waited + 1)
+        if quiet >= Self.quietTicks, try await source.revision() <= revision { return }
+        if waited == 3 * Self.quietTicks {
+          say("Waiting: somebody still writes \(lastKey) to etcd.")
+        }
+      }
+    }
+  }
+
+  private static func feed(
+    _ sink: AsyncStream<Input>.Continuation, from source: ImportPeer, behind revision: Int64,
+    _ console: CommandConsole?
+  ) async {
+    let request = WatchCreateRequest(
+      key: ImportPeer.edge, rangeEnd: ImportPeer.edge, startRevision: revision + 1)
+    await withTaskGroup { group in
+      group.addTask {
+        do throws(StoreError) {
+          for try await batch in source.client.watch(request) where !batch.isProgress {
+            sink.yield(.events(batch.events))
+          }
+        } catch {
+          sink.yield(.failed(error))
+        }
+      }
+      if let console { group.addTask { for await _ in console.lines() { sink.yield(.enter) } } }
+      do {
+        while true {
+          try await Task.sleep(for: tick)
+          sink.yield(.tick)
+        }
+      } catch {
+        // The import has ended.
+      }
+    }
+  }
+
+  /// Gives each of etcd's leases the time that it has left, and returns how many there are.
+  private mutating func moveLeases() async throws(CommandFailure) -> Int {
+    let listed = try await source.ask { (client) async throws(StoreError) in
+      try await client.leases()
+    }
+    var leases: [LeaseTimeToLiveResponse] = []
+    for lease in listed.leases {
+      var left = try await source.ask { (client) async throws(StoreError) in
+        try await client.leaseTimeToLive(id: lease.id)
+      }
+      guard left.ttl >= 0 else { continue }
+      // etcd rounds down, and no lease may end early.
+      (left.header, left.ttl) = (nil, min(left.ttl + 1, left.grantedTTL))
+      leases.append(left)
+    }
+    for start in stride(from: 0, to: leases.count, by: Self.leasesPerRequest) {
+      try await apply(ImportRequest(leases: Array(leases[start...].prefix(Self.leasesPerRequest))))
+    }
+    try await apply(ImportRequest(isLast: true))
+    return leases.count
+  }
+
+  private mutating func send(_ events: some Sequence<Event>) async throws(CommandFailure) {
+    var (batch, bytes) = ([Event](), 0)
+    for event in events {
+      if !batch.isEmpty, bytes + event.encodedLength > Self.requestBytes {
+        try await apply(ImportRequest(changesBefore: changes, events: batch))
+        (batch, bytes) = ([], 0)
+      }
+      batch.append(event)
+      bytes += event.encodedLength
+    }
+    if !batch.isEmpty { try await apply(ImportRequest(changesBefore: changes, events: batch)) }
+  }
+
+  private mutating func apply(_ request: ImportRequest) async throws(CommandFailure) {
+    let response = try await target.ask { (client) async throws(StoreError) in
+      try await client.applyImport(request)
+    }
+    (changes, revision) = (response.changes, response.header?.revision ?? 0)
+  }
+}
