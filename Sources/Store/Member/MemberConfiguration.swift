@@ -3,6 +3,10 @@ import EtcdAPI
 public import KVStore
 public import WAL
 
+#if PLANTED_BUGS
+  public import Raft
+#endif
+
 /// What a member is started with. Everything but `limits` and the URLs must stay the same over its
 /// restarts.
 public struct MemberConfiguration: Sendable {
@@ -57,6 +61,9 @@ public struct MemberConfiguration: Sendable {
   public var wal: WriteAheadLog.Configuration
   /// Members may differ, and a start brings all of the directory under the current key.
   public var encryption = Encryption()
+  #if PLANTED_BUGS
+    public var raftBug: RaftPlantedBug?
+  #endif
 
   public init(
     id: NodeID, clusterID: UInt64, initialMembers: [InitialMember], clientURLs: [String] = [],

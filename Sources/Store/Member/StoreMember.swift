@@ -228,6 +228,9 @@ public struct StoreMember: ~Copyable, Core {
         roleChanged(change)
       case .readReady(let context, let index):
         catchUp.told(index)
+#if PLANTED_BUGS
+let index = configuration.wal.plantedBug == .readBeforeApplied ? .zero : index
+#endif
         if context != CatchUp.context { reads.confirmed(context, at: index) }
       case .readFailed(CatchUp.context):
         catchUp.isAsked = false
@@ -252,6 +255,9 @@ public struct StoreMember: ~Copyable, Core {
       counters.lastLeader = change.leader
     }
     clock = nil
+#if PLANTED_BUGS
+if configuration.wal.plantedBug == .writeProposedAgain { returnLost(before: change.term) }
+#endif
     // What others forwarded was meant for one term of office.
     refuseForeignWrites()
   }

@@ -48,6 +48,9 @@ extension RaftNode {
     else { return }
     campaign.ownVote = nil
     state = .candidate(campaign)
+    #if PLANTED_BUGS
+      if settings.plantedBug == .electedAlone { return becomeLeader(into: &effects) }
+    #endif
     count(vote: true, of: id, into: &effects)
   }
 
@@ -105,7 +108,7 @@ extension RaftNode {
     from candidate: NodeID, last: EntryID, into effects: inout [RaftEffect]
   ) {
     let isFree = hardState.vote == candidate || (hardState.vote == nil && leader == nil)
-    guard isFree, last.isAtLeastAsUpToDate(as: log.last) else {
+    guard isFree, mayLead(withLast: last) else {
       send(.voteResponse(granted: false), to: candidate, into: &effects)
       return
     }
@@ -121,7 +124,7 @@ extension RaftNode {
   mutating func receivePreVote(
     from candidate: NodeID, term: Term, last: EntryID, into effects: inout [RaftEffect]
   ) {
-    guard term > hardState.term, !hearsLeader, last.isAtLeastAsUpToDate(as: log.last) else {
+    guard term > hardState.term, !hearsLeader, mayLead(withLast: last) else {
       send(.preVoteResponse(granted: false), to: candidate, into: &effects)
       return
     }
@@ -130,6 +133,13 @@ extension RaftNode {
     if role == .preCandidate, term == hardState.term.next, last != log.last || candidate < id {
       becomeFollower(term: hardState.term, leader: nil, into: &effects)
     }
+  }
+
+  private func mayLead(withLast last: EntryID) -> Bool {
+    #if PLANTED_BUGS
+      if settings.plantedBug == .staleLogElected { return true }
+    #endif
+    return last.isAtLeastAsUpToDate(as: log.last)
   }
 
   mutating func receiveVoteResponse(

@@ -3,6 +3,13 @@ import Base
 extension RaftNode {
   /// A linearizable read begins: at the leader by a round of its own, elsewhere by asking it.
   mutating func read(_ context: ReadContext, into effects: inout [RaftEffect]) {
+    #if PLANTED_BUGS
+      if settings.plantedBug == .readWithoutQuorum && isLeaderSettled
+        || settings.plantedBug == .readAtFollower && role == .follower && leader != nil
+      {
+        return effects.append(.readReady(context, commitIndex))
+      }
+    #endif
     switch state {
     case .follower(var following):
       guard let leader = following.leader else {
@@ -52,6 +59,9 @@ extension RaftNode {
   /// Begins a round for the reads that wait, if this leader knows what is committed (thesis §6.4,
   /// step 1: an entry of its own term).
   mutating func beginReadRound(into effects: inout [RaftEffect]) {
+    #if PLANTED_BUGS
+      let isLeaderSettled = isLeaderSettled || settings.plantedBug == .readBeforeSettled
+    #endif
     guard isLeaderSettled, leadership.rounds.begin(at: commitIndex) else { return }
     broadcastHeartbeat(into: &effects)
     confirmReads(into: &effects)

@@ -199,6 +199,10 @@ public struct WriteAheadLog: Sendable {
     }
     operations.append(.sync(file))
     if isRoll { operations.append(.syncFolder(configuration.folder)) }
+    #if PLANTED_BUGS
+      if configuration.plantedBug == .logUnsynced { operations.removeAll { $0 == .sync(file) } }
+      if configuration.plantedBug == .logNameUnsynced, isRoll { operations.removeLast() }
+    #endif
     flushedBytes += UInt64(batchBytes)
     let batchEnd = WALPosition(
       generation: end.generation, offset: end.offset + UInt64(batchBytes))
@@ -348,6 +352,9 @@ public struct WriteAheadLog: Sendable {
   /// `index`. They become spares. Safe to lose: recovery needs none of them.
   public mutating func release(through index: LogIndex) -> [DiskOperation] {
     var operations: [DiskOperation] = []
+    #if PLANTED_BUGS
+      let index = configuration.plantedBug == .logReleasedEarly ? last.index : index
+    #endif
     while segments.count > 1, segments[0].lastIndex <= index {
       let segment = segments.removeFirst()
       let file = WALSegment.file(segment.generation, in: configuration.folder)

@@ -86,6 +86,9 @@ public struct KeySpaceRestoration: ~Copyable {
     }
     space.log.adopt(tail: tail, nextOrdinal: manifest.nextOrdinal)
     try index(tail)
+    #if PLANTED_BUGS
+      if space.configuration.plantedBug == .leasedKeysForgotten { hasLeasedRecords = false }
+    #endif
     if hasLeasedRecords, let record = space.attachLeases() {
       throw .inconsistentRecord(offset: record.offset)
     }

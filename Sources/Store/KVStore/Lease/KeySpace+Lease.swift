@@ -48,6 +48,11 @@ extension KeySpace {
     if let lease {
       if let permissions { try checkKeys(of: lease, .write, permissions) }
       lessor.renew(request.id, expiry: expiry(after: lease.grantedSeconds))
+      #if PLANTED_BUGS
+        if configuration.plantedBug == .renewalIgnored {
+          lessor.renew(lease.id, expiry: lease.expiry)
+        }
+      #endif
     }
     writer.writeHeader(revision)
     writer.write(request.id, field: 2)

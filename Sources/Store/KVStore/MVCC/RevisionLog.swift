@@ -180,7 +180,7 @@ struct RevisionLog: ~Copyable {
     starts.replaceSubrange(range, with: CollectionOfOne(sealed.firstOrdinal))
   }
 
-  /// Makes holes of a sealed segment's records but those in `slots`, of which there is one at least.
+  /// Makes holes of a sealed segment's records but those in `slots`, which is not empty.
   mutating func thin(_ position: Int, keeping slots: [Int]) {
     precondition(position < tail && !slots.isEmpty, "a sealed segment remains")
     let thinned = segments[position].keeping(slots)

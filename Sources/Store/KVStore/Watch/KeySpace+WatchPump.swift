@@ -232,6 +232,9 @@ extension KeySpace {
     let start = output.buffer.count
     let end = readLate(watcher, &pass, &events, &seen)
     hub.watchers[slot].next = end + 1
+    #if PLANTED_BUGS
+      if configuration.plantedBug == .lateWatcherSkips { hub.watchers[slot].next += 1 }
+    #endif
     if !events.isEmpty {
       writer.events(watcher, events, of: pass.encoded, revision: end, into: &output)
       hub.watchers[slot].lastSent = now

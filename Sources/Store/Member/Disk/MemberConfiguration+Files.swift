@@ -10,6 +10,11 @@ extension MemberConfiguration {
   func writing(_ bytes: Bytes, as id: SegmentID, to draft: FilePath? = nil) -> [[DiskOperation]] {
     let stored = encryption.seal(bytes, for: CheckpointManifest.file(id))
     let file = draft ?? CheckpointManifest.file(id)
+    #if PLANTED_BUGS
+      if wal.plantedBug == .segmentUnsynced {
+        return [[.create(file, size: 0), .write(file, offset: 0, stored)]]
+      }
+    #endif
     // What the encryption adds is not worth a sync of its own.
     let step = limits.checkpointWriteBytes + stored.count - bytes.count
     return stride(from: 0, to: stored.count, by: step).map { offset in

@@ -7,8 +7,8 @@ extension StoreMember {
   /// Starts a member from its data directory, which is made where it is empty. Blocks.
   ///
   /// `seed`: random, another one at every start. `mark`: the last one that a process of this member
-  /// gave; nil where it is lost, as with a machine's power. `map` may give a file of the directory as
-  /// memory, which spares its copy.
+  /// gave; nil where it is lost, as with a machine's power. `map` may give a file of the directory
+  /// as memory, which spares its copy.
   public static func recover(
     _ configuration: MemberConfiguration, disk: any Disk, time: Moment, seed: UInt64,
     mark: AppliedMark?, map: @escaping (FilePath) -> (any MappedFile)? = { _ in nil }
@@ -26,10 +26,7 @@ extension StoreMember {
     let past = OwnPast(
       mark: mark, checkpoint: stored.checkpoint.snapshot.last, entries: stored.entries)
     let raft = RaftNode(
-      configuration: RaftConfiguration(
-        id: configuration.id, electionTicks: configuration.electionTicks, seed: random.next(),
-        logTailBytesMax: configuration.logTailBytesMax,
-        logLackedBytesMax: configuration.logLackedBytesMax),
+      configuration: raftSettings(configuration, seed: random.next()),
       recovered: RecoveredState(
         hardState: stored.hardState, snapshot: stored.checkpoint.snapshot,
         entries: stored.entries, committed: past.committed))
@@ -37,6 +34,19 @@ extension StoreMember {
       configuration, raft, stored, past, PromiseLedger(on: disk), time: time, random: random)
     member.findPeers()
     return member
+  }
+
+  private static func raftSettings(
+    _ configuration: MemberConfiguration, seed: UInt64
+  ) -> RaftConfiguration {
+    var settings = RaftConfiguration(
+      id: configuration.id, electionTicks: configuration.electionTicks, seed: seed)
+    settings.logTailBytesMax = configuration.logTailBytesMax
+    settings.logLackedBytesMax = configuration.logLackedBytesMax
+    #if PLANTED_BUGS
+      settings.plantedBug = configuration.raftBug
+    #endif
+    return settings
   }
 
   private init(
