@@ -123,12 +123,9 @@ extension StoreMember {
   }
 
   private func response(to goal: AwaitedChange.Goal) -> Bytes {
+    // etcd's answer to MoveLeader is empty, without even a header.
+    guard case .change(let change) = goal else { return MoveLeaderResponse().encoded }
     let list = memberListResponse
-    guard case .change(let change) = goal else {
-      var response = MoveLeaderResponse()
-      response.header = list.header
-      return response.encoded
-    }
     // The answers to the other three calls have the fields of MemberList's.
     guard change.action == .add else { return list.encoded }
     var response = MemberAddResponse()
