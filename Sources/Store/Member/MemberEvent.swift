@@ -1,4 +1,5 @@
 public import Base
+public import KVStore
 public import Raft
 
 /// What can happen to a member.
@@ -18,6 +19,8 @@ public enum MemberEvent: Sendable, CoreEvent {
   case disconnected(NodeID)
   /// A peer has refused the connection, because this member was removed from the cluster.
   case dismissed
+  /// A member of this cluster answers at the address of a former one, and has told its roster.
+  case heardOf(Roster)
   /// This peer has found its disk to be an older copy, and wants a successor in its place.
   case replacementAsked(NodeID)
   case diskCompleted(DiskToken)

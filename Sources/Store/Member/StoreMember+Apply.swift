@@ -132,7 +132,7 @@ extension StoreMember {
 
   /// Every member tells its name, its URLs and its format, once and after each change; first when
   /// its log is durable, for then the cluster counts on it.
-  private mutating func publishAttributes() {
+  mutating func publishAttributes() {
     guard raft.leader != nil, raft.durableIndex > .zero, membership.known[configuration.id] != nil,
       !own.isPending(.attributes, pending)
     else { return }
@@ -146,7 +146,7 @@ extension StoreMember {
 
   /// The leader begins; others give it time, for it may have been started without a document. The
   /// first one counts: once roles are in force, no member may replace them by itself.
-  private mutating func seedCertificateRoles() {
+  mutating func seedCertificateRoles() {
     guard lacksCertificateRoles, let document = configuration.certificateRoles,
       raft.leader != nil, !own.isPending(.roles, pending)
     else { return }

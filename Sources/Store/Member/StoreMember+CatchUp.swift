@@ -85,6 +85,9 @@ extension StoreMember {
 
   private mutating func endCatchUp() {
     catchUp.end()
+    // What a new cluster needs before it is fully of use does not wait for the next tick.
+    publishAttributes()
+    seedCertificateRoles()
     for read in catchUp.reads { reads.addReady(read) }
     catchUp.reads = []
     while !catchUp.watches.isEmpty {

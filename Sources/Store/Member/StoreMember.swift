@@ -112,6 +112,7 @@ public struct StoreMember: ~Copyable, Core {
       // Behind what an election has to write, which is more urgent.
       promises.nextWrite = now.instant
     case .dismissed: membership.isDismissed = true
+    case .heardOf(let roster): hear(of: roster)
     case .replacementAsked(let peer): proposeReplacement(of: peer)
     case .diskCompleted(let token): diskCompleted(token)
     case .diskFailed(_, let error):
@@ -228,9 +229,9 @@ public struct StoreMember: ~Copyable, Core {
         roleChanged(change)
       case .readReady(let context, let index):
         catchUp.told(index)
-#if PLANTED_BUGS
-let index = configuration.wal.plantedBug == .readBeforeApplied ? .zero : index
-#endif
+        #if PLANTED_BUGS
+          let index = configuration.wal.plantedBug == .readBeforeApplied ? .zero : index
+        #endif
         if context != CatchUp.context { reads.confirmed(context, at: index) }
       case .readFailed(CatchUp.context):
         catchUp.isAsked = false
@@ -255,9 +256,9 @@ let index = configuration.wal.plantedBug == .readBeforeApplied ? .zero : index
       counters.lastLeader = change.leader
     }
     clock = nil
-#if PLANTED_BUGS
-if configuration.wal.plantedBug == .writeProposedAgain { returnLost(before: change.term) }
-#endif
+    #if PLANTED_BUGS
+      if configuration.wal.plantedBug == .writeProposedAgain { returnLost(before: change.term) }
+    #endif
     // What others forwarded was meant for one term of office.
     refuseForeignWrites()
   }

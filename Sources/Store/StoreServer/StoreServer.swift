@@ -89,6 +89,7 @@ final class StoreServer: PeerTransportDelegate {
     peers.listRoster = { [unowned self] in host.core.listedRoster }
     peers.onDismissal = { [unowned self] in host.take(.dismissed) }
     peers.onReplacementWish = { [unowned self] in host.take(.replacementAsked($0)) }
+    peers.onRoster = { [unowned self] in host.take(.heardOf($0)) }
     talk(to: host.core.peers)
     peers.dialAll()
     loop.submitLocally { [host] in host.take(.started) }

@@ -68,7 +68,10 @@ final class IncomingPeer: ChannelDelegate {
       cluster: transport.cluster, from: transport.local, to: hello.from, verdict: verdict)
     var buffer = ByteBuffer()
     PeerWire.write(answer.encoded, into: &buffer)
-    if isInquiry { PeerWire.write(transport.listRoster().encoded, into: &buffer) }
+    // A member that was away may know only the predecessors of all who are there now.
+    if isInquiry || verdict == .otherMember {
+      PeerWire.write(transport.listRoster().encoded, into: &buffer)
+    }
     channel.write(&buffer)
     if isInquiry { return channel.close() }
     guard verdict != .accepted else {

@@ -1,5 +1,6 @@
 import Base
 import EventLoop
+import KVStore
 import Linux
 import Member
 import Transport
@@ -199,10 +200,15 @@ final class OutgoingPeer: ChannelDelegate {
       return channel.abort()
     }
     var payloads: [Bytes] = []
-    do throws(PeerWireError) {
+    do {
       try reader.receive(bytes, into: &payloads)
       guard let first = payloads.first else { return }
-      greeted(try PeerHello(decoding: first), on: channel)
+      let answer = try PeerHello(decoding: first)
+      greeted(answer, on: channel)
+      // It leaves in one write with the answer. Where it comes apart, the next attempt brings it.
+      if answer.verdict == .otherMember, payloads.count > 1 {
+        transport.onRoster(try Roster(decoding: payloads[1]))
+      }
     } catch {
       complain("it is no member: \(error)")
       channel.abort()

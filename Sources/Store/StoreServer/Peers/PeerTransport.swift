@@ -32,6 +32,8 @@ package final class PeerTransport: Network {
   var onDismissal: () -> Void = {}
   /// Runs when a peer whose disk is an older copy asks for a successor.
   var onReplacementWish: (NodeID) -> Void = { _ in }
+  /// Takes the roster of a member that has answered in the place of the one that was dialled.
+  var onRoster: (Roster) -> Void = { _ in }
   private let flagged: InitialCluster
   private let workers: WorkerPool
   private var dismissed: [NodeID] = []
