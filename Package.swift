@@ -160,8 +160,8 @@ let table = [
   Row(
     "Simulator", "Simulation", .shell,
     [
-      "Base", "JSON", "Protobuf", "Raft", "WAL", "EtcdAPI", "KVStore", "Member", "StoreCalls",
-      "Objects", "Registry", "Reconcilers", "Component", "Node",
+      "Base", "JSON", "Protobuf", "Raft", "WAL", "EtcdAPI", "Bolt", "KVStore", "Member",
+      "StoreCalls", "Objects", "Registry", "Reconcilers", "Component", "Node",
     ]),
 
   Row(

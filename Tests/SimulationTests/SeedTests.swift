@@ -20,9 +20,12 @@ import Testing
   }
 
   @Test func `keep every promise while they are replaced`() {
-    let reports = (UInt64(1)...4).map(Simulation.runReplacingMembers)
-    #expect(reports.flatMap(\.violations) == [])
-    #expect(reports.map(\.counters.replacements).reduce(0, +) >= 4)
+    let rolledBack = (UInt64(1)...30).first { seed in
+      let report = Simulation.runReplacingMembers(seed: seed)
+      #expect(report.violations == [])
+      return report.counters.rollbacks > 0 && report.counters.replacements > 1
+    }
+    #expect(rolledBack != nil)
   }
 
   @Test(arguments: [UInt64(3), 7, 30])
@@ -50,6 +53,8 @@ import Testing
       sum.autoCompactions += report.counters.autoCompactions
       sum.compactions += report.counters.compactions
       sum.snapshots += report.counters.snapshots
+      sum.replacements += report.counters.replacements
+      sum.disasters += report.counters.disasters
       sum.leaseEnds += report.counters.leaseEnds
       terms += report.terms
     }
@@ -57,5 +62,6 @@ import Testing
     #expect(sum.answers > 2_000 && sum.unanswered > 5 && sum.events > 2_000)
     #expect(sum.autoCompactions > 20 && sum.compactions > 60)
     #expect(sum.checkpoints > 50 && sum.snapshots > 3 && sum.leaseEnds > 10)
+    #expect(sum.replacements > 3 && sum.disasters > 3)
   }
 }

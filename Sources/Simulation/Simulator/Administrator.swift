@@ -3,6 +3,7 @@ import EtcdAPI
 import KVStore
 import Member
 import Protobuf
+import Raft
 
 /// Replaces one member after another while the faults last, as the manual tells a person to.
 ///
@@ -10,6 +11,10 @@ import Protobuf
 final class Administrator {
   private enum Step: Equatable {
     case choose
+    /// A copy of the disk was taken, on which the log ends here. It is put back later.
+    case rollBack(logEnd: LogIndex)
+    /// The member has to be refused, and then asks for its successor by itself.
+    case rebuild
     case remove
     /// A member that was removed while it lived has to stop by itself.
     case awaitStop
@@ -25,6 +30,7 @@ final class Administrator {
   private var host: Host
   /// The connection of the call that was made last.
   private var connection: Int?
+  private var copy: SimulatedDisk?
 
   private static let patience = Duration.seconds(60)
 
@@ -37,6 +43,8 @@ final class Administrator {
   func act() {
     switch step {
     case .choose: choose()
+    case .rollBack(let logEnd): rollBack(to: logEnd)
+    case .rebuild: rebuild()
     case .remove: call(.memberRemove, MemberRemoveRequest(id: host.id.value))
     case .awaitStop:
       if host.isVacant { step = .add(isLearner: world.random.chance(Ratio(1, in: 2))) }
@@ -68,12 +76,17 @@ final class Administrator {
     let isDone = world.runUntil(world.queue.now + Self.patience) { step == .done }
     guard world.violations.isEmpty else { return }
     guard isDone else {
-      return world.violations.append("m\(host.number + 1) is not replaced: stuck at \(step)")
+      let members = world.hosts.map { host in
+        let figures = host.member?.figures
+        return figures.map { "\($0.role) \($0.term)/\($0.commitIndex)/\($0.lastIndex)" } ?? "down"
+      }
+      return world.violations.append(
+        "m\(host.number + 1) is not replaced: stuck at \(step) with \(members)")
     }
     world.runUntil(world.queue.now + world.plan.healingTime) { false }
   }
 
-  private var peerURLs: [String] { ["http://127.0.0.1:\(2380 + host.number)"] }
+  private var peerURLs: [String] { host.peerURLs }
 
   private func choose() {
     guard !world.isCalm else { return step = .done }
@@ -81,14 +94,40 @@ final class Administrator {
     if world.random.chance(Ratio(1, in: 4)) {
       return call(.moveLeader, MoveLeaderRequest(targetID: host.id.value))
     }
-    host.isLeaving = true
     connection = nil
-    step = .remove
     // Later the newest member may not vote yet, and a lost disk would be one of two.
-    if world.counters.replacements == 0, world.random.chance(Ratio(1, in: 2)) {
+    let mishap = world.counters.replacements == 0 ? world.random.below(3) : 0
+    if mishap == 1, let logEnd = host.member?.figures.lastIndex, logEnd > .zero {
+      (copy, step) = (host.disk.copy(), .rollBack(logEnd: logEnd))
+      return
+    }
+    (host.isLeaving, step) = (true, .remove)
+    if mishap == 2 {
       host.isVacant = true
       world.crash(host.number)
     }
+  }
+
+  /// Waits until every peer's disk remembers more than the copy has. Before that nobody could tell,
+  /// and acknowledged writes may indeed be lost.
+  private func rollBack(to logEnd: LogIndex) {
+    guard let copy, !world.isCalm else { return step = .done }
+    let isRemembered = world.hosts.allSatisfy { peer in
+      guard peer !== host else { return true }
+      return peer.member != nil && !peer.mayStop && peer.disk.queue.isEmpty
+        && PromiseLedger(on: peer.disk).promisedIndex(of: host.id) > logEnd
+    }
+    guard isRemembered, host.member != nil else { return }
+    world.crash(host.number)
+    (host.disk, host.mark, host.past, host.isRolledBack) = (copy, nil, PastState(), true)
+    step = .rebuild
+  }
+
+  /// Does what the process of a refused member does.
+  private func rebuild() {
+    guard host.isVacant else { return }
+    world.give(world.hosts[world.random.below(world.hosts.count)], .replacementAsked(host.id))
+    join(isLearner: false)
   }
 
   /// Starts the successor on an empty disk, once a member that runs expects it.
@@ -100,7 +139,7 @@ final class Administrator {
     host.id = NodeID(entry.id)
     host.disk = SimulatedDisk(random: world.random.fork())
     (host.mark, host.past) = (nil, PastState())
-    (host.isLeaving, host.isVacant) = (false, false)
+    (host.isLeaving, host.isRolledBack, host.isVacant) = (false, false, false)
     host.configuration.id = host.id
     host.configuration.initialMembers = [
       MemberConfiguration.InitialMember(

@@ -13,6 +13,8 @@ struct ClientConnection {
     case first(Int, owed: Int64)
     /// Changes the members.
     case administrator
+    /// Reads a backup.
+    case backup
     /// Nobody waits for the answer.
     case nobody
   }
@@ -147,6 +149,7 @@ extension World {
     case .prober: proberReceived(connection, reply)
     case .first(let host, let owed): firstCallerReceived(host, owed, reply)
     case .administrator: administrator?.received(reply, on: connection)
+    case .backup: disaster?.received(reply, on: connection)
     case .nobody: break
     }
   }

@@ -30,6 +30,8 @@ final class Host {
   var mayStop = false
   /// Its member is being removed, so it may stop for that reason.
   var isLeaving = false
+  /// Its disk is an older copy, so its member has to stop for that reason.
+  var isRolledBack = false
   /// Its member is gone for good, and nothing starts before another one is given to it.
   var isVacant = false
   /// Monotonic clocks of machines have nothing in common.
@@ -52,6 +54,8 @@ final class Host {
       })
     plan.shrink(&configuration)
   }
+
+  var peerURLs: [String] { ["http://127.0.0.1:\(2380 + number)"] }
 
   /// Whether this machine's member takes a connection with the other one's.
   func talks(to other: Host) -> Bool {
@@ -77,8 +81,9 @@ extension World {
     host.isDiskBusy = false
     host.isResumePlanned = false
     host.effectsBeforeCrash = nil
-    if !isCalm, random.chance(Ratio(1, in: 10)) {
-      host.disk.operationsBeforeCrash = random.below(8)
+    if changesKeys { host.configuration.encryption = SimulatedKey.encryption(&random) }
+    if !isCalm, random.chance(Ratio(1, in: changesKeys ? 3 : 10)) {
+      host.disk.operationsBeforeCrash = random.below(changesKeys ? 40 : 8)
     }
     do throws(MemberError) {
       host.member = try StoreMember.recover(
@@ -192,7 +197,8 @@ extension World {
 
   /// When each revision was first applied anywhere, and when it was compacted.
   private func noteRevisions(of host: Host) {
-    guard let revision = host.member?.revision, let compacted = host.member?.compactRevision
+    guard !isHistoryOver, let revision = host.member?.revision,
+      let compacted = host.member?.compactRevision
     else { return }
     while Int64(revisionTimes.count) <= revision { revisionTimes.append(queue.now) }
     retention.compacted(through: compacted, at: queue.now, appeared: revisionTimes)
@@ -247,6 +253,9 @@ extension World {
       break
     case .snapshotInstalled:
       counters.snapshots += 1
+      if hosts.contains(where: { $0 !== host && $0.member?.figures.isCompacting == true }) {
+        counters.snapshotsInCompaction += 1
+      }
     case .malformedFrame(let peer, let error):
       violations.append("m\(host.number + 1) cannot read a frame of \(peer): \(error)")
     }
@@ -259,6 +268,9 @@ extension World {
       // A disk that stays full stops the next process, too.
       host.mayStop = host.disk.capacityBytes != .max
     case .removed where host.isLeaving: host.isVacant = true
+    case .rolledBack where host.isRolledBack:
+      host.isVacant = true
+      counters.rollbacks += 1
     case .disk, .removed, .undecodable, .alreadyBootstrapped, .rolledBack:
       violations.append("m\(host.number + 1) stops without cause: \(reason)")
     }

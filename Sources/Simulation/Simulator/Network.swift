@@ -13,6 +13,8 @@ struct Link {
   var held: [Frame] = []
   /// Frames of one connection arrive in order.
   var lastArrival = Instant(nanoseconds: 0)
+  /// How many frames this connection has taken.
+  var sentCount = 0
   /// What this direction adds to every frame.
   var slowness = Duration.zero
 }
@@ -29,8 +31,9 @@ extension World {
   func send(_ bytes: Bytes, from source: Int, to target: Int) {
     guard hosts.indices.contains(target), target != source else { return }
     guard links[source][target].isUp else { return }
-    // A full queue drops what it cannot take.
-    if !isCalm, random.chance(plan.frameLoss) { return }
+    links[source][target].sentCount += 1
+    // A full queue drops what it cannot take, and that of a new connection is empty.
+    if !isCalm, links[source][target].sentCount > 8, random.chance(plan.frameLoss) { return }
     let delay = .microseconds(100 + random.below(400)) + links[source][target].slowness
     let arrival = max(queue.now + delay, links[source][target].lastArrival)
     links[source][target].lastArrival = arrival
@@ -68,6 +71,10 @@ extension World {
       for (caller, called) in [(hosts[one], hosts[other]), (hosts[other], hosts[one])] where isReady
       {
         if called.member?.peers.dismissed.contains(caller.id) == true { give(caller, .dismissed) }
+        // The caller dials the machine under the id of a member that was there before.
+        if !caller.talks(to: called), let roster = called.member?.listedRoster {
+          give(caller, .heardOf(roster))
+        }
       }
       planConnect(one, other)
       return
@@ -75,6 +82,7 @@ extension World {
     for (source, target) in [(one, other), (other, one)] {
       links[source][target].connection += 1
       links[source][target].isUp = true
+      links[source][target].sentCount = 0
       links[source][target].held = []
     }
     give(hosts[one], .connected(hosts[other].id))

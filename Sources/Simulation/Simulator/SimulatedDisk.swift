@@ -165,13 +165,19 @@ final class SimulatedDisk: Disk {
     if crashes == 3, let early { folders = copy(early) }
   }
 
+  /// Returns another disk with what programs see on this one now.
+  func copy() -> SimulatedDisk {
+    let twin = SimulatedDisk(random: random.fork())
+    twin.folders = copy(folders)
+    return twin
+  }
+
   private func copy(_ folders: [String: Folder]) -> [String: Folder] {
     folders.mapValues { folder in
       var copied = Folder()
       copied.current = folder.current.mapValues { inode in
         let twin = Inode()
-        twin.current = inode.current
-        twin.sync()
+        (twin.current, twin.durable) = (inode.current, inode.current)
         return twin
       }
       copied.sync()

@@ -1,7 +1,9 @@
 import Base
 
 #if PLANTED_BUGS
+  import KVStore
   import Member
+  import Raft
   import StoreCalls
   import WAL
 #endif
@@ -33,6 +35,12 @@ public enum Simulation {
     public var searchSteps = 0
     /// Members that were removed, and whose successors joined.
     public var replacements = 0
+    /// Members that were refused because their disks were older copies.
+    public var rollbacks = 0
+    /// Snapshots that were installed while another member was in the middle of a compaction.
+    public var snapshotsInCompaction = 0
+    /// Restores and rescues.
+    public var disasters = 0
 
     public init() {}
   }
@@ -72,32 +80,46 @@ public enum Simulation {
   #if PLANTED_BUGS
     /// The names of the mistakes that checkers must find.
     public static let plantedBugs =
-      StorePlantedBug.allCases.map(\.rawValue) + ClientPlantedBug.allCases.map(\.rawValue)
+      RaftPlantedBug.allCases.map(\.rawValue) + StorePlantedBug.allCases.map(\.rawValue)
+      + KeySpacePlantedBug.allCases.map(\.rawValue) + ClientPlantedBug.allCases.map(\.rawValue)
 
     /// Runs one seed with one of `plantedBugs`.
     public static func run(seed: UInt64, planted name: String) -> Report {
-      let world = World(seed: seed, sabotage: nil)
+      let world = world(seed: seed, replacesMembers: seed % 3 == 0)
       world.clientBug = ClientPlantedBug(rawValue: name)
       for host in world.hosts {
+        host.configuration.raftBug = RaftPlantedBug(rawValue: name)
         host.configuration.wal.plantedBug = StorePlantedBug(rawValue: name)
+        host.configuration.keySpace.plantedBug = KeySpacePlantedBug(rawValue: name)
       }
       return run(world, seed)
     }
   #endif
 
-  /// Runs one seed to its end. Deterministic.
+  /// Runs one seed, always in the same way. Without a sabotage, every third seed replaces members.
   public static func run(seed: UInt64, sabotage: Sabotage? = nil) -> Report {
-    run(World(seed: seed, sabotage: sabotage), seed)
+    guard sabotage == nil else { return run(World(seed: seed, sabotage: sabotage), seed) }
+    return run(world(seed: seed, replacesMembers: seed % 3 == 0), seed)
   }
 
-  /// Runs one seed in which members lose their disks, or are removed, and are replaced.
+  /// Runs one seed in which members lose their disks, get older ones or are removed, and are
+  /// replaced.
   public static func runReplacingMembers(seed: UInt64) -> Report {
+    run(world(seed: seed, replacesMembers: true), seed)
+  }
+
+  private static func world(seed: UInt64, replacesMembers: Bool) -> World {
     var random = PRNG(seed: seed)
     var plan = FaultPlan(random: &random)
-    plan.memberCount = 3
+    if replacesMembers { plan.memberCount = 3 }
     let world = World(plan: plan, random: random, sabotage: nil)
-    world.administrator = Administrator(of: world)
-    return run(world, seed)
+    if replacesMembers { world.administrator = Administrator(of: world) }
+    if seed % 4 == 1 {
+      let isRescue = seed % 8 == 5 && plan.memberCount > 1
+      world.disaster = Disaster(isRescue ? .rescue : .restore, of: world)
+    }
+    world.changesKeys = seed % 5 == 2
+    return world
   }
 
   private static func run(_ world: World, _ seed: UInt64) -> Report {

@@ -21,7 +21,7 @@ public struct SimulationCommand: Sendable {
     flags.declare("first", .integer, default: "1", help: "the first seed")
     flags.declare(
       "scenario", .text, default: "all",
-      help: "store: the members alone; members: they are replaced meanwhile; "
+      help: "store: the members alone; members: the same, and every seed replaces some; "
         + "control-plane: reconcilers and nodes on them; "
         + "workloads: one controller in each seed; "
         + "pod-life: one pod, with a kill behind every effect; or all")
@@ -30,7 +30,8 @@ public struct SimulationCommand: Sendable {
     flags.declare("verbose", .boolean, default: "false", help: "tell every revision and note")
     #if PLANTED_BUGS
       flags.declare(
-        "planted", .text, help: "look for this planted bug, or for all, until a seed finds it")
+        "planted", .text,
+        help: "look for this planted bug, the store's or all, until a seed finds it")
     #endif
     return flags
   }
@@ -65,10 +66,13 @@ public struct SimulationCommand: Sendable {
     _ scenario: Scenario, story: String?, _ range: SeedRange, _ options: ControlSimulation.Options
   ) -> Int32 {
     var failed = 0
+    var histories: [Simulation.Counters] = []
     for seed in range.seeds where scenario.includes(.store) {
       let report = Simulation.run(seed: seed)
+      histories.append(report.counters)
       if tell(report.violations, "store", seed, report.trace) { failed += 1 }
     }
+    if !histories.isEmpty { summarize(histories) }
     for seed in range.seeds where scenario.includes(.members) {
       let report = Simulation.runReplacingMembers(seed: seed)
       if tell(report.violations, "members", seed, report.trace) { failed += 1 }
@@ -90,6 +94,15 @@ public struct SimulationCommand: Sendable {
     return failed == 0 ? 0 : 1
   }
 
+  private func summarize(_ histories: [Simulation.Counters]) {
+    func sum(_ counter: (Simulation.Counters) -> Int) -> Int { histories.map(counter).reduce(0, +) }
+    say(
+      "store: \(sum(\.answers)) answers, \(sum(\.crashes)) crashes, \(sum(\.replacements)) members "
+        + "replaced (\(sum(\.rollbacks)) rolled back), \(sum(\.snapshots)) snapshots "
+        + "(\(sum(\.snapshotsInCompaction)) during a compaction), "
+        + "\(sum(\.disasters)) restores and rescues")
+  }
+
   /// Whether there was anything to tell.
   private func tell(
     _ violations: [String], _ scenario: String, _ seed: UInt64, _ trace: UInt64
@@ -105,9 +118,10 @@ public struct SimulationCommand: Sendable {
     private func findPlanted(_ name: String, _ range: SeedRange) -> Int32 {
       let known =
         Simulation.plantedBugs + ControlSimulation.plantedBugs + WorkloadSimulation.plantedBugs
-      let bugs = known.filter { name == "all" || $0 == name }
+      let bugs =
+        name == "store" ? Simulation.plantedBugs : known.filter { name == "all" || $0 == name }
       guard !bugs.isEmpty else {
-        complain("--planted: all, or one of \(known.joined(separator: ", "))")
+        complain("--planted: all, store, or one of \(known.joined(separator: ", "))")
         return 2
       }
       var missed = 0

@@ -89,7 +89,7 @@ extension World {
 
   /// One call that must be answered.
   @discardableResult
-  private func call(_ request: Request, at host: Int) -> Response? {
+  func call(_ request: Request, at host: Int) -> Response? {
     guard violations.isEmpty else { return nil }
     users[0].client?.stop()
     users[0].client = client(of: 0, asking: [host], within: .seconds(15))
@@ -116,6 +116,9 @@ extension World {
     violations += WatchChecker.check(
       history.watches, events: order.events, last: end.header?.revision ?? 0)
     checkLeases(order)
+    if violations.isEmpty {
+      disaster?.strike(behind: order.events, last: end.header?.revision ?? 0)
+    }
   }
 
   private func checkLeases(_ order: LinearizabilityChecker.Result) {

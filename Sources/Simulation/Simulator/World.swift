@@ -27,6 +27,7 @@ final class World {
     case heal
     case sample
     case administer
+    case saveBackup
     case control(ControlCluster.Happening)
   }
 
@@ -72,6 +73,11 @@ final class World {
   var control: ControlCluster?
   /// Replaces members, in the histories that are about that.
   var administrator: Administrator?
+  var disaster: Disaster?
+  /// The history has been checked, and revisions do not follow it any more.
+  var isHistoryOver = false
+  /// Each start of a member has another key for its files, or none.
+  var changesKeys = false
 
   convenience init(seed: UInt64, sabotage: Simulation.Sabotage?) {
     var random = PRNG(seed: seed)
@@ -153,6 +159,7 @@ final class World {
     case .heal: heal()
     case .sample: sample()
     case .administer: administrator?.act()
+    case .saveBackup: disaster?.saveBackup()
     case .control(let happening): control?.happen(happening)
     }
   }

@@ -5,11 +5,17 @@ public import Raft
 public struct LeaderChecker: Sendable {
   public private(set) var violations: [String] = []
   private var leaders: [Term: NodeID] = [:]
+  private var formerTermCount = 0
 
   public init() {}
 
   /// How many terms had a leader.
-  public var termCount: Int { leaders.count }
+  public var termCount: Int { formerTermCount + leaders.count }
+
+  /// Begins anew for another cluster.
+  mutating func forgetTerms() {
+    (formerTermCount, leaders) = (termCount, [:])
+  }
 
   public mutating func add(_ change: RoleChange, at member: NodeID) {
     guard change.role == .leader else { return }

@@ -3,7 +3,7 @@ import Objects
 
 /// Whether a pod comes from its creation to Running within at most 8 revisions and 4 times the
 /// bytes of its final object, all its keys and events counted. Holds where nothing goes wrong
-/// meanwhile.
+/// meanwhile, and the pod does not have to wait for a node.
 struct BudgetChecker: HistoryChecker {
   static let name = "budget"
   static let revisionsMax = 8
@@ -30,7 +30,7 @@ struct BudgetChecker: HistoryChecker {
     }
     for change in moment.changes {
       guard change.kind == .pod, let pod = change.new ?? change.old else { continue }
-      if !pod.isCounted { costs[pod.meta.uid] = nil }
+      if !pod.isCounted || Self.isUnschedulable(pod) { costs[pod.meta.uid] = nil }
       guard pod.pod?.phase == .running, let cost = costs.removeValue(forKey: pod.meta.uid) else {
         continue
       }
@@ -41,6 +41,11 @@ struct BudgetChecker: HistoryChecker {
       }
     }
     return nil
+  }
+
+  private static func isUnschedulable(_ pod: StoredObject) -> Bool {
+    let conditions = pod.json["status"]?["conditions"]?.array ?? []
+    return conditions.contains { $0["reason"]?.string == "Unschedulable" }
   }
 
   private static func pod(of change: RevisionMoment.Change) -> String? {
