@@ -34,7 +34,7 @@ import WAL
   }
 
   @Test func `are whole, in order, and of one revision, whatever is written meanwhile`() throws {
-    let (cluster, id) = try filled()
+    let (cluster, id) = try filled(keys: 20_000)
     let revision = try cluster.figures(id).revision
     let origin = cluster.send(id, .range, everything())
     #expect(cluster.answers[origin] == nil)
@@ -53,13 +53,13 @@ import WAL
     #expect(answer.end == .ok)
     let response = try RangeResponse(decoding: try #require(answer.messages.first))
     #expect(response.header?.revision == revision)
-    #expect(response.count == 3000)
-    #expect(response.kvs.map(\.key) == (0..<3000).map { Bytes("k\(10_000 + $0)") })
-    #expect(response.kvs.map(\.value) == (0..<3000).map { Bytes("v\($0)") })
+    #expect(response.count == 20_000)
+    #expect(response.kvs.map(\.key) == (0..<20_000).map { Bytes("k\(10_000 + $0)") })
+    #expect(response.kvs.map(\.value) == (0..<20_000).map { Bytes("v\($0)") })
   }
 
   @Test func `give way to others between their turns`() throws {
-    let (cluster, id) = try filled()
+    let (cluster, id) = try filled(keys: 20_000)
     let long = (0..<6).map { _ in cluster.send(id, .range, everything()) }
     let short = cluster.send(id, .range, RangeRequest(key: "k10007"))
     #expect(cluster.answers[short]?.end == .ok)
@@ -67,7 +67,7 @@ import WAL
     cluster.settle()
     for origin in long {
       let messages = try #require(cluster.answers[origin]).decoded(RangeResponse.self)
-      #expect(messages.map(\.count) == [3000])
+      #expect(messages.map(\.count) == [20_000])
     }
   }
 
@@ -145,8 +145,8 @@ import WAL
   }
 
   @Test func `end where their client is gone`() throws {
-    let (cluster, id) = try filled()
-    let origins = (0..<6).map { _ in cluster.send(id, .range, everything(limit: 2900)) }
+    let (cluster, id) = try filled(keys: 20_000)
+    let origins = (0..<6).map { _ in cluster.send(id, .range, everything(limit: 19_900)) }
     cluster.step(id, clients: [.closed(origins[1]), .closed(origins[5])])
     cluster.settle()
     for (position, origin) in origins.enumerated() {
@@ -154,7 +154,7 @@ import WAL
     }
     let more = try #require(cluster.answers[origins[0]]).decoded(RangeResponse.self)
     #expect(more.map(\.more) == [true])
-    #expect(more.map(\.kvs.count) == [2900])
-    #expect(more.map(\.count) == [3000])
+    #expect(more.map(\.kvs.count) == [19_900])
+    #expect(more.map(\.count) == [20_000])
   }
 }

@@ -13,7 +13,8 @@ import Testing
   }
 
   @Test func `names the same key however it was saved`() throws {
-    let utf16 = [0xFF, 0xFE] + (Self.line + "\r\n").utf8.flatMap { [$0, 0] }
+    let utf16: [UInt8] =
+      [0xFF, 0xFE] + Array((Self.line + "\r\n").utf8).flatMap { [$0, UInt8(0)] }
     let forms = [
       Self.line, "\u{FEFF}\(Self.line)\r\n", "# of May\n\n  \(Self.line)  # new\nnone\n",
       Hex.encode(Self.secret) + "\n",
@@ -49,7 +50,7 @@ import Testing
     }
   }
 
-  /// Python's `cryptography` made these bytes: `AESGCM(hmac(secret, salt)).encrypt(bytes(12), ...)`.
+  /// Python's `cryptography` made these: `AESGCM(hmac(secret, salt)).encrypt(bytes(12), ...)`.
   @Test func `gives keys that open what another library has sealed`() throws {
     let sealed = try #require(
       Hex.decode("6465666768696a6b6c6d6e6f70717273575e37a46017565f3647c94be7d38d662e3811ffaf2ac6"))
