@@ -5,6 +5,7 @@ The program is $KEELSON, or .build/debug/keelson. What is asked of the members i
 
 import json
 import os
+import pathlib
 import random
 import shutil
 import socket
@@ -31,12 +32,12 @@ def free_url():
                 return f"http://127.0.0.1:{port}"
 
 
-def until(holds, what, seconds=40):
+def until(holds, what, seconds=40, pause=0.05):
     """Returns the first true value of `holds()`."""
     deadline = time.monotonic() + seconds
     while not (value := holds()):
         assert time.monotonic() < deadline, f"waited {seconds} s for {what}"
-        time.sleep(0.05)
+        time.sleep(pause)
     return value
 
 
@@ -91,6 +92,14 @@ class Member:
             return etcdctl([self], "--command-timeout=1s", "get", "health", check=False).returncode == 0
         until(is_healthy, f"{self.name} to serve")
 
+    def files(self):
+        """Returns the content of all files of the data directory."""
+        return b"".join(path.read_bytes() for path in pathlib.Path(self.directory).rglob("*") if path.is_file())
+
+    def promises(self):
+        path = pathlib.Path(self.directory, "promises")
+        return path.read_bytes() if path.exists() else b""
+
     def kill(self):
         if self.process:
             self.process.kill()
@@ -130,6 +139,26 @@ class Writer(threading.Thread):
         self.join()
 
 
+class Import:
+    """Runs `keelson store import` until it follows etcd."""
+
+    def __init__(self, source, target):
+        self.process = subprocess.Popen(
+            [KEELSON, "store", endpoints(target), "import", "--from", ",".join(member.client for member in source)],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=ENVIRONMENT)
+        self.said = ""
+        while "press Enter" not in self.said:
+            line = self.process.stdout.readline()
+            assert line, f"the import has ended: {self.said}"
+            self.said += line
+
+    def cut_over(self):
+        """Returns all that the import has said."""
+        self.said += self.process.communicate("\n", timeout=60)[0]
+        assert self.process.returncode == 0, self.said
+        return self.said
+
+
 class Case(unittest.TestCase):
     def setUp(self):
         self.folder = tempfile.mkdtemp(prefix="keelson-store-")
@@ -148,6 +177,7 @@ class Case(unittest.TestCase):
             member.start(cluster)
         for member in cluster:
             member.await_health()
+        until(lambda: all("name" in entry for entry in ask(cluster, "member", "list")["members"]), "all names")
         return cluster
 
     def writer(self, members):

@@ -1,14 +1,17 @@
-"""Does to real members what the manual's pages `members` and `backups` tell.
+"""Does to real members what the manual's pages `members`, `backups`, `import` and `encryption` tell.
 
     python3 operations.py [Class[.test] ...]
 """
 
 import json
 import os
+import re
+import shutil
 import subprocess
 import unittest
+import urllib.request
 
-from members import (ENVIRONMENT, KEELSON, Case, ask, etcdctl, free_url, run, store, until)
+from members import (ENVIRONMENT, KEELSON, Case, Import, ask, etcdctl, free_url, run, store, until)
 
 EXISTING = ("--initial-cluster-state", "existing")
 
@@ -34,6 +37,51 @@ class Members(Case):
         until(lambda: store(cluster, "move-leader", "c", check=False).returncode == 0, "c to lead")
         a.kill()
         self.assert_nothing_lost(writer, [b, c])
+
+    def test_an_older_copy_of_a_disk_is_refused_and_rebuilt(self):
+        cluster = self.serving("a", "b", "c")
+        a, b, c = cluster
+        writer, former = self.writer(cluster), id_of(c, cluster)
+        c.kill()
+        shutil.copytree(c.directory, f"{self.folder}/copy")
+        writer.goes_on()
+        remembered = [member.promises() for member in (a, b)]
+        c.start(cluster)
+        c.await_health()
+        # Two further writes of the file are later than any promise that the copy could keep.
+        for _ in range(2):
+            until(lambda: all(member.promises() != old for member, old in zip((a, b), remembered)), "promises")
+            remembered = [member.promises() for member in (a, b)]
+        # No leader survives that has seen the longer log.
+        for member in cluster:
+            member.kill()
+        shutil.rmtree(c.directory)
+        os.rename(f"{self.folder}/copy", c.directory)
+        self.start([a, b, c])
+        self.assertIn("older than what this member has acknowledged", c.log())
+        self.assertNotEqual(id_of(c, cluster), former)
+        self.assertTrue(any(name.startswith("before-rebuild-") for name in os.listdir(c.directory)))
+        until(lambda: store(cluster, "move-leader", "c", check=False).returncode == 0, "c to lead")
+        a.kill()
+        self.assert_nothing_lost(writer, [b, c])
+
+    def test_a_member_that_was_away_finds_the_successors_of_all_its_peers(self):
+        cluster = self.serving("a", "b", "c")
+        a, b, c = cluster
+        c.kill()
+        # With a fourth member two stay a majority while one after the other is replaced.
+        d = self.member("d")
+        store([a], "member", "add", "d", "--learner", "--peer-urls", d.peer)
+        d.start(cluster + [d], *EXISTING)
+        until(lambda: store([a], "member", "promote", "d", check=False).returncode == 0, "the promotion")
+        for member in (a, b):
+            until(lambda: store([d], "member", "remove", member.name, check=False).returncode == 0, "a removal")
+            member.lose_disk()
+            store([d], "member", "add", member.name, "--learner", "--peer-urls", member.peer)
+            member.start(cluster + [d], *EXISTING)
+            until(lambda: store([d], "member", "promote", member.name, check=False).returncode == 0, "a promotion")
+        c.start(cluster)
+        c.await_health()
 
     def test_a_member_gets_a_new_address(self):
         cluster = self.serving("a", "b", "c")
@@ -182,7 +230,97 @@ class Backups(Case):
         self.assertIn("does not match its SHA-256", refused.stderr)
 
 
+class Imports(Case):
+    def everything(self, members):
+        found = ask(members, "get", "", "--from-key")
+        return found["header"]["revision"], found["kvs"]
+
+    def test_a_running_etcd_is_copied_followed_and_left(self):
+        etcd, cluster = self.serving("etcd", program=["etcd"]), self.serving("a", "b", "c")
+        lease = Backups.fill(self, etcd)
+        writer = self.writer(etcd)
+        interrupted = Import(etcd, cluster)
+        interrupted.process.kill()
+        interrupted.process.communicate()
+        writer.goes_on()
+        move = Import(etcd, cluster)
+        cluster[0].kill()
+        etcdctl(etcd, "del", "a", "c")
+        writer.goes_on()
+        writer.stop()
+        self.assertIn("Cut over at revision", move.cut_over())
+        self.assertEqual(self.everything(cluster[1:]), self.everything(etcd))
+        left = etcdctl(cluster[1:], "lease", "timetolive", "--keys", lease).stdout
+        self.assertRegex(left, r"TTL\(600s\), remaining\(5\d\ds\), attached keys\(\[leased\]\)")
+
+    def test_a_store_with_other_keys_is_left_alone(self):
+        etcd, ours = self.serving("etcd", program=["etcd"]), self.serving("a")
+        etcdctl(etcd, "put", "theirs", "1")
+        etcdctl(ours, "put", "ours", "1")
+        before = self.everything(ours)
+        refused = store(ours, "import", "--from", etcd[0].client, "--cut-over", check=False)
+        self.assertIn("neither empty nor a copy of etcd", refused.stderr)
+        self.assertEqual(self.everything(ours), before)
+
+
+class Encryption(Case):
+    SECRET = "the-secret-of-a-client-"
+
+    def restart(self, member, *keys):
+        member.kill()
+        with open(f"{self.folder}/keys", "w") as file:
+            file.write("".join(keys))
+        member.start([member], "--encryption-key-file", f"{self.folder}/keys")
+
+    def assert_serves_and_hides(self, member):
+        member.await_health()
+        self.assertEqual(etcdctl([member], "get", "k/", "--prefix").stdout.count(self.SECRET), 50 * 4000)
+        self.assertNotIn(self.SECRET.encode(), member.files())
+
+    def test_it_is_switched_on_rotated_and_kept_by_a_restore(self):
+        [member], path = self.serving("a"), f"{self.folder}/backup.db"
+        old, new = [run("openssl", "rand", "-base64", "32").stdout for _ in range(2)]
+        for number in range(50):
+            etcdctl([member], "put", f"k/{number}", self.SECRET * 4000)
+        until(lambda: "checkpoint written" in member.log(), "a checkpoint")
+        self.assertIn(self.SECRET.encode(), member.files())
+        self.restart(member, old)
+        self.assert_serves_and_hides(member)
+        self.restart(member, new)
+        self.assertEqual(member.process.wait(30), 1)
+        self.assertIn("which is not in --encryption-key-file", member.log())
+        for keys in [(new, old), (new,)]:
+            self.restart(member, *keys)
+            member.await_health()
+            etcdctl([member], "put", "later", self.SECRET)
+            self.assert_serves_and_hides(member)
+        store([member], "snapshot", "save", path)
+        member.lose_disk()
+        run(KEELSON, "store", "snapshot", "restore", path, *member.identity([member]),
+            "--encryption-key-file", f"{self.folder}/keys")
+        self.assertNotIn(self.SECRET.encode(), member.files())
+        self.restart(member, new)
+        self.assert_serves_and_hides(member)
+
+
 class Starts(Case):
+    def test_the_metrics_of_etcds_alerts_and_dashboard_are_there(self):
+        """The names are those that etcd's monitoring mixin asks for."""
+        names = """etcd_server_has_leader etcd_server_leader_changes_seen_total etcd_server_proposals_failed_total
+            etcd_server_proposals_pending etcd_server_proposals_committed_total etcd_server_proposals_applied_total
+            etcd_server_quota_backend_bytes etcd_mvcc_db_total_size_in_bytes etcd_mvcc_db_total_size_in_use_in_bytes
+            etcd_disk_wal_fsync_duration_seconds_bucket etcd_disk_backend_commit_duration_seconds_bucket
+            etcd_network_peer_round_trip_time_seconds_bucket etcd_network_peer_sent_failures_total
+            etcd_network_peer_sent_bytes_total etcd_network_peer_received_bytes_total
+            etcd_network_client_grpc_sent_bytes_total etcd_network_client_grpc_received_bytes_total
+            grpc_server_started_total grpc_server_handled_total process_resident_memory_bytes""".split()
+        member = self.serving("a", "b")[0]
+
+        def page():
+            return urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"{member.client}/metrics").read().decode()
+        until(lambda: re.search(r'round_trip_time_seconds_count{To="\w+"} [1-9]', page()), "a round trip")
+        self.assertEqual(set(names) - set(re.findall(r"^\w+", page(), re.MULTILINE)), set())
+
     def test_a_file_of_etcds_options_is_taken_and_moot_ones_warn(self):
         member = self.member("a")
         with open(f"{self.folder}/etcd.yaml", "w") as file:

@@ -1,14 +1,23 @@
 import Testing
 
 extension Conformance {
-  /// `Fixtures/store/operations.py` follows the manual with real members, etcdctl and etcd.
+  /// The scripts of `Fixtures/store` work with real members, etcdctl and etcd.
   @Suite struct `An operator` {
+    private func check(_ script: String, by python: Program) async throws {
+      let environment = ["KEELSON=\(try Program.keelson.get().path)"]
+      let outcome = try await python.with([], environment: environment).run(
+        ["-B", "\(KubectlScript.fixtures())/store/\(script)"], within: .seconds(600))
+      #expect(outcome.status == 0, "\((outcome.output + outcome.errors).suffix(8000))")
+    }
+
     @Test func `replaces, moves and rescues members, and restores backups both ways`() async throws
     {
-      let environment = ["KEELSON=\(try Program.keelson.get().path)"]
-      let outcome = try await Program.python.get().with([], environment: environment).run(
-        ["-B", "\(KubectlScript.fixtures())/store/operations.py"], within: .seconds(600))
-      #expect(outcome.status == 0, "\((outcome.output + outcome.errors).suffix(8000))")
+      try await check("operations.py", by: Program.python.get())
+    }
+
+    @Test func `gets the answers of etcd to thousands of seeded calls`() async throws {
+      let environment = try await PythonEnvironment.with(["grpcio==1.86.1", "protobuf==7.37.1"])
+      try await check("differential.py", by: environment.python)
     }
   }
 }
