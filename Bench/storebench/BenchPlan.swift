@@ -5,7 +5,15 @@ import Linux
 
 /// What the command line asks for.
 struct BenchPlan {
-  let servers: [StoreServerKind]
+  enum Part: String {
+    /// Puts and reads by many clients.
+    case load
+    /// One member with much data.
+    case large
+  }
+
+  let servers: [Contender]
+  let parts: [Part]
   let members: [Int]
   let clients: [Int]
   /// Timed phases after the puts, which come always, and their verification.
@@ -15,7 +23,8 @@ struct BenchPlan {
   let warmUp: Duration
   let window: Duration
   let folder: String
-  let keelson: String
+  /// The part `large` puts so many keys.
+  let keyCount: Int
   /// Not empty: measures what runs there already, and starts nothing.
   let endpoints: [SocketAddress]
 
@@ -23,6 +32,9 @@ struct BenchPlan {
   init?(_ arguments: [String]) throws {
     var flags = FlagSet(command: "storebench")
     flags.declare("servers", .text, default: "etcd,keelson", help: "what to compare")
+    flags.declare("etcd", .text, default: "etcd", help: "etcd's programs; commas between")
+    flags.declare("parts", .text, default: "load", help: "load, large, or both")
+    flags.declare("keys", .integer, default: "1000000", help: "keys of the part large")
     flags.declare("members", .text, default: "1,3", help: "members per cluster")
     flags.declare("clients", .text, default: "1,128,1000", help: "concurrent clients")
     flags.declare("reads", .text, default: "read-lin,read-ser", help: "phases behind the puts")
@@ -33,12 +45,16 @@ struct BenchPlan {
     flags.declare("endpoints", .text, help: "host:port,... of running members; starts nothing")
     flags.declareServers()
     guard let values = try flags.values(arguments) else { return nil }
-    servers = try values.text("servers").split(separator: ",").map {
-      guard let kind = StoreServerKind(rawValue: String($0)) else {
-        throw BenchError.usage("--servers knows etcd and keelson, not \"\($0)\"")
-      }
-      return kind
+    servers = try values.text("servers").split(separator: ",").flatMap {
+      try Self.contenders(named: $0, values)
     }
+    parts = try values.text("parts").split(separator: ",").map {
+      guard let part = Part(rawValue: String($0)) else {
+        throw BenchError.usage("--parts knows load and large, not \"\($0)\"")
+      }
+      return part
+    }
+    keyCount = try Self.numbers(String(values.integer("keys")), 1000...5_000_000, "--keys")[0]
     members = try Self.numbers(values.text("members"), 1...9, "--members")
     clients = try Self.numbers(values.text("clients"), 1...9999, "--clients")
     reads = try values.text("reads").split(separator: ",").map {
@@ -52,23 +68,15 @@ struct BenchPlan {
     warmUp = values.duration("warm-up")
     window = values.duration("window")
     folder = values.text("dir")
-    keelson = try values.keelson()
     endpoints = try values.text("endpoints").split(separator: ",").map(Self.endpoint)
   }
 
   /// Starts one cluster in a fresh folder, runs all phases against it, and ends it.
-  func measure(_ kind: StoreServerKind, members: Int) throws -> [Figure] {
-    let cluster = try StoreCluster(
-      kind, members: members, keelson: keelson, folder: folder)
-    do {
-      let figures = try phases(
-        Subject(name: kind.rawValue, members: members, endpoints: cluster.endpoints),
+  func measure(_ contender: Contender, members: Int) throws -> [Figure] {
+    try StoreCluster.with(contender, members: members, folder: folder) { cluster in
+      try phases(
+        Subject(name: contender.name, members: members, endpoints: cluster.endpoints),
         pids: cluster.pids)
-      try cluster.stop()
-      return figures
-    } catch {
-      try cluster.stop(keepingLogs: true)
-      throw error
     }
   }
 
@@ -97,6 +105,19 @@ struct BenchPlan {
       load.close()
     }
     return figures
+  }
+
+  private static func contenders(named name: Substring, _ values: FlagValues) throws -> [Contender]
+  {
+    switch name {
+    case "keelson": [Contender(keelson: try values.keelson())]
+    case "etcd" where values.isGiven("endpoints"): []
+    case "etcd":
+      try values.text("etcd").split(separator: ",").map {
+        try Contender(etcd: String($0), folder: values.text("dir"))
+      }
+    default: throw BenchError.usage("--servers knows etcd and keelson, not \"\(name)\"")
+    }
   }
 
   private static func numbers(

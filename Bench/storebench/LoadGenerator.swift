@@ -97,22 +97,6 @@ final class LoadGenerator {
     _ = loop.run(atMost: .milliseconds(20)) { false }
   }
 
-  /// Whether the endpoint answers one linearizable read: it serves, and there is a leader.
-  func answersOnce(within limit: Duration) throws -> Bool {
-    connections = [try LoadConnection(to: endpoints[0], generator: self)]
-    operation = .linearizableRead
-    issue(0)
-    connections[0].flush()
-    _ = loop.run(atMost: limit) { lossReason != nil || inFlight == 0 }
-    let answered = lossReason == nil && inFlight == 0 && measurement.errors.isEmpty
-    close()
-    if !answered {
-      let pause = Machine.now() + .milliseconds(50)
-      _ = loop.run(atMost: .milliseconds(50)) { loop.now >= pause }
-    }
-    return answered
-  }
-
   /// Runs one phase and waits for its last answers.
   func run(_ operation: Operation, warmUp: Duration, window: Duration) throws -> Measurement {
     self.operation = operation

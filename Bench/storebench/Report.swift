@@ -119,21 +119,24 @@ struct Report {
     return lines.joined(separator: "\n")
   }
 
-  /// Keelson's figures divided by etcd's: CPU at most 0.5 and throughput at least 1 are asked for.
+  /// Keelson's figures, each divided by that of the etcd which is best at it.
   var ratios: String {
-    guard subjects.contains("etcd"), subjects.contains("keelson") else { return "" }
-    var lines = ["", "keelson / etcd"]
+    let others = subjects.filter { $0 != Contender.keelsonName }
+    guard !others.isEmpty, others.count < subjects.count else { return "" }
+    var lines = ["", "keelson / the better etcd"]
     lines.append(columns(["cpu", "ops/s", "p50", "p99", "operation", "clients", "members"]))
     for row in rows {
-      func ratio(_ value: (Figure) -> Double?) -> String {
-        guard let ours = median(row, "keelson", value), let theirs = median(row, "etcd", value),
-          theirs > 0
+      func ratio(_ value: (Figure) -> Double?, isMoreBetter: Bool = false) -> String {
+        let theirs = others.compactMap { median(row, $0, value) }
+        guard let ours = median(row, Contender.keelsonName, value),
+          let best = isMoreBetter ? theirs.max() : theirs.min(), best > 0
         else { return "-" }
-        return decimal(ours / theirs, 2)
+        return decimal(ours / best, 3)
       }
       lines.append(
         columns([
-          ratio(\.cpuMicroseconds), ratio(\.operationsPerSecond), ratio(\.p50Milliseconds),
+          ratio(\.cpuMicroseconds), ratio(\.operationsPerSecond, isMoreBetter: true),
+          ratio(\.p50Milliseconds),
           ratio(\.p99Milliseconds), row.operation.rawValue, String(row.clients),
           String(row.members),
         ]))

@@ -14,7 +14,18 @@ enum StoreBench {
   /// Not on the main actor: what runs on the loop must not inherit it.
   private nonisolated static func run(_ arguments: [String]) throws -> Int32 {
     guard let plan = try BenchPlan(arguments) else { return 0 }
-    return try measure(plan)
+    let status = plan.parts.contains(.load) ? try measure(plan) : 0
+    if plan.parts.contains(.large) { try measureLarge(plan) }
+    return status
+  }
+
+  private nonisolated static func measureLarge(_ plan: BenchPlan) throws {
+    let columns = try plan.servers.map { try LargeStore.measure($0, plan: plan) }
+    var table = Table(["one member, \(plan.keyCount) keys"] + plan.servers.map(\.name))
+    for (place, row) in (columns.first ?? []).enumerated() {
+      table.add([row.what] + columns.map { $0[place].figure })
+    }
+    table.show()
   }
 
   private nonisolated static func measure(_ plan: BenchPlan) throws -> Int32 {

@@ -1,70 +1,84 @@
 import Base
 import Benchmark
+import EtcdAPI
 import EventLoop
 import Linux
-
-/// The programs that are compared.
-enum StoreServerKind: String {
-  case etcd, keelson
-}
 
 /// Members of one cluster as child processes on this machine, each with a data folder of its own.
 final class StoreCluster {
   let endpoints: [SocketAddress]
-  private let servers: ServerGroup
+  /// The time from the last start until every member had answered a linearizable read.
+  private(set) var startTime = Duration.zero
+  private let commands: [ServerGroup.Command]
+  private var servers: ServerGroup
 
   /// The longest time until every member answers.
-  private static let readyLimit = Duration.seconds(30)
+  private static let readyLimit = Duration.seconds(60)
 
   var pids: [Int32] { servers.processes.map(\.process.pid) }
 
-  init(_ kind: StoreServerKind, members: Int, keelson: String, folder: String) throws {
-    let folder = try ServerGroup.makeFolder("storebench-\(kind.rawValue)", in: folder)
-    let members = try StoreMembers(members)
+  init(_ contender: Contender, members count: Int, folder: String) throws {
+    let folder = try ServerGroup.makeFolder("storebench-\(contender.name)", in: folder)
+    let members = try StoreMembers(count)
     endpoints = members.clientPorts.map { SocketAddress(.loopbackV4, port: $0) }
-    let commands =
-      switch kind {
-      case .keelson: members.commands(keelson: keelson, folder: folder)
-      case .etcd: try Self.etcd(members, folder)
-      }
+    commands = (0..<count).map { member in
+      ServerGroup.Command(
+        "\(contender.name)-\(member)", contender.program,
+        contender.verb + members.arguments(of: member, folder: folder))
+    }
+    let began = Machine.now()
     servers = try ServerGroup(commands, folder: folder)
-    try awaitReady()
+    try awaitReady(since: began)
   }
 
-  private static func etcd(_ members: StoreMembers, _ folder: String) throws
-    -> [ServerGroup.Command]
-  {
-    let path = Machine.environmentValue("PATH") ?? "/usr/local/bin:/usr/bin:/bin"
-    guard let program = Process.find("etcd", path: path) else {
-      throw BenchError.missing("etcd", hint: "apt-get install etcd-server")
-    }
-    return members.clientPorts.indices.map {
-      ServerGroup.Command("etcd-\($0)", program, members.arguments(of: $0, folder: folder))
+  /// Runs `body` against a new cluster. Its logs are kept where that fails.
+  static func with<Value>(
+    _ contender: Contender, members: Int, folder: String, _ body: (StoreCluster) throws -> Value
+  ) throws -> Value {
+    let cluster = try StoreCluster(contender, members: members, folder: folder)
+    do {
+      let value = try body(cluster)
+      try cluster.servers.stop(keepingLogs: false)
+      return value
+    } catch {
+      try cluster.servers.stop(keepingLogs: true)
+      throw error
     }
   }
 
-  /// Every member answers a linearizable read.
-  private func awaitReady() throws {
-    let deadline = Machine.now() + Self.readyLimit
+  /// Kills all members, and starts them again.
+  func restart() throws {
+    for (_, process) in servers.processes { try process.signal(.kill) }
+    for (_, process) in servers.processes { _ = try process.wait() }
+    let began = Machine.now()
+    servers = try ServerGroup(commands, folder: servers.folder)
+    try awaitReady(since: began)
+  }
+
+  private func awaitReady(since began: Instant) throws {
+    let loop = try EventLoop()
     for (server, endpoint) in zip(servers.processes, endpoints) {
-      while true {
+      while !Self.answers(at: endpoint, loop) {
         if try server.process.poll() != nil {
           throw BenchError.serverEnded(server.name, log: servers.log(server.name))
         }
-        let probe = LoadGenerator(
-          loop: try EventLoop(), endpoints: [endpoint], clients: 1,
-          keys: BenchKeys(clients: 1, valueBytes: 16), pids: [])
-        if try probe.answersOnce(within: .milliseconds(500)) { break }
-        guard Machine.now() < deadline else {
-          throw BenchError.overdue(
-            "an answer of \(server.name)", log: servers.log(server.name))
+        guard Machine.now() - began < Self.readyLimit else {
+          throw BenchError.overdue("an answer of \(server.name)", log: servers.log(server.name))
         }
+        _ = loop.run(atMost: .milliseconds(10)) { false }
       }
     }
+    startTime = Machine.now() - began
   }
 
-  /// Ends the members and removes their data.
-  func stop(keepingLogs: Bool = false) throws {
-    try servers.stop(keepingLogs: keepingLogs)
+  private static func answers(at endpoint: SocketAddress, _ loop: EventLoop) -> Bool {
+    do {
+      let connection = try CallConnection(to: endpoint, loop: loop)
+      defer { connection.close() }
+      _ = try connection.ask(.range, RangeRequest(key: "ready"), within: .milliseconds(500))
+      return true
+    } catch {
+      return false
+    }
   }
 }

@@ -1,0 +1,174 @@
+import Base
+import Benchmark
+import EtcdAPI
+import EventLoop
+import Linux
+import Protobuf
+
+/// Measures what one member makes of much data: a restart, long lists and a compaction.
+struct LargeStore {
+  typealias Row = (what: String, figure: String)
+
+  private let cluster: StoreCluster
+  private let loop: EventLoop
+  private let keys: BenchKeys
+  private let keyCount: Int
+  private var connection: CallConnection
+  private var rows: [Row] = []
+
+  private static let putsPerTransaction = 100
+  private static let everything = RangeRequest(key: "0", rangeEnd: ":")
+
+  static func measure(_ contender: Contender, plan: BenchPlan) throws -> [Row] {
+    let cold = try StoreCluster.with(contender, members: 3, folder: plan.folder) { cluster in
+      try cluster.restart()
+      return cluster.startTime
+    }
+    return try StoreCluster.with(contender, members: 1, folder: plan.folder) { cluster in
+      var large = try LargeStore(cluster, plan)
+      large.rows.append(("three empty members start again, s", decimal(seconds(cold))))
+      try large.listLargeValues()
+      try large.fill()
+      try large.restart()
+      try large.listAll()
+      try large.pageBesideLists()
+      try large.compact()
+      return large.rows
+    }
+  }
+
+  private init(_ cluster: StoreCluster, _ plan: BenchPlan) throws {
+    self.cluster = cluster
+    loop = try EventLoop()
+    keys = BenchKeys(clients: 1, valueBytes: plan.valueBytes)
+    keyCount = plan.keyCount
+    connection = try CallConnection(to: cluster.endpoints[0], loop: loop)
+  }
+
+  private mutating func listLargeValues() throws {
+    let value = Bytes(Array(repeating: 0x61, count: 20_000))
+    for number in 0..<400 {
+      _ = try connection.ask(.put, PutRequest(key: Bytes("large/\(number)"), value: value))
+    }
+    let list = RangeRequest(key: "large/", rangeEnd: "large0")
+    let found = try RangeResponse(decoding: connection.ask(.range, list))
+    try require(found.kvs.count(where: { $0.value == value }) == 400, "large values are missing")
+    try settle()
+    let (before, count) = (try status().cpuTime, 100)
+    for _ in 0..<count { try connection.finish(connection.begin(.range, list, isKept: false)) }
+    let milliseconds = 1000 * seconds(try status().cpuTime - before) / Double(count)
+    rows.append(("400 values of 20 kB listed, ms of CPU", decimal(milliseconds, 1)))
+  }
+
+  private func fill() throws {
+    var calls = Deque<CallConnection.Call>()
+    for first in stride(from: 0, to: keyCount, by: Self.putsPerTransaction) {
+      let puts = (first..<min(first + Self.putsPerTransaction, keyCount)).map { key in
+        RequestOp(request: .put(PutRequest(key: keys.text(key), value: keys.value(UInt64(key)))))
+      }
+      calls.append(try connection.begin(.txn, TxnRequest(success: puts)))
+      if calls.count > 8, let oldest = calls.popFirst() { try connection.finish(oldest) }
+    }
+    while let call = calls.popFirst() { try connection.finish(call) }
+  }
+
+  private mutating func restart() throws {
+    try settle()
+    let before = try status().residentBytes
+    connection.close()
+    try cluster.restart()
+    connection = try CallConnection(to: cluster.endpoints[0], loop: loop)
+    try settle()
+    let after = try status().residentBytes
+    rows.append(("first linearizable read after kill -9, s", decimal(seconds(cluster.startTime))))
+    rows.append(("resident before and after that, MiB", "\(before >> 20), \(after >> 20)"))
+  }
+
+  private mutating func listAll() throws {
+    let before = try status().residentBytes
+    var peak = before
+    let call = try connection.begin(.range, Self.everything)
+    while !loop.run(atMost: .milliseconds(10), until: { call.isOver }) {
+      peak = max(peak, try status().residentBytes)
+    }
+    peak = max(peak, try status().residentBytes)
+    let found = try RangeResponse(decoding: connection.finish(call)).kvs
+    let isRight = found.enumerated().allSatisfy { key, pair in
+      pair.key == keys.text(key) && pair.value == keys.value(UInt64(key))
+    }
+    try require(isRight && found.count == keyCount, "the list differs from what was put")
+    let growth = Double(peak - before) / Double(call.byteCount)
+    rows.append(("memory for a full list, in its own size", decimal(growth)))
+  }
+
+  /// Each list has a connection of its own. Pages are asked for until the last list has ended.
+  private mutating func pageBesideLists() throws {
+    let others = try (0..<8).map { _ in try CallConnection(to: cluster.endpoints[0], loop: loop) }
+    defer { for other in others { other.close() } }
+    let lists = try others.map { try $0.begin(.range, Self.everything, isKept: false) }
+    var (times, random) = ([Duration](), PRNG(seed: 1))
+    repeat {
+      let first = random.below(keyCount - 500)
+      let page = RangeRequest(key: keys.text(first), rangeEnd: keys.text(first + 500), limit: 500)
+      let began = Machine.now()
+      let answer = try connection.ask(.range, page)
+      times.append(Machine.now() - began)
+      try require(RangeResponse(decoding: answer).kvs.count == 500, "a page is short")
+      _ = loop.run(atMost: .milliseconds(10)) { false }
+    } while !lists.allSatisfy(\.isOver)
+    for (other, list) in zip(others, lists) { try other.finish(list) }
+    times.sort()
+    let figures = [times[times.count / 2], times[times.count * 99 / 100]]
+    rows.append(
+      (
+        "a page of 500 beside eight lists, p50 and p99, ms",
+        figures.map { decimal(1000 * seconds($0), 1) }.joined(separator: ", ")
+      ))
+  }
+
+  private mutating func compact() throws {
+    var revision: Int64 = 0
+    for key in stride(from: 0, to: keyCount, by: keyCount / 1000) {
+      let answer = try connection.ask(.put, PutRequest(key: keys.text(key), value: keys.value(1)))
+      revision = try PutResponse(decoding: answer).header?.revision ?? 0
+    }
+    try settle()
+    let before = try writtenBytes()
+    _ = try connection.ask(.compact, CompactionRequest(revision: revision, physical: true))
+    try settle()
+    let written = Double(try writtenBytes() - before) / Double(1 << 20)
+    rows.append(("compaction after 1,000 spread puts, MiB written", decimal(written, 1)))
+  }
+
+  // MARK: - The member's process
+
+  /// Waits until the member has all but rested for a second.
+  private func settle() throws {
+    for _ in 0..<60 {
+      let before = (cpu: try status().cpuTime, written: try writtenBytes())
+      _ = loop.run(atMost: .seconds(1)) { false }
+      let isIdle = try status().cpuTime - before.cpu < .milliseconds(50)
+      if isIdle, try writtenBytes() - before.written < 64 << 10 { return }
+    }
+    throw BenchError.refused("the member does not come to rest")
+  }
+
+  private func status() throws -> ProcessStatus {
+    guard let status = try ProcessStatus.read(pid: cluster.pids[0]), !status.isZombie else {
+      throw BenchError.refused("the member has ended")
+    }
+    return status
+  }
+
+  /// Returns the bytes that the process has given to write(2) and its like (proc_pid_io(5)).
+  private func writtenBytes() throws -> Int {
+    let words = try Files.read("/proc/\(cluster.pids[0])/io").text.split { $0.isWhitespace }
+    guard let count = words.drop(while: { $0 != "wchar:" }).dropFirst().first.flatMap({ Int($0) })
+    else { throw BenchError.refused("/proc does not count written bytes") }
+    return count
+  }
+
+  private func require(_ holds: Bool, _ complaint: String) throws {
+    if !holds { throw BenchError.refused(complaint) }
+  }
+}
