@@ -1377,11 +1377,12 @@ does not have, such as `--snapshot-count`, are taken with a warning; other unkno
 
 It serves gRPC (KV, Watch, Lease, Cluster and Maintenance) over HTTP/2, plain
 or with TLS, and `/health`, `/livez`, `/readyz`, `/version` and `/metrics` on the same port. Requests may be
-compressed with gzip; answers are not. See `keelson help members` and `keelson help backups` for how it is kept running.
+compressed with gzip; answers are not. The pages `members`, `backups`, `import` and `encryption` tell how it is operated.
 
 - **History.** With `--auto-compaction-retention 5m` the leader drops history once it is older: every five
   minutes, or every hour where more is kept. `--auto-compaction-mode revision` keeps so many revisions. Off by
-  default, as in etcd. Disk and memory come back by themselves, without a defragmentation.
+  default, as in etcd. Disk and memory come back by themselves: a file of 1 MiB is written anew once a quarter of it is
+  stale. `etcdctl defrag` gives back the rest, while the member serves on.
 - **Space.** Where data and the kept history come to 2 GiB (`--quota-backend-bytes`), the store takes no more
   writes and reports NOSPACE, as etcd does. Delete keys, drop the history by `keelson store compact REVISION`, then call
   `keelson store alarm disarm`.
@@ -1389,7 +1390,10 @@ compressed with gzip; answers are not. See `keelson help members` and `keelson h
   before. It asks a leader, or, without one, reads in its data directory how far it was. After a power loss
   without a leader it waits for one, since it may have had more than its disk tells.
 - **Stop.** On SIGTERM it answers the calls under way, ends watches and exits.
-- **Long reads** run in slices, also sorted and filtered ones, and short reads pass them.
+- **Long reads** run in slices, also sorted and filtered ones and hashes, and short reads pass them. A long answer is
+  written as fast as its client takes it. Beyond 100,000 waiting requests a member answers `too many requests`.
+- **Metrics** have etcd's names, so its alerts and its dashboard work. There is no `grpc_server_handling_seconds`, which
+  etcd has only with `--metrics extensive`.
 - **The log** on standard error never holds a member up. Lines that nobody reads in time are dropped, and counted in
   `keelson_log_lines_dropped_total`.
 - **Addresses.** `0.0.0.0` and `[::]` both listen on IPv4 and IPv6.
@@ -1400,11 +1404,11 @@ compressed with gzip; answers are not. See `keelson help members` and `keelson h
 ## Limits
 
 - etcd's users and roles, its lock and election services, `Downgrade` and the JSON gateway are not served: these calls
-  end UNIMPLEMENTED. `Defragment` answers at once, since there is nothing for it to do.
-- Data directories and backups are not encrypted.
+  end UNIMPLEMENTED.
 - A full disk stops a member with a message that says so. Nothing acknowledged is lost.
-- `HashKV`, the restoring of a snapshot and a single `DeleteRange` over very many keys run in one go: other
-  requests wait for them.
+- While a `DeleteRange` of very many keys is applied, the member keeps its office, but other requests wait: none may see
+  half of a revision. A `Txn`, the end of a lease and the installing of a peer's snapshot run in one go, however large.
+- Where etcd's versions differ, the store answers as 3.6 does. `Fixtures/store/differences.py` lists the cases.
 - After a restart, or with a new leader, a lease has what the log says was left of it; etcd gives it its whole time
   anew.
 - A damaged last batch of the log cannot be told from a torn write. It was acknowledged only if a quorum has it
@@ -1429,9 +1433,17 @@ keelson store member replace m3
 Then start m3 with the flags that it always had and an empty data directory. It finds out from the others of its
 `--initial-cluster` that it is expected, and gets a new id and all data.
 
-Do the same for a damaged directory. **Never start a member from an older copy of its directory**: it may have voted and
-acknowledged writes since. It stops and says so if the leader has seen it with a longer log; a leader that was elected
-later cannot tell.
+Do the same for a damaged directory.
+
+## A disk is an older copy
+
+A member that is started from a copy of its directory, or from a snapshot of its machine, may have forgotten votes and
+acknowledged writes. The others remember how far its disk was, and tell it. It logs `refused`, has itself replaced, moves
+its files to a folder `before-rebuild-...` and gets all data under a new id. Nothing has to be done for that, but the
+others need a majority among themselves: without one it exits with 1, and asks again at its next start.
+
+Do not rely on this. A member is told on only by one that runs and has heard from it since the copy was made, and that
+memory may lack the last five seconds. To take a whole cluster back, restore a backup.
 
 ## More members, or fewer
 
@@ -1462,20 +1474,21 @@ the file `peers` of its data directory. Client URLs follow `--advertise-client-u
 
 Stop the survivor, and start it once with `--force-new-cluster` beside its usual flags. It becomes a cluster of one with
 everything that its log holds; writes that only the others had are lost. Revisions skip a billion, and all before are
-compacted, so that every client lists anew. Start it again **without the flag**, which would remove every other member
-at the next start, and add members as above. Make sure that the others stay off: two of them would still be the old
+compacted, so that every client lists anew. Add members as above. The flag works once: it is ignored until the
+member has been started without it. Make sure that the others stay off: two of them would still be the old
 cluster. Without a survivor: `keelson help backups`.
 
 ## Upgrades
 
 Restart one member after another with the new program. Each member publishes the newest format of the log that it knows,
-and changes of members end with "not capable" until all know theirs. Behind the first such change, a rescue or a
-restore, a program without these verbs no longer opens the directories.
+and what needs a newer one waits until all know it: changes of members and imports end with "not capable" until then.
+Once all members are upgraded, or behind a rescue or a restore, the older program may no longer open the directories.
 
 ## Limits
 
 - A cluster has at most 32 members.
 - One lost member may be removed although it was never upgraded, but not two.
+- A member that was away while all others were replaced finds them only at addresses that it knew. Else replace it too.
 - `up` always runs the members that it made, at their first addresses.
 
 """#),
@@ -1521,7 +1534,8 @@ keelson store snapshot restore backup.db --data-dir /srv/m1 --name m1 \
 
 ## From etcd
 
-etcd's data directories cannot be served: restore a backup. It has no certificate roles, and without them every client
+`keelson help import` tells how to move a running etcd. Its data directories cannot be served, but a backup can be
+restored. That has no certificate roles, and without them every client
 may do everything. So `restore` asks for `--certificate-roles FILE` (`keelson help roles`) or `--certificate-roles
 none`. etcd's users, roles and alarms are left behind. A copy of etcd's `member/snap/db` has no checksum, and needs
 `--skip-hash-check`.
@@ -1532,6 +1546,86 @@ none`. etcd's users, roles and alarms are left behind. A copy of etcd's `member/
   that a compaction would free.
 - `status` and `restore` need the memory that a member with this data needs.
 - `status` counts the keys that exist; etcdctl 3.4 counts revisions and its own entries too.
+
+"""#),
+  ManualPage(topic: "import", title: "Moving in from etcd", text: #"""
+# Moving in from etcd
+
+`keelson store import` copies a running etcd into an empty store and follows it, so that the API servers have to stop
+only for the cut-over. Every key keeps its revisions and its lease, so the resource versions that clients hold stay
+valid. etcd is only read.
+
+1. Start the new members with empty data directories (`keelson help store`). Nobody else may write to them yet.
+2. Run the import, with the certificates by which kube-apiserver reaches etcd:
+
+   ```sh
+   keelson store import --endpoints https://10.0.1.1:2379,https://10.0.1.2:2379,https://10.0.1.3:2379 \
+     --cacert ca.crt --cert root.crt --key root.key \
+     --from https://10.0.0.1:2379 --from-cacert /etc/kubernetes/pki/etcd/ca.crt \
+     --from-cert /etc/kubernetes/pki/apiserver-etcd-client.crt --from-key /etc/kubernetes/pki/apiserver-etcd-client.key
+   ```
+
+   It copies all keys, reads both stores back to compare them, and then applies each change of etcd as it comes.
+3. Stop **all** API servers, and press Enter. Once etcd has been quiet for a second, the import gives each lease the time
+   that it has left, and ends. If somebody still writes, it names the key and waits. An API server may be quiet for longer
+   than that, so do not count on this to find one that you forgot.
+4. Start the API servers with the `--etcd-servers` that the import prints, and with certificates for the new members.
+
+Until the fourth step you can go back by starting the API servers as they were.
+
+An import that is interrupted while it follows can be run again: it compares, and goes on. `--cut-over` does not wait for
+Enter, which suits a script that has stopped the writers already.
+
+## Limits
+
+- The history before the copy is compacted. etcd's users, roles and alarms are left behind.
+- The copy holds all keys in the command's memory, since the store takes them in the order of their revisions.
+- Start again with empty members if the import was interrupted during the copy, if etcd has compacted what it still needs,
+  or if somebody else has written to the store. It says so in each case.
+- Where certificate roles are in force, it needs the administrator's certificate. The store of `up` is never empty.
+- Give the members a `--quota-backend-bytes` and a `--max-request-bytes` no smaller than etcd's.
+
+"""#),
+  ManualPage(topic: "encryption", title: "Encrypting the store's files", text: #"""
+# Encrypting the store's files
+
+With `--encryption-key-file` a member encrypts its log and its checkpoints. Clients notice nothing.
+
+```sh
+(umask 077; openssl rand -base64 32 > /etc/keelson/store.keys)
+keelson store serve --encryption-key-file /etc/keelson/store.keys ...
+```
+
+The file has one key on each line: 32 bytes, in base64 or hexadecimal. The first one encrypts, and all of them decrypt.
+`#` begins a comment. Keep the file on another disk than the data, and keep a copy: **without its key a data directory
+cannot be read.** Members may have different keys, and one that has lost its key can be replaced (`keelson help members`).
+
+In a cluster of `up`, put the file at `pki/store-encryption.key` in its folder, and run `keelson down` and `keelson up`.
+
+## Switching on, rotating, switching off
+
+Each start brings the whole directory under the first key before the member serves, and logs that key's name. A start
+that is interrupted goes on the next time. So restart one member after another:
+
+| to | the file holds | afterwards |
+|---|---|---|
+| switch on | the key | |
+| rotate | the new key, and below it the old one | delete the old line |
+| switch off | `none`, and below it the key | leave the flag out |
+
+`keelson store snapshot restore` takes the flag too, so that a restored directory is never in the clear.
+
+## What it protects
+
+It keeps keys and values from somebody who gets the disk or a copy of it. Each entry of the log and each file of a
+checkpoint is sealed with AES-256-GCM under a key of its own, which is derived by HMAC-SHA256. Changed bytes are refused
+as damage.
+
+- Backups are **not** encrypted, since etcd's tools have to read them. Neither is the traffic: use TLS.
+- The names and sizes of files, and the members' ids and addresses, stay readable.
+- What was written before is deleted, not overwritten, and the folders `before-...` stay as they are.
+- It is no defence against somebody who can write to the directory: a member also reads files that are in the clear.
+- An encrypted member holds all its data in memory. Others read it from their files, through the page cache.
 
 """#),
   ManualPage(topic: "roles", title: "Certificate roles", text: #"""
@@ -2097,7 +2191,9 @@ is whole. The changes that led there are read afterwards, for watches that resum
 - **Memory.** What is freed in large blocks goes back to the system at once. Members keep 1 MiB of compacted log, and
   copies hold short ConfigMaps, Secrets and Events as their text.
 - **Data never becomes pointers.** The key space is a B-tree over immutable segments found by revision, so a checkpoint
-  writes each segment once and compaction has nothing to defragment.
+  writes each segment once. A compaction makes holes in a segment, and copies it only once they are a quarter of it.
+- **A member that has forgotten gets a new id.** Catching up under the old one would not bring back its votes, so one whose
+  disk is older than its peers remember is replaced like one whose disk is lost.
 
 """#),
   ManualPage(topic: "extending", title: "Adding a kind", text: #"""
@@ -2151,7 +2247,7 @@ ONLY_TARGETS=Raft,RaftTests swift test       # these targets and what they impor
 
 The first takes two minutes on two cores once it is built, and leaves out whatever starts a process or opens a socket.
 `.ci/run` checks the format, installs the packages that the tests need (as root), runs the tests, and simulates. `.ci/whole` tries the same with every kubectl there is, a
-hundred kills, 2,000 seeds and optimized tests.
+hundred kills, 2,000 seeds (10,000 of the store) and optimized tests.
 
 ## What Keelson is held against
 
@@ -2165,8 +2261,17 @@ hundred kills, 2,000 seeds and optimized tests.
   suite runs on IPVS under Debian's kernel, which `second_kernel.py` emulates. `names/name_rig.py` asks the name server
   with dig, glibc, musl and Python, and `cluster/three_nodes.py` lives through a user's first hour.
 - etcdctl, and folders that released versions wrote (`Fixtures/released/`).
-- etcd, which restores our backups as we do its: `python3 Fixtures/store/operations.py`, which also replaces, moves and
-  rescues members under writes. `Fixtures/store/upgrade.py OLD_KEELSON` upgrades them one by one from an older program.
+- etcd, by the scripts of `Fixtures/store/`:
+
+  | script | shows |
+  |---|---|
+  | `operations.py` | members are replaced, moved, rescued and encrypted under writes; backups go both ways; etcd is imported |
+  | `differential.py` | thousands of seeded calls get the same answers as from etcd, but for `differences.py` |
+  | `upgrade.py OLD_KEELSON` | members are upgraded one by one from an older program |
+  | `move_in.py KUBE_APISERVER` | a real kube-apiserver moves from etcd to three members |
+  | `soak.py` | memory stays level and watchers agree through half an hour of load and kills |
+
+  The tests run the first two. `differential.py` and `soak.py` need PyPI's `grpcio` and `protobuf`.
 
 ## Simulating
 
@@ -2179,8 +2284,9 @@ KEELSON_PLANTED_BUGS=1 swift build -c release --scratch-path .build-planted --pr
 
 A history of the store is three real members under seeded faults of disk, network and clock, used through the product's
 own client. Checkers hold it to
-linearizability, whole watches, leases and equal states. In `--scenario members` one member after another loses its disk
-or is removed meanwhile, and its successor joins as a voter or a learner.
+linearizability, whole watches, leases and equal states. In every third seed, and in all of `--scenario members`, members
+lose their disks, get older copies of them or are removed, and their successors join as voters or learners. Every fourth
+seed ends with a restore or a rescue, and in every fifth the members change their keys at each start.
 
 A history of the control plane is the real reconcilers, component and agents on such members. Processes are killed behind
 any write, stopped past their lease and resumed, watches fall behind, nodes die, and a seeded user edits, scales and
@@ -2197,7 +2303,8 @@ with a kill or a loss of power right behind it. Running containers must stay up,
 sandbox, the pod must become what its user asked for, and nothing of it may be left. In half of the seeds its node
 evicts it or shuts down: it must be reported as unready before a graceful stop, and its end must say why.
 
-The second build has mistakes compiled in that these checkers must find. A controller's mistake is sought in its own story.
+The second build has mistakes compiled in that these checkers must find. `--planted store` looks only for those in Raft,
+the log, the key space and the client. A controller's mistake is sought in its own story.
 
 """#),
   ManualPage(topic: "figures", title: "Figures", text: #"""
