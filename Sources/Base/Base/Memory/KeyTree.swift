@@ -44,10 +44,24 @@ public struct KeyTree: ~Copyable {
 
   /// Sets the value of `key` and gives the one that it had, nil for a new key.
   public mutating func set(_ key: Bytes, to value: UInt64) -> UInt64? {
-    var change = Change(value: value)
     // Safety: the key's bytes are borrowed for the insertion, which copies them.
-    let split = unsafe key.withUnsafeBytes { unsafe set($0, &change, below: root) }
-    if let split { growRoot(split) }
+    unsafe key.withUnsafeBytes { unsafe set(unsafe: $0, to: value) }
+  }
+
+  /// Does the same for a key that lies within a block, without a copy of its own.
+  public mutating func set(_ key: Range<Int>, of memory: SegmentMemory, to value: UInt64) -> UInt64?
+  {
+    precondition(key.lowerBound >= 0 && key.upperBound <= memory.count, "read past the end")
+    defer { extendLifetime(memory) }
+    // Safety: checked above, and the insertion copies the bytes.
+    return unsafe set(
+      unsafe: UnsafeRawBufferPointer(start: memory.base + key.lowerBound, count: key.count),
+      to: value)
+  }
+
+  private mutating func set(unsafe key: UnsafeRawBufferPointer, to value: UInt64) -> UInt64? {
+    var change = Change(value: value)
+    if let split = unsafe set(key, &change, below: root) { growRoot(split) }
     if change.previous == nil {
       count += 1
       generation += 1

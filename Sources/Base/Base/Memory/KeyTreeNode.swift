@@ -245,6 +245,10 @@ func keyHead(_ key: UnsafeRawBufferPointer, from offset: Int) -> UInt64 {
   if offset + 8 <= key.count {
     return unsafe UInt64(bigEndian: key.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
   }
+  if key.count >= 8, offset < key.count {
+    let last = unsafe key.loadUnaligned(fromByteOffset: key.count - 8, as: UInt64.self)
+    return UInt64(bigEndian: last) << (8 * (offset + 8 - key.count))
+  }
   var head: UInt64 = 0
   var shift: UInt64 = 56
   var position = offset

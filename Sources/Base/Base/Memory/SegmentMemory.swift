@@ -8,7 +8,8 @@
   public let capacity: Int
   /// Bytes written.
   @inlinable public var count: Int { written }
-  @usableFromInline var written = 0
+  // Safety: no access lasts beyond its statement. Checking that was a tenth of a member's start.
+  @safe @exclusivity(unchecked) @usableFromInline var written = 0
   /// Nil where the memory is this object's own.
   public let file: (any MappedFile)?
 

@@ -151,7 +151,7 @@ public struct KeySpaceRestoration: ~Copyable {
       let record = segment.record(slot)
       let ordinal = record.ordinal
       let mark = record.isTombstone ? KeyTree.uncounted : 0
-      if let replaced = space.tree.set(record.key, to: ordinal | mark) {
+      if let replaced = space.tree.set(record.keyRange, of: record.memory, to: ordinal | mark) {
         guard replaced & ~KeyTree.uncounted == record.previous else {
           throw .inconsistentRecord(offset: record.offset)
         }
