@@ -520,6 +520,8 @@ int clinux_heap_bound(int map_bytes, int arenas) {
   return mallopt(M_MMAP_THRESHOLD, map_bytes) == 1 && mallopt(M_ARENA_MAX, arenas) == 1;
 }
 
+int clinux_heap_keep(int bytes) { return mallopt(M_TRIM_THRESHOLD, bytes) == 1; }
+
 int clinux_processors(void) {
   cpu_set_t set;
   if (sched_getaffinity(0, sizeof set, &set) < 0) return (int)sysconf(_SC_NPROCESSORS_ONLN);

@@ -106,6 +106,13 @@ public enum Machine {
     precondition(isDone == 1, "glibc refuses no size below 32 MiB and no number of heaps")
   }
 
+  /// Lets so many free bytes stay at the end of the heap. glibc gives all above 128 KiB back, so a
+  /// process that fills and frees larger buffers in every turn would get new pages each time.
+  public static func keepFreeHeap(bytes: Int32) {
+    let isDone = clinux_heap_keep(bytes)
+    precondition(isDone == 1, "glibc refuses no such size")
+  }
+
   /// The signal that this process gets when the thread that started it ends.
   public static func setDeathSignal(_ signal: Signal?) throws(Errno) {
     _ = try check(clinux_set_death_signal(signal?.number ?? 0))

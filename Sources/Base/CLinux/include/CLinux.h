@@ -243,6 +243,8 @@ int clinux_page_bytes(void);
 // Blocks of `map_bytes` and more are mappings of their own, so that freeing one gives its pages
 // back; all threads share at most `arenas` heaps. False: the C library has no such choice.
 int clinux_heap_bound(int map_bytes, int arenas);
+// The heap shrinks only once more than `bytes` are free at its end.
+int clinux_heap_keep(int bytes);
 int clinux_processors(void);
 int clinux_random(void *bytes, size_t count);
 int clinux_thread_id(void);
