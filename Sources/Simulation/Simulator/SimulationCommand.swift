@@ -31,7 +31,7 @@ public struct SimulationCommand: Sendable {
     #if PLANTED_BUGS
       flags.declare(
         "planted", .text,
-        help: "look for this planted bug, the store's or all, until a seed finds it")
+        help: "look for this bug, or those of: store, control-plane, all; until a seed finds it")
     #endif
     return flags
   }
@@ -116,12 +116,12 @@ public struct SimulationCommand: Sendable {
   #if PLANTED_BUGS
     /// Exit codes: 0 where each bug is found, 1 where one is not, 2 for a name that none bears.
     private func findPlanted(_ name: String, _ range: SeedRange) -> Int32 {
-      let known =
-        Simulation.plantedBugs + ControlSimulation.plantedBugs + WorkloadSimulation.plantedBugs
-      let bugs =
-        name == "store" ? Simulation.plantedBugs : known.filter { name == "all" || $0 == name }
+      let ofControlPlane = ControlSimulation.plantedBugs + WorkloadSimulation.plantedBugs
+      let known = Simulation.plantedBugs + ofControlPlane
+      let groups = ["all": known, "store": Simulation.plantedBugs, "control-plane": ofControlPlane]
+      let bugs = groups[name] ?? known.filter { $0 == name }
       guard !bugs.isEmpty else {
-        complain("--planted: all, store, or one of \(known.joined(separator: ", "))")
+        complain("--planted: all, store, control-plane, or one of \(known.joined(separator: ", "))")
         return 2
       }
       var missed = 0
