@@ -218,6 +218,22 @@ class Backups(Case):
         self.assertEqual(etcdctl(cluster, "get", "k").stdout, "k\nsaved\n")
         self.assertGreater(ask(cluster, "put", "k", "again")["header"]["revision"], revision)
 
+    def test_a_second_restore_from_an_older_backup_repeats_no_revision(self):
+        [member], paths = self.serving("a"), [f"{self.folder}/{name}.db" for name in ("older", "newer")]
+        for path in paths:
+            etcdctl([member], "put", "k", path)
+            store([member], "snapshot", "save", path)
+        member.kill()
+        restore = [KEELSON, "store", "snapshot", "restore", "--in-place", "--data-dir", member.directory]
+        run(*restore, paths[1])
+        self.start([member])
+        revision = ask([member], "put", "k", "later")["header"]["revision"]
+        member.kill()
+        advice = re.search(r"--bump-revision, such as (\d+)", run(*restore, paths[0], check=False).stderr)
+        run(*restore, paths[0], "--bump-revision", advice[1])
+        self.start([member])
+        self.assertGreater(ask([member], "put", "k", "again")["header"]["revision"], revision)
+
     def test_a_damaged_backup_is_refused(self):
         cluster, path = self.serving("a"), f"{self.folder}/backup.db"
         self.fill(cluster)
@@ -295,6 +311,9 @@ class Encryption(Case):
             etcdctl([member], "put", "later", self.SECRET)
             self.assert_serves_and_hides(member)
         store([member], "snapshot", "save", path)
+        member.kill()
+        in_place = [KEELSON, "store", "snapshot", "restore", path, "--in-place", "--data-dir", member.directory]
+        self.assertIn("is encrypted", run(*in_place, check=False).stderr)
         member.lose_disk()
         run(KEELSON, "store", "snapshot", "restore", path, *member.identity([member]),
             "--encryption-key-file", f"{self.folder}/keys")
@@ -321,17 +340,20 @@ class Starts(Case):
         until(lambda: re.search(r'round_trip_time_seconds_count{To="\w+"} [1-9]', page()), "a round trip")
         self.assertEqual(set(names) - set(re.findall(r"^\w+", page(), re.MULTILINE)), set())
 
-    def test_a_file_of_etcds_options_is_taken_and_moot_ones_warn(self):
+    def test_a_file_of_etcds_options_is_taken_beside_a_key_file_and_moot_ones_warn(self):
         member = self.member("a")
         with open(f"{self.folder}/etcd.yaml", "w") as file:
             file.write(f"name: a\ndata-dir: {member.directory}\nsnapshot-count: 10000\nwal-dir:\n"
                        f"listen-peer-urls: {member.peer}\ninitial-advertise-peer-urls: {member.peer}\n"
                        f"listen-client-urls: {member.client}\nadvertise-client-urls: {member.client}\n"
                        f"initial-cluster: a={member.peer}\nclient-transport-security:\n  auto-tls: false\n")
+        run("openssl", "rand", "-base64", "-out", f"{self.folder}/keys", "32")
+        flags = ["--config-file", f"{self.folder}/etcd.yaml", "--encryption-key-file", f"{self.folder}/keys"]
         with open(member.log_path, "w") as log:
-            member.process = subprocess.Popen(
-                [*member.program, "--config-file", f"{self.folder}/etcd.yaml"], stderr=log, env=ENVIRONMENT)
+            member.process = subprocess.Popen([*member.program, *flags], stderr=log, env=ENVIRONMENT)
         member.await_health()
+        etcdctl([member], "put", "k", Encryption.SECRET)
+        self.assertNotIn(Encryption.SECRET.encode(), member.files())
         self.assertIn("--snapshot-count has no effect", member.log())
 
     def test_a_log_that_nobody_reads_stalls_nothing(self):

@@ -10,14 +10,14 @@ extension Conformance {
       #expect(outcome.status == 0, "\((outcome.output + outcome.errors).suffix(8000))")
     }
 
-    @Test func `replaces, moves and rescues members, and restores backups both ways`() async throws
+    /// Both mostly wait, so they run side by side.
+    @Test func `replaces and restores members, and gets etcd's answers to seeded calls`()
+      async throws
     {
-      try await check("operations.py", by: Program.python.get())
-    }
-
-    @Test func `gets the answers of etcd to thousands of seeded calls`() async throws {
+      async let operations: Void = check("operations.py", by: Program.python.get())
       let environment = try await PythonEnvironment.with(["grpcio==1.86.1", "protobuf==7.37.1"])
       try await check("differential.py", by: environment.python)
+      try await operations
     }
   }
 }

@@ -1372,7 +1372,8 @@ keelson store serve --name m1 --data-dir /srv/m1 \
 Start m2 and m3 likewise, each with its own name, folder and URLs: one member alone waits for a second. Ask them with
 `--endpoints http://127.0.0.1:2379`, since the verbs otherwise go to the cluster of `up`.
 
-`--config-file` reads etcd's YAML file in place of flags and environment. Flags that tune parts of etcd which this store
+`--config-file` reads etcd's YAML file in place of flags and environment, but for `--encryption-key-file`, which may
+stand in either. Flags that tune parts of etcd which this store
 does not have, such as `--snapshot-count`, are taken with a warning; other unknown ones are refused by name.
 
 It serves gRPC (KV, Watch, Lease, Cluster and Maintenance) over HTTP/2, plain
@@ -1504,7 +1505,8 @@ keelson store snapshot status backup.db -w table
 
 `save` asks the endpoint that is furthest ahead, and needs no leader. The file gets its name only when it is whole,
 checked and durable. It holds every key with its history, every lease and the certificate roles. Secrets are in it as
-they are, so keep it as you keep the data directories. `status` reads all of it: a file that it accepts can be restored.
+they are, so keep it as you keep the data directories. `status` reads all of it: a file that it accepts can be restored,
+though one without a checksum needs `--skip-hash-check`.
 
 ## Going back
 
@@ -1515,7 +1517,9 @@ keelson store snapshot restore backup.db --data-dir /srv/m1 --in-place
 ```
 
 The member keeps its name and its peers. What was in the directory moves to a folder `before-restore-...` within it,
-which you may delete. For a new directory, or other members, say who they are, as with etcdutl:
+which you may delete. An encrypted member also needs its `--encryption-key-file`.
+
+For a new directory, or other members, say who they are, as with etcdutl:
 
 ```sh
 keelson store snapshot restore backup.db --data-dir /srv/m1 --name m1 \
@@ -1525,8 +1529,8 @@ keelson store snapshot restore backup.db --data-dir /srv/m1 --name m1 \
 
 - **Revisions** go on a billion behind the backup's, and all before are compacted. Clients have seen revisions that the
   backup lacks: so their watches end and they list anew, and none has to be restarted. `--bump-revision 0` keeps the
-  history, for a store that nobody has used since. To go back to the same file a second time, give a larger number:
-  `--in-place` refuses the same one.
+  history, for a store that nobody has used since. To go back a second time, to whatever file, give a larger number:
+  `--in-place` refuses one that is too small, and a new directory cannot know.
 - **Leases** have their whole time again.
 - **The cluster gets a new id**, which follows from the backup, that number and the members' ids. Members that differ in
   these refuse each other, and those that were not restored. Where one was added later or has moved, its id no longer
@@ -2304,7 +2308,7 @@ sandbox, the pod must become what its user asked for, and nothing of it may be l
 evicts it or shuts down: it must be reported as unready before a graceful stop, and its end must say why.
 
 The second build has mistakes compiled in that these checkers must find. `--planted store` looks only for those in Raft,
-the log, the key space and the client. A controller's mistake is sought in its own story.
+the log, the key space and the client, which takes five minutes and is left to `.ci/whole`. A controller's mistake is sought in its own story.
 
 """#),
   ManualPage(topic: "figures", title: "Figures", text: #"""

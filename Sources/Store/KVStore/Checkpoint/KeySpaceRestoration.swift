@@ -46,6 +46,11 @@ public struct KeySpaceRestoration: ~Copyable {
     try Manifest(decoding: manifest).segments
   }
 
+  /// Returns the revision of the state that a manifest describes.
+  public static func revision(of manifest: Bytes) throws(KVFormatError) -> Int64 {
+    try Manifest(decoding: manifest).revision
+  }
+
   /// The segment that is to be added next; nil once all are.
   public var next: SegmentID? {
     added < manifest.segments.count ? manifest.segments[added] : nil

@@ -73,7 +73,11 @@ public struct BackupRestore {
     if isInPlace, affiliation.identity == planned.identity {
       throw .restoredBefore(folder, skipped: skipped)
     }
-    let former = try replaceFolder(by: state, affiliation, skipping: skipped)
+    let encryption = try starting { () throws(StartError) in
+      try KeyFile.read(values.text("encryption-key-file"))
+    }
+    if isInPlace { try checkPresentData(encryption, revision: revision, skipped: skipped) }
+    let former = try replaceFolder(by: state, affiliation, encryption, skipping: skipped)
     return Outcome(
       folder: folder, keys: keys, revisions: (revision, revision + skipped), former: former)
   }
@@ -131,13 +135,30 @@ public struct BackupRestore {
 
   private static let draftName = "restoring"
 
+  /// Refuses to write in the clear what was encrypted, or to come to revisions that were handed
+  /// out. A directory that cannot be read tells neither, and may be why one restores.
+  private func checkPresentData(
+    _ encryption: Encryption, revision: Int64, skipped: Int64
+  ) throws(RestoreError) {
+    let stored: Bytes
+    do { stored = try Files.read("\(folder)/\(CheckpointSummary.file.text)") } catch { return }
+    let present = CheckpointSummary(stored, encryption: encryption)
+    if present.isEncrypted, !values.isGiven("encryption-key-file") { throw .keyFileNeeded(folder) }
+    // Half of the bump is left for the revisions that came after the checkpoint.
+    guard skipped > 0, let reached = present.revision, reached > revision + skipped / 2 else {
+      return
+    }
+    let step = StoreMember.skippedRevisions
+    throw .revisionsInUse(
+      folder, reached: reached, enough: (2 * ((reached - revision) / step) + 3) * step)
+  }
+
   private func replaceFolder(
-    by state: consuming KeySpace, _ affiliation: Affiliation, skipping skipped: Int64
+    by state: consuming KeySpace, _ affiliation: Affiliation, _ encryption: Encryption,
+    skipping skipped: Int64
   ) throws(RestoreError) -> String? {
     var setup = affiliation.memberConfiguration
-    setup.encryption = try starting { () throws(StartError) in
-      try KeyFile.read(values.text("encryption-key-file"))
-    }
+    setup.encryption = encryption
     let draft = "\(folder)/\(Self.draftName)"
     let loop = try system { () throws(Errno) in try EventLoop() }
     let disk = try system { () throws(Errno) in

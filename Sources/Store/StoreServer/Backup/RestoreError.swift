@@ -16,6 +16,10 @@ public enum RestoreError: Error {
   case noMember(String)
   /// The directory was last restored from this backup, skipping as many revisions.
   case restoredBefore(String, skipped: Int64)
+  /// The directory has handed out revisions that the restored one would come to again.
+  case revisionsInUse(String, reached: Int64, enough: Int64)
+  /// The directory is encrypted, and no key file was given.
+  case keyFileNeeded(String)
   case flags(ConfigurationError)
   /// The roles' file or the data directory failed, as they can at a member's start.
   case start(description: String)
@@ -42,6 +46,11 @@ extension RestoreError: CustomStringConvertible {
     case .restoredBefore(let path, let skipped):
       "data-dir \"\(path)\" was already restored from this backup. To go back to it once more, "
         + "give every member a --bump-revision well above \(skipped)."
+    case .revisionsInUse(let path, let reached, let enough):
+      "data-dir \"\(path)\" has reached revision \(reached), so clients could see revisions twice. "
+        + "Give every member the same larger --bump-revision, such as \(enough)."
+    case .keyFileNeeded(let path):
+      "data-dir \"\(path)\" is encrypted. Give its --encryption-key-file, so that it stays so."
     case .flags(let error): error.description
     case .start(let description): description
     }

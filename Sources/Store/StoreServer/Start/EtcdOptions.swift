@@ -29,7 +29,7 @@ public enum EtcdOptions {
   private static let idleKeys = ["proxy-", "discovery-fallback", "self-signed-cert-validity"]
 
   /// Reads a member's options. As in etcd, `--config-file` takes the place of all other flags and
-  /// of the environment.
+  /// of the environment, except for `--encryption-key-file`.
   ///
   /// - Throws: `FlagError` or `ConfigurationError`.
   public static func values(
@@ -38,8 +38,11 @@ public enum EtcdOptions {
     let values = try StoreConfiguration.flags.parse(arguments, environment: environment)
     let path = values.text("config-file")
     guard !path.isEmpty else { return values }
+    // etcd has no such flag, and passing over it would write secrets in the clear.
+    let key = "encryption-key-file"
+    let kept = values.isGiven(key) ? ["--\(key)=\(values.text(key))"] : []
     do {
-      return try StoreConfiguration.flags.parse(self.arguments(in: Files.read(path)))
+      return try StoreConfiguration.flags.parse(self.arguments(in: Files.read(path)) + kept)
     } catch {
       throw ConfigurationError.file(path, reason: "\(error)")
     }
