@@ -46,6 +46,7 @@ public struct KeySpace: ~Copyable {
   /// A long deletion that is not finished, and the commands of its batch from its own on.
   var deletion: Deletion?
   private var unapplied: ArraySlice<Command> = []
+  var prefetcher = Prefetch()
   /// Revisions at which ranges are being read over several turns.
   var pins: [Int64] = []
   var hub = WatchHub()
@@ -120,13 +121,18 @@ extension KeySpace {
     var writer = AnswerWriter(header)
     swap(&writer.buffer, &outcomes.buffer)
     defer { swap(&writer.buffer, &outcomes.buffer) }
-    while let command = unapplied.first {
+    let commands = unapplied
+    for index in commands.indices {
+      if index.isMultiple(of: Self.prefetchedKeysMax) {
+        prefetchPuts(of: commands[index...].prefix(Self.prefetchedKeysMax))
+      }
+      let command = commands[index]
       writer.isWanted = command.origin == local
       let start = writer.buffer.count
       let result: AppliedOutcomes.Result
       do throws(KVError) {
         try apply(command, deletedKeysMax: deletedKeysMax, into: &writer)
-        if isApplying { return }
+        if isApplying { return unapplied = commands[index...] }
         result = .answer(start..<writer.buffer.count)
       } catch {
         writer.buffer.truncate(to: start)
@@ -135,7 +141,6 @@ extension KeySpace {
       if writer.isWanted {
         outcomes.items.append(AppliedOutcomes.Item(request: command.request, result: result))
       }
-      unapplied.removeFirst()
     }
     // An empty slice would still hold the batch.
     unapplied = []

@@ -105,6 +105,19 @@ struct ReadQueue {
     return needed <= index && !oldest.reads.isEmpty
   }
 
+  /// Returns the keys of the next few answerable reads that each ask for one key.
+  func nextKeys(countMax: Int) -> [Bytes] {
+    var keys: [Bytes] = []
+    for position in 0..<min(countMax, ready.count) {
+      guard case .range(let request) = ready[position].query, request.rangeEnd.isEmpty else {
+        continue
+      }
+      if keys.isEmpty { keys.reserveCapacity(countMax) }
+      keys.append(request.key)
+    }
+    return keys
+  }
+
   /// The next read that the state, applied up to `index`, answers.
   mutating func next(applied index: LogIndex) -> WaitingRead? {
     if let read = ready.popFirst() {

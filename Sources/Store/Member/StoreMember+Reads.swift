@@ -14,9 +14,14 @@ extension StoreMember {
   mutating func answerReads() {
     let start = reply.buffer.count
     ranges.keysRead = 0
+    var answered = 0
     while reply.buffer.count - start < configuration.limits.readBytesPerTurn,
       ranges.keysRead < OpenRanges.keysPerTurn, let read = reads.next(applied: applied.index)
     {
+      if answered.isMultiple(of: KeySpace.prefetchedKeysMax) {
+        keySpace.prefetch(reads.nextKeys(countMax: KeySpace.prefetchedKeysMax))
+      }
+      answered += 1
       if case .range(let request) = read.query {
         answerRange(read, request)
       } else if case .backup = read.query {

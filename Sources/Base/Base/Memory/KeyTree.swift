@@ -42,6 +42,38 @@ public struct KeyTree: ~Copyable {
     }
   }
 
+  /// Loads what `find` will read for these keys, and returns the values that it will likely give.
+  public func prefetch(_ keys: [Bytes], by prefetch: inout Prefetch) -> [UInt64] {
+    var (depth, node) = (0, root)
+    while !node.isLeaf { (depth, node) = (depth + 1, node.child(0)) }
+    // Safety: the keys' bytes are borrowed for the search. Addresses lie within nodes of this tree,
+    // or at the keys of positions below their counts.
+    let leaves = keys.map { key in
+      var node = root
+      for _ in 0..<depth {
+        node = unsafe key.withUnsafeBytes { unsafe node.child(node.childPosition($0)) }
+      }
+      unsafe prefetch.add(node.raw, bytes: 8 * KeyTreeNode.capacity)
+      return node
+    }
+    prefetch.load()
+    var entries: [(leaf: KeyTreeNode, position: Int)] = []
+    entries.reserveCapacity(keys.count)
+    for (index, leaf) in leaves.enumerated() {
+      let head = unsafe keys[index].withUnsafeBytes { unsafe keyHead($0, from: leaf.prefixLength) }
+      let position = leaf.position(ofHead: head)
+      guard position < leaf.count else { continue }
+      entries.append((leaf, position))
+      unsafe prefetch.add(leaf.keys + position, bytes: 1)
+      unsafe prefetch.add(leaf.values + position, bytes: 1)
+    }
+    prefetch.load()
+    return entries.map { leaf, position in
+      unsafe prefetch.add(leaf.keys[position].raw, bytes: 1)
+      return unsafe leaf.values[position]
+    }
+  }
+
   /// Sets the value of `key` and gives the one that it had, nil for a new key.
   public mutating func set(_ key: Bytes, to value: UInt64) -> UInt64? {
     // Safety: the key's bytes are borrowed for the insertion, which copies them.

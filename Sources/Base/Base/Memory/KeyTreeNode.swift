@@ -94,12 +94,7 @@
     let first = self.first
     guard first < count else { return (count, false) }
     let head = unsafe keyHead(key, from: prefixLength)
-    var low = first
-    var high = count
-    while low < high {
-      let middle = (low + high) >> 1
-      if unsafe heads[middle] < head { low = middle + 1 } else { high = middle }
-    }
+    let low = position(ofHead: head)
     // The heads' order holds only where the key has the node's prefix: one comparison shows it.
     let candidate = min(low, count - 1)
     let blob = unsafe keys[candidate].bytes
@@ -130,6 +125,21 @@
       if order < 0 { low = middle + 1 } else { high = middle }
     }
     return (low, false)
+  }
+
+  /// Returns the first position whose head is not less. Its branches do not depend on the heads,
+  /// so none is mispredicted.
+  func position(ofHead head: UInt64) -> Int {
+    let count = self.count
+    var block = first
+    for last in stride(from: first + 7, to: count, by: 8) {
+      block &+= unsafe heads[last] < head ? 8 : 0
+    }
+    var position = block
+    for place in block..<max(block, min(block + 7, count)) {
+      position &+= unsafe heads[place] < head ? 1 : 0
+    }
+    return position
   }
 
   /// The child below which `key` belongs.

@@ -23,6 +23,11 @@ extension KeySpace {
       writer.write(Int64(count(range, at: readRevision, current: current)), field: 4)
       return
     }
+    if range.isSingle, !request.isFiltered, !request.keysOnly {
+      guard let record = record(of: range.start, at: readRevision) else { return }
+      record.write(into: &writer.buffer, field: 2)
+      return writer.write(Int64(1), field: 4)
+    }
     var records = records(range, at: readRevision, current: current, limit: request.readLimit)
     let count =
       records.count < request.readLimit

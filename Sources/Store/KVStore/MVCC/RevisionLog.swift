@@ -51,6 +51,16 @@ struct RevisionLog: ~Copyable {
     return nil
   }
 
+  /// Loads the first bytes of some records.
+  func prefetch(_ ordinals: [UInt64], bytes: Int, by prefetch: inout Prefetch) {
+    let places = ordinals.compactMap { place(of: $0) }
+    let offsets = places.map { segments[$0.segment].offsets[$0.slot] }
+    for (place, offset) in zip(places, offsets) {
+      prefetch.add(segments[place.segment].memory, at: Int(offset), bytes: bytes)
+    }
+    prefetch.load()
+  }
+
   /// Where the record with this ordinal is.
   private func place(of ordinal: UInt64) -> (segment: Int, slot: Int)? {
     var segment = tail
