@@ -64,7 +64,7 @@ public struct HeaderFields: Hashable, Sendable {
 extension HeaderFields: RandomAccessCollection {
   @inlinable public var startIndex: Int { 0 }
   @inlinable public var endIndex: Int { fields.count }
-  @inlinable public subscript(position: Int) -> HeaderField { fields[position] }
+  @inlinable public subscript(position: Int) -> HeaderField { _read { yield fields[position] } }
 }
 
 extension HeaderFields: ExpressibleByDictionaryLiteral {

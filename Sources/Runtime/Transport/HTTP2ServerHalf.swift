@@ -8,13 +8,15 @@ final class HTTP2ServerHalf {
   private unowned let connection: ServerConnection
   private let limits: HTTPServerLimits
   var http2: HTTP2Connection
-  private var streams: [UInt32: Exchange] = [:]
+  private var streams = IntegerMap<UInt32, Exchange>()
   private var pingedAt: Instant?
   /// Since the ping.
   private var reader: ReaderWatch?
   private var hasFailed = false
   /// Bytes kept of messages and bodies that are not whole yet.
   private var heldBytes = 0
+  /// The delegate while bytes are received, which spares each request three weak loads.
+  private var receiver: (any HTTPServerDelegate)?
 
   private enum Exchange {
     case call(Call)
@@ -47,12 +49,14 @@ final class HTTP2ServerHalf {
     http2 = HTTP2Connection(role: .server, limits: limits.http2)
   }
 
-  private var delegate: (any HTTPServerDelegate)? { connection.server.delegate }
+  private var delegate: (any HTTPServerDelegate)? { receiver ?? connection.server.delegate }
 
   // MARK: - What comes in
 
   func receive(_ bytes: Bytes) {
     var input = bytes
+    receiver = connection.server.delegate
+    defer { receiver = nil }
     while !hasFailed, let event = http2.next(from: &input) { handle(event) }
   }
 
@@ -125,7 +129,7 @@ final class HTTP2ServerHalf {
 
   private func take(_ bytes: Bytes, _ stream: UInt32, _ endStream: Bool) {
     guard let place = streams.index(forKey: stream) else { return }
-    switch streams.values[place] {
+    switch streams[at: place] {
     case .refused:
       if endStream { streams[stream] = nil }
     case .answering: break
@@ -138,9 +142,9 @@ final class HTTP2ServerHalf {
         return answer(stream, .contentTooLarge, words)
       }
       // Taken out, so that the body is not copied.
-      streams.values[place] = .answering(isHead: false)
+      streams[at: place] = .answering(isHead: false)
       request.body.write(bytes)
-      streams.values[place] = .request(request)
+      streams[at: place] = .request(request)
       if endStream { finishRequest(stream) } else { boundHeldBytes(stream) }
     case .call:
       takeMessages(bytes, stream)
@@ -154,14 +158,14 @@ final class HTTP2ServerHalf {
     repeat {
       // The user may have ended the call at an earlier message.
       guard let place = streams.index(forKey: stream),
-        case .call(var call) = streams.values[place]
+        case .call(var call) = streams[at: place]
       else { return }
       // Taken out, so that what the reader holds is not copied.
-      streams.values[place] = .answering(isHead: false)
+      streams[at: place] = .answering(isHead: false)
       heldBytes -= call.reader.heldBytes
       let next = Result { () throws(GRPCStatus) in try call.reader.next(from: &input) }
       heldBytes += call.reader.heldBytes
-      streams.values[place] = .call(call)
+      streams[at: place] = .call(call)
       switch next {
       case .success(let message?):
         delegate?.callReceived(message, on: connection.id(stream), tag: call.tag)

@@ -2,7 +2,7 @@ public import Base
 public import KVStore
 
 /// A client stream at its network loop: where a request came from and where its replies go.
-public struct RequestOrigin: Hashable, Sendable {
+public struct RequestOrigin: Hashable, IntegerKey, Sendable {
   /// Unique while the process lives.
   public let connection: UInt64
   /// The HTTP/2 stream identifier.
@@ -12,6 +12,8 @@ public struct RequestOrigin: Hashable, Sendable {
     self.connection = connection
     self.stream = stream
   }
+
+  @inlinable public var word: UInt64 { connection << 32 ^ UInt64(stream) }
 }
 
 /// The calls that the core serves.

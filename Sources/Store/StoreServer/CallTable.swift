@@ -14,7 +14,7 @@ public struct CallTable: Sendable {
     var hasMessage = false
   }
 
-  private var calls: [RequestOrigin: Call] = [:]
+  private var calls = IntegerMap<RequestOrigin, Call>()
 
   public init() {}
 
@@ -23,7 +23,7 @@ public struct CallTable: Sendable {
 
   /// Those of them that end only when somebody ends them, in the order in which they began.
   public var openStreams: [RequestOrigin] {
-    calls.filter { $0.value.method.isStream }.keys
+    calls.keys.filter { calls[$0]?.method.isStream == true }
       .sorted { ($0.connection, $0.stream) < ($1.connection, $1.stream) }
   }
 
@@ -42,10 +42,10 @@ public struct CallTable: Sendable {
     _ body: Bytes, on origin: RequestOrigin
   ) throws(EtcdStatus) -> ClientEvent? {
     guard let place = calls.index(forKey: origin) else { return nil }
-    let call = calls.values[place]
+    let call = calls[at: place]
     if !call.method.isStream {
       guard !call.hasMessage else { throw .tooManyMessages }
-      calls.values[place].hasMessage = true
+      calls[at: place].hasMessage = true
     }
     return .request(origin, call.method, call.identity, body: body)
   }

@@ -51,7 +51,7 @@ struct HTTP2Stream: Sendable {
 struct HTTP2StreamTable: Sendable {
   private var slots: [HTTP2Stream] = []
   private var free: [Int] = []
-  private var slotOfID: [UInt32: Int] = [:]
+  private var slotOfID = IntegerMap<UInt32, Int>()
   /// Where the last stream was found: calls on one stream follow each other.
   private var recent = 0
 
@@ -99,7 +99,7 @@ struct HTTP2StreamTable: Sendable {
   mutating func removeAll() {
     slots = []
     free = []
-    slotOfID = [:]
+    slotOfID = IntegerMap()
     recent = 0
   }
 
