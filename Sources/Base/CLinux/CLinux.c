@@ -520,7 +520,32 @@ int clinux_heap_bound(int map_bytes, int arenas) {
   return mallopt(M_MMAP_THRESHOLD, map_bytes) == 1 && mallopt(M_ARENA_MAX, arenas) == 1;
 }
 
-int clinux_heap_keep(int bytes) { return mallopt(M_TRIM_THRESHOLD, bytes) == 1; }
+int clinux_heap_keep(int map_bytes, int free_bytes) {
+  return mallopt(M_MMAP_THRESHOLD, map_bytes) == 1 && mallopt(M_TRIM_THRESHOLD, free_bytes) == 1;
+}
+
+#if defined(__x86_64__)
+#include <cpuid.h>
+
+__attribute__((target("sse4.2"))) static uint32_t crc32c_step(uint32_t state, const void *bytes,
+                                                              long count) {
+  const unsigned char *next = bytes;
+  for (; count >= 8; count -= 8, next += 8) {
+    uint64_t word;
+    memcpy(&word, next, sizeof word);
+    state = (uint32_t)__builtin_ia32_crc32di(state, word);
+  }
+  for (; count > 0; count--) state = __builtin_ia32_crc32qi(state, *next++);
+  return state;
+}
+
+clinux_crc32c_step clinux_crc32c_instruction(void) {
+  unsigned a, b, c, d;
+  return __get_cpuid(1, &a, &b, &c, &d) && (c & bit_SSE4_2) ? crc32c_step : NULL;
+}
+#else
+clinux_crc32c_step clinux_crc32c_instruction(void) { return NULL; }
+#endif
 
 int clinux_processors(void) {
   cpu_set_t set;

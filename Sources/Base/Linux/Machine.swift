@@ -106,11 +106,21 @@ public enum Machine {
     precondition(isDone == 1, "glibc refuses no size below 32 MiB and no number of heaps")
   }
 
-  /// Lets so many free bytes stay at the end of the heap. glibc gives all above 128 KiB back, so a
-  /// process that fills and frees larger buffers in every turn would get new pages each time.
-  public static func keepFreeHeap(bytes: Int32) {
-    let isDone = clinux_heap_keep(bytes)
+  /// Uses freed blocks below `blockBytes` again, and lets `freeBytes` stay at the end of the heap.
+  /// glibc gives all above 128 KiB back, so a process that fills and frees larger buffers all the
+  /// time would get new pages for each.
+  public static func keepHeap(blockBytes: Int32, freeBytes: Int32) {
+    let isDone = clinux_heap_keep(blockBytes, freeBytes)
     precondition(isDone == 1, "glibc refuses no such size")
+  }
+
+  /// The processor's own instruction for CRC-32C; nil where it has none.
+  @unsafe public static var checksumStep: CRC32C.Step? { unsafe clinux_crc32c_instruction() }
+
+  /// Lets the processor compute checksums if it can; to be called before threads start.
+  public static func speedUpChecksums() {
+    // Safety: no other thread reads it yet.
+    unsafe CRC32C.quickerStep = checksumStep
   }
 
   /// The signal that this process gets when the thread that started it ends.

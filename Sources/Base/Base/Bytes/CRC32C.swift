@@ -16,7 +16,17 @@ public struct CRC32C: Sendable {
     unsafe bytes.withUnsafeBytes { unsafe update(unsafe: $0) }
   }
 
+  /// Gives the state behind some bytes, from the state before them.
+  public typealias Step = @convention(c) (UInt32, UnsafeRawPointer?, Int) -> UInt32
+
+  /// A quicker way to the same sums, such as an instruction of the processor.
+  // Safety: a program sets it once, before it has a second thread.
+  nonisolated(unsafe) public static var quickerStep: Step?
+
   public mutating func update(unsafe bytes: UnsafeRawBufferPointer) {
+    if let step = unsafe Self.quickerStep {
+      return state = unsafe step(state, bytes.baseAddress, bytes.count)
+    }
     var crc = state
     let tables = CRC32C.tables
     // Safety: offsets into `tables` are below 16 * 256 by construction; loads stay below `count`.

@@ -243,8 +243,12 @@ int clinux_page_bytes(void);
 // Blocks of `map_bytes` and more are mappings of their own, so that freeing one gives its pages
 // back; all threads share at most `arenas` heaps. False: the C library has no such choice.
 int clinux_heap_bound(int map_bytes, int arenas);
-// The heap shrinks only once more than `bytes` are free at its end.
-int clinux_heap_keep(int bytes);
+// Blocks below `map_bytes` come from the heap, which shrinks only once more than `free_bytes` are
+// free at its end.
+int clinux_heap_keep(int map_bytes, int free_bytes);
+// CRC-32C by the processor's own instruction; NULL where it has none.
+typedef uint32_t (*clinux_crc32c_step)(uint32_t state, const void *bytes, long count);
+clinux_crc32c_step clinux_crc32c_instruction(void);
 int clinux_processors(void);
 int clinux_random(void *bytes, size_t count);
 int clinux_thread_id(void);

@@ -30,8 +30,10 @@ public enum StoreProcess {
   ) throws(StartError) -> StoreServer.Ending {
     // A signal's default action must not end the process in the middle of a write to a socket.
     Signal.pipe.ignore()
-    // A turn's answers take about 1 MiB. New pages for them were three quarters of a list's cost.
-    Machine.keepFreeHeap(bytes: 4 << 20)
+    // A turn's answers take about 1 MiB, and so does each of the segments between two checkpoints.
+    // New pages for them were three quarters of a list's cost.
+    Machine.keepHeap(blockBytes: 2 << 20, freeBytes: 8 << 20)
+    Machine.speedUpChecksums()
     let loop = try system("event loop") { () throws(Errno) in try EventLoop() }
     let shell = Shell()
     let signals = try system("signals") { () throws(Errno) in
