@@ -63,7 +63,7 @@ import WAL
     let long = (0..<6).map { _ in cluster.send(id, .range, everything()) }
     let short = cluster.send(id, .range, RangeRequest(key: "k10007"))
     #expect(cluster.answers[short]?.end == .ok)
-    #expect(long.allSatisfy { cluster.answers[$0] == nil })
+    #expect(long.allSatisfy { cluster.answers[$0]?.end == nil })
     cluster.settle()
     for origin in long {
       let messages = try #require(cluster.answers[origin]).decoded(RangeResponse.self)

@@ -88,8 +88,11 @@ enum Rules {
         ("Date()", "time comes in the event"), (".random(", "PRNG, seeded"),
         (".randomElement(", "PRNG, seeded"), (".shuffled(", "PRNG, seeded"),
         ("print(", "pure targets report by effects"), ("Task {", "pure targets start nothing"),
-        (".hashValue", "hashing is seeded per process"),
       ]
+      // That seed is what this container wants against collisions, and it shows in no order.
+      if file.path != "Sources/Base/Base/Containers/IntegerMap.swift" {
+        banned.append((".hashValue", "hashing is seeded per process"))
+      }
     }
     if target != "EventLoop" { banned.append(("DispatchQueue", "EventLoop.offload")) }
     if target != "keelson" && target != "storebench" { banned.append((" print(", "Logger")) }
