@@ -2339,6 +2339,21 @@ together:
 | 3, 128 | 26.5 (196.5) | 52,802 (8,752) | 9.1 (167.2) | 128,159 (10,881) |
 | 3, 1,000 | 17.1 (129.7) | 83,374 (13,874) | 6.4 (208.4) | 170,849 (9,061) |
 
+`storebench --parts large` gives one member a million keys with values of 256 bytes, and `--etcd A,B` names several
+programs. Keelson's column is of a later run on the same machine:
+
+| | etcd 3.4.23 | etcd 3.5.1 | Keelson |
+|---|---|---|---|
+| first linearizable read after `kill -9`, s | 5.29 | 7.44 | 0.91 |
+| resident before and after that, MiB | 1,027, 1,278 | 907, 1,368 | 122, 113 |
+| memory for a full list, in its own size | 1.91 | 1.78 | 1.20 |
+| a page of 500 beside eight full lists, p50 and p99, ms | 7.2, 171 | 9.4, 200 | 0.9, 29 |
+| compaction after 1,000 spread puts, MiB written | 23.4 | 23.3 | under 0.1 |
+| 400 values of 20 kB listed, ms of CPU | 18.4 | 18.2 | 5.5 |
+| three empty members start again, s | 0.65 | 0.27 | 0.14 |
+
+Keelson's values lie in mapped files, which are resident only while they are read. An encrypted member holds them all.
+
 `swift run -c release httpbench` gives the CPU of one call at the server's end of HTTP/2.
 
 ## The reconcilers
@@ -2430,7 +2445,7 @@ is killed under 10,000 pods is ready again after 0.8 s, and after 1.7 s where an
 
 Resident with shared pages (and private), release build, after `keelson up --demo`: a member 18 MiB (3 MiB), an agent
 17 MiB (2 MiB), the supervisor of `up` 11 MiB (1.3 MiB). With no change all processes
-together use about 1 % of one core. A million keys with 256-byte values take about 420 MiB in the store's memory.
+together use about 1 % of one core.
 
 """#),
   ManualPage(topic: "words", title: "Words", text: #"""
