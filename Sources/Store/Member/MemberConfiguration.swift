@@ -135,7 +135,7 @@ public struct MemberLimits: Hashable, Sendable {
   public var autoCompaction = AutoCompactionPolicy.off
   /// etcd's `--watch-progress-notify-interval`.
   public var watchProgressPeriod: Duration = .seconds(600)
-  /// What peers have promised is written to disk no more often, and at once when one of them goes.
+  /// The peers' promises go to disk at most once in this period, and at once when a peer goes.
   public var promisesWritePeriod = Duration.seconds(5)
   /// `--max-learners`. Members may differ: the leader's counts.
   public var learnersMax = 1

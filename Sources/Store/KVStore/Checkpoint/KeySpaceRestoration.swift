@@ -97,7 +97,7 @@ public struct KeySpaceRestoration: ~Copyable {
     if hasLeasedRecords, let record = space.attachLeases() {
       throw .inconsistentRecord(offset: record.offset)
     }
-    // What the compaction had not yet removed is found by looking again.
+    // A compaction may have been interrupted, so it runs again and removes the records it left.
     if manifest.compacted > 0 { space.beginCompaction() }
     space.hub.position = manifest.revision
     space.hub.nextOrdinal = manifest.nextOrdinal

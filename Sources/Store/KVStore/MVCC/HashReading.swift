@@ -8,7 +8,7 @@ public struct HashReading {
   private let compacted: Int64
   /// The newest revision that is hashed.
   private let through: Int64
-  /// Of the records up to the compaction, those count that were their key's value at this revision.
+  /// A record up to the compaction is hashed only if it was its key's value at this revision.
   private let current: Int64
   /// The store's revision at the start.
   private let revision: Int64

@@ -14,7 +14,7 @@ struct CompactionProgress {
   var sifting: Sifting?
   var cleanup: Cleanup?
 
-  /// What stays of one segment, as far as it was looked at.
+  /// The progress of a compaction through one segment, with the records kept so far.
   struct Sifting {
     /// The log's sealed segments do not move while one is sifted.
     let position: Int

@@ -1,7 +1,7 @@
 public import Base
 import KVStore
 
-/// What the manifest of a data directory tells without its segments and its log.
+/// Facts about a data directory that are read from its manifest alone, without segments or log.
 public struct CheckpointSummary: Sendable {
   public let isEncrypted: Bool
   /// The member had come at least so far. It is nil where the manifest is damaged, or its key is

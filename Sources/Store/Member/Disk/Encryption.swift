@@ -12,8 +12,8 @@ public protocol EncryptionKey: Sendable {
 
 /// Says how a member keeps the commands in its log and the files of its checkpoints.
 ///
-/// What is encrypted begins with the magic `KEELENC\n` and the key's name (u64, little-endian), and
-/// the key's own bytes follow. Nothing that is stored in the clear begins like that.
+/// Encrypted data begins with the magic `KEELENC\n` and the key's name (u64, little-endian), and
+/// the ciphertext follows. Nothing that is stored in the clear begins like that.
 public struct Encryption: Sendable {
   /// This key encrypts whatever is written. With nil, everything is written in the clear.
   public let current: (any EncryptionKey)?

@@ -15,7 +15,7 @@ extension MemberConfiguration {
         return [[.create(file, size: 0), .write(file, offset: 0, stored)]]
       }
     #endif
-    // What the encryption adds is not worth a sync of its own.
+    // Each write is longer by the encryption's overhead, so that those bytes need no further sync.
     let step = limits.checkpointWriteBytes + stored.count - bytes.count
     return stride(from: 0, to: stored.count, by: step).map { offset in
       let piece = stored.dropFirst(offset).prefix(step)

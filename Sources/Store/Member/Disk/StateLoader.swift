@@ -3,7 +3,7 @@ import KVStore
 import Raft
 import WAL
 
-/// What a data directory holds: the state of its newest checkpoint, and the log behind that.
+/// The contents of a data directory: the state of its newest checkpoint, and the log behind that.
 struct StoredState: ~Copyable {
   let checkpoint: StoredCheckpoint
   var keySpace: KeySpace
