@@ -99,6 +99,16 @@ import Testing
     #expect(Self.failure(Self.read(text, by: 1)) == expected)
   }
 
+  @Test func `a response's head may end its lines with a bare LF`() {
+    func events(_ end: String) -> [HTTP1Event] {
+      var parser = HTTP1Parser(role: .client)
+      var events: [HTTP1Event] = []
+      parser.receive(Bytes("HTTP/1.1 200 OK\r\nContent-Length: 2\(end)\(end)ok"), into: &events)
+      return events
+    }
+    #expect(events("\n") == events("\r\n") && events("\n").last == .end)
+  }
+
   @Test func `a head without end is refused by its size`() {
     let line = "X: " + String(repeating: "a", count: 1000) + "\r\n"
     let text = "GET / HTTP/1.1\r\nHost: a\r\n" + String(repeating: line, count: 1100)

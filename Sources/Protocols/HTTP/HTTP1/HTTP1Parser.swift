@@ -10,6 +10,7 @@ public import Base
 /// Reads the messages of one HTTP/1.1 connection (RFC 9112), however the bytes are cut.
 ///
 /// Lines end in CRLF only: readers that take a bare LF disagree with others about message borders.
+/// Only a response's head may have them (§2.2), as servers that are a line of shell write it so.
 public struct HTTP1Parser: Sendable {
   public enum Role: Sendable { case server, client }
 
@@ -139,6 +140,7 @@ public struct HTTP1Parser: Sendable {
     guard isComplete else { return nil }
     let whole = isFirst ? part : line.take()
     guard whole.count >= 2, whole[whole.count - 2] == UInt8(ascii: "\r") else {
+      if role == .client, !isChunked { return whole.prefix(whole.count - 1) }
       throw isChunked ? .badChunk : .badField
     }
     return whole.prefix(whole.count - 2)
