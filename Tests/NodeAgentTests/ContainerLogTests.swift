@@ -7,7 +7,7 @@ import Testing
   private let time = WallTime(milliseconds: 0)
   private let stamp = "1970-01-01T00:00:00.000000000Z"
 
-  @Test func `whole lines are written, a rest waits for its end`() {
+  @Test func `whole lines are written, and a rest without an end stays a part`() {
     var log = ContainerLog(.output)
     var output = ByteBuffer()
     log.append("one\ntw", time: time, into: &output)
@@ -16,7 +16,7 @@ import Testing
     log.append("end", time: time, into: &output)
     log.finish(time: time, into: &output)
     log.finish(time: time, into: &output)
-    let expected = ["one", "two", "", "end"].map { "\(stamp) stdout F \($0)\n" }
+    let expected = ["F one", "F two", "F ", "P end"].map { "\(stamp) stdout \($0)\n" }
     #expect(output.bytes.text == expected.joined())
   }
 

@@ -36,9 +36,10 @@ public struct ContainerLog: Sendable {
     pending.append(contentsOf: bytes[start..<bytes.count].array)
   }
 
-  /// Writes what stands without an end of line; to be called when the stream has ended.
+  /// Writes what stands without an end of line; to be called when the stream has ended. It is
+  /// marked as a part, so that a reader adds no end of line that the process did not write.
   public mutating func finish(time: WallTime, into output: inout ByteBuffer) {
-    if !pending.isEmpty { flush(tag: "F", time: time, into: &output) }
+    if !pending.isEmpty { flush(tag: "P", time: time, into: &output) }
   }
 
   private mutating func flush(tag: String, time: WallTime, into output: inout ByteBuffer) {
