@@ -112,7 +112,7 @@ let table = [
   Row(
     "API", "ControlPlane", .pure,
     [
-      "Base", "JSON", "Protobuf", "HTTP", "EtcdAPI", "Informers", "Objects", "Registry",
+      "Base", "IP", "JSON", "Protobuf", "HTTP", "EtcdAPI", "Informers", "Objects", "Registry",
       "Component",
     ]),
   Row(

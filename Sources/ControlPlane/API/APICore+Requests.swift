@@ -102,6 +102,9 @@ extension APICore {
     case .forward(let request):
       forget(id)
       emit(.forward(id, request))
+    case .proxy(let request):
+      forget(id)
+      emit(.proxy(id, request))
     }
   }
 

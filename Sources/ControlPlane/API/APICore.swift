@@ -65,6 +65,8 @@ public struct APICore: Core, Sendable {
     case ask(RequestID, ShellQuestion)
     /// The request is the shell's from now on.
     case forward(RequestID, AgentRequest)
+    /// The request is the shell's from now on, and a pod answers it.
+    case proxy(RequestID, ProxyRequest)
     /// `objects()` is to be called on another thread, and answered by `made`.
     case makeObjects(ListedPage)
     /// A `tick` is wanted, at this time at the latest; each step asks anew.

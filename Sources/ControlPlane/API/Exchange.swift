@@ -108,6 +108,8 @@ public enum Verdict: Sendable {
   case watch(WatchPlan)
   /// The exchange is the shell's from now on: bytes flow between an agent and the client.
   case forward(AgentRequest)
+  /// The exchange is the shell's from now on: a pod answers it.
+  case proxy(ProxyRequest)
 }
 
 /// One Txn on behalf of a request.

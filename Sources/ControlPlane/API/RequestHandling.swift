@@ -60,6 +60,9 @@ enum RequestHandling {
     if resource.plural == "pods", let connection = PodConnection(rawValue: resource.subresource) {
       return try connection.verdict(exchange, resource, serving)
     }
+    if resource.subresource == "proxy", ["pods", "services"].contains(resource.plural) {
+      return try ProxyRequest.verdict(exchange, resource, serving, random: &context.random)
+    }
     switch exchange.info.verb {
     case .get where resource.plural == "pods" && resource.subresource == "log":
       return try PodLogs.verdict(exchange, resource, serving)

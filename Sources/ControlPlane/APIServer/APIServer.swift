@@ -11,7 +11,7 @@ import Transport
 ///
 ///     RequestDesk --\               /--> GzipAnswers --> RequestDesk
 ///     StoreCaller ---+--> APICore --+--> StoreCaller
-///     workers ------/               \--> workers, AgentStreams --> RequestDesk
+///     workers ------/               \--> workers, Upstreams --> RequestDesk
 ///
 /// Answers leave in the turn of the loop that brought their requests, where the core has them by
 /// then. Every verb is for the loop's thread.
@@ -26,7 +26,7 @@ public final class APIServer {
   private var caller: StoreCaller?
   private var desk: RequestDesk?
   private var answers: GzipAnswers?
-  private var agents: AgentStreams?
+  private var upstreams: Upstreams?
   private var onStopped: (() -> Void)?
   /// Where it listens, with the port that the kernel chose if 0 was asked for.
   public private(set) var address: SocketAddress
@@ -67,8 +67,8 @@ public final class APIServer {
     }
     self.desk = desk
     answers = GzipAnswers(desk: desk, workers: workers, loop: loop) { host.take($0) }
-    agents = AgentStreams(
-      desk: desk, tls: configuration.agents, workers: workers, loop: loop, logger: logger)
+    upstreams = Upstreams(
+      desk: desk, agentTLS: configuration.agents, workers: workers, loop: loop, logger: logger)
     var settings = ChannelSettings(tls: configuration.tls, workers: workers)
     settings.marks = Bounds.unsent
     address = try desk.listen(on: configuration.address, settings)
@@ -88,7 +88,7 @@ public final class APIServer {
     guard onStopped == nil else { return }
     onStopped = body
     desk?.drain()
-    agents?.stop()
+    upstreams?.stop()
     host.take(.stop)
     loop.schedule(after: Bounds.stop) { [weak self] in self?.finish() }
   }
@@ -100,7 +100,7 @@ public final class APIServer {
 
   /// Hands what the desk tells to the one that is answering the request.
   private func receive(_ event: APICore.Event) {
-    if agents?.take(event) != true, answers?.take(event) != true { host.take(event) }
+    if upstreams?.take(event) != true, answers?.take(event) != true { host.take(event) }
   }
 
   // MARK: - Effects
@@ -113,7 +113,8 @@ public final class APIServer {
     case .body(let id, let bytes, let isLast): answers?.body(id, bytes, isLast: isLast)
     case .abort(let id): answers?.abort(id)
     case .ask(let id, let question): answer(question, of: id)
-    case .forward(let id, let request): agents?.open(id, request)
+    case .forward(let id, let request): upstreams?.open(id, request)
+    case .proxy(let id, let request): upstreams?.open(id, request)
     case .makeObjects(let page):
       loop.offload(to: workers) {
         page.objects()

@@ -34,7 +34,7 @@ final class RequestDesk {
     var status = StatusCode.ok
     /// Its answer comes in parts.
     var isStreaming = false
-    /// The core or the agent's stream has been told to hold back.
+    /// The core or the upstream has been told to hold back.
     var isCongested = false
     /// How far its client was at the last look.
     var taken: StreamProgress?

@@ -1449,6 +1449,24 @@ admits API servers only. A side that reads slowly slows the other down, and noth
 
 A log can be read over WebSocket too, as `binary.k8s.io` or `base64.binary.k8s.io`.
 
+## HTTP through the API server
+
+The subresource `proxy` of a pod or a Service passes requests of any method on, and WebSockets too:
+
+```sh
+kubectl get --raw /api/v1/namespaces/default/services/web:80/proxy/
+```
+
+With `kubectl proxy` a browser reaches the same path at `http://127.0.0.1:8001`.
+
+- The name is `NAME`, `NAME:PORT` or `https:NAME:PORT`. A pod's port is a number, by default the first that it declares.
+  A Service's is a name or a number, by default the one without a name; a ready pod behind it is picked at random.
+- The right is that to `pods/proxy` or `services/proxy`, with the verb that the method stands for.
+- The pod is not told the client's credentials. Its certificate is not checked, since no authority vouches for it.
+- Redirects, and links in pages of HTML up to 4 MiB, are changed to lead through the proxy.
+- The API server connects to the pod's IPv4 address itself, so its host needs a route there, as it has after
+  `keelson up`. Loopback and link-local addresses are refused. A request's body may have 3 MiB. Nodes have no `proxy`.
+
 ## Limits
 
 - A session ends when its API server or its agent does, and after four hours without a byte. The container goes on.
@@ -1956,7 +1974,7 @@ started.
   1 MiB.
 - **Compression**: answers over 128 KiB are sent with gzip to clients that ask for it and are not on loopback.
   Watches and logs never are.
-- **Logs and streams** of pods are passed through from their agents: `keelson help streams`.
+- **Logs and streams** of pods are passed through from their agents, and HTTP by `proxy`: `keelson help streams`.
 - **Health**: `/livez` and `/readyz` take `?verbose` and `?exclude=`, and each check can be asked for by itself, as
   in `/readyz/etcd`, which `/readyz` leaves out: without a majority of the store, reads are still served. `/metrics` has kube-apiserver's names.
 - `kubectl get componentstatuses`, `/.well-known/openid-configuration`, `/openid/v1/jwks` and watches by
@@ -1981,8 +1999,8 @@ long as a node's heartbeat stands, API servers answer with a `renewTime` of now,
 
 ## Limits
 
-- There is no `proxy`, no webhooks, custom resources, aggregation and audit
-  log, and no priority and fairness. Encryption at rest is the disk's.
+- There are no webhooks, custom resources, aggregation and audit log, and no priority and fairness.
+  Encryption at rest is the disk's.
 - Pod Security labels are kept and not acted on.
 - Secrets of the type `kubernetes.io/service-account-token` are never filled: `kubectl create token` gives one.
 - A second ServiceCIDR adds no addresses.
@@ -2232,7 +2250,7 @@ It is `pods/<uid>` in the node's folder, and goes with the pod.
 
 ## Logs and ends
 
-Logs have the CRI format, `<time> stdout F <text>`; a line over 16 KiB comes in parts marked `P`. At 10 MiB a file
+Logs have the CRI format, `<time> stdout F <text>`; a line over 16 KiB comes in parts marked `P`, as does a last one without an end. At 10 MiB a file
 becomes `<attempt>.log.1`, in place of the one before. The last two attempts are kept. A full disk loses lines.
 An end is told once the files that the container wrote are removed; its neighbours' output waits for that too.
 

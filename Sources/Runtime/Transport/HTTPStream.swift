@@ -50,19 +50,20 @@ public final class HTTPStream {
     }
   }
 
-  /// Begins to connect and sends the request without a body. `handler` runs on the loop, never
+  /// Begins to connect and sends the request. `handler` runs on the loop, never
   /// within this call; the stream lives until its last event, or until `cancel`.
   ///
   /// - Parameters:
   ///   - method: in upper case.
   ///   - target: where to connect, and what to ask for.
+  ///   - body: the whole body of the request.
   ///   - settings: with TLS where they have a context.
   ///   - loop: on whose thread the caller is.
   ///   - headTimeout: from now to the response's head; nothing limits what follows.
   ///   - handler: gets what comes of it.
   public init(
-    _ method: Bytes, _ target: Target, settings: ChannelSettings, loop: EventLoop,
-    headTimeout: Duration, handler: @escaping (HTTPStreamEvent) -> Void
+    _ method: Bytes, _ target: Target, body: Bytes = Bytes(), settings: ChannelSettings,
+    loop: EventLoop, headTimeout: Duration, handler: @escaping (HTTPStreamEvent) -> Void
   ) {
     loop.preconditionOnLoop()
     self.loop = loop
@@ -71,7 +72,12 @@ public final class HTTPStream {
     let endpoint = Endpoint(host: target.address.host.description, port: target.address.port)
     var fields = HeaderFields([HeaderField("host", Bytes(endpoint.description))] + target.fields)
     if fields["connection"] == nil { fields.append("connection", "close") }
+    // Methods that define a body tell its length also where it is empty (RFC 9110 §8.6).
+    if !body.isEmpty || ["POST", "PUT", "PATCH"].contains(method) {
+      fields.append("content-length", Bytes(String(body.count)))
+    }
     HTTP1Writer.writeRequest(method: method, target: target.path, fields, into: &request)
+    request.write(body)
     timer = loop.schedule(after: headTimeout) { [self] in finish(.failed(.timedOut)) }
     dialer = Dialer(
       endpoint, serverName: target.serverName, loop: loop, settings: settings

@@ -44,7 +44,8 @@ import Testing
     for (id, request) in sent {
       let server = harness.server
       #expect(
-        server.answers[id] != nil || server.heads[id] != nil || server.forwarded[id] != nil,
+        server.answers[id] != nil || server.heads[id] != nil || server.forwarded[id] != nil
+          || server.proxied[id] != nil,
         "seed \(seed): \(request.method) \(request.target) has no answer")
     }
     for object in harness.objects { ObjectCheck.check(object, "seed \(seed)") }

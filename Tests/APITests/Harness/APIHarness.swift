@@ -134,6 +134,7 @@ final class APIHarnessServer {
   /// Of those, the ones that were cut off.
   private(set) var aborted: Set<RequestID> = []
   private(set) var forwarded: [RequestID: AgentRequest] = [:]
+  private(set) var proxied: [RequestID: ProxyRequest] = [:]
   /// Calls that it has made of the store.
   private(set) var calls: [StoreCall] = []
   /// Deliveries of its watch wait while this is set.
@@ -333,6 +334,7 @@ final class APIHarnessServer {
       aborted.insert(id)
     case .ask(let id, let question): inbox.append(.answered(id, answer(question)))
     case .forward(let id, let request): forwarded[id] = request
+    case .proxy(let id, let request): proxied[id] = request
     case .makeObjects(let page): inbox.append(.made(page.objects()))
     case .wake(let at): wakeAt = min(wakeAt ?? at, at)
     case .note(let note): notes.append(note)

@@ -46,7 +46,7 @@ struct OpenAPIPaths: Sendable {
     var kinds = version.resources.map { "\($0.kind.apiVersion)/\($0.kind.name)" }
     for resource in version.resources {
       kinds += resource.subresources.filter(ServedSubresources.isServed)
-        .filter { PodConnection(rawValue: $0.name) == nil }.map(\.kind)
+        .filter { Self.connectionParameters($0) == nil }.map(\.kind)
     }
     let own = kinds.compactMap { Self.type($0)?.name }
     let lists = version.resources.filter { $0.verbs.contains("list") }.compactMap {
@@ -91,9 +91,9 @@ struct OpenAPIPaths: Sendable {
       verb == "create" ? "post" : verb == "update" ? "put" : verb)
     object["x-kubernetes-group-version-kind"] = OpenAPISchemas.groupVersionKind(
       group, version, name)
-    if let connection = PodConnection(rawValue: subresource?.name ?? "") {
+    if let parameters = subresource.flatMap(Self.connectionParameters) {
       object["x-kubernetes-action"] = "connect"
-      object["parameters"] = .array(connection.parameters.map { parameter(Self.query($0, $1)) })
+      object["parameters"] = .array(parameters.map { parameter(Self.query($0, $1)) })
       object["responses"] = ["200": ["description": "OK"], "401": ["description": "Unauthorized"]]
       return .object(object)
     }
@@ -178,14 +178,23 @@ struct OpenAPIPaths: Sendable {
     let kind = resource.kind
     let scope = kind.isNamespaced && !isAll ? "Namespaced" : ""
     let part = subresource.map { $0.name.prefix(1).uppercased() + $0.name.dropFirst() } ?? ""
-    if PodConnection(rawValue: subresource?.name ?? "") != nil {
-      return "connect\(group)\(verb == "get" ? "Get" : "Post")\(scope)\(kind.name)\(part)"
+    if subresource.flatMap(Self.connectionParameters) != nil {
+      let method = ["get": "Get", "update": "Put", "patch": "Patch"][verb] ?? "Post"
+      return "connect\(group)\(method)\(scope)\(kind.name)\(part)"
     }
     let everywhere = kind.isNamespaced && isAll ? "ForAllNamespaces" : ""
     return (verbs[verb] ?? verb) + group + scope + kind.name + part + everywhere
   }
 
   // MARK: - Parameters
+
+  /// Returns the query's parameters for a subresource that connects, and nil for any other.
+  private static func connectionParameters(
+    _ subresource: Resource.Subresource
+  ) -> [(name: String, type: String)]? {
+    subresource.name == "proxy"
+      ? [("path", "string")] : PodConnection(rawValue: subresource.name)?.parameters
+  }
 
   private static func pathParameter(_ name: String) -> JSONValue {
     ["name": .string(name), "in": "path", "required": true, "type": "string"]

@@ -114,6 +114,7 @@ public final class RequestInfo: Sendable {
     case "GET", "HEAD":
       guard resource.name.isEmpty else { return .get }
       return target.flag("watch") == true ? .watch : .list
+    case "OPTIONS" where resource.subresource == "proxy": return .options
     default: return nil
     }
   }

@@ -31,11 +31,10 @@ extension WriteRequest {
 
 /// Which of Kubernetes' subresources are served: for the handlers and for discovery alike.
 enum ServedSubresources {
-  /// It needs a way from API servers to pods and services.
-  private static let unserved: Set<String> = ["proxy"]
-
+  /// A node's `proxy` is left out: an agent has none of the kubelet's pages, and the right to read
+  /// them would be enough to run commands in its pods.
   static func isServed(_ subresource: Resource.Subresource) -> Bool {
-    !unserved.contains(subresource.name)
+    subresource.kind != "v1/NodeProxyOptions"
   }
 
   /// The verbs of a path's subresource; nil for one that is not served.
