@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Writes ../KubernetesSchema.generated.swift from resources.txt and types.txt, and
-../KubernetesDescriptions.generated.swift from descriptions.txt.
+"""Writes ../Types/KubernetesSchema.generated.swift from resources.txt and types.txt, and
+../Types/KubernetesDescriptions.generated.swift from descriptions.txt.
 
 Run it without arguments after a change of any. All are checked first: a type that is named must be
 there, no type or field may come twice, every kind that is kept must have its type, and what is
@@ -90,7 +90,7 @@ def check_descriptions(descriptions, types):
 def write(name, header, text):
     if '"""' in text or "\\#" in text:
         sys.exit("the text would end the literal")
-    with open(os.path.join(FOLDER, "..", name), "w") as file:
+    with open(os.path.join(FOLDER, "..", "Types", name), "w") as file:
         file.write(header + text + '"""#\n')
 
 
