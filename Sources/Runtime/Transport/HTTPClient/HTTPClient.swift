@@ -60,111 +60,50 @@ public final class HTTPClient {
       let error = HTTPClientError.unsupportedScheme(url.scheme)
       return loop.submitLocally { completion(.failure(error)) }
     }
-    let exchange = HTTPExchange(
-      isHead: method == "HEAD", bodyBytesMax: bodyBytesMax, completion: completion)
-    var all = HeaderFields()
-    if fields["host"] == nil { all.append("host", Bytes(url.authority)) }
-    for field in fields { all.append(field) }
-    if !body.isEmpty { all.append("content-length", Bytes(String(body.count))) }
-    all.append("connection", "close")
-    HTTP1Writer.writeRequest(
-      method: method, target: Bytes(url.target), all, into: &exchange.request)
-    exchange.request.write(body)
-    let endpoint = Endpoint(host: url.host, port: url.effectivePort ?? 80)
-    exchange.begin(endpoint, loop, channel, timeout: timeout)
+    let response = WholeResponse(bodyBytesMax: bodyBytesMax, loop: loop, completion: completion)
+    response.timer = loop.schedule(after: timeout) { response.finish(.failure(.timedOut)) }
+    response.stream = HTTPStream(
+      method, HTTPStream.Target(url, fields: fields), body: body, settings: channel, loop: loop,
+      headTimeout: timeout, handler: response.take)
   }
 }
 
-/// One request with its response.
-private final class HTTPExchange: ChannelDelegate {
-  var request = ByteBuffer()
+/// Gathers the parts of one response.
+private final class WholeResponse {
+  var stream: HTTPStream?
+  var timer: LoopTimer?
   private let bodyBytesMax: Int
-  private var completion: ((Result<HTTPResponse, HTTPClientError>) -> Void)?
-  private var parser = HTTP1Parser(role: .client)
-  private var head: HTTP1ResponseHead?
+  private let loop: EventLoop
+  private let completion: (Result<HTTPResponse, HTTPClientError>) -> Void
+  private var head: (status: StatusCode, fields: HeaderFields)?
   private var body = ByteBuffer()
-  private var dialer: Dialer?
-  private var channel: Channel?
-  private var timer: LoopTimer?
-  private var loop: EventLoop?
 
   init(
-    isHead: Bool, bodyBytesMax: Int,
+    bodyBytesMax: Int, loop: EventLoop,
     completion: @escaping (Result<HTTPResponse, HTTPClientError>) -> Void
   ) {
     self.bodyBytesMax = bodyBytesMax
-    self.completion = completion
-    parser.nextResponseHasNoBody = isHead
-  }
-
-  func begin(
-    _ endpoint: Endpoint, _ loop: EventLoop, _ settings: ChannelSettings, timeout: Duration
-  ) {
     self.loop = loop
-    timer = loop.schedule(after: timeout) { [self] in finish(.failure(.timedOut)) }
-    dialer = Dialer(endpoint, loop: loop, settings: settings) { [self] in
-      self
-    } completion: { [self] outcome in
-      dialer = nil
-      if case .failure(let error) = outcome { finish(.failure(.unreachable(error))) }
+    self.completion = completion
+  }
+
+  func take(_ event: HTTPStreamEvent) {
+    switch event {
+    case .head(let status, let fields): head = (status, fields)
+    case .body(let bytes) where body.count + bytes.count > bodyBytesMax:
+      finish(.failure(.bodyTooLarge(bytesMax: bodyBytesMax)))
+    case .body(let bytes): body.write(bytes)
+    case .end:
+      guard let head else { preconditionFailure("a response begins with its head") }
+      finish(.success(HTTPResponse(status: head.status, fields: head.fields, body: body.take())))
+    case .failed(let error): finish(.failure(error))
     }
   }
 
-  func opened(_ channel: Channel) {
-    guard completion != nil else { return channel.abort() }
-    self.channel = channel
-    channel.write(&request)
-  }
-
-  func received(_ bytes: Bytes, on channel: Channel) {
-    var events: [HTTP1Event] = []
-    parser.receive(bytes, into: &events)
-    handle(events)
-  }
-
-  func peerClosed(_ channel: Channel) {
-    // A body may last until the end.
-    var events: [HTTP1Event] = []
-    parser.receiveEnd(into: &events)
-    handle(events)
-    finish(.failure(.cutShort(.peer)))
-  }
-
-  func congestionChanged(_ channel: Channel) {}
-
-  func closed(_ channel: Channel, because reason: ChannelCloseReason) {
-    self.channel = nil
-    finish(.failure(.cutShort(reason)))
-  }
-
-  private func handle(_ events: [HTTP1Event]) {
-    for event in events {
-      switch event {
-      case .response(let head): self.head = head
-      case .body(let bytes):
-        guard body.count + bytes.count <= bodyBytesMax else {
-          return finish(.failure(.bodyTooLarge(bytesMax: bodyBytesMax)))
-        }
-        body.write(bytes)
-      case .end:
-        guard let head else { return }
-        finish(
-          .success(HTTPResponse(status: head.status, fields: head.fields, body: body.take())))
-      case .failed(.truncated): finish(.failure(.cutShort(.peer)))
-      case .failed(let error): finish(.failure(.broken(error)))
-      case .request: preconditionFailure("a client's parser reads responses")
-      }
-    }
-  }
-
-  private func finish(_ outcome: Result<HTTPResponse, HTTPClientError>) {
-    guard let completion else { return }
-    self.completion = nil
-    if let timer { loop?.cancel(timer) }
-    timer = nil
-    dialer?.cancel()
-    dialer = nil
-    channel?.close()
+  /// Neither the timer nor the stream calls again afterwards.
+  func finish(_ outcome: Result<HTTPResponse, HTTPClientError>) {
+    if let timer = timer.take() { loop.cancel(timer) }
+    stream.take()?.cancel()
     completion(outcome)
   }
 }

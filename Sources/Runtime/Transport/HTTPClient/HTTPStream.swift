@@ -14,6 +14,7 @@ public enum HTTPStreamEvent: Sendable {
 }
 
 /// One request over HTTP/1.1, whose response may last as long as it likes: a log that is followed.
+/// `HTTPClient` gathers such a response whole, and `HTTPDownload` reads it by calls that block.
 ///
 ///     connecting -> head -> body ... -> end
 ///
@@ -32,21 +33,29 @@ public final class HTTPStream {
 
   /// Where a request goes, and as whom the server has to prove itself.
   public struct Target: Sendable {
-    public let address: SocketAddress
-    /// What the server's certificate must bear.
+    public let endpoint: Endpoint
+    /// The server's certificate must bear this name.
     public let serverName: String
     /// `/path?query`.
     public let path: Bytes
-    /// Sent beside `host`; without a `connection` among them, the connection ends with the answer.
+    /// `host` is added where it is missing. Without a `connection` among them, the connection ends
+    /// with the answer.
     public let fields: HeaderFields
 
     public init(
       address: SocketAddress, serverName: String, path: Bytes, fields: HeaderFields = HeaderFields()
     ) {
-      self.address = address
+      endpoint = Endpoint(host: address.host.description, port: address.port)
       self.serverName = serverName
       self.path = path
       self.fields = fields
+    }
+
+    init(_ url: URL, fields: HeaderFields) {
+      endpoint = Endpoint(host: url.host, port: url.effectivePort ?? 80)
+      serverName = url.host
+      path = Bytes(url.target)
+      self.fields = fields.withHost(url.authority)
     }
   }
 
@@ -69,8 +78,7 @@ public final class HTTPStream {
     self.loop = loop
     self.handler = handler
     parser.nextResponseHasNoBody = method == "HEAD"
-    let endpoint = Endpoint(host: target.address.host.description, port: target.address.port)
-    var fields = HeaderFields([HeaderField("host", Bytes(endpoint.description))] + target.fields)
+    var fields = target.fields.withHost(target.endpoint.description)
     if fields["connection"] == nil { fields.append("connection", "close") }
     // Methods that define a body tell its length also where it is empty (RFC 9110 §8.6).
     if !body.isEmpty || ["POST", "PUT", "PATCH"].contains(method) {
@@ -80,7 +88,7 @@ public final class HTTPStream {
     request.write(body)
     timer = loop.schedule(after: headTimeout) { [self] in finish(.failed(.timedOut)) }
     dialer = Dialer(
-      endpoint, serverName: target.serverName, loop: loop, settings: settings
+      target.endpoint, serverName: target.serverName, loop: loop, settings: settings
     ) { [self] in
       self
     } completion: { [self] outcome in
@@ -183,5 +191,11 @@ extension HTTPStream: ChannelDelegate {
     self.channel = nil
     finish(.failed(.cutShort(reason)))
     successor?.closed(channel, because: reason)
+  }
+}
+
+extension HeaderFields {
+  fileprivate func withHost(_ host: String) -> HeaderFields {
+    self["host"] == nil ? HeaderFields([HeaderField("host", Bytes(host))] + self) : self
   }
 }
