@@ -112,7 +112,7 @@ import Testing
 
   @Test(arguments: [
     #"[{"op":"zap","path":"/a"}]"#, #"[{"op":"test","path":"/data/a","value":"2"}]"#,
-    #"[{"op":"replace","path":"/data/zz","value":"2"}]"#,
+    #"[{"op":"replace","path":"/zz/a","value":"2"}]"#,
   ])
   func `a JSON patch that does not fit is refused without a reason`(text: String) {
     let answer = patch(harness(), Self.json, text)

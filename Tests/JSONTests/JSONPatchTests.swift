@@ -96,7 +96,6 @@ import Testing
     (#"{"a":[1]}"#, #"[{"op":"add","path":"/a/01","value":0}]"#, nil),
     (#"{"a":[1]}"#, #"[{"op":"remove","path":"/a/-"}]"#, nil),
     (#"{"a":1}"#, #"[{"op":"remove","path":""}]"#, nil),
-    (#"{"a":1}"#, #"[{"op":"replace","path":"/b","value":0}]"#, nil),
   ])
   func `of the RFC`(target: String, patch: String, result: String?) throws {
     let patch = try JSONPatch(try json(patch))
@@ -105,6 +104,22 @@ import Testing
       return
     }
     #expect(try patch.apply(to: try json(target)) == (try json(result)))
+  }
+
+  /// kube-apiserver 1.33.4 answered patches of these forms so.
+  @Test(arguments: [
+    (#""op":"replace","path":"/b","value":0"#, #"{"a":[1,2],"b":0}"#),
+    (#""op":"replace","path":"/b/c","value":0"#, nil),
+    (#""op":"test","path":"/b","value":null"#, #"{"a":[1,2]}"#),
+    (#""op":"test","path":"/b/c","value":null"#, nil),
+    (#""op":"test","path":"/a/7","value":null"#, nil),
+    (#""op":"replace","path":"/a/-1","value":0"#, #"{"a":[1,0]}"#),
+    (#""op":"add","path":"/a/-1","value":0"#, #"{"a":[1,2,0]}"#),
+    (#""op":"remove","path":"/a/-2""#, #"{"a":[2]}"#),
+  ])
+  func `are as lenient as Kubernetes'`(operation: String, result: String?) throws {
+    let patch = try JSONPatch(try json("[{\(operation)}]"))
+    #expect((try? patch.apply(to: ["a": [1, 2]])) == (try result.map { try json($0) }))
   }
 
   @Test func `documents that are none`() throws {

@@ -1,4 +1,8 @@
 /// JSON patch (RFC 6902): operations in order, all or none.
+///
+/// Like kube-apiserver's library, it allows three things that the RFC does not: `replace` adds a
+/// missing member, `test` takes a missing member for null, and a negative place in an array counts
+/// from its end.
 public struct JSONPatch: Hashable, Sendable {
   public let operations: [Operation]
 
@@ -110,8 +114,10 @@ extension JSONPatch.Operation {
       if copiedValues > JSONPatch.copiedValuesMax { throw .copiesTooMuch }
       try target.edit(.add(value), at: path)
     case .test(let path, let value):
-      guard let found = target[path] else { throw .nothingThere(path) }
-      if !found.isSame(as: value) { throw .testFailed(path) }
+      let isMember = target[JSONPointer(path.tokens.dropLast())]?.object != nil
+      let found = target[path]
+      guard found != nil || isMember else { throw .nothingThere(path) }
+      if !(found ?? .null).isSame(as: value) { throw .testFailed(path) }
     }
   }
 }
@@ -202,13 +208,10 @@ extension JSONObject {
     _ edit: Edit, member: String, at pointer: JSONPointer
   ) throws(JSONPatchFailure) {
     switch edit {
-    case .add(let value): self[member] = value
+    case .add(let value), .replace(let value): self[member] = value
     case .remove:
       guard self[member] != nil else { throw .nothingThere(pointer) }
       self[member] = nil
-    case .replace(let value):
-      guard self[member] != nil else { throw .nothingThere(pointer) }
-      self[member] = value
     }
   }
 }

@@ -71,12 +71,12 @@ extension JSONValue {
 }
 
 extension JSONPointer {
-  /// A place in an array of `count` elements: digits without a leading zero (RFC 6901 section 4).
+  /// Reads a place in an array of `count` elements: digits without a leading zero (RFC 6901 section
+  /// 4). As in Kubernetes, -1 is the last place.
   static func place(_ token: String, count: Int) -> Int? {
-    guard token == "0" || token.utf8.first != UInt8(ascii: "0"),
-      token.utf8.allSatisfy({ $0 >= UInt8(ascii: "0") && $0 <= UInt8(ascii: "9") }),
-      let place = Int(token), place < count
-    else { return nil }
-    return place
+    guard let number = Int(token), String(number) == token, (-count..<count).contains(number) else {
+      return nil
+    }
+    return number < 0 ? count + number : number
   }
 }
