@@ -50,6 +50,12 @@ class Certificates(lab.Case):
             f"--client-key={self.key}", "auth", "whoami",
             "-o=jsonpath={.status.userInfo.username} {.status.userInfo.groups[0]}").stdout
 
+    def test_a_user_is_told_which_certificate_was_shown(self):
+        shown = lab.run("openssl", "x509", "-noout", "-fingerprint", "-sha256",
+                        "-in", f"{self.pki}/api/kubernetes-admin.crt").stdout
+        digest = shown.strip().split("=")[1].replace(":", "").lower()
+        self.assertIn(f"X509SHA256={digest}", self.kubectl("auth", "whoami").stdout)
+
     def test_a_user_gets_in(self):
         self.send("ada", self.request("/O=root/CN=ada", "-addext", "basicConstraints=CA:TRUE"))
         self.kubectl("certificate", "approve", "ada")

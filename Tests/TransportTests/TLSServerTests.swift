@@ -225,8 +225,7 @@ import Transport
     client.unary("/test.Echo/Unary", request, timeout: .seconds(20)) { outcome = $0 }
     #expect(loop.run(atMost: .seconds(20)) { outcome != nil })
     #expect(outcome == .success(request))
-    #expect(
-      server.lastPeer?.identity
-        == CertificateIdentity(commonName: "n1", organizations: ["node"]))
+    let identity = server.lastPeer?.identity
+    #expect(identity?.commonName == "n1" && identity?.organizations == ["node"])
   }
 }

@@ -177,7 +177,8 @@ extension RequestDesk: HTTPServerDelegate {
       wantsGzip: !request.peer.address.host.isLoopback && request.fields.acceptsGzip)
     metrics.arrived(method)
     asked.certificate = request.peer.identity.map {
-      ClientCertificate(commonName: $0.commonName, organizations: $0.organizations)
+      ClientCertificate(
+        commonName: $0.commonName, organizations: $0.organizations, fingerprint: $0.fingerprint)
     }
     asked.address = request.peer.host
     asked.authority = request.authority.text

@@ -6,6 +6,8 @@ public struct CertificateIdentity: Hashable, Sendable {
   public let commonName: String
   /// In the certificate's order.
   public let organizations: [String]
+  /// The SHA-256 of a TLS peer's certificate, in hexadecimal digits; otherwise empty.
+  public internal(set) var fingerprint = ""
 
   public init(commonName: String, organizations: [String]) {
     self.commonName = commonName
@@ -99,6 +101,14 @@ public struct CertificateIdentity: Hashable, Sendable {
       let organizations = texts(NID_organizationName)
     else { return nil }
     return CertificateIdentity(commonName: commonName, organizations: organizations)
+  }
+
+  /// The SHA-256 of the certificate's DER, in lower-case hexadecimal digits.
+  var fingerprint: String {
+    var digest = [UInt8](repeating: 0, count: 32)
+    // Safety: SHA-256 writes 32 bytes.
+    let result = unsafe X509_digest(pointer, EVP_sha256(), &digest, nil)
+    return result == 1 ? Hex.encode(Bytes(digest)) : ""
   }
 
   private func texts(_ kind: Int32) -> [String]? {

@@ -171,7 +171,10 @@ internal import COpenSSL
     guard verifies, state != .handshaking, unsafe SSL_get_verify_result(ssl) == X509_V_OK,
       let pointer = unsafe SSL_get1_peer_certificate(ssl)
     else { return nil }
-    return unsafe Certificate(owning: pointer).identity
+    let certificate = unsafe Certificate(owning: pointer)
+    var identity = certificate.identity
+    identity?.fingerprint = certificate.fingerprint
+    return identity
   }
 
   /// `TLSv1.3` and the like.
