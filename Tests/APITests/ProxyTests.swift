@@ -53,7 +53,7 @@ import Testing
     path: String, url: String
   ) throws {
     let request = try proxied(path)
-    #expect(request.links.origin + request.target == url)
+    #expect(request.links.origins[0] + request.target == url)
   }
 
   @Test(arguments: ["POST", "PUT", "PATCH", "DELETE", "OPTIONS"])
@@ -109,13 +109,13 @@ import Testing
     ),
   ])
   func `rewrites a page's links to the pod, and nothing else`(page: String, changed: String?) {
-    let links = ProxyLinks(prefix: "/p", origin: "http://10.0.0.7:80")
+    let links = ProxyLinks(prefix: "/p", origins: ["http://10.0.0.7:80"])
     #expect(Bytes(links.page(Array(page.utf8))).text == changed ?? page)
   }
 
   @Test func `only ever adds its prefix to a page, however broken that is`() {
     let pieces = ["<", ">", "a", " ", "href", "=", "\"", "'", "/", "!--", "-->", "script", "é"]
-    let links = ProxyLinks(prefix: "/#", origin: "http://10.0.0.7:80")
+    let links = ProxyLinks(prefix: "/#", origins: ["http://10.0.0.7:80"])
     var random = PRNG(seed: 1)
     for _ in 0..<2_000 {
       let page = "<a href=" + (0..<20).map { _ in pieces[random.below(pieces.count)] }.joined()
@@ -138,11 +138,13 @@ import Testing
     #expect(isPassedOn && long.end() == [.body(Bytes(), isLast: true)])
   }
 
-  @Test func `leads a redirect through itself`() throws {
-    var answer = ProxiedAnswer(to: try proxied("pods/web/proxy/"))
+  @Test(arguments: ["/login", "http://10.244.0.7:80/login", "http://10.244.0.7/login"])
+  func `leads a redirect through itself`(location: String) throws {
+    var answer = ProxiedAnswer(to: try proxied("pods/web:80/proxy/"))
     let found = StatusCode(rawValue: 302)
     #expect(
-      answer.head(found, ["location": "/login", "content-length": "0", "connection": "close"])
-        == [.head(found, ["location": Bytes("\(root)/pods/web/proxy/login")])])
+      answer.head(
+        found, ["location": Bytes(location), "content-length": "0", "connection": "close"])
+        == [.head(found, ["location": Bytes("\(root)/pods/web:80/proxy/login")])])
   }
 }

@@ -12,8 +12,11 @@ public struct ProxyDestination: Hashable, Sendable {
   public let port: Int
   public let usesTLS: Bool
 
-  var scheme: String { usesTLS ? "https" : "http" }
-  var authority: String { "\(address):\(port)" }
+  /// The ways in which the pod may write its own root in a link. A usual port may be left out.
+  var origins: [String] {
+    let host = "\(usesTLS ? "https" : "http")://\(address)"
+    return ["\(host):\(port)"] + (port == (usesTLS ? 443 : 80) ? [host] : [])
+  }
 
   /// No pod has an address of these ranges: "this network", loopback, link-local, and multicast
   /// with all above it (RFC 6890). A forged status must not lead to the API server's own host, or

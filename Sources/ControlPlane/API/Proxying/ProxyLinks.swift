@@ -3,7 +3,7 @@ struct ProxyLinks: Hashable, Sendable {
   /// The path at the API server that stands for the pod's root, without a slash at its end.
   let prefix: String
   /// The pod's scheme, address and port, which it may take for its name: `http://10.244.0.7:80`.
-  let origin: String
+  let origins: [String]
 
   /// These attributes hold one URL (HTML, Index of attributes).
   private static let attributes: Set<String> = [
@@ -15,7 +15,8 @@ struct ProxyLinks: Hashable, Sendable {
 
   /// Returns the link as a client must follow it. Relative links and those to other hosts stay.
   func link(_ link: ArraySlice<UInt8>) -> [UInt8] {
-    let path = link.starts(with: "\(origin)/".utf8) ? link.dropFirst(origin.utf8.count) : link
+    let origin = origins.first { link.starts(with: "\($0)/".utf8) } ?? ""
+    let path = link.dropFirst(origin.utf8.count)
     guard path.starts(with: "/".utf8), !path.starts(with: "//".utf8) else { return Array(link) }
     return path.starts(with: prefix.utf8) ? Array(path) : Array(prefix.utf8) + path
   }

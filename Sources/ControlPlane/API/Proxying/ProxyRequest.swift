@@ -43,12 +43,11 @@ public struct ProxyRequest: Hashable, Sendable {
       let location = Bytes("\(prefix)/\(target)")
       return .respond(APIResponse(StatusCode(rawValue: 301), ["location": location]))
     }
-    let authority = destination.authority
     return .proxy(
       ProxyRequest(
         destination: destination, method: request.method,
         target: isRootless ? "/" + target : target, fields: fields(of: request), body: request.body,
-        links: ProxyLinks(prefix: prefix, origin: "\(destination.scheme)://\(authority)")))
+        links: ProxyLinks(prefix: prefix, origins: destination.origins)))
   }
 
   /// Cuts a target behind that many parts of its path, not counting empty ones.
