@@ -222,6 +222,14 @@ import Testing
     }
   }
 
+  @Test func `counts its pods down while it is deleted in the foreground`() {
+    var scene = BatchWorld(.job, #""parallelism": 2"#)
+    #expect(scene.status?["active"] == 2)
+    scene.world.delete(scene.key, DeleteOptions(propagation: .foreground))
+    scene.play([.pass(1)])
+    #expect(scene.status?["active"] == nil && scene.status?["terminating"] == 2)
+  }
+
   @Test func `keeps its pods' finalizers in a view that has not heard of it`() {
     let scene = BatchWorld(.job, "")
     var context = PlanContext(now: scene.world.now, random: PRNG(seed: 1))

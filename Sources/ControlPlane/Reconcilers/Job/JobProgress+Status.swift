@@ -9,9 +9,7 @@ extension JobProgress {
     var object = job.json
     let event = object.edit("status") { status in
       ledger.write(into: &status)
-      status.setCount("active", Int64(pods.count(where: \.isActive)))
-      status["ready"] = .number(Int64(pods.count { $0.isActive && $0.object.pod?.isReady == true }))
-      status["terminating"] = .number(Int64(pods.count(where: \.isTerminating)))
+      countPods(in: &status)
       // A suspended Job of no completions finishes without ever having been active.
       if let start = startTime ?? (verdict == nil ? nil : now) {
         status["startTime"] = .string(start.rfc3339)
@@ -20,6 +18,19 @@ extension JobProgress {
       return state(verdict, in: &status)
     }
     return job.isSame(as: object) ? nil : Step([.updateStatus(from: job, to: object)], event: event)
+  }
+
+  /// Returns the write of the numbers of living pods alone, for a Job that is being deleted.
+  func countStep() -> Step? {
+    var object = job.json
+    object.edit("status") { countPods(in: &$0) }
+    return job.isSame(as: object) ? nil : Step([.updateStatus(from: job, to: object)])
+  }
+
+  private func countPods(in status: inout JSONObject) {
+    status.setCount("active", Int64(pods.count(where: \.isActive)))
+    status["ready"] = .number(Int64(pods.count { $0.isActive && $0.object.pod?.isReady == true }))
+    status["terminating"] = .number(Int64(pods.count(where: \.isTerminating)))
   }
 
   private func stateSuspension(in status: inout JSONObject) -> EventNote? {

@@ -53,6 +53,7 @@ public struct JobReconciler: WorkloadController {
   {
     let remembered = context.memory.take() as? JobBackoff
     guard let progress = Self.progress(of: job, in: view, now: context.now) else { return .nothing }
+    if job.meta.isBeingDeleted { return Plan(progress.countStep().map { [$0] } ?? []) }
     var backoff = JobBackoff(job: job.meta.uid)
     if let remembered, remembered.job == backoff.job { backoff = remembered }
     backoff.observe(progress.unlisted, now: context.now)
@@ -92,7 +93,7 @@ public struct JobReconciler: WorkloadController {
   public func explain(
     _ rejection: Rejection, of key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
-    guard let job = owner(at: key, in: view),
+    guard let job = owner(at: key, in: view), !job.meta.isBeingDeleted,
       let progress = Self.progress(of: job, in: view, now: context.now)
     else { return .nothing }
     let warning = PodControl(of: job).failure(rejection)
@@ -105,7 +106,7 @@ public struct JobReconciler: WorkloadController {
   private static func progress(
     of job: StoredObject, in view: ClusterView, now: WallTime
   ) -> JobProgress? {
-    guard !JobTracking.hasStoppedCounting(job), !JobSpec.isManagedElsewhere(job),
+    guard JobEnd(job) == nil, !JobSpec.isManagedElsewhere(job),
       let spec = JobSpec(job)
     else { return nil }
     return JobProgress(job, spec, in: view, now: now)
