@@ -299,6 +299,23 @@ import Testing
     #expect(story.pod("p")?.meta.isBeingDeleted == true)
   }
 
+  @Test func `the first toleration that matches decides how long a pod stays`() throws {
+    var story = story(["n1"])
+    let (lasting, brief): (JSONValue, JSONValue) = (
+      ["key": "k", "operator": "Exists"], ["operator": "Exists", "tolerationSeconds": 5]
+    )
+    run("stays", on: "n1", ["tolerations": [lasting, brief]], in: &story)
+    run("goes", on: "n1", ["tolerations": [brief, lasting]], in: &story)
+    var node = try #require(story.node("n1")).json
+    node["spec"] = ["taints": [["key": "k", "effect": "NoExecute"]]]
+    story.put(.object(node))
+    story.settle()
+    story.advance(.seconds(5))
+    story.lookAtAll()
+    story.settle()
+    #expect(["stays", "goes"].map { story.pod($0)?.meta.isBeingDeleted } == [false, true])
+  }
+
   // MARK: - Many at once
 
   /// How many of `p1`, `p2`... are on their way out.

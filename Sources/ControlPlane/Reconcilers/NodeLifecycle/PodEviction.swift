@@ -58,13 +58,12 @@ struct PodEviction {
     #endif
     var earliest: WallTime?
     for taint in taints {
-      // The shortest of the tolerations that match (taint manager getMinTolerationTime).
-      let matching = demands.tolerations.filter { $0.tolerates(taint) }
-      let seconds = matching.compactMap(\.seconds).min()
+      // Only the first toleration that matches counts (core/v1/helper GetMatchingTolerations).
+      let toleration = demands.tolerations.first { $0.tolerates(taint) }
       let due: WallTime
-      if matching.isEmpty {
+      if toleration == nil {
         due = now
-      } else if let seconds {
+      } else if let seconds = toleration?.seconds {
         due = Self.time(since(taint, pod), plus: seconds)
       } else {
         continue
