@@ -144,6 +144,27 @@ import Testing
     }
   }
 
+  @Test func `a claim for which no volume can be made takes one that comes later`() {
+    var scene = Scene()
+    let shared: JSONValue = ["accessModes": ["ReadWriteMany"], "storageClassName": "late"]
+    scene.create([Scene.storageClass("late"), Scene.claim("data", shared), Scene.pod()])
+    #expect(scene.claim()?.selectedNode != nil && scene.claim()?.phase == "Pending")
+    scene.create([Scene.volume("disk", "1Gi", shared)])
+    #expect(scene.claim()?.volumeName == "disk" && scene.place()?.hasPrefix("n") == true)
+  }
+
+  @Test func `a pod preempts the lesser one that has its ReadWriteOncePod claim`() {
+    var scene = Scene()
+    scene.create([
+      Scene.manifest(.priorityClass, "high", ["value": 100]),
+      Scene.claim("data", ["accessModes": ["ReadWriteOncePod"]]), Scene.pod("low", on: "n1"),
+      Scene.pod("bystander", claims: [], on: "n1"),
+    ])
+    scene.create([Scene.pod().setting(["spec", "priorityClassName"], "high")])
+    let stay = ["low", "bystander"].map { scene.object(.pod, $0)?.meta.isBeingDeleted == false }
+    #expect(stay == [false, true])
+  }
+
   @Test func `a pod that waits for its volume keeps its room`() {
     var scene = Scene()
     func greedy(_ pod: JSONValue) -> JSONValue {

@@ -52,6 +52,15 @@ import Testing
     #expect(scene.why(.deployment, "web").hasSuffix("ready for minReadySeconds (10) yet."))
   }
 
+  @Test mutating func `a request that leaves no room for the runtime's overhead`() {
+    scene.run([
+      "apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": ["name": "heavy"],
+      "handler": "runc", "overhead": ["podFixed": ["cpu": "250m"]],
+    ])
+    scene.run(podObject("p", requests: ["cpu": "4"], spec: ["runtimeClassName": "heavy"]))
+    #expect(scene.why(.pod, "p").contains("with a request of 3750m cpu"))
+  }
+
   @Test mutating func `a full node`() {
     scene.world.edit(ObjectKey(.node, name: "n2"), ["spec", "unschedulable"], true)
     scene.run(

@@ -28,6 +28,7 @@ struct VolumeClaim {
   var volumeName: String { spec["volumeName"]?.string ?? "" }
   var volumeKey: ObjectKey { ObjectKey(.persistentVolume, name: volumeName) }
   var wasBound: Bool { meta.annotations[Self.completedAnnotation] != nil }
+  var isForOnePod: Bool { accessModes.contains("ReadWriteOncePod") }
   var selectedNode: String? { meta.annotations[Self.selectedNodeAnnotation] }
   var accessModes: [JSONValue] { spec["accessModes"]?.array ?? [] }
   var request: Quantity { Quantity(json: spec["resources"]?["requests"]?["storage"]) ?? .zero }

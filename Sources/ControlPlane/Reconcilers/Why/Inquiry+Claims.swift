@@ -34,6 +34,7 @@ extension Inquiry {
     let hasMatch =
       claim.reservedVolume(in: view) != nil
       || !claim.matches(among: PersistentVolume.free(in: view)).isEmpty
+        && (storage?.provisions != true || !VolumeRequest.isUnderWay(for: claim, in: view))
     guard hasMatch || storage?.provisions == true else { return lackOfVolume(for: claim, storage) }
     if storage?.waitsForConsumer == true, claim.selectedNode == nil {
       guard let pod = view.members(of: .users(ofClaim: claim.key)).first(where: \.isActivePod)

@@ -3,7 +3,7 @@ import Objects
 /// All filters, for one pod.
 struct NodeFilters {
   let demands: PodDemands
-  let volumes: VolumeFilter?
+  var volumes: VolumeFilter?
   var around: Neighbourhood
 
   /// Says what `refusals` says, without the words.
@@ -35,9 +35,10 @@ struct NodeFilters {
 struct NodeTrial {
   private(set) var node: NodeState
   private var filters: NodeFilters
+  private let rivals: Set<StoreKey>
 
   init(_ filters: NodeFilters, on node: NodeState) {
-    (self.filters, self.node) = (filters, node)
+    (self.filters, self.node, rivals) = (filters, node, filters.volumes?.rivals ?? [])
   }
 
   var fits: Bool { filters.admits(node) }
@@ -45,10 +46,12 @@ struct NodeTrial {
   mutating func remove(_ resident: Resident) {
     guard node.remove(resident.pod.key) != nil else { return }
     filters.around.count(resident.cohort, on: node, by: -1)
+    filters.volumes?.rivals.remove(resident.pod.key)
   }
 
   mutating func add(_ resident: Resident) {
     node.add(resident)
     filters.around.count(resident.cohort, on: node, by: 1)
+    if rivals.contains(resident.pod.key) { filters.volumes?.rivals.insert(resident.pod.key) }
   }
 }

@@ -4,6 +4,8 @@ import Registry
 /// Tells on which nodes one pod can have the volumes of its claims.
 struct VolumeFilter {
   var needs: [(claim: VolumeClaim, need: Need)] = []
+  /// The pods that use a ReadWriteOncePod claim of this pod. It can go nowhere before they are gone.
+  var rivals: Set<StoreKey> = []
 
   enum Need {
     case bound(PersistentVolume)
@@ -34,6 +36,7 @@ struct VolumeFilter {
   var guards: [Guard] { needs.prefix(Self.guardsMax).map { .unchanged($0.claim.object) } }
 
   func refusal(by node: NodeState) -> Refusal? {
+    guard rivals.isEmpty else { return .claimInUse }
     for (_, need) in needs {
       switch need {
       case .bound(let volume), .binding(let volume):

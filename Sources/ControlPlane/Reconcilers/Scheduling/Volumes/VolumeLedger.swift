@@ -32,6 +32,7 @@ struct VolumeLedger {
     for key in pod.claimKeys {
       let claim = try claim(key, of: pod)
       filter.needs.append((claim, try need(of: claim)))
+      if claim.isForOnePod { filter.rivals.formUnion(users(of: claim)) }
     }
     return filter.needs.isEmpty ? nil : filter
   }
@@ -53,9 +54,7 @@ struct VolumeLedger {
   }
 
   private mutating func need(of claim: VolumeClaim) throws(Obstacle) -> VolumeFilter.Need {
-    if claim.accessModes.contains("ReadWriteOncePod"), isInUse(claim) {
-      return .impossible(.claimInUse)
-    }
+    if claim.isForOnePod, claimsInUse.contains(claim.key) { return .impossible(.claimInUse) }
     if let choice = chosen[claim.key] { return choice }
     if claim.wasBound, let volume = PersistentVolume(view[claim.volumeKey]) {
       return claim.phase == "Bound" ? .bound(volume) : .binding(volume)
@@ -72,11 +71,9 @@ struct VolumeLedger {
     return .open(claim.matches(among: free), storage)
   }
 
-  private func isInUse(_ claim: VolumeClaim) -> Bool {
-    claimsInUse.contains(claim.key)
-      || view.members(of: .users(ofClaim: claim.key)).contains {
-        $0.pod?.node.isEmpty == false && $0.pod?.hasEnded == false
-      }
+  private func users(of claim: VolumeClaim) -> [StoreKey] {
+    view.members(of: .users(ofClaim: claim.key))
+      .filter { $0.pod?.node.isEmpty == false && $0.pod?.hasEnded == false }.map(\.key)
   }
 
   /// Notes that the filter's pod goes to a node, and returns the steps that get it volumes there.

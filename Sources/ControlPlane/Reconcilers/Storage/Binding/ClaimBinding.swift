@@ -43,7 +43,9 @@ struct ClaimBinding {
     }
     guard !claim.meta.isBeingDeleted else { return .nothing }
     if let reserved = claim.reservedVolume(in: view) { return bind(to: reserved) }
-    if claim.storageClass(in: view)?.waitsForConsumer != true, let best = bestFit {
+    // Where no volume can be made for the claim's pod, one that is offered later will do.
+    let isRefused = claim.selectedNode != nil && !VolumeRequest.isUnderWay(for: claim, in: view)
+    if claim.storageClass(in: view)?.waitsForConsumer != true || isRefused, let best = bestFit {
       return bind(to: best)
     }
     return PendingClaim(claim: claim, view: view).plan

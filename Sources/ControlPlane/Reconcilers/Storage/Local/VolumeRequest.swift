@@ -33,6 +33,15 @@ struct VolumeRequest {
       .map { "the class's \($0) are not supported" }
   }
 
+  /// Tells whether a provisioner has been asked for the claim's volume, and may yet make it.
+  static func isUnderWay(for claim: VolumeClaim, in view: ClusterView) -> Bool {
+    guard claim.selectedNode != nil, let storage = claim.storageClass(in: view) else {
+      return false
+    }
+    return storage.provisioner != LocalProvisioner.identity
+      || VolumeRequest(claim: claim, storage: storage).refusal == nil
+  }
+
   func failure(_ cause: String) -> EventNote {
     .warning(
       claim.object, "ProvisioningFailed",

@@ -46,7 +46,9 @@ struct Remedies {
     for node in trial.nodes {
       let refusals = trial.filters.allRefusals(by: node)
       guard refusals.count == 1, case .insufficient(let resource) = refusals[0] else { continue }
-      let free = node.free(resource)
+      // The user can change only what the containers ask for.
+      let overhead = ResourceAmounts(trial.pod.json["spec"]?["overhead"]).amount(ofAny: resource)
+      let free = node.free(resource) - overhead
       let share = Score.share(free, of: trial.applicant.demands.requests.amount(ofAny: resource))
       if free > 0, share > best?.share ?? -1 { best = (resource, free, share) }
     }
