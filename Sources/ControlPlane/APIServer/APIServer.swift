@@ -58,7 +58,7 @@ public final class APIServer {
       logger: logger
     ) { host.take(.answered($0, .usage($1))) }
     address = configuration.address
-    caller = StoreCaller(client: client) { host.take(.store($0)) }
+    caller = StoreCaller(client: client, logger: logger) { host.take(.store($0)) }
     host.onStep = { [stepSeconds = metrics.stepSeconds] in stepSeconds.observe($0) }
     host.carryOut { [weak self] in self?.perform($0) }
     let desk = RequestDesk(loop: loop, logger: logger, metrics: metrics.requests) {

@@ -49,7 +49,10 @@ final class Upstreams {
 
   /// Asks an agent on behalf of a client, who hears of it from here only.
   func open(_ id: RequestID, _ request: AgentRequest) {
-    guard let agentTLS else { return refuse(id, "this API server has no certificate for agents") }
+    guard let agentTLS else {
+      return refuse(
+        id, "this API server has no certificate for agents: give it --kubelet-client-certificate")
+    }
     guard let address = Self.address(request.address, request.port) else {
       return refuse(id, "no address of node \"\(request.node)\" to reach its agent")
     }

@@ -29,7 +29,7 @@ public final class ComponentProcess {
     let host = CoreHost(ControlComponent(configuration), on: loop)
     self.host = host
     metrics = ComponentMetrics(host.core.status)
-    caller = StoreCaller(client: client) { host.take(.store($0)) }
+    caller = StoreCaller(client: client, logger: logger) { host.take(.store($0)) }
     host.onStep = { [stepSeconds = metrics.stepSeconds] in stepSeconds.observe($0) }
     host.carryOut { [weak self] in self?.perform($0) }
   }

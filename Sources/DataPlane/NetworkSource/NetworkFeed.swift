@@ -30,7 +30,9 @@ public final class NetworkFeed {
       end = try FollowedFile(path, loop: loop, logger: logger, deliver: deliver).close
     case .store(let client):
       let host = CoreHost(NetworkFollower(entropy: Machine.randomWord()), on: loop)
-      let caller = StoreCaller(client: client) { [weak host] in host?.take(.store($0)) }
+      let caller = StoreCaller(client: client, logger: logger) { [weak host] in
+        host?.take(.store($0))
+      }
       host.carryOut { [weak host] effect in
         switch effect {
         case .store(let effect): caller.perform(effect)

@@ -11,6 +11,8 @@ final class ClientShell {
   private var streams: [ClientCore.Stream: any MemberStream] = [:]
   /// Kept between calls.
   private var inUse: (endpoint: Int, connection: any MemberConnection)?
+  /// This is nil where the caller is told of each failure.
+  var outages: OutageLog?
 
   /// `hear` runs on the loop's thread.
   init(
@@ -63,7 +65,10 @@ final class ClientShell {
         streams[stream] = connection.call(method, request, timeout: timeout) {
           [weak self, weak connection] result in
           self?.streams[stream] = nil
-          if case .failure(let failure) = result { self?.judge(connection, failure) }
+          switch result {
+          case .success: self?.outages?.answered()
+          case .failure(let failure): self?.judge(connection, failure)
+          }
           self?.host.take(.answered(stream, result))
         }
       } catch {
@@ -88,7 +93,9 @@ final class ClientShell {
 
   private func take(_ event: StreamEvent, on stream: ClientCore.Stream) {
     switch event {
-    case .message(let message): host.take(.received(stream, message))
+    case .message(let message):
+      outages?.answered()
+      host.take(.received(stream, message))
     case .ended(let failure):
       streams[stream] = nil
       host.take(.ended(stream, failure))
@@ -97,6 +104,7 @@ final class ClientShell {
 
   /// What failed a call is not used for further ones; those under way may still be answered on it.
   private func judge(_ connection: (any MemberConnection)?, _ failure: CallFailure) {
+    outages?.failed(failure, at: loop.now)
     guard failure.blamesMember, let connection else { return }
     if inUse?.connection === connection { inUse = nil }
     connections.forget(connection)

@@ -1,4 +1,5 @@
 public import EtcdAPI
+public import EventLoop
 import StoreCalls
 
 /// Carries out what a pure component asks of the store, on a client's connections.
@@ -7,9 +8,11 @@ import StoreCalls
 public final class StoreCaller {
   private let shell: ClientShell
 
-  /// `deliver` gets each event on the loop's thread, never within a verb.
-  public init(client: StoreClient, deliver: @escaping (StoreEvent) -> Void) {
+  /// `deliver` gets each event on the loop's thread, never within a verb. `logger` is told why the
+  /// store cannot be reached.
+  public init(client: StoreClient, logger: Logger? = nil, deliver: @escaping (StoreEvent) -> Void) {
     shell = client.makeShell { deliver(StoreEvent($0)) }
+    shell.outages = logger.map(OutageLog.init)
   }
 
   public func perform(_ effect: StoreEffect) { shell.take(ClientCore.Event(effect)) }

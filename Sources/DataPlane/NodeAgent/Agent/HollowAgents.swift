@@ -62,7 +62,7 @@ private final class HollowAgent {
     self.logger = logger
     let host = CoreHost(HollowNode(node), on: loop)
     self.host = host
-    caller = StoreCaller(client: client) { host.take(.store($0)) }
+    caller = StoreCaller(client: client, logger: logger) { host.take(.store($0)) }
     host.carryOut { [weak self] in self?.perform($0) }
   }
 

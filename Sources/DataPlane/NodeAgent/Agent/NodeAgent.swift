@@ -63,7 +63,7 @@ public final class NodeAgent {
     agent.entropy = Machine.randomWord()
     let host = CoreHost(AgentCore(agent), on: loop)
     self.host = host
-    caller = StoreCaller(client: client) { host.take(.store($0)) }
+    caller = StoreCaller(client: client, logger: logger) { host.take(.store($0)) }
     do throws(Errno) {
       try Files.makeFolders(configuration.podsFolder)
       // Else all pods share one block group, where each new file is sought past all that just went.

@@ -64,6 +64,9 @@ public struct NodeFolder: Sendable {
 
   /// Says why no container can run from this folder; nil if one can.
   public func obstacleToContainers() -> HostFailure? {
+    guard !path.contains(",") else {
+      return HostFailure("runc takes no path with a comma: choose another folder than \(path)")
+    }
     do throws(HostFailure) {
       _ = try (OCIRuntime.find(nodeFolder: path).get(), NFTable.program())
       return nil

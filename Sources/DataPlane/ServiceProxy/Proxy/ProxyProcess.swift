@@ -39,7 +39,7 @@ public final class ProxyProcess {
       syncPeriod: settings.syncPeriod, hasStore: client != nil)
     let host = CoreHost(ProxyCore(configuration, entropy: Machine.randomWord()), on: loop)
     self.host = host
-    caller = client.map { StoreCaller(client: $0) { host.take(.store($0)) } }
+    caller = client.map { StoreCaller(client: $0, logger: logger) { host.take(.store($0)) } }
     feed = try NetworkFeed(origin, loop: loop, logger: logger) { host.take(.batch($0)) }
     host.carryOut { [weak self] in self?.perform($0) }
     addresses = try HostAddresses(loop: loop) { [weak self] in self?.readAddresses() }
