@@ -7,15 +7,4 @@ enum GoJSON {
   static func text(of error: JSONError, in body: Bytes) -> String {
     GoSyntaxError.text(of: body) ?? "\(error)"
   }
-
-  static func kind(of value: JSONValue) -> String {
-    switch value {
-    case .null: "null"
-    case .bool: "bool"
-    case .number: "number"
-    case .string: "string"
-    case .array: "array"
-    case .object: "object"
-    }
-  }
 }

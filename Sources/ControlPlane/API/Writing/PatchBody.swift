@@ -49,7 +49,7 @@ enum PatchBody: Hashable, Sendable {
       switch error {
       case .notAnArray:
         throw .badRequest(
-          "error decoding patch: json: cannot unmarshal \(GoJSON.kind(of: document)) "
+          "error decoding patch: json: cannot unmarshal \(document.goKind) "
             + "into Go value of type []handlers.jsonPatchOp")
       case .tooManyOperations(let count):
         throw APIStatus(
@@ -73,7 +73,7 @@ enum PatchBody: Hashable, Sendable {
     }
     guard let object = value.object else {
       throw .badRequest(
-        "\(prefix)json: cannot unmarshal \(GoJSON.kind(of: value)) "
+        "\(prefix)json: cannot unmarshal \(value.goKind) "
           + "into Go value of type map[string]interface {}")
     }
     if !duplicates.isEmpty { complaints = StrictFields.complaints(in: body, as: .free) }

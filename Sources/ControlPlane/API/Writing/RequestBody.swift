@@ -84,7 +84,7 @@ struct RequestBody {
   private func object(_ value: JSONValue, _ body: Bytes) throws(APIStatus) -> JSONObject {
     if case .object(let object) = value { return object }
     throw unrecognized(
-      "couldn't get version/kind; json parse error: json: cannot unmarshal \(GoJSON.kind(of: value)) "
+      "couldn't get version/kind; json parse error: json: cannot unmarshal \(value.goKind) "
         + #"into Go value of type struct { APIVersion string "json:\"apiVersion,omitempty\""; "#
         + #"Kind string "json:\"kind,omitempty\"" }"#, body)
   }

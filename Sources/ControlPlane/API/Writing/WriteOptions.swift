@@ -91,7 +91,7 @@ struct WriteOptions: Hashable, Sendable {
           path: "fieldManager", type: .tooLong,
           detail: "may not be more than \(managerBytesMax) bytes"))
     }
-    if !name.unicodeScalars.allSatisfy(isPrintable) {
+    if !name.unicodeScalars.allSatisfy(GoText.isPrintable) {
       errors.append(
         FieldError(
           path: "fieldManager", type: .invalid, value: "\"\(name)\"",
@@ -100,24 +100,13 @@ struct WriteOptions: Hashable, Sendable {
     return errors
   }
 
-  /// As Go's unicode.IsPrint, whose only space is U+0020.
-  private static func isPrintable(_ scalar: Unicode.Scalar) -> Bool {
-    switch scalar.properties.generalCategory {
-    case .control, .format, .surrogate, .privateUse, .unassigned, .lineSeparator,
-      .paragraphSeparator:
-      false
-    case .spaceSeparator: scalar == " "
-    default: true
-    }
-  }
-
   /// The User-Agent up to its first slash, without what is not printable.
   private static func firstWord(of fields: HeaderFields) -> String {
     guard let agent = fields["user-agent"]?.utf8 else { return "unknown" }
     var name = ""
     for scalar in agent.unicodeScalars {
       if scalar == "/" { break }
-      guard isPrintable(scalar) else { continue }
+      guard GoText.isPrintable(scalar) else { continue }
       guard name.utf8.count + UTF8.width(scalar) <= managerBytesMax else { break }
       name.unicodeScalars.append(scalar)
     }

@@ -79,7 +79,7 @@ extension WriteRequest {
     guard documents.count == 1, let object = documents[0].value.object else {
       throw .badRequest(
         "error decoding YAML: json: cannot unmarshal "
-          + "\(GoJSON.kind(of: documents.first?.value ?? .null)) "
+          + "\((documents.first?.value ?? .null).goKind) "
           + "into Go value of type map[string]interface {}")
     }
     let repeated = RepeatedKeys(documents[0].duplicateKeys)

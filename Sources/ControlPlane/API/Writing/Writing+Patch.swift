@@ -44,7 +44,7 @@ extension WriteRequest {
     guard let object = patched.object, let type = Schema.kubernetes.type(of: kind) else {
       throw Self.unfit(
         patch.shown(patched),
-        "json: cannot unmarshal \(GoJSON.kind(of: patched)) into Go value of type \(kind.name)")
+        "json: cannot unmarshal \(patched.goKind) into Go value of type \(kind.name)")
     }
     if let complaint = Self.complaint(aboutKindOf: object, kind) {
       throw Self.unfit(patch.shown(patched), complaint)

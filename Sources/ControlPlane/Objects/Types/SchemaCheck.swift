@@ -318,7 +318,7 @@ extension SchemaCheck {
 
 extension JSONValue {
   /// Go's word for the kind of a JSON value.
-  var goKind: String {
+  public var goKind: String {
     switch self {
     case .null: "null"
     case .bool: "bool"

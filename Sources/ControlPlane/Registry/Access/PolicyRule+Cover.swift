@@ -1,3 +1,5 @@
+import Base
+
 /// Whether rules allow all that other rules allow: nobody grants what he does not hold, and nothing
 /// is added that is there already (apiserver rbac/validation).
 extension PolicyRule {

@@ -1,3 +1,4 @@
+import Base
 import Objects
 
 /// Schedules are read as the library reads them that Kubernetes uses, with the same complaints

@@ -1,3 +1,5 @@
+import Base
+
 /// A set of an Indexed Job's indexes. Its text is `0,2-4`.
 public struct JobIndexes: Hashable, Sendable {
   /// They ascend, none is empty and no two touch.

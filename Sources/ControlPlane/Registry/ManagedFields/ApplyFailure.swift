@@ -1,3 +1,5 @@
+import Base
+
 /// Why server-side apply refuses a configuration; kube-apiserver's codes, reasons and texts.
 public enum ApplyFailure: Error, Hashable, Sendable {
   /// 400 BadRequest

@@ -1,3 +1,4 @@
+import Base
 import JSON
 
 /// What in a configuration does not fit its type, so that it cannot be applied; in

@@ -1,73 +1,8 @@
 import Base
 
-/// Texts as Go's fmt and strconv packages write and read them: etcdctl's output and its input of
-/// transactions are made of these.
-enum GoText {
-  // MARK: - Quoting
-
-  /// `%q`: in double quotes, with escapes; bytes that are not UTF-8 as `\xNN`.
-  static func quoted(_ bytes: Bytes) -> String {
-    var text = "\""
-    var rest = bytes.array[...]
-    while let byte = rest.first {
-      if byte < 0x80 {
-        text += escaped(Unicode.Scalar(byte))
-        rest = rest.dropFirst()
-      } else if let scalar = leadingScalar(rest) {
-        text += escaped(scalar)
-        rest = rest.dropFirst(String(scalar).utf8.count)
-      } else {
-        text += "\\x" + Hex.encode(Bytes([byte]))
-        rest = rest.dropFirst()
-      }
-    }
-    return text + "\""
-  }
-
-  static func quoted(_ text: String) -> String { quoted(Bytes(text)) }
-
-  /// The scalar at the front, or nil where the bytes are not UTF-8.
-  private static func leadingScalar(_ bytes: ArraySlice<UInt8>) -> Unicode.Scalar? {
-    for length in 2...4 where bytes.count >= length {
-      if let text = String(validating: bytes.prefix(length), as: UTF8.self) {
-        return text.unicodeScalars.first
-      }
-    }
-    return nil
-  }
-
-  private static func escaped(_ scalar: Unicode.Scalar) -> String {
-    switch scalar {
-    case "\"": return "\\\""
-    case "\\": return "\\\\"
-    case "\u{7}": return "\\a"
-    case "\u{8}": return "\\b"
-    case "\u{C}": return "\\f"
-    case "\n": return "\\n"
-    case "\r": return "\\r"
-    case "\t": return "\\t"
-    case "\u{B}": return "\\v"
-    default: break
-    }
-    if isPrintable(scalar) { return String(scalar) }
-    let digits = String(scalar.value, radix: 16)
-    func padded(_ width: Int) -> String {
-      String(repeating: "0", count: width - digits.count) + digits
-    }
-    if scalar.value < 0x80 { return "\\x" + padded(2) }
-    return scalar.value < 0x10000 ? "\\u" + padded(4) : "\\U" + padded(8)
-  }
-
-  /// Go's unicode.IsPrint: letters, marks, numbers, punctuation, symbols and the ASCII space.
-  private static func isPrintable(_ scalar: Unicode.Scalar) -> Bool {
-    switch scalar.properties.generalCategory {
-    case .control, .format, .surrogate, .privateUse, .unassigned, .lineSeparator,
-      .paragraphSeparator:
-      false
-    case .spaceSeparator: scalar == " "
-    default: true
-    }
-  }
+/// etcdctl reads the texts of a transaction, and prints ids, in these ways.
+extension GoText {
+  // MARK: - Quoted texts
 
   /// Reads a double-quoted or back-quoted text at the front of `text` (`%q` of fmt.Sscanf); nil,
   /// and nothing is taken, where there is none.
