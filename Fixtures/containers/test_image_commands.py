@@ -230,7 +230,7 @@ class Pulls(Case):
                 f"oci:{lab.IMAGES}/oci:busybox", f"docker://{name}")
         self.configure("http://127.0.0.1:1")
         self.assertRegex(self.refusal("pull", name), (
-            "mirror http://127.0.0.1:1: .*Connection refused; "
+            f"cannot pull {name}:latest: mirror http://127.0.0.1:1: .*Connection refused; "
             f"then mirror {self.registry.url}: manifest latest: not found [^;]*$"))
         self.configure("http://127.0.0.1:1", only=False)
         self.image("pull", name)

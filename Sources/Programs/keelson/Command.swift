@@ -60,7 +60,7 @@ struct CommandTable: Sendable {
     if row == nil, page == nil {
       if let topic { complain("\(program) has no help on \"\(topic)\"") }
       say(usage, terminator: "")
-      return 0
+      return topic == nil ? 0 : 2
     }
     let code = row?.run(["--help"]) ?? 0
     if let page { say((row == nil ? "" : "\n") + page.text, terminator: "") }

@@ -49,9 +49,16 @@ func say(_ text: String, terminator: String = "\n") {
   do {
     try StandardStream.output.write(Bytes(text + terminator))
   } catch {
-    // The reader is gone, as behind `| head`.
-    Machine.exit(0)
+    exit(afterLosingOutput: error, quietly: 0)
   }
+}
+
+/// Ends the program because its output cannot be written. A reader that is gone, as behind
+/// `| head`, is no news, and gives the exit code `code`.
+func exit(afterLosingOutput error: Errno, quietly code: Int32) -> Never {
+  guard error != .brokenPipe else { Machine.exit(code) }
+  complain("Error: cannot write the output: \(error)")
+  Machine.exit(max(code, 1))
 }
 
 /// Says on standard error what went wrong.

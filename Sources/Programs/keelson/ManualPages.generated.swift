@@ -95,7 +95,8 @@ groups, also where agents or supervisors were killed, and the network with all i
 For pods that is a reboot: after `up` their containers start
 again, with their logs and their emptyDirs on disk, but with new addresses and root file systems.
 
-`down --purge` also removes the folder, or empties it if it is a mount point or a link.
+`down --purge` also removes the folder, or empties it if it is a mount point or a link. If the folder held other files
+before the first `up`, only the entries of the table above go.
 Anything mounted within it is unmounted and keeps its files, and so do
 hostPath volumes. Never remove the folder with `rm -r` before `down`: that would reach into such mounts.
 IPv4 forwarding stays switched on. A CNI plugin that fails to let a pod go gives a warning and stops nothing.
@@ -131,8 +132,9 @@ kubectl logs -f deployment/web
 
 ## Limits
 
-- Members listen on 12379, 22379 and so on, API servers from 6443 on, or on free ports where these are taken: at 127.0.0.1
-  and on the bridge, so other hosts do not reach them. On the bridge 29379 stands for 32379, which may be a node port.
+- Members listen on 12379, 22379 and so on, API servers from 6443 on, or on free ports where these are taken at the
+  first `up`. They listen at 127.0.0.1 and on the bridge, so other hosts do not reach them. On the bridge 29379 stands for 32379, which may be a node port.
+- `--merge-kubeconfig` always writes the context `keelson`: a second cluster takes the first one's place, and `down` leaves it.
 - The range of Services cannot be changed.
 - A firewall like Docker's or ufw's cuts further nodes off. Let them through: `iptables -I FORWARD -i keelson0 -j ACCEPT`,
   the same with `-o`, and `iptables -I INPUT -i keelson0 -j ACCEPT`.
@@ -312,7 +314,7 @@ Pods have their turns by priority, then by age. `keelson why pod/NAME --all` sho
 
 ## A pod that fits nowhere
 
-It gets the condition `PodScheduled=False` with Kubernetes' message, and the verdicts of up to 50 nodes in the annotation
+It gets the condition `PodScheduled=False` with a message in Kubernetes' form, and the verdicts of up to 50 nodes in the annotation
 `keelson.dev/scheduling-verdicts`. Both are rewritten at most every 10 s. There is one event for each change of reason.
 The pod is tried again when a change could help it, and never by time. One with `schedulingGates` waits until they are gone.
 
@@ -359,7 +361,8 @@ profiles:
 `keelson up` takes the file `scheduler.yaml` of the cluster's folder; after a change of it, call `down` and `up`. By hand:
 
 ```sh
-keelson scheduler --config scheduler.yaml --endpoints https://127.0.0.1:12379 --cacert ca.crt --cert c.crt --key c.key
+keelson scheduler --config scheduler.yaml --endpoints https://127.0.0.1:12379 --cacert ca.crt --cert c.crt --key c.key \
+  --metrics-address 127.0.0.1:10299
 ```
 
 | in the file | means |
@@ -380,6 +383,8 @@ not grow with their number.
 ## Limits
 
 - A pod with `resourceClaims` stays Pending and says so. There are no extenders, and no limits on attached volumes.
+- `matchLabelKeys` of an affinity follow the pod's present labels. Kubernetes writes them into the pod's selector when
+  it is created, after which its manifest cannot be applied again.
 - PodGroup objects and the label `scheduling.x-k8s.io/pod-group` are not read.
 - Each pod of a group is bound by a write of its own. If a node goes in between, the rest follow when they fit.
 - Two schedulers with different profiles do not know each other's plans. A node that both fill at once refuses a pod.
@@ -1451,7 +1456,7 @@ A log can be read over WebSocket too, as `binary.k8s.io` or `base64.binary.k8s.i
 
 ## HTTP through the API server
 
-The subresource `proxy` of a pod or a Service passes requests of any method on, and WebSockets too:
+The subresource `proxy` of a pod or a Service passes on GET, HEAD, OPTIONS, POST, PUT, PATCH, DELETE and WebSockets:
 
 ```sh
 kubectl get --raw /api/v1/namespaces/default/services/web:80/proxy/
@@ -1484,8 +1489,8 @@ With `kubectl proxy` a browser reaches the same path at `http://127.0.0.1:8001`.
 # Objects without an API server
 
 `keelson apply`, `get` and `delete` read and write the store themselves, by the same rules and merges as the API
-server. They work while no API server runs, and find endpoints and certificates that `keelson up` made. For another
-store, give `--endpoints`, `--cacert`, `--cert` and `--key`.
+server. They work while no API server runs, and find endpoints and certificates that `keelson up` made, in
+`$KEELSON_DIR` if that is set. For another store, give `--endpoints`, `--cacert`, `--cert` and `--key`.
 
 ```sh
 keelson apply -f web.yaml                # deployment.apps/web created
@@ -1959,7 +1964,8 @@ keelson store get /registry/deployments/ --prefix --keys-only
 ```sh
 keelson apiserver --endpoints https://127.0.0.1:12379 --cacert ca.crt --cert c.crt --key c.key \
   --secure-port 6443 --tls-cert-file api.crt --tls-private-key-file api.key --client-ca-file users.crt \
-  --service-account-key-file sa.pub --service-account-signing-key-file sa.key
+  --service-account-key-file sa.pub --service-account-signing-key-file sa.key \
+  --kubelet-client-certificate agents.crt --kubelet-client-key agents.key --kubelet-certificate-authority nodes.crt
 ```
 
 It is stateless: run as many as you like. Each follows all of `/registry/` with one watch and answers from that

@@ -33,6 +33,10 @@ extension Conformance {
         let other = ##"jsonpath={.contexts[?(@.name=="other")].context.namespace}"##
         #expect(try await ask("config", "view", "-o", other) == "x")
         #expect(try Files.status(file).mode & 0o777 == 0o640)
+        _ = try await ask("config", "set-context", "--current", "--namespace=shop")
+        try await cluster.expectSuccess(up)
+        #expect(
+          try await ask("config", "view", "--minify", "-o", "jsonpath={..namespace}") == "shop")
         // Once more changes nothing.
         let before = try Files.read(file)
         try await cluster.expectSuccess(up)

@@ -13,18 +13,21 @@ public enum Spelling {
     return best?.candidate
   }
 
-  /// Levenshtein's distance: insertions, deletions and replacements of one byte.
+  /// Counts insertions, deletions and replacements of one byte, and swaps of two neighbours, which
+  /// are the commonest slip (optimal string alignment distance).
   private static func editDistance(_ source: [UInt8], _ target: [UInt8]) -> Int {
-    var row = Array(0...target.count)
-    for (sourceOffset, byte) in source.enumerated() {
-      var diagonal = row[0]
-      row[0] = sourceOffset + 1
-      for column in 0..<target.count {
-        let replaced = diagonal + (byte == target[column] ? 0 : 1)
-        diagonal = row[column + 1]
-        row[column + 1] = min(replaced, min(row[column], diagonal) + 1)
+    var (older, above) = ([Int](), Array(0...target.count))
+    for (line, byte) in source.enumerated() {
+      var row = [line + 1]
+      for (column, wanted) in target.enumerated() {
+        let replaced = above[column] + (byte == wanted ? 0 : 1)
+        let isSwap =
+          line > 0 && column > 0 && byte == target[column - 1] && source[line - 1] == wanted
+        let swapped = isSwap ? older[column - 1] + 1 : .max
+        row.append(min(replaced, swapped, row[column] + 1, above[column + 1] + 1))
       }
+      (older, above) = (above, row)
     }
-    return row[target.count]
+    return above[target.count]
   }
 }

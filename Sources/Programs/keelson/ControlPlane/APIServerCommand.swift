@@ -226,6 +226,9 @@ private func serve(
     loop.run()
     signals.close()
     return 0
+  } catch let error as Errno where error == .addressInUse {
+    complain("--secure-port: cannot listen on \(configuration.address): \(error)")
+    return 1
   } catch {
     complain("apiserver: \(error)")
     return 1

@@ -110,7 +110,7 @@ struct ComponentCommand: Sendable {
     let wanted = values.repeated("only").flatMap { $0.split(separator: ",").map(String.init) }
     let names = reconcilers.map(\.name)
     for name in wanted where !names.contains(name) {
-      let hint = Spelling.nearest(to: name, among: names).map { "; did you mean \($0)?" } ?? ""
+      let hint = Spelling.nearest(to: name, among: names).map { "; did you mean \($0)?" } ?? "."
       complain(
         "--only: no reconciler \"\(name)\"\(hint) There are: \(names.joined(separator: ", "))")
       return nil
@@ -194,7 +194,7 @@ struct ComponentCommand: Sendable {
         leaseFile: try leaseFile(values, logger),
         usage: api.map { UsageClient(servers: $0.endpoints, settings: $0.settings, loop: loop) })
       let port = try HealthPort(
-        on: address, loop: loop, logger: logger, metrics: { process.metricsPage },
+        metricsAddress: address, loop: loop, logger: logger, metrics: { process.metricsPage },
         obstacles: { process.obstacles })
       logger.info(
         "\(name) runs",

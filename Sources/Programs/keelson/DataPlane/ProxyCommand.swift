@@ -37,14 +37,9 @@ private func runProxy(_ values: FlagValues) throws {
   Signal.pipe.ignore()
   let proxy = try ProxyProcess(
     settings, origin: values.networkOrigin(loop: loop), loop: loop, logger: logger)
-  let port: HealthPort
-  do {
-    port = try HealthPort(
-      on: address, loop: loop, logger: logger, metrics: { proxy.metricsPage },
-      obstacles: { proxy.obstacles })
-  } catch {
-    throw BadFlag("--metrics-address: cannot listen on \(address): \(error)")
-  }
+  let port = try HealthPort(
+    metricsAddress: address, loop: loop, logger: logger, metrics: { proxy.metricsPage },
+    obstacles: { proxy.obstacles })
   logger.info(
     "proxy runs", ["node": settings.node, "mode": proxy.mode.rawValue, "metrics": port.address])
   ending.stop = proxy.stop

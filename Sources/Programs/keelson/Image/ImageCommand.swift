@@ -16,9 +16,13 @@ extension Command {
     ImageVerb("pull", operands: "NAME...", count: 1...).run($0) { values, images, cluster in
       let settings = try RegistrySettings.read(cluster.registriesFile)
       for name in try values.operands.map(ImageReference.init) {
-        let image = try images.pull(
-          name, settings: settings, secrets: PullSecrets([]), observer: ProgressBars().show)
-        announce("Pulled", image)
+        do {
+          let image = try images.pull(
+            name, settings: settings, secrets: PullSecrets([]), observer: ProgressBars().show)
+          announce("Pulled", image)
+        } catch {
+          throw ImageError.host(action: "pull \(name)", reason: "\(error)")
+        }
       }
     }
   }

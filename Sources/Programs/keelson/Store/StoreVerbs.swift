@@ -102,8 +102,7 @@ extension CommandConsole {
     do {
       try stream.write(bytes)
     } catch {
-      // Whoever read this is gone (`| head`): go on for nobody's sake.
-      Machine.exit(CommandFailure.Code.io.rawValue)
+      exit(afterLosingOutput: error, quietly: CommandFailure.Code.io.rawValue)
     }
   }
 

@@ -71,6 +71,18 @@ struct ClusterFolder: Hashable, Sendable {
 
   func publicKey(_ name: String) -> String { "\(pki)/\(name).pub" }
 
+  /// Lists the entries of the folder that are no part of a cluster. A file system's own
+  /// `lost+found` is among them.
+  func foreignPaths() throws(Errno) -> [String] {
+    let own = [
+      clusterFile, rolesFile, clientFile, kubeconfig, images, registriesFile, schedulerFile, pki,
+      logs, run, path + "/store", path + "/nodes",
+    ]
+    return try Files.list(path).sorted().map { "\(path)/\($0)" }.filter { entry in
+      !own.contains { entry == $0 || entry == $0 + ".new" }
+    }
+  }
+
   func make() throws(Errno) {
     for folder in [
       path, pki, pki + "/clients", pki + "/members", pki + "/api", pki + "/agents", logs, run,

@@ -14,6 +14,8 @@ struct ClusterPlan: Hashable, Sendable {
   var network = NetworkPlan()
   /// The user's own flags of the controller managers: values by name.
   var controllerFlags: [String: String] = [:]
+  /// The folder held other files before the first `up`, so a purge takes only the cluster's.
+  var sharesFolder = false
 
   struct Member: Hashable, Sendable {
     var name: String
@@ -49,10 +51,12 @@ struct ClusterPlan: Hashable, Sendable {
   static func nodeName(_ index: Int) -> String { "n\(index + 1)" }
 
   /// Every port that a process of the cluster has for itself.
-  var ports: Set<UInt16> {
-    Set(
-      members.flatMap { [$0.clientPort, $0.peerPort] } + components.map(\.metricsPort)
-        + apiServers.map(\.port))
+  var ports: Set<UInt16> { Set(listeners.map(\.port)) }
+
+  /// The same ports, each with the name of its process.
+  var listeners: [(process: String, port: UInt16)] {
+    members.flatMap { [($0.name, $0.clientPort), ($0.name, $0.peerPort)] }
+      + apiServers.map { ($0.name, $0.port) } + components.map { ($0.name, $0.metricsPort) }
   }
 
   var endpoints: [String] { members.map(\.clientURL) }
@@ -91,6 +95,7 @@ struct ClusterPlan: Hashable, Sendable {
       "components": .array(components.map(\.json)),
       "apiServers": .array(apiServers.map(\.json)),
       "nodeSettings": nodeSettings.json, "network": network.json,
+      "sharesFolder": .bool(sharesFolder),
       "controllerFlags": .object(
         JSONObject(controllerFlags.sorted(by: <).map { .init(name: $0, value: .string($1)) })),
     ]
@@ -124,6 +129,7 @@ struct ClusterPlan: Hashable, Sendable {
     self.init(
       token: token, members: members, nodes: (value["nodes"]?.array ?? []).compactMap(\.string))
     guard nodes.count <= Self.nodesMax else { throw .invalid(field: "nodes") }
+    sharesFolder = value["sharesFolder"]?.bool == true
     if let stored = value["nodeSettings"] {
       guard let settings = NodeSettings(stored) else { throw .invalid(field: "nodeSettings") }
       nodeSettings = settings

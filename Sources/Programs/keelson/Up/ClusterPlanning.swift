@@ -13,7 +13,10 @@ struct ClusterPlanning {
 
   /// Returns the plan, which `cluster.json` holds by then, and whose network stands.
   func plan(from earlier: ClusterPlan?) throws -> ClusterPlan {
-    if let earlier { try checkWishes(against: earlier) }
+    if let earlier {
+      try checkWishes(against: earlier)
+      try checkPorts(of: earlier)
+    }
     var plan = try earlier ?? newPlan()
     if let nodes = wishes.nodes { plan.grow(toNodes: nodes) }
     try addComponents(to: &plan)
@@ -46,6 +49,17 @@ struct ClusterPlanning {
     }
   }
 
+  /// The ports stand in the members' data and in kubeconfigs, so a cluster cannot move to others.
+  private func checkPorts(of plan: ClusterPlan) throws {
+    let processes = try ClusterProcesses(folder: folder)
+    guard try !processes.isSupervised() else { return }
+    for (name, port) in plan.listeners where try processes.process(name) == nil && !isFree(port) {
+      throw UpFailure(
+        "port \(port), which \(name) has had since the first up, is taken",
+        advice: "stop what listens there, such as another cluster: ss -ltnp sport = :\(port)")
+    }
+  }
+
   private func newPlan() throws -> ClusterPlan {
     var plan = ClusterPlan(
       token: "keelson-" + String(Machine.randomWord(), radix: 16), members: [], nodes: [])
@@ -57,6 +71,7 @@ struct ClusterPlanning {
     }
     plan.grow(toNodes: wishes.nodes ?? 1)
     plan.nodeSettings.runtime = .containers
+    plan.sharesFolder = try !folder.foreignPaths().isEmpty
     return plan
   }
 

@@ -74,7 +74,7 @@ struct ClusterStart {
     guard space.availableBytes >= 512 << 20 else {
       throw UpFailure(
         "\(folder.path): only \(mebibytes(space.availableBytes)) free, 512 MiB are needed",
-        advice: "choose another folder with --dir")
+        advice: "free some space there, or give a new cluster another --dir")
     }
     steps.done(
       "preflight",

@@ -37,6 +37,8 @@ struct ClusterStatus {
     let process: ProcessStatus?
     /// Nil where the store could not be asked.
     let hasHeartbeat: Bool?
+    /// The agent's reason for which the node takes no pods; nil where it gives none.
+    let notReady: String?
     /// Nil in a cluster without a network.
     let address: IPv4Address?
     /// The addresses of its pods; nil where these are processes unless they ask otherwise.
@@ -96,6 +98,7 @@ struct ClusterStatus {
           hasHeartbeat: entries.map { known in
             known.contains { $0.key == NodeKeys(node: node).heartbeat }
           },
+          notReady: notReady(entries ?? [], NodeKeys(node: node)),
           address: network?.site(of: node)?.address,
           podRange: settings.runtime == .containers ? settings.podRange(ofNode: index) : nil,
           port: port(entries ?? [], NodeKeys(node: node)),
@@ -133,7 +136,8 @@ struct ClusterStatus {
       case .failure: false
       }
     }
-    return supervisor != nil && areMembersHealthy && nodes.allSatisfy { $0.hasHeartbeat == true }
+    return supervisor != nil && areMembersHealthy
+      && nodes.allSatisfy { $0.hasHeartbeat == true && $0.notReady == nil }
       && components.allSatisfy { $0.process != nil && $0.stands }
       && apiServers.allSatisfy { $0.state == .ready } && network?.isHealthy != false
   }
@@ -165,6 +169,12 @@ struct ClusterStatus {
   private static func port(_ entries: [KeyValue], _ keys: NodeKeys) -> Int64? {
     let report = object(entries.first { $0.key == keys.actualNode })
     return report["status"]?["daemonEndpoints"]?["kubeletEndpoint"]?["Port"]?.int64
+  }
+
+  private static func notReady(_ entries: [KeyValue], _ keys: NodeKeys) -> String? {
+    let conditions = object(entries.first { $0.key == keys.actualNode })["status"]?["conditions"]
+    let unready = conditions?.array?.first { $0["type"] == "Ready" && $0["status"] == "False" }
+    return unready?["message"]?.string
   }
 
   // MARK: - Pods
@@ -251,7 +261,7 @@ struct ClusterStatus {
       let pods = "\(running) of \(desired) pods run"
       let state: String =
         switch node.hasHeartbeat {
-        case true?: "heartbeat, \(pods)"
+        case true?: "heartbeat, \(node.notReady.map { "not ready: \($0), " } ?? "")\(pods)"
         case false?: "no heartbeat, \(pods)"
         case nil: "store not reachable"
         }

@@ -84,14 +84,20 @@ struct ClusterStop {
     // The user has prepared such a place, and the next `up` needs it.
     let isPrepared =
       try Mounts.isMountPoint(folder.path) || Files.status(given, followLinks: false).kind == .link
+    let kept = Set(plan.sharesFolder ? try folder.foreignPaths() : [])
     // `cluster.json` goes last, so that a purge which was cut short can be repeated.
     let paths = try Files.list(folder.path).map { "\(folder.path)/\($0)" }
-    for path in paths.filter({ $0 != folder.clusterFile }) + [folder.clusterFile] {
+    for path in paths.filter({ $0 != folder.clusterFile && !kept.contains($0) }) + [
+      folder.clusterFile
+    ] {
       do throws(Errno) {
         try Mounts.removeTree(path)
       } catch {
         throw UpFailure("cannot remove \(path): \(error)")
       }
+    }
+    guard kept.isEmpty else {
+      return steps.done("purge", "\(folder.path) keeps only what was not the cluster's")
     }
     if isPrepared { return steps.done("purge", "\(folder.path) emptied") }
     try Files.removeFolder(folder.path)

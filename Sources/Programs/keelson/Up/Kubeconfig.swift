@@ -1,6 +1,7 @@
 import Base
 import JSON
 import Linux
+import Registry
 
 /// What kubectl reads to find a cluster and to prove who asks (client-go clientcmd/api/v1 Config).
 struct Kubeconfig {
@@ -89,14 +90,18 @@ struct Kubeconfig {
   private static let lists = ["clusters", "contexts", "users"]
 
   /// Takes the other's clusters, contexts and users, in place of those of the same names, and its
-  /// choice of a context. Everything else stays as and where it is.
+  /// choice of a context. Everything else stays as and where it is, a context's namespace too.
   mutating func merge(_ other: Kubeconfig) {
     guard var object = value.object else { preconditionFailure("a config is a mapping") }
     for list in Self.lists {
       var entries = object[list]?.array ?? []
       for entry in other.value[list]?.array ?? [] {
         if let place = entries.firstIndex(where: { $0["name"] == entry["name"] }) {
-          entries[place] = entry
+          var entry = entry.object ?? JSONObject()
+          if let namespace = entries[place]["context"]?["namespace"] {
+            entry.edit("context") { $0["namespace"] = namespace }
+          }
+          entries[place] = .object(entry)
         } else {
           entries.append(entry)
         }

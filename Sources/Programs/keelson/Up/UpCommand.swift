@@ -85,8 +85,9 @@ extension Command {
 /// Commands to try, as they can be typed here.
 private func hints(_ plan: ClusterPlan, _ folder: ClusterFolder) throws -> String {
   let place =
-    try folder == ClusterFolder(ClusterFolder.defaultPath) ? "" : "KEELSON_DIR=\(folder.path) "
-  let program = place + (try ownName())
+    try folder == ClusterFolder(ClusterFolder.defaultPath)
+    ? "" : "KEELSON_DIR=\(shellWord(folder.path)) "
+  let program = place + shellWord(try ownName())
   let workload =
     switch plan.nodeSettings.runtime {
     case .containers: "--image=nginx"
@@ -97,7 +98,7 @@ private func hints(_ plan: ClusterPlan, _ folder: ClusterFolder) throws -> Strin
   return """
 
     Try:
-      export KUBECONFIG=\(folder.kubeconfig)
+      export KUBECONFIG=\(shellWord(folder.kubeconfig))
       kubectl get nodes
       kubectl create deployment web --replicas=3 \(workload)
       kubectl get pods -o wide
@@ -110,10 +111,17 @@ private func hints(_ plan: ClusterPlan, _ folder: ClusterFolder) throws -> Strin
       \(program) down
     or with etcd's own client (package etcd-client):
       ETCDCTL_API=3 etcdctl --endpoints \(plan.endpoints.joined(separator: ",")) \\
-        --cacert \(folder.certificate("client-ca")) \\
-        --cert \(folder.certificate("clients/root")) --key \(folder.key("clients/root")) \\
+        --cacert \(shellWord(folder.certificate("client-ca"))) \\
+        --cert \(shellWord(folder.certificate("clients/root"))) \\
+        --key \(shellWord(folder.key("clients/root"))) \\
         get /nodes/ --prefix --keys-only
     """
+}
+
+/// Quotes a text where a shell would not take it as one word, letter for letter.
+private func shellWord(_ text: String) -> String {
+  let isPlain = text.allSatisfy { $0.isLetter || $0.isNumber || "/._-+,:@".contains($0) }
+  return isPlain ? text : "'" + text.replacing("'", with: #"'\''"#) + "'"
 }
 
 /// How a shell in this folder finds the running program.
