@@ -274,6 +274,29 @@ import Testing
         """)
   }
 
+  @Test mutating func `a pod whose claim names a volume of another class`() {
+    scene.run(
+      StorageScene.volume("v"), StorageScene.claim("data", ["volumeName": "v"]), StorageScene.pod())
+    #expect(
+      scene.why(.pod, "p").hasSuffix(#"make the claim anew with storageClassName: "manual"."#))
+  }
+
+  @Test mutating func `a spread over a label that no node has`() {
+    let term: JSONValue = [
+      "maxSkew": 1, "topologyKey": "rack", "whenUnsatisfiable": "DoNotSchedule",
+    ]
+    scene.run(podObject("p", spec: ["topologySpreadConstraints": [term]]))
+    #expect(scene.why(.pod, "p").contains("no label rack, by which the pod is spread"))
+  }
+
+  @Test mutating func `a probe that is not asked yet`() {
+    let probe: JSONValue = ["tcpSocket": ["port": 80], "initialDelaySeconds": 180]
+    scene.run(
+      podObject("p", spec: ["containers": [["name": "c", "image": "i", "readinessProbe": probe]]]))
+    scene.report("p", phase: "Running", ["ready": false, "state": ["running": [:]]])
+    #expect(scene.why(.pod, "p").contains("readiness probe waits for initialDelaySeconds (180)"))
+  }
+
   @Test mutating func `a Service that selects nobody, or names no port`() {
     func service(_ name: String, app: JSONValue, port: JSONValue) -> JSONValue {
       let spec: JSONValue = [

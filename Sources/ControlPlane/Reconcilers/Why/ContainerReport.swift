@@ -29,6 +29,13 @@ struct ContainerReport {
   var hasSucceeded: Bool { status["state"]?["terminated"]?["exitCode"]?.int64 == 0 && !isLooping }
   var waitingMessage: String? { status["state"]?["waiting"]?["message"]?.string.map(clause) }
 
+  /// The probe that must succeed next, where the container's spec puts its first question off.
+  var delayedProbe: (name: String, seconds: Int64)? {
+    let name = status["started"] != true && spec?["startupProbe"] != nil ? "startup" : "readiness"
+    let seconds = spec?["\(name)Probe"]?["initialDelaySeconds"]?.int64 ?? 0
+    return seconds > 0 ? (name, seconds) : nil
+  }
+
   private var restarts: Int64 { status["restartCount"]?.int64 ?? 0 }
   private var exit: JSONValue? {
     status["state"]?["terminated"] ?? status["lastState"]?["terminated"]

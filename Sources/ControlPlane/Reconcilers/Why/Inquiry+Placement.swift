@@ -59,8 +59,9 @@ extension Inquiry {
       _ = try volumes.filter(for: pod)
       return nil
     } catch {
-      return unboundClaim(of: pod) { $0.storageClass(in: view)?.waitsForConsumer != true }
-        ?? Explanation(error.message)
+      return unboundClaim(of: pod) {
+        !$0.volumeName.isEmpty || $0.storageClass(in: view)?.waitsForConsumer != true
+      } ?? Explanation(error.message)
     }
   }
 

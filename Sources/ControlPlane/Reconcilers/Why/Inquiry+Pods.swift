@@ -63,6 +63,11 @@ extension Inquiry {
     if let message = warning(about: pod, reasons: ["Unhealthy"]) {
       return Explanation("\(behind.title) fails a probe", message)
     }
+    if let (name, seconds) = behind.delayedProbe {
+      return Explanation(
+        "\(behind.title) is still starting",
+        "its \(name) probe waits for initialDelaySeconds (\(seconds))")
+    }
     return Explanation("\(behind.title) \(behind.isInit ? "still runs" : "is still starting")")
   }
 }

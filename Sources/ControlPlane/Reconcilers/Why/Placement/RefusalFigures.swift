@@ -13,6 +13,10 @@ struct RefusalFigures {
     if refusal == .volumeAffinity, let distant {
       return "other labels than the node affinity of persistentvolume/\(distant.name) selects"
     }
+    let keys = filters.around.spreads.filter(\.term.isRequired).map(\.term.topologyKey)
+    if refusal == .spreadLabel, let key = keys.first(where: { node.meta.labels[$0] == nil }) {
+      return "no label \(key), by which the pod is spread"
+    }
     return refusal.obstacle
   }
 
