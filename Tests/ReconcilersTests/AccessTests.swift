@@ -136,6 +136,15 @@ import Testing
     #expect(again == .nothing || again.steps.isEmpty)
   }
 
+  @Test func `keep the role for metrics when a bundle that has it too is deleted`() throws {
+    var world = world()
+    let before = try role(world, "system:aggregated-metrics-reader")
+    world.delete(try #require(before.objectKey))
+    world.settle()
+    let after = try role(world, "system:aggregated-metrics-reader")
+    #expect(after.meta.uid != before.meta.uid && after.json["rules"] == before.json["rules"])
+  }
+
   @Test func `gather view into edit into admin`() throws {
     var world = world([RoleAggregation()])
     func allows(_ role: String, _ verb: String, _ resource: String) throws -> Bool {

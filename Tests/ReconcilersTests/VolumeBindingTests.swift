@@ -86,6 +86,15 @@ import Testing
     #expect(classes == ["local-path", "own", "own"])
   }
 
+  @Test func `the built-in class yields to another provisioner's, and comes back after it`() {
+    var scene = Scene()
+    scene.edit(.storageClass, "local-path", ["provisioner"], "rancher.io/local-path")
+    #expect(
+      scene.object(.storageClass, "local-path")?.json["provisioner"] == "rancher.io/local-path")
+    scene.delete(.storageClass, "local-path")
+    #expect(scene.object(.storageClass, "local-path")?.json["provisioner"] == "keelson.dev/local")
+  }
+
   @Test func `a user's volume outlives its claim, and serves again only when it is freed`() {
     for (policy, phase) in [("Retain", "Released"), ("Delete", "Failed"), ("Recycle", "Failed")] {
       var scene = Scene()

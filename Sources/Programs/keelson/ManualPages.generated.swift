@@ -959,6 +959,7 @@ Every cluster has the StorageClass `local-path`. It is the default unless you ma
 `storageclass.kubernetes.io/is-default-class: "true"`, or take that mark off. A claim that found no default gets the
 first one that appears. A class of your own needs `provisioner: keelson.dev/local` and
 `volumeBindingMode: WaitForFirstConsumer`, and may set `reclaimPolicy`, `allowVolumeExpansion` and `allowedTopologies`.
+A manifest that gives `local-path` another provisioner, as Rancher's does, replaces the built-in class until it is deleted.
 
 ## Local volumes
 

@@ -49,11 +49,11 @@ public struct ProxyDestination: Hashable, Sendable {
       (self.address, self.port) = (address, port)
     } else {
       let name = try Self.portName(wanted, of: object)
-      guard let found = Self.endpoints(of: object, at: name, in: view).randomElement(using: &random)
-      else {
+      let found = Self.endpoints(of: object, at: name, in: view)
+      guard !found.isEmpty else {
         throw Self.unavailable("no endpoints available for service \(GoText.quoted(asked.name))")
       }
-      (address, port) = found
+      (address, port) = found[random.below(found.count)]
     }
   }
 

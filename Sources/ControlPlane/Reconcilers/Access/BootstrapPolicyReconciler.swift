@@ -17,11 +17,17 @@ public struct BootstrapPolicyReconciler: Reconciler {
   /// `false`: the role or binding is left as it is.
   static let autoupdate = "rbac.authorization.kubernetes.io/autoupdate"
 
+  /// The bundles of metrics-server and kube-prometheus have this role too, and take it along when
+  /// they are deleted. Keelson's own metrics still need it.
+  private static let metricsReader = ObjectKey(
+    .clusterRole, name: "system:aggregated-metrics-reader")
+
   public init() {}
 
   /// A change is somebody's will: only a new start looks at it. But what lies in a namespace waits
   /// for that to come.
   public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    if new == nil, old?.objectKey == Self.metricsReader { return [.object(Self.metricsReader)] }
     guard old == nil, let key = new?.objectKey, key.kind == .namespace,
       BootstrapPolicy.kubernetes.namespaces.contains(key.name)
     else { return [] }
@@ -40,7 +46,11 @@ public struct BootstrapPolicyReconciler: Reconciler {
           Self.intent($0.key, $0.object, in: view, Self.completedBinding)
         }
       return Plan(intents.map { Step([$0]) }, order: .independent)
-    case .key: return .nothing
+    case .key:
+      guard view[Self.metricsReader] == nil,
+        let role = BootstrapPolicy.kubernetes.roles.first(where: { $0.key == Self.metricsReader })
+      else { return .nothing }
+      return Plan([Step([.create(.clusterRole, role.object)])])
     }
   }
 

@@ -5,6 +5,7 @@ import Objects
 public enum DefaultStorageClass {
   /// The class that every cluster has. k3s calls its own so.
   public static let builtIn = "local-path"
+  public static let builtInProvisioner = "keelson.dev/local"
   public static let annotation = "storageclass.kubernetes.io/is-default-class"
   private static let olderAnnotation = "storageclass.beta.kubernetes.io/is-default-class"
 

@@ -214,6 +214,11 @@ extension Validator {
   }
 
   mutating func storageClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
+    // The built-in class comes back as soon as it is deleted, so only an update can replace it.
+    let isBuiltIn =
+      old["metadata"]?["name"]?.string == DefaultStorageClass.builtIn
+      && old["provisioner"]?.string == DefaultStorageClass.builtInProvisioner
+    if isBuiltIn, object["provisioner"] != old["provisioner"] { return }
     for field in ["parameters", "provisioner", "reclaimPolicy"] where object[field] != old[field] {
       forbidden(field, "updates to \(field) are forbidden.")
     }

@@ -4,7 +4,7 @@ import Registry
 /// Tells on which nodes one pod can have the volumes of its claims.
 struct VolumeFilter {
   var needs: [(claim: VolumeClaim, need: Need)] = []
-  /// The pods that use a ReadWriteOncePod claim of this pod. It can go nowhere before they are gone.
+  /// The pods that use a ReadWriteOncePod claim of this pod, which waits until they are gone.
   var rivals: Set<StoreKey> = []
 
   enum Need {

@@ -18,7 +18,7 @@ public struct LocalProvisioner: Reconciler {
   ]
 
   /// StorageClasses name this provisioner so.
-  public static let identity = "keelson.dev/local"
+  public static let identity = DefaultStorageClass.builtInProvisioner
   /// Names the node that has a volume's data.
   static let nodeAnnotation = "keelson.dev/node"
   /// Keeps a PersistentVolume until its reclaim policy has been carried out.
