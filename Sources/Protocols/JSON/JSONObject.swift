@@ -25,14 +25,14 @@ public struct JSONObject: Sendable {
 
   public private(set) var members: [Member]
   /// Names to places, kept only for objects whose search would be slow: names come from peers.
-  private var places: [Bytes: Int]
+  /// It is nil for others, since even an empty dictionary is retained with each copy.
+  private var places: [Bytes: Int]?
 
   /// Objects beyond this many members are searched by hash.
-  private static let searchedMax = 16
+  private static let searchedMax = 32
 
   public init() {
     members = []
-    places = [:]
   }
 
   /// A name that comes twice is a programmer error.
@@ -69,23 +69,23 @@ public struct JSONObject: Sendable {
   private mutating func insert(_ member: Member) {
     members.append(member)
     if members.count > Self.searchedMax {
-      if places.isEmpty { indexAll() } else { places[Bytes(member.name)] = members.count - 1 }
+      if places == nil { indexAll() } else { places?[Bytes(member.name)] = members.count - 1 }
     }
   }
 
   private mutating func remove(at place: Int) {
     members.remove(at: place)
-    places = [:]
+    places = nil
     if members.count > Self.searchedMax { indexAll() }
   }
 
   private mutating func indexAll() {
-    for (place, member) in members.enumerated() { places[Bytes(member.name)] = place }
+    places = Dictionary(members.indices.map { (Bytes(members[$0].name), $0) }) { _, last in last }
   }
 
   private func place(of name: String) -> Int? {
-    if !places.isEmpty { return places[Bytes(name)] }
-    return members.firstIndex { $0.name.hasBytes(of: name) }
+    if let places { return places[Bytes(name)] }
+    return members.indices.first { members[$0].name.hasBytes(of: name) }
   }
 }
 
@@ -93,7 +93,6 @@ extension JSONObject {
   /// Members whose names are known to differ: nobody searches for twins.
   public init(distinct members: [Member]) {
     self.members = members
-    places = [:]
     if members.count > Self.searchedMax { indexAll() }
   }
 }

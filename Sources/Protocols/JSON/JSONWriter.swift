@@ -45,7 +45,8 @@ extension JSONValue {
       for (place, member) in object.members.enumerated() {
         buffer.separate(place, level)
         buffer.write(jsonString: member.name)
-        buffer.write(level == nil ? ":" : ": ")
+        buffer.write(UInt8(ascii: ":"))
+        if level != nil { buffer.write(UInt8(ascii: " ")) }
         member.value.write(into: &buffer, level: level.map { $0 + 1 })
       }
       if !object.isEmpty { buffer.breakLine(level) }
@@ -58,6 +59,20 @@ extension ByteBuffer {
   /// Writes `text` as a JSON string with its quotes.
   public mutating func write(jsonString text: String) {
     write(UInt8(ascii: "\""))
+    if Self.isPlain(text) { write(text) } else { write(escaping: text) }
+    write(UInt8(ascii: "\""))
+  }
+
+  private static func isPlain(_ text: String) -> Bool {
+    let bytes = text.utf8.span
+    for place in bytes.indices {
+      let byte = bytes[place]
+      if byte < 0x20 || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\") { return false }
+    }
+    return true
+  }
+
+  private mutating func write(escaping text: String) {
     for byte in text.utf8 {
       switch byte {
       case UInt8(ascii: "\""), UInt8(ascii: "\\"):
@@ -75,7 +90,6 @@ extension ByteBuffer {
       default: write(byte)
       }
     }
-    write(UInt8(ascii: "\""))
   }
 
   private func hexDigit(_ value: UInt8) -> UInt8 {
