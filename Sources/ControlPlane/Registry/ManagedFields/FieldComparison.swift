@@ -88,6 +88,8 @@ private struct Walker {
   }
 
   private func compare(_ old: JSONValue?, _ new: JSONValue?, _ shape: MergeShape) -> Difference {
+    // Most of an object stays as it was, and is told so without a walk.
+    guard old != new else { return .none }
     let isEmpty = (old?.isEmptyContainer ?? true) && (new?.isEmptyContainer ?? true)
     guard !isEmpty, let inside = inside(old, new, shape) else { return leaf(old, new) }
     var difference: Difference
