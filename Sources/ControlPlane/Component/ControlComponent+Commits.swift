@@ -35,7 +35,7 @@ extension ControlComponent {
 
   mutating func runPlans() {
     var left = Bounds.plansPerStepMax
-    for index in hosted.indices {
+    for index in hosted.indices where !hosted[index].unsent.isEmpty {
       let unsent = hosted[index].unsent
       for key in unsent { send(index, key) }
       hosted[index].unsent = unsent.filter { hosted[index][run: $0]?.steps.isEmpty == false }

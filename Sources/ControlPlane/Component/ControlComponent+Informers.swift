@@ -86,7 +86,7 @@ extension ControlComponent {
   /// Every copy of a reconciler without a leader may act, but one is enough: a process that leads
   /// nothing of what it stands for gives another one time to act first.
   private var isStandby: Bool {
-    let candidacies = hosted.compactMap(\.candidacy)
+    let candidacies = hosted.indices.lazy.compactMap { hosted[$0].candidacy }
     return !candidacies.isEmpty && !candidacies.contains(where: \.isLeading)
   }
 

@@ -277,11 +277,11 @@ public struct ControlComponent: Core, Sendable {
   private mutating func askForWake() {
     guard life == .running else { return }
     var due: [Instant] = informers.compactMap(\.nextDue)
-    for one in hosted {
-      if let at = one.candidacy?.nextDue { due.append(at) }
-      if let at = one.queue.nextDue { due.append(at) }
+    for index in hosted.indices {
+      if let at = hosted[index].candidacy?.nextDue { due.append(at) }
+      if let at = hosted[index].queue.nextDue { due.append(at) }
       // Keys that this step left for the next one.
-      if one.mayPlan(commitsMax: configuration.commitsMax) { due.append(now.instant) }
+      if hosted[index].mayPlan(commitsMax: configuration.commitsMax) { due.append(now.instant) }
     }
     if hosted.contains(where: \.electsLeader), let at = session.nextDue { due.append(at) }
     if needsEventLease, let at = eventLease.nextDue { due.append(at) }

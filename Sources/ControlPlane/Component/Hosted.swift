@@ -43,7 +43,9 @@ struct Hosted: Sendable {
     FieldManager(name: reconciler.fieldManager, operation: .update, apiVersion: "")
   }
 
-  /// Whether a key may be planned now, with so many Txns under way at most.
+  /// Whether a key may be planned now, with so many Txns under way at most. Each step asks this of
+  /// every reconciler, and a call would copy the whole value.
+  @inline(__always)
   func mayPlan(commitsMax: Int) -> Bool { isActing && queue.depth > 0 && inFlight < commitsMax }
 
   mutating func beginActing(on view: ClusterView) {
@@ -70,7 +72,7 @@ struct Hosted: Sendable {
   }
 
   subscript(run key: WorkKey) -> PlanRun? {
-    get { runs[key] }
+    @inline(__always) get { runs[key] }
     _modify { yield &runs[key] }
   }
 

@@ -2,20 +2,23 @@ public import Base
 public import JSON
 
 /// What every API object says of itself (meta/v1 ObjectMeta), the part that decisions need.
-public struct ObjectMeta: Hashable, Sendable {
-  public var name: String
-  public var namespace: String
-  public var uid: String
+///
+/// Like the facts of pods and nodes it is an immutable object: plans look at thousands of these,
+/// and a struct would be copied field by field for each look.
+public final class ObjectMeta: Sendable {
+  public let name: String
+  public let namespace: String
+  public let uid: String
   /// Counts the changes of what is wanted; 0 where the object does not say.
-  public var generation: Int64
-  public var labels: [String: String]
-  public var annotations: [String: String]
-  public var owners: [OwnerReference]
-  public var finalizers: [String]
-  public var creationTime: WallTime?
+  public let generation: Int64
+  public let labels: [String: String]
+  public let annotations: [String: String]
+  public let owners: [OwnerReference]
+  public let finalizers: [String]
+  public let creationTime: WallTime?
   /// Set: the object is on its way out.
-  public var deletionTime: WallTime?
-  public var deletionGraceSeconds: Int64?
+  public let deletionTime: WallTime?
+  public let deletionGraceSeconds: Int64?
 
   /// Reads `metadata`; a field of another type than its own counts as absent.
   public init(of object: JSONObject) {
@@ -37,6 +40,10 @@ public struct ObjectMeta: Hashable, Sendable {
 
   /// The one owner that manages the object; nil for an object that nobody controls.
   public var controller: OwnerReference? { owners.first(where: \.isController) }
+
+  public func isControlled(by uid: String) -> Bool {
+    owners.firstIndex(where: \.isController).map { owners[$0].uid == uid } ?? false
+  }
 
   private static func texts(_ value: JSONValue?) -> [String: String] {
     var texts: [String: String] = [:]

@@ -1,17 +1,17 @@
 public import JSON
 
 /// What reconcilers ask of a Node again and again, read once from its JSON.
-public struct NodeFacts: Hashable, Sendable {
+public final class NodeFacts: Sendable {
   /// `spec.unschedulable`: the node is cordoned.
-  public var isUnschedulable: Bool
+  public let isUnschedulable: Bool
   /// The condition Ready is True.
-  public var isReady: Bool
+  public let isReady: Bool
   /// In the order of `spec.taints`.
-  public var taints: [Taint]
+  public let taints: [Taint]
   /// What pods may ask for together: `status.allocatable`, or `status.capacity` without one.
-  public var allocatable: ResourceAmounts
+  public let allocatable: ResourceAmounts
   /// How many pods it takes.
-  public var podsMax: Int64
+  public let podsMax: Int64
 
   public init(_ node: JSONObject) {
     let spec = node["spec"]

@@ -139,7 +139,8 @@ public struct ReplicaSetReconciler: WorkloadController {
   ) -> JSONObject {
     let wanted = spec.template.labels
     let labeled = pods.count { pod in
-      wanted.allSatisfy { pod.meta.labels[$0.key] == $0.value }
+      let labels = pod.meta.labels
+      return wanted.allSatisfy { labels[$0.key] == $0.value }
     }
     var object = set.json
     object.edit("status") { status in

@@ -48,10 +48,10 @@ struct Custody {
   static func controlled(
     _ kind: Kind, by owner: StoredObject, in view: ClusterView
   ) -> [StoredObject] {
-    let namespace = owner.objectKey?.namespace
-    return view.dependents(of: owner.meta.uid).filter { object in
-      object.objectKey?.kind == kind && object.objectKey?.namespace == namespace
-        && object.meta.controller?.uid == owner.meta.uid
+    let (namespace, uid) = (owner.objectKey?.namespace, owner.meta.uid)
+    return view.dependents(of: uid).filter { object in
+      guard case .object(let key) = object.key else { return false }
+      return key.kind == kind && key.namespace == namespace && object.meta.isControlled(by: uid)
     }
   }
 

@@ -3,6 +3,8 @@ import JSON
 import Objects
 
 /// What the agent knows of one pod. What is kept on the node survives; the rest is found again.
+///
+/// Each look into the table of pods copies this value, so its large parts are indirect.
 struct AgentPod: Sendable {
   let uid: String
   /// As it is kept on the node; nil until it was kept for the first time.
@@ -10,10 +12,10 @@ struct AgentPod: Sendable {
   /// Newer than what is kept.
   var unkept: DesiredPodFile?
   var isKeeping = false
-  private(set) var desire = PodPlanner.Desire.gone(graceSeconds: Pod.graceSecondsDefault)
+  @Indirect private(set) var desire = PodPlanner.Desire.gone(graceSeconds: Pod.graceSecondsDefault)
   /// The desired pod, where it can be run at all.
-  private(set) var pod: Pod?
-  private var outline = PodOutline()
+  @Indirect private(set) var pod: Pod?
+  @Indirect private var outline = PodOutline()
   /// What it asks of the node.
   private(set) var demands = PodDemands.none
   private(set) var rank = PodRank(nil)
@@ -26,12 +28,12 @@ struct AgentPod: Sendable {
   private(set) var sources: SourceContents? = SourceContents()
   /// When this life of the agent found room for the pod.
   var admittedAt: Moment?
-  var resizeRefusal: Obstacle?
+  @Indirect var resizeRefusal: Obstacle?
   var supplies = PodSupplies()
-  private(set) var orders: PodOrders?
+  @Indirect private(set) var orders: PodOrders?
   /// Orders that are being written: nothing is planned until they are.
-  var ordering: PodOrders?
-  private(set) var record: PodRecord?
+  @Indirect var ordering: PodOrders?
+  @Indirect private(set) var record: PodRecord?
   /// Somebody holds the supervisor's lock.
   private var isLocked = false
   /// A supervisor that this agent started has not ended.
@@ -45,7 +47,7 @@ struct AgentPod: Sendable {
   private var deadline: Instant?
   private(set) var endsSince: Instant?
   /// The reason for which this life of the agent has given the pod up.
-  private(set) var eviction: PodFailure?
+  @Indirect private(set) var eviction: PodFailure?
   private(set) var evictedAt: Instant?
   /// Gathered here until the next plan tells them.
   var remarks: [Remark] = []

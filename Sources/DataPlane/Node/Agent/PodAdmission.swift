@@ -34,10 +34,10 @@ struct PodAdmission {
   func failure(of pod: PodDemands, nodeLabels: [String: String]?) -> PodFailure? {
     if let failure = shortage(for: pod) { return failure }
     if let nodeLabels {
-      var meta = ObjectMeta(of: JSONObject())
-      meta.name = node
-      meta.labels = nodeLabels
-      if !pod.selects(meta) {
+      let labels = nodeLabels.map { JSONObject.Member(name: $0, value: .string($1)) }
+      var object = JSONObject()
+      object["metadata"] = ["name": .string(node), "labels": .object(JSONObject(distinct: labels))]
+      if !pod.selects(ObjectMeta(of: object)) {
         return Self.predicate("NodeAffinity", "node(s) didn't match Pod's node affinity/selector")
       }
     }

@@ -8,9 +8,9 @@ struct NodeFilters {
 
   /// Says what `refusals` says, without the words.
   func admits(_ node: NodeState) -> Bool {
-    MomentaryFilters.fits(demands, on: node)
-      && StandingFilters.refusal(of: demands, by: node) == nil
-      && volumes?.refusal(by: node) == nil && NeighbourFilters.refusal(in: around, by: node) == nil
+    NeighbourFilters.refusal(in: around, by: node) == nil
+      && MomentaryFilters.fits(demands, on: node)
+      && StandingFilters.refusal(of: demands, by: node) == nil && volumes?.refusal(by: node) == nil
   }
 
   /// Returns the refusals of the first filter that has any, in Kubernetes' order of filters.

@@ -20,7 +20,7 @@ struct SpreadScores {
     requiresLabels = true
     for spread in spreads where !spread.term.isRequired {
       let domains = candidates.places.map {
-        snapshot.nodes[$0].meta.labels[spread.term.topologyKey]
+        snapshot.nodes[$0].domain(spread.term.topologyKey)
       }
       add(domains, spread.byDomain, maxSkew: spread.term.maxSkew)
     }

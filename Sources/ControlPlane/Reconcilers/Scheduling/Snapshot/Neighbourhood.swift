@@ -28,7 +28,7 @@ struct Neighbourhood {
     var byDomain: [String: Int64] = [:]
 
     func count(at node: NodeState) -> Int64 {
-      node.meta.labels[topologyKey].flatMap { byDomain[$0] } ?? 0
+      node.domain(topologyKey).flatMap { byDomain[$0] } ?? 0
     }
   }
 
@@ -42,7 +42,7 @@ struct Neighbourhood {
   init(of applicant: Applicant, in snapshot: ClusterSnapshot) {
     self.init(of: applicant.cohort, namespaceLabels: snapshot.namespaceLabels)
     let terms = own.neighbours?.spread ?? []
-    spreads = terms.map { SpreadCount($0, among: terms, for: applicant.demands, snapshot.nodes) }
+    spreads = terms.map { SpreadCount($0, among: terms, for: applicant, snapshot.nodes) }
     for cohort in own.neighbours == nil ? Array(snapshot.minding) : Array(snapshot.cohorts.keys) {
       let (bearings, spreading) = (bearings(of: cohort), spreads(counting: cohort))
       guard !bearings.isEmpty || !spreading.isEmpty else { continue }
@@ -63,8 +63,6 @@ struct Neighbourhood {
       && requiredNear.allSatisfy { selects($0, own) }
   }
 
-  func ownCount(for spread: SpreadCount) -> Int64 { spread.term.selects(own.labels) ? 1 : 0 }
-
   /// Tells whether a pod of that cohort, by coming or going, can change what a filter says.
   func isBound(by cohort: Cohort) -> Bool {
     bearings(of: cohort).contains { $0.role != .preferred && $0.role != .attached }
@@ -82,7 +80,7 @@ struct Neighbourhood {
   ) {
     for index in spreading { spreads[index].count(on: node, by: step) }
     for (role, key, weight) in bearings {
-      guard let domain = node.meta.labels[key] else { continue }
+      guard let domain = node.domain(key) else { continue }
       let known = tallies.firstIndex { $0.role == role && $0.topologyKey == key }
       if known == nil { tallies.append(Tally(role: role, topologyKey: key)) }
       tallies[known ?? tallies.count - 1].byDomain.count(domain, by: weight * step)

@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -5,13 +6,7 @@ import Objects
 struct NodeState {
   /// A bind compares this, so it follows every write of the Node.
   var object: StoredObject
-  /// As the key has it: what the object says of itself might differ.
-  let name: String
-  let meta: ObjectMeta
-  let facts: NodeFacts
-  let zone: String?
-  /// The sizes of its images in bytes, under each of their names.
-  let images: [String: Int64]
+  private let outline: Outline
   private(set) var residents: [Resident] = []
   private(set) var requested = ResourceAmounts()
   /// As `requested`, but containers that ask for nothing count a little: for scores.
@@ -22,17 +17,46 @@ struct NodeState {
   var version = 0
 
   static let zoneLabel = "topology.kubernetes.io/zone"
+  private static let hostLabel = "kubernetes.io/hostname"
+
+  /// No placement changes this part. It is one reference, as a search copies every state it sees.
+  private final class Outline: Sendable {
+    let name: String
+    let meta: ObjectMeta
+    let facts: NodeFacts
+    let zone: String?
+    let host: String?
+    let images: [String: Int64]
+
+    init(_ object: StoredObject, _ name: String, _ facts: NodeFacts) {
+      (self.name, self.facts, meta) = (name, facts, object.meta)
+      (zone, host) = (meta.labels[zoneLabel], meta.labels[hostLabel])
+      var images: [String: Int64] = [:]
+      for image in object.json["status"]?["images"]?.array ?? [] {
+        let size = max(0, image["sizeBytes"]?.int64 ?? 0)
+        for name in image["names"]?.array ?? [] { images[name.string ?? ""] = size }
+      }
+      self.images = images
+    }
+  }
 
   init?(_ object: StoredObject) {
     guard let facts = object.node, let key = object.objectKey else { return nil }
-    (self.object, self.facts, name, meta) = (object, facts, key.name, object.meta)
-    zone = meta.labels[Self.zoneLabel]
-    var images: [String: Int64] = [:]
-    for image in object.json["status"]?["images"]?.array ?? [] {
-      let size = max(0, image["sizeBytes"]?.int64 ?? 0)
-      for name in image["names"]?.array ?? [] { images[name.string ?? ""] = size }
-    }
-    self.images = images
+    (self.object, outline) = (object, Outline(object, key.name, facts))
+  }
+
+  /// As the key has it: what the object says of itself might differ.
+  var name: String { outline.name }
+  var meta: ObjectMeta { outline.meta }
+  var facts: NodeFacts { outline.facts }
+  var zone: String? { outline.zone }
+  /// The sizes of its images in bytes, under each of their names.
+  var images: [String: Int64] { outline.images }
+
+  /// Returns the value of a topology's label. The two that nearly all pods use need no look-up.
+  func domain(_ key: String) -> String? {
+    if key.hasBytes(of: Self.zoneLabel) { return outline.zone }
+    return key.hasBytes(of: Self.hostLabel) ? outline.host : outline.meta.labels[key]
   }
 
   var podCount: Int64 { Int64(residents.count) }
@@ -54,7 +78,7 @@ struct NodeState {
 
   /// Takes a pod off the node and returns it; nil if it was not there.
   mutating func remove(_ pod: StoreKey) -> Resident? {
-    guard let place = residents.lastIndex(where: { $0.pod.key == pod }) else { return nil }
+    guard let place = place(of: pod) else { return nil }
     let resident = residents.remove(at: place)
     // Sums stop at the largest number, so nothing can be subtracted from them.
     (requested, scoredCPUMilli, scoredMemoryBytes, ports) = (ResourceAmounts(), 0, 0, [])
@@ -64,8 +88,14 @@ struct NodeState {
 
   /// Takes a newer state of a pod that means the same to others.
   mutating func refresh(_ pod: StoredObject) {
-    guard let place = residents.lastIndex(where: { $0.pod.key == pod.key }) else { return }
+    guard let place = place(of: pod.key) else { return }
     residents[place].pod = pod
+  }
+
+  private func place(of pod: StoreKey) -> Int? {
+    guard case .object(let key) = pod else { return nil }
+    // The name tells nearly all pods apart, and is compared without a copy of the key.
+    return residents.indices.last { residents[$0].name == key.name && residents[$0].pod.key == pod }
   }
 
   private mutating func count(_ demands: PodDemands) {

@@ -3,6 +3,7 @@ import Objects
 /// A pod that takes room on a node, or for which a plan holds room there.
 struct Resident {
   var pod: StoredObject
+  let name: String
   let demands: PodDemands
   let priority: Int64
   let cohort: Cohort
@@ -12,7 +13,7 @@ struct Resident {
   /// `standing` is for a pod that is not being deleted.
   init(_ pod: StoredObject, standing: Cohort.Standing = .staying) {
     let (meta, facts) = (pod.meta, pod.pod)
-    self.pod = pod
+    (self.pod, name) = (pod, pod.objectKey?.name ?? "")
     demands = facts?.demands ?? .none
     priority = facts?.priority ?? 0
     cohort = Cohort(

@@ -3,6 +3,8 @@ import Objects
 /// How many pods that one spread constraint selects are in each of its domains.
 struct SpreadCount {
   let term: SpreadTerm
+  /// This is 1 if the constraint selects the pod itself, and 0 otherwise.
+  let ownCount: Int64
   /// A node counts only if it has all these labels.
   private let keys: [String]
   private let demands: PodDemands
@@ -13,8 +15,9 @@ struct SpreadCount {
   private(set) var least: Int64 = 0
 
   /// Begins with empty domains: those of the nodes that could take the pod at all.
-  init(_ term: SpreadTerm, among terms: [SpreadTerm], for pod: PodDemands, _ nodes: [NodeState]) {
-    (self.term, demands) = (term, pod)
+  init(_ term: SpreadTerm, among terms: [SpreadTerm], for pod: Applicant, _ nodes: [NodeState]) {
+    (self.term, demands) = (term, pod.demands)
+    ownCount = term.selects(pod.cohort.labels) ? 1 : 0
     keys = terms.filter { $0.isRequired == term.isRequired }.map(\.topologyKey)
     for place in nodes.indices {
       if let domain = domain(of: nodes[place]) { byDomain[domain] = 0 }
@@ -31,11 +34,11 @@ struct SpreadCount {
   }
 
   private func domain(of node: NodeState) -> String? {
-    guard keys.count == 1 || keys.allSatisfy({ node.meta.labels[$0] != nil }),
+    guard keys.count == 1 || keys.allSatisfy({ node.domain($0) != nil }),
       term.ignoresNodeAffinity || demands.selects(node.meta),
       !term.honorsTaints
         || demands.untolerated(node.facts.taints, where: { $0 != .preferNoSchedule }) == nil
     else { return nil }
-    return node.meta.labels[term.topologyKey]
+    return node.domain(term.topologyKey)
   }
 }
