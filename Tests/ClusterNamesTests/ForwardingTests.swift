@@ -28,6 +28,11 @@ import Testing
     }
   }
 
+  @Test func `an answer that is not cached is not to be kept by the client either`() {
+    let answer = ServerUnderTest().ask("shop.test") { _ in found(shop, seconds: 1 << 31) }
+    #expect(answer?.records.map(\.ttlSeconds) == [0])
+  }
+
   @Test func `the oldest entries make room`() {
     var map = ExpiringMap<Int, Int>(weightMax: 100)
     let now = Instant(nanoseconds: 0)
@@ -88,6 +93,9 @@ import Testing
     let table: [((inout DNSMessage) -> Void, UpstreamQuery.Verdict)] = [
       ({ $0.id = 8 }, .ignored), ({ $0.flags = [] }, .ignored), ({ $0.question = nil }, .ignored),
       ({ $0.question?.name = name("shop") }, .ignored), ({ $0.question?.type = .aaaa }, .ignored),
+      (
+        { ($0.flags, $0.answer) = (.response, Answer(.noError)) }, .answered(Answer(.serverFailure))
+      ),
       ({ $0.answer.code = .formatError }, .askAgain),
       ({ $0.answer.code = .formatError }, .answered(Answer(.formatError))),
       ({ $0.flags.insert(.truncated) }, .askAgain), ({ _ in }, .answered(found(shop))),

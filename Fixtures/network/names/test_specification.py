@@ -90,6 +90,7 @@ class Specification(unittest.TestCase):
                 f"+edns=1 +noednsnegotiation {NS}": "BADVERS", f"+opcode=update {NS}": "NOTIMP",
                 "+header-only": "FORMERR", f"circle.{NS}": "SERVFAIL"}.items():
             self.assertEqual(dig(*words.split()).status, status, words)
+        self.assertIn("OPT PSEUDOSECTION", dig("+opcode=notify", NS).text)
         with socket.create_connection((SERVER, 53), lab.DEADLINE_SECONDS, (STRANGER, 0)) as stream:
             self.assertEqual(stream.recv(1), b"")
 

@@ -64,7 +64,7 @@ public struct NameServer {
     case .attemptEnded(let attempt, let outcome):
       guard let ended = forwarder.finish(attempt, outcome, at: now, into: &effects) else { return }
       cache.insert(ended.answer, for: attempt.lookup, at: now)
-      let answer = cache.answer(to: attempt.lookup, at: now) ?? ended.answer
+      let answer = cache.answer(to: attempt.lookup, at: now) ?? ended.answer.lasting(seconds: 0)
       for request in ended.requests { advance(request, with: answer, at: now, into: &effects) }
     case .upstreamsChanged(let addresses):
       forwarder.use(addresses)
@@ -84,12 +84,13 @@ public struct NameServer {
       effects.append(.respond(query.response(Answer(code)), bytesMax: 512, to: client))
       return nil
     }
-    guard query.opcode == 0 else { return reject(.notImplemented) }
+    // It is read first, so that a refusal too has the OPT record (RFC 6891 §6.1.1).
     do {
       query = try DNSMessage(decoding: bytes)
     } catch {
-      return reject(.formatError)
+      return reject(query.opcode == 0 ? .formatError : .notImplemented)
     }
+    guard query.opcode == 0 else { return reject(.notImplemented) }
     guard let question = query.question else { return reject(.formatError) }
     if forwarder.noticeLoop(question, into: &effects) { return reject(.noSuchName) }
     guard serves(client.endpoint.address), question.recordClass == Question.internetClass,

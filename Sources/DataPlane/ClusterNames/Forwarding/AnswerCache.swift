@@ -17,12 +17,8 @@ struct AnswerCache {
 
   /// Returns a remembered answer, with the time that it has left as the TTL of all its records.
   func answer(to lookup: Lookup, at now: Instant) -> Answer? {
-    guard case (var answer, let expiry)? = entries.entry(for: lookup, at: now) else { return nil }
-    let seconds = UInt32((expiry - now).components.seconds)
-    for index in answer.records.indices { answer.records[index].ttlSeconds = seconds }
-    for index in answer.authorities.indices { answer.authorities[index].ttlSeconds = seconds }
-    for index in answer.additionals.indices { answer.additionals[index].ttlSeconds = seconds }
-    return answer
+    guard case (let answer, let expiry)? = entries.entry(for: lookup, at: now) else { return nil }
+    return answer.lasting(seconds: UInt32((expiry - now).components.seconds))
   }
 
   mutating func insert(_ answer: Answer, for lookup: Lookup, at now: Instant) {
@@ -41,5 +37,16 @@ struct AnswerCache {
     if answer.records.contains(where: { $0.type == question.type }) { return ttlSecondsMax }
     // Only an SOA record says how long an absence lasts (RFC 2308 §5).
     return min(answer.authorities.compactMap(\.data.negativeSeconds).first ?? 0, ttlSecondsMax)
+  }
+}
+
+extension Answer {
+  /// Returns the answer with one TTL for all its records (RFC 2181 §5.2).
+  func lasting(seconds: UInt32) -> Answer {
+    var answer = self
+    for index in records.indices { answer.records[index].ttlSeconds = seconds }
+    for index in authorities.indices { answer.authorities[index].ttlSeconds = seconds }
+    for index in additionals.indices { answer.additionals[index].ttlSeconds = seconds }
+    return answer
   }
 }

@@ -47,7 +47,13 @@ public struct UpstreamQuery: Sendable {
     guard header.answer.isConclusive else { return .answered(header.answer) }
     do {
       let response = try DNSMessage(decoding: bytes)
-      return response.question == query.question ? .answered(response.answer) : .ignored
+      guard response.question == query.question else { return .ignored }
+      // A server that neither recurses nor owns the name only refers to others (RFC 2308 §2.2).
+      let isReferral =
+        response.answer.code == .noError && response.answer.records.isEmpty
+        && response.flags.isDisjoint(with: [.authoritative, .recursionAvailable])
+        && !response.answer.authorities.contains { $0.data.negativeSeconds != nil }
+      return .answered(isReferral ? Answer(.serverFailure) : response.answer)
     } catch {
       return .ignored
     }
