@@ -102,10 +102,12 @@ class Layers(Case):
                                for root in (self.layer(layer), Path(theirs))))
 
     def test_whiteouts_hide_only_what_lower_layers_have(self):
-        lower = tar(*map(entry, "gone tree/old opaque/old before/old after/old kept/old".split()))
+        lower = tar(*map(entry, "gone tree/old opaque/old before/old after/old kept/old "
+                                      "anew/old".split()))
         upper = tar(
             *map(entry, """.wh.gone .wh.tree opaque/new opaque/.wh..wh..opq .wh.before before/
-                           before/new after/new .wh.after own .wh.own own/.wh.old""".split()),
+                           before/new after/new .wh.after own .wh.own own/.wh.old
+                           .wh.anew anew/deep/new""".split()),
             entry("kept/", pax_headers={"SCHILY.xattr.trusted.overlay.opaque": "y"}),
             symlink("moved", "kept", pax_headers={"SCHILY.xattr.user.misplaced": "y"}),
             entry("moved/.wh.old"), entry("moved/.wh..wh..opq"))
@@ -114,7 +116,7 @@ class Layers(Case):
             "overlay", f"lowerdir={self.layer(upper)}:{self.layer(lower)}", self.folder / "root")
         self.assertEqual(
             sorted(str(path.relative_to(root)) for path in root.rglob("*") if not path.is_dir()),
-            ["after/new", "before/new", "kept/old", "opaque/new", "own"])
+            ["after/new", "anew/deep/new", "before/new", "kept/old", "opaque/new", "own"])
 
     def test_no_entry_reaches_beyond_its_layer(self):
         outside = self.folder / "outside"

@@ -52,6 +52,29 @@ func complaint<Value>(_ body: () throws -> Value) -> String {
     #expect(text.hasSuffix("is for windows/amd64, linux/amd64/v3, linux/amd64"))
   }
 
+  @Test func `an index may hold what is no image for this host`() throws {
+    let own = Platform.host.architecture
+    let fields = [
+      #""mediaType":"application/xml""#, #""artifactType":"application/spdx+json""#,
+      #""platform":{"architecture":"s390x"}"#,
+      #""platform":{"architecture":"\#(own)","variant":"v4"}"#,
+      #""platform":{"architecture":"\#(own)","variant":"v2"}"#,
+    ]
+    let entries = fields.indices.map {
+      #"{"digest":"\#(digest(UInt8($0)))","size":1,\#(fields[$0])}"#
+    }
+    let index = Bytes(#"{"schemaVersion":2,"manifests":[\#(entries.joined(separator: ","))]}"#)
+    let blobs = [3, 4].map { Descriptor(digest: digest($0), sizeBytes: 1) }
+    #expect(try ImageManifest.read(index, for: .host) == .index(chosen: blobs[1]))
+    #expect(try ArchiveIndex.entries(oci: index).map(\.content) == blobs.map { .manifest($0) })
+  }
+
+  @Test func `one field may hold several challenges`() {  // RFC 9110 §11.6.1
+    let all = Challenge.all(in: #"Negotiate, Basic realm="a, b", Bearer realm="c",service = d"#)
+    #expect(all.map(\.scheme) == ["negotiate", "basic", "bearer"])
+    #expect(all.map(\.parameters) == [[:], ["realm": "a, b"], ["realm": "c", "service": "d"]])
+  }
+
   @Test func `manifests that cannot be run are refused with the reason`() {
     let cases = [
       #"{"schemaVersion":1}"#: "only schema 2", "<html>": "no JSON",
@@ -69,7 +92,7 @@ func complaint<Value>(_ body: () throws -> Value) -> String {
     let readers: [(String, (Bytes) throws -> Void)] = [
       (Self.index, { _ = try ImageManifest.read($0, for: .host) }),
       (Self.index, { _ = try ArchiveIndex.entries(oci: $0) }),
-      (#"Bearer realm="https://a/b",scope="c\"d", e=f"#, { _ = Challenge($0.name) }),
+      (#"Bearer realm="https://a/b",scope="c\"d", e=f"#, { _ = Challenge.all(in: $0.name) }),
       (
         secretFile(["https://a*b*.io:1/v2/c"]),
         { _ = PullSecrets([$0]).credentials(for: ["ab.io:1/c"]) }

@@ -77,6 +77,12 @@ import Testing
     #expect(try JSONValue(parsing: Bytes(expected)).array == inputs)
   }
 
+  @Test func `plugins are given the highest version that the list offers`() throws {
+    let versions = #""cniVersion":"0.3.1","cniVersions":["0.4.0","1.0.0","9.0.0"]"#
+    let chain = try chain(Self.list.replacing(#""cniVersion":"1.0.0""#, with: versions))
+    #expect(try JSONValue(parsing: chain.plugins[0].input(previous: nil))["cniVersion"] == "1.0.0")
+  }
+
   @Test func `a configuration that cannot serve says why`() {
     let table = [
       ("{", "not JSON"), (#"{"type":"ptp"}"#, "network's name"),

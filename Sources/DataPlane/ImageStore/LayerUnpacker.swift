@@ -136,11 +136,18 @@ final class LayerUnpacker {
   /// Opens a folder of the layer, and makes it where the tar has no entry for it.
   private func folder(_ path: TarPath) throws -> FileDescriptor {
     do throws(Errno) {
-      return try Files.locate(path.description, in: root, .asRoot)
+      let found = try Files.locate(path.description, in: root, .asRoot)
+      guard try found.status().kind == .characterDevice else { return found }
     } catch {
-      guard error == .notFound, !path.parts.isEmpty else { throw error }
+      guard error == .notFound || error == .notFolder, !path.parts.isEmpty else { throw error }
     }
-    try at(path, Self.makeFolder)
+    try at(path) { place in
+      // This layer has whited the lower folder out, and now begins it anew.
+      let isWhiteout = try Self.kind(at: place) == .characterDevice
+      if isWhiteout { try Files.remove(place) }
+      try Self.makeFolder(place)
+      if isWhiteout { try Self.makeOpaque(place) }
+    }
     return try Files.locate(path.description, in: root, .asRoot)
   }
 

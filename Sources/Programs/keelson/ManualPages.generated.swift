@@ -865,9 +865,11 @@ stay as long as they have a tag.
 - There is no `HTTPS_PROXY`, no credential helper or identity token, no `rewrite`, and no check of
   signatures.
 - Refused: digests other than SHA-256, manifests of schema 1, sparse tar entries, a hard link into another
-  layer.
+  layer, zstd with a window over 128 MiB, images without layers, and those for 386. A layer's `urls` are not asked.
 - Bytes of a file's name that are no UTF-8 become U+FFFD. A folder that a layer fills without listing it
-  belongs to root, with mode 755.
+  belongs to root, with mode 755, and hides a lower layer's link of its name.
+- Layers are unpacked each by itself, as overlayfs takes them: a whiteout of what no lower layer has may show in a listing,
+  and an opaque whiteout at the root hides nothing.
 - A container can have 200 different layers.
 - Blobs are shared by digest: whoever knows a private image's digests, and runs a registry that names them,
   can get it from the node.
@@ -1090,7 +1092,7 @@ Services and routes between nodes work with a chain that takes its addresses fro
 - VXLAN is neither encrypted nor authenticated: open its port to the nodes alone. With it and a strict `rp_filter` (1),
   a node's own processes do not reach the node ports and host ports of other nodes; set 2.
 - A UDP server on a node's 0.0.0.0 answers that node's pods from their gateway's address. Bind it to the node's.
-- IPv6 needs CNI plugins. CHECK, STATUS and GC are never called, and bandwidth annotations are not passed on.
+- IPv6 needs CNI plugins. CHECK, STATUS and GC are never called, plugins are read from the list's own file alone, and bandwidth annotations are not passed on.
 - `net.ipv4.ip_forward` is switched on, and stays on after `keelson down`.
 - A firewall that drops forwarded packets, as Docker's and ufw's do, cuts pods off from all but their host. Let them
   through: `iptables -I FORWARD -i vethkp+ -j ACCEPT`, and the same with `-o`.

@@ -22,9 +22,14 @@ public enum ArchiveIndex {
   private static let ociName = "org.opencontainers.image.ref.name"
   private static let containerdName = "io.containerd.image.name"
 
+  /// Leaves out what is no image, and images for other hosts unless there are only such.
   public static func entries(oci bytes: Bytes) throws(ImageError) -> [Entry] {
-    let entries = try JSONValue(bytes, as: ociPath)["manifests"]?.array ?? []
-    return try entries.map { entry throws(ImageError) in
+    let images = try (JSONValue(bytes, as: ociPath)["manifests"]?.array ?? [])
+      .filter(ImageManifest.isImage)
+    let runnable = images.filter {
+      $0["platform"].flatMap(Platform.init).map(Platform.host.runs) ?? true
+    }
+    return try (runnable.isEmpty ? images : runnable).map { entry throws(ImageError) in
       let names = [containerdName, ociName].compactMap { entry["annotations"]?[$0]?.string }
       return Entry(
         name: names.first { $0.contains("/") || $0.contains(":") },

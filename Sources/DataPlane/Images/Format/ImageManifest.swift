@@ -22,6 +22,11 @@ public struct ImageManifest: Hashable, Sendable {
     "application/vnd.docker.distribution.manifest.list.v2+json",
   ]
 
+  /// An image's `artifactType`, where a tool writes one, is the type of its configuration.
+  private static let imageTypes = [
+    "application/vnd.oci.image.config.v1+json", "application/vnd.docker.container.image.v1+json",
+  ]
+
   public static func read(_ bytes: Bytes, for platform: Platform) throws(ImageError) -> Reading {
     let subject = "the manifest"
     let document = try JSONValue(bytes, as: subject)
@@ -45,13 +50,24 @@ public struct ImageManifest: Hashable, Sendable {
         layers: try layers.map { layer throws(ImageError) in try Descriptor(layer) }))
   }
 
+  /// An index may also point to signatures, bills of materials and things of unknown types, which
+  /// are no error (image-index.md).
+  static func isImage(_ entry: JSONValue) -> Bool {
+    entry["mediaType"]?.string.map(acceptedTypes.contains) != false
+      && entry["artifactType"]?.string.map(imageTypes.contains) != false
+  }
+
   private static func choose(
     among entries: [JSONValue], for wanted: Platform
   ) throws(ImageError) -> Descriptor {
+    let entries = entries.filter(isImage)
     let platforms = entries.map { $0["platform"].flatMap(Platform.init) }
     let fitting = platforms.indices.filter { platforms[$0].map(wanted.runs) ?? true }
-    guard let best = fitting.first(where: { platforms[$0]?.isBaseline == true }) ?? fitting.first
-    else {
+    // The lowest variant runs on the most processors: v2 before v3.
+    func rank(_ place: Int) -> String {
+      platforms[place].map { $0.isBaseline ? "" : $0.variant } ?? "~"
+    }
+    guard let best = fitting.min(by: { rank($0) < rank($1) }) else {
       // Attestations stand in an index under the system "unknown".
       let offered = platforms.compactMap { $0 }.filter { $0.system != "unknown" }
       throw .wrongPlatform(wanted: wanted, offered: offered)

@@ -4,16 +4,21 @@ struct Challenge: Hashable {
   let scheme: String
   private(set) var parameters: [String: String] = [:]
 
-  init(_ field: String) {
-    let (scheme, list) = field.cut(at: " ")
-    self.scheme = scheme.lowercased()
-    var rest = (list ?? "")[...]
-    while let equals = rest.firstIndex(of: "=") {
-      let name = rest[..<equals].filter { !$0.isWhitespace && $0 != "," }.lowercased()
-      rest = rest[equals...].dropFirst()
-      let value = Self.takeValue(from: &rest)
-      parameters[name] = parameters[name] ?? value
+  /// Reads a field, which may hold several: `Basic realm="a", Bearer realm="b",service="c"`.
+  static func all(in field: String) -> [Challenge] {
+    var challenges: [Challenge] = []
+    var rest = field[...]
+    while !rest.isEmpty {
+      let head = rest.prefix { $0 != "=" && $0 != "," }
+      var words = head.split(whereSeparator: \.isWhitespace).map { $0.lowercased() }
+      rest = rest[head.endIndex...]
+      let name = rest.popFirst() == "=" ? words.popLast() : nil
+      if let scheme = words.first { challenges.append(Challenge(scheme: scheme)) }
+      guard let name, let last = challenges.indices.last else { continue }
+      let value = takeValue(from: &rest)
+      challenges[last].parameters[name] = challenges[last].parameters[name] ?? value
     }
+    return challenges
   }
 
   private static func takeValue(from rest: inout Substring) -> String {

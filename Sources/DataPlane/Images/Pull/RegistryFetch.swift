@@ -99,7 +99,7 @@ public struct RegistryFetch: Sendable {
       return try go(to: fields["location"]?.utf8 ?? "")
     case 401 where !wasChallenged:
       (wasChallenged, challenger) = (true, url)
-      let challenges = fields.values(of: "www-authenticate").map { Challenge($0.name) }
+      let challenges = fields.values(of: "www-authenticate").flatMap { Challenge.all(in: $0.name) }
       if let bearer = challenges.first(where: { $0.scheme == "bearer" }) {
         return try askForToken(bearer)
       }

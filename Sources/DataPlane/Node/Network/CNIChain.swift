@@ -74,11 +74,19 @@ public struct CNIChain: Hashable, Sendable {
         throw HostFailure("\(path): the type of plugin \(index + 1) must be a program's bare name")
       }
       plugin.configuration["name"] = list["name"]
-      plugin.configuration["cniVersion"] = list["cniVersion"]
+      plugin.configuration["cniVersion"] = Self.version(of: list)
       plugin.accept(offers)
       return plugin
     }
     searchPath = settings.cniProgramFolders.joined(separator: ":")
+  }
+
+  /// Returns the highest version that both the list and Keelson know (CNI §1, "Version
+  /// considerations"). Where there is none, the plugins judge the list's own.
+  private static func version(of list: JSONValue) -> JSONValue? {
+    let offered = (list["cniVersions"]?.array ?? []) + [list["cniVersion"] ?? .null]
+    let known: [JSONValue] = ["1.0.0", "0.4.0", "0.3.1", "0.3.0", "0.2.0", "0.1.0"]
+    return known.first(where: offered.contains) ?? list["cniVersion"]
   }
 
   /// Lists the variables of a call. `namespace` is nil where the pod's network namespace is gone.
