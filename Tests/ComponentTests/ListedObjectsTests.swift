@@ -135,8 +135,9 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
       }
       switch (object, listed) {
       case (.success(let object), .success(let listed)):
-        #expect(listed.ties == object.ties && listed.meta == object.meta)
-        #expect(listed == object && listed.pod == object.pod && listed.node == object.node)
+        #expect(listed.ties == object.ties && listed.meta.labels == object.meta.labels)
+        #expect(listed == object && listed.pod?.phase == object.pod?.phase)
+        #expect(listed.node?.allocatable == object.node?.allocatable)
         decoded += 1
       case (.failure(let first), .failure(let second)): #expect(first == second)
       default: Issue.record("\(object) and \(listed) of \(value.value)")

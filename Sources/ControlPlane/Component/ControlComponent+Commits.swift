@@ -35,8 +35,9 @@ extension ControlComponent {
 
   mutating func runPlans() {
     var left = Bounds.plansPerStepMax
-    for index in hosted.indices where !hosted[index].unsent.isEmpty {
-      let unsent = hosted[index].unsent
+    for index in hosted.indices {
+      let unsent = hosted[index].takeUnsent()
+      guard !unsent.isEmpty else { continue }
       for key in unsent { send(index, key) }
       hosted[index].unsent = unsent.filter { hosted[index][run: $0]?.steps.isEmpty == false }
     }
@@ -44,9 +45,10 @@ extension ControlComponent {
     var isIdle = false
     while left > 0 && !isIdle {
       isIdle = true
-      for index in hosted.indices
-      where left > 0 && hosted[index].mayPlan(commitsMax: configuration.commitsMax) {
-        guard let key = hosted[index].queue.take() else { continue }
+      for index in hosted.indices where left > 0 {
+        guard let key = hosted[index].takeKey(commitsMax: configuration.commitsMax) else {
+          continue
+        }
         plan(index, key)
         isIdle = false
         left -= 1

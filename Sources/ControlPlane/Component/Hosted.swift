@@ -43,10 +43,22 @@ struct Hosted: Sendable {
     FieldManager(name: reconciler.fieldManager, operation: .update, apiVersion: "")
   }
 
-  /// Whether a key may be planned now, with so many Txns under way at most. Each step asks this of
-  /// every reconciler, and a call would copy the whole value.
-  @inline(__always)
+  /// Whether a key may be planned now, with so many Txns under way at most.
   func mayPlan(commitsMax: Int) -> Bool { isActing && queue.depth > 0 && inFlight < commitsMax }
+
+  // Each step asks every reconciler these two. They work in place: a look from outside would copy
+  // the whole value.
+
+  /// Takes the next key to plan; nil if there is none, or if `mayPlan` says no.
+  mutating func takeKey(commitsMax: Int) -> WorkKey? {
+    mayPlan(commitsMax: commitsMax) ? queue.take() : nil
+  }
+
+  /// Takes the keys of the runs that had unsent steps when they were last looked at.
+  mutating func takeUnsent() -> [WorkKey] {
+    defer { if !unsent.isEmpty { unsent = [] } }
+    return unsent
+  }
 
   mutating func beginActing(on view: ClusterView) {
     isActing = true

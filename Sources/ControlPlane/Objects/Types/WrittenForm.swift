@@ -19,12 +19,14 @@ extension JSONObject {
 
   /// Both are equal in their written form. Only members that differ as they stand are compared so.
   public func isSame(as other: JSONObject, of kind: Kind) -> Bool {
-    let names = Set((members + other.members).map(\.name)).filter { self[$0] != other[$0] }
+    let names =
+      members.filter { other[$0.name] != $0.value }.map(\.name)
+      + other.members.map(\.name).filter { self[$0] == nil }
     return names.isEmpty
       || only(names).inWrittenForm(of: kind) == other.only(names).inWrittenForm(of: kind)
   }
 
-  private func only(_ names: Set<String>) -> JSONObject {
+  private func only(_ names: some Sequence<String>) -> JSONObject {
     JSONObject(distinct: members.filter { names.contains($0.name) })
   }
 }
