@@ -133,7 +133,8 @@ kubectl logs -f deployment/web
 ## Limits
 
 - Members listen on 12379, 22379 and so on, API servers from 6443 on, or on free ports where these are taken at the
-  first `up`. They listen at 127.0.0.1 and on the bridge, so other hosts do not reach them. On the bridge 29379 stands for 32379, which may be a node port.
+  first `up`. They listen at 127.0.0.1 and on the bridge, so other hosts do not reach them. On the bridge
+  29379 stands for 32379, which may be a node port.
 - `--merge-kubeconfig` always writes the context `keelson`: a second cluster takes the first one's place, and `down` leaves it.
 - The range of Services cannot be changed.
 - A firewall like Docker's or ufw's cuts further nodes off. Let them through: `iptables -I FORWARD -i keelson0 -j ACCEPT`,
@@ -2360,6 +2361,11 @@ The `network` reconciler cuts each Service, EndpointSlice and Node down to a rec
 `NFTablesPlan` turns those into netlink messages, so a change costs what it changes. The kernel is the actual state: at a
 start and after drift it is read back, and only differences are written. The name server follows the same records.
 
+## The way through an API server
+
+The core decides who may, and where a request for a log, a stream or `proxy` goes. Then the request is the shell's:
+`Upstreams` connects to the agent or the pod, and a pure `RelayedAnswer` turns each part that comes into what the client gets.
+
 ## The start of an API server
 
 The store lists `/registry/` in pages. Worker threads make objects of a page's texts while the next one comes, and read
@@ -2388,6 +2394,8 @@ is whole. The changes that led there are read afterwards, for watches that resum
   Its events may be lost, and are sent a moment later, off the way of a pod's start.
 - **Memory.** What is freed in large blocks goes back to the system at once. Members keep 1 MiB of compacted log, and
   copies hold short ConfigMaps, Secrets and Events as their text.
+- **Large values are shared.** Swift copies a struct field by field, and plans look at thousands of objects. So an
+  object's metadata and facts are immutable classes, and hot loops ask large values by `mutating` calls, which work in place.
 - **Data never becomes pointers.** The key space is a B-tree over immutable segments found by revision, so a checkpoint
   writes each segment once. A compaction makes holes in a segment, and copies it only once they are a quarter of it.
 - **A member that has forgotten gets a new id.** Catching up under the old one would not bring back its votes, so one whose
@@ -2589,9 +2597,9 @@ work ran beside it.
 
 | the pods mind | 5,000 pods on 500 nodes | 50,000 pods on 5,000 nodes |
 |---|---|---|
-| no other pods | 57 | 57 |
-| a spread over zones | 360 | 1,580 |
-| a wish to be apart | 429 | 1,132 |
+| no other pods | 39 | 46 |
+| a spread over zones | 156 | 533 |
+| a wish to be apart | 148 | 475 |
 
 The last two rows score a sample of the nodes, which `percentageOfNodesToScore` bounds.
 

@@ -45,7 +45,7 @@ struct NodeState {
     (self.object, outline) = (object, Outline(object, key.name, facts))
   }
 
-  /// As the key has it: what the object says of itself might differ.
+  /// The name is the key's. The object might say another of itself.
   var name: String { outline.name }
   var meta: ObjectMeta { outline.meta }
   var facts: NodeFacts { outline.facts }
