@@ -2466,6 +2466,9 @@ hundred kills, 2,000 seeds (10,000 of the store) and optimized tests.
 - The kernel's packets, read back by `nft`, `ipvsadm` and `ip`: `python3 Fixtures/network/services.py nftables`. The same
   suite runs on IPVS under Debian's kernel, which `second_kernel.py` emulates. `names/name_rig.py` asks the name server
   with dig, glibc, musl and Python, and `cluster/three_nodes.py` lives through a user's first hour.
+- Kubernetes 1.33's conformance suite, by hand: its `e2e.test` on `keelson up --nodes 2`, with images rebuilt from Debian's
+  programs. 371 of its 419 cases pass. 46 need custom resources, webhooks, policies or aggregation. One compares a
+  ControllerRevision's bytes with those of 1.33, where Keelson writes those of 1.34, and one expects busybox' shell.
 - etcdctl, and folders that released versions wrote (`Fixtures/released/`).
 - etcd, by the scripts of `Fixtures/store/`:
 

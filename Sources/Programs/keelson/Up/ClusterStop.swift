@@ -87,9 +87,8 @@ struct ClusterStop {
     let kept = Set(plan.sharesFolder ? try folder.foreignPaths() : [])
     // `cluster.json` goes last, so that a purge which was cut short can be repeated.
     let paths = try Files.list(folder.path).map { "\(folder.path)/\($0)" }
-    for path in paths.filter({ $0 != folder.clusterFile && !kept.contains($0) }) + [
-      folder.clusterFile
-    ] {
+      .filter { $0 != folder.clusterFile && !kept.contains($0) }
+    for path in paths + [folder.clusterFile] {
       do throws(Errno) {
         try Mounts.removeTree(path)
       } catch {
