@@ -88,7 +88,7 @@ extension Conformance {
       let lines = log.split(separator: "\n").map { $0.split(separator: " ", maxSplits: 3) }
       #expect(lines.allSatisfy { $0.count == 4 && $0[0].count == 30 && $0[0].hasSuffix("Z") })
       let output = lines.filter { $0[1] == "stdout" }.map { "\($0[2]) \($0[3])" }
-      #expect(output == ["F out", "F rest"])
+      #expect(output == ["F out", "P rest"])
       #expect(lines.filter { $0[1] == "stderr" }.map { $0[3] } == ["err"])
       try pod.order(
         2, pod.shell("echo out; echo err >&2; printf rest; exit 7"), isReleased: true)
