@@ -245,7 +245,7 @@ let tests: [(name: String, imports: [String])] = [
   ("InformersTests", ["Base", "EtcdAPI", "Informers"]),
   ("JSONTests", ["Base", "JSON"]),
   ("KVStoreTests", ["Base", "Protobuf", "EtcdAPI", "Bolt", "KVStore"]),
-  ("LinuxTests", ["Base", "Linux"]),
+  ("LinuxTests", ["Base", "Linux", "Netlink"]),
   ("MemberTests", ["Base", "Protobuf", "Raft", "WAL", "EtcdAPI", "KVStore", "Member"]),
   ("NetlinkTests", ["Base", "IP", "Netlink"]),
   ("NetworkRecordsTests", ["Base", "IP", "NetworkRecords"]),

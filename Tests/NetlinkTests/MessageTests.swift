@@ -75,7 +75,7 @@ import Testing
       do throws(NetlinkError) {
         for message in try NetlinkMessage.all(in: Bytes(bytes)) {
           switch round % 4 {
-          case 0: _ = try message.verdict()
+          case 0: _ = try (message.verdict(), message.explanation())
           case 1: _ = try NetworkRoute(message)
           case 2: _ = try NetworkLink(message)
           default: _ = try TrackedFlow(message)

@@ -12,7 +12,11 @@ int clinux_netlink_open(int family, int seconds) {
   if (fd < 0) return -errno;
   struct timeval patience = {.tv_sec = seconds};
   struct sockaddr_nl kernel = {.nl_family = AF_NETLINK};
+  // An error then has the kernel's words behind it, in place of a copy of the whole request.
+  int on = 1;
   if (setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience) == 0 &&
+      setsockopt(fd, SOL_NETLINK, NETLINK_EXT_ACK, &on, sizeof on) == 0 &&
+      setsockopt(fd, SOL_NETLINK, NETLINK_CAP_ACK, &on, sizeof on) == 0 &&
       connect(fd, (struct sockaddr *)&kernel, sizeof kernel) == 0) {
     return fd;
   }
@@ -31,7 +35,10 @@ int clinux_netlink_join(int fd, unsigned group) {
   return setsockopt(fd, SOL_NETLINK, NETLINK_ADD_MEMBERSHIP, &group, sizeof group) < 0 ? -errno : 0;
 }
 
-int clinux_netlink_pending(int fd) {
-  ssize_t bytes = recv(fd, NULL, 0, MSG_PEEK | MSG_TRUNC | MSG_DONTWAIT);
+int clinux_netlink_next_size(int fd, bool waits) {
+  ssize_t bytes;
+  do {
+    bytes = recv(fd, NULL, 0, MSG_PEEK | MSG_TRUNC | (waits ? 0 : MSG_DONTWAIT));
+  } while (bytes < 0 && errno == EINTR);
   return bytes < 0 ? -errno : (int)bytes;
 }

@@ -3,10 +3,18 @@ internal import CLinux
 /// A failed system call's number, as errno(3) lists them.
 public struct Errno: Error, Hashable, Sendable {
   public let rawValue: Int32
+  /// The kernel's own words for the failure, which only netlink gives. Errors with the same number
+  /// are equal, whatever their words.
+  public let explanation: String?
 
-  public init(rawValue: Int32) {
+  public init(rawValue: Int32, explanation: String? = nil) {
     self.rawValue = rawValue
+    self.explanation = explanation
   }
+
+  public static func == (left: Errno, right: Errno) -> Bool { left.rawValue == right.rawValue }
+
+  public func hash(into hasher: inout Hasher) { hasher.combine(rawValue) }
 
   public static let notPermitted = Errno(rawValue: 1)
   public static let notFound = Errno(rawValue: 2)
@@ -45,14 +53,14 @@ public struct Errno: Error, Hashable, Sendable {
 }
 
 extension Errno: CustomStringConvertible {
-  /// The C library's text, such as `No such file or directory`.
+  /// The C library's text, such as `No such file or directory`, and any explanation behind it.
   public var description: String {
     var buffer = [CChar](repeating: 0, count: 128)
     // Safety: the call writes at most `count` bytes and ends them with a zero.
     unsafe buffer.withUnsafeMutableBufferPointer { pointer in
       unsafe clinux_error_text(rawValue, pointer.baseAddress, pointer.count)
     }
-    return text(ofCString: buffer)
+    return text(ofCString: buffer) + (explanation.map { " (\($0))" } ?? "")
   }
 }
 

@@ -29,11 +29,16 @@ public struct NetlinkMessage: Hashable, Sendable {
     public static let exclusive = Flags(rawValue: 0x200)
     public static let create = Flags(rawValue: 0x400)
     public static let append = Flags(rawValue: 0x800)
+    /// An error repeats only the header of its request.
+    static let capped = Flags(rawValue: 0x100)
+    /// An error, or the end of a dump, has attributes.
+    static let explained = Flags(rawValue: 0x200)
   }
 
   private static let headerBytes = 16
   private static let errorType: UInt16 = 2
   private static let doneType: UInt16 = 3
+  private static let explanationAttribute: UInt16 = 1
 
   public init(
     type: UInt16, flags: Flags = [], header: Bytes, _ attributes: [NetlinkAttribute] = []
@@ -77,5 +82,19 @@ public struct NetlinkMessage: Hashable, Sendable {
     guard type == Self.errorType || type == Self.doneType else { return nil }
     let code = try payload.number(Int32.self)
     return code < 0 ? 0 &- code : 0
+  }
+
+  /// Reads the words that the kernel has added to a verdict (`NLMSGERR_ATTR_MSG`), if there are
+  /// any.
+  public func explanation() throws(NetlinkError) -> String? {
+    guard flags.contains(.explained), try verdict() != nil else { return nil }
+    var start = 4
+    if type == Self.errorType {
+      start +=
+        flags.contains(.capped) ? Self.headerBytes : Int(try payload.number(UInt32.self, at: 4))
+    }
+    guard start <= payload.count else { throw .malformed }
+    let attributes = try NetlinkAttribute.all(in: payload.dropFirst(aligned: start))
+    return attributes[type: Self.explanationAttribute]?.text
   }
 }

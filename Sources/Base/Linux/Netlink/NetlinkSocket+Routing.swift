@@ -7,7 +7,6 @@ extension NetlinkSocket {
   private static let faraway = IPv4Address(bits: 0xC633_6401)
   private static let ethernetMTU: UInt32 = 1500
   private static let packetBytesMax: UInt32 = 65535
-  private static let dumpAttemptsMax = 20
 
   public mutating func link(named name: String) throws(Errno) -> NetworkLink? {
     do {
@@ -18,12 +17,12 @@ extension NetlinkSocket {
   }
 
   public mutating func addresses() throws(Errno) -> [LinkAddress] {
-    try wholeDump(LinkAddress.list, LinkAddress.init)
+    try dump(LinkAddress.list, LinkAddress.init)
   }
 
   /// Lists the routes of all tables.
   public mutating func routes() throws(Errno) -> [NetworkRoute] {
-    try wholeDump(NetworkRoute.listIPv4, NetworkRoute.init)
+    try dump(NetworkRoute.listIPv4, NetworkRoute.init)
   }
 
   /// Lists the networks in which the host has an address.
@@ -60,19 +59,5 @@ extension NetlinkSocket {
 
   private mutating func mtu(ofLink index: UInt32) throws(Errno) -> UInt32 {
     min(try answer(to: NetworkLink.find(index: index), NetworkLink.init).mtu, Self.packetBytesMax)
-  }
-
-  /// Any pod that comes or goes may interrupt a dump.
-  private mutating func wholeDump<Entry>(
-    _ request: NetlinkMessage, _ read: (NetlinkMessage) throws -> Entry?
-  ) throws(Errno) -> [Entry] {
-    for _ in 1..<Self.dumpAttemptsMax {
-      do {
-        return try dump(request, read)
-      } catch .interrupted {
-        continue
-      }
-    }
-    return try dump(request, read)
   }
 }

@@ -15,8 +15,10 @@ public struct NetlinkSocket: ~Copyable {
     case generic = 16
   }
 
-  /// The kernel fills no datagram beyond this.
-  private static let datagramBytesMax = 32768
+  /// The kernel fills the datagrams of a dump up to the size of the reader's buffer, but not beyond
+  /// this. Only a single entry can make one larger.
+  private static let datagramBytes = 32768
+  private static let dumpAttemptsMax = 20
   private static let answerSecondsMax: Int32 = 10
 
   public init(_ family: Family) throws(Errno) {
@@ -39,8 +41,7 @@ public struct NetlinkSocket: ~Copyable {
     // The kernel has done the work by the time the write returns, so no acknowledgement is needed.
     let (answers, isComplete) = try takePending()
     for answer in answers {
-      guard let code = try Self.reading(answer.verdict), code != 0 else { continue }
-      if !ignored.contains(Errno(rawValue: code)) { throw Errno(rawValue: code) }
+      if let failure = try Self.failure(in: answer), !ignored.contains(failure) { throw failure }
     }
     guard isComplete else { throw .noBufferSpace }
   }
@@ -61,12 +62,26 @@ public struct NetlinkSocket: ~Copyable {
     return answer
   }
 
-  /// Reads a whole table and keeps the entries of which `read` makes something. It throws
-  /// `Errno.interrupted` if the kernel says that the table changed meanwhile, unless the caller
-  /// takes it `despiteChanges`.
+  /// Reads a whole table and keeps the entries of which `read` makes something.
+  ///
+  /// Where the kernel says that the table changed meanwhile, the reading begins again, unless the
+  /// caller takes it `despiteChanges`. After 20 attempts it throws `Errno.interrupted`.
   public mutating func dump<Entry>(
     _ request: NetlinkMessage, despiteChanges: Bool = false,
     _ read: (NetlinkMessage) throws -> Entry?
+  ) throws(Errno) -> [Entry] {
+    for _ in 1..<Self.dumpAttemptsMax {
+      do {
+        return try dumpOnce(request, despiteChanges: despiteChanges, read)
+      } catch .interrupted {
+        continue
+      }
+    }
+    return try dumpOnce(request, despiteChanges: despiteChanges, read)
+  }
+
+  private mutating func dumpOnce<Entry>(
+    _ request: NetlinkMessage, despiteChanges: Bool, _ read: (NetlinkMessage) throws -> Entry?
   ) throws(Errno) -> [Entry] {
     var entries: [Entry] = []
     try exchange([request], despiteChanges: despiteChanges) { message throws(Errno) in
@@ -91,7 +106,7 @@ public struct NetlinkSocket: ~Copyable {
     var isComplete = true
     while true {
       do throws(Errno) {
-        messages += try receive(bytes: Int(check(clinux_netlink_pending(rawValue))))
+        messages += try receive(waiting: false)
       } catch .noBufferSpace {
         isComplete = false
       } catch .wouldBlock {
@@ -112,12 +127,14 @@ public struct NetlinkSocket: ~Copyable {
     var failure: Errno?
     var isOver = false
     while !isOver {
-      for message in try receive(bytes: Self.datagramBytesMax) {
+      for message in try receive(waiting: true) {
+        // An exchange that ran out of time may have left its answers behind.
+        guard sequence &- message.sequence < requests.count else { continue }
         let verdict = try Self.reading(message.verdict)
         isOver = verdict != nil && message.sequence == sequence
         do throws(Errno) {
           if message.flags.contains(.dumpInterrupted), !despiteChanges { throw .interrupted }
-          if let verdict, verdict != 0 { throw Errno(rawValue: verdict) }
+          if let failure = try Self.failure(in: message) { throw failure }
           if verdict == nil { try visit(message) }
         } catch {
           failure = failure ?? error
@@ -140,15 +157,21 @@ public struct NetlinkSocket: ~Copyable {
   }
 
   private func send(_ datagram: Bytes) throws(Errno) {
-    if datagram.count > Self.datagramBytesMax {
+    if datagram.count > Self.datagramBytes {
       _ = try check(clinux_netlink_reserve(rawValue, Int32(clamping: datagram.count)))
     }
     try descriptor.write(datagram)
   }
 
-  private func receive(bytes: Int) throws(Errno) -> [NetlinkMessage] {
-    let datagram = try descriptor.read(bytes)
+  private func receive(waiting: Bool) throws(Errno) -> [NetlinkMessage] {
+    let bytes = Int(try check(clinux_netlink_next_size(rawValue, waiting)))
+    let datagram = try descriptor.read(waiting ? max(bytes, Self.datagramBytes) : bytes)
     return try Self.reading { try NetlinkMessage.all(in: datagram) }
+  }
+
+  private static func failure(in message: NetlinkMessage) throws(Errno) -> Errno? {
+    guard let code = try reading(message.verdict), code != 0 else { return nil }
+    return Errno(rawValue: code, explanation: try reading(message.explanation))
   }
 
   private static func reading<Value>(_ decode: () throws -> Value) throws(Errno) -> Value {

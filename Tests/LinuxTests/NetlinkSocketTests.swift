@@ -1,0 +1,22 @@
+import Base
+import Linux
+import Netlink
+import Testing
+
+@Suite struct `A conversation with the kernel` {
+  @Test func `a refusal has the kernel's words`() throws {
+    var kernel = try NetlinkSocket(.route)
+    // RTM_GETLINK, with an IFLA_MTU of one byte where the kernel's policy demands four.
+    let request = NetlinkMessage(
+      type: 18, header: Bytes([UInt8](repeating: 0, count: 16)),
+      [NetlinkAttribute(4, number: UInt8(1))])
+    do {
+      _ = try kernel.answer(to: request)
+      Issue.record("the kernel took the request")
+    } catch {
+      #expect("\(error)" == "Numerical result out of range (Attribute failed policy validation)")
+      #expect(error == Errno(rawValue: 34))
+    }
+    #expect(try kernel.link(named: "lo")?.index == NetworkLink.loopbackIndex)
+  }
+}
