@@ -65,6 +65,18 @@ import Testing
     #expect(server.answers.map { $0.records.flatMap(\.data.names) } == [names, names])
   }
 
+  @Test func `the names that lead to a pod's address exist`() {  // RFC 8020
+    let zone = ServerUnderTest().core.zone
+    func answer(_ text: String) -> Answer? {
+      zone.answer(Question(name(text + ".in-addr.arpa"), .ns))
+    }
+    for parent in ["0.244.10", "244.10"] {
+      #expect(answer(parent)?.code == .noError && answer(parent)?.records == [])
+    }
+    // These are somebody else's, wholly or in part.
+    for foreign in ["10", "245.10", "x.244.10"] { #expect(answer(foreign) == nil) }
+  }
+
   @Test func `a copy that is cut or changed anywhere is refused`() {
     let copy = ServerUnderTest().core.zone.index.encoded()
     for place in 0..<copy.count {

@@ -49,6 +49,21 @@ import Testing
     #expect(lean == query.response(Answer(.noError, records: [many[0]])))
   }
 
+  @Test func `name servers behind an answer are dropped, and those of a referral are needed`()
+    throws
+  {
+    let query = try DNSMessage(decoding: bytes(Self.query))
+    let owner = try name("WwW.Example.test")
+    let servers = try (0..<40).map { ResourceRecord(owner, ttlSeconds: 1, .ns(try name("n\($0)"))) }
+    let records = [ResourceRecord(owner, ttlSeconds: 1, .a(IPv4Address(bits: 1)))]
+    func sent(_ answer: Answer) throws -> DNSMessage {
+      try DNSMessage(decoding: query.response(answer).encoded(bytesMax: 512))
+    }
+    let lean = try sent(Answer(.noError, records: records, authorities: servers))
+    #expect(lean == query.response(Answer(.noError, records: records)))
+    #expect(try sent(Answer(.noError, authorities: servers)).flags.contains(.truncated))
+  }
+
   @Test func `the target of an SRV record is written out`() throws {  // RFC 2782
     let target = try name("a")
     let data = RecordData.srv(priority: 1, weight: 2, port: 3, target: target)

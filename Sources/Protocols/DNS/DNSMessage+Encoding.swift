@@ -6,7 +6,8 @@ extension DNSMessage {
   /// Writes the message with compressed names into at most `bytesMax` bytes, 512...65,535.
   ///
   /// A truncated message keeps the records that fit, since some resolvers cannot ask again by TCP.
-  /// Additional records go all or not at all, and their loss is no truncation (RFC 2181 §9).
+  /// Additional records, and the name servers that are listed behind an answer, go all or not at
+  /// all, and their loss is no truncation (RFC 2181 §9).
   public func encoded(bytesMax: Int = streamBytesMax) -> Bytes {
     precondition((512...Self.streamBytesMax).contains(bytesMax), "the sizes that DNS allows")
     var writer = MessageWriter(bytesMax: bytesMax - (edns == nil ? 0 : Self.ednsBytes))
@@ -14,14 +15,11 @@ extension DNSMessage {
     writer.octets += repeatElement(0, count: Self.headerBytes)
     if let question { writer.write(question.name, question.type, question.recordClass) }
     let records = writer.fit(answer.records)
-    let authorities = writer.fit(answer.authorities)
+    let needsAuthorities = records == 0 || answer.authorities.contains { $0.type != .ns }
+    var authorities = needsAuthorities ? writer.fit(answer.authorities) : 0
     let flags = writer.isFull ? flags.union(.truncated) : flags
-    let essentialBytes = writer.octets.count
-    var additionals = writer.fit(answer.additionals)
-    if writer.isFull {
-      writer.octets.removeSubrange(essentialBytes...)
-      additionals = 0
-    }
+    if !needsAuthorities { authorities = writer.fitAllOrNone(answer.authorities) }
+    var additionals = writer.fitAllOrNone(answer.additionals)
     if let edns {
       writer.write(.root, .opt, edns.payloadBytes)
       writer.write((answer.code.number >> 4) << 8 | UInt16(edns.version))
@@ -58,6 +56,15 @@ private struct MessageWriter {
       if isFull { octets.removeSubrange(start...) } else { count += 1 }
     }
     return count
+  }
+
+  /// Writes the records if all of them fit, and returns the number that it wrote.
+  mutating func fitAllOrNone(_ records: [ResourceRecord]) -> UInt16 {
+    let start = octets.count
+    let count = fit(records)
+    guard isFull else { return count }
+    octets.removeSubrange(start...)
+    return 0
   }
 
   private mutating func write(_ record: ResourceRecord) {

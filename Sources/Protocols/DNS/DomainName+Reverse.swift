@@ -13,6 +13,16 @@ extension DomainName {
     return IPv4Address(canonical: octets.reversed().joined(separator: "."))
   }
 
+  /// The range 192.0.2.0/24 for the name `2.0.192.in-addr.arpa`, which leads to its addresses.
+  public var reversedIPv4Range: IPv4Range? {
+    guard let octets = stem(in: .reverseIPv4)?.labels, (1...3).contains(octets.count) else {
+      return nil
+    }
+    let text = (octets.reversed() + repeatElement("0", count: 4 - octets.count)).joined(
+      separator: ".")
+    return IPv4Address(canonical: text).map { IPv4Range($0, prefixLength: UInt8(8 * octets.count)) }
+  }
+
   /// The address for a name of 32 hexadecimal digits, the last one first, in `ip6.arpa`.
   public var reversedIPv6: IPv6Address? {
     guard let digits = stem(in: .reverseIPv6)?.labels, digits.count == 32 else { return nil }

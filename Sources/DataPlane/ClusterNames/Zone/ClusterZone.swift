@@ -43,6 +43,11 @@ public struct ClusterZone: Sendable {
       guard pointers != nil || ranges.contains(where: { $0.contains(address) }) else { return nil }
       return answer(question, from: pointers, in: .reverseIPv4)
     }
+    if let range = question.name.reversedIPv4Range {
+      // An upstream would deny the name, and with it all the names below it.
+      guard ranges.contains(where: { $0.contains(range) }) else { return nil }
+      return answer(question, from: [], in: .reverseIPv4)
+    }
     guard let address = question.name.reversedIPv6 else { return nil }
     return pointers(of: .v6(address)).map { answer(question, from: $0, in: .reverseIPv6) }
   }
