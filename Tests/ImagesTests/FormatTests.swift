@@ -79,6 +79,8 @@ func complaint<Value>(_ body: () throws -> Value) -> String {
     let cases = [
       #"{"schemaVersion":1}"#: "only schema 2", "<html>": "no JSON",
       #"{"schemaVersion":2,"layers":[]}"#: "0 layers",
+      #"{"schemaVersion":2,"config":{"mediaType":"application/vnd.cncf.helm.config.v1+json"}}"#:
+        "no image, but an artifact of type application/vnd.cncf.helm",
       #"{"schemaVersion":2,"layers":[],"manifests":[]}"#: "at once",
       #"{"schemaVersion":2,"manifests":[{"digest":"sha256:../x","size":1}]}"#: "digest",
       #"{"schemaVersion":2,"manifests":[{"digest":"\#(digest(1))","size":-1}]}"#: "size",
@@ -86,6 +88,16 @@ func complaint<Value>(_ body: () throws -> Value) -> String {
     for (text, reason) in cases {
       #expect(complaint { try ImageManifest.read(Bytes(text), for: .host) }.contains(reason))
     }
+  }
+
+  @Test func `a root file system of another type than layers is refused`() throws {
+    let blob = Descriptor(digest: digest(1), sizeBytes: 1)
+    func diffIDs(type: String) throws -> [ContentDigest] {
+      try ImageConfiguration(Bytes(#"{"rootfs":{"type":"\#(type)","diff_ids":["\#(digest(2))"]}}"#))
+        .diffIDs(of: ImageManifest(configuration: blob, layers: [blob]), on: .host)
+    }
+    #expect(try diffIDs(type: "layers") == [digest(2)])
+    #expect(complaint { try diffIDs(type: "layers+base") }.contains("of the type layers+base"))
   }
 
   @Test func `no reader traps on damaged input`() throws {

@@ -30,6 +30,10 @@ public struct ImageConfiguration: Sendable {
     if let own = Platform(document), !platform.runs(own) {
       throw .wrongPlatform(wanted: platform, offered: [own])
     }
+    // Another type would give the layers another meaning (config.md, rootfs).
+    if let type = document["rootfs"]?["type"]?.string, type != "layers" {
+      throw .malformed(Self.subject, reason: "its rootfs is of the type \(type), and not layers")
+    }
     let digests = (document["rootfs"]?.texts("diff_ids") ?? []).compactMap { ContentDigest($0) }
     guard digests.count == manifest.layers.count else {
       throw .malformed(

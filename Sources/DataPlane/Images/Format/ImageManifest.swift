@@ -40,6 +40,13 @@ public struct ImageManifest: Hashable, Sendable {
       }
       return .index(chosen: try choose(among: entries, for: platform))
     }
+    // Registries also hold charts and signatures. Old images call their configuration an octet
+    // stream, so only a vendor's type tells.
+    if let type = document["config"]?["mediaType"]?.string, type.hasPrefix("application/vnd."),
+      !imageTypes.contains(type)
+    {
+      throw .malformed(subject, reason: "it describes no image, but an artifact of type \(type)")
+    }
     let layers = document["layers"]?.array ?? []
     guard (1...layersMax).contains(layers.count) else {
       throw .malformed(subject, reason: "it has \(layers.count) layers, not 1 to \(layersMax)")
