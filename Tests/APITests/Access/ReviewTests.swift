@@ -142,6 +142,20 @@ import Testing
         == ["vault"])
   }
 
+  @Test func `a token for another audience is told so`() {
+    let spec: JSONValue = [
+      "token": .string(tokens.token(["audiences": ["vault", "other"]])), "audiences": ["x"],
+    ]
+    let review = harness.send(
+      "POST", "/apis/authentication.k8s.io/v1/tokenreviews",
+      body: ["kind": "TokenReview", "spec": spec])
+    #expect(
+      review.json["status"]?["error"]?.string == """
+        [invalid bearer token, token audiences ["vault" "other"] is invalid for the target \
+        audiences ["x"]]
+        """)
+  }
+
   @Test func `one bearer asks about another's token`() {
     tokens.story.clusterRole(
       "delegator",

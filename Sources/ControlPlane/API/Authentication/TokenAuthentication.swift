@@ -8,7 +8,8 @@ enum TokenAuthentication {
   enum Outcome: Sendable {
     /// With those of the audiences that the token is for.
     case user(UserInfo, audiences: [String])
-    case refused
+    /// Only a token with a good signature is told the reason, in Kubernetes' words.
+    case refused(reason: String? = nil)
     /// It takes this to know.
     case verdict(Verdict)
   }
@@ -21,20 +22,32 @@ enum TokenAuthentication {
       switch exchange.answer(to: question) {
       case nil: return .verdict(.ask(question))
       // Where there are no keys to check with, nobody is believed.
-      case .verified, .failed: return .refused
+      case .verified, .failed: return .refused()
       case .signed, .metrics, .usage: preconditionFailure("who asks about a token is told of it")
       }
     }
     let now = serving.now.milliseconds / 1000
     let common = audiences.filter(claims.audiences.contains)
-    guard claims.issuer == serving.settings.issuer, !common.isEmpty, now < claims.expires,
-      now >= claims.notBefore, now >= claims.issuedAt
-    else { return .refused }
+    guard claims.issuer == serving.settings.issuer else { return .refused() }
+    guard !common.isEmpty else {
+      return .refused(
+        reason: "token audiences \(quoted(claims.audiences)) is invalid for the target audiences "
+          + quoted(audiences))
+    }
+    guard now < claims.expires else { return .refused(reason: "service account token has expired") }
+    guard now >= claims.notBefore, now >= claims.issuedAt else {
+      return .refused(reason: "service account token is not valid yet")
+    }
     guard isAlive(claims, in: serving.view, serving.now) else {
       // The view may be older than what the token names.
-      return exchange.isFresh ? .refused : .verdict(.refresh)
+      return exchange.isFresh ? .refused() : .verdict(.refresh)
     }
     return .user(UserInfo(claims), audiences: common)
+  }
+
+  /// Writes a list as Go's `%q` does.
+  private static func quoted(_ texts: [String]) -> String {
+    "[" + texts.map(GoText.quoted).joined(separator: " ") + "]"
   }
 
   /// The account, and what the token is bound to, are still the ones that it was made for.

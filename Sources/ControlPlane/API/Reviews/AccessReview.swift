@@ -168,7 +168,9 @@ enum TokenReview {
     let audiences = said.isEmpty ? serving.settings.audiences : said
     switch TokenAuthentication.verdict(token, audiences, exchange, serving) {
     case .verdict(let verdict): return verdict
-    case .refused: object["status"] = ["user": [:], "error": "invalid bearer token"]
+    case .refused(let reason):
+      let error = reason.map { "[invalid bearer token, \($0)]" } ?? "invalid bearer token"
+      object["status"] = ["user": [:], "error": .string(error)]
     case .user(let user, let audiences):
       object["status"] = [
         "authenticated": true, "user": user.json, "audiences": .strings(audiences),
