@@ -135,9 +135,9 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
       }
       switch (object, listed) {
       case (.success(let object), .success(let listed)):
-        #expect(listed.ties == object.ties && listed.meta.labels == object.meta.labels)
-        #expect(listed == object && listed.pod?.phase == object.pod?.phase)
-        #expect(listed.node?.allocatable == object.node?.allocatable)
+        #expect(listed.ties == object.ties && haveSameFields(listed.meta, object.meta))
+        #expect(listed == object && haveSameFields(listed.pod, object.pod))
+        #expect(haveSameFields(listed.node, object.node))
         decoded += 1
       case (.failure(let first), .failure(let second)): #expect(first == second)
       default: Issue.record("\(object) and \(listed) of \(value.value)")

@@ -31,7 +31,7 @@ private func pair(_ key: String, _ value: String) -> KeyValue {
     #expect(held == tree && held.hashValue == tree.hashValue)
     #expect(held.json == tree.json && held.json["data"]?["key"] == "value")
     #expect(JSONValue.object(held.json).text() == JSONValue.object(tree.json).text())
-    #expect(held.meta.name == tree.meta.name && held.meta.labels == ["app": "web"])
+    #expect(haveSameFields(held.meta, tree.meta) && held.meta.labels == ["app": "web"])
     #expect((held.createRevision, held.modRevision) == (3, 7))
   }
 
@@ -39,7 +39,7 @@ private func pair(_ key: String, _ value: String) -> KeyValue {
     let one = try read(pair(key, text), asText: [.configMap])
     let other = try read(
       pair(key, text.replacing("settings", with: "Settings")), asText: [.configMap])
-    #expect(one != other)
+    #expect(one != other && !haveSameFields(one.meta, other.meta))
   }
 
   @Test func `is of one of the kinds, an API object, and short`() throws {
