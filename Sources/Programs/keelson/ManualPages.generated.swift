@@ -282,6 +282,7 @@ each node's scores as if the pod were placed now; `NodeAffinity*2` is a score wi
 ## Limits
 
 - Labels and taints are tried on 20 nodes each. Changes that help only together are not found.
+- For a group it counts the pods that fit as the nodes are. The scheduler also counts those that fit after a preemption.
 - Kubernetes does not record whose a finalizer is. `why` takes the manager that wrote it, and looks for a pod of that name.
 - A clock's jump shows only where a time lies more than a minute ahead of the clock of the host that asks.
 - It reads all pods and nodes, and needs a certificate that may.
@@ -1319,6 +1320,7 @@ PTR records name Services, the endpoints of headless Services, and endpoints tha
 | `None` | none |
 
 `dnsConfig` adds to each of them. A pod gets three name servers at most, as resolvers read no more.
+Further ones are left out without the event `DNSConfigForming` that a kubelet writes.
 
 **Search expansion.** A pod that wants `api.example.com` first asks for `api.example.com.shop.svc.cluster.local`. The
 server reads that pod's resolv.conf, walks the rest of its list, and answers with a CNAME to the name that the pod would
@@ -1376,7 +1378,7 @@ The containers of a pod share a network, a host name and IPC. Each has its own f
 | `runAsUser`, `runAsGroup` | the user and its group | the image's, by its `/etc/passwd` |
 | `runAsNonRoot` | refuses root, and an image's user that is not a number | |
 | `supplementalGroups`, `fsGroup` | further groups | |
-| `supplementalGroupsPolicy: Strict` | no groups from the image's `/etc/group` | they are added |
+| `supplementalGroupsPolicy: Strict` | no groups from the image's `/etc/group` | they are added, also for `USER name:group` |
 | `capabilities` | adds and drops, within those that the agent has | Docker's 14 |
 | `privileged` | all of the agent's capabilities and the host's devices; no profiles or masks | |
 | `allowPrivilegeEscalation: false` | sets `no_new_privs` | |
