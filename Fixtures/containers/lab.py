@@ -34,7 +34,8 @@ import isolation
 import supplies
 from supplies import need
 
-KEELSON = os.path.abspath(os.environ.get("KEELSON", f"{supplies.BUILD}/debug/keelson"))
+# Processes show the program under its real path, and .build/debug is a link.
+KEELSON = os.path.realpath(os.environ.get("KEELSON", f"{supplies.BUILD}/debug/keelson"))
 WHOLE = bool(os.environ.get("KEELSON_WHOLE"))
 REGISTRY = "127.0.0.1:5000"
 DEADLINE_SECONDS = int(os.environ.get("LAB_DEADLINE_SECONDS", 60))
