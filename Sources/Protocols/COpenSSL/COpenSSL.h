@@ -276,10 +276,10 @@ static inline int copenssl_set_validity(X509 *certificate, long long not_before,
   return set;
 }
 
-// Seconds since 1970 of a certificate's end.
-static inline long long copenssl_not_after(const X509 *certificate) {
+// Returns a certificate's time in seconds since 1970.
+static inline long long copenssl_seconds(const ASN1_TIME *moment) {
   struct tm time;
-  if (!ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &time)) return 0;
+  if (!ASN1_TIME_to_tm(moment, &time)) return 0;
   return timegm(&time);
 }
 

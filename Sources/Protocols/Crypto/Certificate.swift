@@ -5,7 +5,7 @@ internal import COpenSSL
 public struct CertificateIdentity: Hashable, Sendable {
   public let commonName: String
   /// In the certificate's order.
-  public let organizations: [String]
+  public var organizations: [String]
   /// The SHA-256 of a TLS peer's certificate, in hexadecimal digits; otherwise empty.
   public internal(set) var fingerprint = ""
 
@@ -82,6 +82,20 @@ public struct CertificateIdentity: Hashable, Sendable {
     unsafe self.init(owning: pointer)
   }
 
+  /// Reads all certificates of a bundle, which has at least one.
+  public static func all(inPEM pem: Bytes) throws(CryptoError) -> [Certificate] {
+    let memory = try MemoryBIO(pem)
+    let count =
+      pem.text.split(separator: "-----BEGIN CERTIFICATE-----", omittingEmptySubsequences: false)
+      .count - 1
+    return try (0..<max(count, 1)).map { _ throws(CryptoError) in
+      guard let pointer = unsafe copenssl_read_certificate(memory.pointer) else {
+        throw .notPEM(reason: takeLibraryReason())
+      }
+      return unsafe Certificate(owning: pointer)
+    }
+  }
+
   public func pem() throws(CryptoError) -> Bytes {
     let memory = try MemoryBIO()
     guard unsafe PEM_write_bio_X509(memory.pointer, pointer) == 1 else {
@@ -90,9 +104,14 @@ public struct CertificateIdentity: Hashable, Sendable {
     return memory.contents
   }
 
+  /// The start of its validity.
+  public var notBefore: WallTime {
+    WallTime(milliseconds: unsafe copenssl_seconds(X509_get0_notBefore(pointer)) * 1000)
+  }
+
   /// The end of its validity.
   public var notAfter: WallTime {
-    WallTime(milliseconds: unsafe copenssl_not_after(pointer) * 1000)
+    WallTime(milliseconds: unsafe copenssl_seconds(X509_get0_notAfter(pointer)) * 1000)
   }
 
   /// Nil where the subject has no CN, or text with a zero byte, which is only there to deceive.

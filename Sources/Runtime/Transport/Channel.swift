@@ -38,6 +38,9 @@ public struct ChannelSettings: Sendable {
   public var connectTimeout = Duration.seconds(5)
   public var handshakeTimeout = Duration.seconds(10)
   public var marks = TCPConnection.Marks.standard
+  /// Every peer counts as a member of these organizations alone, whatever its certificate says. The
+  /// authority of such a port can then give no other role. Nil believes the certificate.
+  public var peerOrganizations: [String]?
 
   public init(tls: TLSContext? = nil, workers: WorkerPool? = nil) {
     self.tls = tls
@@ -142,7 +145,9 @@ public class Channel {
 
   /// Who the peer is, by its verified certificate; nil on plain channels.
   public var peer: CertificateIdentity? {
-    state == .connecting || state == .handshaking ? nil : session?.peer
+    guard state != .connecting, state != .handshaking, var peer = session?.peer else { return nil }
+    if let organizations = settings.peerOrganizations { peer.organizations = organizations }
+    return peer
   }
 
   /// What ALPN chose.

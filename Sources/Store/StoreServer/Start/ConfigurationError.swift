@@ -32,6 +32,7 @@ public enum ConfigurationError: Error, Hashable, Sendable {
   case compactionRetention(RetentionFault)
   /// A TLS file is named while its partners are not.
   case incompleteTLS(missing: String, because: String)
+  case plainNodePort(String)
   case file(String, reason: String)
   case noMapping
 }
@@ -105,6 +106,8 @@ extension ConfigurationError: CustomStringConvertible {
       "error parsing CompactionRetention: \(fault)"
     case .incompleteTLS(let missing, let because):
       "--\(missing) is required: \(because)"
+    case .plainNodePort(let url):
+      "--listen-node-urls \(url): expected https, since nodes are known by their certificates"
     case .file(let path, let reason):
       "--config-file \(path): \(reason)"
     case .noMapping:

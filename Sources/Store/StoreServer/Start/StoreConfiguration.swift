@@ -15,6 +15,8 @@ public struct StoreConfiguration: Hashable, Sendable {
   public let dataDirectory: String
   public let listenClientURLs: [MemberURL]
   public let listenPeerURLs: [MemberURL]
+  /// The port for nodes, where every client has the role `node`, whatever its certificate says.
+  public let listenNodeURLs: [MemberURL]
   /// Plain HTTP with health and metrics only.
   public let listenMetricsURLs: [MemberURL]
   public let advertiseClientURLs: [MemberURL]
@@ -33,6 +35,7 @@ public struct StoreConfiguration: Hashable, Sendable {
   public let electionTicks: Int
   public let clientTLS: TLSFiles?
   public let peerTLS: TLSFiles?
+  public let nodeTLS: TLSFiles?
   /// nil: no limit.
   public let quotaBytes: UInt64?
   public let autoCompaction: AutoCompactionPolicy
@@ -147,6 +150,11 @@ extension StoreConfiguration {
     flags.declare("peer-trusted-ca-file", .text, help: "authority of all members' certificates")
     flags.declare(
       "peer-client-cert-auth", .boolean, help: "members must show a certificate: always so")
+    flags.declare(
+      "listen-node-urls", .text, help: "where to serve nodes, in the role node; commas between")
+    flags.declare("node-cert-file", .text, help: "PEM certificate for the nodes' port")
+    flags.declare("node-key-file", .text, help: "PEM key of that certificate")
+    flags.declare("node-trusted-ca-file", .text, help: "authority of all nodes' certificates")
   }
 }
 
@@ -163,6 +171,8 @@ extension StoreConfiguration {
 
     listenClientURLs = try Self.bindable(values.text("listen-client-urls"))
     listenPeerURLs = try Self.bindable(values.text("listen-peer-urls"))
+    let nodes = values.text("listen-node-urls")
+    listenNodeURLs = nodes.isEmpty ? [] : try Self.bindable(nodes)
     let metrics = values.text("listen-metrics-urls")
     listenMetricsURLs = metrics.isEmpty ? [] : try Self.bindable(metrics)
     if values.isGiven("listen-client-urls"), !values.isGiven("advertise-client-urls") {
@@ -180,6 +190,7 @@ extension StoreConfiguration {
     (heartbeatInterval, electionTicks) = try Self.timing(values)
     clientTLS = try Self.tls(values, prefix: "", urls: listenClientURLs)
     peerTLS = try Self.tls(values, prefix: "peer-", urls: listenPeerURLs + local.peerURLs)
+    nodeTLS = try Self.nodeTLS(values, urls: listenNodeURLs)
 
     let quota = values.integer("quota-backend-bytes")
     quotaBytes = quota < 0 ? nil : quota == 0 ? Limits.quotaBackendBytes : UInt64(quota)
@@ -261,6 +272,18 @@ extension StoreConfiguration {
     let value = values.integer(flag)
     guard value > 0 else { throw .notPositive(flag: flag) }
     return Int(clamping: value)
+  }
+
+  /// A node is known by its certificate alone, so its port cannot do without one.
+  private static func nodeTLS(
+    _ values: FlagValues, urls: [MemberURL]
+  ) throws(ConfigurationError) -> TLSFiles? {
+    if let plain = urls.first(where: { !$0.isSecure }) { throw .plainNodePort(plain.text) }
+    if !urls.isEmpty, values.text("node-trusted-ca-file").isEmpty {
+      throw .incompleteTLS(
+        missing: "node-trusted-ca-file", because: "nodes are known by their certificates")
+    }
+    return try tls(values, prefix: "node-", urls: urls)
   }
 
   /// nil where no URL is secure: etcd then ignores the files, too.

@@ -129,22 +129,20 @@ public enum StoreProcess {
 
   // MARK: - Ports
 
+  /// Every client of `--listen-node-urls` has this certificate role, and no other.
+  private static let nodeRole = "node"
+
   private static func listen(
     _ clients: ClientPort, _ configuration: StoreConfiguration, _ workers: WorkerPool
   ) throws(StartError) {
-    var secure = ChannelSettings(workers: workers)
-    if let files = configuration.clientTLS {
-      let credentials = TLSCredentials(
-        certificateFile: files.certificate, privateKeyFile: files.key)
-      do {
-        secure.tls = try TLSContext(.server(credentials, trustedFile: files.trustedAuthorities))
-      } catch {
-        throw .tls(error)
-      }
-    }
-    for url in configuration.listenClientURLs {
+    let secure = try settings(of: configuration.clientTLS, workers)
+    var forNodes = try settings(of: configuration.nodeTLS, workers)
+    forNodes.peerOrganizations = [nodeRole]
+    let ports =
+      configuration.listenClientURLs.map { ($0, $0.isSecure ? secure : ChannelSettings()) }
+      + configuration.listenNodeURLs.map { ($0, forNodes) }
+    for (url, settings) in ports {
       let (address, families) = try place(of: url, in: configuration)
-      let settings = url.isSecure ? secure : ChannelSettings()
       do {
         try clients.listen(on: address, families, settings: settings)
       } catch {
@@ -159,6 +157,19 @@ public enum StoreProcess {
       } catch {
         throw .cannotListen(url.text, error)
       }
+    }
+  }
+
+  private static func settings(
+    of files: StoreConfiguration.TLSFiles?, _ workers: WorkerPool
+  ) throws(StartError) -> ChannelSettings {
+    guard let files else { return ChannelSettings(workers: workers) }
+    let credentials = TLSCredentials(certificateFile: files.certificate, privateKeyFile: files.key)
+    do {
+      let tls = try TLSContext(.server(credentials, trustedFile: files.trustedAuthorities))
+      return ChannelSettings(tls: tls, workers: workers)
+    } catch {
+      throw .tls(error)
     }
   }
 
@@ -189,7 +200,7 @@ public enum StoreProcess {
     var all: [SocketAddress] = []
     for list in [
       configuration.listenClientURLs, configuration.listenMetricsURLs,
-      configuration.listenPeerURLs,
+      configuration.listenPeerURLs, configuration.listenNodeURLs,
     ] {
       for other in list { all.append(try address(of: other)) }
     }
