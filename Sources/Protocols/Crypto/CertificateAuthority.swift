@@ -15,7 +15,10 @@ public struct CertificateProfile: Hashable, Sendable {
   public var notBefore: WallTime
   public var notAfter: WallTime
 
-  /// Valid from an hour before `now`, since clocks of hosts differ, for `validity` from now.
+  /// A certificate is valid from this long before its making, since the clocks of hosts differ.
+  public static let backdating = Duration.seconds(3600)
+
+  /// Describes a certificate that is made `now`, and ends after `validity`.
   public init(
     commonName: String, organizations: [String] = [], usage: Usage, hostNames: [String] = [],
     addresses: [String] = [], now: WallTime, validity: Duration
@@ -25,7 +28,7 @@ public struct CertificateProfile: Hashable, Sendable {
     self.usage = usage
     self.hostNames = hostNames
     self.addresses = addresses
-    notBefore = WallTime(milliseconds: now.milliseconds - 3_600_000)
+    notBefore = WallTime(milliseconds: now.milliseconds - Self.backdating.milliseconds)
     notAfter = WallTime(milliseconds: now.milliseconds + validity.milliseconds)
   }
 }

@@ -100,8 +100,20 @@ public final class TLSContext: Sendable {
     precondition(
       settings.role == .server || settings.verification != .ifGiven, "servers show certificates")
     self.settings = settings
-    let stamps = TLSContext.stamps(of: settings)
-    loaded = Mutex(Loaded(context: try ContextHandle(settings), stamps: stamps))
+    loaded = Mutex(try Self.load(settings))
+  }
+
+  /// Reads the files once more if they were renewed meanwhile: the certificate may have been the
+  /// old one, and the key the new one.
+  private static func load(_ settings: TLSSettings) throws(CryptoError) -> Loaded {
+    let before = stamps(of: settings)
+    do {
+      return Loaded(context: try ContextHandle(settings), stamps: before)
+    } catch {
+      let after = stamps(of: settings)
+      guard after != before else { throw error }
+      return Loaded(context: try ContextHandle(settings), stamps: after)
+    }
   }
 
   /// Why changed files are not in use, or nil.
