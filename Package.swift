@@ -122,6 +122,8 @@ let table = [
       "Objects", "API",
     ]),
 
+  Row("PKI", "ControlPlane", .pure, ["Base"]),
+
   Row("Images", "DataPlane", .pure, ["Base", "JSON", "HTTP"]),
   Row(
     "ImageStore", "DataPlane", .shell,
@@ -171,7 +173,7 @@ let table = [
       "StoreServer", "StoreCalls", "StoreClient", "StoreCommands", "Objects", "Registry",
       "Reconcilers", "Component", "ReconcilerRuntime", "API", "APIServer", "Images", "ImageStore",
       "Node", "NodeAgent", "ClusterDNS", "ServiceTable", "NetworkSource", "ServiceProxy",
-      "NetworkRecords", "Simulator",
+      "NetworkRecords", "PKI", "Simulator",
     ],
     excluded: ["Manual"]),
   Row("simulate", "Programs", .program, ["Base", "Linux", "Simulator"]),
@@ -252,6 +254,7 @@ let tests: [(name: String, imports: [String])] = [
   ("NodeAgentTests", ["Base", "Linux", "JSON", "EventLoop", "Images", "Node", "NodeAgent"]),
   ("NodeTests", ["Base", "IP", "JSON", "DNS", "EtcdAPI", "Objects", "Images", "Node"]),
   ("ObjectsTests", ["Base", "JSON", "Protobuf", "Objects"]),
+  ("PKITests", ["Base", "PKI"]),
   ("PodStreamsTests", ["Base", "JSON", "HTTP", "WebSocket", "SPDY", "Node", "PodStreams"]),
   ("ProtobufTests", ["Base", "Protobuf"]),
   ("RaftTests", ["Base", "Raft"]),

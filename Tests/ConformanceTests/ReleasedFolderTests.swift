@@ -24,6 +24,8 @@ extension Conformance {
         let up = try await cluster.run(["up", "--members", "3", "--nodes", "1"])
         try #require(up.status == 0 && up.output.contains("process: pods are commands"), "\(up)")
         #expect(Files.exists("\(cluster.path)/pki/api/n1.crt"))
+        let heartbeat = try await cluster.etcdctl(asNode: "n1").run(["get", "/nodes/n1/heartbeat"])
+        #expect(heartbeat.output == "/nodes/n1/heartbeat\n\n", "\(heartbeat)")
         let etcdctl = try cluster.etcdctl(as: "root")
         let plain = try await etcdctl.run(["get", "plain/", "--prefix", "--print-value-only"])
         let values = Set(plain.output.split(separator: "\n").map(String.init))

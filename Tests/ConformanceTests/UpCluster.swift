@@ -54,10 +54,20 @@ struct UpCluster {
 
   /// etcdctl at the cluster's endpoints with the certificate of a client.
   func etcdctl(as user: String) throws -> Program {
+    try etcdctl(at: endpoints(), authority: "client-ca", leaf: "clients/\(user)")
+  }
+
+  /// Returns etcdctl at the members' ports for nodes, with a node's certificate.
+  func etcdctl(asNode node: String) throws -> Program {
+    let members = try JSONValue(parsing: Files.read("\(path)/cluster.json"))["members"]?.array ?? []
+    let endpoints = members.compactMap { $0["nodePort"]?.int64 }.map { "https://127.0.0.1:\($0)" }
+    return try etcdctl(at: endpoints, authority: "node-ca", leaf: "nodes/\(node)")
+  }
+
+  private func etcdctl(at endpoints: [String], authority: String, leaf: String) throws -> Program {
     let flags = [
-      "--endpoints", try endpoints().joined(separator: ","), "--cacert",
-      "\(path)/pki/client-ca.crt",
-      "--cert", "\(path)/pki/clients/\(user).crt", "--key", "\(path)/pki/clients/\(user).key",
+      "--endpoints", endpoints.joined(separator: ","), "--cacert", "\(path)/pki/\(authority).crt",
+      "--cert", "\(path)/pki/\(leaf).crt", "--key", "\(path)/pki/\(leaf).key",
     ]
     return try Program.etcdctl.get().with(flags, environment: ["ETCDCTL_API=3"])
   }

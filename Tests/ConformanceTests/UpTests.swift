@@ -114,11 +114,12 @@ extension Conformance {
     @Test func `a node's certificate opens its own keys only`() async throws {
       try await UpCluster.with { cluster in
         try await cluster.expectSuccess(["up", "--members", "1", "--nodes", "2"])
-        let own = try await cluster.etcdctl(as: "n1").run(["get", "/nodes/n1/heartbeat"])
+        let node = try cluster.etcdctl(asNode: "n1")
+        let own = try await node.run(["get", "/nodes/n1/heartbeat"])
         #expect(own.output == "/nodes/n1/heartbeat\n\n", "\(own)")
-        let other = try await cluster.etcdctl(as: "n1").run(["get", "/nodes/n2/heartbeat"])
+        let other = try await node.run(["get", "/nodes/n2/heartbeat"])
         #expect(other.status != 0 && other.errors.contains("permission denied"), "\(other)")
-        let write = try await cluster.etcdctl(as: "n1").run(["put", "/nodes/n1/desired/x", "1"])
+        let write = try await node.run(["put", "/nodes/n1/desired/x", "1"])
         #expect(write.status != 0 && write.errors.contains("permission denied"), "\(write)")
       }
     }

@@ -6,7 +6,7 @@ import Linux
 enum Keelson {
   static func main() {
     Machine.boundHeap()
-    Machine.exit(run(arguments: Array(CommandLine.arguments.dropFirst())))
+    Machine.exit(run(arguments: ProcessArguments.texts))
   }
 
   /// Not on the main actor: threads and loops that a command starts must not inherit it.
@@ -15,7 +15,7 @@ enum Keelson {
   }
 
   /// Each command's row stands in the file of that command.
-  private nonisolated static let commands = CommandTable(
+  nonisolated static let commands: CommandTable = CommandTable(
     program: "keelson",
     summary: "A Raft-replicated store that speaks etcd v3, and what is fastened to it.",
     rows: [
@@ -23,6 +23,7 @@ enum Keelson {
       .up,
       .status,
       .down,
+      .certs,
       .apply,
       .delete,
       .get,

@@ -1,4 +1,5 @@
 import Base
+import EventLoop
 import Linux
 import Node
 import NodeAgent
@@ -12,22 +13,24 @@ extension Command {
 
   private static let nodeShutdown = Command(
     "shutdown", summary: "End all pods of a node, and wait until that is reported."
-  ) { arguments in
+  ) {
     var flags = nodeFlags("shutdown")
     flags.declare(
       "grace-period", .duration, default: "20s", help: "the most that an ordinary pod gets to end")
     flags.declare(
       "critical-grace-period", .duration, default: "10s",
       help: "the most that a critical pod gets, after all others have ended")
-    return runCommand(flags, arguments) { values in
-      onLoop { _ in
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments) { values in
+      onLoop { loop in
         let shutdown = NodeShutdown(
           id: Hex.digits(Machine.randomWord()), boot: try HostIdentity.boot(),
           graceSeconds: try values.graceSeconds("grace-period"),
           criticalGraceSeconds: try values.graceSeconds("critical-grace-period"))
         let files = try values.shutdownFiles()
         try files.announce(shutdown)
-        try await follow(files, within: shutdown.timeMax)
+        try await follow(files, within: shutdown.timeMax, on: loop)
         say("All pods have ended and are reported. The node takes none until a reboot or a resume.")
         return 0
       }
@@ -36,8 +39,10 @@ extension Command {
 
   private static let nodeResume = Command(
     "resume", summary: "Call a shutdown off, so that the node takes pods again."
-  ) { arguments in
-    runCommand(nodeFlags("resume"), arguments) { values in
+  ) {
+    nodeFlags("resume")
+  } run: { flags, arguments in
+    runCommand(flags, arguments) { values in
       onLoop { _ in
         try values.shutdownFiles().withdraw()
         say("No shutdown is announced any more.")
@@ -53,7 +58,9 @@ extension Command {
   }
 
   /// Follows whichever announcement stands, so that two callers both see the end.
-  private static func follow(_ files: ShutdownFiles, within timeMax: Duration) async throws {
+  private static func follow(_ files: ShutdownFiles, within timeMax: Duration, on loop: EventLoop)
+    async throws
+  {
     let patience = Duration.seconds(15)
     let stages: [(goal: [NodeShutdown.Progress], limit: Duration, failure: String)] = [
       ([.stopping, .stopped, .reported], patience, "the node's agent does not answer"),
@@ -62,7 +69,7 @@ extension Command {
     ]
     for (goal, limit, failure) in stages {
       let advice = "see the agent's log; the shutdown stands until a reboot or keelson node resume"
-      try await awaiting(within: limit, { UpFailure(failure, advice: advice) }) {
+      try await loop.awaiting(within: limit, { UpFailure(failure, advice: advice) }) {
         guard let shutdown = try files.announcement() else {
           throw UpFailure("the shutdown was called off")
         }

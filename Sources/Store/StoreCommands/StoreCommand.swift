@@ -1,4 +1,4 @@
-import Base
+public import Base
 import EtcdAPI
 import StoreClient
 
@@ -62,7 +62,8 @@ public struct StoreCommand: Sendable {
     flags.declare("hex", .boolean, help: "Print keys and values as hexadecimal")
   }
 
-  var flags: FlagSet {
+  /// The verb's own flags, and those that all verbs share.
+  public var flags: FlagSet {
     var flags = FlagSet(
       command: "keelson store " + path.joined(separator: " "), operands: operands,
       environmentPrefixes: ["KEELSON_", "ETCDCTL_"])

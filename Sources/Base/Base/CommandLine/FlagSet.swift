@@ -16,12 +16,13 @@ public struct FlagSet: Sendable {
     case repeated
   }
 
-  struct Flag: Sendable {
-    let name: String
-    let letter: Character?
-    let kind: Kind
-    let defaultText: String
-    let help: String
+  /// One flag, as it was declared.
+  public struct Flag: Sendable {
+    public let name: String
+    public let letter: Character?
+    public let kind: Kind
+    public let defaultText: String
+    public let help: String
   }
 
   /// The command as the user types it, for the usage text: `keelson store get`.
@@ -29,7 +30,7 @@ public struct FlagSet: Sendable {
   /// What follows the flags in the usage line: `<key> [range_end]`.
   public let operands: String
   let environmentPrefixes: [String]
-  private(set) var flags: [Flag] = []
+  public private(set) var flags: [Flag] = []
 
   /// `environmentPrefixes`, best first: with `ETCD_`, `--data-dir` defaults to `ETCD_DATA_DIR`.
   public init(command: String, operands: String = "", environmentPrefixes: [String] = []) {

@@ -10,14 +10,16 @@ extension Command {
   /// Flags as kube-apiserver names them, where it has them; the store's as etcdctl does.
   static let apiServer = Command(
     "apiserver", summary: "Serve the Kubernetes API over HTTPS; run as many as you like."
-  ) { arguments in
+  ) {
     var flags = FlagSet(command: "keelson apiserver", environmentPrefixes: ["KEELSON_"])
     flags.declareStoreFlags()
     flags.declareServingFlags()
     flags.declareTokenFlags()
     flags.declareAgentFlags()
     flags.declare("log-level", .text, default: "info", help: "debug, info, warn or error")
-    return runCommand(flags, arguments, environment: environmentVariables()) { values in
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
       guard let level = LogLevel(name: values.text("log-level")) else {
         complain("--log-level: expected debug, info, warn or error")
         return 2

@@ -17,7 +17,11 @@ struct ComponentCommand: Sendable {
   /// It makes pods and what every namespace holds, and `--only` chooses among its reconcilers.
   let isControllerManager: Bool
 
-  func run(_ arguments: [String]) -> Int32 {
+  func command(summary: String) -> Command {
+    Command(name, summary: summary, flags: { declaredFlags }, run: { run($0, $1) })
+  }
+
+  private var declaredFlags: FlagSet {
     var flags = FlagSet(command: "keelson \(name)", environmentPrefixes: ["KEELSON_"])
     flags.declareStoreFlags()
     if isControllerManager {
@@ -36,7 +40,11 @@ struct ComponentCommand: Sendable {
       help: "a file for this copy alone: one that is killed and started again then finds its place "
         + "there and ends it at once")
     flags.declare("log-level", .text, default: "info", help: "debug, info, warn or error")
-    return runCommand(flags, arguments, environment: environmentVariables()) { values in
+    return flags
+  }
+
+  private func run(_ flags: FlagSet, _ arguments: [String]) -> Int32 {
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
       let lease = values.duration("leader-elect-lease-duration")
       guard lease >= .seconds(2), lease <= .seconds(600) else {
         complain("--leader-elect-lease-duration: 2s to 10m")

@@ -6,8 +6,10 @@ import NodeAgent
 import StoreClient
 
 extension Command {
-  static let agent = Command("agent", summary: "Run the pods of one node.") { arguments in
-    runCommand(AgentFlags.declared, arguments, environment: environmentVariables()) { values in
+  static let agent = Command("agent", summary: "Run the pods of one node.") {
+    AgentFlags.declared
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
       values.integer("hollow") > 0 ? runHollowAgents(values) : runAgent(values)
     }
   }

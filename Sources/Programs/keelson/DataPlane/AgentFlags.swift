@@ -193,7 +193,7 @@ struct AgentFlags {
       .server(credentials, trustedFile: files[2], protocols: ["http/1.1"]))
     return AgentPortConfiguration(
       address: SocketAddress(host, port: port), tls: tls,
-      clients: [ClusterCertificates.agentClient])
+      clients: [Leaf.agentClient])
   }
 
   /// The path is made absolute, since supervisors and plugins run in other folders.

@@ -8,7 +8,9 @@ import Transport
 
 extension Command {
   static let dns = Command("dns", summary: "Answer one node's questions for names.") {
-    runCommand(DNSFlags.declared, $0, environment: environmentVariables()) { values in
+    DNSFlags.declared
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
       do {
         try runNameServer(values)
         return 0

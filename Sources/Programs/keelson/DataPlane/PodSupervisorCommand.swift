@@ -7,10 +7,12 @@ extension Command {
   /// A supervisor that is no copy of the template: an agent of an earlier release starts it so.
   static let podSupervisor = Command(
     "pod-supervisor", summary: "Watch over one pod's processes (started by the node agent)."
-  ) { arguments in
+  ) {
     var flags = FlagSet(command: "keelson pod-supervisor")
     flags.declare("folder", .text, help: "the pod's folder")
-    return runCommand(flags, arguments) { values in
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments) { values in
       guard !values.text("folder").isEmpty else {
         complain("--folder is missing: the agent names the pod's folder")
         return 2
@@ -22,11 +24,13 @@ extension Command {
   /// Started by the node agent for its first pod; not for users.
   static let supervisorTemplate = Command(
     "supervisor-template", summary: "Make the pods' supervisors (started by the node agent)."
-  ) { arguments in
+  ) {
     var flags = FlagSet(command: "keelson supervisor-template")
     flags.declare("pods", .text, help: "the folder of the node's pods")
     flags.declare("room", .text, help: "any text: it makes room for a supervisor's command line")
-    return runCommand(flags, arguments) { values in
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments) { values in
       guard !values.text("pods").isEmpty else {
         complain("--pods is missing: the agent names the folder of its pods")
         return 2

@@ -7,10 +7,12 @@ extension Command {
   /// Started by the node agent for the first exec probe or hook of a container; not for users.
   static let probeRunner = Command(
     "probe-runner", summary: "Run probes within containers (started by the node agent)."
-  ) { arguments in
+  ) {
     var flags = FlagSet(command: "keelson probe-runner")
     flags.declare("pods", .text, help: "the folder of the node's pods")
-    return runCommand(flags, arguments) { values in
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments) { values in
       guard !values.text("pods").isEmpty else {
         complain("--pods is missing: the agent names the folder of its pods")
         return 2

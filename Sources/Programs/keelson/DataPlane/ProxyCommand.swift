@@ -7,7 +7,9 @@ import Transport
 
 extension Command {
   static let proxy = Command("proxy", summary: "Carry one node's traffic to Services.") {
-    runCommand(ProxyFlags.declared, $0, environment: environmentVariables()) { values in
+    ProxyFlags.declared
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
       do {
         if values.boolean("cleanup") {
           try ProxyKernel.remove()

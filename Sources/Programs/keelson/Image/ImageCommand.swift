@@ -13,7 +13,9 @@ extension Command {
     name: "image")
 
   private static let imagePull = Command("pull", summary: "Fetch images from their registries.") {
-    ImageVerb("pull", operands: "NAME...", count: 1...).run($0) { values, images, cluster in
+    ImageVerb.flags("pull", operands: "NAME...")
+  } run: { flags, arguments in
+    ImageVerb.run(flags, arguments, operandsMin: 1) { values, images, cluster in
       let settings = try RegistrySettings.read(cluster.registriesFile)
       for name in try values.operands.map(ImageReference.init) {
         do {
@@ -28,11 +30,13 @@ extension Command {
   }
 
   private static let imageBuild = Command(
-    "build", summary: "Make an image of this host's programs and their libraries."
-  ) { arguments in
-    var verb = ImageVerb("build", operands: "NAME --from-host PROGRAM...", count: 2...)
-    verb.flags.declare("from-host", .boolean, help: "take the programs from this host (required)")
-    return verb.run(arguments) { values, images, _ in
+    "build", summary: "Make an image of this host's programs and their libraries.", operands: .files
+  ) {
+    var flags = ImageVerb.flags("build", operands: "NAME --from-host PROGRAM...")
+    flags.declare("from-host", .boolean, help: "take the programs from this host (required)")
+    return flags
+  } run: { flags, arguments in
+    ImageVerb.run(flags, arguments, operandsMin: 2) { values, images, _ in
       guard values.boolean("from-host") else { throw ImageVerb.Misuse() }
       let name = try ImageReference(values.operands[0])
       announce("Built", try images.build(name, fromHost: Array(values.operands.dropFirst())))
@@ -40,12 +44,15 @@ extension Command {
   }
 
   private static let imageLoad = Command(
-    "load", aliases: ["import"], summary: "Add the images of an OCI or docker-save archive."
-  ) { arguments in
-    var verb = ImageVerb("load", operands: "[FILE...]", count: 0...)
-    verb.flags.declare("input", letter: "i", .text, help: "the archive (default standard input)")
-    verb.flags.declare("name", .text, help: "the name to give the archive's one image")
-    return verb.run(arguments) { values, images, _ in
+    "load", aliases: ["import"], summary: "Add the images of an OCI or docker-save archive.",
+    operands: .files
+  ) {
+    var flags = ImageVerb.flags("load", operands: "[FILE...]")
+    flags.declare("input", letter: "i", .text, help: "the archive (default standard input)")
+    flags.declare("name", .text, help: "the name to give the archive's one image")
+    return flags
+  } run: { flags, arguments in
+    ImageVerb.run(flags, arguments, operandsMin: 0) { values, images, _ in
       let files = values.operands + (values.isGiven("input") ? [values.text("input")] : [])
       if files.isEmpty, StandardStream.input.isTerminal { throw ImageVerb.Misuse() }
       let name = values.isGiven("name") ? try ImageReference(values.text("name")) : nil
@@ -62,11 +69,13 @@ extension Command {
   }
 
   private static let imageSave = Command(
-    "save", aliases: ["export"], summary: "Write images to an archive."
-  ) { arguments in
-    var verb = ImageVerb("save", operands: "NAME...", count: 1...)
-    verb.flags.declare("output", letter: "o", .text, help: "the archive (default standard output)")
-    return verb.run(arguments) { values, images, _ in
+    "save", aliases: ["export"], summary: "Write images to an archive.", operands: .images
+  ) {
+    var flags = ImageVerb.flags("save", operands: "NAME...")
+    flags.declare("output", letter: "o", .text, help: "the archive (default standard output)")
+    return flags
+  } run: { flags, arguments in
+    ImageVerb.run(flags, arguments, operandsMin: 1) { values, images, _ in
       let path = ["", "-"].contains(values.text("output")) ? nil : values.text("output")
       if path == nil, StandardStream.output.isTerminal {
         throw ImageError.host(action: "write an archive to a terminal", reason: "give -o FILE")
@@ -76,7 +85,9 @@ extension Command {
   }
 
   private static let imageList = Command("list", aliases: ["ls"], summary: "Show the images.") {
-    ImageVerb("list", operands: "", count: 0...).run($0) { _, images, _ in
+    ImageVerb.flags("list", operands: "")
+  } run: { flags, arguments in
+    ImageVerb.run(flags, arguments, operandsMin: 0) { _, images, _ in
       let rows = try images.catalog().images.flatMap { image in
         (image.tags.isEmpty ? image.names : image.tags).map { name in
           [name, image.id.short, String(image.layers.count), mebibytes(UInt64(image.sizeBytes))]
@@ -89,9 +100,11 @@ extension Command {
   }
 
   private static let imageRemove = Command(
-    "rm", aliases: ["remove"], summary: "Remove images that no pod uses."
+    "rm", aliases: ["remove"], summary: "Remove images that no pod uses.", operands: .images
   ) {
-    ImageVerb("rm", operands: "NAME|ID...", count: 1...).run($0) { values, images, _ in
+    ImageVerb.flags("rm", operands: "NAME|ID...")
+  } run: { flags, arguments in
+    ImageVerb.run(flags, arguments, operandsMin: 1) { values, images, _ in
       for name in values.operands {
         try images.remove(name) { PodFolder($0).title }
         say("Removed \(name)")
@@ -105,25 +118,21 @@ extension Command {
 }
 
 /// The flags, folders and exit codes that all verbs of `keelson image` share.
-private struct ImageVerb {
-  var flags: FlagSet
-  private let count: PartialRangeFrom<Int>
-
+private enum ImageVerb {
   /// The command line lacks something, and is answered with the usage.
   struct Misuse: Error {}
 
-  init(_ name: String, operands: String, count: PartialRangeFrom<Int>) {
-    self.count = count
-    flags = FlagSet(command: "keelson image " + name, operands: operands)
-    flags.declare("dir", .text, help: "the cluster's folder (default \(ClusterFolder.defaultPath))")
+  static func flags(_ name: String, operands: String) -> FlagSet {
+    .ofCluster("keelson image " + name, operands: operands)
   }
 
-  func run(
-    _ arguments: [String], _ body: (FlagValues, ImageFolder, ClusterFolder) throws -> Void
+  static func run(
+    _ flags: FlagSet, _ arguments: [String], operandsMin: Int,
+    _ body: (FlagValues, ImageFolder, ClusterFolder) throws -> Void
   ) -> Int32 {
     runCommand(flags, arguments) { values in
       do {
-        guard count.contains(values.operands.count) else { throw Misuse() }
+        guard values.operands.count >= operandsMin else { throw Misuse() }
         let cluster = try ClusterFolder(clusterPath(values))
         try body(values, ImageFolder(cluster.images), cluster)
         return 0

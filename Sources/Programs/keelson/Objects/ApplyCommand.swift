@@ -9,7 +9,7 @@ import StoreClient
 extension Command {
   static let apply = Command(
     "apply", summary: "Make objects as manifests want them; works without an API server."
-  ) { arguments in
+  ) {
     var flags = ObjectCommand.flags("apply", operands: "(-f FILE | -k FOLDER)")
     ObjectCommand.declareFiles(&flags)
     flags.declare(
@@ -19,7 +19,9 @@ extension Command {
       "force-conflicts", .boolean, help: "with --server-side: take fields from their owners")
     flags.declare(
       "field-manager", .text, help: "whose the written fields become (default kubectl's own name)")
-    return ObjectCommand.run(flags, arguments) { values, access, loop in
+    return flags
+  } run: { flags, arguments in
+    ObjectCommand.run(flags, arguments) { values, access, loop in
       guard ManifestFiles.isGiven(values), values.operands.isEmpty else {
         throw ObjectFailure(
           "error: must specify one of -f and -k, and nothing behind it\n"

@@ -7,8 +7,8 @@ import StoreClient
 
 extension Command {
   static let delete = Command(
-    "delete", summary: "Delete objects by file, or by kind and name."
-  ) { arguments in
+    "delete", summary: "Delete objects by file, or by kind and name.", operands: .objects
+  ) {
     var flags = ObjectCommand.flags("delete", operands: "(-f FILE | KIND NAME... | KIND/NAME...)")
     ObjectCommand.declareFiles(&flags)
     flags.declare("all", .boolean, help: "all objects of the kind in the namespace")
@@ -25,7 +25,9 @@ extension Command {
     flags.declare("wait", .boolean, default: "true", help: "until the objects are gone")
     flags.declare("timeout", .duration, help: "how long to wait at most; 0 for as long as it takes")
     flags.declare("ignore-not-found", .boolean, help: "an object that is gone already is no error")
-    return ObjectCommand.run(flags, arguments) { values, access, loop in
+    return flags
+  } run: { flags, arguments in
+    ObjectCommand.run(flags, arguments) { values, access, loop in
       try await ObjectDeletion(access: access, values: values, loop: loop).run()
     }
   }

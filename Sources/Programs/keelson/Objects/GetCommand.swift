@@ -8,8 +8,8 @@ import StoreClient
 
 extension Command {
   static let get = Command(
-    "get", summary: "Show objects; works without an API server."
-  ) { arguments in
+    "get", summary: "Show objects; works without an API server.", operands: .objects
+  ) {
     var flags = ObjectCommand.flags("get", operands: "(KIND[,KIND...] [NAME...] | KIND/NAME...)")
     flags.declare("all-namespaces", letter: "A", .boolean, help: "of every namespace")
     flags.declare("output", letter: "o", .text, help: "wide, json, yaml or name")
@@ -20,7 +20,9 @@ extension Command {
     flags.declare("ignore-not-found", .boolean, help: "an object that does not exist is no error")
     flags.declare(
       "show-managed-fields", .boolean, help: "in JSON and YAML, whose each field is")
-    return ObjectCommand.run(flags, arguments) { values, access, _ in
+    return flags
+  } run: { flags, arguments in
+    ObjectCommand.run(flags, arguments) { values, access, _ in
       var listing = try ObjectListing(access: access, values: values)
       return try await listing.run()
     }

@@ -45,22 +45,7 @@ enum ObjectCommand {
       return 0
     }
     do {
-      let values = try flags.parse(arguments, environment: settings(of: flags))
-      let path = ClientFile.path(
-        environment: environmentVariables(), isRoot: Machine.userID == 0)
-      let configuration = try ClientConfiguration(values) { () throws(CommandFailure) in
-        try clientFile(path)
-      }
-      let loop = try EventLoop()
-      Signal.pipe.ignore()
-      return try loop.runBlocking {
-        let client = try StoreClient(
-          endpoints: configuration.endpoints, credentials: configuration.credentials,
-          options: configuration.options, loop: loop)
-        let code = try await body(values, ObjectAccess(client: client), loop)
-        await client.close()
-        return code
-      }
+      return try connected(flags, arguments, body)
     } catch let error as FlagError {
       complain("error: \(error)\nSee '\(flags.command) --help' for usage.")
     } catch let failure as ObjectFailure {
@@ -79,6 +64,29 @@ enum ObjectCommand {
       complain("error: \(error)")
     }
     return 1
+  }
+
+  /// Parses the flags, and runs `body` with a client of the store that they name.
+  static func connected<Value: Sendable>(
+    _ flags: FlagSet, _ arguments: [String],
+    _ body: @escaping @Sendable (FlagValues, ObjectAccess, EventLoop) async throws -> Value
+  ) throws -> Value {
+    let values = try flags.parse(arguments, environment: settings(of: flags))
+    let path = ClientFile.path(
+      environment: environmentVariables(), isRoot: Machine.userID == 0)
+    let configuration = try ClientConfiguration(values) { () throws(CommandFailure) in
+      try clientFile(path)
+    }
+    let loop = try EventLoop()
+    Signal.pipe.ignore()
+    return try loop.runBlocking {
+      let client = try StoreClient(
+        endpoints: configuration.endpoints, credentials: configuration.credentials,
+        options: configuration.options, loop: loop)
+      let value = try await body(values, ObjectAccess(client: client), loop)
+      await client.close()
+      return value
+    }
   }
 
   /// Only what concerns the connection comes from the environment: `KEELSON_NAMESPACE` must not

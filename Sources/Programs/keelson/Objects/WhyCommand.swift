@@ -6,13 +6,16 @@ import Registry
 
 extension Command {
   static let why = Command(
-    "why", summary: "Say what blocks an object, and what would help; works without an API server."
-  ) { arguments in
+    "why", summary: "Say what blocks an object, and what would help; works without an API server.",
+    operands: .objects
+  ) {
     var flags = ObjectCommand.flags("why", operands: "(KIND/NAME... | KIND NAME...)")
     flags.declare("all", .boolean, help: "also each node's verdicts or scores, with their numbers")
     flags.declare(
       "scheduler-config", .text, help: "the scheduler's --config, unless `up` has given it")
-    return ObjectCommand.run(flags, arguments) { values, access, _ in
+    return flags
+  } run: { flags, arguments in
+    ObjectCommand.run(flags, arguments) { values, access, _ in
       try await Questioning(access: access, values: values).run()
     }
   }

@@ -5,9 +5,11 @@ import StoreServer
 extension Command {
   static let storeServe = Command(
     "serve", summary: "Run one member of the store, with etcd's flags."
-  ) { arguments in
+  ) {
+    StoreConfiguration.flags
+  } run: { flags, arguments in
     if arguments.contains("--help") || arguments.contains("-h") {
-      say(StoreConfiguration.flags.usage, terminator: "")
+      say(flags.usage, terminator: "")
       return 0
     }
     let configuration: StoreConfiguration

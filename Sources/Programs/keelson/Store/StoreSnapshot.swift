@@ -5,13 +5,16 @@ import StoreServer
 /// The verbs of `keelson store snapshot` that work on a file, and ask no member.
 extension Command {
   static let snapshotStatus = Command(
-    "status", summary: "Check a backup, and tell its hash, revision, keys and size."
-  ) { arguments in
+    "status", summary: "Check a backup, and tell its hash, revision, keys and size.",
+    operands: .files
+  ) {
     var flags = FlagSet(command: "keelson store snapshot status", operands: "FILE")
     flags.declare(
       "write-out", letter: "w", .text, default: "simple",
       help: "Output format: simple, json, fields, table")
-    return runOnBackup(flags, arguments) { values, backup in
+    return flags
+  } run: { flags, arguments in
+    runOnBackup(flags, arguments) { values, backup in
       let status = try backup.status()
       let summary = BackupSummary(
         hash: status.hash, revision: status.revision, keys: status.keys, bytes: status.bytes)
@@ -20,9 +23,12 @@ extension Command {
   }
 
   static let snapshotRestore = Command(
-    "restore", summary: "Make a member's data directory out of a backup of Keelson or etcd."
-  ) { arguments in
-    runOnBackup(BackupRestore.flags, arguments) { values, backup in
+    "restore", summary: "Make a member's data directory out of a backup of Keelson or etcd.",
+    operands: .files
+  ) {
+    BackupRestore.flags
+  } run: { flags, arguments in
+    runOnBackup(flags, arguments) { values, backup in
       let outcome = try BackupRestore(values).run(from: backup)
       let (saved, first) = outcome.revisions
       say("Restored \(outcome.keys) keys of revision \(saved) into \(outcome.folder).")

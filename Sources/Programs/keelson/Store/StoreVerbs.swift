@@ -27,14 +27,7 @@ enum StoreVerbs {
   /// bytes of it, and a key or value would be another.
   static func exact(_ arguments: [String]) -> [String] {
     guard arguments.contains(where: { $0.contains("\u{FFFD}") }) else { return arguments }
-    do {
-      let line = try Files.read("/proc/self/cmdline")
-      let words = line.array.split(separator: 0, omittingEmptySubsequences: false).dropLast()
-      return words.suffix(arguments.count).map { ArgumentText.text(Bytes(Array($0))) }
-    } catch {
-      complain("Error: an argument is not UTF-8, and /proc/self/cmdline cannot be read: \(error)")
-      Machine.exit(CommandFailure.Code.badArguments.rawValue)
-    }
+    return ProcessArguments.bytes.suffix(arguments.count).map { ArgumentText.text($0) }
   }
 
   private static func table(_ name: String, _ commands: [StoreCommand]) -> Command {
@@ -58,9 +51,15 @@ enum StoreVerbs {
   }
 
   private static func row(_ command: StoreCommand, _ name: String) -> Command {
-    Command(name, aliases: command.aliases, summary: command.summary) { arguments in
-      run(command, arguments)
-    }
+    let operands: Command.Operands =
+      switch command.path {
+      case ["get"], ["put"], ["del"], ["watch"]: .storeKeys
+      case ["snapshot", "save"], ["certificate-roles", "apply"]: .files
+      default: .none
+      }
+    return Command(
+      name, aliases: command.aliases, summary: command.summary, operands: operands,
+      flags: { command.flags }, run: { _, arguments in run(command, arguments) })
   }
 
   /// On a loop of its own, which this thread runs.

@@ -68,12 +68,24 @@ struct ClusterCommands {
     plan.apiServers.map { "\(host):\($0.port)" }.joined(separator: ",")
   }
 
-  /// Tells a client with a certificate of that name how to reach the store.
-  private func clientFlags(_ name: String, at site: Site? = nil) -> [String] {
-    let endpoints = plan.members.map { $0.clientURL(at: host(seenFrom: site)) }
-    return [
-      "--endpoints", endpoints.joined(separator: ","), "--cacert", folder.certificate("client-ca"),
-      "--cert", folder.certificate("clients/\(name)"), "--key", folder.key("clients/\(name)"),
+  /// Tells a part of the control plane how to reach the store.
+  private func clientFlags(_ name: String) -> [String] {
+    storeAccess(at: plan.endpoints, as: "clients/\(name)", through: .storeClients)
+  }
+
+  /// Tells a node's agent, proxy or name server how to reach the store.
+  private func clientFlags(ofNode node: String, at site: Site?) -> [String] {
+    let leaf = Leaf.storeClient(ofNode: node, in: plan)
+    let endpoints = plan.members.map { $0.nodeURL(at: host(seenFrom: site)) }
+    return storeAccess(at: endpoints, as: leaf.name, through: leaf.door)
+  }
+
+  private func storeAccess(at endpoints: [String], as leaf: String, through door: Door) -> [String]
+  {
+    [
+      "--endpoints", endpoints.joined(separator: ","), "--cacert",
+      folder.certificate(door.authority),
+      "--cert", folder.certificate(leaf), "--key", folder.key(leaf),
     ]
   }
 
@@ -102,7 +114,16 @@ struct ClusterCommands {
       "--peer-key-file", folder.key("\(certificate)-peer"),
       "--peer-trusted-ca-file", folder.certificate("peer-ca"), "--peer-client-cert-auth",
       "--certificate-roles", folder.rolesFile,
-    ] + encryption
+    ] + encryption + (plan.hasNodePorts ? nodePortFlags(member) : [])
+  }
+
+  private func nodePortFlags(_ member: ClusterPlan.Member) -> [String] {
+    [
+      "--listen-node-urls", hosts.map(member.nodeURL(at:)).joined(separator: ","),
+      "--node-cert-file", folder.certificate("members/\(member.name)-nodes"),
+      "--node-key-file", folder.key("members/\(member.name)-nodes"),
+      "--node-trusted-ca-file", folder.certificate("node-ca"),
+    ]
   }
 
   private func serverFlags(_ server: ClusterAPIServer) -> [String] {
@@ -112,8 +133,8 @@ struct ClusterCommands {
       "--tls-cert-file", folder.certificate("api/\(server.name)"),
       "--tls-private-key-file", folder.key("api/\(server.name)"),
       "--client-ca-file", folder.certificate("api-ca"),
-      "--service-account-key-file", folder.publicKey(ClusterCertificates.serviceAccounts),
-      "--service-account-signing-key-file", folder.key(ClusterCertificates.serviceAccounts),
+      "--service-account-key-file", folder.publicKey(PKIFolder.serviceAccounts),
+      "--service-account-signing-key-file", folder.key(PKIFolder.serviceAccounts),
       "--kubelet-client-certificate", folder.certificate("agents/kube-apiserver"),
       "--kubelet-client-key", folder.key("agents/kube-apiserver"),
       "--kubelet-certificate-authority", folder.certificate("agent-ca"),
@@ -159,7 +180,7 @@ struct ClusterCommands {
       "--api-cert", folder.certificate("api/\(node)"), "--api-key", folder.key("api/\(node)"),
       "--image-dir", folder.images, "--registries", folder.registriesFile,
     ]
-    flags += clientFlags(node, at: site)
+    flags += clientFlags(ofNode: node, at: site)
     guard let network else { return flags }
     flags += ["--overlay", plan.network.overlay.rawValue]
     if plan.network.overlay == .hostRoutes {
@@ -195,7 +216,7 @@ struct ClusterCommands {
   }
 
   private func siteFlags(_ site: Site) -> [String] {
-    clientFlags(site.nodes[0], at: site)
+    clientFlags(ofNode: site.nodes[0], at: site)
       + ["--node-ip", "\(site.address)", "--cluster-cidr", "\(plan.nodeSettings.clusterRange)"]
   }
 

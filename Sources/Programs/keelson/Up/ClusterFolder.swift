@@ -8,7 +8,7 @@ import NodeAgent
 ///     certificate-roles.json   who may read and write which keys
 ///     client.json              where the store is and with which certificate to ask it
 ///     kubeconfig               where the API servers are, for kubectl, with its certificate in it
-///     pki/                     a CA per port, and the certificates that they signed
+///     pki/                     a CA for each door, and the certificates that they signed
 ///     store/<member>/          data of the members
 ///     nodes/<node>/            the agents' pods
 ///     images/                  the images of all nodes
@@ -46,6 +46,7 @@ struct ClusterFolder: Hashable, Sendable {
   var processesFile: String { run + "/processes.json" }
   var superviseLock: String { run + "/supervise.lock" }
   var upLock: String { run + "/up.lock" }
+  var pkiLock: String { run + "/pki.lock" }
 
   func data(of member: String) -> String { "\(path)/store/\(member)" }
   func node(_ name: String) -> String { "\(path)/nodes/\(name)" }
@@ -65,7 +66,7 @@ struct ClusterFolder: Hashable, Sendable {
   /// What a component of that name stood under for election.
   func lease(of component: String) -> String { "\(run)/\(component).lease" }
 
-  /// Certificate and key by name, such as `clients/n1`.
+  /// Certificate and key by name, such as `clients/root`.
   func certificate(_ name: String) -> String { "\(pki)/\(name).crt" }
   func key(_ name: String) -> String { "\(pki)/\(name).key" }
 
@@ -84,11 +85,7 @@ struct ClusterFolder: Hashable, Sendable {
   }
 
   func make() throws(Errno) {
-    for folder in [
-      path, pki, pki + "/clients", pki + "/members", pki + "/api", pki + "/agents", logs, run,
-      path + "/store",
-      path + "/nodes",
-    ] {
+    for folder in [path, pki, logs, run, path + "/store", path + "/nodes"] {
       try Files.makeFolders(folder)
     }
   }

@@ -1,6 +1,7 @@
 import Base
 import IP
 import JSON
+import PKI
 import Registry
 
 /// What a cluster on this host consists of. Decided by the first `up` and kept in `cluster.json`.
@@ -12,6 +13,7 @@ struct ClusterPlan: Hashable, Sendable {
   var apiServers: [ClusterAPIServer] = []
   var nodeSettings = NodeSettings()
   var network = NetworkPlan()
+  var certificateTerms = CertificateTerms()
   /// The user's own flags of the controller managers: values by name.
   var controllerFlags: [String: String] = [:]
   /// The folder held other files before the first `up`, so a purge takes only the cluster's.
@@ -21,15 +23,48 @@ struct ClusterPlan: Hashable, Sendable {
     var name: String
     var clientPort: UInt16
     var peerPort: UInt16
+    /// The port for nodes. An older cluster gets it at its next start.
+    var nodePort: UInt16?
 
     var clientURL: String { "https://127.0.0.1:\(clientPort)" }
     var peerURL: String { "https://127.0.0.1:\(peerPort)" }
 
-    /// On any address but loopback a node port could take the member's traffic, so there the member
-    /// listens below their range.
-    func clientURL(at host: IPv4Address) -> String {
-      let isContested = !host.isLoopback && ServiceRanges().nodePorts.contains(Int64(clientPort))
-      return "https://\(host):\(isContested ? clientPort - 3000 : clientPort)"
+    func clientURL(at host: IPv4Address) -> String { Self.url(host, clientPort) }
+
+    /// Nodes ask at the clients' port where the member has none for them.
+    func nodeURL(at host: IPv4Address) -> String { Self.url(host, nodePort ?? clientPort) }
+
+    /// On any address but loopback a Service's node port could take the member's traffic, so there
+    /// the member listens below their range.
+    private static func url(_ host: IPv4Address, _ port: UInt16) -> String {
+      let isContested = !host.isLoopback && ServiceRanges().nodePorts.contains(Int64(port))
+      return "https://\(host):\(isContested ? port - 3000 : port)"
+    }
+
+    init(name: String, clientPort: UInt16, peerPort: UInt16) {
+      self.name = name
+      self.clientPort = clientPort
+      self.peerPort = peerPort
+    }
+
+    /// Fails if the value is not one that `json` gives.
+    init?(_ json: JSONValue) {
+      func port(_ name: String) -> UInt16? { json[name]?.int64.flatMap { UInt16(exactly: $0) } }
+      guard let name = json["name"]?.string, let client = port("clientPort"),
+        let peer = port("peerPort")
+      else { return nil }
+      self.init(name: name, clientPort: client, peerPort: peer)
+      nodePort = port("nodePort")
+    }
+
+    var json: JSONValue {
+      var object = JSONObject([.init(name: "name", value: .string(name))])
+      for (name, port) in [
+        ("clientPort", clientPort), ("peerPort", peerPort), ("nodePort", nodePort),
+      ] {
+        object[name] = port.map { .number(JSONNumber(Int64($0))) }
+      }
+      return .object(object)
     }
   }
 
@@ -55,11 +90,18 @@ struct ClusterPlan: Hashable, Sendable {
 
   /// The same ports, each with the name of its process.
   var listeners: [(process: String, port: UInt16)] {
-    members.flatMap { [($0.name, $0.clientPort), ($0.name, $0.peerPort)] }
-      + apiServers.map { ($0.name, $0.port) } + components.map { ($0.name, $0.metricsPort) }
+    let ofMembers = members.flatMap { member in
+      [member.clientPort, member.peerPort, member.nodePort].compactMap { $0 }.map {
+        (member.name, $0)
+      }
+    }
+    return ofMembers + apiServers.map { ($0.name, $0.port) }
+      + components.map { ($0.name, $0.metricsPort) }
   }
 
   var endpoints: [String] { members.map(\.clientURL) }
+
+  var hasNodePorts: Bool { members.allSatisfy { $0.nodePort != nil } }
 
   /// Grows to `count` nodes; never shrinks, since pods may run on them.
   mutating func grow(toNodes count: Int) {
@@ -84,17 +126,12 @@ struct ClusterPlan: Hashable, Sendable {
   var encoded: Bytes {
     let value: JSONValue = [
       "format": .string(Self.format), "token": .string(token),
-      "members": .array(
-        members.map {
-          [
-            "name": .string($0.name), "clientPort": .number(JSONNumber(Int64($0.clientPort))),
-            "peerPort": .number(JSONNumber(Int64($0.peerPort))),
-          ]
-        }),
+      "members": .array(members.map(\.json)),
       "nodes": .array(nodes.map { .string($0) }),
       "components": .array(components.map(\.json)),
       "apiServers": .array(apiServers.map(\.json)),
       "nodeSettings": nodeSettings.json, "network": network.json,
+      "certificateTerms": certificateTerms.json,
       "sharesFolder": .bool(sharesFolder),
       "controllerFlags": .object(
         JSONObject(controllerFlags.sorted(by: <).map { .init(name: $0, value: .string($1)) })),
@@ -119,11 +156,8 @@ struct ClusterPlan: Hashable, Sendable {
     guard let token = value["token"]?.string else { throw .invalid(field: "token") }
     var members: [Member] = []
     for element in value["members"]?.array ?? [] {
-      guard let name = element["name"]?.string,
-        let client = element["clientPort"]?.int64.flatMap({ UInt16(exactly: $0) }),
-        let peer = element["peerPort"]?.int64.flatMap({ UInt16(exactly: $0) })
-      else { throw .invalid(field: "members") }
-      members.append(Member(name: name, clientPort: client, peerPort: peer))
+      guard let member = Member(element) else { throw .invalid(field: "members") }
+      members.append(member)
     }
     guard !members.isEmpty else { throw .invalid(field: "members") }
     self.init(
@@ -137,6 +171,10 @@ struct ClusterPlan: Hashable, Sendable {
     if let stored = value["network"] {
       guard let network = NetworkPlan(stored) else { throw .invalid(field: "network") }
       self.network = network
+    }
+    if let stored = value["certificateTerms"] {
+      guard let terms = CertificateTerms(stored) else { throw .invalid(field: "certificateTerms") }
+      certificateTerms = terms
     }
     for flag in value["controllerFlags"]?.object?.members ?? [] {
       controllerFlags[flag.name] = flag.value.string

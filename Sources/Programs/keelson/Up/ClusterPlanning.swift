@@ -18,7 +18,9 @@ struct ClusterPlanning {
       try checkPorts(of: earlier)
     }
     var plan = try earlier ?? newPlan()
+    try wishes.certificates.apply(to: &plan.certificateTerms)
     if let nodes = wishes.nodes { plan.grow(toNodes: nodes) }
+    try addNodePorts(to: &plan)
     try addComponents(to: &plan)
     try addAPIServers(to: &plan)
     wishes.apply(to: &plan.nodeSettings)
@@ -64,7 +66,8 @@ struct ClusterPlanning {
     var plan = ClusterPlan(
       token: "keelson-" + String(Machine.randomWord(), radix: 16), members: [], nodes: [])
     for index in 0..<(wishes.members ?? Self.membersDefault) {
-      let ports = try freePorts(ClusterPlan.defaultPorts(index), taken: plan)
+      var ports = ClusterPlan.defaultPorts(index)
+      if !isFree(ports.client) || !isFree(ports.peer) { ports = try sparePorts(beside: plan) }
       plan.members.append(
         .init(
           name: ClusterPlan.memberName(index), clientPort: ports.client, peerPort: ports.peer))
@@ -98,13 +101,28 @@ struct ClusterPlanning {
     return "\(plan.members.count) members on 127.0.0.1 ports \(ports); nodes \(nodes)"
   }
 
+  /// Gives each member its port for nodes. Members of an earlier release that still run have no
+  /// such port, so their cluster goes on without until it has been stopped.
+  private func addNodePorts(to plan: inout ClusterPlan) throws {
+    let processes = try ClusterProcesses(folder: folder)
+    guard !plan.hasNodePorts, try !processes.isSupervised(),
+      try plan.members.allSatisfy({ try processes.process($0.name) == nil })
+    else { return }
+    for index in plan.members.indices {
+      let wanted = plan.members[index].peerPort &+ 1
+      let isTaken = plan.ports.contains(wanted) || !isFree(wanted)
+      plan.members[index].nodePort =
+        isTaken ? try sparePorts(beside: plan).0 : wanted
+    }
+  }
+
   /// Two of each; those of an earlier `up` stay.
   private func addComponents(to plan: inout ClusterPlan) throws {
     for role in ClusterComponent.Role.allCases {
       for number in 1...ClusterComponent.copies
       where !plan.components.contains(where: { $0.role == role && $0.number == number }) {
         let wanted = ClusterComponent.defaultPort(role, number)
-        let port = isFree(wanted) ? wanted : try freePorts((wanted, wanted), taken: plan).client
+        let port = isFree(wanted) ? wanted : try sparePorts(beside: plan).0
         plan.components.append(ClusterComponent(role: role, number: number, metricsPort: port))
       }
     }
@@ -116,16 +134,13 @@ struct ClusterPlanning {
     where !plan.apiServers.contains(where: { $0.number == number }) {
       let wanted = ClusterAPIServer.defaultPort(number)
       let isTaken = plan.ports.contains(wanted) || !isFree(wanted)
-      let port = isTaken ? try freePorts((wanted, wanted), taken: plan).client : wanted
+      let port = isTaken ? try sparePorts(beside: plan).0 : wanted
       plan.apiServers.append(ClusterAPIServer(number: number, port: port))
     }
   }
 
-  /// The wanted pair, else one that is free now, below node ports and outgoing connections.
-  private func freePorts(
-    _ wanted: (client: UInt16, peer: UInt16), taken plan: ClusterPlan
-  ) throws -> (client: UInt16, peer: UInt16) {
-    if isFree(wanted.client) && isFree(wanted.peer) { return wanted }
+  /// Finds two ports in a row that are free now, below node ports and outgoing connections.
+  private func sparePorts(beside plan: ClusterPlan) throws -> (UInt16, UInt16) {
     let used = plan.ports
     for _ in 0..<1000 {
       let port = UInt16(20_000 + Machine.randomWord() % 9000)

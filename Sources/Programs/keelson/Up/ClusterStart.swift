@@ -93,19 +93,14 @@ struct ClusterStart {
   // MARK: - Files
 
   private func prepare(_ plan: ClusterPlan) throws {
-    let certificates = ClusterCertificates(folder: folder, now: Machine.wallTime())
-    do throws(ClusterCertificates.Failure) {
-      let made = try certificates.make(for: plan)
-      steps.done("certificates", made == 0 ? "all there" : "\(made) made")
-    } catch {
-      throw UpFailure(error.message, advice: "remove that file to have it made anew")
-    }
+    let outcome = try CertificateUpkeep(plan: plan, folder: folder).run()
+    steps.done("certificates", outcome.made == 0 ? "all there" : "\(outcome.made) made")
+    for (door, step) in outcome.steps { steps.done(door.authority, step.result) }
     // What the store is seeded with; a store that is there keeps its own until it runs.
     if !Files.exists(folder.rolesFile) {
       try Files.replace(folder.rolesFile, with: ClusterRoles.document)
     }
     try Files.replace(folder.clientFile, with: plan.clientFile(folder: folder))
-    try Files.replace(folder.kubeconfig, with: Kubeconfig.of(plan, folder: folder).encoded)
     let table = try ClusterCommands(plan, folder: folder).table
     try Files.replace(folder.processesFile, with: table.encoded)
   }
@@ -117,7 +112,7 @@ struct ClusterStart {
   private func endOutdated(from earlier: ClusterPlan, to plan: ClusterPlan) throws {
     guard
       earlier.nodeSettings != plan.nodeSettings || earlier.network != plan.network
-        || earlier.controllerFlags != plan.controllerFlags
+        || earlier.controllerFlags != plan.controllerFlags || earlier.members != plan.members
     else {
       return
     }
@@ -142,7 +137,7 @@ struct ClusterStart {
     specification.folder = "/"
     specification.newSession = true
     let process = try Process.spawn(specification)
-    try await awaiting(within: .seconds(10)) {
+    try await loop.awaiting(within: .seconds(10)) {
       UpFailure("the supervisor does not start", advice: "see \(folder.log(of: "supervise"))")
     } _: {
       if let exit = try process.poll() {
@@ -161,7 +156,7 @@ struct ClusterStart {
       let client = try StoreAccess(folder: folder, loop: loop).client(
         [member.clientURL], timeout: .seconds(1))
       var last = ""
-      try await awaiting(within: Self.storeLimit) {
+      try await loop.awaiting(within: Self.storeLimit) {
         UpFailure(
           "member \(member.name) does not serve: \(last)\n" + tail(of: member.name),
           advice: "see \(folder.log(of: member.name))")
@@ -181,7 +176,7 @@ struct ClusterStart {
   private func awaitNodes(_ plan: ClusterPlan) async throws {
     let processes = try ClusterProcesses(folder: folder)
     for node in plan.nodes {
-      try await awaiting(within: Self.nodesLimit) {
+      try await loop.awaiting(within: Self.nodesLimit) {
         UpFailure(
           "node \(node) has no session with the store\n" + tail(of: node),
           advice: "see \(folder.log(of: node))")
@@ -209,7 +204,7 @@ struct ClusterStart {
     let client = try StoreAccess(folder: folder, loop: loop).client(plan.endpoints)
     let processes = try ClusterProcesses(folder: folder)
     for component in plan.components {
-      try await awaiting(within: Self.componentsLimit) {
+      try await loop.awaiting(within: Self.componentsLimit) {
         UpFailure(
           "\(component.name) stands in no election\n" + tail(of: component.name),
           advice: "see \(folder.log(of: component.name))")
@@ -250,7 +245,7 @@ struct ClusterStart {
   private func awaitReadiness(of process: String, _ ask: () async throws -> Readiness) async throws
   {
     var last = ""
-    try await awaiting(within: Self.componentsLimit) {
+    try await loop.awaiting(within: Self.componentsLimit) {
       UpFailure(
         "\(process) is \(last)\n" + tail(of: process), advice: "see \(folder.log(of: process))")
     } _: { () -> Bool? in

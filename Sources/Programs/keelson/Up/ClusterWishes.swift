@@ -12,6 +12,7 @@ struct ClusterWishes {
   let agentFlags: [String]?
   let controllerFlags: [String: String]
   let network: NetworkWishes
+  let certificates: CertificateWishes
 
   /// Flags of the agent that `up`, `down`, `status` and `image` count on.
   private static let reservedAgentFlags = [
@@ -34,6 +35,7 @@ struct ClusterWishes {
       help: "the pods' addresses, a /24 for each node "
         + "(default \(NetworkSettings.defaultClusterRange))")
     NetworkWishes.declare(in: &flags)
+    CertificateWishes.declare(in: &flags)
     flags.declare(
       "agent-flag", .repeated,
       help: "NAME=VALUE, a flag for every agent; kept until others are given, or an empty one")
@@ -53,6 +55,7 @@ struct ClusterWishes {
       values.isGiven("agent-flag") ? try Self.agentFlags(values.repeated("agent-flag")) : nil
     controllerFlags = try AutoscalerFlags.given(values)
     network = try NetworkWishes(values)
+    certificates = CertificateWishes(values)
     if let members, ![1, 3, 5].contains(members) {
       throw BadFlag("--members: 1, 3 or 5; an even number survives no more losses")
     }

@@ -64,17 +64,3 @@ func columns(_ rows: [[String]]) -> String {
     return "  " + line + "\n"
   }.joined()
 }
-
-/// Waits until `condition` gives a value; what to say where it does not in time.
-@discardableResult
-func awaiting<Value>(
-  within limit: Duration, every interval: Duration = .milliseconds(25),
-  _ failure: () -> UpFailure, _ condition: () async throws -> Value?
-) async throws -> Value {
-  let deadline = Machine.now() + limit
-  while true {
-    if let value = try await condition() { return value }
-    guard Machine.now() < deadline else { throw failure() }
-    try await Task.sleep(for: interval)
-  }
-}

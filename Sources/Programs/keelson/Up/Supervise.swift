@@ -5,14 +5,15 @@ import Node
 import NodeAgent
 
 /// Keeps the processes of `run/processes.json` running: starts what is missing, starts again what
-/// ended, takes over what a lost supervisor left running. SIGTERM ends it and nothing else:
-/// `keelson down` stops the processes themselves.
+/// ended, takes over what a lost supervisor left running. It also renews their certificates.
+/// SIGTERM ends it and nothing else: `keelson down` stops the processes themselves.
 final class Supervise {
   private let folder: ClusterFolder
   private let loop: EventLoop
   private let logger: Logger
   private let boot: String
   private let lock: FileDescriptor
+  private let certificates: CertificateWatch
   private var watch: FolderWatchSource?
   private var signals: SignalSource?
   private var processes: [String: Supervised] = [:]
@@ -59,6 +60,7 @@ final class Supervise {
     self.folder = folder
     self.loop = loop
     self.logger = logger
+    certificates = CertificateWatch(folder: folder, loop: loop, logger: logger)
     do throws(Errno) {
       try Files.makeFolders(folder.logs)
       lock = try Files.open(folder.superviseLock, [.write, .create], mode: 0o600)
@@ -139,6 +141,7 @@ final class Supervise {
     } catch {
       throw .table(error)
     }
+    certificates.lookSoon()
     for row in table.rows {
       if processes[row.name] == nil {
         processes[row.name] = Supervised(row: row, state: .waiting(nil), startedAt: Machine.now())

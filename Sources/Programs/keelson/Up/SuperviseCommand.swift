@@ -6,10 +6,12 @@ extension Command {
   /// Left behind by `keelson up`; not for users.
   static let supervise = Command(
     "supervise", summary: "Keep a cluster's processes running (started by keelson up)."
-  ) { arguments in
+  ) {
     var flags = FlagSet(command: "keelson supervise", environmentPrefixes: ["KEELSON_"])
     flags.declare("dir", .text, help: "the cluster's folder")
-    return runCommand(flags, arguments, environment: environmentVariables()) { values in
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
       do {
         let loop = try EventLoop()
         let folder = try ClusterFolder(clusterPath(values))
@@ -25,10 +27,4 @@ extension Command {
       }
     }
   }
-}
-
-/// `--dir`, or its default.
-func clusterPath(_ values: FlagValues) -> String {
-  let given = values.text("dir")
-  return given.isEmpty ? ClusterFolder.defaultPath : given
 }

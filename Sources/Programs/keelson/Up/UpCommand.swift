@@ -1,5 +1,4 @@
 import Base
-import EventLoop
 import Linux
 import Node
 import StoreClient
@@ -7,16 +6,18 @@ import StoreClient
 extension Command {
   static let up = Command(
     "up", aliases: ["start"], summary: "Start a cluster on this host, or what is missing of it."
-  ) { arguments in
-    var flags = FlagSet(command: "keelson up", environmentPrefixes: ["KEELSON_"])
-    flags.declare("dir", .text, help: "the cluster's folder (default \(ClusterFolder.defaultPath))")
+  ) {
+    var flags = FlagSet.ofCluster("keelson up")
     ClusterWishes.declare(in: &flags)
     flags.declare(
       "merge-kubeconfig", .boolean,
       help: "add the cluster to $KUBECONFIG or ~/.kube/config too, and make it kubectl's choice")
     flags.declare(
       "demo", .boolean, help: "show a Deployment through its life, and lost leaders; adds n2")
-    return runCommand(flags, arguments, environment: environmentVariables()) { values in
+    flags.declare("pid-file", .text, help: "write the supervisor's pid there, for systemd")
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
       onLoop { loop in
         let folder = try ClusterFolder(clusterPath(values))
         let steps = Steps()
@@ -35,50 +36,50 @@ extension Command {
         let view = try await ClusterStatus.read(plan, folder: folder, loop: loop)
         say(view.text, terminator: "")
         say(try hints(plan, folder))
-        guard view.supervisor != nil else {
+        guard let supervisor = view.supervisor else {
           throw UpFailure(
             "the supervisor ended: nothing that dies is started again",
             advice: "keelson up starts another; see \(folder.log(of: "supervise"))")
+        }
+        if values.isGiven("pid-file") {
+          try write(pid: supervisor.pid, to: values.text("pid-file"))
         }
         return 0
       }
     }
   }
 
-  static let status = Command("status", summary: "Show what of the cluster runs.") { arguments in
-    var flags = FlagSet(command: "keelson status", environmentPrefixes: ["KEELSON_"])
-    flags.declare("dir", .text, help: "the cluster's folder (default \(ClusterFolder.defaultPath))")
-    return runCommand(flags, arguments, environment: environmentVariables()) { values in
-      onLoop { loop in
-        let folder = try ClusterFolder(clusterPath(values))
-        guard let plan = try ClusterPlan.read(folder) else {
-          throw UpFailure("no cluster in \(folder.path)", advice: "keelson up makes one")
-        }
-        let view = try await ClusterStatus.read(plan, folder: folder, loop: loop)
-        say(view.text, terminator: "")
-        return view.isHealthy ? 0 : 1
-      }
+  static let status = Command("status", summary: "Show what of the cluster runs.") {
+    .ofCluster("keelson status")
+  } run: { flags, arguments in
+    runOnCluster(flags, arguments) { _, plan, folder, loop in
+      let view = try await ClusterStatus.read(plan, folder: folder, loop: loop)
+      say(view.text, terminator: "")
+      return view.isHealthy ? 0 : 1
     }
   }
 
   static let down = Command(
     "down", aliases: ["stop"], summary: "Stop the cluster; its data stays unless --purge."
-  ) { arguments in
-    var flags = FlagSet(command: "keelson down", environmentPrefixes: ["KEELSON_"])
-    flags.declare("dir", .text, help: "the cluster's folder (default \(ClusterFolder.defaultPath))")
+  ) {
+    var flags = FlagSet.ofCluster("keelson down")
     flags.declare("purge", .boolean, help: "remove the folder, with all data and keys")
-    return runCommand(flags, arguments, environment: environmentVariables()) { values in
-      onLoop { _ in
-        let folder = try ClusterFolder(clusterPath(values))
-        guard let plan = try ClusterPlan.read(folder) else {
-          throw UpFailure("no cluster in \(folder.path)")
-        }
-        let stop = ClusterStop(plan: plan, folder: folder, steps: Steps())
-        try stop.run()
-        if values.boolean("purge") { try stop.purge(namedAs: clusterPath(values)) }
-        return 0
-      }
+    return flags
+  } run: { flags, arguments in
+    runOnCluster(flags, arguments) { values, plan, folder, _ in
+      let stop = ClusterStop(plan: plan, folder: folder, steps: Steps())
+      try stop.run()
+      if values.boolean("purge") { try stop.purge(namedAs: clusterPath(values)) }
+      return 0
     }
+  }
+}
+
+private func write(pid: Int32, to path: String) throws {
+  do {
+    try Files.replace(path, with: Bytes("\(pid)\n"), mode: 0o644)
+  } catch {
+    throw UpFailure("the cluster runs, but --pid-file \(path) cannot be written: \(error)")
   }
 }
 
@@ -131,26 +132,4 @@ private func ownName() throws(Errno) -> String {
   if Process.find("keelson", path: searched) == path { return "keelson" }
   let here = try Files.linkTarget("/proc/self/cwd") + "/"
   return path.hasPrefix(here) ? "./" + path.dropFirst(here.count) : path
-}
-
-/// Runs an async command on a loop of its own; prints what went wrong and what to do about it.
-func onLoop(_ body: sending @escaping (EventLoop) async throws -> Int32) -> Int32 {
-  do {
-    let loop = try EventLoop()
-    Signal.pipe.ignore()
-    return try loop.runBlocking { try await body(loop) }
-  } catch let failure as BadFlag {
-    complain(failure.message)
-    return 2
-  } catch let failure as HostFailure {
-    complain("Error: \(failure.message)")
-    return 1
-  } catch let failure as UpFailure {
-    complain("Error: \(failure.message)")
-    if !failure.advice.isEmpty { complain("  -> \(failure.advice)") }
-    return 1
-  } catch {
-    complain("Error: \(error)")
-    return 1
-  }
 }

@@ -63,7 +63,7 @@ struct Demo {
   }
 
   private func awaitReadyNodes(_ access: ObjectAccess) async throws {
-    try await awaiting(within: Self.takeoverLimit) {
+    try await loop.awaiting(within: Self.takeoverLimit) {
       UpFailure("the nodes are not Ready", advice: "keelson get nodes")
     } _: {
       let nodes = try await access.list(.node, in: nil).objects
@@ -124,7 +124,7 @@ struct Demo {
   /// As `kubectl rollout status` has it, and the old pods are gone.
   private func awaitRollout(_ manifest: DemoManifest, _ access: ObjectAccess) async throws {
     let key = ObjectKey(.deployment, namespace: "default", name: DemoManifest.name)
-    try await awaiting(within: Self.limit) {
+    try await loop.awaiting(within: Self.limit) {
       UpFailure(
         "the Deployment's pods do not become ready", advice: "keelson get pods -o wide")
     } _: { () -> Bool? in
@@ -171,7 +171,7 @@ struct Demo {
     }
     steps.done("delete", "pod \(key.name)")
     let known = Set(before.map(\.meta.uid))
-    let next = try await awaiting(within: Self.limit) {
+    let next = try await loop.awaiting(within: Self.limit) {
       UpFailure("no other pod takes its place", advice: "keelson get pods")
     } _: {
       try await pods(access).first { !known.contains($0.meta.uid) && $0.pod?.isReady == true }
@@ -189,7 +189,7 @@ struct Demo {
     steps.heading("The active scheduler is killed, and two more pods are asked for:")
     let processes = try ClusterProcesses(folder: folder)
     let schedulers = plan.components.filter { $0.role == .scheduler }
-    let active = try await awaiting(within: Self.takeoverLimit) {
+    let active = try await loop.awaiting(within: Self.takeoverLimit) {
       UpFailure("no scheduler leads", advice: "keelson status")
     } _: { () -> (name: String, process: ProcessStatus)? in
       let elections = try await Elections.read(access.client)

@@ -78,7 +78,7 @@ struct LostLeaderDemo {
   private func awaitMember(_ member: ClusterPlan.Member) async throws {
     let client = try StoreAccess(folder: folder, loop: loop).client(
       [member.clientURL], timeout: .seconds(1))
-    try await awaiting(within: Demo.limit) {
+    try await loop.awaiting(within: Demo.limit) {
       UpFailure(
         "member \(member.name) does not come back", advice: "see \(folder.log(of: member.name))")
     } _: {

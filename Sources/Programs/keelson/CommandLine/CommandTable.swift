@@ -1,30 +1,5 @@
 import Base
 
-/// One subcommand: a role, a verb, or a table of further ones.
-struct Command: Sendable {
-  let name: String
-  let aliases: [String]
-  /// One line for the list that `help` prints.
-  let summary: String
-  /// Takes the arguments behind the name; gives the exit code.
-  let run: @Sendable ([String]) -> Int32
-
-  init(
-    _ name: String, aliases: [String] = [], summary: String,
-    run: @escaping @Sendable ([String]) -> Int32
-  ) {
-    self.name = name
-    self.aliases = aliases
-    self.summary = summary
-    self.run = run
-  }
-
-  /// A command that is a table of further commands.
-  init(_ table: CommandTable, name: String, aliases: [String] = []) {
-    self.init(name, aliases: aliases, summary: table.summary) { table.run($0) }
-  }
-}
-
 /// Chooses a subcommand by its name.
 struct CommandTable: Sendable {
   /// As the user types it: `keelson store`.
@@ -33,9 +8,15 @@ struct CommandTable: Sendable {
   let rows: [Command]
   /// The manual's pages, which `help` lists below the commands and prints by their topics.
   var pages: [ManualPage] = []
+  /// This command is meant where the arguments name none.
+  var defaultVerb: String?
 
   /// Exit codes: 0 for help, 2 where no such command exists, else the command's own.
   func run(_ arguments: [String]) -> Int32 {
+    let asksForHelp = ["--help", "-h"].contains(arguments.first)
+    if arguments.first?.hasPrefix("-") != false, !asksForHelp, let row = defaultVerb.flatMap(find) {
+      return row.run(arguments)
+    }
     guard let name = arguments.first else {
       say(usage, terminator: "")
       return 0
@@ -67,12 +48,12 @@ struct CommandTable: Sendable {
     return code
   }
 
-  private func find(_ name: String) -> Command? {
+  func find(_ name: String) -> Command? {
     rows.first { $0.name == name || $0.aliases.contains(name) }
   }
 
   private var usage: String {
-    let commands = rows.map { row in
+    let commands = rows.filter { !$0.isHidden }.map { row in
       let aliases = row.aliases.isEmpty ? "" : " (also: \(row.aliases.joined(separator: ", ")))"
       return (row.name, row.summary + aliases)
     }

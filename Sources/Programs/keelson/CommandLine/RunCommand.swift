@@ -1,4 +1,7 @@
 import Base
+import EventLoop
+import Linux
+import Node
 
 /// Parses a command's flags and runs it; `--help` prints the usage, a wrong flag says which and
 /// why.
@@ -22,5 +25,27 @@ func runCommand(
     complain("\(error)")
     complain("Run '\(flags.command) --help' for its flags.")
     return 2
+  }
+}
+
+/// Runs an async command on a loop of its own; prints what went wrong and what to do about it.
+func onLoop(_ body: sending @escaping (EventLoop) async throws -> Int32) -> Int32 {
+  do {
+    let loop = try EventLoop()
+    Signal.pipe.ignore()
+    return try loop.runBlocking { try await body(loop) }
+  } catch let failure as BadFlag {
+    complain(failure.message)
+    return 2
+  } catch let failure as HostFailure {
+    complain("Error: \(failure.message)")
+    return 1
+  } catch let failure as UpFailure {
+    complain("Error: \(failure.message)")
+    if !failure.advice.isEmpty { complain("  -> \(failure.advice)") }
+    return 1
+  } catch {
+    complain("Error: \(error)")
+    return 1
   }
 }

@@ -1,0 +1,32 @@
+public import Base
+
+/// The time from a certificate's making to its end.
+public struct Lifetime: Hashable, Sendable {
+  public let start: WallTime
+  public let end: WallTime
+
+  public init(start: WallTime, end: WallTime) {
+    self.start = start
+    self.end = end
+  }
+
+  /// A certificate is replaced at two thirds of its life. The last third is for mending what
+  /// hinders that.
+  public var renewal: WallTime { time(atTwelfths: 8) }
+
+  /// Tells whether a leaf of this lifetime has to be replaced.
+  ///
+  /// One that would last longer than `validity` from now on is replaced too: its user has shortened
+  /// the validity, or it was made by a clock that was ahead.
+  public func isDue(at now: WallTime, validity: Duration) -> Bool {
+    now >= renewal || end.milliseconds - now.milliseconds > (validity + Self.slack).milliseconds
+  }
+
+  /// A clock may be set back by this much without any consequence.
+  private static let slack = Duration.seconds(60)
+
+  func time(atTwelfths twelfths: Int64) -> WallTime {
+    let length = max(0, end.milliseconds - start.milliseconds)
+    return WallTime(milliseconds: end.milliseconds - length * (12 - twelfths) / 12)
+  }
+}

@@ -1,0 +1,55 @@
+public import Base
+
+/// The authorities that one door trusts, and the steps by which a new one takes the old one's
+/// place.
+///
+///     step         trusted     signs
+///                  old         old
+///     introduce    old, new    old      at two thirds of the old one's life
+///     promote      new, old    new      one leaf's validity later
+///     retire       new         new      at the old one's end
+///
+/// A copied kubeconfig holds the authorities and a leaf, and is of no use once that leaf has ended.
+/// So by the promotion every copy that still works knows the new authority, and nobody is turned
+/// away.
+public struct Succession: Hashable, Sendable {
+  /// This authority signs the leaves.
+  public var signer: Lifetime
+  /// This one is trusted and does not sign yet.
+  public var successor: Lifetime?
+  /// These are trusted and sign no more.
+  public var predecessors: [Lifetime]
+
+  public enum Step: Hashable, Sendable {
+    case introduce
+    case promote
+    /// Ends the trust in the predecessor of that index.
+    case retire(Int)
+  }
+
+  public init(signer: Lifetime, successor: Lifetime? = nil, predecessors: [Lifetime] = []) {
+    self.signer = signer
+    self.successor = successor
+    self.predecessors = predecessors
+  }
+
+  /// Returns the step that falls due first, and its time, which may have passed.
+  public func next(under terms: CertificateTerms) -> (step: Step, due: WallTime) {
+    var next = (step: Step.introduce, due: signer.renewal)
+    if let successor {
+      let known = successor.start.milliseconds + terms.leafValidity.milliseconds
+      // A cluster that was switched off has introduced it late, and cannot wait that long.
+      next = (.promote, min(WallTime(milliseconds: known), signer.time(atTwelfths: 11)))
+    }
+    for (index, predecessor) in predecessors.enumerated() where predecessor.end < next.due {
+      next = (.retire(index), predecessor.end)
+    }
+    return next
+  }
+
+  /// The step that carries a rollover on without waiting, or that begins one.
+  public var nextByHand: Step {
+    if successor != nil { return .promote }
+    return predecessors.isEmpty ? .introduce : .retire(0)
+  }
+}

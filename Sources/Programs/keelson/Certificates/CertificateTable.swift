@@ -1,0 +1,68 @@
+import Base
+import Crypto
+import PKI
+import Registry
+
+/// The table of `keelson certs`: which certificate ends when, and what happens to it next.
+struct CertificateTable {
+  private var rows = [["NAME", "DOOR", "ENDS", "LEFT", "NEXT"]]
+  /// Every certificate that the cluster needs is there, and none has ended.
+  private(set) var isSound = true
+  private let now: WallTime
+
+  init(_ plan: ClusterPlan, folder: ClusterFolder, now: WallTime) throws {
+    self.now = now
+    let files = PKIFolder(cluster: folder)
+    let leaves = Leaf.all(of: plan, in: folder).sorted { $0.name < $1.name }
+    for door in Door.allCases {
+      if let authorities = try DoorAuthorities(reading: door, from: files) {
+        add(authorities.succession, of: door, under: plan.certificateTerms)
+      } else {
+        add(door.authority, door, nil, next: "")
+      }
+      for leaf in leaves where leaf.door == door {
+        let life = try files.certificates(leaf.name).first?.lifetime
+        add(leaf.name, door, life, next: life.map { "renewed " + when($0.renewal) } ?? "")
+      }
+    }
+  }
+
+  var text: String {
+    var table = TableText()
+    return table.lines(rows)
+  }
+
+  private mutating func add(_ succession: Succession, of door: Door, under terms: CertificateTerms)
+  {
+    var own = succession
+    own.predecessors = []
+    let due = when(own.next(under: terms).due)
+    if let successor = succession.successor {
+      add(door.authority, door, succession.signer, next: "stops signing " + due)
+      add(door.authority + " (new)", door, successor, next: "signs " + due)
+    } else {
+      add(door.authority, door, succession.signer, next: "gets a successor " + due)
+    }
+    for old in succession.predecessors {
+      rows.append(row(door.authority + " (old)", door, old, next: "retired " + when(old.end)))
+    }
+  }
+
+  private mutating func add(_ name: String, _ door: Door, _ life: Lifetime?, next: String) {
+    isSound = isSound && life.map { $0.end > now } == true
+    rows.append(
+      life.map { row(name, door, $0, next: next) } ?? [name, door.title, "-", "missing", "-"])
+  }
+
+  private func row(_ name: String, _ door: Door, _ life: Lifetime, next: String) -> [String] {
+    [name, door.title, life.end.rfc3339, left(until: life.end) ?? "ended", next]
+  }
+
+  private func when(_ time: WallTime) -> String {
+    left(until: time).map { "in " + $0 } ?? "at the next up or renew"
+  }
+
+  private func left(until time: WallTime) -> String? {
+    time > now ? Age.text(seconds: (time.milliseconds - now.milliseconds) / 1000) : nil
+  }
+}

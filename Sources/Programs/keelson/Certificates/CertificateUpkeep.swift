@@ -1,0 +1,131 @@
+import Base
+import Crypto
+import Linux
+import PKI
+
+/// Brings a cluster's certificates up to date: it makes the missing ones, takes the steps of
+/// rollovers, and replaces the leaves that are due.
+///
+/// It goes by the files and the clock alone, so it may be cut short or repeated at any time.
+/// Running processes read their files again for each new connection.
+struct CertificateUpkeep {
+  let plan: ClusterPlan
+  let folder: ClusterFolder
+  /// These doors take the next step of a rollover now, whether it is due or not.
+  var rotated: Set<Door> = []
+  /// All leaves are replaced, whether they are due or not.
+  var renewsAll = false
+
+  struct Outcome {
+    var steps: [(door: Door, step: Succession.Step)] = []
+    /// The number of certificates that were made, authorities among them.
+    var made = 0
+    /// Nothing is to be done before this time.
+    var nextDue = WallTime(milliseconds: .max)
+  }
+
+  private var files: PKIFolder { PKIFolder(cluster: folder) }
+  private var terms: CertificateTerms { plan.certificateTerms }
+
+  /// Waits for its turn, since `up`, `certs` and the supervisor may all be at it.
+  func run() throws -> Outcome {
+    let lock = try Files.open(folder.pkiLock, [.write, .create], mode: 0o600)
+    try lock.lock()
+    let now = Machine.wallTime()
+    var outcome = Outcome()
+    let leaves = Leaf.all(of: plan, in: folder)
+    for door in Door.allCases {
+      let signer = try settle(door, at: now, &outcome)
+      for leaf in leaves where leaf.door == door { try settle(leaf, by: signer, at: now, &outcome) }
+    }
+    try files.completeTokenKey()
+    try updateKubeconfig()
+    try restartOutdatedControllerManagers()
+    try lock.unlock()
+    return outcome
+  }
+
+  /// Returns the authority that signs from now on.
+  private func settle(
+    _ door: Door, at now: WallTime, _ outcome: inout Outcome
+  ) throws -> CertificateAuthority {
+    let known = try DoorAuthorities(reading: door, from: files)
+    var authorities =
+      try known ?? DoorAuthorities(founding: door, in: files, terms: terms, now: now)
+    if known == nil { outcome.made += 1 }
+    try checkClock(now, against: authorities)
+    try authorities.mendOrder()
+    func take(_ step: Succession.Step) throws {
+      try authorities.take(step, terms: terms, now: now)
+      outcome.steps.append((door, step))
+      if step == .introduce { outcome.made += 1 }
+    }
+    if rotated.contains(door) { try take(authorities.succession.nextByHand) }
+    while case (let step, let due) = authorities.succession.next(under: terms), due <= now {
+      try take(step)
+    }
+    outcome.nextDue = min(outcome.nextDue, authorities.succession.next(under: terms).due)
+    return authorities.signer
+  }
+
+  /// A host that has lost its time must not replace good certificates by some that ended long ago.
+  private func checkClock(_ now: WallTime, against authorities: DoorAuthorities) throws {
+    let start = authorities.signer.certificate.notBefore
+    guard now < start else { return }
+    let path = folder.certificate(authorities.door.authority)
+    throw UpFailure(
+      "this host's clock says \(now.rfc3339), and \(path) begins only at \(start.rfc3339)",
+      advice: "set the clock; if it is right, remove that file to have a new CA made")
+  }
+
+  private func settle(
+    _ leaf: Leaf, by signer: CertificateAuthority, at now: WallTime, _ outcome: inout Outcome
+  ) throws {
+    let certificate: Certificate
+    if !renewsAll, let known = try files.certificates(leaf.name).first,
+      try files.key(leaf.name).map(known.belongs(to:)) == true,
+      known.isSigned(by: signer.certificate), leaf.addresses.allSatisfy(known.covers(address:)),
+      !known.lifetime.isDue(at: now, validity: terms.leafValidity)
+    {
+      certificate = known
+    } else {
+      let issued = try signer.issue(leaf.profile(at: now, validity: terms.leafValidity))
+      try files.write(issued, as: leaf.name)
+      certificate = issued.certificate
+      outcome.made += 1
+    }
+    outcome.nextDue = min(outcome.nextDue, certificate.lifetime.renewal)
+  }
+
+  private func updateKubeconfig() throws {
+    let wanted = try Kubeconfig.of(plan, folder: folder).encoded
+    if Files.exists(folder.kubeconfig), try Files.read(folder.kubeconfig) == wanted { return }
+    try Files.replace(folder.kubeconfig, with: wanted)
+  }
+
+  /// A controller manager reads the authorities that it publishes and signs with only at its start.
+  /// The supervisor starts it again.
+  private func restartOutdatedControllerManagers() throws {
+    let processes = try ClusterProcesses(folder: folder)
+    guard try processes.isSupervised() else { return }
+    let changes = try [Door.api, .agents].map {
+      try Files.status(folder.certificate($0.authority)).modifiedNanoseconds
+    }
+    for component in plan.components where component.role == .controllerManager {
+      guard let process = try processes.process(component.name) else { continue }
+      let start = try Files.status(folder.identity(of: component.name)).modifiedNanoseconds
+      if changes.contains(where: { $0 >= start }) { try processes.signal(process, .terminate) }
+    }
+  }
+}
+
+extension Succession.Step {
+  /// Says what holds once the step is taken.
+  var result: String {
+    switch self {
+    case .introduce: "a new CA is trusted beside the old one"
+    case .promote: "the new CA signs, and the old one is still trusted"
+    case .retire: "the old CA is trusted no more"
+    }
+  }
+}

@@ -1,0 +1,63 @@
+import Base
+import Linux
+import PKI
+
+extension Command {
+  static let certs = Command(
+    CommandTable(
+      program: "keelson certs",
+      summary: "Show which certificate ends when, and replace them early.",
+      rows: [certsList, certsRenew, certsRotate], defaultVerb: "list"),
+    name: "certs")
+
+  private static let certsList = Command(
+    "list", aliases: ["check-expiration"],
+    summary: "Show what ends when; the exit code is 1 if one has ended or is missing.",
+    flags: { .ofCluster("keelson certs list") },
+    run: { flags, arguments in
+      runOnCluster(flags, arguments) { _, plan, folder, _ in
+        let table = try CertificateTable(plan, folder: folder, now: Machine.wallTime())
+        say(table.text, terminator: "")
+        return table.isSound ? 0 : 1
+      }
+    })
+
+  private static let certsRenew = Command(
+    "renew", summary: "Replace all certificates but the CAs now, with their keys.",
+    flags: { .ofCluster("keelson certs renew") },
+    run: { flags, arguments in
+      runOnCluster(flags, arguments) { _, plan, folder, _ in
+        let outcome = try CertificateUpkeep(plan: plan, folder: folder, renewsAll: true).run()
+        say("Made \(outcome.made) certificates. The earlier ones stay good until they end.")
+        return 0
+      }
+    })
+
+  private static let certsRotate = Command(
+    "rotate-ca", summary: "Take the next of the three steps that replace the CAs.",
+    operands: .words(Door.allCases.map(\.authority)),
+    flags: { .ofCluster("keelson certs rotate-ca", operands: "[CA...]") },
+    run: { flags, arguments in
+      runOnCluster(flags, arguments) { values, plan, folder, _ in
+        let doors = values.operands.isEmpty ? Door.allCases : try values.operands.map(door)
+        let outcome = try CertificateUpkeep(plan: plan, folder: folder, rotated: Set(doors)).run()
+        for (door, step) in outcome.steps { say("\(door.authority): \(step.result)") }
+        let steps = outcome.steps.map(\.step)
+        if steps.contains(.introduce) {
+          say("Copy the kubeconfig anew wherever it is used, and then run this command again.")
+        } else if steps.contains(.promote) {
+          say("Copy the kubeconfig anew, and have users' certificates signed again.")
+          say("One more run of this command shuts out all that the old CA has signed.")
+        }
+        return 0
+      }
+    })
+
+  private static func door(ofAuthority name: String) throws(BadFlag) -> Door {
+    guard let door = Door(rawValue: name) else {
+      let names = Door.allCases.map(\.authority).joined(separator: ", ")
+      throw BadFlag("no CA is named \"\(name)\": expected \(names)")
+    }
+    return door
+  }
+}

@@ -1,0 +1,89 @@
+import Base
+import Crypto
+import Linux
+import PKI
+
+/// Reads and writes the files of a cluster's `pki`. Keys are readable by the folder's owner only.
+///
+/// Every failure is an `UpFailure` that names the file.
+struct PKIFolder {
+  let cluster: ClusterFolder
+
+  /// Service accounts' tokens are signed with a key of this name.
+  static let serviceAccounts = "service-accounts"
+
+  /// Reads the certificates of one file, of which a missing file has none.
+  func certificates(_ name: String) throws -> [Certificate] {
+    try read(cluster.certificate(name), Certificate.all(inPEM:)) ?? []
+  }
+
+  func key(_ name: String) throws -> PrivateKey? {
+    try read(cluster.key(name)) { try PrivateKey(pem: $0) }
+  }
+
+  func write(_ certificates: [Certificate], as name: String) throws {
+    try write(cluster.certificate(name), mode: 0o644) {
+      Bytes(joining: try certificates.map { try $0.pem() })
+    }
+  }
+
+  func write(_ key: PrivateKey, as name: String) throws {
+    try write(cluster.key(name), mode: 0o600, key.pem)
+  }
+
+  /// Replaces a leaf and its key. Both are written aside first, so that readers find two that do
+  /// not belong together only for a moment.
+  func write(_ pair: CertifiedKey, as name: String) throws {
+    let draft = name + ".next"
+    try write(pair.key, as: draft)
+    try write([pair.certificate], as: draft)
+    try move(cluster.key(draft), to: cluster.key(name))
+    try move(cluster.certificate(draft), to: cluster.certificate(name))
+  }
+
+  func move(_ source: String, to target: String) throws {
+    do {
+      try Files.rename(source, to: target)
+    } catch {
+      throw UpFailure("\(target): \(error)")
+    }
+  }
+
+  /// Makes the key that signs tokens, and its public half, where one of them is missing.
+  func completeTokenKey() throws {
+    let name = Self.serviceAccounts
+    let known = try key(name)
+    if known != nil, Files.exists(cluster.publicKey(name)) { return }
+    let key = try known ?? PrivateKey.generate()
+    try write(key, as: name)
+    try write(cluster.publicKey(name), mode: 0o644) { try PublicKey(of: key).pem() }
+  }
+
+  private func read<Value>(_ path: String, _ decode: (Bytes) throws -> Value) throws -> Value? {
+    do {
+      return try decode(Files.read(path))
+    } catch let error as Errno {
+      if error == .notFound { return nil }
+      throw UpFailure("\(path): \(error)")
+    } catch {
+      throw UpFailure("\(path): \(error)", advice: "remove that file to have it made anew")
+    }
+  }
+
+  private func write(_ path: String, mode: UInt32, _ encode: () throws -> Bytes) throws {
+    do {
+      try Files.makeFolders(Files.folder(of: path))
+      try Files.replace(path, with: try encode(), mode: mode)
+    } catch {
+      throw UpFailure("\(path): \(error)")
+    }
+  }
+}
+
+extension Certificate {
+  /// A certificate's validity begins before its making, for the sake of clocks that are behind.
+  var lifetime: Lifetime {
+    let start = notBefore.milliseconds + CertificateProfile.backdating.milliseconds
+    return Lifetime(start: WallTime(milliseconds: start), end: notAfter)
+  }
+}

@@ -1,0 +1,56 @@
+import Base
+
+/// One subcommand: a role, a verb, or a table of further ones.
+struct Command: Sendable {
+  let name: String
+  let aliases: [String]
+  /// `help` prints this one line in its list.
+  let summary: String
+  let syntax: Syntax
+  /// Takes the arguments behind the name, and returns the exit code.
+  let run: @Sendable ([String]) -> Int32
+
+  /// Says what may follow the command's name.
+  enum Syntax: Sendable {
+    case verbs(CommandTable)
+    /// The flags are declared on demand, since every start of the program lists all commands.
+    case arguments(flags: @Sendable () -> FlagSet, Operands)
+  }
+
+  /// Says what a command's operands name, so that a shell can complete them.
+  enum Operands: Sendable {
+    case none
+    case words([String])
+    case files
+    /// They are kinds and names, as kubectl takes them.
+    case objects
+    case storeKeys
+    case images
+  }
+
+  init(
+    _ name: String, aliases: [String] = [], summary: String, operands: Operands = .none,
+    flags: @escaping @Sendable () -> FlagSet, run: @escaping @Sendable (FlagSet, [String]) -> Int32
+  ) {
+    self.name = name
+    self.aliases = aliases
+    self.summary = summary
+    syntax = .arguments(flags: flags, operands)
+    self.run = { run(flags(), $0) }
+  }
+
+  /// Makes a command of a table of further ones. `arrange` may reorder the arguments first.
+  init(
+    _ table: CommandTable, name: String,
+    arrange: @escaping @Sendable ([String]) -> [String] = { $0 }
+  ) {
+    self.name = name
+    aliases = []
+    summary = table.summary
+    syntax = .verbs(table)
+    run = { table.run(arrange($0)) }
+  }
+
+  /// Such a command serves the program's own scripts, and no list shows it.
+  var isHidden: Bool { name.hasPrefix("__") }
+}

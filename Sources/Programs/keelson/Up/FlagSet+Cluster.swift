@@ -1,0 +1,34 @@
+import Base
+import EventLoop
+
+extension FlagSet {
+  /// Declares the flags of a command that works on a cluster's folder.
+  static func ofCluster(_ command: String, operands: String = "") -> FlagSet {
+    var flags = FlagSet(command: command, operands: operands, environmentPrefixes: ["KEELSON_"])
+    flags.declare("dir", .text, help: "the cluster's folder (default \(ClusterFolder.defaultPath))")
+    return flags
+  }
+}
+
+/// Returns `--dir`, or its default.
+func clusterPath(_ values: FlagValues) -> String {
+  let given = values.text("dir")
+  return given.isEmpty ? ClusterFolder.defaultPath : given
+}
+
+/// Runs a command on the cluster that `--dir` names, which has to exist.
+func runOnCluster(
+  _ flags: FlagSet, _ arguments: [String],
+  _ body:
+    @escaping @Sendable (FlagValues, ClusterPlan, ClusterFolder, EventLoop) async throws -> Int32
+) -> Int32 {
+  runCommand(flags, arguments, environment: environmentVariables()) { values in
+    onLoop { loop in
+      let folder = try ClusterFolder(clusterPath(values))
+      guard let plan = try ClusterPlan.read(folder) else {
+        throw UpFailure("no cluster in \(folder.path)", advice: "keelson up makes one")
+      }
+      return try await body(values, plan, folder, loop)
+    }
+  }
+}
