@@ -39,6 +39,7 @@ enum Keelson {
       .supervise,
       .podSupervisor, .supervisorTemplate, .probeRunner,
       .simulate,
+      .completion, .complete,
       .version,
     ],
     pages: manualPages)
