@@ -357,6 +357,9 @@ let pureSettings =
 let optimizedLayers = ["Base", "Protocols", "Store"]
 let optimized: SwiftSetting = .unsafeFlags(["-O"], .when(configuration: .debug))
 
+/// A release has Swift's libraries in it. With `KEELSON_STATIC=1` it has those of the host too.
+let linkage = Context.environment["KEELSON_STATIC"] == "1" ? "-static-executable" : "-static-stdlib"
+
 // MARK: - Targets
 
 var wanted = Set(table.map(\.name)).union(tests.map(\.name))
@@ -394,7 +397,7 @@ let targets: [Target] = table.filter { wanted.contains($0.name) }.map { row in
       linkerSettings: [
         // Conversions of floating point numbers call it in debug; nothing else may bring it in.
         .linkedLibrary("m"),
-        .unsafeFlags(["-static-stdlib"], .when(configuration: .release)),
+        .unsafeFlags([linkage], .when(configuration: .release)),
         // The supervisors' template binds the libraries' functions once, for all of its copies.
         .unsafeFlags(["-Xlinker", "-z", "-Xlinker", "now"]),
       ])

@@ -86,8 +86,11 @@ def initrd(root, busybox, modules):
                           check=True, capture_output=True).stdout
 
 
-def run(command):
-    """Returns the command's exit code. Of the environment, it gets PATH and KEELSON*."""
+def run(command, booted_root=None):
+    """Returns the command's exit code. Of the environment, it gets PATH and KEELSON*.
+
+    With `booted_root` the guest sees that folder in place of this machine's files, and the command
+    runs once the systemd in it has started."""
     qemu, folder = supplies.need("qemu-system-x86_64", "qemu-system-x86"), kernel()
     environment = [f"{name}={value}" for name, value in os.environ.items()
                    if name == "PATH" or name.startswith("KEELSON")]
@@ -95,14 +98,17 @@ def run(command):
     environment.append("LAB_DEADLINE_SECONDS=300")
     with tempfile.TemporaryDirectory() as scratch:
         job = Path(scratch)
-        (job / "command").write_text(shlex.join(["env", "-C", os.getcwd(), *environment, *command]))
+        place = "/" if booted_root else os.getcwd()
+        (job / "command").write_text(shlex.join(["env", "-C", place, *environment, *command]))
+        if booted_root:
+            (job / "job.service").write_text("[Service]\nExecStart=/busybox sh /job/start\n")
         share = "local,security_model=none,multidevs=remap,mount_tag="
         subprocess.run(
             [qemu, "-no-user-config", "-nodefaults", "-no-reboot", "-display", "none", "-m", "4096",
              "-accel", "tcg", "-cpu", "max,la57=off", "-kernel", f"{folder}/vmlinux",
              "-initrd", f"{folder}/initrd", "-append", KERNEL_FLAGS,
              "-serial", f"file:{job}/console", "-serial", "stdio",
-             "-virtfs", f"{share}host,readonly=on,path=/",
+             "-virtfs", f"{share}host,readonly=on,path={booted_root or '/'}",
              "-virtfs", f"{share}modules,readonly=on,path={folder}/lib/modules",
              "-virtfs", f"{share}job,path={job}"],
             stdin=subprocess.DEVNULL, check=True, timeout=SECONDS_MAX,

@@ -1,0 +1,146 @@
+"""Tries what `build` has made, on a Debian 12 that has neither Swift nor anything else of ours.
+
+    python3 trial.py [Class[.test] ...]
+
+It needs root, and takes some minutes. The first run fetches that Debian by debootstrap, from the mirror
+that apt uses. The trials themselves have no way out.
+"""
+
+import contextlib
+import os
+import re
+import runpy
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+sys.path += [str(HERE.parent / "containers"), str(HERE.parent / "network")]
+import isolation
+import lab
+import second_kernel
+import supplies
+
+BUILD = runpy.run_path(str(HERE / "build"))
+MANUAL = HERE.parents[1] / "Sources/Programs/keelson/Manual"
+# dpkg keeps its own books there.
+UNCOMPARED = ("var/lib/dpkg", "var/log", "var/cache")
+ROOT = None  # The folder of debootstrap, which is not to be changed.
+
+
+def built(pattern):
+    found = list(BUILD["TARGET"].glob(pattern))
+    assert found, f"{BUILD['TARGET']}/{pattern} is missing: run {HERE}/build"
+    return found[0]
+
+
+def debian_root():
+    """Returns the least Debian with systemd and with the packages that Keelson asks for."""
+    packages = ["systemd-sysv", *BUILD["run_time_packages"]()]
+    mirror = lab.run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Codename: bookworm").stdout.split()[0]
+
+    def fill(folder):
+        root = f"{folder}/root"
+        for command in ([lab.need("debootstrap", "debootstrap"), "--variant=minbase", "bookworm", root, mirror],
+                        ["chroot", root, "apt-get", "install", "-y", "--no-install-recommends", *packages],
+                        ["chroot", root, "apt-get", "clean"]):
+            lab.run(*command, timeout=None, env=os.environ | {"DEBIAN_FRONTEND": "noninteractive"})
+        Path(root, "etc/resolv.conf").write_text("nameserver 127.0.0.1\n")
+
+    return supplies.cached("+".join(["debian", *packages]), fill) + "/root"
+
+
+class OnACopy(unittest.TestCase):
+    maxDiff = None
+
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory(dir="/var/tmp")), "root")
+        lab.run("cp", "-a", ROOT, str(self.root))
+        (self.root / "trial").mkdir()
+        shutil.copy(built("*.deb"), self.root / "trial/keelson.deb")
+        shutil.copy(built("*.tar.gz"), self.root / "trial/keelson.tar.gz")
+
+
+class WithoutSystemd(OnACopy):
+    def files(self):
+        paths = {str(path.relative_to(self.root)) for path in self.root.rglob("*")}
+        return {path for path in paths if not path.startswith(UNCOMPARED)}
+
+    @contextlib.contextmanager
+    def host(self):
+        """Yields a function that runs a shell's line in the root, and returns its output."""
+        # runc cannot work below a chroot, so the root is that of a mount namespace.
+        enter = ("mount --rbind . . && cd $PWD && mount -t proc proc proc && mount -t tmpfs run run"
+                 " && mount --rbind /sys sys && mount --rbind /dev dev && pivot_root . mnt"
+                 " && umount --lazy /mnt && echo && exec cat")
+        with lab.nothing_left(isolation.inventory), subprocess.Popen(
+                ["unshare", "--mount", "--uts", "sh", "-c", enter], cwd=self.root,
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
+            self.assertEqual(holder.stdout.readline(), b"\n")
+            yield lambda line: lab.run(
+                "nsenter", f"--target={holder.pid}", "--mount", "--uts", "sh", "-ec", line,
+                env={"PATH": "/usr/local/bin:/usr/sbin:/usr/bin", "HOME": "/root"}).stdout
+
+    def run_main_job(self, shell):
+        said = shell("! command -v swift; keelson up --demo")
+        self.assertRegex(said, r"runtime +containers\n")
+        self.assertIn("proxy and DNS serve", said)
+        self.assertEqual(shell("keelson get pods").count("Running"), 10)
+
+    def test_the_package_runs_the_main_job_and_leaves_its_data_until_it_is_purged(self):
+        before = self.files()
+        with self.host() as shell:
+            shell("dpkg --install /trial/keelson.deb")
+            self.run_main_job(shell)
+            shell("keelson store put kept value; dpkg --remove keelson")
+        left = self.files() - before
+        self.assertEqual({path for path in left if not path.startswith("var/lib/keelson/")}, {"var/lib/keelson"})
+        with self.host() as shell:
+            shell("dpkg --install /trial/keelson.deb; keelson up")
+            self.assertEqual(shell("keelson store get kept"), "kept\nvalue\n")
+            shell("dpkg --purge keelson")
+        self.assertEqual(self.files(), before)
+
+    def test_a_purge_spares_what_is_mounted_and_what_is_not_ours(self):
+        with self.host() as shell:
+            shell("dpkg --install /trial/keelson.deb; cd /var/lib; mkdir -p keelson/nodes/disk; touch keelson/notes"
+                  "; mount --bind /trial keelson/nodes/disk")
+            self.assertIn("unmount them", shell("! dpkg --purge keelson 2>&1"))
+            shell("umount /var/lib/keelson/nodes/disk; dpkg --purge keelson; test -e /trial/keelson.deb")
+        self.assertEqual(os.listdir(self.root / "var/lib/keelson"), ["notes"])
+
+    def test_the_archive_runs_the_main_job_and_needs_no_library(self):
+        with self.host() as shell:
+            shell("tar -C /usr/local -xf /trial/keelson.tar.gz")
+            self.assertRegex(shell("mkdir /bare; cp /usr/local/bin/keelson /bare; chroot /bare /keelson version"),
+                             r"^keelson \d")
+            self.run_main_job(shell)
+            shell("keelson down --purge")
+
+    def test_man_shows_every_page_of_the_manual_with_its_commands_as_they_are(self):
+        lab.run("dpkg-deb", "--extract", str(built("*.deb")), str(self.root))
+        for page in MANUAL.glob("*.md"):
+            shown = lab.run(lab.need("man", "man-db"), "--warnings", f"--manpath={self.root}/usr/share/man",
+                            f"keelson-{page.stem}", env=os.environ | {"MANWIDTH": "200", "LC_ALL": "C.UTF-8"})
+            self.assertEqual(shown.stderr, "", page.name)
+            self.assertNotRegex(shown.stdout, "[\x01\x02]", page.name)
+            for block in re.findall(r"^ *```\w*\n(.*?)^ *```", page.read_text(), re.M | re.S):
+                for line in block.splitlines():
+                    self.assertIn(line.strip(), shown.stdout, page.name)
+
+
+class UnderSystemd(OnACopy):
+    def test_the_units_are_started_killed_and_started_again(self):
+        unit = re.search(r"```ini\n(.*?)```", (MANUAL / "nodes.md").read_text(), re.S)[1]
+        (self.root / "trial/keelson-node-shutdown.service").write_text(unit)
+        shutil.copy(HERE / "under-systemd", self.root / "trial")
+        self.assertEqual(second_kernel.run(["/trial/under-systemd"], booted_root=self.root), 0)
+
+
+if __name__ == "__main__":
+    second_kernel.kernel()
+    ROOT = debian_root()
+    sys.exit(isolation.run(lambda: int(not unittest.main(exit=False, verbosity=2).result.wasSuccessful())))
