@@ -29,17 +29,19 @@ keelson down --purge          # stop, and remove the data and the keys
 | `--proxy-mode M` | `ipvs`, `nftables`, or `auto`: IPVS where the kernel has it | auto |
 | `--ipvs-scheduler S` | how IPVS picks an endpoint: `keelson help ipvs` | rr |
 | `--agent-flag NAME=VALUE` | a flag of `keelson agent`, for every node; may be repeated | none |
+| `--certificate-validity D`, `--ca-validity D` | how long certificates and CAs last: `keelson help pki` | 8760h, 87600h |
+| `--pid-file F` | write the supervisor's pid there, for systemd | none |
 | `--merge-kubeconfig` | add the cluster to your own kubeconfig, as its present context | off |
 | `--demo` | lead a Deployment through its life while what leads is killed; print what took how long | off |
 
 `up` says what the host lacks, makes certificates, and gives each process one that reads and writes only
-what it must. A small supervisor stays behind and starts again what dies. Everything that the cluster
+what it must. A small supervisor stays behind, starts again what dies and renews the certificates. Everything that the cluster
 writes lies in its folder:
 
 | in D | holds |
 |---|---|
 | `kubeconfig` | for kubectl and every other client of Kubernetes |
-| `pki` | an authority for each port, and the certificates that they signed; `clients/root.crt` is the administrator's for the store |
+| `pki` | five authorities, and the certificates that they signed; `clients/root.crt` is the administrator's for the store |
 | `certificate-roles.json` | who may read and write which keys: `keelson help roles` |
 | `store/<member>` | a member's log and checkpoints |
 | `nodes/<node>` | a node's pods: records, logs, volumes and containers; under `volumes/` the data of claims |
@@ -63,7 +65,7 @@ apt-get install -y runc nftables
 keelson up --runtime containers
 ```
 
-The folder remembers the flags from `--runtime` to `--agent-flag`. New agent flags replace all earlier ones,
+The folder remembers the flags from `--runtime` to `--ca-validity`. New agent flags replace all earlier ones,
 and `--agent-flag=` leaves none. A change restarts the processes that it concerns; pods go on as what they are.
 
 ## The network
@@ -105,10 +107,9 @@ IPv4 forwarding stays switched on. A CNI plugin that fails to let a pod go gives
 
 - **Faults.** `keelson status` ends with exit code 1 where something is missing or not ready. `logs/<process>.log` says
   why, and `logs/supervise.log` tells what was started again.
-- **Reboot.** Nothing starts by itself: call `keelson up`.
+- **Reboot.** Call `keelson up`, or let systemd do it: `keelson help install`.
 - **A new version.** `keelson up` leaves running processes as they are: call `keelson down` before it.
-- **Certificates** end after a year. `keelson up` renews those with less than 30 days left, also while the cluster runs.
-  Copies of the kubeconfig must then be made anew.
+- **Certificates** renew themselves, but copies of the kubeconfig do not: `keelson help pki`.
 - **Backup.** Copy the whole folder while the cluster is stopped. To restore it, stop the cluster and put the copy in the
   folder's place. Clients that watch must be started again then: the store's revisions have gone back.
 
@@ -132,9 +133,9 @@ kubectl logs -f deployment/web
 
 ## Limits
 
-- Members listen on 12379, 22379 and so on, API servers from 6443 on, or on free ports where these are taken at the
+- Members listen on 12379, 22379 and so on, and on the two next ports for peers and nodes; API servers from 6443 on, or on free ports where these are taken at the
   first `up`. They listen at 127.0.0.1 and on the bridge, so other hosts do not reach them. On the bridge
-  29379 stands for 32379, which may be a node port.
+  29379 and 29381 stand for 32379 and 32381, which may be node ports.
 - `--merge-kubeconfig` always writes the context `keelson`: a second cluster takes the first one's place, and `down` leaves it.
 - The range of Services cannot be changed.
 - A firewall like Docker's or ufw's cuts further nodes off. Let them through: `iptables -I FORWARD -i keelson0 -j ACCEPT`,
@@ -146,6 +147,80 @@ kubectl logs -f deployment/web
   command line of each, with all flags. Servers need certificates of your own: those of `up` name this host only.
 - The number of members is chosen by the first `up`. Nodes and API servers can be added, not taken away.
   An agent learns of an added API server at its next start.
+
+"""#),
+  ManualPage(topic: "install", title: "Installing", text: #"""
+# Installing
+
+On a Debian 12 with Swift and a clone of the repository, this builds a package and an archive. The hosts that run them
+need no Swift.
+
+```sh
+apt-get install -y libssl-dev python3 dpkg-dev git
+Fixtures/package/build
+```
+
+Both hold the program, units for systemd, the manual as man pages (`man keelson`), and completion. Install one of them:
+
+```sh
+apt-get install -y ./.build/package/keelson_*.deb          # Debian 12; brings runc and nftables with it
+tar -C /usr/local -xf .build/package/keelson_*.tar.gz      # another Linux; install runc and nftables yourself
+```
+
+The package uses the host's OpenSSL. The archive's program is static, so it gets a corrected OpenSSL only by a new build.
+
+## A cluster that starts with the host
+
+Installing starts nothing. This runs `keelson up` now and at each boot, and `keelson down` before the host stops:
+
+```sh
+systemctl enable --now keelson
+```
+
+`/etc/default/keelson` takes the flags of `up` as variables: `KEELSON_MEMBERS=1` stands for `--members 1`. Write it
+before the first start. If the supervisor dies, systemd starts another, and the cluster runs on meanwhile.
+`systemctl restart keelson` is a reboot for pods. `journalctl -u keelson` has the steps of `up`, and the cluster's folder
+has the processes' logs.
+
+## Single processes
+
+`keelson@NAME` runs one process that you set up yourself, and starts it again when it ends. `/etc/keelson/NAME.conf` holds its
+arguments, and any variables:
+
+```sh
+mkdir -p /etc/keelson
+echo 'ARGUMENTS=store serve --data-dir /srv/store' > /etc/keelson/store.conf
+systemctl enable --now keelson@store
+```
+
+Stopping an agent's unit leaves its pods running. `keelson help nodes` tells how to end them.
+
+## Completion
+
+The package and the archive set it up for bash (with the package `bash-completion`), zsh and fish. Otherwise:
+
+```sh
+source <(keelson completion bash)      # or zsh, after compinit; in fish: keelson completion fish | source
+```
+
+A tab completes commands and flags, and the cluster's namespaces, objects, keys and images.
+
+## A newer version, and removal
+
+A newer package leaves running processes as they are, until `systemctl restart keelson`.
+
+| command | does |
+|---|---|
+| `apt-get remove keelson` | stops and disables the units, and stops the cluster in `/var/lib/keelson`; the data stays |
+| `apt-get purge keelson` | also deletes that cluster with its keys and volumes, `/etc/default/keelson` and `/etc/keelson/*.conf` |
+
+A purge refuses while anything is mounted within the folder. Stop other clusters, and the pods of agents that you run
+yourself, before the removal: only the program can clean up after them.
+
+## Limits
+
+- There is no repository for apt, and the package is not signed. Both files are for the kind of processor that built them.
+- A cluster over several hosts is put together by hand: `keelson help up` ends with how.
 
 """#),
   ManualPage(topic: "pods", title: "The life of a pod", text: #"""
@@ -1860,6 +1935,12 @@ long as it has these pods. Only the public `kube-root-ca.crt` stays granted unti
 Roles hold for every key, range end, branch of a transaction, previous value, lease and watch. They are enforced
 while a request is applied, on every member alike.
 
+## A port for nodes
+
+`keelson store serve --listen-node-urls https://…` opens a further port, with `--node-cert-file`, `--node-key-file` and
+`--node-trusted-ca-file`. Every client of that port has the role `node` and no other, whatever the O of its certificate is.
+So whoever signs nodes' certificates cannot make an administrator. A store without any roles restricts nobody, there too.
+
 ## The roles that `up` seeds
 
 | role | reads | writes |
@@ -1868,6 +1949,71 @@ while a request is applied, on every member alike.
 | `controller-manager` | `/election/` and what it writes | every kind of `/registry/`, `/nodes/`, `/network/`, `/allocations/`, its reconcilers' keys below `/election/` |
 | `scheduler` | `/election/`, nodes, namespaces, LimitRanges, ResourceQuotas, the priority, runtime and storage classes, and what it writes | pods, claims, volumes, disruption budgets, events, the schedulers' keys below `/election/` |
 | `apiserver` | `/election/` and what it writes | `/registry/`, `/allocations/` |
+
+"""#),
+  ManualPage(topic: "pki", title: "The cluster's own certificates", text: #"""
+# The cluster's own certificates
+
+`keelson up` makes five certificate authorities (CAs), one for each *door*. Both sides of a door show a certificate,
+and a certificate of one door is refused at the four others. All of them renew themselves.
+
+| CA | its door | who comes in |
+|---|---|---|
+| `peer-ca` | the members' port for each other | members |
+| `client-ca` | the members' port for clients | API servers, controller managers, schedulers, you |
+| `node-ca` | the members' port for nodes | agents, proxies and name servers, in the role `node` whatever their certificates say |
+| `api-ca` | the API servers | users, nodes and controller managers; pods show tokens instead |
+| `agent-ca` | the agents | API servers |
+
+```sh
+keelson certs             # what ends when, and what happens next; exit code 1 if one has ended or is missing
+keelson certs renew       # new certificates and keys now, under the same CAs
+```
+
+The files lie in the cluster's `pki`. To give a person a certificate, see `keelson help certificates`.
+
+## Renewal
+
+A certificate lasts a year, and the supervisor replaces it and its key after two thirds of that. Nothing is restarted:
+processes read the files again for each new connection. A cluster that was switched off catches up at `keelson up`, after
+however many years.
+
+The cluster's `kubeconfig` is renewed too. A copy of it works until the certificate in it ends, which is four months at
+least: copy it anew before, or repeat `keelson up --merge-kubeconfig`.
+
+`up --certificate-validity` and `--ca-validity` change these times (8760h and 87600h), and the folder remembers them. A CA
+must last four times as long as a certificate.
+
+## Rolling a CA over
+
+A CA is replaced in three steps, while the cluster serves:
+
+| step | by itself | afterwards |
+|---|---|---|
+| 1 | at two thirds of the CA's life | a new CA is trusted beside the old one, also by the kubeconfig and by pods' `ca.crt` |
+| 2 | one certificate's validity later | the new CA signs, and all certificates and keys are new |
+| 3 | at the old CA's end | the old CA is trusted no more |
+
+So every copy of the kubeconfig that still works at step 2 knows the new CA. Each step of `api-ca` or `agent-ca` restarts
+the controller managers, which publish these CAs and sign with them.
+
+If a key may be in wrong hands, take the steps now. Each run takes one, for all CAs or for those that you name:
+
+```sh
+keelson certs rotate-ca api-ca      # then copy the kubeconfig anew, and restart pods that read ca.crt only once
+keelson certs rotate-ca api-ca      # then copy it again, and have users' certificates signed again
+keelson certs rotate-ca api-ca      # shuts out all that the old CA has signed
+```
+
+## Limits
+
+- Connections that are open stay open. After step 3, `keelson down` and `keelson up` end those of a thief.
+- The key that signs service accounts' tokens is not replaced. To replace it, remove `pki/service-accounts.key` while the
+  cluster is stopped; all tokens end with it.
+- If the clock is before a CA's start, nothing is replaced, and `up` refuses. A clock that is years ahead rolls the CAs over.
+- Processes that you start yourself follow their files, but nobody renews those.
+- A cluster of an earlier version gets the port for nodes at its first `up` after a `down`. Its nodes' earlier certificates
+  open the clients' port until they end, or until `client-ca` is rolled over.
 
 """#),
   ManualPage(topic: "certificates", title: "Certificates for users and nodes", text: #"""
@@ -1924,7 +2070,7 @@ Never name a CA that the store trusts: it takes a certificate's O for a role. Th
 ## Limits
 
 - No certificate can be revoked: keep them short, and take their bindings away.
-- Keelson's agents do not ask for renewals; `keelson up` renews their certificates.
+- Keelson's agents do not ask for renewals; the cluster's supervisor renews their certificates (`keelson help pki`).
 - A damaged request is accepted, and fails when it is to be signed. CA files are read at the start only.
 
 """#),
@@ -2192,15 +2338,16 @@ The pods are `Failed` with reason `Terminated` and `DisruptionTarget`, whatever 
 them; bare pods stay ended. An agent that restarts goes on with the shutdown. Without the store the pods end all the
 same, and the command fails. Unlike `kubectl drain` it waits for no budget.
 
-systemd stops this unit before that of the agent, which needs `KillMode=process`:
+Write this to `/etc/systemd/system/keelson-node-shutdown.service` and enable it. systemd then stops it before the units
+of `keelson help install`:
 
 ```ini
 [Unit]
-After=keelson-agent.service keelson-proxy.service network.target
+After=keelson.service keelson@agent.service keelson@proxy.service network.target
 [Service]
 Type=oneshot
 RemainAfterExit=yes
-ExecStop=/usr/local/bin/keelson node shutdown --dir /var/lib/keelson/nodes/n1
+ExecStop=keelson node shutdown --dir /var/lib/keelson/nodes/n1
 TimeoutStopSec=100
 [Install]
 WantedBy=multi-user.target
@@ -2455,7 +2602,7 @@ ONLY_TARGETS=Raft,RaftTests swift test       # these targets and what they impor
 
 The first takes two minutes on two cores once it is built, and leaves out whatever starts a process or opens a socket.
 `.ci/run` checks the format, installs the packages that the tests need (as root), runs the tests, and simulates. `.ci/whole` tries the same with every kubectl there is, a
-hundred kills, 2,000 seeds (10,000 of the store) and optimized tests.
+hundred kills, the package, thousands of seeds and optimized tests, which takes hours.
 
 ## What Keelson is held against
 
@@ -2471,6 +2618,8 @@ hundred kills, 2,000 seeds (10,000 of the store) and optimized tests.
 - Kubernetes 1.33's conformance suite, by hand: its `e2e.test` on `keelson up --nodes 2`, with images rebuilt from Debian's
   programs. 371 of its 419 cases pass. 46 need custom resources, webhooks, policies or aggregation. One compares a
   ControllerRevision's bytes with those of 1.33, where Keelson writes those of 1.34, and one expects busybox' shell.
+- A Debian 12 from debootstrap, where `python3 Fixtures/package/trial.py` installs, runs and removes the package and the
+  archive. It also boots that Debian in QEMU, where systemd starts and kills the units.
 - etcdctl, and folders that released versions wrote (`Fixtures/released/`).
 - etcd, by the scripts of `Fixtures/store/`:
 
