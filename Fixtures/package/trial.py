@@ -115,9 +115,13 @@ class WithoutSystemd(OnACopy):
     def test_the_archive_runs_the_main_job_and_needs_no_library(self):
         with self.host() as shell:
             shell("tar -C /usr/local -xf /trial/keelson.tar.gz")
-            self.assertRegex(shell("mkdir /bare; cp /usr/local/bin/keelson /bare; chroot /bare /keelson version"),
-                             r"^keelson \d")
             self.run_main_job(shell)
+            # This root has only the program, and names a resolver that it lacks.
+            shell("mkdir -p /bare/etc /bare/proc; cd /bare; mount -t proc proc proc; cp /usr/local/bin/keelson ."
+                  "; echo 'hosts: resolve' > etc/nsswitch.conf; echo 127.0.0.1 member.test > etc/hosts")
+            self.assertEqual(shell(
+                "chroot /bare /keelson store serve 2> /dev/null & trap 'kill $!; wait' EXIT"
+                "; chroot /bare /keelson store put --endpoints=http://member.test:2379 key value"), "OK\n")
             shell("keelson down --purge")
 
     def test_man_shows_every_page_of_the_manual_with_its_commands_as_they_are(self):

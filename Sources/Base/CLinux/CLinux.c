@@ -9,12 +9,14 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <nss.h>
 #include <pthread.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/auxv.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/file.h>
@@ -297,7 +299,15 @@ int clinux_receive_from(int fd, void *bytes, size_t count, struct clinux_address
   return (int)received;
 }
 
+// A static program would load the modules that the host's nsswitch.conf names, and those belong to
+// another C library than its own. It keeps to the two that are built in.
+static void keep_to_own_resolvers(void) {
+  if (getauxval(AT_BASE) == 0) __nss_configure_lookup("hosts", "files dns");
+}
+
 int clinux_resolve(const char *host, struct clinux_address *addresses, int count) {
+  static pthread_once_t once = PTHREAD_ONCE_INIT;
+  pthread_once(&once, keep_to_own_resolvers);
   struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
   struct addrinfo *list = NULL;
   int code = getaddrinfo(host, NULL, &hints, &list);

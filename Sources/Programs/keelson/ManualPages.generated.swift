@@ -168,6 +168,7 @@ tar -C /usr/local -xf .build/package/keelson_*.tar.gz      # another Linux; inst
 ```
 
 The package uses the host's OpenSSL. The archive's program is static, so it gets a corrected OpenSSL only by a new build.
+It looks names up in `/etc/hosts` and DNS alone.
 
 ## A cluster that starts with the host
 
