@@ -146,11 +146,15 @@ final class Store {
 
   /// Pumps until nothing is left and gives what each stream got since, in order.
   func pump(bytesMax: Int = 1 << 20) -> [UInt64: [WatchResponse]] {
-    while space.pumpWatches(
+    while pumpOnce(bytesMax: bytesMax) {}
+    return pumpNothing()
+  }
+
+  /// Returns whether there is more to do.
+  func pumpOnce(bytesMax: Int = 1 << 20) -> Bool {
+    space.pumpWatches(
       bytesMax: bytesMax, now: now, progressPeriod: .seconds(600), header: Store.header,
       into: &watches)
-    {}
-    return pumpNothing()
   }
 
   /// What was said since without a pump, per stream.

@@ -1,81 +1,7 @@
 public import Base
 public import EtcdAPI
 
-/// One run of new or old records, with the events that watchers get of them.
-private struct WatchPass {
-  var records: [LogRecord] = []
-  /// Encoded events, each once per variant, and where they are.
-  var encoded = ByteBuffer()
-  private var plain: [Range<Int>] = []
-  private var withPrevious: [Range<Int>] = []
-  /// Chains of events per watcher: the record, and the next link.
-  private(set) var links: [(record: Int, next: Int)] = []
-  /// Slots with a chain, in the order of their first event.
-  var touched: [Int] = []
-
-  mutating func add(_ record: LogRecord) -> Int {
-    records.append(record)
-    plain.append(0..<0)
-    withPrevious.append(0..<0)
-    return records.count - 1
-  }
-
-  mutating func link(_ record: Int, to slot: Int, of hub: inout WatchHub) {
-    links.append((record, -1))
-    let link = links.count - 1
-    let last = hub.watchers[slot].lastEvent
-    if last < 0 {
-      hub.watchers[slot].firstEvent = link
-      touched.append(slot)
-    } else {
-      links[last].next = link
-    }
-    hub.watchers[slot].lastEvent = link
-  }
-
-  /// The event of a record; it is encoded when it is first asked for.
-  mutating func event(
-    _ position: Int, withPrevious wantsPrevious: Bool, compacted: Int64,
-    log: borrowing RevisionLog
-  ) -> Range<Int> {
-    let known = wantsPrevious ? withPrevious[position] : plain[position]
-    if !known.isEmpty { return known }
-    let record = records[position]
-    let start = encoded.count
-    if record.isTombstone { encoded.write([0x08, 0x01]) }
-    record.write(into: &encoded, field: 2)
-    // A version that a compaction removed is not shown, whether or not it is still there.
-    if wantsPrevious, record.main > compacted, let previous = log.record(record.previous),
-      !previous.isTombstone
-    {
-      previous.write(into: &encoded, field: 3)
-    }
-    let range = start..<encoded.count
-    if wantsPrevious { withPrevious[position] = range } else { plain[position] = range }
-    return range
-  }
-}
-
-extension Watcher {
-  fileprivate func wants(_ record: LogRecord) -> Bool {
-    record.main >= next && !(record.isTombstone ? skipsDeletes : skipsPuts)
-  }
-}
-
-/// How much one pump does: bytes of responses and records looked at, roughly.
-private struct PumpBudget {
-  var bytes: Int
-  var records: Int
-
-  var isSpent: Bool { bytes <= 0 || records <= 0 }
-}
-
 extension KeySpace {
-  /// Events of one response of a watcher that catches up.
-  private static var lateBytesMax: Int { 256 << 10 }
-  /// Records that one turn of a watcher that catches up reads.
-  private static var lateRecordsMax: Int { 4096 }
-
   /// Gives watchers what happened since the last call; true: there is more to do at once.
   ///
   /// Stops after about `bytesMax` bytes of responses. All events of a revision are in one response,
@@ -210,66 +136,6 @@ extension KeySpace {
       }
     }
     hub.endings.removeAll()
-  }
-
-  // MARK: Late watchers
-
-  /// One turn of a stream's oldest late watcher.
-  private mutating func serveLate(
-    _ stream: UInt64, _ budget: inout PumpBudget, _ now: Instant, _ writer: WatchResponseWriter,
-    _ output: inout WatchOutput
-  ) {
-    hub.streams[stream]?.isQueued = false
-    guard hub.streams[stream]?.isCongested == false,
-      let slot = hub.streams[stream]?.late.popFirst()
-    else { return }
-    defer { hub.enqueueStream(stream) }
-    let watcher = hub.watchers[slot]
-    if watcher.next < compacted { return endWatch(slot, .compacted(compacted)) }
-    var pass = WatchPass()
-    var events: [Range<Int>] = []
-    var seen = 0
-    let start = output.buffer.count
-    let end = readLate(watcher, &pass, &events, &seen)
-    hub.watchers[slot].next = end + 1
-    #if PLANTED_BUGS
-      if configuration.plantedBug == .lateWatcherSkips { hub.watchers[slot].next += 1 }
-    #endif
-    if !events.isEmpty {
-      writer.events(watcher, events, of: pass.encoded, revision: end, into: &output)
-      hub.watchers[slot].lastSent = now
-    }
-    budget.records -= max(1, seen)
-    budget.bytes -= output.buffer.count - start
-    if end == hub.position { hub.sync(slot) } else { hub.streams[stream]?.late.append(slot) }
-  }
-
-  /// Reads a late watcher's next events from the log; gives the revision through which it did.
-  private func readLate(
-    _ watcher: Watcher, _ pass: inout WatchPass, _ events: inout [Range<Int>], _ seen: inout Int
-  ) -> Int64 {
-    var through = watcher.next - 1
-    let first = log.ordinal(atOrAfterRevision: watcher.next)
-    guard var place = log.place(atOrAfter: first) else { return hub.position }
-    while place.segment < log.segments.count {
-      let segment = log.segments[place.segment]
-      while place.slot < segment.count {
-        let record = segment.record(place.slot)
-        if record.main > hub.position { return hub.position }
-        let isFull = seen >= Self.lateRecordsMax || pass.encoded.count >= Self.lateBytesMax
-        if record.main != through && isFull { return through }
-        through = record.main
-        place.slot += 1
-        seen += 1
-        guard watcher.wants(record), watcher.range.contains(record.key) else { continue }
-        let position = pass.add(record)
-        events.append(
-          pass.event(
-            position, withPrevious: watcher.wantsPrevious, compacted: compacted, log: log))
-      }
-      place = (place.segment + 1, 0)
-    }
-    return hub.position
   }
 
   // MARK: Progress

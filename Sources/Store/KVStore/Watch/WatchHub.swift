@@ -165,6 +165,26 @@ struct WatchHub {
     }
   }
 
+  /// Takes late watchers that have caught up out of their streams' turns, and syncs them.
+  mutating func sync(late slots: [Int]) {
+    for slot in slots { sync(slot) }
+    for number in Set(slots.map { watchers[$0].stream }).sorted() {
+      guard let late = streams[number]?.late else { continue }
+      var kept = Deque<Int>()
+      for place in 0..<late.count where !watchers[late[place]].isSynced { kept.append(late[place]) }
+      streams[number]?.late = kept
+    }
+  }
+
+  /// Lists a stream's late watchers whose next revision is one of these, unless its client takes
+  /// nothing.
+  func lateWatchers(of number: UInt64, standingIn revisions: ClosedRange<Int64>) -> [Int] {
+    guard let stream = streams[number], !stream.isCongested else { return [] }
+    return (0..<stream.late.count).map { stream.late[$0] }.filter {
+      revisions.contains(watchers[$0].next)
+    }
+  }
+
   private mutating func unsync(_ slot: Int) {
     watchers[slot].isSynced = false
     syncedCount -= 1

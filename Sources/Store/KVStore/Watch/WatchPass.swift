@@ -1,0 +1,70 @@
+import Base
+
+/// One run of new or old records, with the events that watchers get of them.
+struct WatchPass {
+  var records: [LogRecord] = []
+  /// Encoded events, each once per variant, and where they are.
+  var encoded = ByteBuffer()
+  private var plain: [Range<Int>] = []
+  private var withPrevious: [Range<Int>] = []
+  /// Chains of events per watcher: the record, and the next link.
+  private(set) var links: [(record: Int, next: Int)] = []
+  /// Slots with a chain, in the order of their first event.
+  var touched: [Int] = []
+
+  mutating func add(_ record: LogRecord) -> Int {
+    records.append(record)
+    plain.append(0..<0)
+    withPrevious.append(0..<0)
+    return records.count - 1
+  }
+
+  mutating func link(_ record: Int, to slot: Int, of hub: inout WatchHub) {
+    links.append((record, -1))
+    let link = links.count - 1
+    let last = hub.watchers[slot].lastEvent
+    if last < 0 {
+      hub.watchers[slot].firstEvent = link
+      touched.append(slot)
+    } else {
+      links[last].next = link
+    }
+    hub.watchers[slot].lastEvent = link
+  }
+
+  /// The event of a record; it is encoded when it is first asked for.
+  mutating func event(
+    _ position: Int, withPrevious wantsPrevious: Bool, compacted: Int64,
+    log: borrowing RevisionLog
+  ) -> Range<Int> {
+    let known = wantsPrevious ? withPrevious[position] : plain[position]
+    if !known.isEmpty { return known }
+    let record = records[position]
+    let start = encoded.count
+    if record.isTombstone { encoded.write([0x08, 0x01]) }
+    record.write(into: &encoded, field: 2)
+    // A version that a compaction removed is not shown, whether or not it is still there.
+    if wantsPrevious, record.main > compacted, let previous = log.record(record.previous),
+      !previous.isTombstone
+    {
+      previous.write(into: &encoded, field: 3)
+    }
+    let range = start..<encoded.count
+    if wantsPrevious { withPrevious[position] = range } else { plain[position] = range }
+    return range
+  }
+}
+
+extension Watcher {
+  func wants(_ record: LogRecord) -> Bool {
+    record.main >= next && !(record.isTombstone ? skipsDeletes : skipsPuts)
+  }
+}
+
+/// How much one pump does: bytes of responses and records looked at, roughly.
+struct PumpBudget {
+  var bytes: Int
+  var records: Int
+
+  var isSpent: Bool { bytes <= 0 || records <= 0 }
+}
