@@ -176,6 +176,34 @@ class WhileOff(unittest.TestCase):
         self.assertEqual(len(certificates(self.cluster, "client-ca")), 1)
         kubectl(self.kubeconfig, "get", "nodes")
 
+    def test_a_clock_that_was_ahead_leaves_no_authority_that_could_come_to_sign(self):
+        self.enterContext(self.cluster).keelson("down")
+        with self.clock("+7y"):
+            self.assertIn("a new CA is trusted", self.cluster.keelson("certs", "renew").stdout)
+        self.assertIn("not begun", self.cluster.keelson("certs", check=False).stdout)
+        self.assertIn("withdrawn", self.cluster.up().stdout)
+        self.assertIn("a new CA is trusted", self.cluster.keelson("certs", "rotate-ca").stdout)
+        self.cluster.keelson("certs")
+        kubectl(self.kubeconfig, "get", "nodes")
+
+    def test_damaged_leaves_are_made_anew_and_half_an_authority_is_never_replaced(self):
+        self.enterContext(self.cluster).keelson("down")
+        key, leaf = (self.pki / "api-ca.key").read_bytes(), self.pki / "agents/n1.key"
+        leaf.write_bytes(b"")
+        self.assertEqual(self.cluster.keelson("certs", check=False).returncode, 1)
+        (self.pki / "api-ca.crt").rename(self.pki / "mislaid")
+        self.assertIn("api-ca.crt is missing", self.cluster.keelson("up", check=False).stderr)
+        self.assertEqual((self.pki / "api-ca.key").read_bytes(), key)
+        self.assertIn(b"PRIVATE KEY", leaf.read_bytes())
+
+        (self.pki / "api-ca.key").unlink()
+        self.assertIn("its key are missing", self.cluster.keelson("certs", "renew", check=False).stderr)
+        self.assertRegex(self.cluster.up().stdout, "api-ca +was missing, and is new")
+        kubectl(self.kubeconfig, "get", "nodes")
+
+        os.chown(f"{self.cluster.folder}/cluster.json", 1000, 1000)
+        self.assertIn("as that user", self.cluster.keelson("certs", "renew", check=False).stderr)
+
     def test_terms_that_cannot_hold_are_refused(self):
         self.addCleanup(shutil.rmtree, self.cluster.folder)
         refused = self.cluster.keelson("up", "--ca-validity=8760h", check=False)

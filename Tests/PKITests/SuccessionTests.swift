@@ -31,7 +31,7 @@ private func life(_ start: Int64, _ end: Int64) -> Lifetime {
   /// Takes all steps that are due, as the shell does, and returns them.
   private func settle(_ succession: inout Succession, onDay today: Int64) -> [Succession.Step] {
     var taken: [Succession.Step] = []
-    while case (let step, let due) = succession.next(under: terms), due <= time(day: today) {
+    while let step = succession.step(at: time(day: today), under: terms) {
       taken.append(step)
       switch step {
       case .introduce: succession.successor = life(today, today + 3650)
@@ -40,6 +40,7 @@ private func life(_ start: Int64, _ end: Int64) -> Lifetime {
         succession = Succession(
           signer: successor, predecessors: [succession.signer] + succession.predecessors)
       case .retire(let index): succession.predecessors.remove(at: index)
+      case .withdraw: succession.successor = nil
       }
     }
     return taken
@@ -67,6 +68,13 @@ private func life(_ start: Int64, _ end: Int64) -> Lifetime {
         #expect(succession.predecessors.allSatisfy { $0.end > time(day: today) })
       }
     }
+  }
+
+  @Test func `a successor from a clock that was ahead is withdrawn`() {
+    var succession = Succession(signer: life(0, 3650))
+    #expect(settle(&succession, onDay: 2500) == [.introduce])
+    #expect(settle(&succession, onDay: 10) == [.withdraw])
+    #expect(succession.nextByHand == .introduce)
   }
 
   @Test func `by hand a rollover is finished before another begins`() {

@@ -22,6 +22,14 @@ public struct Lifetime: Hashable, Sendable {
     now >= renewal || end.milliseconds - now.milliseconds > (validity + Self.slack).milliseconds
   }
 
+  /// Tells whether the certificate was made at a time that has not come yet.
+  public func isAhead(of now: WallTime) -> Bool {
+    start.milliseconds - now.milliseconds > Self.slack.milliseconds
+  }
+
+  /// Tells whether the renewal should have happened long ago, so that something hinders it.
+  public func isOverdue(at now: WallTime) -> Bool { now >= time(atTwelfths: 10) }
+
   /// A clock may be set back by this much without any consequence.
   private static let slack = Duration.seconds(60)
 

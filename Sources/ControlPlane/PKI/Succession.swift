@@ -25,6 +25,8 @@ public struct Succession: Hashable, Sendable {
     case promote
     /// Ends the trust in the predecessor of that index.
     case retire(Int)
+    /// Ends the trust in a successor that has never signed.
+    case withdraw
   }
 
   public init(signer: Lifetime, successor: Lifetime? = nil, predecessors: [Lifetime] = []) {
@@ -45,6 +47,14 @@ public struct Succession: Hashable, Sendable {
       next = (.retire(index), predecessor.end)
     }
     return next
+  }
+
+  /// Returns the step that has to be taken now, if there is one.
+  public func step(at now: WallTime, under terms: CertificateTerms) -> Step? {
+    // A clock that was ahead has made it, and nobody would accept what it signs.
+    if successor?.isAhead(of: now) == true { return .withdraw }
+    let (step, due) = next(under: terms)
+    return due <= now ? step : nil
   }
 
   /// The step that carries a rollover on without waiting, or that begins one.

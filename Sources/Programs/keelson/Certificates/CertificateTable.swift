@@ -6,13 +6,15 @@ import Registry
 /// The table of `keelson certs`: which certificate ends when, and what happens to it next.
 struct CertificateTable {
   private var rows = [["NAME", "DOOR", "ENDS", "LEFT", "NEXT"]]
-  /// Every certificate that the cluster needs is there, and none has ended.
+  /// Every certificate that the cluster needs is there, holds now, and is not overdue.
   private(set) var isSound = true
   private let now: WallTime
 
   init(_ plan: ClusterPlan, folder: ClusterFolder, now: WallTime) throws {
     self.now = now
     let files = PKIFolder(cluster: folder)
+    // A damaged key of tokens stops the next start, so it is an error here too.
+    _ = try files.key(PKIFolder.serviceAccounts)
     let leaves = Leaf.all(of: plan, in: folder).sorted { $0.name < $1.name }
     for door in Door.allCases {
       if let authorities = try DoorAuthorities(reading: door, from: files) {
@@ -21,8 +23,11 @@ struct CertificateTable {
         add(door.authority, door, nil, next: "")
       }
       for leaf in leaves where leaf.door == door {
-        let life = try files.certificates(leaf.name).first?.lifetime
-        add(leaf.name, door, life, next: life.map { "renewed " + when($0.renewal) } ?? "")
+        let life = try files.leaf(leaf.name)?.lifetime
+        let isOverdue = life?.isOverdue(at: now) == true
+        isSound = isSound && !isOverdue
+        let next = life.map { "renewed " + when($0.renewal) } ?? ""
+        add(leaf.name, door, life, next: isOverdue ? "overdue: keelson certs renew" : next)
       }
     }
   }
@@ -49,13 +54,16 @@ struct CertificateTable {
   }
 
   private mutating func add(_ name: String, _ door: Door, _ life: Lifetime?, next: String) {
-    isSound = isSound && life.map { $0.end > now } == true
+    isSound = isSound && life.map { $0.end > now && !$0.isAhead(of: now) } == true
     rows.append(
-      life.map { row(name, door, $0, next: next) } ?? [name, door.title, "-", "missing", "-"])
+      life.map { row(name, door, $0, next: next) } ?? [
+        name, door.title, "-", "missing or damaged", "-",
+      ])
   }
 
   private func row(_ name: String, _ door: Door, _ life: Lifetime, next: String) -> [String] {
-    [name, door.title, life.end.rfc3339, left(until: life.end) ?? "ended", next]
+    let left = life.isAhead(of: now) ? "not begun" : left(until: life.end) ?? "ended"
+    return [name, door.title, life.end.rfc3339, left, next]
   }
 
   private func when(_ time: WallTime) -> String {

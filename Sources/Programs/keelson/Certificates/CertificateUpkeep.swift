@@ -15,8 +15,11 @@ struct CertificateUpkeep {
   var rotated: Set<Door> = []
   /// All leaves are replaced, whether they are due or not.
   var renewsAll = false
+  /// A door without an authority gets one. That shuts everybody out, so only `up` may do it.
+  var foundsAuthorities = false
 
   struct Outcome {
+    var founded: [Door] = []
     var steps: [(door: Door, step: Succession.Step)] = []
     /// The number of certificates that were made, authorities among them.
     var made = 0
@@ -27,19 +30,30 @@ struct CertificateUpkeep {
   private var files: PKIFolder { PKIFolder(cluster: folder) }
   private var terms: CertificateTerms { plan.certificateTerms }
 
-  /// Waits for its turn, since `up`, `certs` and the supervisor may all be at it.
+  /// Waits for its turn, since `up`, `certs` and the supervisor may all be at it. One door's
+  /// trouble does not hold up the others, and is thrown at the end.
   func run() throws -> Outcome {
     let lock = try Files.open(folder.pkiLock, [.write, .create], mode: 0o600)
     try lock.lock()
     let now = Machine.wallTime()
     var outcome = Outcome()
+    var failures: [UpFailure] = []
     let leaves = Leaf.all(of: plan, in: folder)
     for door in Door.allCases {
-      let signer = try settle(door, at: now, &outcome)
-      for leaf in leaves where leaf.door == door { try settle(leaf, by: signer, at: now, &outcome) }
+      do {
+        let signer = try settle(door, at: now, &outcome)
+        for leaf in leaves where leaf.door == door {
+          try settle(leaf, by: signer, at: now, &outcome)
+        }
+        if door == .api { try updateKubeconfig() }
+      } catch let failure as UpFailure {
+        failures.append(failure)
+      }
+    }
+    if let first = failures.first {
+      throw UpFailure(failures.map(\.message).joined(separator: "\n"), advice: first.advice)
     }
     try files.completeTokenKey()
-    try updateKubeconfig()
     try restartOutdatedControllerManagers()
     try lock.unlock()
     return outcome
@@ -49,10 +63,8 @@ struct CertificateUpkeep {
   private func settle(
     _ door: Door, at now: WallTime, _ outcome: inout Outcome
   ) throws -> CertificateAuthority {
-    let known = try DoorAuthorities(reading: door, from: files)
     var authorities =
-      try known ?? DoorAuthorities(founding: door, in: files, terms: terms, now: now)
-    if known == nil { outcome.made += 1 }
+      try DoorAuthorities(reading: door, from: files) ?? found(door, at: now, &outcome)
     try checkClock(now, against: authorities)
     try authorities.mendOrder()
     func take(_ step: Succession.Step) throws {
@@ -60,12 +72,29 @@ struct CertificateUpkeep {
       outcome.steps.append((door, step))
       if step == .introduce { outcome.made += 1 }
     }
-    if rotated.contains(door) { try take(authorities.succession.nextByHand) }
-    while case (let step, let due) = authorities.succession.next(under: terms), due <= now {
-      try take(step)
+    func takeDueSteps() throws {
+      while let step = authorities.succession.step(at: now, under: terms) { try take(step) }
+    }
+    try takeDueSteps()
+    if rotated.contains(door) {
+      try take(authorities.succession.nextByHand)
+      try takeDueSteps()
     }
     outcome.nextDue = min(outcome.nextDue, authorities.succession.next(under: terms).due)
     return authorities.signer
+  }
+
+  private func found(_ door: Door, at now: WallTime, _ outcome: inout Outcome) throws
+    -> DoorAuthorities
+  {
+    guard foundsAuthorities else {
+      throw UpFailure(
+        "\(folder.certificate(door.authority)) and its key are missing",
+        advice: "restore them from a backup, or have keelson up make a new CA")
+    }
+    outcome.founded.append(door)
+    outcome.made += 1
+    return try DoorAuthorities(founding: door, in: files, terms: terms, now: now)
   }
 
   /// A host that has lost its time must not replace good certificates by some that ended long ago.
@@ -75,15 +104,14 @@ struct CertificateUpkeep {
     let path = folder.certificate(authorities.door.authority)
     throw UpFailure(
       "this host's clock says \(now.rfc3339), and \(path) begins only at \(start.rfc3339)",
-      advice: "set the clock; if it is right, remove that file to have a new CA made")
+      advice: "set the clock; if it is right, remove what is named here and its .key, for new CAs")
   }
 
   private func settle(
     _ leaf: Leaf, by signer: CertificateAuthority, at now: WallTime, _ outcome: inout Outcome
   ) throws {
     let certificate: Certificate
-    if !renewsAll, let known = try files.certificates(leaf.name).first,
-      try files.key(leaf.name).map(known.belongs(to:)) == true,
+    if !renewsAll, let known = try files.leaf(leaf.name),
       known.isSigned(by: signer.certificate), leaf.addresses.allSatisfy(known.covers(address:)),
       !known.lifetime.isDue(at: now, validity: terms.leafValidity)
     {
@@ -126,6 +154,7 @@ extension Succession.Step {
     case .introduce: "a new CA is trusted beside the old one"
     case .promote: "the new CA signs, and the old one is still trusted"
     case .retire: "the old CA is trusted no more"
+    case .withdraw: "a new CA is withdrawn, since a clock that was ahead had made it"
     }
   }
 }

@@ -23,8 +23,14 @@ struct CertificateWishes {
     if let leafValidity { terms.leafValidity = leafValidity }
     if let authorityValidity { terms.authorityValidity = authorityValidity }
     if let objection = terms.objection {
-      throw BadFlag("--certificate-validity and --ca-validity: \(objection)")
+      let (leaf, authority) = (Self.text(terms.leafValidity), Self.text(terms.authorityValidity))
+      throw BadFlag("--certificate-validity \(leaf) and --ca-validity \(authority): \(objection)")
     }
+  }
+
+  private static func text(_ time: Duration) -> String {
+    let seconds = time.components.seconds
+    return seconds % 3600 == 0 ? "\(seconds / 3600)h" : "\(seconds)s"
   }
 }
 

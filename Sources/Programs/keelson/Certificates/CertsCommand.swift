@@ -12,7 +12,7 @@ extension Command {
 
   private static let certsList = Command(
     "list", aliases: ["check-expiration"],
-    summary: "Show what ends when; the exit code is 1 if one has ended or is missing.",
+    summary: "Show what ends when; the exit code is 1 if one is missing, overdue or does not hold.",
     flags: { .ofCluster("keelson certs list") },
     run: { flags, arguments in
       runOnCluster(flags, arguments) { _, plan, folder, _ in
@@ -27,22 +27,27 @@ extension Command {
     flags: { .ofCluster("keelson certs renew") },
     run: { flags, arguments in
       runOnCluster(flags, arguments) { _, plan, folder, _ in
-        let outcome = try CertificateUpkeep(plan: plan, folder: folder, renewsAll: true).run()
-        say("Made \(outcome.made) certificates. The earlier ones stay good until they end.")
+        let outcome = try perform(CertificateUpkeep(plan: plan, folder: folder, renewsAll: true))
+        say("Made \(outcome.made) certificates. The earlier ones are not revoked.")
         return 0
       }
     })
 
   private static let certsRotate = Command(
-    "rotate-ca", summary: "Take the next of the three steps that replace the CAs.",
+    "rotate-ca",
+    summary: "Take the next step in replacing CAs: trust the new, sign by it, drop the old.",
     operands: .words(Door.allCases.map(\.authority)),
-    flags: { .ofCluster("keelson certs rotate-ca", operands: "[CA...]") },
+    flags: {
+      .ofCluster(
+        "keelson certs rotate-ca",
+        operands: "[\(Door.allCases.map(\.authority).joined(separator: "|"))]...")
+    },
     run: { flags, arguments in
       runOnCluster(flags, arguments) { values, plan, folder, _ in
         let doors = values.operands.isEmpty ? Door.allCases : try values.operands.map(door)
-        let outcome = try CertificateUpkeep(plan: plan, folder: folder, rotated: Set(doors)).run()
-        for (door, step) in outcome.steps { say("\(door.authority): \(step.result)") }
-        let steps = outcome.steps.map(\.step)
+        let outcome = try perform(
+          CertificateUpkeep(plan: plan, folder: folder, rotated: Set(doors)))
+        let steps = outcome.steps.filter { $0.door == .api }.map(\.step)
         if steps.contains(.introduce) {
           say("Copy the kubeconfig anew wherever it is used, and then run this command again.")
         } else if steps.contains(.promote) {
@@ -52,6 +57,19 @@ extension Command {
         return 0
       }
     })
+
+  /// Runs the upkeep, and says which steps its authorities took.
+  private static func perform(_ upkeep: CertificateUpkeep) throws -> CertificateUpkeep.Outcome {
+    let owner = try Files.status(upkeep.folder.clusterFile).owner
+    guard owner == Machine.userID else {
+      throw UpFailure(
+        "the cluster in \(upkeep.folder.path) belongs to the user \(owner), who could not read your files",
+        advice: "run this command as that user")
+    }
+    let outcome = try upkeep.run()
+    for (door, step) in outcome.steps { say("\(door.authority): \(step.result)") }
+    return outcome
+  }
 
   private static func door(ofAuthority name: String) throws(BadFlag) -> Door {
     guard let door = Door(rawValue: name) else {

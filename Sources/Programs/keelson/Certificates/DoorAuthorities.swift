@@ -18,20 +18,25 @@ struct DoorAuthorities {
   private(set) var predecessors: [Certificate] = []
   private let files: PKIFolder
 
-  /// Reads the door's files, and fails where its certificate or its key is missing.
+  /// Reads the door's files, and returns nil where it has none yet. Half of an authority is an
+  /// error: the other half may only be mislaid.
   init?(reading door: Door, from files: PKIFolder) throws {
-    var trusted = try files.certificates(door.authority)
-    guard !trusted.isEmpty, let key = try files.key(door.authority) else { return nil }
+    let paths = [files.cluster.certificate(door.authority), files.cluster.key(door.authority)]
+    let advice =
+      "restore it from a backup, or remove \(door.authority).crt and \(door.authority).key: "
+      + "keelson up then makes a new CA"
+    guard paths.contains(where: Files.exists) else { return nil }
+    var trusted = try files.certificates(door.authority, ifDamaged: advice)
+    guard !trusted.isEmpty, let key = try files.key(door.authority, ifDamaged: advice) else {
+      throw UpFailure("\(paths[trusted.isEmpty ? 0 : 1]) is missing", advice: advice)
+    }
     func take(_ key: PrivateKey) -> CertificateAuthority? {
       trusted.firstIndex { $0.belongs(to: key) }.map {
         CertificateAuthority(certificate: trusted.remove(at: $0), key: key)
       }
     }
     guard let signer = take(key) else {
-      throw UpFailure(
-        "\(files.cluster.key(door.authority)) is the key of no certificate in "
-          + files.cluster.certificate(door.authority),
-        advice: "restore both from a backup, or remove both to have a new CA made")
+      throw UpFailure("\(paths[1]) is the key of no certificate in \(paths[0])", advice: advice)
     }
     (self.door, self.files, self.signer) = (door, files, signer)
     successor = try files.key(door.authority + Self.successorSuffix).flatMap(take)
@@ -42,10 +47,8 @@ struct DoorAuthorities {
   init(founding door: Door, in files: PKIFolder, terms: CertificateTerms, now: WallTime) throws {
     (self.door, self.files) = (door, files)
     signer = try Self.authority(named: "keelson \(door.title)", terms, now)
-    // Without this, a crash would leave the new key beside a certificate of a lost one.
-    try Files.removeTree(files.cluster.certificate(door.authority))
-    try files.write(signer.key, as: door.authority)
-    try writeTrusted()
+    try files.write(
+      CertifiedKey(certificate: signer.certificate, key: signer.key), as: door.authority)
   }
 
   private static let successorSuffix = "-next"
@@ -71,6 +74,10 @@ struct DoorAuthorities {
       predecessors.insert(signer.certificate, at: 0)
       (signer, successor) = (promoted, nil)
     case .retire(let index): predecessors.remove(at: index)
+    case .withdraw:
+      successor = nil
+      try writeTrusted()
+      return try Files.remove(files.cluster.key(next))
     }
     try writeTrusted()
   }

@@ -12,13 +12,29 @@ struct PKIFolder {
   /// Service accounts' tokens are signed with a key of this name.
   static let serviceAccounts = "service-accounts"
 
+  private static let removal = "remove that file to have it made anew"
+
   /// Reads the certificates of one file, of which a missing file has none.
-  func certificates(_ name: String) throws -> [Certificate] {
-    try read(cluster.certificate(name), Certificate.all(inPEM:)) ?? []
+  func certificates(_ name: String, ifDamaged advice: String = removal) throws -> [Certificate] {
+    try read(cluster.certificate(name), advice, Certificate.all(inPEM:)) ?? []
   }
 
-  func key(_ name: String) throws -> PrivateKey? {
-    try read(cluster.key(name)) { try PrivateKey(pem: $0) }
+  func key(_ name: String, ifDamaged advice: String = removal) throws -> PrivateKey? {
+    try read(cluster.key(name), advice) { try PrivateKey(pem: $0) }
+  }
+
+  /// Reads a leaf's certificate, or returns nil where it or its key is missing or damaged, or where
+  /// they do not belong together. Nothing is lost by making such a leaf anew.
+  func leaf(_ name: String) throws -> Certificate? {
+    guard let certificate = try bytes(cluster.certificate(name)),
+      let key = try bytes(cluster.key(name))
+    else { return nil }
+    do {
+      let leaf = try Certificate(pem: certificate)
+      return try leaf.belongs(to: PrivateKey(pem: key)) ? leaf : nil
+    } catch {
+      return nil
+    }
   }
 
   func write(_ certificates: [Certificate], as name: String) throws {
@@ -59,14 +75,23 @@ struct PKIFolder {
     try write(cluster.publicKey(name), mode: 0o644) { try PublicKey(of: key).pem() }
   }
 
-  private func read<Value>(_ path: String, _ decode: (Bytes) throws -> Value) throws -> Value? {
+  private func read<Value>(
+    _ path: String, _ advice: String, _ decode: (Bytes) throws -> Value
+  ) throws -> Value? {
+    guard let bytes = try bytes(path) else { return nil }
     do {
-      return try decode(Files.read(path))
-    } catch let error as Errno {
+      return try decode(bytes)
+    } catch {
+      throw UpFailure("\(path): \(error)", advice: advice)
+    }
+  }
+
+  private func bytes(_ path: String) throws -> Bytes? {
+    do {
+      return try Files.read(path)
+    } catch {
       if error == .notFound { return nil }
       throw UpFailure("\(path): \(error)")
-    } catch {
-      throw UpFailure("\(path): \(error)", advice: "remove that file to have it made anew")
     }
   }
 

@@ -26,7 +26,7 @@ struct ClusterStart {
     let lock = try takeLock()
     let earlier = try ClusterPlan.read(folder)
     let plan = try ClusterPlanning(folder: folder, wishes: wishes, steps: steps).plan(from: earlier)
-    try prepare(plan)
+    try prepare(plan, isNew: earlier == nil)
     if let earlier { try endOutdated(from: earlier, to: plan) }
     try await startSupervisor(plan)
     try await awaitStore(plan)
@@ -92,9 +92,12 @@ struct ClusterStart {
 
   // MARK: - Files
 
-  private func prepare(_ plan: ClusterPlan) throws {
-    let outcome = try CertificateUpkeep(plan: plan, folder: folder).run()
+  private func prepare(_ plan: ClusterPlan, isNew: Bool) throws {
+    let outcome = try CertificateUpkeep(plan: plan, folder: folder, foundsAuthorities: true).run()
     steps.done("certificates", outcome.made == 0 ? "all there" : "\(outcome.made) made")
+    for door in outcome.founded where !isNew {
+      steps.done(door.authority, "was missing, and is new")
+    }
     for (door, step) in outcome.steps { steps.done(door.authority, step.result) }
     // What the store is seeded with; a store that is there keeps its own until it runs.
     if !Files.exists(folder.rolesFile) {
