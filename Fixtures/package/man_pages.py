@@ -24,7 +24,7 @@ def pages(program):
 
     def page(name, section, summary, body):
         summary = re.sub(r" \(also: .*|\.$", "", summary).rstrip(".")
-        head = [f'.TH {name.upper()} {section} "" "{version}" "Keelson"', ".nh", ".ad l", ".SH NAME",
+        head = [f'.TH {name.upper()} {section} "" "{version}" "Keelson"', ".nr HY 0", ".nh", ".ad l", ".SH NAME",
                 f"{escaped(name)} \\- {escaped(summary)}"]
         return {f"{name}.{section}": "\n".join(head + body) + "\n"}
 
@@ -77,7 +77,7 @@ def roff(markdown):
         elif text.startswith("```"):
             indent = line.index("`")
             code = [escaped(each[indent:]) for each in iter(rest.__next__, line[:indent] + "```")]
-            lines += [".IP", ".EX", *code, ".EE"]
+            lines += [".IP" if indent else ".PP", ".RS 4", ".EX", *code, ".EE", ".RE"]
             is_within_block = False
         elif heading := re.match(r"(#+) (.*)", line):
             title = "DESCRIPTION" if heading[1] == "#" else heading[2].replace("`", "").upper()
@@ -114,6 +114,7 @@ def inline(text):
 def styled(lines):
     text = "\n".join(lines)
     text = re.sub(f"{CODE}(.*?){CODE}", lambda code: rf"\fB{code[1].replace(STRONG, '**')}\fR", text, flags=re.S)
+    text = re.sub(r"(?<=\s)\*(\w[\w ]*)\*(?=[\s.,:;])", r"\\fI\1\\fR", text)
     return re.sub(f"{STRONG}(.*?){STRONG}", r"\\fB\1\\fR", text, flags=re.S).split("\n")
 
 
