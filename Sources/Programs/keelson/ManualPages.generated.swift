@@ -164,9 +164,10 @@ Both hold the program, units for systemd, the manual as man pages (`man keelson`
 
 ```sh
 apt-get install -y ./.build/package/keelson_*.deb          # Debian 12; brings runc and nftables with it
-tar -C /usr/local -xf .build/package/keelson_*.tar.gz      # another Linux; install runc and nftables yourself
+tar -C /usr/local -xf .build/package/keelson_*.tar.gz      # another Linux
 ```
 
+Beside the archive, install runc, nftables, e2fsprogs, zstd, ca-certificates and containers-common yourself.
 The package uses the host's OpenSSL. The archive's program is static, so it gets a corrected OpenSSL only by a new build.
 It looks names up in `/etc/hosts` and DNS alone.
 
@@ -208,7 +209,8 @@ A tab completes commands and flags, and the cluster's namespaces, objects, keys 
 
 ## A newer version, and removal
 
-A newer package leaves running processes as they are, until `systemctl restart keelson`.
+Install or unpack it over the old one, and call `systemctl restart keelson`. Until then running processes stay as they
+are, and only those that are started again run the new program.
 
 | command | does |
 |---|---|
@@ -216,7 +218,8 @@ A newer package leaves running processes as they are, until `systemctl restart k
 | `apt-get purge keelson` | also deletes that cluster with its keys and volumes, `/etc/default/keelson` and `/etc/keelson/*.conf` |
 
 A purge refuses while anything is mounted within the folder. Stop other clusters, and the pods of agents that you run
-yourself, before the removal: only the program can clean up after them.
+yourself, before the removal: only the program can clean up after them. To remove the archive, stop the cluster and delete
+the files that `tar -tf` lists.
 
 ## Limits
 
@@ -1967,7 +1970,7 @@ and a certificate of one door is refused at the four others. All of them renew t
 | `agent-ca` | the agents | API servers |
 
 ```sh
-keelson certs             # what ends when, and what happens next; exit code 1 if one has ended or is missing
+keelson certs             # what ends when, and what happens next; exit code 1 if one is missing, overdue or does not hold
 keelson certs renew       # new certificates and keys now, under the same CAs
 ```
 
@@ -1983,7 +1986,8 @@ The cluster's `kubeconfig` is renewed too. A copy of it works until the certific
 least: copy it anew before, or repeat `keelson up --merge-kubeconfig`.
 
 `up --certificate-validity` and `--ca-validity` change these times (8760h and 87600h), and the folder remembers them. A CA
-must last four times as long as a certificate.
+must last four times as long as a certificate. A shorter validity replaces the certificates at once; CAs keep theirs until
+they are rolled over.
 
 ## Rolling a CA over
 
@@ -2006,12 +2010,23 @@ keelson certs rotate-ca api-ca      # then copy it again, and have users' certif
 keelson certs rotate-ca api-ca      # shuts out all that the old CA has signed
 ```
 
+## When something is wrong
+
+| trouble | what happens |
+|---|---|
+| a certificate or its key is missing or damaged | both are made anew, within an hour or by `keelson certs renew` |
+| one file of a CA is missing or damaged | that door is not renewed, `certs` and `up` fail, and `logs/supervise.log` says so: restore the file |
+| both files of a CA are missing | `keelson up` makes a new CA, which no copy of the kubeconfig knows |
+| the clock is before a CA's start | nothing is replaced, and `up` refuses: set the clock |
+| the clock was years ahead | `keelson up` undoes step 1. After step 2 it refuses: remove both files of each CA that it names |
+
+A backup of the folder has the CAs of its day. Restoring it undoes later rollovers.
+
 ## Limits
 
 - Connections that are open stay open. After step 3, `keelson down` and `keelson up` end those of a thief.
 - The key that signs service accounts' tokens is not replaced. To replace it, remove `pki/service-accounts.key` while the
   cluster is stopped; all tokens end with it.
-- If the clock is before a CA's start, nothing is replaced, and `up` refuses. A clock that is years ahead rolls the CAs over.
 - Processes that you start yourself follow their files, but nobody renews those.
 - A cluster of an earlier version gets the port for nodes at its first `up` after a `down`. Its nodes' earlier certificates
   open the clients' port until they end, or until `client-ca` is rolled over.
@@ -2467,7 +2482,7 @@ upward and impure edges; `Tests/TidyTests` refuse what it cannot see.
 | Protocols | `JSON`, `Protobuf`, `Deflate`, `HTTP` (HTTP/1.1, HTTP/2, HPACK, gRPC), `WebSocket`, `SPDY`, `DNS`; `Crypto` (TLS, X.509) |
 | Runtime | `EventLoop` epoll loop, disk thread, workers, logs, metrics; `Transport` servers and clients |
 | Store | `Raft`, `WAL`, `EtcdAPI`, `Bolt` the file format of backups, `KVStore`, `Member`, `StoreCalls` the store's client as a value (pure); `StoreServer` and `StoreClient` their shells; `StoreCommands` the command line |
-| ControlPlane | `NetworkRecords` the values under `/network/`; `Objects` kinds, schema, quantities, patches; `Registry` intents to transactions; `Reconcilers`; `Informers` local copies of key ranges; `Component` queues, elections, the fence; `API` an API server as a value (all pure); `ReconcilerRuntime` and `APIServer` their shells |
+| ControlPlane | `NetworkRecords` the values under `/network/`; `Objects` kinds, schema, quantities, patches; `Registry` intents to transactions; `Reconcilers`; `Informers` local copies of key ranges; `Component` queues, elections, the fence; `API` an API server as a value; `PKI` the times of renewals and rollovers (all pure); `ReconcilerRuntime` and `APIServer` their shells |
 | DataPlane | `Node` the cores of agent and pod supervisor, `Images` names, manifests and pulls, `PodStreams` exec, attach and port-forward, `ServiceTable` the proxy's table and plans, `ClusterNames` the name server (all pure); `NodeAgent`, `ImageStore`, `ServiceProxy`, `ClusterDNS` and `NetworkSource` their shells |
 | Simulation | `Simulator` |
 | Programs | `keelson`; `simulate`, the simulator alone |
@@ -2548,6 +2563,9 @@ is whole. The changes that led there are read afterwards, for watches that resum
   object's metadata and facts are immutable classes, and hot loops ask large values by `mutating` calls, which work in place.
 - **Data never becomes pointers.** The key space is a B-tree over immutable segments found by revision, so a checkpoint
   writes each segment once. A compaction makes holes in a segment, and copies it only once they are a quarter of it.
+- **Watchers that are behind read the log together.** Thousands of nodes fall behind at once, and each wants few records.
+- **Certificates are kept up by their files and the clock alone.** Each step of a rollover is one rename, and whoever comes
+  next goes on from what it finds.
 - **A member that has forgotten gets a new id.** Catching up under the old one would not bring back its votes, so one whose
   disk is older than its peers remember is replaced like one whose disk is lost.
 
@@ -2637,10 +2655,10 @@ hundred kills, the package, thousands of seeds and optimized tests, which takes 
 ## Simulating
 
 ```sh
-keelson simulate --seeds 1000                 # the store's members; reconcilers and nodes on them; workloads; a pod's life
+keelson simulate --seeds 100                  # the store's members; reconcilers and nodes on them; workloads; a pod's life
 keelson simulate --story disruption --first 7 --seeds 1 --verbose    # one history, revision by revision
-KEELSON_PLANTED_BUGS=1 swift build -c release --scratch-path .build-planted --product simulate
-.build-planted/release/simulate --planted all --seeds 1200
+KEELSON_PLANTED_BUGS=1 swift build -c release --scratch-path .build-simulation --product simulate -debug-info-format none
+.build-simulation/release/simulate --planted all --seeds 1200
 ```
 
 A history of the store is three real members under seeded faults of disk, network and clock, used through the product's
@@ -2797,8 +2815,8 @@ nftables and the name server. One run:
 | a changed endpoint, from its Txn to the kernel; p50 and p99 | 0.85 and 1.73 ms | 0.73 and 1.20 ms |
 
 A change in the number of endpoints rewrites rules, and is not in that figure. Throughput through a Service is 1.01 times
-the direct one. The name server gives 59,647 answers for a second of CPU. Under an emulated kernel (`--parts ipvs`) loading
-IPVS takes 6.7 s, where `ipvsadm -R` takes 117 s.
+the direct one. The name server gives 59,647 answers for a second of CPU. Under an emulated kernel
+(`Fixtures/network/second_kernel.py .build/release/netbench --parts ipvs`) loading IPVS takes 6.7 s, where `ipvsadm -R` takes 117 s.
 
 ## API servers
 
@@ -2829,7 +2847,7 @@ is killed under 10,000 pods is ready again after 0.8 s, and after 1.7 s where an
 ## Memory and idle time
 
 Resident with shared pages (and private), release build, after `keelson up --demo`: a member 18 MiB (3 MiB), an agent
-17 MiB (2 MiB), the supervisor of `up` 11 MiB (1.3 MiB). With no change all processes
+17 MiB (2 MiB), the supervisor of `up` 20 MiB (2 MiB). With no change all processes
 together use about 1 % of one core.
 
 """#),
@@ -2847,6 +2865,7 @@ together use about 1 % of one core.
 | *reconciler* | a function from what is to what must be written, called again on every change |
 | *intent*, *plan*, *step* | one thing wanted; a reconciler's decision; what becomes one transaction |
 | *component* | a process that hosts reconcilers |
+| *door*, *leaf* | a kind of port with a certificate authority of its own; a certificate that is no authority's |
 | *informer* | a component's copy of one collection, kept by a watch |
 | *sandbox* | the namespaces and files that the containers of a pod share |
 | *attempt* | one run of a container; each restart is the next one |
