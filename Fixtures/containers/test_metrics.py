@@ -110,7 +110,8 @@ class Autoscaler(lab.Case):
     def test_follows_the_load_up_and_down(self):
         self.follow("fat", HOLD, "memory", "32Mi")
         if lab.WHOLE:
-            self.follow("busy", SPIN, "cpu", "20m")
+            # An idle pod pays for the test's own exec, which took 6m.
+            self.follow("busy", SPIN, "cpu", "100m")
 
     def test_silent_node_does_not_hold_up_the_answer(self):
         def is_fresh():
