@@ -321,14 +321,14 @@ def make_watchers(nodes):
     there is; and ten of everything."""
     made = []
     for number in range(options.watchers):
-        # The servers take turns among those of a kind.
+        # The servers take turns among those of a kind, and between the first two.
         turn = number // 10
         match number % 10:
             case 0:
                 made.append(Watcher(
                     turn, "/api/v1/pods", field=("spec.nodeName", nodes[turn % len(nodes)])))
             case 1:
-                made.append(Watcher(turn, path(turn), label=("color", COLORS[turn // 2 % 2])))
+                made.append(Watcher(turn + 1, path(turn), label=("color", COLORS[turn // 2 % 2])))
             case 2:
                 made.append(Watcher(turn, path(turn), initial=True))
             case 3 if turn < 10:

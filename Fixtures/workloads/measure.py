@@ -106,7 +106,7 @@ def measure_all(plan, scratch):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("programs", type=os.path.abspath, help="folder of kube-apiserver and etcd")
+    parser.add_argument("programs", type=os.path.abspath, help="folder of etcd and of Kubernetes 1.34's servers")
     parser.add_argument("--dir", default="/var/tmp", help="folder on a disk for the data")
     sizes = {"nodes": 20, "stateful-replicas": 100, "daemon-nodes": 1000, "jobs": 1000}
     for flag, size in sizes.items():
