@@ -29,6 +29,10 @@ import Testing
     #expect(WorkloadSimulation.run(story: story, seed: 1) == report)
   }
 
+  @Test func `a waiting pod's last reason is no unrest`() {
+    #expect(WorkloadSimulation.run(story: PreemptionStory.name, seed: 10691).violations == [])
+  }
+
   @Test func `fails for all that did not happen`() {
     let report = ControlSimulation.run(seed: 1, options: .init()) { _, plan in
       (plan.faultTime, plan.settlingTime) = (.seconds(1), .seconds(10))

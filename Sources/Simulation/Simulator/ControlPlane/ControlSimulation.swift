@@ -1,4 +1,5 @@
 import Base
+import Registry
 
 #if PLANTED_BUGS
   import Registry
@@ -120,7 +121,9 @@ extension ControlCluster {
     let lapsed =
       Instant(nanoseconds: 0) + plan.faultTime + .seconds(plan.leaseSeconds + 8)
       + .milliseconds(SimulatedClient.holdMillisecondsMax)
-    world.runUntil(max(world.queue.now + .seconds(3), lapsed)) { false }
+    // The scheduler rewrites the reason of a waiting pod up to 10 s after the change that it tells.
+    let afterthoughts = Duration.seconds(view.pods(onNode: "").isEmpty ? 3 : 13)
+    world.runUntil(max(world.queue.now + afterthoughts, lapsed)) { false }
     // A container whose supervisor was killed is started again after a back-off that doubles, up to
     // some minutes: that is a change, though a late one.
     var windowsLeft = plan.faults.contains(.supervisorKilled) ? 40 : 1
