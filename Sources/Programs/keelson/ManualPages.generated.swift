@@ -2777,15 +2777,15 @@ work ran beside it.
 The last two rows score a sample of the nodes, which `percentageOfNodesToScore` bounds.
 
 `controlbench --parts scale --limit 200s` runs three members, the reconcilers and 5,000 hollow nodes on one machine, and
-lets 50,000 pods run. The first 45,000 were created and bound at 1,110 a second. The others came at 500 a second, and were
-bound after 20 ms (p50) and 104 ms (p99).
+lets 50,000 pods run. The first 45,000 were created and bound at 1,216 a second. The others came at 500 a second, and were
+bound after 31 ms (p50) and 154 ms (p99).
 
 | process | CPU, s | memory, MiB |
 |---|---|---|
-| the scheduler | 21 | 269 |
-| the controller-manager | 58 | 639 |
-| the members | 21, 144, 17 | 341, 83, 73 |
-| all agents | 61 | 826 |
+| the scheduler | 18 | 265 |
+| the controller-manager | 47 | 645 |
+| the members | 13, 21, 13 | 110, 367, 135 |
+| all agents | 49 | 932 |
 
 ## Containers
 
