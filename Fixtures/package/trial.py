@@ -85,7 +85,7 @@ class WithoutSystemd(OnACopy):
                 env={"PATH": "/usr/local/bin:/usr/sbin:/usr/bin", "HOME": "/root"}).stdout
 
     def run_main_job(self, shell):
-        said = shell("! command -v swift; keelson up --demo")
+        said = shell("if command -v swift; then exit 1; fi; keelson up --demo")
         self.assertRegex(said, r"runtime +containers\n")
         self.assertIn("proxy and DNS serve", said)
         self.assertEqual(shell("keelson get pods").count("Running"), 10)
