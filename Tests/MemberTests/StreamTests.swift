@@ -171,7 +171,7 @@ import WAL
       }
     }
     #expect(refused == .noSpace)
-    cluster.pass(.seconds(1))
+    // No tick has passed: whoever was refused finds the alarm, at any member.
     var get = AlarmRequest()
     get.action = .get
     let raised: AlarmResponse = try cluster.call(cluster.ids[0], .alarm, get)

@@ -13,6 +13,8 @@ struct PendingWrites {
     /// One message on a LeaseKeepAlive stream.
     case keepAlive(RequestOrigin)
     case memberChange(RequestOrigin, MemberChange)
+    /// A write that is refused as soon as the alarm stands, which is proposed in its place.
+    case overQuota(RequestOrigin)
     /// The member itself.
     case own
   }

@@ -93,6 +93,7 @@ extension StoreMember {
         case .unary(let origin): reply.items.append(.answer(origin, bytes: bytes))
         case .keepAlive(let origin): answerKeepAlive(origin, bytes)
         case .memberChange(let origin, let change): wait(for: .change(change), toAnswer: origin)
+        case .overQuota: end(write.client, .noSpace)
         case .own: break
         }
       case .refused(let error):
@@ -163,11 +164,16 @@ extension StoreMember {
   private mutating func raiseNoSpace() {
     guard isOverQuota, !own.isPending(.alarm, pending) else { return }
     if keySpace.hasAlarm(.nospace) { return }
+    proposeOwn(.alarm, .memberAlarm, Self.noSpaceAlarm(of: configuration.id))
+  }
+
+  /// The alarm always names the leader, so that members which raise it together raise one.
+  static func noSpaceAlarm(of leader: NodeID) -> Bytes {
     var request = AlarmRequest()
     request.action = .activate
-    request.memberID = configuration.id.value
+    request.memberID = leader.value
     request.alarm = .nospace
-    proposeOwn(.alarm, .memberAlarm, request.encoded)
+    return request.encoded
   }
 
   /// Proposes an ordinary Compact, so that all members compact alike. It is refused where a client

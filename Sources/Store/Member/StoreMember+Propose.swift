@@ -258,7 +258,8 @@ extension StoreMember {
   /// Ends a client's call, or its stream, with a status.
   mutating func end(_ client: PendingWrites.Client, _ status: EtcdStatus) {
     switch client {
-    case .unary(let origin), .memberChange(let origin, _): reply.items.append(.end(origin, status))
+    case .unary(let origin), .memberChange(let origin, _), .overQuota(let origin):
+      reply.items.append(.end(origin, status))
     case .keepAlive(let origin): endKeepAlive(origin, status)
     case .own: break
     }

@@ -2,6 +2,7 @@ import Base
 import EtcdAPI
 import KVStore
 import Protobuf
+import Raft
 
 extension StoreMember {
   mutating func take(_ event: ClientEvent) {
@@ -91,9 +92,8 @@ extension StoreMember {
       let request = try RequestCheck.transaction(
         body, operationsMax: configuration.limits.transactionOperationsMax)
       guard request.isReadOnly else {
-        try refuseWhenOverQuota(isPut: request.mayPut)
-        propose(.transaction, body, identity, for: .unary(origin))
-        return
+        if request.mayPut { return try proposePut(.transaction, body, identity, for: origin) }
+        return propose(.transaction, body, identity, for: .unary(origin))
       }
       queue(.transaction(request), origin, identity, isSerializable: request.isSerializable)
     case .leaseTimeToLive:
@@ -145,8 +145,7 @@ extension StoreMember {
     switch method {
     case .put:
       _ = try RequestCheck.put(body)
-      try refuseWhenOverQuota(isPut: true)
-      propose(.put, body, identity, for: client)
+      try proposePut(.put, body, identity, for: origin)
     case .deleteRange:
       _ = try RequestCheck.deleteRange(body)
       propose(.deleteRange, body, identity, for: client)
@@ -157,8 +156,7 @@ extension StoreMember {
       let request = try RequestCheck.leaseGrant(
         body, ttlMin: configuration.limits.leaseSecondsMin,
         chosenID: Int64(bitPattern: random.next() >> 1 | 1))
-      try refuseWhenOverQuota(isPut: true)
-      propose(.leaseGrant, request.encoded, identity, for: client)
+      try proposePut(.leaseGrant, request.encoded, identity, for: origin)
     case .leaseRevoke:
       _ = try RequestCheck.decode(body, as: LeaseRevokeRequest.self)
       propose(.leaseRevoke, body, identity, for: client)
@@ -175,9 +173,8 @@ extension StoreMember {
       propose(.certificateRoles, request.document, identity, for: client)
     case .importApply:
       try keySpace.authorize(.administrator, identity)
-      try refuseWhenOverQuota(isPut: true)
       guard isUnderstood(.importing) else { return end(client, .notCapable) }
-      propose(.importing, body, identity, for: client)
+      try proposePut(.importing, body, identity, for: origin)
     case .range, .transaction, .watch, .leaseKeepAlive, .leaseTimeToLive, .leaseLeases,
       .memberList, .status, .hash, .hashKV, .certificateRolesGet, .snapshot, .defragment,
       .memberAdd, .memberRemove, .memberUpdate, .memberPromote, .moveLeader:
@@ -185,10 +182,14 @@ extension StoreMember {
     }
   }
 
-  /// etcd checks the quota before it proposes, so that what is over it never reaches the log.
-  private func refuseWhenOverQuota(isPut: Bool) throws(KVError) {
-    guard isPut, isOverQuota else { return }
-    throw .noSpace
+  /// Proposes a write that takes room. As in etcd, what is over the quota never reaches the log,
+  /// and the alarm stands by the time that a client is refused.
+  private mutating func proposePut(
+    _ kind: Command.Kind, _ body: Bytes, _ identity: ClientIdentity?, for origin: RequestOrigin
+  ) throws(KVError) {
+    guard isOverQuota else { return propose(kind, body, identity, for: .unary(origin)) }
+    guard !keySpace.hasAlarm(.nospace), let leader = raft.leader else { throw .noSpace }
+    propose(.memberAlarm, Self.noSpaceAlarm(of: leader), nil, for: .overQuota(origin))
   }
 
   // MARK: - LeaseKeepAlive
