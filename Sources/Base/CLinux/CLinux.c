@@ -9,6 +9,7 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <netpacket/packet.h>
 #include <nss.h>
 #include <pthread.h>
 #include <sched.h>
@@ -139,6 +140,10 @@ int clinux_pidfd_signal(int pidfd, int number) {
 }
 
 int clinux_kill(int pid, int number) { return result(kill(pid, number)); }
+
+int clinux_execute(const char *path, char *const *arguments) {
+  return result(execv(path, arguments));
+}
 
 // MARK: sockets
 
@@ -273,6 +278,23 @@ int64_t clinux_receive(int fd, void *bytes, size_t count) {
 }
 
 int clinux_free_bind(int fd) { return set_option(fd, IPPROTO_IP, IP_FREEBIND, 1); }
+
+int clinux_is_listening(int fd) {
+  int value = 0;
+  socklen_t size = sizeof value;
+  return getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &value, &size) < 0 ? -errno : value;
+}
+
+int clinux_broadcast(int link, int type, const void *bytes, size_t count) {
+  int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  if (fd < 0) return -errno;
+  struct sockaddr_ll all = {
+      .sll_family = AF_PACKET, .sll_protocol = htons(type), .sll_ifindex = link, .sll_halen = 6};
+  memset(all.sll_addr, 0xFF, all.sll_halen);
+  int outcome = result(sendto(fd, bytes, count, 0, (struct sockaddr *)&all, sizeof all));
+  close(fd);
+  return outcome;
+}
 
 int clinux_datagram_socket(int family) {
   int domain = family == 6 ? AF_INET6 : AF_INET;

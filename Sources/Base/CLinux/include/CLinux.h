@@ -52,6 +52,8 @@ int clinux_raise(int number);
 int clinux_pidfd_open(int pid);
 int clinux_pidfd_signal(int pidfd, int number);
 int clinux_kill(int pid, int number);
+// Answers only a failure.
+int clinux_execute(const char *path, char *const *arguments);
 
 // Sockets. An address is a family (4 or 6), 16 bytes of which IPv4 uses 4, a port and a scope.
 
@@ -72,6 +74,9 @@ int clinux_peer_address(int fd, struct clinux_address *address);
 int clinux_socket_error(int fd);
 int clinux_reuse_address(int fd);
 int clinux_free_bind(int fd);
+int clinux_is_listening(int fd);
+// Sends one frame of this EtherType to all stations on a link.
+int clinux_broadcast(int link, int type, const void *bytes, size_t count);
 int clinux_datagram_socket(int family);
 /// Sizes the receive buffer; beyond net.core.rmem_max only with CAP_NET_ADMIN.
 int clinux_datagram_room(int fd, int bytes);

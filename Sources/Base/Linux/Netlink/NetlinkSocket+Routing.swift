@@ -40,6 +40,9 @@ extension NetlinkSocket {
     }
   }
 
+  /// Returns the address under which the host sends to the outside; nil where it has no way out.
+  public mutating func outwardAddress() -> IPv4Address? { route(to: Self.faraway)?.source }
+
   /// Returns the MTU of the host's way out, or Ethernet's where it has none.
   public mutating func outwardMTU() throws(Errno) -> UInt32 {
     guard let route = route(to: Self.faraway), let index = route.linkIndex else {

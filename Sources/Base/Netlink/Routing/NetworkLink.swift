@@ -15,6 +15,7 @@ public struct NetworkLink: Hashable, Sendable {
     static let deleteLink: UInt16 = 17
     static let getLink: UInt16 = 18
     static let newAddress: UInt16 = 20
+    static let deleteAddress: UInt16 = 21
   }
 
   /// The kernel's `IFLA_` numbers, and those nested within them.
@@ -113,13 +114,28 @@ public struct NetworkLink: Hashable, Sendable {
   public static func addAddress(
     _ address: IPv4Address, prefixLength: UInt8, scope: NetworkRoute.Scope, index: UInt32
   ) -> NetlinkMessage {
-    // struct ifaddrmsg
+    NetlinkMessage(
+      type: Request.newAddress, flags: [.create, .exclusive],
+      header: addressHeader(prefixLength, scope, index),
+      [.init(LinkAddress.localField, address: address)])
+  }
+
+  /// Fails with `Errno.addressUnavailable` where the device has no such address.
+  public static func removeAddress(_ entry: LinkAddress) -> NetlinkMessage {
+    NetlinkMessage(
+      type: Request.deleteAddress,
+      header: addressHeader(entry.prefixLength, .global, entry.linkIndex),
+      [.init(LinkAddress.localField, address: entry.address)])
+  }
+
+  /// Makes a struct ifaddrmsg.
+  private static func addressHeader(
+    _ prefixLength: UInt8, _ scope: NetworkRoute.Scope, _ index: UInt32
+  ) -> Bytes {
     var header = ByteBuffer()
     header.write([IPv4Address.family, prefixLength, 0, scope.rawValue])
     header.write(littleEndian: index)
-    return NetlinkMessage(
-      type: Request.newAddress, flags: [.create, .exclusive], header: header.take(),
-      [.init(LinkAddress.localField, address: address)])
+    return header.take()
   }
 
   private static func add(

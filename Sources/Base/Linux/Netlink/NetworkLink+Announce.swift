@@ -1,0 +1,19 @@
+internal import CLinux
+public import IP
+public import Netlink
+
+extension NetworkLink {
+  private static let arpEtherType: Int32 = 0x0806
+
+  /// Tells the link's other stations that the address is at this device now: an ARP announcement,
+  /// RFC 5227 section 2.3. A device that is no Ethernet has nobody to tell.
+  public func announce(_ address: IPv4Address) throws(Errno) {
+    guard hardwareAddress.count == 6 else { return }
+    let octets = IPAddress.v4(address.bits).octets
+    let requestForIPv4OverEthernet: [UInt8] = [0, 1, 8, 0, 6, 4, 0, 1]
+    let nobody = [UInt8](repeating: 0, count: 6)
+    let packet = requestForIPv4OverEthernet + hardwareAddress + octets + nobody + octets
+    // Safety: the kernel reads the array during the call.
+    _ = try check(unsafe clinux_broadcast(Int32(index), Self.arpEtherType, packet, packet.count))
+  }
+}
