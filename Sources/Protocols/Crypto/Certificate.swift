@@ -123,7 +123,7 @@ public struct CertificateIdentity: Hashable, Sendable {
   }
 
   /// The SHA-256 of the certificate's DER, in lower-case hexadecimal digits.
-  var fingerprint: String {
+  public var fingerprint: String {
     var digest = [UInt8](repeating: 0, count: 32)
     // Safety: SHA-256 writes 32 bytes.
     let result = unsafe X509_digest(pointer, EVP_sha256(), &digest, nil)

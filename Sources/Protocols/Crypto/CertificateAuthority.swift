@@ -61,7 +61,7 @@ public struct CertificateAuthority: Sendable {
     let profile = CertificateProfile(
       commonName: commonName, usage: .both, now: now, validity: validity)
     let key = try PrivateKey.generate()
-    let certificate = try unsigned(profile, key: key)
+    let certificate = try unsafe unsigned(profile, key: key.pointer)
     try setIssuer(certificate, certificate)
     try extend(certificate, certificate, NID_basic_constraints, "critical,CA:TRUE,pathlen:0")
     try extend(certificate, certificate, NID_key_usage, "critical,keyCertSign,cRLSign")
@@ -73,7 +73,22 @@ public struct CertificateAuthority: Sendable {
   /// A new key with a certificate for it.
   public func issue(_ profile: CertificateProfile) throws(CryptoError) -> CertifiedKey {
     let key = try PrivateKey.generate()
-    let leaf = try CertificateAuthority.unsigned(profile, key: key)
+    // Safety: the key outlives the call.
+    return CertifiedKey(certificate: try unsafe issue(profile, key: key.pointer), key: key)
+  }
+
+  /// Certifies a key whose private half somebody else has.
+  public func issue(
+    _ profile: CertificateProfile, for key: PublicKey
+  ) throws(CryptoError) -> Certificate {
+    // Safety: the key outlives the call.
+    try unsafe issue(profile, key: key.pointer)
+  }
+
+  private func issue(
+    _ profile: CertificateProfile, key: OpaquePointer
+  ) throws(CryptoError) -> Certificate {
+    let leaf = try unsafe CertificateAuthority.unsigned(profile, key: key)
     try CertificateAuthority.setIssuer(leaf, certificate)
     let extend = { (kind: Int32, text: String) throws(CryptoError) in
       try CertificateAuthority.extend(leaf, certificate, kind, text)
@@ -86,18 +101,18 @@ public struct CertificateAuthority: Sendable {
     let names = try profile.alternativeNames()
     if !names.isEmpty { try extend(NID_subject_alt_name, names) }
     try CertificateAuthority.sign(leaf, with: self.key)
-    return CertifiedKey(certificate: leaf, key: key)
+    return leaf
   }
 
   private static func unsigned(
-    _ profile: CertificateProfile, key: PrivateKey
+    _ profile: CertificateProfile, key: OpaquePointer
   ) throws(CryptoError) -> Certificate {
     // Safety: the certificate owns what OpenSSL gave, and every call below borrows it.
     guard let pointer = unsafe X509_new() else { throw .library(reason: takeLibraryReason()) }
     let certificate = unsafe Certificate(owning: pointer)
     // X.509 version 3 is written as 2 (RFC 5280 section 4.1.2.1).
     guard unsafe X509_set_version(pointer, 2) == 1,
-      unsafe X509_set_pubkey(pointer, key.pointer) == 1,
+      unsafe X509_set_pubkey(pointer, key) == 1,
       unsafe copenssl_set_validity(
         pointer, profile.notBefore.milliseconds / 1000, profile.notAfter.milliseconds / 1000) == 1
     else { throw .library(reason: takeLibraryReason()) }

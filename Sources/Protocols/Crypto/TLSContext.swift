@@ -40,6 +40,9 @@ public struct TLSSettings: Hashable, Sendable {
   public var verification: PeerVerification
   /// ALPN, best first: `h2`, `http/1.1`. Empty: not negotiated.
   public var protocols: [String]
+  /// The peer's certificate counts whatever its dates are. This is for a port at which certificates
+  /// ask for their successors.
+  public var ignoresDates = false
 
   public init(
     role: Role, credentials: TLSCredentials?, trustedFile: String?,
@@ -224,6 +227,10 @@ public final class TLSContext: Sendable {
     guard mode != SSL_VERIFY_NONE else { return }
     let usage = settings.role == .server ? XKU_SSL_CLIENT : XKU_SSL_SERVER
     unsafe copenssl_trust_as_go(pointer, UInt32(usage))
+    if settings.ignoresDates {
+      unsafe X509_VERIFY_PARAM_set_flags(
+        SSL_CTX_get0_param(pointer), UInt(X509_V_FLAG_NO_CHECK_TIME))
+    }
     guard let file = settings.trustedFile else {
       guard unsafe SSL_CTX_set_default_verify_paths(pointer) == 1 else {
         throw .library(reason: takeLibraryReason())
