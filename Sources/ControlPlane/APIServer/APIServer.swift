@@ -27,6 +27,7 @@ public final class APIServer {
   private var desk: RequestDesk?
   private var answers: GzipAnswers?
   private var upstreams: Upstreams?
+  private var onReady: (() -> Void)?
   private var onStopped: (() -> Void)?
   /// Where it listens, with the port that the kernel chose if 0 was asked for.
   public private(set) var address: SocketAddress
@@ -34,6 +35,10 @@ public final class APIServer {
   private enum Bounds {
     /// From being told to end to ending, whoever still waits for an answer.
     static let stop = Duration.seconds(10)
+    /// For clients that have just connected to ask. One that has rested for `pause` is not about
+    /// to.
+    static let lastRequests = Duration.seconds(2)
+    static let pause = Duration.milliseconds(250)
     /// For connections to take their last bytes.
     static let flush = Duration.seconds(2)
     static let flushStep = Duration.milliseconds(10)
@@ -41,7 +46,8 @@ public final class APIServer {
     static let unsent = TCPConnection.Marks(low: 64 << 10, high: 256 << 10)
   }
 
-  /// Listens at once; requests are answered once the view of the store is filled.
+  /// Listens at once; requests are answered once the view of the store is filled. Until then a
+  /// predecessor goes on answering.
   public init(
     _ configuration: APIServerConfiguration, client: StoreClient, workers: WorkerPool,
     loop: EventLoop, logger: Logger
@@ -59,7 +65,7 @@ public final class APIServer {
     ) { host.take(.answered($0, .usage($1))) }
     address = configuration.address
     caller = StoreCaller(client: client, logger: logger) { host.take(.store($0)) }
-    host.onStep = { [stepSeconds = metrics.stepSeconds] in stepSeconds.observe($0) }
+    host.onStep = { [weak self] in self?.stepped(in: $0) }
     host.carryOut { [weak self] in self?.perform($0) }
     let desk = RequestDesk(loop: loop, logger: logger, metrics: metrics.requests) {
       [weak self] event in
@@ -71,9 +77,44 @@ public final class APIServer {
       desk: desk, agentTLS: configuration.agents, workers: workers, loop: loop, logger: logger)
     var settings = ChannelSettings(tls: configuration.tls, workers: workers)
     settings.marks = Bounds.unsent
+    if let pid = configuration.predecessor {
+      let hosts = [address.host] + configuration.furtherHosts
+      try succeed(try Predecessor(pid: pid), at: hosts, settings)
+      return
+    }
     address = try desk.listen(on: configuration.address, settings)
     for host in configuration.furtherHosts {
       _ = try desk.listen(on: SocketAddress(host, port: address.port), settings)
+    }
+  }
+
+  /// Takes the predecessor's sockets now, so that a wrong pid is an error of the start.
+  private func succeed(
+    _ predecessor: Predecessor, at hosts: [IPAddress], _ settings: ChannelSettings
+  ) throws(Errno) {
+    var isInherited = false
+    var sockets: [WaitingSocket] = []
+    for host in hosts {
+      let place = SocketAddress(host, port: address.port)
+      if let socket = try predecessor.socket(at: place) {
+        isInherited = true
+        sockets.append(WaitingSocket(socket, host: host))
+      } else {
+        sockets.append(WaitingSocket(try Socket.listen(on: place), host: host))
+      }
+    }
+    guard isInherited else { throw .addressUnavailable }
+    onReady = { [weak self, logger] in
+      do throws(Errno) {
+        for waiting in sockets {
+          guard let socket = waiting.socket.take() else { continue }
+          try self?.desk?.accept(from: socket, at: waiting.host, settings)
+        }
+        try predecessor.dismiss()
+        logger.info("took the sockets over; the predecessor is told to end")
+      } catch {
+        logger.warn("cannot take the predecessor's place", ["error": error])
+      }
     }
   }
 
@@ -87,16 +128,32 @@ public final class APIServer {
   public func stop(then body: @escaping () -> Void) {
     guard onStopped == nil else { return }
     onStopped = body
+    onReady = nil
+    desk?.stopAccepting()
+    drain(by: Machine.now() + Bounds.lastRequests)
+    loop.schedule(after: Bounds.stop) { [weak self] in self?.finish() }
+  }
+
+  /// Clients that are about to ask still get their answers.
+  private func drain(by limit: Instant) {
+    if desk?.expectsRequests(within: Bounds.pause) == true, Machine.now() < limit {
+      loop.schedule(after: Bounds.flushStep) { [weak self] in self?.drain(by: limit) }
+      return
+    }
     desk?.drain()
     upstreams?.stop()
     host.take(.stop)
-    loop.schedule(after: Bounds.stop) { [weak self] in self?.finish() }
   }
 
   /// The view holds every API object: requests can be answered.
   public var isReady: Bool { host.core.isReady }
 
   // MARK: - Events
+
+  private func stepped(in time: Duration) {
+    metrics.stepSeconds.observe(time)
+    if onReady != nil, isReady { onReady.take()?() }
+  }
 
   /// Hands what the desk tells to the one that is answering the request.
   private func receive(_ event: APICore.Event) {

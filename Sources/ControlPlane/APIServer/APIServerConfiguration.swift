@@ -10,6 +10,8 @@ public struct APIServerConfiguration: Sendable {
   public var address: SocketAddress
   /// It listens at the same port of these too.
   public var furtherHosts: [IPAddress] = []
+  /// The pid of an API server on this host whose listening sockets this one takes over.
+  public var predecessor: Int32?
   /// The server's certificate, and the authority that vouches for clients.
   public var tls: TLSContext
   /// Nil: no service account has a token, and none is believed.

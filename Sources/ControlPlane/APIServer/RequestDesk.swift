@@ -67,6 +67,19 @@ final class RequestDesk {
     return try server.listen(on: address, settings: settings)
   }
 
+  func accept(
+    from socket: consuming Socket, at host: IPAddress, _ settings: ChannelSettings
+  ) throws(Errno) {
+    guard let server else { preconditionFailure("the desk is closed") }
+    try server.accept(from: socket, at: host, settings: settings)
+  }
+
+  func stopAccepting() { server?.stopAccepting() }
+
+  func expectsRequests(within pause: Duration) -> Bool {
+    server?.expectsRequests(within: pause) == true
+  }
+
   /// No further connections; each ends behind its last answer.
   func drain() { server?.drain() }
 

@@ -21,16 +21,25 @@ public final class TCPListener: EventSource {
 
   /// Listens at once; `accept` takes each connection over. The loop holds the listener until
   /// `close`. `families` and `bindsFreely`: see `Socket.listen`.
-  public init(
+  public convenience init(
     on address: SocketAddress, families: ListeningFamilies = .both, bindsFreely: Bool = false,
     loop: EventLoop, accept: @escaping (consuming Socket, SocketAddress) -> Void
   ) throws(Errno) {
+    let socket = try Socket.listen(on: address, families: families, bindsFreely: bindsFreely)
+    try self.init(socket, at: address.host, loop: loop, accept: accept)
+  }
+
+  /// Accepts from a socket that listens already. `host` is its address as it was asked for, since a
+  /// wildcard of one family stands for both.
+  public init(
+    _ socket: consuming Socket, at host: IPAddress, loop: EventLoop,
+    accept: @escaping (consuming Socket, SocketAddress) -> Void
+  ) throws(Errno) {
     self.loop = loop
     self.accept = accept
-    socket = try Socket.listen(on: address, families: families, bindsFreely: bindsFreely)
-    // As it was asked for: a wildcard of one family stands for both.
-    self.address = SocketAddress(address.host, port: try socket.localAddress().port)
-    try loop.register(socket.rawValue, .readable, self)
+    self.socket = socket
+    address = SocketAddress(host, port: try self.socket.localAddress().port)
+    try loop.register(self.socket.rawValue, .readable, self)
     isRegistered = true
   }
 

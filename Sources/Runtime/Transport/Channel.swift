@@ -41,6 +41,8 @@ public struct ChannelSettings: Sendable {
   /// Every peer counts as a member of these organizations alone, whatever its certificate says. The
   /// authority of such a port can then give no other role. Nil believes the certificate.
   public var peerOrganizations: [String]?
+  /// A peer's certificate must have one of these as its CN. Empty allows every name.
+  public var allowedPeerNames: [String] = []
 
   public init(tls: TLSContext? = nil, workers: WorkerPool? = nil) {
     self.tls = tls
@@ -341,6 +343,7 @@ public class Channel {
     switch outcome {
     case .failure(let error): fail(error)
     case .success(true):
+      if let refusal = refusalOfPeerName { return fail(refusal) }
       becomeOpen()
       for bytes in waiting { session?.receive(bytes) }
       waiting.removeAll()
@@ -350,6 +353,13 @@ public class Channel {
       if !waiting.isEmpty { return continueHandshake() }
       if hasPeerClosed { fail(.truncated) }
     }
+  }
+
+  private var refusalOfPeerName: TLSError? {
+    guard !settings.allowedPeerNames.isEmpty else { return nil }
+    let name = session?.peer?.commonName ?? ""
+    if settings.allowedPeerNames.contains(name) { return nil }
+    return .protocolFailure(reason: "the peer's CN \"\(name)\" is not allowed")
   }
 
   private func becomeOpen() {

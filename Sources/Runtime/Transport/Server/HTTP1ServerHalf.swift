@@ -16,7 +16,7 @@ final class HTTP1ServerHalf {
   private var events: [HTTP1Event] = []
   private var state = State.reading
   private var nextStream: UInt32 = 1
-  private var isDraining = false
+  private var isDraining: Bool { !connection.keepsAlive }
   private var hasPeerClosed = false
   /// Since when the head or body that is being read has been under way.
   private var readingSince: Instant?
@@ -206,7 +206,6 @@ final class HTTP1ServerHalf {
   }
 
   func drain() {
-    isDraining = true
     switch state {
     case .reading where readingSince == nil: connection.close()
     case .reading, .body, .answering, .closing: break

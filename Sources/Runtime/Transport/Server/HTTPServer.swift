@@ -218,10 +218,19 @@ public final class HTTPServer {
   public func listen(
     on address: SocketAddress, families: ListeningFamilies = .both, settings: ChannelSettings
   ) throws(Errno) -> SocketAddress {
+    try accept(
+      from: try Socket.listen(on: address, families: families), at: address.host,
+      settings: settings)
+  }
+
+  /// Serves a socket that listens already at `host`, and tells where.
+  @discardableResult
+  public func accept(
+    from socket: consuming Socket, at host: IPAddress, settings: ChannelSettings
+  ) throws(Errno) -> SocketAddress {
     var settings = settings
     settings.handshakeTimeout = limits.headTimeout
-    let listener = try TCPListener(on: address, families: families, loop: loop) {
-      [self] socket, peer in
+    let listener = try TCPListener(socket, at: host, loop: loop) { [self] socket, peer in
       accept(socket, peer, settings)
     }
     listeners.append(listener)
@@ -234,10 +243,23 @@ public final class HTTPServer {
 
   public var connectionCount: Int { connections.count }
 
-  /// Accepts no more and lets open streams end: GOAWAY, and a close behind each connection's last.
-  public func drain() {
+  /// Accepts no more, and serves on. Each further answer over HTTP/1.1 ends its connection.
+  public func stopAccepting() {
     for listener in listeners { listener.close() }
     listeners.removeAll()
+    for number in connections.keys { connections[number]?.stopKeepingAlive() }
+  }
+
+  /// Tells whether `drain` would cut a client off that is about to ask: one that has just
+  /// connected, or one that was heard over HTTP/1.1 within `pause`. That protocol has no way to say
+  /// goodbye.
+  public func expectsRequests(within pause: Duration) -> Bool {
+    connections.keys.contains { connections[$0]?.expectsRequest(within: pause) == true }
+  }
+
+  /// Accepts no more and lets open streams end: GOAWAY, and a close behind each connection's last.
+  public func drain() {
+    stopAccepting()
     for number in connections.keys.sorted() { connections[number]?.drain() }
   }
 

@@ -14,7 +14,11 @@ final class ServerConnection: Channel {
   private(set) var client: HTTPPeer?
   private var state = State.opening
   private var isFlushScheduled = false
+  /// Another request over HTTP/1.1 may follow the next answer.
+  private(set) var keepsAlive = true
   private var openedAt: Instant
+  /// When the handshake ended.
+  private var establishedAt: Instant
   private(set) var lastReceived: Instant
   /// Bytes that were sent since then.
   private(set) var sentSinceReceived = 0
@@ -37,6 +41,7 @@ final class ServerConnection: Channel {
     self.number = number
     self.server = server
     openedAt = server.loop.now
+    establishedAt = server.loop.now
     lastReceived = server.loop.now
     try super.init(
       accepting: socket, peer: address, loop: server.loop, settings: settings, delegate: nil)
@@ -64,6 +69,7 @@ final class ServerConnection: Channel {
     case "http/1.1": startHTTP1()
     default: state = .sniffing(Bytes())
     }
+    establishedAt = server.loop.now
     flush()
   }
 
@@ -167,6 +173,19 @@ final class ServerConnection: Channel {
     guard case .http2(let half) = state else { return }
     half.expire(stream)
     scheduleFlush()
+  }
+
+  func stopKeepingAlive() {
+    keepsAlive = false
+  }
+
+  func expectsRequest(within pause: Duration) -> Bool {
+    switch state {
+    case .opening, .sniffing: true
+    case .http1: server.loop.now - max(lastReceived, establishedAt) < pause
+    case .http2: server.loop.now - establishedAt < pause
+    case .switched, .closed: false
+    }
   }
 
   func drain() {
