@@ -86,6 +86,8 @@ package final class PeerTransport: Network {
         .client(credentials, trustedFile: files.trustedAuthorities, protocols: []))
       accept.tls = try TLSContext(
         .server(credentials, trustedFile: files.trustedAuthorities, protocols: []))
+      dial.allowedPeerNames = configuration.allowedPeerNames
+      accept.allowedPeerNames = configuration.allowedPeerNames
     }
     return (dial, accept)
   }

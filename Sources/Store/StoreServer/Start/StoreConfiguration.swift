@@ -35,6 +35,8 @@ public struct StoreConfiguration: Hashable, Sendable {
   public let electionTicks: Int
   public let clientTLS: TLSFiles?
   public let peerTLS: TLSFiles?
+  /// The CNs that members' certificates may have; empty allows all.
+  public let allowedPeerNames: [String]
   public let nodeTLS: TLSFiles?
   /// nil: no limit.
   public let quotaBytes: UInt64?
@@ -149,6 +151,9 @@ extension StoreConfiguration {
     flags.declare("peer-key-file", .text, help: "PEM key of that certificate")
     flags.declare("peer-trusted-ca-file", .text, help: "authority of all members' certificates")
     flags.declare(
+      "peer-cert-allowed-cn", .text,
+      help: "members' certificates have one of these CNs; commas between")
+    flags.declare(
       "peer-client-cert-auth", .boolean, help: "members must show a certificate: always so")
     flags.declare(
       "listen-node-urls", .text, help: "where to serve nodes, in the role node; commas between")
@@ -190,6 +195,7 @@ extension StoreConfiguration {
     (heartbeatInterval, electionTicks) = try Self.timing(values)
     clientTLS = try Self.tls(values, prefix: "", urls: listenClientURLs)
     peerTLS = try Self.tls(values, prefix: "peer-", urls: listenPeerURLs + local.peerURLs)
+    allowedPeerNames = values.text("peer-cert-allowed-cn").split(separator: ",").map(String.init)
     nodeTLS = try Self.nodeTLS(values, urls: listenNodeURLs)
 
     let quota = values.integer("quota-backend-bytes")
