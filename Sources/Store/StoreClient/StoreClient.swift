@@ -1,6 +1,7 @@
 public import Base
 public import EtcdAPI
 public import EventLoop
+import Linux
 import Protobuf
 import StoreCalls
 import Synchronization
@@ -34,8 +35,14 @@ public final class StoreClient: Sendable {
     self.init(
       endpoints: parsed, options: options,
       connector: TransportConnector(credentials: credentials, options: options, loop: loop),
-      // Clients that start together spread over the members.
-      first: Int.random(in: 0..<parsed.count), loop: loop)
+      first: Self.first(of: parsed), loop: loop)
+  }
+
+  /// Clients that start together spread over the members. Those on this host come first, since only
+  /// another host can vanish without a word.
+  private static func first(of endpoints: [StoreEndpoint]) -> Int {
+    let local = endpoints.indices.filter { IPAddress(endpoints[$0].host)?.isLoopback == true }
+    return local.randomElement() ?? Int.random(in: endpoints.indices)
   }
 
   init(
