@@ -38,6 +38,7 @@ public enum ReconcilerTable {
       JobReconciler(),
       DNSServiceReconciler(isEnabled: hasDNS),
       KubernetesServiceReconciler(endpoints: apiServers.endpoints),
+      MirrorPods(),
       NamespaceReconciler(kinds: kinds),
       NetworkReconciler(),
       NodeLeases(),

@@ -98,7 +98,8 @@ public struct Dispatcher: Reconciler {
     if let pod = view.object(uid: uid), pod.objectKey?.kind == .pod, pod.pod?.node == node {
       // A pod that ended before its node heard of it must not begin now.
       let isOver = pod.pod?.hasEnded == true && !pod.meta.isBeingDeleted
-      if present == nil, isOver { return .nothing }
+      // A node has its static pods from elsewhere.
+      if present == nil, isOver || MirrorPods.original(of: pod) != nil { return .nothing }
       let wanted = DesiredPod(pod, on: node, told: present?.json, in: view)
       // What an earlier version wrote in other words is no news for the node.
       if present?.json.isSame(as: wanted.value, of: .pod) == true { return .nothing }

@@ -51,9 +51,17 @@ public struct PodStatusReconciler: Reconciler {
       let removal = Intent.delete(pod, DeleteOptions(graceSeconds: 0))
       return Plan([Step([removal], guards: [.unchanged(report)])])
     }
+    return Self.merge(report, into: pod, on: node, in: view, now: context.now)
+  }
+
+  /// Plans the write that brings a pod's status up to its node's report.
+  static func merge(
+    _ report: StoredObject, into pod: StoredObject, on node: String, in view: ClusterView,
+    now: WallTime
+  ) -> Plan {
     let heartbeat = StoreKey.heartbeat(node)
     let merge = PodStatusMerge(
-      pod: pod, report: report, isNodeSilent: view[heartbeat] == nil, now: context.now)
+      pod: pod, report: report, isNodeSilent: view[heartbeat] == nil, now: now)
     guard let merged = merge.result else { return .nothing }
     var wanted = pod.json
     wanted["status"] = .object(merged)

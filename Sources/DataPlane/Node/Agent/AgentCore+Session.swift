@@ -237,7 +237,7 @@ extension AgentCore {
 
   private mutating func listed(_ found: [KeyValue], _ turn: inout Turn) {
     firstContact = .made
-    var missing = Set(pods.keys)
+    var missing = Set(pods.keys.filter { !StaticPod.isStatic($0) })
     var reported: [KeyValue] = []
     for entry in found {
       if let uid = NodeKeys.uid(of: entry.key, below: keys.desiredPods) {

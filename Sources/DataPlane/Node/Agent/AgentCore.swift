@@ -61,6 +61,8 @@ public struct AgentCore: Core, Sendable {
     case surveyed(PressureSignal, uses: [String: PodUse], stocks: [PressureSignal: Stock])
     /// The announcement that stands, if any. The first comes before `start`, in the same step.
     case shutdown(NodeShutdown?)
+    /// All pods that the host's manifests name now; no two have one name. It comes after `start`.
+    case staticPods([StaticPod])
     case tick
     /// The agent ends; the pods go on, and so does the heartbeat until its lease lapses.
     case stop
@@ -133,6 +135,7 @@ public struct AgentCore: Core, Sendable {
   var gauge: PressureGauge
   var surveys: [PressureSignal: SurveyState] = [:]
   var shutdown: ShutdownState?
+  var staticPods: [StaticPod] = []
   var sources: [ObjectKey: SourceWatch] = [:]
   var sourcesByPod: [String: Set<ObjectKey>] = [:]
   var starts: StartQueue
@@ -159,6 +162,7 @@ public struct AgentCore: Core, Sendable {
     for event in events where !isStopped { take(event, &turn) }
     if !isStopped {
       advanceShutdown(&turn)
+      beginStaticPods(&turn)
       while let uid = starts.advance(now: turn.now) { plan(uid, &turn) }
       turn.effects += volumes.begin(now: turn.now).map(Effect.volume)
       writeReports(&turn)
@@ -180,6 +184,7 @@ public struct AgentCore: Core, Sendable {
     case .surveyed(let signal, let uses, let stocks):
       surveyed(signal, uses: uses, stocks: stocks, &turn)
     case .shutdown(let announcement): announce(announcement, &turn)
+    case .staticPods(let read): take(staticPods: read, &turn)
     case .tick: tick(&turn)
     case .stop: stop(&turn)
     }

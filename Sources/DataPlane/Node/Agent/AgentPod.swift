@@ -16,6 +16,8 @@ struct AgentPod: Sendable {
   /// The desired pod, where it can be run at all.
   @Indirect private(set) var pod: Pod?
   @Indirect private var outline = PodOutline()
+  /// Only a static pod has this, to report it.
+  private var manifest: JSONValue?
   /// What it asks of the node.
   private(set) var demands = PodDemands.none
   private(set) var rank = PodRank(nil)
@@ -199,6 +201,7 @@ struct AgentPod: Sendable {
       throw .notJSON("\(error)")
     }
     outline = PodOutline(value)
+    if StaticPod.isStatic(uid) { manifest = value }
     let asked = PodDemands(value["spec"] ?? .null)
     // A pod that is resized before anything of it was ordered is judged anew.
     if orders == nil, asked.requests != demands.requests { admittedAt = nil }
@@ -401,8 +404,10 @@ struct AgentPod: Sendable {
         return shown
       }
     }
-    return PodReport(
+    var report = PodReport(
       uid: uid, name: pod?.name ?? outline.name, namespace: pod?.namespace ?? outline.namespace,
       desiredRevision: desired?.revision ?? 0, status: status)
+    if desired?.isGone == false { report.staticPod = manifest }
+    return report
   }
 }

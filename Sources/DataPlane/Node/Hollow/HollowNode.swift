@@ -35,6 +35,8 @@ public struct HollowNode: Core, Sendable {
     case measured([PressureSignal: Stock], uses: [String: PodUse])
     /// A shutdown is announced, or with nil called off.
     case shutdown(NodeShutdown?)
+    /// The host's manifests name these pods now.
+    case staticPods([StaticPod])
     case tick
     /// The agent ends in order; the pods go on.
     case stop
@@ -110,6 +112,7 @@ public struct HollowNode: Core, Sendable {
     case .shutdown(let announcement):
       if announcement != shutdown { (shutdown, shutdownProgress) = (announcement, nil) }
       feed([.shutdown(announcement)], moment, &effects)
+    case .staticPods(let pods): feed([.staticPods(pods)], moment, &effects)
     case .tick:
       askedFor = nil
       var changes: [HollowRuntime.Change] = []

@@ -10,6 +10,8 @@ public struct PodReport: Hashable, Sendable {
   /// The mod revision of the desired value that this status answers; 0 where none is known.
   public var desiredRevision: Int64
   public var status: PodStatus
+  /// The metadata and spec of a static pod that is to run, from which its mirror is made.
+  public var staticPod: JSONValue?
 
   public init(
     uid: String, name: String, namespace: String, desiredRevision: Int64, status: PodStatus
@@ -23,14 +25,16 @@ public struct PodReport: Hashable, Sendable {
 
   /// Shaped as the core/v1 Pod whose status it is; `desiredRevision` stands beside the status.
   public var json: JSONValue {
-    [
-      "apiVersion": "v1", "kind": "Pod",
-      "metadata": [
-        "name": .string(name), "namespace": .string(namespace), "uid": .string(uid),
-      ],
-      "desiredRevision": .number(JSONNumber(desiredRevision)),
-      "status": status.json,
+    var object = JSONObject()
+    object["apiVersion"] = "v1"
+    object["kind"] = "Pod"
+    object["metadata"] = [
+      "name": .string(name), "namespace": .string(namespace), "uid": .string(uid),
     ]
+    object["desiredRevision"] = .number(JSONNumber(desiredRevision))
+    object["status"] = status.json
+    object["staticPod"] = staticPod
+    return .object(object)
   }
 }
 

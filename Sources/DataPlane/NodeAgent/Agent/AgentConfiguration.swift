@@ -20,6 +20,8 @@ public struct AgentConfiguration: Sendable {
   public var registriesFile: String
   /// The file of the network namespace from which images are pulled; nil for the agent's own.
   public var pullNetwork: String?
+  /// The manifests of static pods lie here. The folder need not exist.
+  public var manifestFolder: String?
   public var network = NetworkSettings()
   public var eviction = EvictionSettings()
   /// Without them pods get no tokens, and no Events are written.

@@ -26,6 +26,7 @@ public final class NodeAgent {
   private let lock: FileDescriptor
   private var runtime: ProcessRuntime?
   private(set) var agentPort: AgentPort?
+  private var manifests: ManifestFolder?
   private var reports: RepeatingTimer?
   private var onStopped: (() -> Void)?
 
@@ -107,6 +108,7 @@ public final class NodeAgent {
     reportNode()
     lookout.start()
     host.take(.start(AgentCore.Inheritance(lease: savedLease(), pods: pods)))
+    try followManifests()
     reports = loop.scheduleRepeating(every: Self.nodeReportInterval) { [weak self] in
       self?.supplier.images.collectGarbage()
       self?.runtime?.restoreReserve()
@@ -118,6 +120,18 @@ public final class NodeAgent {
   public func stop(then body: @escaping () -> Void) {
     onStopped = body
     host.take(.stop)
+  }
+
+  private func followManifests() throws(Failure) {
+    guard let path = configuration.manifestFolder else { return host.take(.staticPods([])) }
+    do throws(Errno) {
+      if path.hasPrefix(configuration.folder + "/") { try Files.makeFolders(path) }
+      manifests = try ManifestFolder(path, node: configuration.node, loop: loop, logger: logger) {
+        [host] in host.take(.staticPods($0))
+      }
+    } catch {
+      throw .system(path, error)
+    }
   }
 
   private func listen() throws(Failure) {
@@ -169,6 +183,7 @@ public final class NodeAgent {
     caller.close()
     supplier.close()
     lookout.close()
+    manifests?.close()
     reports?.cancel()
     agentPort?.close()
     runtime?.close()

@@ -1,22 +1,23 @@
-import Base
-import Linux
-import Node
+public import Base
+public import Linux
+public import Node
 
 /// A short program that was run to its end, while the calling thread waited.
-struct ProgramRun {
-  let exit: ProcessExit
-  let output: Bytes
-  let errors: Bytes
+public struct ProgramRun {
+  public let exit: ProcessExit
+  public let output: Bytes
+  public let errors: Bytes
 
   /// The agent's own PATH may lack the folders of the administrator's programs.
-  static let searchPath =
+  public static let searchPath =
     (Machine.environmentValue("PATH") ?? "") + ":/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"
   /// Each stream is cut off after this.
   static let keptBytesMax = 1 << 20
   private static let complaintLengthMax = 300
 
   /// Runs the program. After `patience` it is killed with all that it has started.
-  init(_ program: ProcessSpecification, input: Bytes, patience: Duration) throws(HostFailure) {
+  public init(_ program: ProcessSpecification, input: Bytes, patience: Duration) throws(HostFailure)
+  {
     var streams = try trying(to: "make pipes") { () throws(Errno) in try Streams(input: input) }
     var program = program
     program.descriptors = streams.childEnds
@@ -37,7 +38,7 @@ struct ProgramRun {
     (output, errors) = (streams.output.kept.bytes, streams.errors.kept.bytes)
   }
 
-  var hasSucceeded: Bool { exit == .exited(code: 0) }
+  public var hasSucceeded: Bool { exit == .exited(code: 0) }
 
   /// The first line of its errors, or else its exit code.
   var complaint: String {

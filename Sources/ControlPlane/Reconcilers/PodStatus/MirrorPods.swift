@@ -1,0 +1,114 @@
+public import Objects
+public import Registry
+
+import Base
+import JSON
+
+/// Keeps a mirror in the API for each static pod that a node reports, with the pod's status. A
+/// mirror only shows the pod: one that is deleted comes back, and the pod notices nothing.
+public struct MirrorPods: Reconciler {
+  public let name = "mirror-pods"
+  public let fieldManager = "kubelet"
+  public let electsLeader = false
+  public let collections: [Collection] = [
+    .objects(.namespace), .objects(.node), .objects(.pod), .nodes,
+  ]
+
+  /// As the kubelet has it, this annotation holds the static pod's own uid.
+  private static let hashKey = "kubernetes.io/config.hash"
+  private static let uidPrefix = "static-"
+  private static let volumeFields: Set = ["name", "hostPath", "emptyDir", "downwardAPI", "image"]
+
+  public init() {}
+
+  /// Returns the uid of the static pod that a pod mirrors; nil for all other pods.
+  static func original(of pod: StoredObject) -> String? {
+    pod.meta.annotations[hashKey].flatMap { $0.hasPrefix(uidPrefix) ? $0 : nil }
+  }
+
+  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    guard let object = new ?? old else { return [] }
+    switch object.key {
+    case .actualPod(_, let uid): return uid.hasPrefix(Self.uidPrefix) ? [.key(object.key)] : []
+    case .heartbeat(let node): return Self.reports(view.entries(ofNode: node))
+    case .object(let key) where key.kind == .pod:
+      guard let uid = Self.original(of: object), let node = object.pod?.node else { return [] }
+      // The pod's next version may be waiting for the name.
+      return [.key(.actualPod(node: node, uid: uid))] + Self.reports(view.entries(ofNode: node))
+    case .object(let key) where key.kind == .node && old == nil:
+      return Self.reports(view.entries(ofNode: key.name))
+    case _: return []
+    }
+  }
+
+  private static func reports(_ entries: some Sequence<StoredObject>) -> [WorkKey] {
+    entries.compactMap { entry in
+      guard case .actualPod(_, let uid) = entry.key, uid.hasPrefix(uidPrefix) else { return nil }
+      return .key(entry.key)
+    }
+  }
+
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+    guard case .key(let place) = key, case .actualPod(let node, let uid) = place else {
+      return .nothing
+    }
+    let report = view[place]
+    let asSeen = [report.map(Guard.unchanged) ?? .absent(place)]
+    let manifest = report?.json["staticPod"]
+    guard let mirror = view.pods(onNode: node).first(where: { Self.original(of: $0) == uid }) else {
+      guard let manifest else { return .nothing }
+      return Self.creation(manifest, uid: uid, on: node, guards: asSeen, in: view)
+    }
+    guard let report, manifest != nil, !mirror.meta.isBeingDeleted else {
+      if mirror.meta.isBeingDeleted, !mirror.meta.finalizers.isEmpty { return .nothing }
+      return Plan([Step([.delete(mirror, DeleteOptions(graceSeconds: 0))], guards: asSeen)])
+    }
+    return PodStatusReconciler.merge(report, into: mirror, on: node, in: view, now: context.now)
+  }
+
+  private static func creation(
+    _ manifest: JSONValue, uid: String, on node: String, guards: [Guard], in view: ClusterView
+  ) -> Plan {
+    guard let name = manifest["metadata"]?["name"]?.string, name.hasSuffix("-" + node),
+      let namespace = manifest["metadata"]?["namespace"]?.string,
+      var spec = manifest["spec"]?.object, isIndependent(spec, in: namespace),
+      let owner = view[ObjectKey(.node, name: node)],
+      view[ObjectKey(.pod, namespace: namespace, name: name)] == nil
+    else { return .nothing }
+    // Nothing tells of every namespace that is made.
+    guard view[ObjectKey(.namespace, name: namespace)] != nil else {
+      return Plan(lookAgain: .seconds(10))
+    }
+    spec["nodeName"] = .string(node)
+    spec["tolerations"] = .array(
+      (spec["tolerations"]?.array ?? []) + [["operator": "Exists", "effect": "NoExecute"]])
+    var pod = JSONObject()
+    pod.edit("metadata") { meta in
+      for field in ["name", "namespace", "labels", "annotations"] {
+        meta[field] = manifest["metadata"]?[field]
+      }
+      meta.edit("annotations") { annotations in
+        annotations[hashKey] = .string(uid)
+        annotations["kubernetes.io/config.mirror"] = .string(uid)
+        annotations["kubernetes.io/config.source"] = "file"
+      }
+      meta["ownerReferences"] = [
+        [
+          "apiVersion": "v1", "kind": "Node", "name": .string(node), "uid": .string(owner.meta.uid),
+          "controller": true,
+        ]
+      ]
+    }
+    pod["spec"] = .object(spec)
+    return Plan([Step([.create(.pod, pod)], guards: guards)])
+  }
+
+  /// The API lets a node read what its pods name. So a report, which the node writes as it likes,
+  /// must not make a pod that names anything.
+  private static func isIndependent(_ spec: JSONObject, in namespace: String) -> Bool {
+    let fields = (spec["volumes"]?.array ?? []).flatMap { $0.object?.members ?? [] }
+    return fields.allSatisfy { volumeFields.contains($0.name) }
+      && ["serviceAccountName", "serviceAccount", "resourceClaims"].allSatisfy { spec[$0] == nil }
+      && PodSources.allKeys(of: .object(spec), in: namespace).isEmpty
+  }
+}

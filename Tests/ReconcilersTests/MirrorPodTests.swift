@@ -1,0 +1,67 @@
+import JSON
+import Objects
+import Registry
+import Testing
+
+@testable import Reconcilers
+
+@Suite struct `The mirror of a static pod` {
+  private var story = NodeStory([Dispatcher(), PodStatusReconciler(), MirrorPods()])
+
+  init() {
+    story.speak("n1")
+    story.put(
+      .object(ObjectKey(.node, name: "n1")),
+      ["apiVersion": "v1", "kind": "Node", "metadata": ["name": "n1", "uid": "uid-n1"]])
+  }
+
+  private mutating func report(
+    _ uid: String, name: String = "web-n1", container: JSONValue = ["name": "c", "image": "i"],
+    more: [(String, JSONValue)] = []
+  ) {
+    var spec = JSONObject()
+    spec["containers"] = [container]
+    for (field, value) in more { spec[field] = value }
+    var report = podReport("Running", ready: "True", running: true).object ?? JSONObject()
+    report["staticPod"] = [
+      "metadata": ["name": .string(name), "namespace": "default"], "spec": .object(spec),
+    ]
+    story.put(.actualPod(node: "n1", uid: uid), .object(report))
+    story.settle()
+  }
+
+  @Test mutating func `shows its status, is told to no node, and returns when it is deleted`()
+    throws
+  {
+    report("static-a-1")
+    let first = try #require(story.pod("web-n1"))
+    #expect(first.pod?.isReady == true && first.pod?.node == "n1")
+    #expect(story.view[.desiredPod(node: "n1", uid: first.meta.uid)] == nil)
+    var deleted = first.json
+    deleted.edit("metadata") { $0["deletionTimestamp"] = "2023-11-14T22:13:20Z" }
+    story.put(first.key, .object(deleted))
+    story.settle()
+    let second = try #require(story.pod("web-n1"))
+    #expect(second.meta.uid != first.meta.uid && second.pod?.isReady == true)
+  }
+
+  @Test mutating func `gives way to the next version's once its own pod is stopping`() {
+    report("static-a-1")
+    report("static-a-2")
+    #expect(story.pod("web-n1").flatMap(MirrorPods.original) == "static-a-1")
+    story.put(.actualPod(node: "n1", uid: "static-a-1"), podReport("Running", running: true))
+    story.settle()
+    #expect(story.pod("web-n1").flatMap(MirrorPods.original) == "static-a-2")
+  }
+
+  @Test mutating func `is not made where it would let the node read anything`() {
+    let reads: JSONValue = ["name": "c", "image": "i", "envFrom": [["secretRef": ["name": "s"]]]]
+    report("static-a-1", container: reads)
+    report("static-a-2", more: [("serviceAccountName", "admin")])
+    report(
+      "static-a-3",
+      more: [("volumes", [["name": "v", "persistentVolumeClaim": ["claimName": "c"]]])])
+    report("static-a-4", name: "web-n2")
+    #expect(story.view.objects(.pod).isEmpty)
+  }
+}
