@@ -123,6 +123,7 @@ let table = [
     ]),
 
   Row("PKI", "ControlPlane", .pure, ["Base"]),
+  Row("Hosts", "ControlPlane", .pure, ["Base", "IP", "JSON"]),
 
   Row("Images", "DataPlane", .pure, ["Base", "JSON", "HTTP"]),
   Row(
@@ -169,11 +170,11 @@ let table = [
   Row(
     "keelson", "Programs", .program,
     [
-      "Base", "IP", "Linux", "JSON", "DNS", "HTTP", "Crypto", "EventLoop", "Transport", "EtcdAPI",
-      "StoreServer", "StoreCalls", "StoreClient", "StoreCommands", "Objects", "Registry",
+      "Base", "IP", "Netlink", "Linux", "JSON", "DNS", "HTTP", "Crypto", "EventLoop", "Transport",
+      "EtcdAPI", "StoreServer", "StoreCalls", "StoreClient", "StoreCommands", "Objects", "Registry",
       "Reconcilers", "Component", "ReconcilerRuntime", "API", "APIServer", "Images", "ImageStore",
       "Node", "NodeAgent", "ClusterDNS", "ServiceTable", "NetworkSource", "ServiceProxy",
-      "NetworkRecords", "PKI", "Simulator",
+      "NetworkRecords", "PKI", "Hosts", "Simulator",
     ],
     excluded: ["Manual"]),
   Row("simulate", "Programs", .program, ["Base", "Linux", "Simulator"]),
@@ -243,6 +244,7 @@ let tests: [(name: String, imports: [String])] = [
   ("EventLoopTests", ["Base", "Linux", "EventLoop"]),
   ("FuzzTests", ["Base", "HTTP"]),
   ("HTTPTests", ["Base", "HTTP"]),
+  ("HostsTests", ["Base", "IP", "JSON", "Hosts"]),
   ("ImagesTests", ["Base", "HTTP", "Images"]),
   ("InformersTests", ["Base", "EtcdAPI", "Informers"]),
   ("JSONTests", ["Base", "JSON"]),

@@ -7,7 +7,7 @@ let manualPages: [ManualPage] = [
 
 `keelson up` starts a store of three members, an API server, two controller-managers, two schedulers and
 the agents of its nodes on one host. With root and runc its pods are containers in one network, with Services and DNS;
-else they are processes of the host.
+else they are processes of the host. For several hosts see `keelson help hosts`.
 
 ```sh
 keelson up                    # start, or go on with the data, also after a reboot
@@ -30,6 +30,9 @@ keelson down --purge          # stop, and remove the data and the keys
 | `--ipvs-scheduler S` | how IPVS picks an endpoint: `keelson help ipvs` | rr |
 | `--agent-flag NAME=VALUE` | a flag of `keelson agent`, for every node; may be repeated | none |
 | `--certificate-validity D`, `--ca-validity D` | how long certificates and CAs last: `keelson help pki` | 8760h, 87600h |
+| `--pki simple` | one CA instead of five, for a new cluster: `keelson help pki` | separate |
+| `--static-pods` | the control plane as pods, for a new cluster: `keelson help static-pods` | off |
+| `--no-wait` | return once the supervisor runs | off |
 | `--pid-file F` | write the supervisor's pid there, for systemd | none |
 | `--merge-kubeconfig` | add the cluster to your own kubeconfig, as its present context | off |
 | `--demo` | lead a Deployment through its life while what leads is killed; print what took how long | off |
@@ -51,6 +54,8 @@ writes lies in its folder:
 | `logs` | what the processes say |
 | `cluster.json` | members, nodes, ports, and the settings of nodes and network |
 | `client.json` | where `keelson store`, `apply`, `get`, `delete` and `why` find the store and their certificate |
+| `servers.json` | the hosts that serve, where the cluster has several |
+| `previous` | what ran before the last upgrade |
 | `run` | what runs, each process's command line, and the nodes' network namespaces |
 
 The members keep five minutes of history, as Kubernetes does.
@@ -65,7 +70,7 @@ apt-get install -y runc nftables
 keelson up --runtime containers
 ```
 
-The folder remembers the flags from `--runtime` to `--ca-validity`. New agent flags replace all earlier ones,
+The folder remembers the flags from `--runtime` to `--static-pods`. New agent flags replace all earlier ones,
 and `--agent-flag=` leaves none. A change restarts the processes that it concerns; pods go on as what they are.
 
 ## The network
@@ -108,7 +113,7 @@ IPv4 forwarding stays switched on. A CNI plugin that fails to let a pod go gives
 - **Faults.** `keelson status` ends with exit code 1 where something is missing or not ready. `logs/<process>.log` says
   why, and `logs/supervise.log` tells what was started again.
 - **Reboot.** Call `keelson up`, or let systemd do it: `keelson help install`.
-- **A new version.** `keelson up` leaves running processes as they are: call `keelson down` before it.
+- **A new version.** `keelson up` leaves running processes as they are, and `keelson upgrade apply` replaces them: `keelson help upgrades`.
 - **Certificates** renew themselves, but copies of the kubeconfig do not: `keelson help pki`.
 - **Backup.** Copy the whole folder while the cluster is stopped. To restore it, stop the cluster and put the copy in the
   folder's place. Clients that watch must be started again then: the store's revisions have gone back.
@@ -143,8 +148,6 @@ kubectl logs -f deployment/web
 - After `nft flush ruleset` all tables are back within 10 s. A deleted bridge is made again only by `keelson up`.
 - A `hostNetwork` pod of a further node cannot reach a resolver on the host's loopback: give it
   `dnsPolicy: ClusterFirstWithHostNet`.
-- For a cluster over several hosts, start the programs yourself. `run/processes.json` in the cluster's folder has the
-  command line of each, with all flags. Servers need certificates of your own: those of `up` name this host only.
 - The number of members is chosen by the first `up`. Nodes and API servers can be added, not taken away.
   An agent learns of an added API server at its next start.
 
@@ -173,7 +176,7 @@ It looks names up in `/etc/hosts` and DNS alone.
 
 ## A cluster that starts with the host
 
-Installing starts nothing. This runs `keelson up` now and at each boot, and `keelson down` before the host stops:
+Installing starts nothing. For one host of several, call `keelson init` or `join` first. This runs `keelson up` now and at each boot, and `keelson down` before the host stops:
 
 ```sh
 systemctl enable --now keelson
@@ -209,7 +212,7 @@ A tab completes commands and flags, and the cluster's namespaces, objects, keys 
 
 ## A newer version, and removal
 
-Install or unpack it over the old one, and call `systemctl restart keelson`. Until then running processes stay as they
+Install or unpack it over the old one, and call `keelson upgrade apply` (`keelson help upgrades`). Until then running processes stay as they
 are, and only those that are started again run the new program.
 
 | command | does |
@@ -224,7 +227,198 @@ the files that `tar -tf` lists.
 ## Limits
 
 - There is no repository for apt, and the package is not signed. Both files are for the kind of processor that built them.
-- A cluster over several hosts is put together by hand: `keelson help up` ends with how.
+- A purge does not tell the other hosts of a cluster. Call `keelson reset` before.
+
+"""#),
+  ManualPage(topic: "hosts", title: "A cluster of several hosts", text: #"""
+# A cluster of several hosts
+
+Install Keelson on each host (`keelson help install`), and run these as root. To do it all from one file over SSH, see
+`keelson help fleet`.
+
+```sh
+keelson init --api-address 10.0.0.100       # on the first host; it prints the next two lines
+keelson join 10.0.0.1 TOKEN --roles all     # on the second and the third
+keelson join 10.0.0.1 TOKEN                 # on each node
+systemctl enable --now keelson              # on each host, so that it starts at boot
+```
+
+A control host's `/var/lib/keelson/kubeconfig` is for your kubectl. On every host `keelson status`, `down`, `up`, `certs`
+and `upgrade` work as on a single one, and concern that host alone. `keelson hosts` lists them all. `up` also finishes an `init`
+or a `join` that was cut short.
+
+| role | the host runs | have |
+|---|---|---|
+| `store` | a member of the store | 1, 3 or 5 |
+| `control-plane` | an API server, a controller manager and a scheduler; it is a *control host* | 2 or more, to survive a loss |
+| `node` | pods, with an agent, a proxy and a name server | any number |
+
+Every host also runs a *keeper*. It watches the cluster's hosts and CAs in the store, and renews the host's certificates.
+When a server comes or goes, it starts the processes that call servers anew; pods go on.
+
+| flag of `init` and `join` | means | default |
+|---|---|---|
+| `--roles R` | `all`, or some roles with commas; the first host needs `store` and `control-plane` | `all` for `init`, `node` for `join` |
+| `--name N` | the name of the host and its node | the host name |
+| `--address A` | where the other hosts reach it | the one on the way to the cluster |
+
+`init` also takes the flags of `up` that shape a cluster: `--runtime`, `--cluster-cidr`, `--overlay`, `--proxy-mode`,
+`--ipvs-scheduler`, `--agent-flag`, `--pki`, `--static-pods` and the validities. A host that joins copies them. Where routers lie
+between the nodes, or the network drops unknown addresses as most clouds' do, give `--overlay vxlan`.
+
+## Tokens
+
+```sh
+keelson token create --roles all --ttl 10m     # on a control host; prints the line that joins
+keelson token                                  # lists them; keelson token delete ID ends one
+```
+
+A token is `ID.SECRET.PIN`. The pin names the cluster's CA, so the host sends the secret to nobody else. A token admits any
+number of hosts in its roles until it ends, by default nodes for 24 hours. One for `store` or `control-plane` is worth the whole cluster.
+With `-` in its place, `join` reads it from the standard input.
+
+## The API's address
+
+`--api-address` is a free address in the control hosts' network. One of them has it at a time, and another takes it within
+two seconds when that host is lost. It also leaves a host whose API server or store has not answered for some seconds. The
+kubeconfig and the Service `kubernetes` name it. It moves by ARP, which most clouds ignore: there, put a load balancer before port 6443,
+and give its name to `--tls-san`.
+
+Without it the kubeconfig names its own host, and has a context `keelson-NAME` for each control host. A lost control host
+then fails its share of pods' calls to the API until it is back or removed. Nodes need neither, since they know all servers.
+
+## Leaving, and lost hosts
+
+```sh
+kubectl drain n3 --ignore-daemonsets
+keelson reset                  # on n3: leaves the cluster, stops the pods, and removes all its data and volumes
+keelson hosts remove n3        # on a control host instead, if n3 is gone
+```
+
+`reset` stops nothing if the cluster cannot be told, or could not go on. `--force` goes ahead, and so ends the last host.
+
+| trouble | do |
+|---|---|
+| a host's disk is lost | `join` with the same name, address and roles |
+| only `store/` is lost | `keelson up`: the member is replaced and catches up |
+| a host gets another address, name or role | `reset`, and `join` |
+| the store's majority is lost | `keelson help members`; `run/processes.json` has the member's flags |
+
+## Ports
+
+| port | on | for |
+|---|---|---|
+| TCP 2379, 2380, 2381 | `store` | control hosts, members, nodes |
+| TCP 6443 | `control-plane` | the API |
+| TCP 6444, UDP 6444 | `control-plane` | hosts that join or renew; the API's address |
+| TCP 10250, UDP 8472 | `node` | logs and streams; VXLAN |
+
+## Limits
+
+- Addresses are IPv4. Each host takes a /24 of `--cluster-cidr`, so the default has room for 256.
+- The settings of `init` cannot be changed for all hosts at once. `keelson up --agent-flag` and `--proxy-mode` change one host.
+  Each host has its own `registries.yaml` and `scheduler.yaml`.
+- A cluster of `up` cannot be joined. Move its objects by `kubectl get -o yaml` and `apply`.
+- When a host with a member vanishes, the control plane goes on within 3 s, and nodes within 7 s. If that host led the controllers or
+  the scheduler, another copy leads after 10 s.
+- `kubectl proxy` reaches pods only through control hosts that are nodes too. These get pods like all nodes, unless you taint them.
+- A removed host gets no new certificates, but its present ones hold until they end. Roll the CAs over to shut it out:
+  `keelson help pki`.
+- Whoever has a token for nodes can take the place of a node by naming its name and address.
+
+"""#),
+  ManualPage(topic: "fleet", title: "Many hosts from one file", text: #"""
+# Many hosts from one file
+
+`keelson fleet` runs `init`, `join`, `up` and `upgrade` (`keelson help hosts`) on your hosts over SSH, wherever a host
+differs from a file.
+
+```yaml
+cluster:                          # flags of keelson init, without their dashes
+  api-address: 10.0.0.100
+ssh: {user: admin}                # also port, key and config; all of them optional
+files:                            # copied into each host's /var/lib/keelson
+  registries.yaml: ./mirrors.yaml
+hosts:
+- {name: c1, address: 10.0.0.1, roles: all}
+- {name: c2, address: 10.0.0.2, roles: all}
+- {name: c3, address: 10.0.0.3, roles: all}
+- {name: n1, address: 10.0.0.4, ssh: n1.example.org}    # roles: node; ssh: its address
+```
+
+```sh
+keelson fleet plan hosts.yaml     # names what differs, and changes nothing
+keelson fleet apply hosts.yaml    # mends it; a second run prints "0 changes"
+```
+
+It uses your own `ssh`, and asks nothing. So the hosts' keys must be known, your key must open them, and a user other than
+root needs `sudo` without a password. Nodes need the packages `runc` and `nftables`; the error names what is missing.
+
+| found on a host | what `apply` does |
+|---|---|
+| no `keelson`, or another than the one that you run (or that `program:` names) | copies it to `/usr/local/bin` |
+| a file of `files` is missing or differs | copies it |
+| no cluster | `join`; `init` only if every host has answered and none has a cluster |
+| a process does not run, or a certificate is missing or has ended | `keelson up` |
+| a process runs another program | `keelson upgrade apply` |
+| another cluster, name, address or roles | nothing: it says so |
+
+So to upgrade, run `apply` with the new program. Hosts take their turns one after another, servers first. A node that fails does
+not hold up the others, but a server does. The exit code is 1 if any host has failed, and 2 for a wrong file. Paths are relative to the file.
+
+## Limits
+
+- The program has to run on the hosts. The static archive's does on every Linux of its processor: `keelson help install`.
+- `cluster` counts only for `init`. A host or a file that you take out of the inventory stays: `keelson reset` removes a host.
+- Nothing makes the hosts start at boot. Install the package and enable its unit, or run `apply` after a reboot.
+
+"""#),
+  ManualPage(topic: "upgrades", title: "Upgrades", text: #"""
+# Upgrades
+
+Install the new version over the old one. The running processes stay as they are, until the new program replaces them:
+
+```sh
+keelson upgrade plan         # what would be replaced, and whether it can be now
+keelson upgrade apply        # one process after the other, while the cluster serves
+keelson upgrade rollback     # back to what ran before
+```
+
+This works for a cluster of `up`, and on each host of several. There, upgrade one host at a time, the servers first;
+`keelson fleet apply` does that. An `apply` that was cut short is finished by the next.
+
+| in this order | what its clients notice |
+|---|---|
+| the supervisor | nothing; it keeps its pid, for systemd |
+| each member, only while all members serve | a leader hands over; calls go to another member, or wait for the only one |
+| each API server | nothing: the new one reads all objects, accepts from the old one's socket, and has it end |
+| controller managers, schedulers and the keeper | another copy leads |
+| proxies and name servers | rules stay; a name that is asked for in that moment is asked for again |
+| agents | pods go on; each keeps its supervisor of the old version until it ends |
+
+An API server that ends answers what it has begun. Watches end and resume at their `resourceVersion`, as every informer
+does. `kubectl get --watch`, `logs -f`, `exec` and `port-forward` end, as with Kubernetes. For servers of your own, start the new one
+with `--take-over PID`.
+
+## Which versions work together
+
+A node may be two minor versions older than the control plane, and never newer. Servers may be one apart. `join` refuses all
+else, and so does `upgrade` on a host without a control plane.
+
+## Going back
+
+`apply` keeps the old program and its command lines in the folder `previous`, and `rollback` runs them. That lasts until the
+next `keelson up`, which goes by the program that it is: so install the old version again.
+
+The store's format only moves forward (`keelson version --store-format`). If the old program knows only an older one, the members
+stay new, and `rollback` says so. To take those back too, restore a backup from before the upgrade.
+
+## Limits
+
+- Taking a socket over needs the right to trace the old process, which root has. Otherwise, and for static pods, the old API
+  server ends first, and connections are refused for a moment.
+- An API server from before `keelson upgrade` cuts off the clients that it has accepted and not yet heard. kubectl asks again.
+- A cluster from before the port for nodes and the pod network gets those by `keelson down` and `up`.
 
 """#),
   ManualPage(topic: "pods", title: "The life of a pod", text: #"""
@@ -1757,7 +1951,7 @@ cluster. Without a survivor: `keelson help backups`.
 
 ## Upgrades
 
-Restart one member after another with the new program. Each member publishes the newest format of the log that it knows,
+`keelson upgrade` does this for the members of `up` and `init`. Restart one member after another with the new program. Each member publishes the newest format of the log that it knows,
 and what needs a newer one waits until all know it: changes of members and imports end with "not capable" until then.
 Once all members are upgraded, or behind a rescue or a restore, the older program may no longer open the directories.
 
@@ -1766,7 +1960,7 @@ Once all members are upgraded, or behind a rescue or a restore, the older progra
 - A cluster has at most 32 members.
 - One lost member may be removed although it was never upgraded, but not two.
 - A member that was away while all others were replaced finds them only at addresses that it knew. Else replace it too.
-- `up` always runs the members that it made, at their first addresses.
+- `up` always runs the members that it made, at their first addresses. For those of `init` and `join` see `keelson help hosts`.
 
 """#),
   ManualPage(topic: "backups", title: "Backups of the store", text: #"""
@@ -1949,7 +2143,7 @@ So whoever signs nodes' certificates cannot make an administrator. A store witho
 
 | role | reads | writes |
 |---|---|---|
-| `node` | `/nodes/{cn}/`, `/network/`, what it is granted | `/nodes/{cn}/actual/`, `/nodes/{cn}/heartbeat` |
+| `node` | `/nodes/{cn}/`, `/network/`, `/cluster/`, what it is granted | `/nodes/{cn}/actual/`, `/nodes/{cn}/heartbeat` |
 | `controller-manager` | `/election/` and what it writes | every kind of `/registry/`, `/nodes/`, `/network/`, `/allocations/`, its reconcilers' keys below `/election/` |
 | `scheduler` | `/election/`, nodes, namespaces, LimitRanges, ResourceQuotas, the priority, runtime and storage classes, and what it writes | pods, claims, volumes, disruption budgets, events, the schedulers' keys below `/election/` |
 | `apiserver` | `/election/` and what it writes | `/registry/`, `/allocations/` |
@@ -1958,7 +2152,7 @@ So whoever signs nodes' certificates cannot make an administrator. A store witho
   ManualPage(topic: "pki", title: "The cluster's own certificates", text: #"""
 # The cluster's own certificates
 
-`keelson up` makes five certificate authorities (CAs), one for each *door*. Both sides of a door show a certificate,
+`keelson up` and `init` make five certificate authorities (CAs), one for each *door*. Both sides of a door show a certificate,
 and a certificate of one door is refused at the four others. All of them renew themselves.
 
 | CA | its door | who comes in |
@@ -2010,11 +2204,27 @@ keelson certs rotate-ca api-ca      # then copy it again, and have users' certif
 keelson certs rotate-ca api-ca      # shuts out all that the old CA has signed
 ```
 
+## Several hosts
+
+Control hosts have the CAs' keys, and sign their own certificates. Every other host makes a key and asks a control host, by a
+certificate of `node-ca`. That one is good for asking even after its end, unless the host was removed or its Node deleted. So a
+cluster that was off for two years comes back by itself.
+
+The CAs stand in the store, their keys sealed by the control hosts' `pki/cluster.key`. A step of a rollover is one write there, which all hosts
+follow at once. Take steps by hand on a control host, while all hosts run: one that misses two steps has to `reset --force` and
+`join` again. A cluster of several hosts that was off until its CAs had ended does not come back.
+
+## One CA
+
+With `--pki simple` the one authority `ca` signs everything, and each port tells its clients by their roles: the store by the O,
+its peers by the CN (`--peer-cert-allowed-cn`), the API by RBAC, and agents by the CN. Nodes use the store's port for clients.
+Signing requests get no certificates then, since whoever approves one could make an administrator of the store.
+
 ## When something is wrong
 
 | trouble | what happens |
 |---|---|
-| a certificate or its key is missing or damaged | both are made anew, within an hour or by `keelson certs renew` |
+| a certificate or its key is missing or damaged | both are made anew, within an hour or by `keelson certs renew`; without `hosts/client` a node has to join again |
 | one file of a CA is missing or damaged | that door is not renewed, `certs` and `up` fail, and `logs/supervise.log` says so: restore the file |
 | both files of a CA are missing | `keelson up` makes a new CA, which no copy of the kubeconfig knows |
 | the clock is before a CA's start | nothing is replaced, and `up` refuses: set the clock |
@@ -2025,7 +2235,7 @@ A backup of the folder has the CAs of its day. Restoring it undoes later rollove
 ## Limits
 
 - Connections that are open stay open. After step 3, `keelson down` and `keelson up` end those of a thief.
-- The key that signs service accounts' tokens is not replaced. To replace it, remove `pki/service-accounts.key` while the
+- The key that signs service accounts' tokens is not replaced, nor is `cluster.key`. To replace the first on a single host, remove `pki/service-accounts.key` while the
   cluster is stopped; all tokens end with it.
 - Processes that you start yourself follow their files, but nobody renews those.
 - A cluster of an earlier version gets the port for nodes at its first `up` after a `down`. Its nodes' earlier certificates
@@ -2100,7 +2310,7 @@ What is wanted and what is so are keys of the store. Every component watches som
 | `/registry/<plural>/[<namespace>/]<name>` | an API object, as JSON | API servers, `keelson apply`, the reconcilers | everybody |
 | `/nodes/<node>/desired/pods/<uid>` | a pod that the node must run, with its Services, claims and runtime handler | the dispatcher | the node's agent |
 | `/nodes/<node>/grants<key>` | the pods for which the node may read `<key>` | the dispatcher | the store, by the node's role |
-| `/nodes/<node>/actual/pods/<uid>` | the status of a pod on the node | the node's agent | `pod-status` |
+| `/nodes/<node>/actual/pods/<uid>` | the status of a pod on the node; of a static pod also its manifest | the node's agent | `pod-status`, `mirror-pods` |
 | `/nodes/<node>/desired/volumes/<name>` | the order to make, keep or delete a local volume; without one its data stays | `local-provisioner` | the node's agent |
 | `/nodes/<node>/actual/volumes/<name>` | the answer to that order: the volume's path, or what failed | the node's agent | `local-provisioner` |
 | `/nodes/<node>/actual/node` | what the node is and has | the node's agent | `node-lifecycle` |
@@ -2111,6 +2321,9 @@ What is wanted and what is so are keys of the store. Every component watches som
 | `/network/endpoints/<namespace>/<service>/<slice>` | the endpoints of an EndpointSlice that are ready, or still serve while they end | `network` | every proxy and name server; `drain` |
 | `/network/nodes/<node>` | a node's address, pod range and zone | `network` | every proxy |
 | `/election/<reconciler>/<lease>` | a copy that would lead; the oldest one does | controller-managers, schedulers | the other copies; API servers, for `componentstatuses` |
+| `/cluster/hosts/<name>` | a host's address, roles and pod range | `init`, `join` and control hosts' keepers | every keeper |
+| `/cluster/authorities` | the CAs, with their keys sealed | control hosts | every keeper |
+| `/join-tokens/<id>` | leased: a token's roles and the hash of its secret | `keelson token` | control hosts' keepers |
 | `/allocations/<pool>/<name>` | the Service that has this address or port | API servers, the reconcilers | they |
 
 The values that `network` writes are binary, because every node reads all of them. They say nothing that
@@ -2198,7 +2411,7 @@ keelson scheduler --endpoints https://127.0.0.1:12379 --cacert ca.crt --cert c.c
 ```
 
 Any number of copies may run. Of each reconciler one leads, by a key under `/election/<reconciler>/` with a lease of
-10 s, and the others stand by with warm copies. `dispatcher` and `pod-status` elect nobody: every copy acts, so that
+10 s, and the others stand by with warm copies. `dispatcher`, `pod-status` and `mirror-pods` elect nobody: every copy acts, so that
 no failover ever stops pods from starting. `--metrics-address` (127.0.0.1:10257 and 10259) serves `/metrics`,
 `/healthz`, `/livez` and `/readyz` with Kubernetes' names; a second copy on one host needs another address.
 
@@ -2220,6 +2433,7 @@ Three reconcilers need to be told of the API servers: `root-ca-certificate-publi
 | `scheduler` | each pod on a node that fits: `keelson help scheduler` |
 | `dispatcher` | bound pods under `/nodes/<node>/desired/`, deletions too; grants for their ConfigMaps and Secrets |
 | `pod-status` | what nodes report into the Pods; stopped pods go |
+| `mirror-pods` | a Pod for each static pod that a node reports: `keelson help static-pods` |
 | `node-lifecycle` | Nodes from reports; NotReady, taints, eviction after tolerations, none while 55 % are silent |
 | `pod-garbage` | pods of nodes that are gone, ended pods beyond 12,500 |
 | `drain` | a deleted pod stops as soon as every proxy has dropped it: `keelson help pods` |
@@ -2291,8 +2505,122 @@ processes. Processes need no root.
 
 The file `reserve` in the node's folder holds 4 MiB, which a full disk gets back so that pods can still be deleted.
 
-Without the store a node keeps its pods running and restarts their containers. `keelson help nodes` tells of
+It also runs the pods of a folder: `keelson help static-pods`. Without the store a node keeps its pods running and restarts their containers. `keelson help nodes` tells of
 pressure, shutdown, reboot and loss.
+
+"""#),
+  ManualPage(topic: "static-pods", title: "Static pods", text: #"""
+# Static pods
+
+An agent runs the pods whose manifests lie in a folder of its host, with or without a control plane. The folder is
+`manifests` in the node's own, or `--pod-manifest-path`.
+
+```sh
+kubectl run web --image=nginx --dry-run=client -o yaml > /var/lib/keelson/nodes/n1/manifests/web.yaml
+kubectl get pod web-n1
+```
+
+- Each `.yaml`, `.yml` or `.json` file holds one Pod. A changed file replaces the pod once the old one has ended, and a
+  removed one ends it.
+- A file that cannot be used leaves its pod as it is until the agent restarts. The agent's log says why.
+- The API shows a *mirror*, named `NAME-NODE`, for `kubectl get`, `logs` and `exec`. A deleted mirror comes back, and the pod
+  notices nothing. A pod whose mirror the API refuses, as for a namespace that is missing, runs without one.
+- A static pod can use no ConfigMap, Secret, claim or service account. One that was evicted, or found no room, is tried again within 20 s.
+
+## The control plane as static pods
+
+```sh
+keelson up --static-pods        # or keelson init; only for a new cluster
+kubectl get pods -n kube-system
+kubectl logs -n kube-system apiserver-1-n1
+```
+
+The API servers, controller managers and schedulers are then pods of the host's first node, and its agent starts them again when
+they end. They are processes of the host, so they need no image. The members stay with the supervisor, which also runs the agent. `keelson up` writes these
+manifests anew, so change them by its flags.
+
+"""#),
+  ManualPage(topic: "by-hand", title: "Every process by hand", text: #"""
+# Every process by hand
+
+`up` and `init` only make certificates and command lines. This page makes both with openssl and a shell, for a host with
+all roles. Run it as root in an empty folder, with `ADDRESS` set to the host's own. Nothing here renews a certificate or starts a process
+again: `keelson help install` has a unit for that.
+
+## Certificates
+
+Each door has a CA (`keelson help pki`). A certificate's CN is its user, and its O the role or group.
+
+```sh
+new() { name=$1 subject=$2; shift 2
+  openssl req -x509 -newkey ec -pkeyopt group:P-256 -nodes -days 365 -subj "$subject" -keyout $name.key -out $name.crt "$@"; }
+leaf() { new $2 $3 -CA $1.crt -CAkey $1.key -addext basicConstraints=CA:FALSE ${4:+-addext subjectAltName=$4}; }
+for ca in peer-ca client-ca node-ca api-ca agent-ca; do new $ca /CN=$ca; done
+leaf peer-ca   peer        /CN=m1 IP:$ADDRESS
+leaf client-ca member      /CN=m1 IP:$ADDRESS
+leaf node-ca   node-port   /CN=m1 IP:$ADDRESS
+leaf client-ca root        /O=root/CN=root
+leaf node-ca   n1          /CN=n1
+leaf api-ca    api         /CN=api IP:$ADDRESS,IP:10.96.0.1,DNS:kubernetes.default.svc
+leaf api-ca    admin       /O=system:masters/CN=admin
+leaf api-ca    n1-api      /O=system:nodes/CN=system:node:n1
+leaf agent-ca  n1-agent    /CN=n1 DNS:n1
+leaf agent-ca  api-agents  /CN=kube-apiserver-kubelet-client
+openssl genpkey -algorithm ec -pkeyopt group:P-256 -out tokens.key
+```
+
+## The store
+
+For three members, give each its own name, address and certificates, and name all three in `--initial-cluster` and in every
+`--endpoints`. The control plane is the store's administrator here; `keelson help roles` has the narrower roles of `up`.
+
+```sh
+cat > roles.json << END
+{"roles": [{"name": "node", "permissions": [
+  {"key": "/nodes/{cn}/actual/", "prefix": true, "access": "readwrite"},
+  {"key": "/nodes/{cn}/heartbeat", "access": "readwrite"},
+  {"key": "/nodes/{cn}/", "prefix": true, "access": "read"},
+  {"key": "/network/", "prefix": true, "access": "read"},
+  {"grants": "/nodes/{cn}/grants", "access": "read"}]}]}
+END
+keelson store serve --name m1 --data-dir m1 --certificate-roles roles.json --auto-compaction-retention 5m \
+  --initial-cluster m1=https://$ADDRESS:2380 --initial-advertise-peer-urls https://$ADDRESS:2380 \
+  --listen-peer-urls https://$ADDRESS:2380 --peer-cert-file peer.crt --peer-key-file peer.key --peer-trusted-ca-file peer-ca.crt \
+  --listen-client-urls https://$ADDRESS:2379 --advertise-client-urls https://$ADDRESS:2379 \
+  --cert-file member.crt --key-file member.key --trusted-ca-file client-ca.crt \
+  --listen-node-urls https://$ADDRESS:2381 --node-cert-file node-port.crt --node-key-file node-port.key \
+  --node-trusted-ca-file node-ca.crt > store.log 2>&1 &
+```
+
+## The control plane
+
+```sh
+STORE="--endpoints https://$ADDRESS:2379 --cacert client-ca.crt --cert root.crt --key root.key"
+for name in default kube-system kube-public kube-node-lease; do
+  echo "{apiVersion: v1, kind: Namespace, metadata: {name: $name}}" | keelson apply $STORE -f -
+done
+keelson apiserver $STORE --tls-cert-file api.crt --tls-private-key-file api.key --client-ca-file api-ca.crt \
+  --service-account-signing-key-file tokens.key --kubelet-certificate-authority agent-ca.crt \
+  --kubelet-client-certificate api-agents.crt --kubelet-client-key api-agents.key > apiserver.log 2>&1 &
+keelson controller-manager $STORE --root-ca-file api-ca.crt --api-servers $ADDRESS:6443 --kube-dns-service > controllers.log 2>&1 &
+keelson scheduler $STORE > scheduler.log 2>&1 &
+```
+
+## A node
+
+Each further node needs its own name, address, `--pod-cidr` and three certificates.
+
+```sh
+NODE="--endpoints https://$ADDRESS:2381 --cacert node-ca.crt --cert n1.crt --key n1.key"
+keelson agent $NODE --node n1 --dir n1 --address $ADDRESS --pod-cidr 10.244.0.0/24 --cluster-dns 10.96.0.10 \
+  --tls-cert-file n1-agent.crt --tls-private-key-file n1-agent.key --client-ca-file agent-ca.crt \
+  --api-servers $ADDRESS:6443 --api-cacert api-ca.crt --api-cert n1-api.crt --api-key n1-api.key > agent.log 2>&1 &
+keelson proxy $NODE --node n1 --node-ip $ADDRESS > proxy.log 2>&1 &
+keelson dns $NODE --node-ip $ADDRESS --agent-dir n1 > dns.log 2>&1 &
+```
+
+Now `kubectl --server https://$ADDRESS:6443 --certificate-authority api-ca.crt --client-certificate admin.crt --client-key admin.key get nodes`
+shows n1.
 
 """#),
   ManualPage(topic: "nodes", title: "Nodes under pressure, shut down or lost", text: #"""
@@ -2482,7 +2810,7 @@ upward and impure edges; `Tests/TidyTests` refuse what it cannot see.
 | Protocols | `JSON`, `Protobuf`, `Deflate`, `HTTP` (HTTP/1.1, HTTP/2, HPACK, gRPC), `WebSocket`, `SPDY`, `DNS`; `Crypto` (TLS, X.509) |
 | Runtime | `EventLoop` epoll loop, disk thread, workers, logs, metrics; `Transport` servers and clients |
 | Store | `Raft`, `WAL`, `EtcdAPI`, `Bolt` the file format of backups, `KVStore`, `Member`, `StoreCalls` the store's client as a value (pure); `StoreServer` and `StoreClient` their shells; `StoreCommands` the command line |
-| ControlPlane | `NetworkRecords` the values under `/network/`; `Objects` kinds, schema, quantities, patches; `Registry` intents to transactions; `Reconcilers`; `Informers` local copies of key ranges; `Component` queues, elections, the fence; `API` an API server as a value; `PKI` the times of renewals and rollovers (all pure); `ReconcilerRuntime` and `APIServer` their shells |
+| ControlPlane | `NetworkRecords` the values under `/network/`; `Objects` kinds, schema, quantities, patches; `Registry` intents to transactions; `Reconcilers`; `Informers` local copies of key ranges; `Component` queues, elections, the fence; `API` an API server as a value; `PKI` the times of renewals and rollovers; `Hosts` who may join, the API's address, a fleet's changes (all pure); `ReconcilerRuntime` and `APIServer` their shells |
 | DataPlane | `Node` the cores of agent and pod supervisor, `Images` names, manifests and pulls, `PodStreams` exec, attach and port-forward, `ServiceTable` the proxy's table and plans, `ClusterNames` the name server (all pure); `NodeAgent`, `ImageStore`, `ServiceProxy`, `ClusterDNS` and `NetworkSource` their shells |
 | Simulation | `Simulator` |
 | Programs | `keelson`; `simulate`, the simulator alone |
@@ -2566,6 +2894,9 @@ is whole. The changes that led there are read afterwards, for watches that resum
 - **Watchers that are behind read the log together.** Thousands of nodes fall behind at once, and each wants few records.
 - **Certificates are kept up by their files and the clock alone.** Each step of a rollover is one rename, and whoever comes
   next goes on from what it finds.
+- **A host of several has a plan like a single one**, with only its own processes in it. So `up`, `down`, `status` and `upgrade` are
+  the same code there. Processes learn of servers by their flags alone, and the keeper starts them anew when these change.
+- **The API's address does without the store.** Its lease could lapse only after the store's own election, and the two waits would add up.
 - **A member that has forgotten gets a new id.** Catching up under the old one would not bring back its votes, so one whose
   disk is older than its peers remember is replaced like one whose disk is lost.
 
@@ -2639,6 +2970,8 @@ hundred kills, the package, thousands of seeds and optimized tests, which takes 
   ControllerRevision's bytes with those of 1.33, where Keelson writes those of 1.34, and one expects busybox' shell.
 - A Debian 12 from debootstrap, where `python3 Fixtures/package/trial.py` installs, runs and removes the package and the
   archive. It also boots that Debian in QEMU, where systemd starts and kills the units.
+- Machines in namespaces on one link: `python3 Fixtures/hosts/machines.py test_join` joins them, switches them off under writes, and rolls
+  their CAs over. With `KEELSON_WHOLE=1` there are six, over a Debian from debootstrap, and `test_fleet` reaches them by sshd.
 - etcdctl, and folders that released versions wrote (`Fixtures/released/`).
 - etcd, by the scripts of `Fixtures/store/`:
 
@@ -2866,6 +3199,7 @@ together use about 1 % of one core.
 | *intent*, *plan*, *step* | one thing wanted; a reconciler's decision; what becomes one transaction |
 | *component* | a process that hosts reconcilers |
 | *door*, *leaf* | a kind of port with a certificate authority of its own; a certificate that is no authority's |
+| *keeper*, *registrar* | the process that keeps one host of several in step with the others; its part that admits hosts and signs for them |
 | *informer* | a component's copy of one collection, kept by a watch |
 | *sandbox* | the namespaces and files that the containers of a pod share |
 | *attempt* | one run of a container; each restart is the next one |

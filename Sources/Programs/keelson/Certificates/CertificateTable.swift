@@ -1,5 +1,6 @@
 import Base
 import Crypto
+import Hosts
 import PKI
 import Registry
 
@@ -16,8 +17,13 @@ struct CertificateTable {
     // A damaged key of tokens stops the next start, so it is an error here too.
     _ = try files.key(PKIFolder.serviceAccounts)
     let leaves = Leaf.all(of: plan, in: folder).sorted { $0.name < $1.name }
-    for door in Door.allCases {
-      if let authorities = try DoorAuthorities(reading: door, from: files) {
+    for door in plan.doors {
+      if !plan.roles.contains(.controlPlane) {
+        for authority in try files.certificates(door.authority) {
+          rows.append(
+            row(door.authority, door, authority.lifetime, next: "up to the control hosts"))
+        }
+      } else if let authorities = try DoorAuthorities(reading: door, from: files) {
         add(authorities.succession, of: door, under: plan.certificateTerms)
       } else {
         add(door.authority, door, nil, next: "")

@@ -17,6 +17,11 @@ struct CertificateUpkeep {
   var renewsAll = false
   /// A door without an authority gets one. That shuts everybody out, so only `up` may do it.
   var foundsAuthorities = false
+  var scope = Scope.everything
+
+  /// Where several hosts share the authorities, these change in the store and the leaves on each
+  /// host.
+  enum Scope { case everything, authorities, leaves }
 
   struct Outcome {
     var founded: [Door] = []
@@ -38,14 +43,14 @@ struct CertificateUpkeep {
     let now = Machine.wallTime()
     var outcome = Outcome()
     var failures: [UpFailure] = []
-    let leaves = Leaf.all(of: plan, in: folder)
-    for door in Door.allCases {
+    let leaves = scope == .authorities ? [] : Leaf.all(of: plan, in: folder)
+    for door in plan.doors {
       do {
         let signer = try settle(door, at: now, &outcome)
         for leaf in leaves where leaf.door == door {
           try settle(leaf, by: signer, at: now, &outcome)
         }
-        if door == .api { try updateKubeconfig() }
+        if door == plan.door(for: .api), scope != .authorities { try updateKubeconfig() }
       } catch let failure as UpFailure {
         failures.append(failure)
       }
@@ -66,6 +71,7 @@ struct CertificateUpkeep {
     var authorities =
       try DoorAuthorities(reading: door, from: files) ?? found(door, at: now, &outcome)
     try checkClock(now, against: authorities)
+    guard scope != .leaves else { return authorities.signer }
     try authorities.mendOrder()
     func take(_ step: Succession.Step) throws {
       try authorities.take(step, terms: terms, now: now)
@@ -112,8 +118,7 @@ struct CertificateUpkeep {
   ) throws {
     let certificate: Certificate
     if !renewsAll, let known = try files.leaf(leaf.name),
-      known.isSigned(by: signer.certificate), leaf.addresses.allSatisfy(known.covers(address:)),
-      !known.lifetime.isDue(at: now, validity: terms.leafValidity)
+      leaf.isMet(by: known, signer: signer.certificate, at: now, validity: terms.leafValidity)
     {
       certificate = known
     } else {
@@ -137,12 +142,14 @@ struct CertificateUpkeep {
     let processes = try ClusterProcesses(folder: folder)
     guard try processes.isSupervised() else { return }
     let changes = try [Door.api, .agents].map {
-      try Files.status(folder.certificate($0.authority)).modifiedNanoseconds
+      try Files.status(plan.trusted($0, in: folder)).modifiedNanoseconds
     }
     for component in plan.components where component.role == .controllerManager {
       guard let process = try processes.process(component.name) else { continue }
       let start = try Files.status(folder.identity(of: component.name)).modifiedNanoseconds
-      if changes.contains(where: { $0 >= start }) { try processes.signal(process, .terminate) }
+      if changes.contains(where: { $0 >= start }) {
+        try processes.dismiss(process, named: component.name)
+      }
     }
   }
 }

@@ -50,7 +50,10 @@ final class CertificateWatch {
       WallTime(milliseconds: now.milliseconds + time.milliseconds)
     }
     do {
-      guard let plan = try ClusterPlan.read(folder) else { return now..<later(by: Self.restMax) }
+      // On one host of several the keeper sees to them.
+      guard let plan = try ClusterPlan.read(folder), plan.membership == nil else {
+        return now..<later(by: Self.restMax)
+      }
       let outcome = try CertificateUpkeep(plan: plan, folder: folder).run()
       for (door, step) in outcome.steps { logger.info(step.result, ["ca": door.authority]) }
       if outcome.made > 0 { logger.info("certificates renewed", ["count": outcome.made]) }

@@ -26,8 +26,11 @@ extension Command {
     "renew", summary: "Replace all certificates but the CAs now, with their keys.",
     flags: { .ofCluster("keelson certs renew") },
     run: { flags, arguments in
-      runOnCluster(flags, arguments) { _, plan, folder, _ in
-        let outcome = try perform(CertificateUpkeep(plan: plan, folder: folder, renewsAll: true))
+      runOnCluster(flags, arguments) { _, plan, folder, loop in
+        try checkOwner(of: folder)
+        let outcome = try await HostUpkeep(plan: plan, folder: folder, loop: loop).run(
+          renewsAll: true)
+        tell(outcome)
         say("Made \(outcome.made) certificates. The earlier ones are not revoked.")
         return 0
       }
@@ -43,11 +46,13 @@ extension Command {
         operands: "[\(Door.allCases.map(\.authority).joined(separator: "|"))]...")
     },
     run: { flags, arguments in
-      runOnCluster(flags, arguments) { values, plan, folder, _ in
-        let doors = values.operands.isEmpty ? Door.allCases : try values.operands.map(door)
-        let outcome = try perform(
-          CertificateUpkeep(plan: plan, folder: folder, rotated: Set(doors)))
-        let steps = outcome.steps.filter { $0.door == .api }.map(\.step)
+      runOnCluster(flags, arguments) { values, plan, folder, loop in
+        let named = try values.operands.map { try door(ofAuthority: $0, in: plan) }
+        try checkOwner(of: folder)
+        let outcome = try await HostUpkeep(plan: plan, folder: folder, loop: loop)
+          .rotate(Set(named.isEmpty ? plan.doors : named))
+        tell(outcome)
+        let steps = outcome.steps.filter { $0.door == plan.door(for: .api) }.map(\.step)
         if steps.contains(.introduce) {
           say("Copy the kubeconfig anew wherever it is used, and then run this command again.")
         } else if steps.contains(.promote) {
@@ -58,22 +63,22 @@ extension Command {
       }
     })
 
-  /// Runs the upkeep, and says which steps its authorities took.
-  private static func perform(_ upkeep: CertificateUpkeep) throws -> CertificateUpkeep.Outcome {
-    let owner = try Files.status(upkeep.folder.clusterFile).owner
+  private static func checkOwner(of folder: ClusterFolder) throws {
+    let owner = try Files.status(folder.clusterFile).owner
     guard owner == Machine.userID else {
       throw UpFailure(
-        "the cluster in \(upkeep.folder.path) belongs to the user \(owner), who could not read your files",
+        "the cluster in \(folder.path) belongs to the user \(owner), who could not read your files",
         advice: "run this command as that user")
     }
-    let outcome = try upkeep.run()
-    for (door, step) in outcome.steps { say("\(door.authority): \(step.result)") }
-    return outcome
   }
 
-  private static func door(ofAuthority name: String) throws(BadFlag) -> Door {
-    guard let door = Door(rawValue: name) else {
-      let names = Door.allCases.map(\.authority).joined(separator: ", ")
+  private static func tell(_ outcome: CertificateUpkeep.Outcome) {
+    for (door, step) in outcome.steps { say("\(door.authority): \(step.result)") }
+  }
+
+  private static func door(ofAuthority name: String, in plan: ClusterPlan) throws(BadFlag) -> Door {
+    guard let door = Door(rawValue: name), plan.doors.contains(door) else {
+      let names = plan.doors.map(\.authority).joined(separator: ", ")
       throw BadFlag("no CA is named \"\(name)\": expected \(names)")
     }
     return door

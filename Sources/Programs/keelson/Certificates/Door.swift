@@ -5,6 +5,9 @@ enum Door: String, CaseIterable, Sendable {
   case storeNodes = "node-ca"
   case api = "api-ca"
   case agents = "agent-ca"
+  /// Under `--pki=simple` it stands for all others, and the ports tell their clients by their
+  /// roles.
+  case common = "ca"
 
   /// The name of the authority's files in `pki`.
   var authority: String { rawValue }
@@ -16,6 +19,20 @@ enum Door: String, CaseIterable, Sendable {
     case .storeNodes: "store nodes"
     case .api: "api"
     case .agents: "agents"
+    case .common: "all"
     }
+  }
+}
+
+extension ClusterPlan {
+  /// The doors that have an authority in this cluster.
+  var doors: [Door] { Door.allCases.filter { ($0 == .common) == hasOneAuthority } }
+
+  /// Returns the door whose authority serves this one.
+  func door(for kind: Door) -> Door { hasOneAuthority ? .common : kind }
+
+  /// Returns the file of the authorities that are trusted at a door.
+  func trusted(_ kind: Door, in folder: ClusterFolder) -> String {
+    folder.certificate(door(for: kind).authority)
   }
 }

@@ -51,7 +51,7 @@ struct DoorAuthorities {
       CertifiedKey(certificate: signer.certificate, key: signer.key), as: door.authority)
   }
 
-  private static let successorSuffix = "-next"
+  static let successorSuffix = "-next"
 
   var succession: Succession {
     Succession(

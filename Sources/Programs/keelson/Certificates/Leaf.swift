@@ -1,12 +1,15 @@
 import Base
 import Crypto
+import Hosts
+import IP
 import Node
+import PKI
 
 /// A certificate that a cluster needs for one side of one door.
 struct Leaf {
   /// The name of its files in `pki`, such as `clients/root`.
   let name: String
-  let door: Door
+  var door: Door
   let user: String
   var groups: [String] = []
   var usage = CertificateProfile.Usage.client
@@ -15,6 +18,10 @@ struct Leaf {
 
   /// API servers ask agents under the name that kubeadm gives them.
   static let agentClient = "kube-apiserver-kubelet-client"
+  /// Where one CA signs everything, members know each other by this CN, which no node can have.
+  static let peerName = "keelson:member"
+  /// A host shows this leaf to registrars, and a registrar shows that one to hosts.
+  static let (hostFile, registrarFile) = ("hosts/client", "hosts/registrar")
   /// A cluster without nodes gets one certificate for the port that so many hollow ones share.
   private static let hollowNodesMax = 1000
   /// Pods know the API server by these. Its Service has the first address of the range.
@@ -30,19 +37,33 @@ struct Leaf {
       addresses: addresses, now: now, validity: validity)
   }
 
-  /// Lists the leaves of a cluster.
+  /// Lists the leaves that the plan's host needs.
   static func all(of plan: ClusterPlan, in folder: ClusterFolder) -> [Leaf] {
-    let bridge = plan.activeNetwork(in: folder).map { ["\($0.layout.hostAddress)"] } ?? []
-    return plan.members.flatMap { leaves(of: $0, bridge: bridge) }
-      + plan.apiServers.flatMap { leaves(of: $0, bridge: bridge) }
-      + plan.components.map {
-        Leaf(
-          name: "clients/\($0.name)", door: .storeClients, user: $0.name, groups: [$0.role.rawValue]
-        )
-      }
-      + plan.nodes.flatMap { leaves(ofNode: $0, in: plan) }
-      + (plan.nodes.isEmpty ? [hollowNodes] : []) + singles
+    let outer = plan.outerAddress(in: folder).map { ["\($0)"] } ?? []
+    var leaves = plan.members.flatMap { Self.leaves(of: $0, in: plan, at: outer) }
+    leaves += plan.apiServers.flatMap { Self.leaves(of: $0, in: plan, at: outer) }
+    leaves += plan.components.map {
+      Leaf(
+        name: "clients/\($0.name)", door: .storeClients, user: $0.name, groups: [$0.role.rawValue])
+    }
+    leaves += plan.nodes.flatMap { Self.leaves(ofNode: $0, in: plan) }
+    if plan.roles.isServer { leaves.append(root) }
+    if plan.roles.contains(.controlPlane) { leaves += ofControlPlane }
+    leaves += plan.membership.map(Self.leaves(of:)) ?? (plan.nodes.isEmpty ? [hollowNodes] : [])
+    for index in leaves.indices { leaves[index].door = plan.door(for: leaves[index].door) }
+    return leaves
   }
+
+  /// Tells whether a certificate is this leaf, by the present signer, and need not be replaced yet.
+  func isMet(
+    by known: Certificate, signer: Certificate, at now: WallTime, validity: Duration
+  ) -> Bool {
+    known.isSigned(by: signer) && addresses.allSatisfy(known.covers(address:))
+      && !known.lifetime.isDue(at: now, validity: validity)
+  }
+
+  /// Returns the O by which a registrar knows this very host.
+  static func group(of host: Host) -> String { "host:" + host.uid }
 
   /// Returns the certificate that a node's agent, proxy and name server show to the store.
   static func storeClient(ofNode node: String, in plan: ClusterPlan) -> Leaf {
@@ -51,8 +72,9 @@ struct Leaf {
       : Leaf(name: "clients/\(node)", door: .storeClients, user: node, groups: ["node"])
   }
 
-  private static let singles = [
-    Leaf(name: "clients/root", door: .storeClients, user: "root", groups: ["root"]),
+  static let root = Leaf(name: "clients/root", door: .storeClients, user: "root", groups: ["root"])
+
+  private static let ofControlPlane = [
     Leaf(
       name: "api/kubernetes-admin", door: .api, user: "kubernetes-admin", groups: ["system:masters"]
     ),
@@ -66,29 +88,44 @@ struct Leaf {
       hostNames: (1...hollowNodesMax).map { "hollow-\($0)" })
   }
 
-  private static func leaves(of member: ClusterPlan.Member, bridge: [String]) -> [Leaf] {
+  private static func leaves(
+    of member: ClusterPlan.Member, in plan: ClusterPlan, at outer: [String]
+  ) -> [Leaf] {
     func leaf(_ suffix: String, _ door: Door, _ usage: CertificateProfile.Usage) -> Leaf {
-      Leaf(
-        name: "members/\(member.name)-\(suffix)", door: door, user: member.name,
-        groups: ["member"], usage: usage, hostNames: ["localhost"],
-        addresses: ["127.0.0.1", "::1"] + (door == .storePeers ? [] : bridge))
+      let isPeer = door == .storePeers
+      return Leaf(
+        name: "members/\(member.name)-\(suffix)", door: door,
+        user: isPeer && plan.hasOneAuthority ? peerName : member.name, groups: ["member"],
+        usage: usage, hostNames: ["localhost"],
+        addresses: ["127.0.0.1", "::1"] + (isPeer && plan.membership == nil ? [] : outer))
     }
-    return [
-      leaf("peer", .storePeers, .both), leaf("server", .storeClients, .server),
-      leaf("nodes", .storeNodes, .server),
-    ]
+    return [leaf("peer", .storePeers, .both), leaf("server", .storeClients, .server)]
+      + (plan.hasOneAuthority ? [] : [leaf("nodes", .storeNodes, .server)])
   }
 
-  private static func leaves(of server: ClusterAPIServer, bridge: [String]) -> [Leaf] {
-    [
+  private static func leaves(
+    of server: ClusterAPIServer, in plan: ClusterPlan, at outer: [String]
+  ) -> [Leaf] {
+    let further = plan.membership?.apiNames ?? []
+    return [
       Leaf(
         name: "clients/\(server.name)", door: .storeClients, user: server.name,
         groups: ["apiserver"]),
       Leaf(
         name: "api/\(server.name)", door: .api, user: server.name, usage: .server,
-        hostNames: ["localhost"] + serviceNames,
-        addresses: ["127.0.0.1", "::1", serviceAddress] + bridge),
+        hostNames: ["localhost"] + serviceNames + further.filter { IPv4Address($0) == nil },
+        addresses: ["127.0.0.1", "::1", serviceAddress] + outer
+          + further.filter { IPv4Address($0) != nil }),
     ]
+  }
+
+  private static func leaves(of membership: Membership) -> [Leaf] {
+    let host = membership.host
+    let client = Leaf(name: hostFile, door: .storeNodes, user: host.name, groups: [group(of: host)])
+    let registrar = Leaf(
+      name: registrarFile, door: .storeNodes, user: host.name, usage: .server,
+      addresses: ["\(host.address)"])
+    return host.roles.contains(.controlPlane) ? [client, registrar] : [client]
   }
 
   private static func leaves(ofNode node: String, in plan: ClusterPlan) -> [Leaf] {

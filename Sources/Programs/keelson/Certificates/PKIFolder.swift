@@ -57,6 +57,18 @@ struct PKIFolder {
     try move(cluster.certificate(draft), to: cluster.certificate(name))
   }
 
+  /// Completes a replacement that was cut short between its two renames. That matters for a leaf by
+  /// which its successor has to be asked for.
+  func finishReplacement(of name: String) throws {
+    let draft = name + ".next"
+    try cluster.withFilesLocked {
+      guard Files.exists(cluster.certificate(draft)), !Files.exists(cluster.key(draft)) else {
+        return
+      }
+      try move(cluster.certificate(draft), to: cluster.certificate(name))
+    }
+  }
+
   func move(_ source: String, to target: String) throws {
     do {
       try Files.rename(source, to: target)

@@ -4,7 +4,6 @@ import Base
 import Crypto
 import EventLoop
 import Linux
-import StoreClient
 
 extension Command {
   /// Flags as kube-apiserver names them, where it has them; the store's as etcdctl does.
@@ -42,6 +41,9 @@ extension FlagSet {
       help: "the IP addresses to listen on for HTTPS, comma-separated")
     declare(
       "secure-port", .integer, default: "6443", help: "the port for HTTPS; 0 takes a free one")
+    declare(
+      "take-over", .integer,
+      help: "the pid of an API server at the same port: accept from its sockets, and have it end")
     declare("tls-cert-file", .text, help: "PEM certificate of this server, with its chain")
     declare("tls-private-key-file", .text, help: "PEM key of that certificate")
     declare(
@@ -112,6 +114,12 @@ private struct APIServerFlags {
     var configuration = APIServerConfiguration(
       core: core, address: SocketAddress(host, port: port), tls: try serving())
     configuration.furtherHosts = Array(hosts.dropFirst())
+    if values.isGiven("take-over") {
+      guard let pid = Int32(exactly: values.integer("take-over")), pid > 0 else {
+        throw BadFlags(message: "--take-over: expected a pid")
+      }
+      configuration.predecessor = pid
+    }
     configuration.tokens = try tokens()
     configuration.agents = try agents()
     return configuration
@@ -217,8 +225,7 @@ private func serve(
     let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in ending.begin() }
     Signal.pipe.ignore()
     try Machine.raiseOpenFilesLimit()
-    let client = try StoreClient(
-      endpoints: values.storeEndpoints, credentials: values.storeCredentials, loop: loop)
+    let client = try values.storeClient(loop: loop)
     let server = try APIServer(
       configuration, client: client, workers: try WorkerPool(), loop: loop, logger: logger)
     logger.info(
@@ -228,6 +235,11 @@ private func serve(
     loop.run()
     signals.close()
     return 0
+  } catch let error as Errno where configuration.predecessor != nil {
+    let reason = error == .addressUnavailable ? "it does not listen there" : "\(error)"
+    complain(
+      "--take-over: cannot have that process's socket at \(configuration.address): \(reason)")
+    return 1
   } catch let error as Errno where error == .addressInUse {
     complain("--secure-port: cannot listen on \(configuration.address): \(error)")
     return 1

@@ -6,7 +6,6 @@ import Linux
 import ReconcilerRuntime
 import Reconcilers
 import Registry
-import StoreClient
 import Transport
 
 /// A subcommand that runs reconcilers until it is told to end.
@@ -35,6 +34,7 @@ struct ComponentCommand: Sendable {
     flags.declare(
       "leader-elect-lease-duration", .duration, default: "10s",
       help: "how long a leader that died keeps its place, in whole seconds")
+    flags.declare("host", .text, help: "this copy's host, which then follows its name in elections")
     flags.declare(
       "lease-file", .text,
       help: "a file for this copy alone: one that is killed and started again then finds its place "
@@ -188,10 +188,11 @@ struct ComponentCommand: Sendable {
       // Before any other thread runs: it must not take the signals.
       let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in ending.begin() }
       Signal.pipe.ignore()
-      let client = try StoreClient(
-        endpoints: values.storeEndpoints, credentials: values.storeCredentials, loop: loop)
+      let client = try values.storeClient(loop: loop)
+      let host = values.text("host")
       var configuration = ControlComponent.Configuration(
-        identity: "\(name)-\(Machine.processID)", reconcilers: chosen,
+        identity: "\(name)-\(Machine.processID)" + (host.isEmpty ? "" : "@" + host),
+        reconcilers: chosen,
         entropy: Machine.randomWord())
       configuration.hasServiceAccounts = isControllerManager
       configuration.leaseSeconds =

@@ -3,7 +3,6 @@ import EventLoop
 import Linux
 import Node
 import NodeAgent
-import StoreClient
 
 extension Command {
   static let agent = Command("agent", summary: "Run the pods of one node.") {
@@ -31,9 +30,7 @@ private func runAgent(_ values: FlagValues) -> Int32 {
     var configuration = try AgentFlags(values: values).configuration()
     let folder = NodeFolder(configuration.folder)
     configuration.runtime = try values.runtime() ?? folder.runtime()
-    let client = try StoreClient(
-      endpoints: endpoints(values), credentials: credentials(values),
-      options: StoreClientOptions(), loop: loop)
+    let client = try values.storeClient(loop: loop)
     let agent = try NodeAgent(configuration, client: client, loop: loop, logger: logger)
     // Only now, with the folder's lock held.
     try folder.remember(configuration.runtime)
@@ -81,9 +78,7 @@ private func runHollowAgents(_ values: FlagValues) -> Int32 {
     Signal.pipe.ignore()
     // Each API server keeps a connection for each node.
     try Machine.raiseOpenFilesLimit()
-    let client = try StoreClient(
-      endpoints: endpoints(values), credentials: credentials(values),
-      options: StoreClientOptions(), loop: loop)
+    let client = try values.storeClient(loop: loop)
     let agents = try HollowAgents(
       nodes, port: try AgentFlags(values: values).agentPort(), client: client, loop: loop,
       logger: logger)
@@ -99,18 +94,4 @@ private func runHollowAgents(_ values: FlagValues) -> Int32 {
     complain("agent: \(error)")
     return 1
   }
-}
-
-private func endpoints(_ values: FlagValues) -> [String] {
-  let given = values.list("endpoints")
-  // Where `keelson up` puts its members.
-  return given.isEmpty ? ["127.0.0.1:12379", "127.0.0.1:22379", "127.0.0.1:32379"] : given
-}
-
-private func credentials(_ values: FlagValues) -> StoreCredentials {
-  func path(_ name: String) -> String? {
-    values.text(name).isEmpty ? nil : values.text(name)
-  }
-  return StoreCredentials(
-    trustedCAs: path("cacert"), certificate: path("cert"), key: path("key"))
 }

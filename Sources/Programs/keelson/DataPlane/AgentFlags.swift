@@ -24,6 +24,7 @@ struct AgentFlags {
     flags.declare("cacert", .text, help: "PEM certificates of the store's authority")
     flags.declare("cert", .text, help: "PEM certificate of this node: CN is its name, O is node")
     flags.declare("key", .text, help: "PEM key of that certificate")
+    flags.declareKeepaliveFlags()
     flags.declare(
       "address", .text, default: "127.0.0.1", help: "what the node reports as its InternalIP")
     flags.declare(
@@ -65,6 +66,8 @@ struct AgentFlags {
       "runtime", .text,
       help: "containers or process, for pods that choose neither (default: as the last time; in a "
         + "new folder containers, if the host can run them)")
+    flags.declare(
+      "pod-manifest-path", .text, help: "the folder of static pods (default <dir>/manifests)")
     flags.declare("image-dir", .text, help: "where images are kept (default <dir>/images)")
     flags.declare(
       "registries", .text,
@@ -121,6 +124,8 @@ struct AgentFlags {
       executable: try Machine.executablePath())
     if let folder = try path("image-dir") { configuration.imageFolder = folder }
     if let file = try path("registries") { configuration.registriesFile = file }
+    configuration.manifestFolder =
+      try path("pod-manifest-path") ?? configuration.folder + "/manifests"
     configuration.pullNetwork = try path("pull-network")
     configuration.network = try network()
     configuration.eviction = try eviction()

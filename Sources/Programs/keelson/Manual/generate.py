@@ -21,7 +21,7 @@ let manualPages: [ManualPage] = [
 
 def main():
     with open(README) as file:
-        topics = re.findall(r"^\| \[`(\w+)`\]\(Sources/Programs/keelson/Manual/\1\.md\)", file.read(), re.M)
+        topics = re.findall(r"^\| \[`([\w-]+)`\]\(Sources/Programs/keelson/Manual/\1\.md\)", file.read(), re.M)
     there = {name[:-3] for name in os.listdir(FOLDER) if name.endswith(".md")}
     if set(topics) != there:
         sys.exit(f"the README's table and the pages differ: {sorted(set(topics) ^ there)}")

@@ -1,3 +1,4 @@
+import Hosts
 import IP
 import Linux
 import Node
@@ -16,20 +17,27 @@ struct ClusterCommands {
   /// line, the supervisor of any version does it right, and so does a user who copies the line.
   static let nsenter = Process.find(
     "nsenter", path: "/usr/bin:/bin:" + (Machine.environmentValue("PATH") ?? "/usr/sbin"))
-  private static let loopback = IPv4Address(bits: 0x7F00_0001)
 
-  init(_ plan: ClusterPlan, folder: ClusterFolder) throws(Errno) {
+  /// `program` is the path that they run; nil stands for this program.
+  init(_ plan: ClusterPlan, folder: ClusterFolder, program: String? = nil) throws(Errno) {
     self.plan = plan
     self.folder = folder
     network = plan.activeNetwork(in: folder)
-    executable = try Machine.executablePath()
+    executable = if let program { program } else { try Machine.executablePath() }
   }
 
   /// Everything that runs, in the order in which it starts.
   var table: ProcessTable {
     var rows = plan.members.map { row($0.name, ["store", "serve"] + storeFlags($0)) }
-    rows += plan.apiServers.map { row($0.name, ["apiserver"] + serverFlags($0)) }
-    rows += plan.components.map { row($0.name, [$0.role.rawValue] + componentFlags($0)) }
+    let controlPlane =
+      plan.apiServers.map { row($0.name, ["apiserver"] + serverFlags($0)) }
+      + plan.components.map { row($0.name, [$0.role.rawValue] + componentFlags($0)) }
+    rows += controlPlane.map {
+      .init(name: $0.name, arguments: $0.arguments, isPod: plan.hasStaticPods)
+    }
+    if plan.membership != nil {
+      rows.append(row(Membership.keeper, ["keeper", "--dir", folder.path]))
+    }
     if let network {
       for site in network.sites {
         rows.append(row(site.proxy.name, ["proxy"] + proxyFlags(site), at: site))
@@ -38,10 +46,10 @@ struct ClusterCommands {
     }
     for (index, node) in plan.nodes.enumerated() {
       let site = network?.site(of: node)
-      let flags = agentFlags(node, at: site) + plan.nodeSettings.flags(ofNode: index)
-      rows.append(row(node, ["agent"] + flags, at: site))
+      let shared = plan.nodeSettings.flags(podRange: plan.podRange(ofNode: index))
+      rows.append(row(node, ["agent"] + agentFlags(node, at: site) + shared, at: site))
     }
-    return ProcessTable(rows: rows)
+    return ProcessTable(rows: rows, program: executable)
   }
 
   private func row(_ name: String, _ arguments: [String], at site: Site? = nil) -> ProcessTable.Row
@@ -52,39 +60,59 @@ struct ClusterCommands {
 
   // MARK: - Addresses
 
+  /// These flags say where servers are, and so change when a control host comes or goes.
+  static let serverListFlags = ["--endpoints", "--api-servers", "--master"]
+
   /// The addresses at which members and API servers listen.
   private var hosts: [IPv4Address] {
-    network == nil ? [Self.loopback] : [Self.loopback, outerHost]
+    [.loopback] + [plan.outerAddress(in: folder)].compactMap(\.self)
   }
 
   /// The host's address for pods and further nodes.
-  private var outerHost: IPv4Address { network?.layout.hostAddress ?? Self.loopback }
+  private var outerHost: IPv4Address { plan.outerAddress(in: folder) ?? .loopback }
 
   private func host(seenFrom site: Site?) -> IPv4Address {
-    site?.namespace == nil ? Self.loopback : outerHost
+    site?.namespace == nil ? .loopback : outerHost
   }
 
   private func apiServers(at host: IPv4Address) -> String {
-    plan.apiServers.map { "\(host):\($0.port)" }.joined(separator: ",")
+    plan.apiEndpoints(from: host).map(\.description).joined(separator: ",")
   }
+
+  /// Pods reach the API by the address that moves, if there is one, and so never meet a lost host.
+  /// Every controller manager has to name the same servers in the same order.
+  private var apiServersForPods: String {
+    if let address = plan.membership?.apiAddress { return "\(address):\(Membership.apiPort)" }
+    guard plan.membership != nil else { return apiServers(at: outerHost) }
+    return plan.apiEndpoints(from: outerHost).sorted().map(\.description).joined(separator: ",")
+  }
+
+  private func trusted(_ door: Door) -> String { plan.trusted(door, in: folder) }
 
   /// Tells a part of the control plane how to reach the store.
   private func clientFlags(_ name: String) -> [String] {
     storeAccess(at: plan.endpoints, as: "clients/\(name)", through: .storeClients)
+      + keepaliveFlags(time: "400ms", timeout: "1200ms")
   }
 
   /// Tells a node's agent, proxy or name server how to reach the store.
   private func clientFlags(ofNode node: String, at site: Site?) -> [String] {
     let leaf = Leaf.storeClient(ofNode: node, in: plan)
-    let endpoints = plan.members.map { $0.nodeURL(at: host(seenFrom: site)) }
+    let endpoints = plan.nodeEndpoints(from: host(seenFrom: site))
     return storeAccess(at: endpoints, as: leaf.name, through: leaf.door)
+      + keepaliveFlags(time: "3s", timeout: "2s")
+  }
+
+  /// A host may vanish without ending its connections. The control plane has to notice that while
+  /// the members elect a leader. Nodes take longer, since they are many.
+  private func keepaliveFlags(time: String, timeout: String) -> [String] {
+    plan.otherEndpoints.isEmpty ? [] : ["--keepalive-time", time, "--keepalive-timeout", timeout]
   }
 
   private func storeAccess(at endpoints: [String], as leaf: String, through door: Door) -> [String]
   {
     [
-      "--endpoints", endpoints.joined(separator: ","), "--cacert",
-      folder.certificate(door.authority),
+      "--endpoints", endpoints.joined(separator: ","), "--cacert", trusted(door),
       "--cert", folder.certificate(leaf), "--key", folder.key(leaf),
     ]
   }
@@ -92,29 +120,42 @@ struct ClusterCommands {
   // MARK: - The control plane
 
   private func storeFlags(_ member: ClusterPlan.Member) -> [String] {
-    let peers = plan.members.map { "\($0.name)=\($0.peerURL)" }
     let certificate = "members/\(member.name)"
     let keys = folder.key("store-encryption")
     let encryption = Files.exists(keys) ? ["--encryption-key-file", keys] : []
     return [
       "--name", member.name, "--data-dir", folder.data(of: member.name),
       "--listen-client-urls", hosts.map(member.clientURL(at:)).joined(separator: ","),
-      "--advertise-client-urls", member.clientURL,
-      "--listen-peer-urls", member.peerURL, "--initial-advertise-peer-urls", member.peerURL,
-      "--initial-cluster", peers.joined(separator: ","), "--initial-cluster-state", "new",
-      "--initial-cluster-token", plan.token,
+    ] + peerFlags(member) + [
       // kube-apiserver's --etcd-compaction-interval.
       "--auto-compaction-mode", "periodic", "--auto-compaction-retention", "5m",
       // An idle informer that is told where it stands goes on behind a compaction.
       "--watch-progress-notify-interval", "1m",
       "--cert-file", folder.certificate("\(certificate)-server"),
       "--key-file", folder.key("\(certificate)-server"),
-      "--trusted-ca-file", folder.certificate("client-ca"), "--client-cert-auth",
+      "--trusted-ca-file", trusted(.storeClients), "--client-cert-auth",
       "--peer-cert-file", folder.certificate("\(certificate)-peer"),
       "--peer-key-file", folder.key("\(certificate)-peer"),
-      "--peer-trusted-ca-file", folder.certificate("peer-ca"), "--peer-client-cert-auth",
+      "--peer-trusted-ca-file", trusted(.storePeers), "--peer-client-cert-auth",
       "--certificate-roles", folder.rolesFile,
     ] + encryption + (plan.hasNodePorts ? nodePortFlags(member) : [])
+      + (plan.hasOneAuthority ? ["--peer-cert-allowed-cn", Leaf.peerName] : [])
+  }
+
+  /// These count only for a member without data. Once other hosts have members, it must never found
+  /// a cluster of its own.
+  private func peerFlags(_ member: ClusterPlan.Member) -> [String] {
+    let own = plan.membership?.host.address ?? .loopback
+    let others = plan.others(with: .store).map { (ClusterPlan.Member(of: $0), $0.address) }
+    let peers = (plan.members.map { ($0, own) } + others).map { "\($0.name)=\($0.peerURL(at: $1))" }
+    return [
+      "--advertise-client-urls", member.clientURL(at: own),
+      "--listen-peer-urls", member.peerURL(at: own),
+      "--initial-advertise-peer-urls", member.peerURL(at: own),
+      "--initial-cluster", peers.joined(separator: ","),
+      "--initial-cluster-state", others.isEmpty ? "new" : "existing",
+      "--initial-cluster-token", plan.token,
+    ]
   }
 
   private func nodePortFlags(_ member: ClusterPlan.Member) -> [String] {
@@ -122,22 +163,24 @@ struct ClusterCommands {
       "--listen-node-urls", hosts.map(member.nodeURL(at:)).joined(separator: ","),
       "--node-cert-file", folder.certificate("members/\(member.name)-nodes"),
       "--node-key-file", folder.key("members/\(member.name)-nodes"),
-      "--node-trusted-ca-file", folder.certificate("node-ca"),
+      "--node-trusted-ca-file", trusted(.storeNodes),
     ]
   }
 
   private func serverFlags(_ server: ClusterAPIServer) -> [String] {
-    clientFlags(server.name) + [
-      "--bind-address", hosts.map(\.description).joined(separator: ","),
+    // The API's address may come to this host at any time.
+    let addresses = plan.membership == nil ? hosts.map(\.description) : ["0.0.0.0"]
+    return clientFlags(server.name) + [
+      "--bind-address", addresses.joined(separator: ","),
       "--secure-port", "\(server.port)",
       "--tls-cert-file", folder.certificate("api/\(server.name)"),
       "--tls-private-key-file", folder.key("api/\(server.name)"),
-      "--client-ca-file", folder.certificate("api-ca"),
+      "--client-ca-file", trusted(.api),
       "--service-account-key-file", folder.publicKey(PKIFolder.serviceAccounts),
       "--service-account-signing-key-file", folder.key(PKIFolder.serviceAccounts),
       "--kubelet-client-certificate", folder.certificate("agents/kube-apiserver"),
       "--kubelet-client-key", folder.key("agents/kube-apiserver"),
-      "--kubelet-certificate-authority", folder.certificate("agent-ca"),
+      "--kubelet-certificate-authority", trusted(.agents),
     ]
   }
 
@@ -146,37 +189,46 @@ struct ClusterCommands {
       clientFlags(component.name) + [
         "--metrics-address", "127.0.0.1:\(component.metricsPort)",
         "--lease-file", folder.lease(of: component.name),
-      ]
+      ] + (plan.membership.map { ["--host", $0.host.name] } ?? [])
     switch component.role {
     case .controllerManager:
       let wishes = plan.controllerFlags.map { "--\($0)=\($1)" }.sorted()
       return flags + wishes + [
-        "--root-ca-file", folder.certificate("api-ca"),
-        "--client-ca-file", folder.certificate("api-ca"),
-        "--api-servers", apiServers(at: outerHost),
-        "--master", apiServers(at: Self.loopback), "--api-cacert", folder.certificate("api-ca"),
+        "--root-ca-file", trusted(.api),
+        "--client-ca-file", trusted(.api),
+        "--api-servers", apiServersForPods,
+        "--master", apiServers(at: .loopback), "--api-cacert", trusted(.api),
         "--api-cert", folder.certificate("api/controller-manager"),
         "--api-key", folder.key("api/controller-manager"),
-        "--cluster-signing-cert-file", folder.certificate("api-ca"),
-        "--cluster-signing-key-file", folder.key("api-ca"),
-        "--cluster-signing-kubelet-serving-cert-file", folder.certificate("agent-ca"),
-        "--cluster-signing-kubelet-serving-key-file", folder.key("agent-ca"),
-      ] + (network == nil ? [] : ["--kube-dns-service"])
+      ] + signingFlags + (plan.network.isOn ? ["--kube-dns-service"] : [])
     case .scheduler:
       return flags + (Files.exists(folder.schedulerFile) ? ["--config", folder.schedulerFile] : [])
     }
+  }
+
+  /// The only CA signs no requests: whoever approves one could make an administrator of the store.
+  private var signingFlags: [String] {
+    guard !plan.hasOneAuthority else { return [] }
+    return [
+      "--cluster-signing-cert-file", trusted(.api),
+      "--cluster-signing-key-file", folder.key(Door.api.authority),
+      "--cluster-signing-kubelet-serving-cert-file", trusted(.agents),
+      "--cluster-signing-kubelet-serving-key-file", folder.key(Door.agents.authority),
+    ]
   }
 
   // MARK: - Nodes
 
   private func agentFlags(_ node: String, at site: Site?) -> [String] {
     var flags = [
-      "--node", node, "--dir", folder.node(node), "--address", "\(site?.address ?? Self.loopback)",
+      "--node", node, "--dir", folder.node(node), "--address",
+      "\(site?.address ?? plan.membership?.host.address ?? .loopback)",
       "--tls-cert-file", folder.certificate("agents/\(node)"),
       "--tls-private-key-file", folder.key("agents/\(node)"),
-      "--client-ca-file", folder.certificate("agent-ca"), "--port", "0",
+      "--client-ca-file", trusted(.agents), "--port",
+      plan.membership == nil ? "0" : "\(Membership.agentPort)",
       "--api-servers", apiServers(at: host(seenFrom: site)),
-      "--api-cacert", folder.certificate("api-ca"),
+      "--api-cacert", trusted(.api),
       "--api-cert", folder.certificate("api/\(node)"), "--api-key", folder.key("api/\(node)"),
       "--image-dir", folder.images, "--registries", folder.registriesFile,
     ]
@@ -184,7 +236,7 @@ struct ClusterCommands {
     guard let network else { return flags }
     flags += ["--overlay", plan.network.overlay.rawValue]
     if plan.network.overlay == .hostRoutes {
-      flags += ["--non-masquerade-cidr", "\(network.layout.range)"]
+      flags += ["--non-masquerade-cidr", "\(network.nodeRange)"]
     }
     // This flag adds up, so the user's would not replace ours.
     if usersAgentFlags("cluster-dns").isEmpty {

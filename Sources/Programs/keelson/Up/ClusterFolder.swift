@@ -5,15 +5,17 @@ import NodeAgent
 /// The folder D of `keelson up`: everything that a cluster on this host keeps.
 ///
 ///     cluster.json             what was asked for, and the ports that were free then
+///     servers.json             the hosts that serve, where the cluster has several
 ///     certificate-roles.json   who may read and write which keys
 ///     client.json              where the store is and with which certificate to ask it
 ///     kubeconfig               where the API servers are, for kubectl, with its certificate in it
 ///     pki/                     a CA for each door, and the certificates that they signed
 ///     store/<member>/          data of the members
-///     nodes/<node>/            the agents' pods
+///     nodes/<node>/            the agents' pods, and the manifests of static ones
 ///     images/                  the images of all nodes
 ///     registries.yaml          mirrors and credentials of registries, if the user writes it
 ///     run/                     processes.json, who runs, and the nodes' network namespaces
+///     previous/                the program and the command lines before the last upgrade
 ///     logs/<process>.log
 struct ClusterFolder: Hashable, Sendable {
   let path: String
@@ -34,6 +36,10 @@ struct ClusterFolder: Hashable, Sendable {
   static let schedulerFileName = "/scheduler.yaml"
 
   var clusterFile: String { path + "/cluster.json" }
+  var serversFile: String { path + "/servers.json" }
+  var previous: String { path + "/previous" }
+  var authoritiesFile: String { pki + "/authorities.json" }
+  var clusterKey: String { key("cluster") }
   var rolesFile: String { path + "/certificate-roles.json" }
   var clientFile: String { path + "/client.json" }
   var kubeconfig: String { path + "/kubeconfig" }
@@ -47,6 +53,9 @@ struct ClusterFolder: Hashable, Sendable {
   var superviseLock: String { run + "/supervise.lock" }
   var upLock: String { run + "/up.lock" }
   var pkiLock: String { run + "/pki.lock" }
+  /// Names the keeper's process once it has read the roster.
+  var keeperSession: String { run + "/keeper.session" }
+  var replacementLock: String { run + "/replacement.lock" }
 
   func data(of member: String) -> String { "\(path)/store/\(member)" }
   func node(_ name: String) -> String { "\(path)/nodes/\(name)" }
@@ -57,6 +66,10 @@ struct ClusterFolder: Hashable, Sendable {
   func log(of process: String) -> String { "\(logs)/\(process).log" }
   /// Who runs as this process: pid, start time and boot.
   func identity(of process: String) -> String { "\(run)/\(process).pid" }
+  /// Names the process that is handing its sockets to this one.
+  func predecessor(of process: String) -> String { "\(run)/\(process).old-pid" }
+  /// Tells the supervisor that the process's next end is wanted, and no reason to wait.
+  func dismissal(of process: String) -> String { "\(run)/\(process).dismissed" }
 
   /// The network namespace of a node that has its own is pinned here.
   func namespace(of node: String) -> String { "\(run)/\(node).net" }
@@ -77,11 +90,21 @@ struct ClusterFolder: Hashable, Sendable {
   func foreignPaths() throws(Errno) -> [String] {
     let own = [
       clusterFile, rolesFile, clientFile, kubeconfig, images, registriesFile, schedulerFile, pki,
-      logs, run, path + "/store", path + "/nodes",
+      serversFile, previous, logs, run, path + "/store", path + "/nodes",
     ]
     return try Files.list(path).sorted().map { "\(path)/\($0)" }.filter { entry in
       !own.contains { entry == $0 || entry == $0 + ".new" }
     }
+  }
+
+  /// Runs `body` while no other process writes certificates or other files that follow from the
+  /// plan.
+  func withFilesLocked<Value>(_ body: () throws -> Value) throws -> Value {
+    let lock = try Files.open(pkiLock, [.write, .create], mode: 0o600)
+    try lock.lock()
+    let value = try body()
+    try lock.unlock()
+    return value
   }
 
   func make() throws(Errno) {

@@ -1,10 +1,14 @@
 import Base
+import Hosts
 import IP
 import JSON
+import Linux
+import Objects
 import PKI
 import Registry
 
-/// What a cluster on this host consists of. Decided by the first `up` and kept in `cluster.json`.
+/// What of a cluster runs on this host. The first `up`, `init` or `join` decides it, and
+/// `cluster.json` keeps it.
 struct ClusterPlan: Hashable, Sendable {
   var token: String
   var members: [Member]
@@ -18,6 +22,13 @@ struct ClusterPlan: Hashable, Sendable {
   var controllerFlags: [String: String] = [:]
   /// The folder held other files before the first `up`, so a purge takes only the cluster's.
   var sharesFolder = false
+  /// One CA serves all doors: `--pki=simple`.
+  var hasOneAuthority = false
+  /// The first node's agent runs the API servers, controller managers and schedulers as static
+  /// pods.
+  var hasStaticPods = false
+  /// Nil where the whole cluster is on this host.
+  var membership: Membership?
 
   struct Member: Hashable, Sendable {
     var name: String
@@ -27,7 +38,8 @@ struct ClusterPlan: Hashable, Sendable {
     var nodePort: UInt16?
 
     var clientURL: String { "https://127.0.0.1:\(clientPort)" }
-    var peerURL: String { "https://127.0.0.1:\(peerPort)" }
+
+    func peerURL(at host: IPv4Address) -> String { Self.url(host, peerPort) }
 
     func clientURL(at host: IPv4Address) -> String { Self.url(host, clientPort) }
 
@@ -99,9 +111,18 @@ struct ClusterPlan: Hashable, Sendable {
       + components.map { ($0.name, $0.metricsPort) }
   }
 
-  var endpoints: [String] { members.map(\.clientURL) }
+  var roles: HostRoles { membership?.host.roles ?? .all }
 
-  var hasNodePorts: Bool { members.allSatisfy { $0.nodePort != nil } }
+  var hasNodePorts: Bool { !hasOneAuthority && members.allSatisfy { $0.nodePort != nil } }
+
+  /// Returns the addresses of the pods of this host's node number `index`.
+  func podRange(ofNode index: Int) -> IPv4Range {
+    let first = membership?.host.podRangeIndex ?? 0
+    guard let range = nodeSettings.clusterRange.part(first + index, prefixLength: 24) else {
+      preconditionFailure("the range has a part for each node")
+    }
+    return range
+  }
 
   /// Grows to `count` nodes; never shrinks, since pods may run on them.
   mutating func grow(toNodes count: Int) {
@@ -110,33 +131,32 @@ struct ClusterPlan: Hashable, Sendable {
 
   // MARK: - Files
 
-  /// What clients on this host are told: `client.json`.
-  func clientFile(folder: ClusterFolder) -> Bytes {
-    let value: JSONValue = [
-      "endpoints": .array(endpoints.map { .string($0) }),
-      "cacert": .string(folder.certificate("client-ca")),
-      "cert": .string(folder.certificate("clients/root")),
-      "key": .string(folder.key("clients/root")),
-    ]
-    return Bytes(value.text(.indented) + "\n")
-  }
-
-  private static let format = "keelson.cluster/1"
+  /// Programs that know only the first format would misread a plan that needs the second.
+  private static let formats = ["keelson.cluster/1", "keelson.cluster/2"]
 
   var encoded: Bytes {
-    let value: JSONValue = [
-      "format": .string(Self.format), "token": .string(token),
-      "members": .array(members.map(\.json)),
-      "nodes": .array(nodes.map { .string($0) }),
-      "components": .array(components.map(\.json)),
-      "apiServers": .array(apiServers.map(\.json)),
-      "nodeSettings": nodeSettings.json, "network": network.json,
-      "certificateTerms": certificateTerms.json,
-      "sharesFolder": .bool(sharesFolder),
+    let isPlain = membership == nil && !hasOneAuthority && !hasStaticPods
+    var object = JSONObject()
+    object["format"] = .string(Self.formats[isPlain ? 0 : 1])
+    object["members"] = .array(members.map(\.json))
+    object["nodes"] = .strings(nodes)
+    object["components"] = .array(components.map(\.json))
+    object["apiServers"] = .array(apiServers.map(\.json))
+    for setting in settings.object?.members ?? [] { object[setting.name] = setting.value }
+    object["sharesFolder"] = .bool(sharesFolder)
+    object["membership"] = membership?.json
+    return Bytes(JSONValue.object(object).text(.indented) + "\n")
+  }
+
+  /// A host that joins is given these by the cluster.
+  var settings: JSONValue {
+    [
+      "token": .string(token), "nodeSettings": nodeSettings.json, "network": network.json,
+      "certificateTerms": certificateTerms.json, "hasOneAuthority": .bool(hasOneAuthority),
+      "hasStaticPods": .bool(hasStaticPods),
       "controllerFlags": .object(
         JSONObject(controllerFlags.sorted(by: <).map { .init(name: $0, value: .string($1)) })),
     ]
-    return Bytes(value.text(.indented) + "\n")
   }
 
   init(token: String, members: [Member], nodes: [String]) {
@@ -152,40 +172,79 @@ struct ClusterPlan: Hashable, Sendable {
     } catch {
       throw .notJSON("\(error)")
     }
-    guard value["format"]?.string == Self.format else { throw .invalid(field: "format") }
-    guard let token = value["token"]?.string else { throw .invalid(field: "token") }
-    var members: [Member] = []
-    for element in value["members"]?.array ?? [] {
-      guard let member = Member(element) else { throw .invalid(field: "members") }
-      members.append(member)
+    guard Self.formats.contains(value["format"]?.string ?? "") else {
+      throw .invalid(field: "format")
     }
-    guard !members.isEmpty else { throw .invalid(field: "members") }
-    self.init(
-      token: token, members: members, nodes: (value["nodes"]?.array ?? []).compactMap(\.string))
-    guard nodes.count <= Self.nodesMax else { throw .invalid(field: "nodes") }
+    try self.init(settings: value)
+    members = try Self.list("members", in: value, Member.init)
+    components = try Self.list("components", in: value, ClusterComponent.init)
+    apiServers = try Self.list("apiServers", in: value, ClusterAPIServer.init)
+    nodes = try Self.list("nodes", in: value) { $0.string }
+    membership = try Self.field("membership", in: value, Membership.init)
     sharesFolder = value["sharesFolder"]?.bool == true
-    if let stored = value["nodeSettings"] {
-      guard let settings = NodeSettings(stored) else { throw .invalid(field: "nodeSettings") }
-      nodeSettings = settings
-    }
-    if let stored = value["network"] {
-      guard let network = NetworkPlan(stored) else { throw .invalid(field: "network") }
-      self.network = network
-    }
-    if let stored = value["certificateTerms"] {
-      guard let terms = CertificateTerms(stored) else { throw .invalid(field: "certificateTerms") }
-      certificateTerms = terms
-    }
+    guard members.isEmpty != roles.contains(.store) else { throw .invalid(field: "members") }
+    let last = (membership?.host.podRangeIndex ?? 0) + max(0, nodes.count - 1)
+    guard nodes.count <= Self.nodesMax, roles.isServer || !nodes.isEmpty,
+      nodeSettings.clusterRange.part(last, prefixLength: 24) != nil
+    else { throw .invalid(field: "nodes") }
+  }
+
+  /// Makes a plan without any process from what `settings` gives.
+  init(settings value: JSONValue) throws(Failure) {
+    guard let token = value["token"]?.string else { throw .invalid(field: "token") }
+    self.init(token: token, members: [], nodes: [])
+    nodeSettings = try Self.field("nodeSettings", in: value, NodeSettings.init) ?? nodeSettings
+    network = try Self.field("network", in: value, NetworkPlan.init) ?? network
+    certificateTerms =
+      try Self.field("certificateTerms", in: value, CertificateTerms.init) ?? certificateTerms
+    hasOneAuthority = value["hasOneAuthority"]?.bool == true
+    hasStaticPods = value["hasStaticPods"]?.bool == true
     for flag in value["controllerFlags"]?.object?.members ?? [] {
       controllerFlags[flag.name] = flag.value.string
     }
-    for element in value["components"]?.array ?? [] {
-      guard let component = ClusterComponent(element) else { throw .invalid(field: "components") }
-      components.append(component)
+  }
+
+  /// Returns nil for a field that an earlier version did not write.
+  private static func field<Value>(
+    _ name: String, in value: JSONValue, _ decode: (JSONValue) -> Value?
+  ) throws(Failure) -> Value? {
+    guard let stored = value[name] else { return nil }
+    guard let decoded = decode(stored) else { throw .invalid(field: name) }
+    return decoded
+  }
+
+  private static func list<Value>(
+    _ name: String, in value: JSONValue, _ decode: (JSONValue) -> Value?
+  ) throws(Failure) -> [Value] {
+    let stored = value[name]?.array ?? []
+    let decoded = stored.compactMap(decode)
+    guard decoded.count == stored.count else { throw .invalid(field: name) }
+    return decoded
+  }
+
+  /// Returns what an earlier `up`, `init` or `join` decided; nil where there was none.
+  static func read(_ folder: ClusterFolder) throws -> ClusterPlan? {
+    let bytes: Bytes
+    do throws(Errno) {
+      bytes = try Files.read(folder.clusterFile)
+    } catch {
+      if error == .notFound { return nil }
+      throw UpFailure("\(folder.clusterFile): \(error)")
     }
-    for element in value["apiServers"]?.array ?? [] {
-      guard let server = ClusterAPIServer(element) else { throw .invalid(field: "apiServers") }
-      apiServers.append(server)
+    var plan: ClusterPlan
+    do throws(Failure) {
+      plan = try ClusterPlan(decoding: bytes)
+    } catch {
+      throw UpFailure("\(folder.clusterFile): \(error)", advice: "restore it from a backup")
     }
+    try plan.membership?.readServers(in: folder)
+    return plan
+  }
+
+  static func existing(in folder: ClusterFolder) throws -> ClusterPlan {
+    guard let plan = try read(folder) else {
+      throw UpFailure("no cluster in \(folder.path)", advice: "keelson up makes one")
+    }
+    return plan
   }
 }

@@ -1,4 +1,6 @@
 import Base
+import Hosts
+import IP
 import Linux
 import Node
 import NodeAgent
@@ -18,14 +20,16 @@ struct ClusterPlanning {
       try checkPorts(of: earlier)
     }
     var plan = try earlier ?? newPlan()
-    try wishes.certificates.apply(to: &plan.certificateTerms)
-    if let nodes = wishes.nodes { plan.grow(toNodes: nodes) }
-    try addNodePorts(to: &plan)
-    try addComponents(to: &plan)
-    try addAPIServers(to: &plan)
-    wishes.apply(to: &plan.nodeSettings)
-    plan.controllerFlags.merge(wishes.controllerFlags) { _, wished in wished }
-    settleRuntime(&plan.nodeSettings.runtime, isOpen: earlier == nil && wishes.runtime == nil)
+    try wishes.apply(to: &plan)
+    if plan.membership == nil {
+      if let nodes = wishes.nodes { plan.grow(toNodes: nodes) }
+      try addNodePorts(to: &plan)
+      try addComponents(to: &plan)
+      try addAPIServers(to: &plan)
+    }
+    if plan.roles.contains(.node) {
+      settleRuntime(&plan.nodeSettings.runtime, isOpen: earlier == nil && wishes.runtime == nil)
+    }
     var recorded = earlier
     let network = NetworkPlanning(folder: folder, wishes: wishes, earlier: earlier, steps: steps)
     try network.settle(&plan) { plan in
@@ -37,6 +41,19 @@ struct ClusterPlanning {
   }
 
   private func checkWishes(against plan: ClusterPlan) throws {
+    if plan.membership != nil, let flag = wishes.flagOfWholeCluster {
+      throw UpFailure(
+        "--\(flag) is not for one host of a cluster that has several", advice: "leave it out")
+    }
+    let fixed = [
+      ("pki", wishes.hasOneAuthority, plan.hasOneAuthority),
+      ("static-pods", wishes.hasStaticPods, plan.hasStaticPods),
+    ]
+    for (flag, wished, present) in fixed where wished == !present {
+      throw UpFailure(
+        "--\(flag) was decided when the cluster in \(folder.path) was made",
+        advice: "leave it out, or choose another --dir")
+    }
     if let members = wishes.members, members != plan.members.count {
       throw UpFailure(
         "the cluster in \(folder.path) has \(plan.members.count) members, not \(members)",
@@ -96,6 +113,9 @@ struct ClusterPlanning {
   }
 
   private func describe(_ plan: ClusterPlan) -> String {
+    if let host = plan.membership?.host {
+      return "\(host.name) at \(host.address) as \(host.roles)"
+    }
     let ports = plan.members.map { "\($0.clientPort)" }.joined(separator: ", ")
     let nodes = plan.nodes.isEmpty ? "none" : plan.nodes.joined(separator: ", ")
     return "\(plan.members.count) members on 127.0.0.1 ports \(ports); nodes \(nodes)"
@@ -105,7 +125,7 @@ struct ClusterPlanning {
   /// such port, so their cluster goes on without until it has been stopped.
   private func addNodePorts(to plan: inout ClusterPlan) throws {
     let processes = try ClusterProcesses(folder: folder)
-    guard !plan.hasNodePorts, try !processes.isSupervised(),
+    guard !plan.hasNodePorts, !plan.hasOneAuthority, try !processes.isSupervised(),
       try plan.members.allSatisfy({ try processes.process($0.name) == nil })
     else { return }
     for index in plan.members.indices {
@@ -151,9 +171,14 @@ struct ClusterPlanning {
     throw UpFailure("no two free ports in a row between 20000 and 29000")
   }
 
-  private func isFree(_ port: UInt16) -> Bool {
+  private func isFree(_ port: UInt16) -> Bool { Socket.isFree(port, at: .loopbackV4) }
+}
+
+extension Socket {
+  /// Tells whether a server could listen there now.
+  static func isFree(_ port: UInt16, at host: IPAddress) -> Bool {
     do throws(Errno) {
-      return try Socket.listen(on: SocketAddress(.loopbackV4, port: port)).rawValue >= 0
+      return try listen(on: SocketAddress(host, port: port)).rawValue >= 0
     } catch {
       return false
     }

@@ -35,6 +35,11 @@ struct ClusterProcesses {
     try status(ProcessIdentity.read(folder.identity(of: name)))
   }
 
+  /// Returns the process that is handing its sockets to the one of that name, while it runs.
+  func predecessor(of name: String) throws(Errno) -> ProcessStatus? {
+    try status(ProcessIdentity.read(folder.predecessor(of: name)))
+  }
+
   /// The supervisors of all pods of a node.
   func podSupervisors(of node: String) throws -> [ProcessStatus] {
     var found: [ProcessStatus] = []
@@ -68,6 +73,12 @@ struct ClusterProcesses {
       _ = try awaitEnd(of: process, within: .seconds(10))
     }
     return killed
+  }
+
+  /// Has a process end, and the supervisor start it again at once.
+  func dismiss(_ process: ProcessStatus, named name: String) throws(Errno) {
+    try Files.replace(folder.dismissal(of: name), with: Bytes())
+    try signal(process, .terminate)
   }
 
   func signal(_ process: ProcessStatus, _ signal: Signal) throws(Errno) {

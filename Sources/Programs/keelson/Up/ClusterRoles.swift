@@ -18,7 +18,7 @@ enum ClusterRoles {
     [
       prefix("/nodes/{cn}/actual/", .readWrite),
       ["key": "/nodes/{cn}/heartbeat", "access": "readwrite"],
-      prefix("/nodes/{cn}/", .read), prefix("/network/", .read),
+      prefix("/nodes/{cn}/", .read), prefix("/network/", .read), prefix("/cluster/", .read),
       ["grants": "/nodes/{cn}/grants", "access": "read"],
     ])
 

@@ -15,7 +15,7 @@ struct ClusterRolesUpdate {
   let steps: Steps
 
   func run() async throws {
-    let client = try StoreAccess(folder: folder, loop: loop).client(plan.endpoints)
+    let client = try StoreAccess(plan: plan, folder: folder, loop: loop).client()
     let present = try roles(try await client.certificateRoles().document)
     let seeded = try roles(try Files.read(folder.rolesFile))
     let own = try roles(ClusterRoles.document)

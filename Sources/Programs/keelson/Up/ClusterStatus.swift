@@ -2,6 +2,7 @@ import IP
 import Base
 import EtcdAPI
 import EventLoop
+import Hosts
 import JSON
 import Linux
 import NetworkRecords
@@ -18,6 +19,8 @@ struct ClusterStatus {
   var apiServers: [APIServer] = []
   /// Nil for a cluster that goes without one.
   var network: NetworkStatus?
+  /// Nil for a cluster on one host.
+  var keeper: KeeperStatus?
 
   struct APIServer {
     let plan: ClusterAPIServer
@@ -70,7 +73,7 @@ struct ClusterStatus {
     _ plan: ClusterPlan, folder: ClusterFolder, loop: EventLoop
   ) async throws -> ClusterStatus {
     let processes = try ClusterProcesses(folder: folder)
-    let access = StoreAccess(folder: folder, loop: loop)
+    let access = StoreAccess(plan: plan, folder: folder, loop: loop)
     var view = ClusterStatus(supervisor: try processes.supervisor())
     for member in plan.members {
       let client = try access.client([member.clientURL], timeout: .seconds(1))
@@ -84,7 +87,7 @@ struct ClusterStatus {
       view.members.append(
         Member(plan: member, process: try processes.process(member.name), status: status))
     }
-    let client = try access.client(plan.endpoints, timeout: .seconds(2))
+    let client = try access.client(timeout: .seconds(2))
     let settings = plan.nodeSettings
     let network = plan.activeNetwork(in: folder)
     var reports: [String: ProxyReport] = [:]
@@ -100,12 +103,12 @@ struct ClusterStatus {
           },
           notReady: notReady(entries ?? [], NodeKeys(node: node)),
           address: network?.site(of: node)?.address,
-          podRange: settings.runtime == .containers ? settings.podRange(ofNode: index) : nil,
+          podRange: settings.runtime == .containers ? plan.podRange(ofNode: index) : nil,
           port: port(entries ?? [], NodeKeys(node: node)),
           pods: pods(entries ?? [], NodeKeys(node: node)),
           supervisors: try processes.podSupervisors(of: node)))
     }
-    let elections = await elections(client)
+    let elections = await elections(client, on: plan.membership?.host)
     for component in plan.components {
       let process = try processes.process(component.name)
       view.components.append(
@@ -114,9 +117,10 @@ struct ClusterStatus {
           leads: process.flatMap { elections?.leads(component, $0) },
           stands: process.flatMap { elections?.stands(component, $0) } ?? false))
     }
+    view.keeper = try await KeeperStatus(plan, processes: processes, store: RosterStore(client))
     await client.close()
-    let servers = try ReadinessProbe(folder: folder, loop: loop)
     for server in plan.apiServers {
+      let servers = try ReadinessProbe(plan: plan, folder: folder, loop: loop)
       view.apiServers.append(
         APIServer(
           plan: server, process: try processes.process(server.name),
@@ -140,6 +144,7 @@ struct ClusterStatus {
       && nodes.allSatisfy { $0.hasHeartbeat == true && $0.notReady == nil }
       && components.allSatisfy { $0.process != nil && $0.stands }
       && apiServers.allSatisfy { $0.state == .ready } && network?.isHealthy != false
+      && keeper?.isHealthy != false
   }
 
   /// More reconcilers are counted: their names would break the table.
@@ -155,9 +160,9 @@ struct ClusterStatus {
     }
   }
 
-  private static func elections(_ client: StoreClient) async -> Elections? {
+  private static func elections(_ client: StoreClient, on host: Host?) async -> Elections? {
     do throws(StoreError) {
-      return try await Elections.read(client)
+      return try await Elections.read(client, on: host)
     } catch {
       return nil
     }
@@ -230,6 +235,7 @@ struct ClusterStatus {
   var text: String {
     var rows = [["PROCESS", "PID", "MEMORY", "STATE"]]
     rows.append(Self.row("supervise", supervisor, supervisor == nil ? "not running" : "watches"))
+    if let keeper { rows.append(keeper.row) }
     for member in members {
       let state: String =
         switch member.status {

@@ -14,29 +14,48 @@ struct ClusterStop {
   private var network: ClusterNetwork? { plan.activeNetwork(in: folder) }
 
   func run() throws {
+    try stopAllButStore()
+    try stopStore()
+  }
+
+  /// A host that leaves its cluster does so behind this, while its member still votes.
+  func stopAllButStore() throws {
     let processes = try ClusterProcesses(folder: folder)
+    func running(_ names: [String]) throws -> [ProcessStatus] {
+      try names.flatMap { [try processes.process($0), try processes.predecessor(of: $0)] }
+        .compactMap(\.self)
+    }
     if let supervisor = try processes.supervisor() {
       _ = try processes.end([supervisor], grace: .seconds(5))
       steps.done("supervisor", "stopped")
     }
-    let servers = try plan.apiServers.compactMap { try processes.process($0.name) }
-    // Longer than they give requests to be answered.
-    try end("API servers", servers, grace: .seconds(15), processes)
-    // Before the agents: nobody is there to take a silent node for a lost one.
-    let components = try plan.components.compactMap { try processes.process($0.name) }
-    try end("components", components, grace: .seconds(5), processes)
-    let agents = try plan.nodes.compactMap { try processes.process($0) }
-    try end("agents", agents, grace: .seconds(5), processes)
+    if let membership = plan.membership {
+      try end("keeper", try running([Membership.keeper]), grace: .seconds(5), processes)
+      try HeldAddress(membership)?.release()
+    }
+    if !plan.hasStaticPods {
+      // Longer than they give requests to be answered.
+      try end(
+        "API servers", try running(plan.apiServers.map(\.name)), grace: .seconds(15), processes)
+      // Before the agents: nobody is there to take a silent node for a lost one.
+      try end("components", try running(plan.components.map(\.name)), grace: .seconds(5), processes)
+    }
+    try end("agents", try running(plan.nodes), grace: .seconds(5), processes)
     let pods = try plan.nodes.flatMap { try processes.podSupervisors(of: $0) }
     try end("pods", pods, grace: Self.podGrace, processes)
     if let network {
-      let daemons = try network.daemons.compactMap { try processes.process($0.name) }
-      try end("proxies and DNS", daemons, grace: .seconds(5), processes)
+      try end(
+        "proxies and DNS", try running(network.daemons.map(\.name)), grace: .seconds(5), processes)
     }
+  }
+
+  func stopStore() throws {
+    let processes = try ClusterProcesses(folder: folder)
     let members = try plan.members.compactMap { try processes.process($0.name) }
     try end("members", members, grace: .seconds(10), processes)
     for row in try ClusterCommands(plan, folder: folder).table.rows {
       try Files.removeTree(folder.identity(of: row.name))
+      try Files.removeTree(folder.predecessor(of: row.name))
     }
     try releaseHost(processes)
     if let network {

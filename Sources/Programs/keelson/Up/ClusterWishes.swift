@@ -13,11 +13,20 @@ struct ClusterWishes {
   let controllerFlags: [String: String]
   let network: NetworkWishes
   let certificates: CertificateWishes
+  let hasOneAuthority: Bool?
+  let hasStaticPods: Bool?
+  /// The first flag that was given of those that one host of several cannot change.
+  let flagOfWholeCluster: String?
+
+  private static let flagsOfWholeCluster = [
+    "members", "nodes", "api-servers", "runtime", "cluster-cidr", "node-cidr", "overlay",
+    "certificate-validity", "ca-validity", "demo",
+  ]
 
   /// Flags of the agent that `up`, `down`, `status` and `image` count on.
   private static let reservedAgentFlags = [
     "node", "dir", "hollow", "runtime", "image-dir", "pod-cidr", "cluster-cidr", "service-cidr",
-    "overlay",
+    "overlay", "pod-manifest-path",
   ]
 
   static func declare(in flags: inout FlagSet) {
@@ -26,6 +35,16 @@ struct ClusterWishes {
       "nodes", .integer,
       help: "nodes, each with an agent (default 1); 0 leaves them to keelson agent --hollow")
     flags.declare("api-servers", .integer, help: "API servers, all alike (default 1)")
+    flags.declare(
+      "node-cidr", .text, help: "the nodes' addresses (default \(NetworkPlan().nodeRange))")
+    declareSettings(in: &flags)
+  }
+
+  /// Declares those that `init` has too.
+  static func declareSettings(in flags: inout FlagSet) {
+    flags.declare("pki", .text, help: "separate: a CA for each door (default); simple: one CA")
+    flags.declare(
+      "static-pods", .boolean, help: "run API servers, controller managers and schedulers as pods")
     flags.declare(
       "runtime", .text,
       help: "containers or process, for pods that choose neither (default: as the last time; in a "
@@ -56,6 +75,13 @@ struct ClusterWishes {
     controllerFlags = try AutoscalerFlags.given(values)
     network = try NetworkWishes(values)
     certificates = CertificateWishes(values)
+    hasOneAuthority = values.isGiven("pki") ? values.text("pki") == "simple" : nil
+    hasStaticPods = values.isGiven("static-pods") ? values.boolean("static-pods") : nil
+    flagOfWholeCluster = Self.flagsOfWholeCluster.first(where: values.isGiven)
+    if hasOneAuthority == false, values.text("pki") != "separate" {
+      throw BadFlag("--pki: separate or simple")
+    }
+    if hasStaticPods == true, nodes == 0 { throw BadFlag("--static-pods needs a node") }
     if let members, ![1, 3, 5].contains(members) {
       throw BadFlag("--members: 1, 3 or 5; an even number survives no more losses")
     }
@@ -65,13 +91,25 @@ struct ClusterWishes {
     if let apiServers, !(1...ClusterAPIServer.countMax).contains(apiServers) {
       throw BadFlag("--api-servers: 1 to \(ClusterAPIServer.countMax)")
     }
-    if values.boolean("demo") { nodes = max(nodes ?? 2, 2) }
+    if values.isGiven("demo"), values.boolean("demo") { nodes = max(nodes ?? 2, 2) }
   }
 
-  func apply(to settings: inout NodeSettings) {
-    if let runtime { settings.runtime = runtime }
-    if let clusterRange { settings.clusterRange = clusterRange }
-    if let agentFlags { settings.agentFlags = agentFlags }
+  /// Leaves everything as it is.
+  static func none() throws -> ClusterWishes {
+    var flags = FlagSet(command: "")
+    declare(in: &flags)
+    return try ClusterWishes(try flags.parse([]))
+  }
+
+  /// Applies all but those that count processes, and those of the network.
+  func apply(to plan: inout ClusterPlan) throws(BadFlag) {
+    if let runtime { plan.nodeSettings.runtime = runtime }
+    if let clusterRange { plan.nodeSettings.clusterRange = clusterRange }
+    if let agentFlags { plan.nodeSettings.agentFlags = agentFlags }
+    if let hasOneAuthority { plan.hasOneAuthority = hasOneAuthority }
+    if let hasStaticPods { plan.hasStaticPods = hasStaticPods }
+    plan.controllerFlags.merge(controllerFlags) { _, wished in wished }
+    try certificates.apply(to: &plan.certificateTerms)
   }
 
   /// Checks the flags now, since an agent that refuses them would only be started again and again.

@@ -1,5 +1,6 @@
 import Base
 import EtcdAPI
+import Hosts
 import Linux
 import Objects
 import StoreClient
@@ -13,11 +14,16 @@ struct Elections {
   }
 
   private var candidates: [Candidate] = []
+  /// The host whose processes are asked about, where the cluster has several.
+  private var host: Host?
 
-  static func read(_ client: StoreClient) async throws(StoreError) -> Elections {
+  static func read(_ client: StoreClient, on host: Host? = nil) async throws(StoreError)
+    -> Elections
+  {
     let prefix = Collection.candidates.prefix
     let end = Bytes(prefix.array.dropLast() + [UInt8(ascii: "/") + 1])
     var elections = Elections()
+    elections.host = host
     for kv in try await client.range(RangeRequest(key: prefix, rangeEnd: end)).kvs {
       guard case .candidate(let reconciler, _)? = StoreKey(kv.key) else { continue }
       elections.candidates.append(
@@ -32,13 +38,13 @@ struct Elections {
 
   /// Whether this process of the component is a candidate anywhere.
   func stands(_ component: ClusterComponent, _ process: ProcessStatus) -> Bool {
-    let identity = Self.identity(component, process)
+    let identity = Self.identity(component, process) + (host.map { "@" + $0.name } ?? "")
     return candidates.contains { $0.identity == identity }
   }
 
   /// The elections in which this process is the oldest candidate, by name.
   func leads(_ component: ClusterComponent, _ process: ProcessStatus) -> [String] {
-    let identity = Self.identity(component, process)
+    let identity = Self.identity(component, process) + (host.map { "@" + $0.name } ?? "")
     return leaders.filter { $0.identity == identity }.map(\.reconciler)
   }
 

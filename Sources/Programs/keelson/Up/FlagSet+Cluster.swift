@@ -25,10 +25,7 @@ func runOnCluster(
   runCommand(flags, arguments, environment: environmentVariables()) { values in
     onLoop { loop in
       let folder = try ClusterFolder(clusterPath(values))
-      guard let plan = try ClusterPlan.read(folder) else {
-        throw UpFailure("no cluster in \(folder.path)", advice: "keelson up makes one")
-      }
-      return try await body(values, plan, folder, loop)
+      return try await body(values, try ClusterPlan.existing(in: folder), folder, loop)
     }
   }
 }

@@ -1,4 +1,6 @@
 import Base
+import Hosts
+import IP
 import JSON
 import Linux
 import Registry
@@ -13,18 +15,17 @@ struct Kubeconfig {
   var encoded: Bytes { Bytes(value.yaml) }
 
   /// With everything in it, so that it can be copied elsewhere: as secret as the key that it holds.
-  /// The first API server is `keelson`, further ones `keelson-2`, ...
   static func of(_ plan: ClusterPlan, folder: ClusterFolder) throws(Errno) -> Kubeconfig {
-    let authority = try data(folder.certificate("api-ca"))
-    let clusters = plan.apiServers.map { server -> JSONValue in
+    let authority = try data(plan.trusted(.api, in: folder))
+    let clusters = servers(of: plan).map { server -> JSONValue in
       let cluster: JSONValue = [
         "certificate-authority-data": .string(authority), "server": .string(server.url),
       ]
-      return ["cluster": cluster, "name": .string(name(of: server))]
+      return ["cluster": cluster, "name": .string(server.name)]
     }
-    let contexts = plan.apiServers.map { server -> JSONValue in
-      let context: JSONValue = ["cluster": .string(name(of: server)), "user": .string(name)]
-      return ["context": context, "name": .string(name(of: server))]
+    let contexts = servers(of: plan).map { server -> JSONValue in
+      let context: JSONValue = ["cluster": .string(server.name), "user": .string(name)]
+      return ["context": context, "name": .string(server.name)]
     }
     let user: JSONValue = [
       "client-certificate-data": .string(try data(folder.certificate("api/kubernetes-admin"))),
@@ -37,8 +38,17 @@ struct Kubeconfig {
     ])
   }
 
-  private static func name(of server: ClusterAPIServer) -> String {
-    server.number == 1 ? name : "\(name)-\(server.number)"
+  /// On one host the first API server is `keelson`, and further ones are `keelson-2` and so on.
+  /// With several hosts `keelson` is the API's address, or else this host, and each has
+  /// `keelson-NAME`.
+  private static func servers(of plan: ClusterPlan) -> [(name: String, url: String)] {
+    guard let membership = plan.membership else {
+      return plan.apiServers.map { ($0.number == 1 ? name : "\(name)-\($0.number)", $0.url) }
+    }
+    func url(_ address: IPv4Address) -> String { "https://\(address):\(Membership.apiPort)" }
+    let hosts = Roster(plan.others(with: .controlPlane) + [membership.host]).hosts
+    return [(name, url(membership.apiAddress ?? membership.host.address))]
+      + hosts.map { ("\(name)-\($0.name)", url($0.address)) }
   }
 
   private static func data(_ file: String) throws(Errno) -> String {

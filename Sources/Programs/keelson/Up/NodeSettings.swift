@@ -34,18 +34,11 @@ struct NodeSettings: Hashable, Sendable {
     ]
   }
 
-  func podRange(ofNode index: Int) -> IPv4Range {
-    guard let range = clusterRange.part(index, prefixLength: 24) else {
-      preconditionFailure("the range has a part for each node")
-    }
-    return range
-  }
-
   /// The user's flags come last, and so win.
-  func flags(ofNode index: Int) -> [String] {
+  func flags(podRange: IPv4Range) -> [String] {
     [
       "--runtime", runtime.rawValue, "--cluster-cidr", "\(clusterRange)",
-      "--pod-cidr", "\(podRange(ofNode: index))",
+      "--pod-cidr", "\(podRange)",
     ] + agentFlags
   }
 }

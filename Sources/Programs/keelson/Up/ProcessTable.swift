@@ -7,6 +7,13 @@ struct ProcessTable: Hashable, Sendable {
     var name: String
     /// The program's path, then its arguments.
     var arguments: [String]
+    /// An agent runs it as a static pod, and the supervisor leaves it alone.
+    var isPod = false
+
+    /// The program and its arguments, without what enters a namespace before.
+    var command: [String] {
+      arguments[0].hasSuffix("/nsenter") ? Array(arguments.dropFirst(2)) : arguments
+    }
   }
 
   enum Failure: Error, Hashable {
@@ -15,19 +22,27 @@ struct ProcessTable: Hashable, Sendable {
   }
 
   var rows: [Row]
+  /// The supervisor becomes this program at SIGHUP. Earlier versions name none.
+  var program: String?
 
   private static let format = "keelson.processes/1"
 
-  init(rows: [Row]) {
+  init(rows: [Row], program: String?) {
     self.rows = rows
+    self.program = program
   }
+
+  subscript(name: String) -> Row? { rows.first { $0.name == name } }
 
   var encoded: Bytes {
     let value: JSONValue = [
-      "format": .string(Self.format),
+      "format": .string(Self.format), "program": program.map(JSONValue.string) ?? .null,
       "processes": .array(
         rows.map {
-          ["name": .string($0.name), "arguments": .array($0.arguments.map { .string($0) })]
+          [
+            "name": .string($0.name), "isPod": .bool($0.isPod),
+            "arguments": .array($0.arguments.map { .string($0) }),
+          ]
         }),
     ]
     return Bytes(value.text(.indented) + "\n")
@@ -42,12 +57,13 @@ struct ProcessTable: Hashable, Sendable {
     }
     guard value["format"]?.string == Self.format else { throw .invalid(field: "format") }
     rows = []
+    program = value["program"]?.string
     for element in value["processes"]?.array ?? [] {
       let arguments = (element["arguments"]?.array ?? []).compactMap(\.string)
       guard let name = element["name"]?.string, !name.isEmpty, !name.contains("/"),
         arguments.first?.hasPrefix("/") == true
       else { throw .invalid(field: "processes") }
-      rows.append(Row(name: name, arguments: arguments))
+      rows.append(Row(name: name, arguments: arguments, isPod: element["isPod"]?.bool == true))
     }
   }
 }

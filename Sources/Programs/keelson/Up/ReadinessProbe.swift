@@ -21,7 +21,7 @@ enum Readiness: Hashable {
 }
 
 /// Asks the processes of a cluster on this host whether they are ready.
-struct ReadinessProbe {
+struct ReadinessProbe: Sendable {
   private let http: AsyncHTTPClient
 
   private static let timeout = Duration.seconds(2)
@@ -32,32 +32,36 @@ struct ReadinessProbe {
   }
 
   /// Makes a probe for the API servers, which asks as their administrator.
-  init(folder: ClusterFolder, loop: EventLoop) throws(CryptoError) {
+  init(plan: ClusterPlan, folder: ClusterFolder, loop: EventLoop) throws(CryptoError) {
     let administrator = TLSCredentials(
       certificateFile: folder.certificate("api/kubernetes-admin"),
       privateKeyFile: folder.key("api/kubernetes-admin"))
     let tls = try TLSContext(
       .client(
-        administrator, trustedFile: folder.certificate("api-ca"), protocols: ["http/1.1"]))
+        administrator, trustedFile: plan.trusted(.api, in: folder), protocols: ["http/1.1"]))
     http = AsyncHTTPClient(loop: loop, settings: ChannelSettings(tls: tls))
   }
 
-  func state(of server: ClusterAPIServer) async -> Readiness { await state(at: server.url) }
+  /// `check` is the path of a single check, such as `/etcd`.
+  func state(of server: ClusterAPIServer, check: String = "") async -> Readiness {
+    await state(at: server.url, check: check)
+  }
 
   func state(
     of daemon: ClusterNetwork.Daemon, in network: ClusterNetwork, _ processes: ClusterProcesses
   ) async throws -> Readiness {
     guard try processes.process(daemon.name) != nil else { return .unreachable("not running") }
     // Without the bridge the question would leave by the default gateway.
-    guard try network.bridge.owner() == .thisCluster else {
+    if let bridge = network.bridge, try bridge.owner() != .thisCluster {
       return .unreachable("the bridge is gone; keelson up makes it again")
     }
     return await state(at: "http://\(daemon.health)")
   }
 
-  private func state(at origin: String) async -> Readiness {
+  private func state(at origin: String, check: String = "") async -> Readiness {
     do {
-      let response = try await http.send("GET", URL(origin + "/readyz"), timeout: Self.timeout)
+      let response = try await http.send(
+        "GET", URL(origin + "/readyz" + check), timeout: Self.timeout)
       return response.status == .ok ? .ready : .notReady(response.body.text)
     } catch {
       return .unreachable("\(error)")

@@ -6,7 +6,9 @@ import NodeAgent
 
 /// Keeps the processes of `run/processes.json` running: starts what is missing, starts again what
 /// ended, takes over what a lost supervisor left running. It also renews their certificates.
-/// SIGTERM ends it and nothing else: `keelson down` stops the processes themselves.
+///
+/// SIGTERM ends it and nothing else: `keelson down` stops the processes themselves. At SIGHUP it
+/// becomes the table's program, and keeps its pid for systemd.
 final class Supervise {
   private let folder: ClusterFolder
   private let loop: EventLoop
@@ -17,6 +19,7 @@ final class Supervise {
   private var watch: FolderWatchSource?
   private var signals: SignalSource?
   private var processes: [String: Supervised] = [:]
+  private var program: String?
   private var isStopping = false
 
   private static let backoff = RestartBackoff(
@@ -78,7 +81,8 @@ final class Supervise {
   /// Serves until SIGTERM.
   func run() throws(Failure) {
     do throws(Errno) {
-      signals = try SignalSource([.child, .terminate, .interrupt], loop: loop) { [weak self] in
+      signals = try SignalSource([.child, .terminate, .interrupt, .hangUp], loop: loop) {
+        [weak self] in
         self?.received($0)
       }
       Signal.pipe.ignore()
@@ -86,6 +90,7 @@ final class Supervise {
         if changes.contains(where: { $0.folder == nil || $0.name == "processes.json" }) {
           self?.readAgain()
         }
+        self?.startSuccessors()
       }
       _ = try watch.add(folder.run)
       self.watch = watch
@@ -113,10 +118,20 @@ final class Supervise {
   private func received(_ signal: Signal) {
     if signal == .child {
       reap()
+    } else if signal == .hangUp {
+      becomeNewProgram()
     } else {
       logger.info("supervisor ends; its processes go on", ["signal": signal.number])
       isStopping = true
     }
+  }
+
+  private func becomeNewProgram() {
+    readAgain()
+    guard let program else { return }
+    logger.info("supervisor starts anew; its processes go on", ["program": program])
+    let error = Process.become([program, "supervise", "--dir", folder.path])
+    logger.error("cannot run the new program", ["error": error])
   }
 
   private func readAgain() {
@@ -142,7 +157,8 @@ final class Supervise {
       throw .table(error)
     }
     certificates.lookSoon()
-    for row in table.rows {
+    program = table.program
+    for row in table.rows where !row.isPod {
       if processes[row.name] == nil {
         processes[row.name] = Supervised(row: row, state: .waiting(nil), startedAt: Machine.now())
         if !adopt(row.name) { start(row.name) }
@@ -153,16 +169,31 @@ final class Supervise {
     }
   }
 
+  /// Adopted processes and predecessors may be children too.
   private func reap() {
-    for name in processes.keys.sorted() {
-      guard case .running(let process)? = processes[name]?.state else { continue }
-      do throws(Errno) {
-        guard let exit = try process.poll() else { continue }
-        logger.warn("process ended", ["process": name, "status": exit.shellCode])
-        ended(name)
-      } catch {
-        preconditionFailure("a child cannot be waited for: \(error)")
+    do throws(Errno) {
+      while let (pid, exit) = try Process.pollAny() {
+        for (name, process) in processes {
+          guard case .running(let child) = process.state, child.pid == pid else { continue }
+          logger.warn("process ended", ["process": name, "status": exit.shellCode])
+          ended(name)
+        }
       }
+    } catch {
+      precondition(error == .noChild, "a child cannot be waited for: \(error)")
+    }
+  }
+
+  /// Whoever renames a process's file to that of its predecessor asks for a successor beside it.
+  private func startSuccessors() {
+    for (name, process) in processes
+    where Files.exists(folder.predecessor(of: name)) && !Files.exists(folder.identity(of: name)) {
+      switch process.state {
+      case .adopted(let watcher): watcher.cancel()
+      case .running: break
+      case .waiting: continue
+      }
+      start(name)
     }
   }
 
@@ -204,6 +235,9 @@ final class Supervise {
       specification.newSession = true
       // The table says all that the process needs: settings of whoever called `up` are not for it.
       specification.environment = Machine.environment.filter { !$0.hasPrefix("KEELSON_") }
+      if let old = ProcessIdentity.read(folder.predecessor(of: name)), try old.isAlive(boot: boot) {
+        specification.environment?.append("KEELSON_TAKE_OVER=\(old.pid)")
+      }
       let gated = try GatedProcess(specification)
       let pid = gated.pid
       guard let status = try ProcessStatus.read(pid: pid) else { throw Errno.noProcess }
@@ -222,8 +256,8 @@ final class Supervise {
     guard var process = processes[name] else { return }
     let ran = Machine.now() - process.startedAt
     var delay = Duration.zero
-    if ran >= Self.backoff.resetAfter {
-      // It ran for long, so it can run: it is started again at once.
+    if wasDismissed(name) || ran >= Self.backoff.resetAfter {
+      // Nothing says that it cannot run, so it is started again at once.
       process.streak = 0
     } else {
       delay = Self.backoff.delay(streak: process.streak)
@@ -232,6 +266,16 @@ final class Supervise {
     process.state = .waiting(
       loop.schedule(after: delay) { [weak self] in self?.start(name) })
     processes[name] = process
+  }
+
+  /// Takes the mark of whoever has ended the process in order to have it started anew.
+  private func wasDismissed(_ name: String) -> Bool {
+    do {
+      try Files.remove(folder.dismissal(of: name))
+      return true
+    } catch {
+      return false
+    }
   }
 
   private func openLog(_ name: String) throws(Errno) -> FileDescriptor {

@@ -1,6 +1,8 @@
 import Base
 import EventLoop
 import Linux
+import Node
+import NodeAgent
 
 extension Command {
   /// Left behind by `keelson up`; not for users.
@@ -25,6 +27,25 @@ extension Command {
         complain("supervise: \(error)")
         return 1
       }
+    }
+  }
+
+  /// `keelson __recorded FILE PROGRAM ...` names itself in the file as the supervisor would, and
+  /// then becomes the program. So a static pod is found like every other process of the cluster.
+  static let recorded = Command("__recorded", summary: "Record this process, and run a program.") {
+    FlagSet(command: "keelson __recorded", operands: "FILE PROGRAM [ARGUMENT]...")
+  } run: { flags, arguments in
+    guard arguments.count >= 2 else {
+      complain(flags.usage)
+      return 2
+    }
+    do throws(Errno) {
+      guard let own = try ProcessIdentity.current() else { throw Errno.noProcess }
+      try Files.replace(arguments[0], with: own.line)
+      throw Process.become(Array(arguments.dropFirst()))
+    } catch {
+      complain("cannot run \(arguments[1]): \(error)")
+      return 1
     }
   }
 }

@@ -1,4 +1,5 @@
 import Base
+import Hosts
 import Linux
 import Node
 import StoreClient
@@ -14,6 +15,8 @@ extension Command {
       help: "add the cluster to $KUBECONFIG or ~/.kube/config too, and make it kubectl's choice")
     flags.declare(
       "demo", .boolean, help: "show a Deployment through its life, and lost leaders; adds n2")
+    flags.declare(
+      "no-wait", .boolean, help: "return once the supervisor runs, before anything is ready")
     flags.declare("pid-file", .text, help: "write the supervisor's pid there, for systemd")
     return flags
   } run: { flags, arguments in
@@ -22,29 +25,24 @@ extension Command {
         let folder = try ClusterFolder(clusterPath(values))
         let steps = Steps()
         let start = ClusterStart(
-          folder: folder, loop: loop, wishes: try ClusterWishes(values), steps: steps)
+          folder: folder, loop: loop, wishes: try ClusterWishes(values), steps: steps,
+          waits: !values.boolean("no-wait"))
         let users = values.boolean("merge-kubeconfig") ? try KubeconfigFile.users() : nil
         try users?.check()
+        if users != nil { try ClusterPlan.read(folder)?.requireControlPlane() }
         let plan = try await start.run()
         if let users {
           steps.done("kubeconfig", try users.merge(Kubeconfig.of(plan, folder: folder)))
         }
+        guard start.waits else { return try recordSupervisor(of: folder, values) }
         if values.boolean("demo") {
           try await Demo(plan: plan, folder: folder, loop: loop, steps: steps).run()
         }
         steps.heading("Up after \(seconds(steps.elapsed)) s:")
         let view = try await ClusterStatus.read(plan, folder: folder, loop: loop)
         say(view.text, terminator: "")
-        say(try hints(plan, folder))
-        guard let supervisor = view.supervisor else {
-          throw UpFailure(
-            "the supervisor ended: nothing that dies is started again",
-            advice: "keelson up starts another; see \(folder.log(of: "supervise"))")
-        }
-        if values.isGiven("pid-file") {
-          try write(pid: supervisor.pid, to: values.text("pid-file"))
-        }
-        return 0
+        if plan.roles.contains(.controlPlane) { say(try hints(plan, folder)) }
+        return try recordSupervisor(of: folder, values)
       }
     }
   }
@@ -67,6 +65,10 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { values, plan, folder, _ in
+      if values.boolean("purge"), plan.membership != nil {
+        throw UpFailure(
+          "the other hosts would go on counting on this one", advice: "keelson reset tells them")
+      }
       let stop = ClusterStop(plan: plan, folder: folder, steps: Steps())
       try stop.run()
       if values.boolean("purge") { try stop.purge(namedAs: clusterPath(values)) }
@@ -75,9 +77,18 @@ extension Command {
   }
 }
 
-private func write(pid: Int32, to path: String) throws {
+/// Writes `--pid-file`, and returns the exit code of `up`.
+private func recordSupervisor(of folder: ClusterFolder, _ values: FlagValues) throws -> Int32 {
+  guard let pid = try ClusterProcesses(folder: folder).supervisor()?.pid else {
+    throw UpFailure(
+      "the supervisor ended: nothing that dies is started again",
+      advice: "keelson up starts another; see \(folder.log(of: "supervise"))")
+  }
+  guard values.isGiven("pid-file") else { return 0 }
+  let path = values.text("pid-file")
   do {
     try Files.replace(path, with: Bytes("\(pid)\n"), mode: 0o644)
+    return 0
   } catch {
     throw UpFailure("the cluster runs, but --pid-file \(path) cannot be written: \(error)")
   }
@@ -112,7 +123,7 @@ private func hints(_ plan: ClusterPlan, _ folder: ClusterFolder) throws -> Strin
       \(program) down
     or with etcd's own client (package etcd-client):
       ETCDCTL_API=3 etcdctl --endpoints \(plan.endpoints.joined(separator: ",")) \\
-        --cacert \(shellWord(folder.certificate("client-ca"))) \\
+        --cacert \(shellWord(plan.trusted(.storeClients, in: folder))) \\
         --cert \(shellWord(folder.certificate("clients/root"))) \\
         --key \(shellWord(folder.key("clients/root"))) \\
         get /nodes/ --prefix --keys-only
@@ -120,9 +131,9 @@ private func hints(_ plan: ClusterPlan, _ folder: ClusterFolder) throws -> Strin
 }
 
 /// Quotes a text where a shell would not take it as one word, letter for letter.
-private func shellWord(_ text: String) -> String {
+func shellWord(_ text: String) -> String {
   let isPlain = text.allSatisfy { $0.isLetter || $0.isNumber || "/._-+,:@".contains($0) }
-  return isPlain ? text : "'" + text.replacing("'", with: #"'\''"#) + "'"
+  return isPlain && !text.isEmpty ? text : "'" + text.replacing("'", with: #"'\''"#) + "'"
 }
 
 /// How a shell in this folder finds the running program.

@@ -35,7 +35,7 @@ struct Demo {
   }
 
   func run() async throws {
-    let client = try StoreAccess(folder: folder, loop: loop).client(plan.endpoints)
+    let client = try StoreAccess(plan: plan, folder: folder, loop: loop).client()
     let access = ObjectAccess(client: client)
     var times = Times()
     try await awaitReadyNodes(access)

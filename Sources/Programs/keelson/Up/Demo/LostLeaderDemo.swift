@@ -19,7 +19,7 @@ struct LostLeaderDemo {
     guard let leader = view.leader, let process = leader.process else {
       throw UpFailure("no member leads", advice: "keelson status")
     }
-    let client = try StoreAccess(folder: folder, loop: loop).client(
+    let client = try StoreAccess(plan: plan, folder: folder, loop: loop).client(
       plan.endpoints, timeout: .seconds(1))
     var writes = Writes()
     try await writes.run(client, until: 20)
@@ -76,7 +76,7 @@ struct LostLeaderDemo {
   }
 
   private func awaitMember(_ member: ClusterPlan.Member) async throws {
-    let client = try StoreAccess(folder: folder, loop: loop).client(
+    let client = try StoreAccess(plan: plan, folder: folder, loop: loop).client(
       [member.clientURL], timeout: .seconds(1))
     try await loop.awaiting(within: Demo.limit) {
       UpFailure(

@@ -1,4 +1,5 @@
 import Base
+import Hosts
 import IP
 import Linux
 import Node
@@ -6,9 +7,12 @@ import NodeAgent
 import ServiceProxy
 import ServiceTable
 
-/// The network of a cluster on this host: a bridge, and a namespace for each further node.
+/// The network of a cluster on this host: a bridge, and a namespace for each further node. One host
+/// of several has neither, since its only node is at the host's own address.
 struct ClusterNetwork {
-  let layout: BridgeLayout
+  let bridge: NodeBridge?
+  let hostAddress: IPv4Address
+  let nodeRange: IPv4Range
   /// The host comes first. A cluster without nodes has none.
   let sites: [Site]
   private let podRange: IPv4Range
@@ -22,10 +26,14 @@ struct ClusterNetwork {
     let address: IPv4Address
     /// The file at which the namespace is pinned; nil for the host's.
     let namespace: String?
+    /// Other hosts have no business with its health and metrics.
+    var isExposed = false
+
+    private var inner: IPv4Address { isExposed ? .loopback : address }
 
     /// Health and metrics are served at the ports that kube-proxy and CoreDNS have.
-    var proxy: Daemon { Daemon(name: "\(nodes[0])-proxy", health: .init(address, port: 10_249)) }
-    var nameServer: Daemon { Daemon(name: "\(nodes[0])-dns", health: .init(address, port: 9153)) }
+    var proxy: Daemon { Daemon(name: "\(nodes[0])-proxy", health: .init(inner, port: 10_249)) }
+    var nameServer: Daemon { Daemon(name: "\(nodes[0])-dns", health: .init(inner, port: 9153)) }
   }
 
   struct Daemon {
@@ -38,6 +46,16 @@ struct ClusterNetwork {
 
   /// Describes the network that the plan has, or would have if it were on.
   init(_ plan: ClusterPlan, folder: ClusterFolder) {
+    podRange = plan.nodeSettings.clusterRange
+    self.folder = folder
+    nodeRange = plan.membership?.hostNetwork ?? plan.network.nodeRange
+    if let host = plan.membership?.host {
+      (bridge, hostAddress) = (nil, host.address)
+      sites = plan.nodes.map {
+        Site(index: 0, nodes: [$0], address: host.address, namespace: nil, isExposed: true)
+      }
+      return
+    }
     let layout = BridgeLayout(range: plan.network.nodeRange, owner: folder.path)
     let shared = Array(plan.nodes.prefix(plan.network.hostNodeCount ?? 1))
     let host = Site(index: 0, nodes: shared, address: layout.hostAddress, namespace: nil)
@@ -46,35 +64,33 @@ struct ClusterNetwork {
         index: index, nodes: [node], address: layout.address(ofNode: index),
         namespace: folder.namespace(of: node))
     }
-    self.layout = layout
+    (bridge, hostAddress) = (NodeBridge(layout), layout.hostAddress)
     sites = shared.isEmpty ? [] : [host] + further
-    podRange = plan.nodeSettings.clusterRange
-    self.folder = folder
   }
 
-  var bridge: NodeBridge { NodeBridge(layout) }
   var daemons: [Daemon] { sites.flatMap { [$0.proxy, $0.nameServer] } }
   var nameServer: IPv4Address { hostNetwork.nameServer }
 
   var summary: String {
-    "nodes \(layout.range) on \(BridgeLayout.name), pods \(podRange), "
+    "nodes \(nodeRange)\(bridge == nil ? "" : " on " + BridgeLayout.name), pods \(podRange), "
       + "Services \(Self.serviceRange), DNS \(nameServer)"
   }
 
   private var hostNetwork: NodeNetwork {
     NodeNetwork(
-      nodeAddress: layout.hostAddress, clusterRange: podRange, serviceRange: Self.serviceRange)
+      nodeAddress: hostAddress, clusterRange: podRange, serviceRange: Self.serviceRange)
   }
 
   func site(of node: String) -> Site? { sites.first { $0.nodes.contains(node) } }
 
   /// Whether the kernel holds any part of it, as it does from `make` until `remove` or a reboot.
   func stands() throws -> Bool {
-    try Mounts.isMountPoint(folder.hostNamespace) || bridge.owner() == .thisCluster
+    try Mounts.isMountPoint(folder.hostNamespace) || bridge?.owner() == .thisCluster
   }
 
   /// Makes what is missing of it.
   func make() throws(HostFailure) {
+    guard let bridge else { return }
     try bridge.make(sparing: [podRange, Self.serviceRange])
     try bridge.pinHost(at: folder.hostNamespace)
     for site in sites {
@@ -84,11 +100,12 @@ struct ClusterNetwork {
 
   /// Tells whether the further nodes' way out was missing.
   func restoreWayOut() throws(HostFailure) -> Bool {
-    try bridge.restoreWayOut(sparing: [podRange, Self.serviceRange])
+    try bridge?.restoreWayOut(sparing: [podRange, Self.serviceRange]) == true
   }
 
   /// Removes it with all that its proxies have made, none of which may run.
   func remove() throws {
+    guard let bridge else { return sites.isEmpty ? () : try ProxyKernel.remove() }
     if try stands(), try bridge.owner() != .anotherCluster {
       // The rules and routes of the other sites end with their namespaces.
       try ProxyKernel.remove()

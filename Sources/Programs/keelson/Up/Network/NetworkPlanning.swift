@@ -20,6 +20,10 @@ struct NetworkPlanning {
   /// `record` stores the plan. It is called before the kernel changes, so that `down` finds all.
   func settle(_ plan: inout ClusterPlan, record: (ClusterPlan) throws -> Void) throws {
     wishes.network.apply(to: &plan.network)
+    guard plan.membership == nil else {
+      try checkProxyMode(of: plan)
+      return try record(plan)
+    }
     if let earlier, try earlier.activeNetwork(in: folder)?.stands() == true {
       try checkChanges(from: earlier, to: plan)
       try checkProxyMode(of: plan)
@@ -82,13 +86,13 @@ struct NetworkPlanning {
     if let obstacle = NodeFolder(folder.path).obstacleToContainers() { return obstacle.message }
     guard ClusterCommands.nsenter != nil else { return "it needs nsenter (package util-linux)" }
     let network = ClusterNetwork(plan, folder: folder)
-    switch try network.bridge.owner() {
+    switch try network.bridge?.owner() {
     case .anotherCluster:
       try avoidFirstCluster(&plan.nodeSettings)
       return "another cluster has this host's, with the bridge \(BridgeLayout.name)"
     // The folder was removed without `down`, and this one has taken its place.
     case .thisCluster: try network.remove()
-    case .nobody: break
+    case .nobody, nil: break
     }
     // Nodes that belong in namespaces cannot take their pods there.
     if let count = plan.network.hostNodeCount, count < earlier?.nodes.count ?? 0, try isRunning() {

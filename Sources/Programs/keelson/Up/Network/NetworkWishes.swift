@@ -12,8 +12,6 @@ struct NetworkWishes {
 
   static func declare(in flags: inout FlagSet) {
     flags.declare(
-      "node-cidr", .text, help: "the nodes' addresses (default \(NetworkPlan().nodeRange))")
-    flags.declare(
       "overlay", .text, help: "none or vxlan, for pods' packets between nodes (default none)")
     flags.declare(
       "proxy-mode", .text,

@@ -1,0 +1,81 @@
+public import Base
+public import JSON
+
+/// The word with which a host joins, `ID.SECRET.PIN` in hexadecimal digits. By the secret the
+/// cluster knows the host, and by the pin the host knows the cluster.
+public struct JoinToken: Hashable, Sendable, LosslessStringConvertible {
+  /// It names the token, and is no secret.
+  public let id: String
+  public let secret: String
+  /// The first 128 bits of the SHA-256 of the CA that vouches for the registrars.
+  public let pin: String
+
+  /// A new token takes this many random bytes.
+  public static let randomByteCount = 13
+  private static let lengths = (id: 6, secret: 20, pin: 32)
+
+  /// `fingerprint` is the CA's SHA-256 in hexadecimal digits.
+  public init(random: Bytes, fingerprint: String) {
+    precondition(random.count == Self.randomByteCount, "a token has its share of randomness")
+    let digits = Hex.encode(random)
+    id = String(digits.prefix(Self.lengths.id))
+    secret = String(digits.suffix(Self.lengths.secret))
+    pin = String(fingerprint.prefix(Self.lengths.pin))
+  }
+
+  /// Reads a token as people paste it, with spaces or line ends around or within it.
+  public init?(_ text: String) {
+    let parts = text.lowercased().filter { !$0.isWhitespace }
+      .split(separator: ".", omittingEmptySubsequences: false).map(String.init)
+    guard parts.map(\.count) == [Self.lengths.id, Self.lengths.secret, Self.lengths.pin],
+      parts.allSatisfy({ Hex.decode($0) != nil })
+    else { return nil }
+    (id, secret, pin) = (parts[0], parts[1], parts[2])
+  }
+
+  public var description: String { "\(id).\(secret).\(pin)" }
+
+  public func pins(fingerprint: String) -> Bool { fingerprint.hasPrefix(pin) }
+}
+
+/// What the store keeps of a token. Whoever reads it cannot join by it.
+public struct JoinGrant: Hashable, Sendable {
+  /// The SHA-256 of the secret.
+  private let digest: String
+  /// A host may ask for any of these.
+  public let roles: HostRoles
+  public let end: WallTime
+
+  public init(digest: String, roles: HostRoles, end: WallTime) {
+    self.digest = digest
+    self.roles = roles
+    self.end = end
+  }
+
+  /// A stranger is not told which of these it is.
+  public static let unknown =
+    "the token is unknown or has ended; keelson token create on a control host makes one"
+
+  /// Says why a host that shows a secret with this digest cannot have the roles; nil if it can.
+  public func objection(to wanted: HostRoles, digest shown: String, at now: WallTime) -> String? {
+    guard shown == digest, now < end else { return Self.unknown }
+    if roles.isSuperset(of: wanted) { return nil }
+    return "the token allows the roles \(roles) only; keelson token create --roles \(wanted) "
+      + "on a control host makes another"
+  }
+
+  /// Fails if the value is not one that `json` gives.
+  public init?(_ json: JSONValue?) {
+    guard let digest = json?["digest"]?.string, let end = json?["endMilliseconds"]?.int64,
+      let roles = json?["roles"]?.string.flatMap({ HostRoles($0) })
+    else { return nil }
+    self.init(digest: digest, roles: roles, end: WallTime(milliseconds: end))
+  }
+
+  public var json: JSONValue {
+    [
+      "digest": .string(digest), "roles": .string("\(roles)"),
+      "endMilliseconds": .number(JSONNumber(end.milliseconds)),
+    ]
+  }
+}

@@ -1,0 +1,27 @@
+/// Says which versions of Keelson work together. A version is `MAJOR.MINOR.PATCH`, and patches do
+/// not count.
+public enum VersionSkew {
+  /// A node may be this many minor versions older than the control plane.
+  private static let lagMax = 2
+
+  /// Says why a host of that version cannot work with a control plane of this one; nil if it can.
+  /// Servers are upgraded one after another, so they may be one version apart either way.
+  public static func objection(
+    to version: String, roles: HostRoles, controlPlane: String
+  ) -> String? {
+    guard let own = release(version), let other = release(controlPlane) else {
+      return "\"\(version)\" and \"\(controlPlane)\" are not both versions"
+    }
+    let allowed = roles.isServer ? -1...1 : -lagMax...0
+    if own.major == other.major, allowed.contains(own.minor - other.minor) { return nil }
+    let facts = "this host has version \(version) and the control plane \(controlPlane)"
+    return own < other
+      ? facts + ": install a newer keelson here"
+      : facts + ": upgrade the control plane first, one minor version at a time"
+  }
+
+  private static func release(_ text: String) -> (major: Int, minor: Int)? {
+    let numbers = text.split(separator: ".").prefix(2).compactMap { UInt16($0) }
+    return numbers.count == 2 ? (Int(numbers[0]), Int(numbers[1])) : nil
+  }
+}

@@ -1,0 +1,103 @@
+import Base
+import Crypto
+import EventLoop
+import Hosts
+import IP
+import Linux
+import Node
+
+extension Command {
+  static let initialize = Command("init", summary: "Start a cluster that other hosts can join.") {
+    .ofInit
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
+      onLoop { loop in
+        let folder = try ClusterFolder(clusterPath(values))
+        let steps = Steps()
+        let start = ClusterStart(folder: folder, loop: loop, wishes: try .none(), steps: steps)
+        var plan = try firstPlan(values)
+        try start.preflight()
+        let lock = try start.takeLock()
+        try folder.requireNoCluster()
+        try HostPreflight(plan: plan, folder: folder).run(towards: nil)
+        plan.sharesFolder = try !folder.foreignPaths().isEmpty
+        try foundAuthorities(of: plan, in: folder)
+        try Files.replace(folder.clusterFile, with: plan.encoded)
+        plan = try await start.run(holding: lock)
+        steps.heading("Up after \(seconds(steps.elapsed)) s. For your own kubectl:")
+        say("  export KUBECONFIG=\(shellWord(folder.kubeconfig))")
+        let tokens = Tokens(plan: plan, folder: folder, loop: loop)
+        say("\nA node joins by this, within 24 hours:")
+        say("  " + (try await tokens.joinCommand(roles: .node, lasting: .seconds(24 * 3600))))
+        say("A further control host, within 2 hours; have three in all:")
+        say("  " + (try await tokens.joinCommand(roles: .all, lasting: .seconds(2 * 3600))))
+        return 0
+      }
+    }
+  }
+}
+
+extension FlagSet {
+  static var ofInit: FlagSet {
+    var flags = FlagSet.ofCluster("keelson init")
+    flags.declareHost(roles: "all")
+    flags.declare(
+      "api-address", .text,
+      help: "a free address of the control hosts' network, which one of them has at a time")
+    flags.declare(
+      "tls-san", .repeated, help: "further names or addresses of the API, such as a load balancer's"
+    )
+    ClusterWishes.declareSettings(in: &flags)
+    return flags
+  }
+}
+
+extension ClusterFolder {
+  func requireNoCluster() throws {
+    guard let plan = try ClusterPlan.read(self) else { return }
+    guard let host = plan.membership?.host else {
+      throw UpFailure(
+        "\(path) holds a cluster of keelson up",
+        advice: "keelson down --purge removes it with its data")
+    }
+    throw UpFailure(
+      "this host is in a cluster already, as \(host.name)",
+      advice: "keelson up starts what is missing; keelson reset leaves the cluster")
+  }
+}
+
+private func firstPlan(_ values: FlagValues) throws -> ClusterPlan {
+  let wishes = try ClusterWishes(values)
+  var plan = ClusterPlan(
+    token: "keelson-" + String(Machine.randomWord(), radix: 16), members: [], nodes: [])
+  plan.nodeSettings.runtime = .containers
+  try wishes.apply(to: &plan)
+  wishes.network.apply(to: &plan.network)
+  plan.network.isOn = plan.nodeSettings.runtime == .containers
+  guard try values.roles().isSuperset(of: [.store, .controlPlane]) else {
+    throw BadFlag("--roles: the first host needs store and control-plane")
+  }
+  let names = values.list("tls-san")
+  if let wrong = names.first(where: { !NodeKeys.isValidName($0) }) {
+    throw BadFlag("--tls-san: \"\(wrong)\" is no host name or IPv4 address")
+  }
+  let apiAddress = try values.address("api-address")
+  var host = try HostPreflight.host(values, towards: apiAddress)
+  host.uid = Hex.encode(SecureRandom.bytes(8))
+  var membership = Membership(host: host, hostNetwork: try HostPreflight.network(of: host.address))
+  membership.apiAddress = apiAddress
+  membership.apiNames = names + [apiAddress?.description].compactMap(\.self)
+  plan.place(membership)
+  return plan
+}
+
+/// CAs that the user has put into `pki` beforehand are used.
+private func foundAuthorities(of plan: ClusterPlan, in folder: ClusterFolder) throws {
+  _ = try CertificateUpkeep(
+    plan: plan, folder: folder, foundsAuthorities: true, scope: .authorities
+  ).run()
+  try Files.update(
+    folder.clusterKey, to: Bytes(Hex.encode(SecureRandom.bytes(SymmetricKey.byteCount)) + "\n"))
+  try SharedAuthorities(of: plan, in: folder, key: try .ofControlHost(in: folder), generation: 1)
+    .keep(in: folder)
+}

@@ -1,0 +1,191 @@
+import Base
+import Crypto
+import EtcdAPI
+import EventLoop
+import HTTP
+import Hosts
+import IP
+import JSON
+import Linux
+import PKI
+import StoreClient
+import Transport
+
+/// The calls of a registrar. Each is a POST of JSON to `/v1/NAME`, and a refusal is `{"error":
+/// TEXT}`.
+enum RegistrarCall: String {
+  /// Anybody gets the CA, to hold it against a token's pin.
+  case discover
+  /// A host with a token gets the cluster's settings, to see whether it meets them.
+  case settings
+  /// A host with a token gets its record, its certificates and the CAs.
+  case join
+  /// A host with its certificate, ended or not, gets new ones.
+  case renew
+  /// A host with a certificate has itself removed.
+  case leave
+
+  var path: String { "/v1/" + rawValue }
+}
+
+/// Lets hosts join, and signs their certificates. Every control host's keeper has one.
+///
+/// A host sends only a public key. What its certificates say follows from its record in the store.
+struct Registrar: Sendable {
+  let folder: ClusterFolder
+  let loop: EventLoop
+  let logger: Logger
+
+  private struct Refusal: Error {
+    let message: String
+  }
+
+  func answer(_ request: HTTPRequest) async -> (StatusCode, JSONValue) {
+    guard request.method == "POST", request.path.hasPrefix("/v1/"),
+      let call = RegistrarCall(rawValue: request.path.dropFirst(4).text),
+      let body = JSONValue(ifValid: request.body)
+    else { return (.notFound, ["error": "this port is for keelson join"]) }
+    do {
+      return (.ok, try await answer(call, body, from: request.peer.identity))
+    } catch {
+      let refusal = (error as? Refusal)?.message ?? (error as? Roster.Refusal)?.message
+      let reason = refusal ?? (error as? UpFailure)?.message ?? "\(error)"
+      logger.warn(
+        "a call failed", ["call": call.rawValue, "peer": request.peer.host, "error": reason])
+      return (refusal == nil ? .serviceUnavailable : .forbidden, ["error": .string(reason)])
+    }
+  }
+
+  private func answer(
+    _ call: RegistrarCall, _ body: JSONValue, from peer: CertificateIdentity?
+  ) async throws -> JSONValue {
+    let plan = try ClusterPlan.existing(in: folder)
+    let membership = try plan.requireMembership()
+    let store = RosterStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
+    return try await store.closing {
+      switch call {
+      case .discover:
+        return [
+          "authorities": .string(try Files.read(plan.trusted(.storeNodes, in: folder)).text),
+          "address": .string("\(membership.host.address)"),
+          "version": .string(ProductVersion.text),
+          "time": .number(JSONNumber(Machine.wallTime().milliseconds)),
+        ]
+      case .settings:
+        _ = try await applicant(body, store)
+        return ["settings": plan.settings, "api": membership.api]
+      case .join: return try await join(body, plan, store)
+      case .renew: return try await renew(body, from: peer, plan, store)
+      case .leave:
+        let roster = try await store.records().roster
+        let host = try Self.host(of: peer, in: roster)
+        try roster.checkRemoval(of: host.name)
+        try await store.remove(host)
+        logger.info("host left", ["host": host.name])
+        return [:]
+      }
+    }
+  }
+
+  /// Returns the host that asks, if its token and its version allow it.
+  private func applicant(_ body: JSONValue, _ store: RosterStore) async throws -> Host {
+    guard let host = Host(body["host"]), let token = body["token"]?.string.flatMap(JoinToken.init),
+      let grant = try await store.grants()[token.id]
+    else { throw Refusal(message: JoinGrant.unknown) }
+    let objection =
+      grant.objection(to: host.roles, digest: token.secretDigest, at: Machine.wallTime())
+      ?? VersionSkew.objection(
+        to: body["version"]?.string ?? "", roles: host.roles, controlPlane: ProductVersion.text)
+    if let objection { throw Refusal(message: objection) }
+    return host
+  }
+
+  private func join(
+    _ body: JSONValue, _ plan: ClusterPlan, _ store: RosterStore
+  ) async throws -> JSONValue {
+    let applicant = try await applicant(body, store)
+    let key = try Self.publicKey(in: body)
+    let host = try await store.update { roster in
+      try roster.admit(
+        applicant, as: Hex.encode(SecureRandom.bytes(8)), podRange: plan.nodeSettings.clusterRange,
+        apiAddress: plan.membership?.apiAddress)
+    }
+    let records = try await store.records()
+    var answer = try papers(of: host, for: key, plan, records.roster, records.authorities)
+    answer["host"] = host.json
+    if host.roles.contains(.controlPlane) {
+      answer["clusterKey"] = .string(try Files.read(folder.clusterKey).text)
+    }
+    logger.info("host admitted", ["host": host.name, "address": host.address, "roles": host.roles])
+    return .object(answer)
+  }
+
+  private func renew(
+    _ body: JSONValue, from peer: CertificateIdentity?, _ plan: ClusterPlan, _ store: RosterStore
+  ) async throws -> JSONValue {
+    let key = try Self.publicKey(in: body)
+    let records: ClusterRecords
+    do throws(StoreError) {
+      records = try await store.records()
+    } catch {
+      // The store may be waiting for this very member.
+      let servers = plan.membership?.servers ?? Roster()
+      guard servers[peer?.commonName ?? ""] != nil else { throw error }
+      let host = try Self.host(of: peer, in: servers)
+      return .object(try papers(of: host, for: key, plan, servers, try .kept(in: folder)))
+    }
+    let host = try Self.host(of: peer, in: records.roster)
+    if host.roles == .node, try await store.node(host.name) == nil {
+      throw Refusal(message: "the Node \(host.name) was deleted: keelson reset, and join again")
+    }
+    return .object(try papers(of: host, for: key, plan, records.roster, records.authorities))
+  }
+
+  /// Signs a host's certificates, and adds what else it needs to reach the servers. A control host
+  /// signs for itself.
+  private func papers(
+    of host: Host, for key: PublicKey, _ own: ClusterPlan, _ roster: Roster,
+    _ authorities: SharedAuthorities?
+  ) throws -> JSONObject {
+    guard let authorities else { throw UpFailure("the store has no CAs") }
+    let signers = try authorities.signers(key: try .ofControlHost(in: folder))
+    var plan = own
+    plan.place(Membership(host: host, hostNetwork: IPv4Range(host.address, prefixLength: 32)))
+    var leaves = JSONObject()
+    for leaf in Leaf.all(of: plan, in: folder) where !host.roles.contains(.controlPlane) {
+      let profile = leaf.profile(
+        at: Machine.wallTime(), validity: plan.certificateTerms.leafValidity)
+      leaves[leaf.name] = try signers[leaf.door].map {
+        .string(try $0.issue(profile, for: key).pem().text)
+      }
+    }
+    var papers = JSONObject()
+    papers["leaves"] = .object(leaves)
+    papers["authorities"] = authorities.json
+    papers["servers"] = roster.servers.json
+    return papers
+  }
+
+  private static func host(of peer: CertificateIdentity?, in roster: Roster) throws -> Host {
+    guard let peer else { throw Refusal(message: "this call needs a host's certificate") }
+    guard let host = roster[peer.commonName], peer.organizations.contains(Leaf.group(of: host))
+    else {
+      throw Refusal(
+        message: "the host \(peer.commonName) was removed: keelson reset, and join again")
+    }
+    return host
+  }
+
+  private static func publicKey(in body: JSONValue) throws -> PublicKey {
+    do {
+      return try PublicKey(pem: Bytes(body["publicKey"]?.string ?? ""))
+    } catch {
+      throw Refusal(message: "publicKey: \(error)")
+    }
+  }
+}
+
+extension JoinToken {
+  /// The store knows the secret only by this.
+  var secretDigest: String { Hex.encode(Digest.hash(Bytes(secret), .sha256)) }
+}

@@ -1,0 +1,34 @@
+import EtcdAPI
+import Hosts
+import IP
+import Linux
+import StoreClient
+
+/// A host's place in its cluster, as `keelson status` shows it.
+struct KeeperStatus {
+  private let process: ProcessStatus?
+  private let state: String
+  let isHealthy: Bool
+
+  /// Returns nil for a cluster on one host.
+  init?(_ plan: ClusterPlan, processes: ClusterProcesses, store: RosterStore) async throws {
+    guard let membership = plan.membership else { return nil }
+    let host = membership.host
+    let held = HeldAddress(membership)
+    let holding = try held.flatMap { try $0.isHere ? ", has the API's address \($0.address)" : nil }
+    var standing = "store not reachable"
+    var isListed = false
+    do throws(StoreError) {
+      let roster = try await store.records().roster
+      isListed = roster[host.name]?.uid == host.uid
+      standing = isListed ? "one of \(roster.hosts.count) hosts" : "removed: keelson reset"
+    } catch {
+      // The rows of the members and the agent say more.
+    }
+    process = try processes.process(Membership.keeper)
+    state = "\(host.name) at \(host.address), \(standing)\(holding ?? "")"
+    isHealthy = process != nil && isListed
+  }
+
+  var row: [String] { ClusterStatus.row(Membership.keeper, process, state) }
+}

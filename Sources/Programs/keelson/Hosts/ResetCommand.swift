@@ -1,0 +1,91 @@
+import Base
+import EventLoop
+import Hosts
+import Linux
+
+extension Command {
+  static let reset = Command(
+    "reset", summary: "Take this host out of its cluster, and remove all of it here."
+  ) {
+    var flags = FlagSet.ofCluster("keelson reset")
+    flags.declare(
+      "force", letter: "f", .boolean,
+      help: "also if the cluster cannot be told, or ends with this host")
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
+      onLoop { loop in
+        let folder = try ClusterFolder(clusterPath(values))
+        guard let plan = try ClusterPlan.read(folder) else {
+          say("No cluster is in \(folder.path), so there is nothing to reset.")
+          return 0
+        }
+        let departure = Departure(
+          plan: plan, folder: folder, loop: loop, isForced: values.boolean("force"))
+        try await departure.run(folderNamed: clusterPath(values))
+        return 0
+      }
+    }
+  }
+}
+
+/// One run of `keelson reset`. Nothing is stopped unless the cluster can go on, or the user
+/// insists.
+private struct Departure {
+  let plan: ClusterPlan
+  let folder: ClusterFolder
+  let loop: EventLoop
+  let isForced: Bool
+  let steps = Steps()
+
+  func run(folderNamed given: String) async throws {
+    var listed: Host?
+    try await unlessForced { listed = try await check() }
+    let stop = ClusterStop(plan: plan, folder: folder, steps: steps)
+    try stop.stopAllButStore()
+    if let listed { try await unlessForced { try await leave(listed) } }
+    try stop.stopStore()
+    try stop.purge(namedAs: given)
+  }
+
+  /// Returns this host's record; nil where the cluster has removed it already.
+  private func check() async throws -> Host? {
+    guard let own = plan.membership?.host else { throw UpFailure("the cluster has no other host") }
+    let store = try store()
+    let roster = try await store.closing { try await store.records().roster }
+    guard let host = roster[own.name], host.uid == own.uid else { return nil }
+    try roster.checkRemoval(of: host.name)
+    return host
+  }
+
+  private func leave(_ host: Host) async throws {
+    if plan.roles.isServer {
+      let store = try store()
+      try await store.closing { try await store.remove(host) }
+    } else {
+      try await RegistrarClient(folder: folder, loop: loop).leave(plan)
+    }
+    steps.done("cluster", "has removed \(host.name)")
+  }
+
+  /// This host's own member ends when it is removed.
+  private func store() throws -> RosterStore {
+    let endpoints = plan.roles.isServer && !plan.otherEndpoints.isEmpty ? plan.otherEndpoints : nil
+    return RosterStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client(endpoints))
+  }
+
+  private func unlessForced(_ body: () async throws -> Void) async throws {
+    do {
+      try await body()
+    } catch {
+      let reason =
+        (error as? UpFailure)?.message ?? (error as? Roster.Refusal)?.message
+        ?? "the store does not answer: \(error)"
+      guard isForced else {
+        throw UpFailure(
+          reason, advice: "keelson reset --force removes this host's data all the same")
+      }
+      steps.done("cluster", "is not told: \(reason)")
+    }
+  }
+}

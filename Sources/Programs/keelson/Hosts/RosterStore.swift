@@ -1,0 +1,151 @@
+import Base
+import EtcdAPI
+import Hosts
+import IP
+import JSON
+import Node
+import Objects
+import StoreClient
+
+/// The keys below `/cluster/`, which every host may read, as of one revision.
+struct ClusterRecords: Sendable {
+  static let prefix = Bytes("/cluster/")
+  fileprivate static let hostsPrefix = Bytes("/cluster/hosts/")
+  fileprivate static let authoritiesKey = Bytes("/cluster/authorities")
+
+  private var hosts: [Bytes: Host] = [:]
+  private(set) var authorities: SharedAuthorities?
+  fileprivate(set) var revision: Int64 = 0
+
+  var roster: Roster { Roster(Array(hosts.values)) }
+
+  /// Takes a key's new value, or nil where it was deleted.
+  mutating func take(_ key: Bytes, _ value: Bytes?) {
+    let json = value.flatMap(JSONValue.init(ifValid:))
+    if key == Self.authoritiesKey { authorities = SharedAuthorities(json) }
+    if key.hasPrefix(Self.hostsPrefix) { hosts[key] = Host(json) }
+  }
+}
+
+/// Reads and changes what the store knows of the cluster's hosts, their CAs and their tokens.
+struct RosterStore {
+  let client: StoreClient
+
+  private static let tokensPrefix = "/join-tokens/"
+
+  init(_ client: StoreClient) {
+    self.client = client
+  }
+
+  /// Closes the client behind `body`, however that ends.
+  func closing<Value>(_ body: () async throws -> Value) async throws -> Value {
+    do {
+      let value = try await body()
+      await client.close()
+      return value
+    } catch {
+      await client.close()
+      throw error
+    }
+  }
+
+  func records() async throws(StoreError) -> ClusterRecords {
+    let found = try await client.range(RangeRequest(prefix: ClusterRecords.prefix))
+    var records = ClusterRecords()
+    records.revision = found.header?.revision ?? 0
+    for entry in found.kvs { records.take(entry.key, entry.value) }
+    return records
+  }
+
+  // MARK: - Hosts
+
+  /// Writes the host that `decide` makes of the roster, and decides anew if that changes meanwhile.
+  func update(_ decide: (Roster) throws -> Host) async throws -> Host {
+    while true {
+      let records = try await records()
+      let host = try decide(records.roster)
+      let isUnchanged = Compare(
+        result: .less, target: .mod, key: ClusterRecords.hostsPrefix,
+        rangeEnd: KeyRanges.end(ofPrefix: ClusterRecords.hostsPrefix),
+        targetUnion: .modRevision(records.revision + 1))
+      if try await put(host.json, at: Self.key(of: host.name), if: isUnchanged) { return host }
+    }
+  }
+
+  /// Removes a host with its member and its Node. Cut short, it may be repeated.
+  func remove(_ host: Host) async throws {
+    if let member = try await member(of: host) { _ = try await client.memberRemove(id: member.id) }
+    // While the heartbeat stands, the Node would be registered again.
+    let ofNode = [NodeKeys(node: host.name).heartbeat, Self.nodeKey(host.name)]
+    let keys = [Self.key(of: host.name)] + (host.roles.contains(.node) ? ofNode : [])
+    _ = try await client.txn(
+      TxnRequest(
+        success: keys.map { RequestOp(request: .deleteRange(DeleteRangeRequest(key: $0))) }))
+  }
+
+  /// Returns the member that is, or is to be, on a host.
+  func member(of host: Host) async throws -> Member? {
+    let url = ClusterPlan.Member(of: host).peerURL(at: host.address)
+    return try await client.memberList().members.first { $0.peerURLs.contains(url) }
+  }
+
+  /// Returns the Node of that name; nil where there is none.
+  func node(_ name: String) async throws -> JSONValue? {
+    try await client.get(Self.nodeKey(name)).flatMap { JSONValue(ifValid: $0.value) }
+  }
+
+  private static func key(of host: String) -> Bytes {
+    Bytes(joining: [ClusterRecords.hostsPrefix, Bytes(host)])
+  }
+
+  private static func nodeKey(_ name: String) -> Bytes {
+    StoreKey.object(ObjectKey(.node, name: name)).bytes
+  }
+
+  // MARK: - Authorities
+
+  func authorities() async throws -> (SharedAuthorities, revision: Int64) {
+    guard let entry = try await client.get(ClusterRecords.authoritiesKey),
+      let authorities = SharedAuthorities(JSONValue(ifValid: entry.value))
+    else {
+      throw UpFailure(
+        "the store has no CAs", advice: "keelson up on the first host gives it its own")
+    }
+    return (authorities, entry.modRevision)
+  }
+
+  /// Returns false where the key is no longer of that revision. Revision 0 means that there is
+  /// none.
+  func replace(authoritiesOf revision: Int64, with next: SharedAuthorities) async throws -> Bool {
+    let key = ClusterRecords.authoritiesKey
+    return try await put(
+      next.json, at: key, if: Compare(target: .mod, key: key, targetUnion: .modRevision(revision)))
+  }
+
+  private func put(_ value: JSONValue, at key: Bytes, if condition: Compare) async throws -> Bool {
+    let write = RequestOp(request: .put(PutRequest(key: key, value: Bytes(value.text()))))
+    return try await client.txn(TxnRequest(compare: [condition], success: [write])).succeeded
+  }
+
+  // MARK: - Tokens
+
+  /// The key goes by itself after `seconds`.
+  func add(_ grant: JoinGrant, id: String, seconds: Int64) async throws {
+    let lease = try await client.leaseGrant(ttl: seconds).id
+    _ = try await client.put(
+      PutRequest(key: Bytes(Self.tokensPrefix + id), value: Bytes(grant.json.text()), lease: lease))
+  }
+
+  /// Lists the grants by their tokens' ids.
+  func grants() async throws -> [String: JoinGrant] {
+    let prefix = Bytes(Self.tokensPrefix)
+    return try await client.range(RangeRequest(prefix: prefix)).kvs.reduce(into: [:]) {
+      $0[$1.key.dropFirst(prefix.count).text] = JoinGrant(JSONValue(ifValid: $1.value))
+    }
+  }
+
+  /// Returns false where there is no such token.
+  func removeGrant(id: String) async throws -> Bool {
+    try await client.deleteRange(DeleteRangeRequest(key: Bytes(Self.tokensPrefix + id))).deleted > 0
+  }
+}

@@ -1,0 +1,63 @@
+import Base
+import Linux
+
+/// What a process of the cluster was started with, as the kernel tells it.
+struct RunningCommand {
+  let process: ProcessStatus
+  /// The arguments behind the program's path.
+  let arguments: [String]
+  private let file: FileStatus
+
+  /// These follow the cluster's members too, and are no reason to start anything anew.
+  private static let mootFlags = [
+    "--initial-cluster", "--initial-cluster-state", "--keepalive-time", "--keepalive-timeout",
+  ]
+
+  /// Fails where the process has ended.
+  init?(_ process: ProcessStatus?) throws(Errno) {
+    guard let process else { return nil }
+    self.process = process
+    do {
+      file = try Files.status("/proc/\(process.pid)/exe")
+      let words = try Files.read("/proc/\(process.pid)/cmdline").text
+      arguments = words.split(separator: "\0", omittingEmptySubsequences: false).dropFirst()
+        .dropLast().map(String.init)
+    } catch {
+      if error == .notFound || error == .noProcess { return nil }
+      throw error
+    }
+  }
+
+  /// This reads the program even after its file was replaced or removed.
+  var program: String { "/proc/\(process.pid)/exe" }
+
+  func runs(_ path: String) throws(Errno) -> Bool {
+    let other = try Files.status(path)
+    return (file.device, file.inode) == (other.device, other.inode)
+  }
+
+  /// Tells whether a row names the same servers.
+  func namesServers(of row: ProcessTable.Row) -> Bool {
+    Self.split(arguments).servers == Self.split(row.command.dropFirst()).servers
+  }
+
+  /// Tells whether a row has the same flags otherwise.
+  func hasFlags(of row: ProcessTable.Row) -> Bool {
+    Self.split(arguments).others == Self.split(row.command.dropFirst()).others
+  }
+
+  private static func split(_ arguments: some Collection<String>) -> (
+    servers: [String], others: [String]
+  ) {
+    var parts: (servers: [String], others: [String]) = ([], [])
+    for (flag, word) in zip([""] + arguments, arguments)
+    where ![flag, word].contains(where: mootFlags.contains) {
+      if ClusterCommands.serverListFlags.contains(flag) {
+        parts.servers.append(word)
+      } else {
+        parts.others.append(word)
+      }
+    }
+    return parts
+  }
+}
