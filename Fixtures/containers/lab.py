@@ -173,7 +173,7 @@ class Cluster:
             return file.read()
 
     def tls_of(self, client):
-        context = ssl.create_default_context(cafile=f"{self.folder}/pki/api-ca.crt")
+        context = ssl.create_default_context(cafile=f"{self.folder}/pki/{'ca' if '--pki=simple' in self.flags else 'api-ca'}.crt")
         stem = f"{self.folder}/pki/api/{client}"
         context.load_cert_chain(f"{stem}.crt", f"{stem}.key")
         return context

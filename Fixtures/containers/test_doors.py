@@ -65,3 +65,35 @@ class Doors(lab.Case):
             "--listen-node-urls=https://127.0.0.1:1": "--node-trusted-ca-file is required",
         }.items():
             self.assertIn(said, lab.run(lab.KEELSON, "store", "serve", flags, check=False).stderr)
+
+
+class OneAuthority(lab.Case):
+    flags = "--pki=simple", "--members=3"
+
+    def test_ports_tell_their_clients_by_their_roles(self):
+        pki = f"{self.cluster.folder}/pki"
+        self.assertEqual([path.name for path in Path(pki).glob("*.crt")], ["ca.crt"])
+        self.create(lab.pod("talker", "echo hello; exec sleep 3600"))
+        self.wait_log("talker", "hello")
+        member = json.loads(Path(self.cluster.folder, "cluster.json").read_text())["members"][0]
+        agent = self.get("n1", "nodes")["status"]["daemonEndpoints"]["kubeletEndpoint"]["Port"]
+
+        def curl(leaf, place):
+            return lab.run("curl", "-s", "-w%{http_code}", "-o/dev/null", "--resolve", f"n1:{agent}:127.0.0.1", "--cacert",
+                           f"{pki}/ca.crt", "--cert", f"{pki}/{leaf}.crt", "--key", f"{pki}/{leaf}.key",
+                           f"https://{place}", check=False).stdout
+
+        def reads_secrets(leaf):
+            return self.cluster.keelson("store", "get", "/registry/secrets/", "--prefix", f"--cert={pki}/{leaf}.crt",
+                                        f"--key={pki}/{leaf}.key", f"--cacert={pki}/ca.crt",
+                                        f"--endpoints=https://127.0.0.1:{member['clientPort']}", check=False).returncode == 0
+
+        leaves = "members/s1-peer", "clients/root", "clients/n1", "api/kubernetes-admin", "agents/kube-apiserver"
+        self.assertEqual([leaf for leaf in leaves if reads_secrets(leaf)], ["clients/root"])
+        self.assertEqual([leaf for leaf in leaves if curl(leaf, f"localhost:{self.cluster.port}/api/v1/secrets") == "200"],
+                         ["api/kubernetes-admin"])
+        self.assertEqual([leaf for leaf in leaves if curl(leaf, f"n1:{agent}/containerLogs/{self.namespace}/talker/main") == "200"],
+                         ["agents/kube-apiserver"])
+        for leaf in leaves:
+            curl(leaf, f"localhost:{member['peerPort']}")
+        lab.until(lambda: self.cluster.log("s1").count("is not allowed") == len(leaves) - 1, lambda: self.cluster.log("s1"))

@@ -19,10 +19,10 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path += [str(HERE.parent / "containers"), str(HERE.parent / "network")]
+import bootstrap
 import isolation
 import lab
 import second_kernel
-import supplies
 
 BUILD = runpy.run_path(str(HERE / "build"))
 MANUAL = HERE.parents[1] / "Sources/Programs/keelson/Manual"
@@ -35,22 +35,6 @@ def built(pattern):
     found = list(BUILD["TARGET"].glob(pattern))
     assert found, f"{BUILD['TARGET']}/{pattern} is missing: run {HERE}/build"
     return found[0]
-
-
-def debian_root():
-    """Returns the least Debian with systemd and with the packages that Keelson asks for."""
-    packages = ["systemd-sysv", *BUILD["run_time_packages"]()]
-    mirror = lab.run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Codename: bookworm").stdout.split()[0]
-
-    def fill(folder):
-        root = f"{folder}/root"
-        for command in ([lab.need("debootstrap", "debootstrap"), "--variant=minbase", "bookworm", root, mirror],
-                        ["chroot", root, "apt-get", "install", "-y", "--no-install-recommends", *packages],
-                        ["chroot", root, "apt-get", "clean"]):
-            lab.run(*command, timeout=None, env=os.environ | {"DEBIAN_FRONTEND": "noninteractive"})
-        Path(root, "etc/resolv.conf").write_text("nameserver 127.0.0.1\n")
-
-    return supplies.cached("+".join(["debian", *packages]), fill) + "/root"
 
 
 class OnACopy(unittest.TestCase):
@@ -146,5 +130,5 @@ class UnderSystemd(OnACopy):
 
 if __name__ == "__main__":
     second_kernel.kernel()
-    ROOT = debian_root()
+    ROOT = bootstrap.root()
     sys.exit(isolation.run(lambda: int(not unittest.main(exit=False, verbosity=2).result.wasSuccessful())))

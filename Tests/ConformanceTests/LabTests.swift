@@ -2,7 +2,7 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// The Python tests of `Fixtures/containers`, `Fixtures/network` and `Fixtures/workloads`. Each
+  /// The Python tests of `Fixtures/containers`, `network`, `hosts` and `workloads`. Each
   /// script runs them in namespaces of its own, without a way out.
   @Suite struct `Real containers and networks` {
     /// A script's path and its arguments.
@@ -14,6 +14,11 @@ extension Conformance {
 
     @Test func `pass every test of the network, on nftables and on IPVS`() async throws {
       try await Self.run(lanes: Self.networkLanes(in: KubectlScript.fixtures()))
+    }
+
+    @Test func `several hosts make one cluster, and it outlives each of them`() async throws {
+      let script = "\(try KubectlScript.fixtures())/hosts/machines.py"
+      try await Self.run([script, "test_join", "test_roles", "test_by_hand"])
     }
 
     @Test func `hollow workloads look to kubectl as recorded from Kubernetes`() async throws {

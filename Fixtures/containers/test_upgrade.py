@@ -1,0 +1,118 @@
+"""A running cluster gets another program, and its earlier one again, while clients go on.
+
+With $OLD_KEELSON, the program of the release b4999a5, the cluster begins as that release's.
+"""
+
+import http.client
+import json
+import os
+import shutil
+import signal
+import subprocess
+import tempfile
+import time
+import unittest
+import uuid
+
+import lab
+from test_renewal import Load
+
+OLD = os.environ.get("OLD_KEELSON")
+
+
+class InPlace(unittest.TestCase):
+    def setUp(self):
+        self.cluster = lab.Cluster()
+        self.program = f"{tempfile.mkdtemp(dir=lab.SCRATCH)}/keelson"
+        self.install(OLD or lab.KEELSON)
+        self.addCleanup(self.cluster.down, "--purge")
+        self.keelson("up", *([] if OLD else ["--runtime=process"]))
+        self.cluster.port = json.loads(self.read("cluster.json"))["apiServers"][0]["port"]
+        self.cluster.tls = self.cluster.tls_of("kubernetes-admin")
+        self.command = [lab.KUBECTLS[max(lab.KUBECTLS)], f"--kubeconfig={self.cluster.folder}/kubeconfig"]
+
+    def install(self, source):
+        """Replaces the program's file, as a package does."""
+        os.rename(shutil.copy(source, self.program + ".new"), self.program)
+
+    def keelson(self, *words, **options):
+        return lab.run(self.program, *words, env=self.cluster.environment, **options)
+
+    def kubectl(self, *words):
+        return lab.run(*self.command, *words).stdout
+
+    def read(self, name):
+        with open(f"{self.cluster.folder}/{name}") as file:
+            return file.read()
+
+    def programs(self):
+        """Returns the paths of the programs that the processes run, those of the members apart."""
+        found = {}
+        for row in json.loads(self.read("run/processes.json"))["processes"]:
+            kind = "members" if row["name"][1:].isdigit() and row["name"][0] == "s" else "others"
+            found.setdefault(kind, set()).add(os.readlink(f"/proc/{self.cluster.pid(row['name'])}/exe"))
+        return found
+
+    def post(self, connection):
+        """A POST is never repeated, so each one that a server drops is seen."""
+        connection.request("POST", "/api/v1/namespaces/default/configmaps", json.dumps(
+            {"metadata": {"name": f"c-{uuid.uuid4()}", "labels": {"of": "load"}}}), {"Content-Type": "application/json"})
+        answer = connection.getresponse()
+        text = answer.read()
+        self.assertEqual(answer.status, 201, text)
+        # This is the pace of the load.
+        time.sleep(0.01)
+
+    def connection(self):
+        return http.client.HTTPSConnection("127.0.0.1", self.cluster.port, context=self.cluster.tls, timeout=30)
+
+    def test_no_request_fails_no_event_is_missed_and_no_pod_notices(self):
+        self.kubectl("create", "deployment", "web", "--image=none", "--", "sh", "-c", "echo $$; exec sleep 3600")
+        self.kubectl("rollout", "status", "deployment/web")
+        pid = lab.until(lambda: self.kubectl("logs", "deployment/web"), "the pod's log")
+        self.install(lab.KEELSON)
+        self.assertRegex(self.keelson("upgrade", "plan").stdout, r"(?s)supervise.*s1.*apiserver-1.*n1 .*another program")
+        watched = self.enterContext(tempfile.TemporaryFile("w+"))
+        # Unlike `get --watch`, this resumes its watch by the last resourceVersion.
+        watcher = subprocess.Popen([*self.command, "wait", "--for=jsonpath={.metadata.labels.last}=yes", "--timeout=120s",
+                                    "deployment/web"], stdout=watched, stderr=watched)
+        self.addCleanup(watcher.kill)
+        kept = self.connection()
+        # The release cuts off whom it has accepted and not yet heard, and idle clients of HTTP/1.1.
+        bare = [] if OLD else [lambda _: self.post(kept), lambda _: self.post(self.connection())]
+        start = self.cluster.call("GET", "/api/v1/namespaces/default/configmaps")["metadata"]["resourceVersion"]
+        with Load(lambda number: self.kubectl("create", "configmap", f"k{number}"), *bare) as load:
+            load.pass_a_round()
+            said = self.keelson("upgrade", "apply").stdout
+            load.pass_a_round()
+        self.assertEqual(load.failures, [])
+        self.assertRegex(said, "apiserver-1 +took the sockets over")
+        self.assertEqual(self.programs(), {"members": {self.program}, "others": {self.program}})
+        self.assertIn("All processes", self.keelson("upgrade", "apply").stdout)
+        events = self.kubectl("get", "--raw", "/api/v1/namespaces/default/configmaps?watch=1&timeoutSeconds=1"
+                              f"&resourceVersion={start}&fieldSelector=metadata.name!=kube-root-ca.crt")
+        self.assertEqual(events.count('"ADDED"'), sum(load.rounds))
+        self.kubectl("label", "deployment/web", "last=yes")
+        self.assertEqual(watcher.wait(), 0)
+        print(f"{sum(load.rounds)} writes, ", end="", flush=True)
+
+        self.keelson("upgrade", "rollback")
+        previous = f"{self.cluster.folder}/previous/keelson"
+        self.assertEqual(self.programs(), {"members": {self.program if OLD else previous}, "others": {previous}})
+        for replicas in 2, 3:
+            self.kubectl("scale", "deployment/web", f"--replicas={replicas}")
+            self.kubectl("rollout", "status", "deployment/web")
+            self.keelson("upgrade", "apply")
+        self.assertIn(pid, self.kubectl("logs", "--selector=app=web"))
+        self.assertEqual(self.kubectl("get", "pods", "-ojsonpath={..restartCount}"), "0 0 0")
+        self.keelson("status")
+
+    def test_an_upgrade_waits_while_a_member_is_lost(self):
+        self.install(lab.KEELSON)
+        self.assertIn("nothing to go back to", self.keelson("upgrade", "rollback", check=False).stderr)
+        member = self.cluster.pid("s3")
+        os.kill(member, signal.SIGSTOP)
+        self.addCleanup(os.kill, member, signal.SIGCONT)
+        before = self.programs()
+        self.assertIn("does not serve", self.keelson("upgrade", "apply", check=False).stderr)
+        self.assertEqual(self.programs(), before)

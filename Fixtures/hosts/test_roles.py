@@ -1,0 +1,57 @@
+"""Clusters whose hosts have one role each, one CA, static pods, or a long rest behind them."""
+
+import concurrent.futures
+import glob
+from pathlib import Path
+
+import lab
+import machines
+from machines import Machine
+
+
+class Apart(machines.Case):
+    def setUp(self):
+        self.first, self.store, self.node = self.hosts = [
+            self.enterContext(Machine(name, number)) for number, name in enumerate(["first", "store", "node"], 1)]
+
+    def start_all(self):
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            list(pool.map(lambda host: host.run("keelson up"), self.hosts))
+
+    def test_a_cluster_that_was_off_for_two_years_comes_back_without_the_node_that_was_deleted(self):
+        lab.need("faketime", "faketime")
+        gone = self.enterContext(Machine("gone", 4))
+        for host in *self.hosts, gone:
+            host.run("cat > /faketime.so", text=False,
+                     input=Path(glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0]).read_bytes())
+            host.environment = {"LD_PRELOAD": "/faketime.so", "FAKETIME": "-2y"}
+        self.first.run("keelson init --roles store,control-plane --runtime process; keelson store put kept value")
+        for host, roles in (self.store, "store"), (self.node, "node"), (gone, "node"):
+            host.join(self.first, roles)
+        lab.until(lambda: "gone" in self.first.run("keelson get nodes"), "the Node")
+        gone.run("keelson down")
+        self.first.run("keelson store del /nodes/gone/heartbeat; keelson delete node gone")
+        for host in *self.hosts, gone:
+            host.power_off()
+            host.environment = {}
+            host.power_on()
+            self.assertIn("ended", host.run("keelson certs || true"))
+        # With two members the store has no majority before the second has a certificate again.
+        self.start_all()
+        self.await_ready(self.first, [self.node])
+        self.assertEqual(self.store.run("keelson certs > /dev/null; keelson store get kept"), "kept\nvalue\n")
+        self.assertIn("the Node gone was deleted", gone.fails("keelson certs renew"))
+
+    def test_one_authority_and_static_pods_serve_several_hosts(self):
+        self.first.run("keelson init --pki simple --static-pods --overlay vxlan")
+        self.assertIn("add the role node", self.store.fails(self.first.run("keelson token create --roles control-plane")))
+        self.store.join(self.first, "store")
+        self.node.join(self.first)
+        self.assertEqual([path.name for path in self.node.disk.glob("pki/*.crt")], ["ca.crt"])
+        lab.until(self.first.is_sound, self.first.logs)
+        self.first.kubectl("run", "hello", "--image=busybox", "--restart=Never",
+                           '--overrides={"spec": {"nodeName": "node"}}', "--", "echo", "hello")
+        lab.until(lambda: self.first.kubectl("logs", "hello", check=False) == "hello\n", "the pod's log")
+        self.assertIn("last host with the role control-plane", self.first.fails("keelson reset"))
+        self.assertIn("keelson reset", self.node.fails("keelson down --purge"))
+        self.assertIn("not for one host", self.node.fails("keelson up --nodes 2"))

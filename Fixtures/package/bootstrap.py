@@ -1,0 +1,26 @@
+"""Fetches a Debian 12 by debootstrap, once, from the mirror that apt uses."""
+
+import os
+import runpy
+from pathlib import Path
+
+import lab
+import supplies
+
+
+def root(*further):
+    """Returns the least Debian with systemd, the packages that Keelson asks for, and `further` ones. The
+    folder is not to be changed."""
+    build = runpy.run_path(str(Path(__file__).with_name("build")))
+    packages = ["systemd-sysv", *build["run_time_packages"](), *further]
+    mirror = lab.run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Codename: bookworm").stdout.split()[0]
+
+    def fill(folder):
+        target = f"{folder}/root"
+        for command in ([lab.need("debootstrap", "debootstrap"), "--variant=minbase", "bookworm", target, mirror],
+                        ["chroot", target, "apt-get", "install", "-y", "--no-install-recommends", *packages],
+                        ["chroot", target, "apt-get", "clean"]):
+            lab.run(*command, timeout=None, env=os.environ | {"DEBIAN_FRONTEND": "noninteractive"})
+        Path(target, "etc/resolv.conf").write_text("nameserver 127.0.0.1\n")
+
+    return supplies.cached("+".join(["debian", *packages]), fill) + "/root"
