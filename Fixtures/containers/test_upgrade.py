@@ -107,6 +107,20 @@ class InPlace(unittest.TestCase):
         self.assertEqual(self.kubectl("get", "pods", "-ojsonpath={..restartCount}"), "0 0 0")
         self.keelson("status")
 
+    def test_an_agent_of_the_earlier_version_is_served_by_the_new_control_plane(self):
+        agent, = [row["arguments"] for row in json.loads(self.read("run/processes.json"))["processes"] if row["name"] == "n1"]
+        self.install(lab.KEELSON)
+        self.keelson("upgrade", "apply")
+        with open(f"{self.cluster.folder}/run/supervise.lock") as lock:
+            os.kill(int(lock.read().split()[0]), signal.SIGKILL)
+        os.kill(self.cluster.pid("n1"), signal.SIGKILL)
+        lab.until(lambda: not os.path.exists(f"/proc/{self.cluster.pid('n1')}"), "the new agent's end")
+        earlier = self.enterContext(subprocess.Popen([f"{self.cluster.folder}/previous/keelson", *agent[1:]], stderr=subprocess.DEVNULL))
+        self.addCleanup(earlier.terminate)
+        self.kubectl("create", "job", "once", "--image=none", "--", "echo", "hello")
+        self.kubectl("wait", "--for=condition=Complete", "job/once")
+        self.assertEqual(self.kubectl("logs", "job/once"), "hello\n")
+
     def test_an_upgrade_waits_while_a_member_is_lost(self):
         self.install(lab.KEELSON)
         self.assertIn("nothing to go back to", self.keelson("upgrade", "rollback", check=False).stderr)

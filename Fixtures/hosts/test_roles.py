@@ -41,6 +41,10 @@ class Apart(machines.Case):
         self.await_ready(self.first, [self.node])
         self.assertEqual(self.store.run("keelson certs > /dev/null; keelson store get kept"), "kept\nvalue\n")
         self.assertIn("the Node gone was deleted", gone.fails("keelson certs renew"))
+        pki = gone.disk / "pki"
+        self.assertIn("has not ended", lab.run(
+            "curl", "--data", "{}", "--cacert", f"{pki}/node-ca.crt", "--cert", f"{pki}/hosts/client.crt",
+            "--key", f"{pki}/hosts/client.key", f"https://{self.first.address}:6444/v1/leave").stdout)
 
     def test_one_authority_and_static_pods_serve_several_hosts(self):
         self.first.run("keelson init --pki simple --static-pods --overlay vxlan")

@@ -319,6 +319,7 @@ keelson hosts remove n3        # on a control host instead, if n3 is gone
 - The settings of `init` cannot be changed for all hosts at once. `keelson up --agent-flag` and `--proxy-mode` change one host.
   Each host has its own `registries.yaml` and `scheduler.yaml`.
 - A cluster of `up` cannot be joined. Move its objects by `kubectl get -o yaml` and `apply`.
+- Members elect a new leader after 0.6 s of silence, so their round trips should stay below 50 ms.
 - When a host with a member vanishes, the control plane goes on within 3 s, and nodes within 7 s. If that host led the controllers or
   the scheduler, another copy leads after 10 s.
 - `kubectl proxy` reaches pods only through control hosts that are nodes too. These get pods like all nodes, unless you taint them.
@@ -2537,7 +2538,7 @@ kubectl logs -n kube-system apiserver-1-n1
 
 The API servers, controller managers and schedulers are then pods of the host's first node, and its agent starts them again when
 they end. They are processes of the host, so they need no image. The members stay with the supervisor, which also runs the agent. `keelson up` writes these
-manifests anew, so change them by its flags.
+manifests anew, so change them by its flags. With several hosts they also change when a server comes or goes, and the API is then away for a moment.
 
 """#),
   ManualPage(topic: "by-hand", title: "Every process by hand", text: #"""

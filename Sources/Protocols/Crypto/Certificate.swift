@@ -8,6 +8,8 @@ public struct CertificateIdentity: Hashable, Sendable {
   public var organizations: [String]
   /// The SHA-256 of a TLS peer's certificate, in hexadecimal digits; otherwise empty.
   public internal(set) var fingerprint = ""
+  /// When a TLS peer's certificate ends; otherwise nil.
+  public internal(set) var notAfter: WallTime?
 
   public init(commonName: String, organizations: [String]) {
     self.commonName = commonName

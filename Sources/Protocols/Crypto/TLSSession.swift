@@ -174,6 +174,7 @@ internal import COpenSSL
     let certificate = unsafe Certificate(owning: pointer)
     var identity = certificate.identity
     identity?.fingerprint = certificate.fingerprint
+    identity?.notAfter = certificate.notAfter
     return identity
   }
 

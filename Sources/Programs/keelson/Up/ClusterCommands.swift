@@ -139,8 +139,15 @@ struct ClusterCommands {
       "--peer-trusted-ca-file", trusted(.storePeers), "--peer-client-cert-auth",
       "--certificate-roles", folder.rolesFile,
     ] + encryption + (plan.hasNodePorts ? nodePortFlags(member) : [])
+      + (plan.membership == nil ? [] : Self.quickElectionFlags)
       + (plan.hasOneAuthority ? ["--peer-cert-allowed-cn", Leaf.peerName] : [])
   }
+
+  /// A lost host has to be replaced within 3 s, also where the first vote is split. An election
+  /// begins after up to twice this timeout.
+  private static let quickElectionFlags = [
+    "--heartbeat-interval", "60", "--election-timeout", "600",
+  ]
 
   /// These count only for a member without data. Once other hosts have members, it must never found
   /// a cluster of its own.

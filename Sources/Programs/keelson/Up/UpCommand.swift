@@ -51,7 +51,13 @@ extension Command {
     .ofCluster("keelson status")
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { _, plan, folder, loop in
-      let view = try await ClusterStatus.read(plan, folder: folder, loop: loop)
+      func read() async throws -> ClusterStatus {
+        try await ClusterStatus.read(plan, folder: folder, loop: loop)
+      }
+      let replacement = ProcessReplacement(plan: plan, folder: folder, loop: loop)
+      let view =
+        plan.membership == nil
+        ? try await read() : try await replacement.betweenReplacements(patience: .seconds(5), read)
       say(view.text, terminator: "")
       return view.isHealthy ? 0 : 1
     }

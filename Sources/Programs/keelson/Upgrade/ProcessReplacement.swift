@@ -28,6 +28,21 @@ struct ProcessReplacement {
     return lock
   }
 
+  /// Runs `body` between two replacements, so that it misses no process that is only being started
+  /// anew. One that takes longer than `patience` is not waited for.
+  func betweenReplacements<Value>(
+    patience: Duration, _ body: () async throws -> Value
+  ) async throws -> Value {
+    let lock = try Files.open(folder.replacementLock, [.write, .create], mode: 0o600)
+    let deadline = Machine.now() + patience
+    while try !lock.tryLock(exclusive: false), Machine.now() < deadline {
+      try await loop.sleep(for: .milliseconds(25))
+    }
+    let value = try await body()
+    try lock.unlock()
+    return value
+  }
+
   /// Writes the table anew, replaces the processes that know other servers, and returns their
   /// names.
   func followServers() async throws -> [String] {

@@ -77,6 +77,9 @@ struct Registrar: Sendable {
       case .join: return try await join(body, plan, store)
       case .renew: return try await renew(body, from: peer, plan, store)
       case .leave:
+        guard let end = peer?.notAfter, Machine.wallTime() < end else {
+          throw Refusal(message: "this call needs a host's certificate that has not ended")
+        }
         let roster = try await store.records().roster
         let host = try Self.host(of: peer, in: roster)
         try roster.checkRemoval(of: host.name)
