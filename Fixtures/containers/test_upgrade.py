@@ -33,7 +33,10 @@ class InPlace(unittest.TestCase):
 
     def install(self, source):
         """Replaces the program's file, as a package does."""
-        os.rename(shutil.copy(source, self.program + ".new"), self.program)
+        with open(shutil.copy(source, self.program + ".new"), "ab") as file:
+            # Bytes behind its end make another version of the same program.
+            file.write(uuid.uuid4().bytes)
+        os.rename(file.name, self.program)
 
     def keelson(self, *words, **options):
         return lab.run(self.program, *words, env=self.cluster.environment, **options)

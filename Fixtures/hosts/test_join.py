@@ -1,5 +1,6 @@
 """A cluster that `init` and `join` make of three control hosts and further nodes."""
 
+import concurrent.futures
 import json
 import re
 import shutil
@@ -18,9 +19,11 @@ class Joined(machines.Case):
         cls.controls, cls.nodes, cls.first = cls.hosts[:3], cls.hosts[3:], cls.hosts[0]
         said = cls.first.run(f"keelson init --api-address {machines.API_ADDRESS}")
         as_node, as_control = re.findall("keelson join .*", said)
-        # The first node has to learn of the later control hosts by itself.
-        for host in cls.nodes[0], *cls.controls[1:], *cls.nodes[1:]:
-            host.run(as_control if host in cls.controls else as_node)
+        # The first node has to learn of the later control hosts by itself. Those join at one moment.
+        cls.nodes[0].run(as_node)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            list(pool.map(lambda host: host.run(as_control if host in cls.controls else as_node),
+                          cls.controls[1:] + cls.nodes[1:]))
 
     def setUp(self):
         self.await_ready(self.first, self.hosts)
@@ -113,6 +116,7 @@ class Joined(machines.Case):
             line.replace(self.first.address, self.nodes[0].address): "is that a control host",
         }.items():
             self.assertIn(said, host.fails(wrong))
+        self.assertIn("has the address", host.fails(f"keelson init --api-address {self.nodes[0].address}"))
         host.run("rm $(command -v runc) $(command -v nft)")
         self.assertIn("apt-get install -y runc nftables", host.fails(line))
         lab.until(lambda: "has ended" in host.fails(ended), "the token's end")
@@ -133,9 +137,12 @@ class Joined(machines.Case):
             self.assertNotIn("guest", self.first.run("keelson hosts; keelson store member list; keelson get nodes"))
             self.first.kubectl("delete", f"pod/guest-{roles}", "--force", "--ignore-not-found")
         host.join(self.first)
-        host.run("keelson certs renew; keelson down")
-        self.first.run("keelson hosts remove guest")
-        self.assertIn("was removed", host.fails("keelson certs renew"))
+        host.run("keelson certs renew")
+        self.assertIn("keelson reset there", self.first.fails("keelson hosts remove guest"))
+        self.first.run("keelson hosts remove guest --force")
+        lab.until(lambda: not any("keelson" in line for line in host.traces() - clean), host.traces)
+        for command in "keelson certs renew", "keelson up":
+            self.assertIn("was removed", host.fails(command))
 
     def test_a_member_that_has_lost_its_data_is_replaced_by_up(self):
         self.first.run("keelson store put kept value; keelson down")

@@ -49,6 +49,7 @@ class Apart(machines.Case):
     def test_one_authority_and_static_pods_serve_several_hosts(self):
         self.first.run("keelson init --pki simple --static-pods --overlay vxlan")
         self.assertIn("add the role node", self.store.fails(self.first.run("keelson token create --roles control-plane")))
+        api_server = (self.first.disk / "run/apiserver-1.pid").read_text()
         self.store.join(self.first, "store")
         self.node.join(self.first)
         self.assertEqual([path.name for path in self.node.disk.glob("pki/*.crt")], ["ca.crt"])
@@ -59,3 +60,18 @@ class Apart(machines.Case):
         self.assertIn("last host with the role control-plane", self.first.fails("keelson reset"))
         self.assertIn("keelson reset", self.node.fails("keelson down --purge"))
         self.assertIn("not for one host", self.node.fails("keelson up --nodes 2"))
+        self.assertEqual((self.first.disk / "run/apiserver-1.pid").read_text(), api_server)
+
+        self.first.run("keelson up --tls-san lb.test")
+        self.first.kubectl("--tls-server-name=lb.test", "get", "nodes")
+
+    def test_a_survivor_goes_on_alone_when_the_majority_is_lost(self):
+        self.first.run("keelson init --runtime process; keelson store put kept value")
+        self.store.join(self.first, "store")
+        self.store.power_off()
+        self.assertIn("a majority of its members has to run", self.first.fails("keelson hosts"))
+        self.first.run("keelson down; keelson up --force-new-cluster; keelson hosts remove store")
+        self.node.join(self.first, "all")
+        self.first.run("keelson down; keelson up")
+        self.assertEqual(self.node.run("keelson store get kept"), "kept\nvalue\n")
+        self.assertEqual(self.first.run("keelson store member list").count("started"), 2)

@@ -32,6 +32,7 @@ keelson down --purge          # stop, and remove the data and the keys
 | `--certificate-validity D`, `--ca-validity D` | how long certificates and CAs last: `keelson help pki` | 8760h, 87600h |
 | `--pki simple` | one CA instead of five, for a new cluster: `keelson help pki` | separate |
 | `--static-pods` | the control plane as pods, for a new cluster: `keelson help static-pods` | off |
+| `--tls-san N`, `--force-new-cluster` | for one host of several: `keelson help hosts` | none |
 | `--no-wait` | return once the supervisor runs | off |
 | `--pid-file F` | write the supervisor's pid there, for systemd | none |
 | `--merge-kubeconfig` | add the cluster to your own kubeconfig, as its present context | off |
@@ -245,7 +246,8 @@ systemctl enable --now keelson              # on each host, so that it starts at
 
 A control host's `/var/lib/keelson/kubeconfig` is for your kubectl. On every host `keelson status`, `down`, `up`, `certs`
 and `upgrade` work as on a single one, and concern that host alone. `keelson hosts` lists them all. `up` also finishes an `init`
-or a `join` that was cut short.
+or a `join` that was cut short. After all hosts were off, start them in any order: the first `up` fails if no majority
+of the members runs within 30 s, and its processes go on waiting.
 
 | role | the host runs | have |
 |---|---|---|
@@ -274,7 +276,8 @@ keelson token                                  # lists them; keelson token delet
 ```
 
 A token is `ID.SECRET.PIN`. The pin names the cluster's CA, so the host sends the secret to nobody else. A token admits any
-number of hosts in its roles until it ends, by default nodes for 24 hours. One for `store` or `control-plane` is worth the whole cluster.
+number of hosts in its roles until it ends, by default nodes for 24 hours. One for `store` or `control-plane` is worth the whole cluster,
+and lasts 2 hours.
 With `-` in its place, `join` reads it from the standard input.
 
 ## The API's address
@@ -282,7 +285,7 @@ With `-` in its place, `join` reads it from the standard input.
 `--api-address` is a free address in the control hosts' network. One of them has it at a time, and another takes it within
 two seconds when that host is lost. It also leaves a host whose API server or store has not answered for some seconds. The
 kubeconfig and the Service `kubernetes` name it. It moves by ARP, which most clouds ignore: there, put a load balancer before port 6443,
-and give its name to `--tls-san`.
+and give its name to `--tls-san` of `init`, or later of `up` on each control host.
 
 Without it the kubeconfig names its own host, and has a context `keelson-NAME` for each control host. A lost control host
 then fails its share of pods' calls to the API until it is back or removed. Nodes need neither, since they know all servers.
@@ -291,18 +294,19 @@ then fails its share of pods' calls to the API until it is back or removed. Node
 
 ```sh
 kubectl drain n3 --ignore-daemonsets
-keelson reset                  # on n3: leaves the cluster, stops the pods, and removes all its data and volumes
+keelson reset                  # on n3: leaves the cluster, stops the pods, and empties its folder, volumes and registries.yaml too
 keelson hosts remove n3        # on a control host instead, if n3 is gone
 ```
 
 `reset` stops nothing if the cluster cannot be told, or could not go on. `--force` goes ahead, and so ends the last host.
+A removed host that still runs stops itself with its pods, and `up` refuses there.
 
 | trouble | do |
 |---|---|
 | a host's disk is lost | `join` with the same name, address and roles |
 | only `store/` is lost | `keelson up`: the member is replaced and catches up |
 | a host gets another address, name or role | `reset`, and `join` |
-| the store's majority is lost | `keelson help members`; `run/processes.json` has the member's flags |
+| the store's majority is lost for good | on a survivor `keelson down` and `keelson up --force-new-cluster`, then `hosts remove` the lost; the other members must stay off (`keelson help members`) |
 
 ## Ports
 
@@ -343,13 +347,14 @@ files:                            # copied into each host's /var/lib/keelson
 hosts:
 - {name: c1, address: 10.0.0.1, roles: all}
 - {name: c2, address: 10.0.0.2, roles: all}
-- {name: c3, address: 10.0.0.3, roles: all}
+- {name: c3, address: 10.0.0.3, roles: [store, control-plane]}
 - {name: n1, address: 10.0.0.4, ssh: n1.example.org}    # roles: node; ssh: its address
 ```
 
 ```sh
 keelson fleet plan hosts.yaml     # names what differs, and changes nothing
 keelson fleet apply hosts.yaml    # mends it; a second run prints "0 changes"
+ssh admin@10.0.0.1 sudo cat /var/lib/keelson/kubeconfig > kubeconfig
 ```
 
 It uses your own `ssh`, and asks nothing. So the hosts' keys must be known, your key must open them, and a user other than
@@ -364,8 +369,8 @@ root needs `sudo` without a password. Nodes need the packages `runc` and `nftabl
 | a process runs another program | `keelson upgrade apply` |
 | another cluster, name, address or roles | nothing: it says so |
 
-So to upgrade, run `apply` with the new program. Hosts take their turns one after another, servers first. A node that fails does
-not hold up the others, but a server does. The exit code is 1 if any host has failed, and 2 for a wrong file. Paths are relative to the file.
+So to upgrade, run `apply` with the new program. Hosts take their turns one after another, servers first. A host that does not answer, or a node
+that fails, does not hold up the others. A server on which a change fails ends the run. The exit code is 1 if any host has failed, and 2 for a wrong file. Paths are relative to the file.
 
 ## Limits
 
@@ -408,8 +413,8 @@ else, and so does `upgrade` on a host without a control plane.
 
 ## Going back
 
-`apply` keeps the old program and its command lines in the folder `previous`, and `rollback` runs them. That lasts until the
-next `keelson up`, which goes by the program that it is: so install the old version again.
+`apply` keeps the old program and its command lines in the folder `previous`, and `rollback` runs them. The supervisor stays new. Install the old version again, since
+after a `keelson up` every process that starts runs the installed one.
 
 The store's format only moves forward (`keelson version --store-format`). If the old program knows only an older one, the members
 stay new, and `rollback` says so. To take those back too, restore a backup from before the upgrade.
@@ -2208,7 +2213,7 @@ keelson certs rotate-ca api-ca      # shuts out all that the old CA has signed
 ## Several hosts
 
 Control hosts have the CAs' keys, and sign their own certificates. Every other host makes a key and asks a control host, by a
-certificate of `node-ca`. That one is good for asking even after its end, unless the host was removed or its Node deleted. So a
+certificate of `node-ca`. That one is good for asking even after its end, unless the host was removed, or its Node was deleted while it was off. So a
 cluster that was off for two years comes back by itself.
 
 The CAs stand in the store, their keys sealed by the control hosts' `pki/cluster.key`. A step of a rollover is one write there, which all hosts
@@ -2523,7 +2528,8 @@ kubectl get pod web-n1
 
 - Each `.yaml`, `.yml` or `.json` file holds one Pod. A changed file replaces the pod once the old one has ended, and a
   removed one ends it.
-- A file that cannot be used leaves its pod as it is until the agent restarts. The agent's log says why.
+- A file that cannot be used leaves its pod as it is until the agent restarts. The agent's log says why. Of two files
+  with one pod, such as a copy that ends in `.yaml` too, the first by name counts. Unknown fields are ignored.
 - The API shows a *mirror*, named `NAME-NODE`, for `kubectl get`, `logs` and `exec`. A deleted mirror comes back, and the pod
   notices nothing. A pod whose mirror the API refuses, as for a namespace that is missing, runs without one.
 - A static pod can use no ConfigMap, Secret, claim or service account. One that was evicted, or found no room, is tried again within 20 s.
@@ -2538,7 +2544,7 @@ kubectl logs -n kube-system apiserver-1-n1
 
 The API servers, controller managers and schedulers are then pods of the host's first node, and its agent starts them again when
 they end. They are processes of the host, so they need no image. The members stay with the supervisor, which also runs the agent. `keelson up` writes these
-manifests anew, so change them by its flags. With several hosts they also change when a server comes or goes, and the API is then away for a moment.
+manifests anew, so change them by its flags. On one host of several they ask only that host's member, if it has one.
 
 """#),
   ManualPage(topic: "by-hand", title: "Every process by hand", text: #"""

@@ -7,6 +7,12 @@ extension Certificate {
     unsafe X509_check_ip_asc(pointer, address, 0) == 1
   }
 
+  /// Tells whether a client that asks for this name would accept the certificate's names.
+  public func covers(hostName: String) -> Bool {
+    // Safety: the call reads the text up to its zero and keeps no pointer.
+    unsafe X509_check_host(pointer, hostName, 0, 0, nil) == 1
+  }
+
   /// Tells whether the certificate is that of this key.
   public func belongs(to key: PrivateKey) -> Bool {
     defer { ERR_clear_error() }

@@ -67,8 +67,8 @@ public struct Inventory: Sendable {
 
   private mutating func add(_ value: JSONValue, at place: String) throws(Fault) {
     let fields = try Self.fields(value, place, ["name", "address", "roles", "ssh"])
-    guard let name = try Self.text(fields["name"], place + ".name") else {
-      throw Fault(place + ".name", "is missing")
+    guard let name = fields["name"]?.string else {
+      throw Fault(place + ".name", fields["name"] == nil ? "is missing" : "put it in quotes")
     }
     guard let address = fields["address"]?.string.flatMap({ IPv4Address($0) }) else {
       throw Fault(place + ".address", "expected an IPv4 address; a name for ssh belongs in ssh")
@@ -83,6 +83,12 @@ public struct Inventory: Sendable {
       throw Fault(place, "\(other.host.name) at \(other.host.address) has its name or address")
     }
     let destination = try Self.text(fields["ssh"], place + ".ssh") ?? "\(address)"
+    if let other = entries.first(where: { $0.destination == destination }) {
+      throw Fault(place + ".ssh", "is that of \(other.host.name)")
+    }
+    if clusterFlags.contains("--api-address=\(address)") {
+      throw Fault(place + ".address", "is cluster.api-address, which has to be a free one")
+    }
     entries.append(Entry(host: host, destination: destination))
   }
 

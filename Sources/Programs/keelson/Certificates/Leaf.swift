@@ -24,6 +24,8 @@ struct Leaf {
   static let (hostFile, registrarFile) = ("hosts/client", "hosts/registrar")
   /// A cluster without nodes gets one certificate for the port that so many hollow ones share.
   private static let hollowNodesMax = 1000
+  /// Its names never change, and to look for each of them would take a second.
+  private static let hollowFile = "agents/hollow"
   /// Pods know the API server by these. Its Service has the first address of the range.
   private static let serviceNames = [
     "kubernetes", "kubernetes.default", "kubernetes.default.svc",
@@ -59,6 +61,7 @@ struct Leaf {
     by known: Certificate, signer: Certificate, at now: WallTime, validity: Duration
   ) -> Bool {
     known.isSigned(by: signer) && addresses.allSatisfy(known.covers(address:))
+      && (name == Self.hollowFile || hostNames.allSatisfy(known.covers(hostName:)))
       && !known.lifetime.isDue(at: now, validity: validity)
   }
 
@@ -84,7 +87,7 @@ struct Leaf {
 
   private static var hollowNodes: Leaf {
     Leaf(
-      name: "agents/hollow", door: .agents, user: "hollow", usage: .server,
+      name: hollowFile, door: .agents, user: "hollow", usage: .server,
       hostNames: (1...hollowNodesMax).map { "hollow-\($0)" })
   }
 
@@ -106,7 +109,8 @@ struct Leaf {
   private static func leaves(
     of server: ClusterAPIServer, in plan: ClusterPlan, at outer: [String]
   ) -> [Leaf] {
-    let further = plan.membership?.apiNames ?? []
+    let further =
+      plan.membership.map { $0.apiNames + [$0.apiAddress?.description].compactMap(\.self) } ?? []
     return [
       Leaf(
         name: "clients/\(server.name)", door: .storeClients, user: server.name,

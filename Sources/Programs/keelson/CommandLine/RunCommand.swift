@@ -1,4 +1,5 @@
 import Base
+import EtcdAPI
 import EventLoop
 import Linux
 import Node
@@ -43,6 +44,10 @@ func onLoop(_ body: sending @escaping (EventLoop) async throws -> Int32) -> Int3
   } catch let failure as UpFailure {
     complain("Error: \(failure.message)")
     if !failure.advice.isEmpty { complain("  -> \(failure.advice)") }
+    return 1
+  } catch StoreError.timedOut(let cause) {
+    complain("Error: the store does not answer" + (cause.map { ": \($0)" } ?? ""))
+    complain("  -> a majority of its members has to run: keelson status shows this host's")
     return 1
   } catch {
     complain("Error: \(error)")

@@ -21,7 +21,7 @@ struct Fleet {
   /// Reads the inventory at `path`, and the files that it names, which lie beside it.
   init(inventory path: String) throws {
     func read(_ file: String) throws -> Bytes {
-      do { return try Files.read(file) } catch { throw UpFailure("\(file): \(error)") }
+      do { return try Files.read(file) } catch { throw BadFlag("\(file): \(error)") }
     }
     let base = Files.folder(of: try absolutePath(path))
     func local(_ file: String) -> String {

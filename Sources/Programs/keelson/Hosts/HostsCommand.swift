@@ -37,7 +37,10 @@ extension Command {
   private static let hostsRemove = Command(
     "remove", summary: "Remove a host that is gone, with its member and its Node."
   ) {
-    .ofCluster("keelson hosts remove", operands: "NAME")
+    var flags = FlagSet.ofCluster("keelson hosts remove", operands: "NAME")
+    flags.declare(
+      "force", .boolean, help: "also if its node has a heartbeat; the host then stops itself")
+    return flags
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { values, plan, folder, loop in
       guard values.operands.count == 1 else { throw BadFlag("expected the name of one host") }
@@ -52,6 +55,11 @@ extension Command {
         try roster.checkRemoval(of: name)
       } catch {
         throw UpFailure(error.message)
+      }
+      if !values.boolean("force"), try await store.hasHeartbeat(name) {
+        throw UpFailure(
+          "\(name) runs, or has until a few seconds ago",
+          advice: "keelson reset there, or give --force")
       }
       if let host = roster[name] { try await store.remove(host) }
       say("host \(name) removed")

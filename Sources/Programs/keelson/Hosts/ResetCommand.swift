@@ -82,8 +82,10 @@ private struct Departure {
         (error as? UpFailure)?.message ?? (error as? Roster.Refusal)?.message
         ?? "the store does not answer: \(error)"
       guard isForced else {
+        let risk = plan.roles.contains(.store) ? ", which may be the store's last copy" : ""
         throw UpFailure(
-          reason, advice: "keelson reset --force removes this host's data all the same")
+          reason,
+          advice: "nothing is removed; --force would delete this host's data all the same" + risk)
       }
       steps.done("cluster", "is not told: \(reason)")
     }

@@ -89,6 +89,10 @@ struct RosterStore {
     return try await client.memberList().members.first { $0.peerURLs.contains(url) }
   }
 
+  func hasHeartbeat(_ node: String) async throws -> Bool {
+    try await client.get(NodeKeys(node: node).heartbeat) != nil
+  }
+
   /// Returns the Node of that name; nil where there is none.
   func node(_ name: String) async throws -> JSONValue? {
     try await client.get(Self.nodeKey(name)).flatMap { JSONValue(ifValid: $0.value) }

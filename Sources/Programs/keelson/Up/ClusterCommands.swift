@@ -91,8 +91,11 @@ struct ClusterCommands {
 
   /// Tells a part of the control plane how to reach the store.
   private func clientFlags(_ name: String) -> [String] {
-    storeAccess(at: plan.endpoints, as: "clients/\(name)", through: .storeClients)
-      + keepaliveFlags(time: "400ms", timeout: "1200ms")
+    // A static pod hands no socket over, so its manifest must not change with the other hosts.
+    let staysHere = plan.hasStaticPods && !plan.members.isEmpty
+    let endpoints = staysHere ? plan.members.map(\.clientURL) : plan.endpoints
+    return storeAccess(at: endpoints, as: "clients/\(name)", through: .storeClients)
+      + (staysHere ? [] : keepaliveFlags(time: "400ms", timeout: "1200ms"))
   }
 
   /// Tells a node's agent, proxy or name server how to reach the store.

@@ -243,7 +243,9 @@ struct ClusterPlan: Hashable, Sendable {
 
   static func existing(in folder: ClusterFolder) throws -> ClusterPlan {
     guard let plan = try read(folder) else {
-      throw UpFailure("no cluster in \(folder.path)", advice: "keelson up makes one")
+      throw UpFailure(
+        "no cluster in \(folder.path)",
+        advice: "keelson up makes one, and keelson init one that other hosts can join")
     }
     return plan
   }

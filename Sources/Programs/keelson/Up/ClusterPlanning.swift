@@ -19,6 +19,10 @@ struct ClusterPlanning {
       try checkWishes(against: earlier)
       try checkPorts(of: earlier)
     }
+    guard wishes.apiNames == nil || earlier?.membership != nil else {
+      throw UpFailure(
+        "--tls-san is for a cluster of keelson init: other hosts do not reach this one")
+    }
     var plan = try earlier ?? newPlan()
     try wishes.apply(to: &plan)
     if plan.membership == nil {

@@ -17,6 +17,8 @@ struct ClusterStart {
   let steps: Steps
   /// It returns only once every process does its work.
   var waits = true
+  /// This host's member goes on as the only one.
+  var forcesNewCluster = false
 
   /// The plan that runs now.
   func run() async throws -> ClusterPlan {
@@ -30,9 +32,10 @@ struct ClusterStart {
     let earlier = try ClusterPlan.read(folder)
     let plan = try ClusterPlanning(folder: folder, wishes: wishes, steps: steps).plan(from: earlier)
     try await prepareCertificates(plan, isNew: earlier == nil)
-    try ClusterFiles(folder: folder).write()
+    try writeFiles(of: plan)
     if let earlier { try endOutdated(from: earlier, to: plan) }
-    let arrival = ServerArrival(plan: plan, folder: folder, loop: loop, steps: steps)
+    let arrival = Arrival(plan: plan, folder: folder, loop: loop, steps: steps)
+    try await arrival.checkStanding()
     try await arrival.addMember()
     try await startSupervisor(plan)
     if waits {
@@ -93,7 +96,7 @@ struct ClusterStart {
     return lock
   }
 
-  // MARK: - Certificates
+  // MARK: - Files
 
   func prepareCertificates(_ plan: ClusterPlan, isNew: Bool) async throws {
     let outcome: CertificateUpkeep.Outcome
@@ -111,6 +114,23 @@ struct ClusterStart {
       steps.done(door.authority, "was missing, and is new")
     }
     for (door, step) in outcome.steps { steps.done(door.authority, step.result) }
+  }
+
+  private func writeFiles(of plan: ClusterPlan) throws {
+    let files = ClusterFiles(folder: folder)
+    var table = try files.write()
+    guard forcesNewCluster else { return }
+    guard plan.membership != nil,
+      let index = table.rows.firstIndex(where: { $0.name == plan.members.first?.name })
+    else {
+      throw UpFailure("--force-new-cluster is for one host of several that has the role store")
+    }
+    guard try ClusterProcesses(folder: folder).process(table.rows[index].name) == nil else {
+      throw UpFailure("--force-new-cluster needs the member stopped", advice: "keelson down first")
+    }
+    // The member heeds it once, and the keeper writes the table without it.
+    table.rows[index].arguments.append("--force-new-cluster")
+    try folder.withFilesLocked { try files.write(table, of: plan) }
   }
 
   // MARK: - Running

@@ -215,7 +215,8 @@ struct ClusterStatus {
         .compactMap { $0["restartCount"]?.int64 }.reduce(0, +)
       let name = desired["metadata"]?["name"] ?? actual["metadata"]?["name"]
       return Pod(
-        uid: uid, name: name?.string ?? "", isDesired: names[uid]?.desired != nil,
+        uid: uid, name: name?.string ?? "",
+        isDesired: names[uid]?.desired != nil || actual["staticPod"] != nil,
         phase: actual["status"]?["phase"]?.string ?? "", restarts: restarts ?? 0)
     }
   }

@@ -15,6 +15,7 @@ struct ClusterWishes {
   let certificates: CertificateWishes
   let hasOneAuthority: Bool?
   let hasStaticPods: Bool?
+  let apiNames: [String]?
   /// The first flag that was given of those that one host of several cannot change.
   let flagOfWholeCluster: String?
 
@@ -42,6 +43,9 @@ struct ClusterWishes {
 
   /// Declares those that `init` has too.
   static func declareSettings(in flags: inout FlagSet) {
+    flags.declare(
+      "tls-san", .repeated,
+      help: "further names or addresses of a control host's API, such as a load balancer's")
     flags.declare("pki", .text, help: "separate: a CA for each door (default); simple: one CA")
     flags.declare(
       "static-pods", .boolean, help: "run API servers, controller managers and schedulers as pods")
@@ -81,6 +85,10 @@ struct ClusterWishes {
     if hasOneAuthority == false, values.text("pki") != "separate" {
       throw BadFlag("--pki: separate or simple")
     }
+    apiNames = values.isGiven("tls-san") ? values.list("tls-san") : nil
+    if let wrong = apiNames?.first(where: { !NodeKeys.isValidName($0) }) {
+      throw BadFlag("--tls-san: \"\(wrong)\" is no host name or IPv4 address")
+    }
     if hasStaticPods == true, nodes == 0 { throw BadFlag("--static-pods needs a node") }
     if let members, ![1, 3, 5].contains(members) {
       throw BadFlag("--members: 1, 3 or 5; an even number survives no more losses")
@@ -108,6 +116,7 @@ struct ClusterWishes {
     if let agentFlags { plan.nodeSettings.agentFlags = agentFlags }
     if let hasOneAuthority { plan.hasOneAuthority = hasOneAuthority }
     if let hasStaticPods { plan.hasStaticPods = hasStaticPods }
+    if let apiNames { plan.membership?.apiNames = apiNames }
     plan.controllerFlags.merge(controllerFlags) { _, wished in wished }
     try certificates.apply(to: &plan.certificateTerms)
   }

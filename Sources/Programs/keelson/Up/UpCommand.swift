@@ -17,6 +17,9 @@ extension Command {
       "demo", .boolean, help: "show a Deployment through its life, and lost leaders; adds n2")
     flags.declare(
       "no-wait", .boolean, help: "return once the supervisor runs, before anything is ready")
+    flags.declare(
+      "force-new-cluster", .boolean,
+      help: "go on with this host's member alone, where the others are lost for good")
     flags.declare("pid-file", .text, help: "write the supervisor's pid there, for systemd")
     return flags
   } run: { flags, arguments in
@@ -26,7 +29,7 @@ extension Command {
         let steps = Steps()
         let start = ClusterStart(
           folder: folder, loop: loop, wishes: try ClusterWishes(values), steps: steps,
-          waits: !values.boolean("no-wait"))
+          waits: !values.boolean("no-wait"), forcesNewCluster: values.boolean("force-new-cluster"))
         let users = values.boolean("merge-kubeconfig") ? try KubeconfigFile.users() : nil
         try users?.check()
         if users != nil { try ClusterPlan.read(folder)?.requireControlPlane() }

@@ -10,7 +10,8 @@ struct RunningCommand {
 
   /// These follow the cluster's members too, and are no reason to start anything anew.
   private static let mootFlags = [
-    "--initial-cluster", "--initial-cluster-state", "--keepalive-time", "--keepalive-timeout",
+    "--force-new-cluster", "--initial-cluster", "--initial-cluster-state", "--keepalive-time",
+    "--keepalive-timeout",
   ]
 
   /// Fails where the process has ended.
@@ -31,9 +32,12 @@ struct RunningCommand {
   /// This reads the program even after its file was replaced or removed.
   var program: String { "/proc/\(process.pid)/exe" }
 
+  /// Tells whether it runs that file, or one with the same bytes.
   func runs(_ path: String) throws(Errno) -> Bool {
     let other = try Files.status(path)
-    return (file.device, file.inode) == (other.device, other.inode)
+    if (file.device, file.inode) == (other.device, other.inode) { return true }
+    guard file.size == other.size else { return false }
+    return try Files.read(program) == Files.read(path)
   }
 
   /// Tells whether a row names the same servers.

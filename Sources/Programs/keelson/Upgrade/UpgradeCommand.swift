@@ -62,7 +62,7 @@ extension Command {
         plan: plan, folder: folder, loop: loop, isForced: values.boolean("force"))
       say(
         try await upgrade.rollBack()
-          ? "\nInstall the earlier version again: the next keelson up goes by the program that it is."
+          ? "\nThe supervisor stays as it is. Install the earlier version again, before the next keelson up."
           : "\nThe members stay, since the earlier version does not know their format. Keep this one "
             + "installed; after keelson down and up, all processes run it again.")
       return 0

@@ -20,6 +20,11 @@ extension Command {
         let lock = try start.takeLock()
         try folder.requireNoCluster()
         try HostPreflight(plan: plan, folder: folder).run(towards: nil)
+        if let address = plan.membership?.apiAddress, try await isAnswered(at: address, loop: loop)
+        {
+          throw UpFailure(
+            "a host has the address \(address) already", advice: "give a free one as --api-address")
+        }
         plan.sharesFolder = try !folder.foreignPaths().isEmpty
         try foundAuthorities(of: plan, in: folder)
         try Files.replace(folder.clusterFile, with: plan.encoded)
@@ -28,9 +33,9 @@ extension Command {
         say("  export KUBECONFIG=\(shellWord(folder.kubeconfig))")
         let tokens = Tokens(plan: plan, folder: folder, loop: loop)
         say("\nA node joins by this, within 24 hours:")
-        say("  " + (try await tokens.joinCommand(roles: .node, lasting: .seconds(24 * 3600))))
+        say("  " + (try await tokens.joinCommand(roles: .node)))
         say("A further control host, within 2 hours; have three in all:")
-        say("  " + (try await tokens.joinCommand(roles: .all, lasting: .seconds(2 * 3600))))
+        say("  " + (try await tokens.joinCommand(roles: .all)))
         return 0
       }
     }
@@ -44,9 +49,6 @@ extension FlagSet {
     flags.declare(
       "api-address", .text,
       help: "a free address of the control hosts' network, which one of them has at a time")
-    flags.declare(
-      "tls-san", .repeated, help: "further names or addresses of the API, such as a load balancer's"
-    )
     ClusterWishes.declareSettings(in: &flags)
     return flags
   }
@@ -77,18 +79,27 @@ private func firstPlan(_ values: FlagValues) throws -> ClusterPlan {
   guard try values.roles().isSuperset(of: [.store, .controlPlane]) else {
     throw BadFlag("--roles: the first host needs store and control-plane")
   }
-  let names = values.list("tls-san")
-  if let wrong = names.first(where: { !NodeKeys.isValidName($0) }) {
-    throw BadFlag("--tls-san: \"\(wrong)\" is no host name or IPv4 address")
-  }
   let apiAddress = try values.address("api-address")
   var host = try HostPreflight.host(values, towards: apiAddress)
   host.uid = Hex.encode(SecureRandom.bytes(8))
   var membership = Membership(host: host, hostNetwork: try HostPreflight.network(of: host.address))
   membership.apiAddress = apiAddress
-  membership.apiNames = names + [apiAddress?.description].compactMap(\.self)
+  membership.apiNames = wishes.apiNames ?? []
   plan.place(membership)
   return plan
+}
+
+/// A host on the link accepts or refuses a connection at once. Nothing is sent on it.
+private func isAnswered(at address: IPv4Address, loop: EventLoop) async throws -> Bool {
+  do {
+    let socket = try Socket.connect(to: SocketAddress(.v4(address.bits), port: Membership.apiPort))
+    try await loop.sleep(for: .milliseconds(200))
+    try socket.pendingError()
+    _ = try socket.peerAddress()
+    return true
+  } catch let error as Errno {
+    return error == .connectionRefused
+  }
 }
 
 /// CAs that the user has put into `pki` beforehand are used.

@@ -19,15 +19,17 @@ extension Command {
     var flags = FlagSet.ofCluster("keelson token create")
     flags.declare(
       "roles", .text, default: "node", help: "all, or some of store, control-plane and node")
-    flags.declare("ttl", .duration, default: "24h", help: "how long hosts may join by it")
+    flags.declare(
+      "ttl", .duration, help: "how long hosts may join by it (default 24h for nodes, else 2h)")
     return flags
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { values, plan, folder, loop in
-      guard (.seconds(1)...Duration.seconds(8760 * 3600)).contains(values.duration("ttl")) else {
+      let time = values.isGiven("ttl") ? values.duration("ttl") : nil
+      guard time.map((.seconds(1)...Duration.seconds(8760 * 3600)).contains) != false else {
         throw BadFlag("--ttl: 1s to 8760h")
       }
       let tokens = Tokens(plan: plan, folder: folder, loop: loop)
-      say(try await tokens.joinCommand(roles: try values.roles(), lasting: values.duration("ttl")))
+      say(try await tokens.joinCommand(roles: try values.roles(), lasting: time))
       return 0
     }
   }
@@ -80,7 +82,8 @@ struct Tokens {
   }
 
   /// Makes a token, and returns the line by which a host joins with it.
-  func joinCommand(roles: HostRoles, lasting time: Duration) async throws -> String {
+  func joinCommand(roles: HostRoles, lasting wished: Duration? = nil) async throws -> String {
+    let time = wished ?? .seconds((roles.isServer ? 2 : 24) * 3600)
     let (store, membership) = (try store(), try plan.requireMembership())
     let authority = try Certificate(pem: try Files.read(plan.trusted(.storeNodes, in: folder)))
     let token = JoinToken(

@@ -22,7 +22,7 @@ actor Keeper: LoopActor {
   private let address: LoopBound<MovingAddress>?
   /// Within these times of the wall clock the certificates need no look.
   private var certificateRest: Range<WallTime>?
-  private var isListed = true
+  private var isStoppingHost = false
   private var lastComplaints: [Job: String] = [:]
   /// These jobs have had news since they last began.
   private var woken: Set<Job> = []
@@ -161,10 +161,10 @@ actor Keeper: LoopActor {
     let now = Known(servers: roster.servers, authorities: records.authorities)
     // The first host's `init` has yet to write it.
     guard !now.servers.hosts.isEmpty else { return now }
-    if isListed, roster[own.name]?.uid != own.uid {
-      logger.error("this host was removed from the cluster: keelson reset, and join again")
+    guard roster[own.name]?.uid == own.uid else {
+      try stopHost()
+      return now
     }
-    isListed = roster[own.name]?.uid == own.uid
     if now.authorities != known?.authorities {
       try now.authorities?.keep(in: folder)
       wake(.certificates)
@@ -178,6 +178,19 @@ actor Keeper: LoopActor {
       wake(.certificates)
     }
     return now
+  }
+
+  /// A removed host must not go on: its pods' addresses go to the next one that joins, and nobody
+  /// tells it who has the API's address.
+  private func stopHost() throws {
+    guard !isStoppingHost else { return }
+    logger.error("this host was removed from the cluster, and stops: keelson reset, and join again")
+    // That is this program, also after its file was replaced.
+    var down = ProcessSpecification("/proc/self/exe", ["down", "--dir", folder.path])
+    down.descriptors = [nil, StandardStream.error.rawValue, StandardStream.error.rawValue]
+    down.newSession = true
+    _ = try Process.spawn(down)
+    isStoppingHost = true
   }
 
   // MARK: - Certificates

@@ -1,0 +1,109 @@
+import EtcdAPI
+import EventLoop
+import Hosts
+import Linux
+import StoreClient
+
+/// The steps by which a host and its servers become a part of a cluster of several hosts. Every
+/// `up` takes those that are missing, so it finishes an `init` or a `join` that was cut short.
+struct Arrival {
+  let plan: ClusterPlan
+  let folder: ClusterFolder
+  let loop: EventLoop
+  let steps: Steps
+
+  private var access: StoreAccess { StoreAccess(plan: plan, folder: folder, loop: loop) }
+
+  /// Throws if the cluster says that it has removed this host. Where it does not answer at once,
+  /// the keeper finds that out later.
+  func checkStanding() async throws {
+    guard let own = plan.membership?.host, !plan.otherEndpoints.isEmpty else { return }
+    let store = RosterStore(
+      try access.client(plan.roles.isServer ? plan.otherEndpoints : nil, timeout: .seconds(2)))
+    let roster: Roster
+    do {
+      roster = try await store.closing { try await store.records().roster }
+    } catch {
+      return steps.done("cluster", "does not answer yet; a majority of its members has to run")
+    }
+    guard roster.hosts.isEmpty || roster[own.name]?.uid == own.uid else {
+      throw Self.removal(of: own)
+    }
+  }
+
+  private static func removal(of host: Host) -> UpFailure {
+    UpFailure(
+      "the host \(host.name) was removed from its cluster", advice: "keelson reset, and join again")
+  }
+
+  /// Has the other members expect this host's, if that has no data. One that has lost its data is
+  /// replaced, since it has forgotten its votes.
+  func addMember() async throws {
+    guard let host = plan.membership?.host, let member = plan.members.first,
+      !plan.otherEndpoints.isEmpty, !Self.hasData(folder.data(of: member.name))
+    else { return }
+    let store = RosterStore(try access.client(plan.otherEndpoints, timeout: .seconds(10)))
+    var last = ""
+    try await store.closing {
+      // The store takes one new member at a time, and another host may be joining.
+      _ = try await loop.awaiting(within: .seconds(20), every: .milliseconds(250)) {
+        UpFailure(
+          "the store does not take the member \(member.name): \(last)",
+          advice: "start or remove lost hosts (keelson hosts), and go on here with keelson up")
+      } _: { () -> Bool? in
+        do {
+          try await add(member, of: host, to: store)
+          return true
+        } catch {
+          last = "\(error)"
+          return nil
+        }
+      }
+    }
+    steps.done("store", "expects the member \(member.name)")
+  }
+
+  private func add(_ member: ClusterPlan.Member, of host: Host, to store: RosterStore) async throws
+  {
+    if let known = try await store.member(of: host) {
+      // Only a member that has started has a name.
+      guard !known.name.isEmpty else { return }
+      _ = try await store.client.memberRemove(id: known.id)
+    }
+    _ = try await store.client.memberAdd(
+      peerURLs: [member.peerURL(at: host.address)], isLearner: false)
+  }
+
+  private static func hasData(_ path: String) -> Bool {
+    do {
+      return try !Files.list(path).isEmpty
+    } catch {
+      return error != .notFound
+    }
+  }
+
+  /// Tells the other hosts that this one serves. The first host also gives the store its CAs.
+  func announce() async throws {
+    guard let membership = plan.membership, plan.roles.isServer, !membership.isAnnounced else {
+      return
+    }
+    let store = RosterStore(try access.client())
+    try await store.closing {
+      if let authorities = try SharedAuthorities.kept(in: folder),
+        plan.roles.contains(.controlPlane)
+      {
+        _ = try await store.replace(authoritiesOf: 0, with: authorities)
+      }
+      _ = try await store.update { roster in
+        var host = membership.host
+        guard roster.hosts.isEmpty || roster[host.name]?.uid == host.uid else {
+          throw Self.removal(of: host)
+        }
+        host.isServing = true
+        return host
+      }
+      try Membership.keep(try await store.records().roster.servers, in: folder)
+    }
+    steps.done("announced", "the other hosts call this one's servers from now on")
+  }
+}
