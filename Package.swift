@@ -59,6 +59,7 @@ let table = [
   Row("WebSocket", "Protocols", .pure, ["Base", "HTTP"]),
   Row("SPDY", "Protocols", .pure, ["Base", "Deflate", "HTTP"]),
   Row("DNS", "Protocols", .pure, ["Base", "IP"]),
+  Row("Regex", "Protocols", .pure, ["Base"]),
   Row("COpenSSL", "Protocols", .systemLibrary),
   Row("Crypto", "Protocols", .shell, ["Base", "JSON", "COpenSSL"]),
 
@@ -264,6 +265,7 @@ let tests: [(name: String, imports: [String])] = [
     "ReconcilersTests",
     ["Base", "JSON", "Objects", "Registry", "Reconcilers", "NetworkRecords", "IP"]
   ),
+  ("RegexTests", ["Base", "JSON", "Regex"]),
   ("RegistryTests", ["Base", "JSON", "Objects", "Registry"]),
   ("SPDYTests", ["Base", "Deflate", "HTTP", "SPDY"]),
   ("ServiceTableTests", ["Base", "IP", "EtcdAPI", "Netlink", "NetworkRecords", "ServiceTable"]),

@@ -1,0 +1,62 @@
+/// A set of Unicode scalars: one that is written out, `.`, `[...]`, `\d` or `\pL`.
+final class CharacterClass: Sendable {
+  typealias Ranges = [ClosedRange<UInt32>]
+
+  /// One item between the brackets.
+  struct Part: Sendable {
+    var ranges: Ranges = []
+    /// A general category such as `Lu`, or its first letter for all of those.
+    var category: String?
+    var isNegated = false
+
+    /// Cases are folded before a part is negated, so that `(?i)\W` matches no letter.
+    fileprivate func contains(anyOf scalars: [UInt32]) -> Bool {
+      isNegated != scalars.contains { scalar in
+        ranges.contains { $0.contains(scalar) } || category.map { GeneralCategory.of(scalar, is: $0) } == true
+      }
+    }
+  }
+
+  private let parts: [Part]
+  private let isNegated: Bool
+  private let ignoresCase: Bool
+  /// Bit n is the answer for the scalar n.
+  private let ascii: UInt128
+
+  init(_ parts: [Part], isNegated: Bool = false, ignoresCase: Bool = false) {
+    (self.parts, self.isNegated, self.ignoresCase) = (parts, isNegated, ignoresCase)
+    ascii = (0..<128).reduce(0) { bits, scalar in
+      Self.contains(scalar, parts, ignoresCase) != isNegated ? bits | 1 << UInt128(scalar) : bits
+    }
+  }
+
+  func contains(_ scalar: UInt32) -> Bool {
+    scalar < 128 ? ascii >> UInt128(scalar) & 1 == 1 : Self.contains(scalar, parts, ignoresCase) != isNegated
+  }
+
+  private static func contains(_ scalar: UInt32, _ parts: [Part], _ ignoresCase: Bool) -> Bool {
+    let variants = ignoresCase ? CaseFolding.variants(of: scalar) : [scalar]
+    return parts.contains { $0.contains(anyOf: variants) }
+  }
+
+  static let word = ranges("09AZ__az")
+
+  /// The classes of `\d`, `\s` and `\w`, by their letters.
+  static let perl: [Unicode.Scalar: Ranges] = [
+    "d": ranges("09"), "s": ranges("\t\n\u{C}\r  "), "w": word,
+  ]
+
+  /// The classes of `[[:alpha:]]` and its like, by their names.
+  static let posix: [String: Ranges] = [
+    "alnum": ranges("09AZaz"), "alpha": ranges("AZaz"), "ascii": ranges("\0\u{7F}"),
+    "blank": ranges("\t\t  "), "cntrl": ranges("\0\u{1F}\u{7F}\u{7F}"), "digit": ranges("09"),
+    "graph": ranges("!~"), "lower": ranges("az"), "print": ranges(" ~"), "punct": ranges("!/:@[`{~"),
+    "space": ranges("\t\r  "), "upper": ranges("AZ"), "word": word, "xdigit": ranges("09AFaf"),
+  ]
+
+  /// Each two scalars of the text are the ends of a range.
+  private static func ranges(_ ends: String) -> Ranges {
+    let values = ends.unicodeScalars.map(\.value)
+    return stride(from: 0, to: values.count, by: 2).map { values[$0]...values[$0 + 1] }
+  }
+}

@@ -1,0 +1,41 @@
+/// A pattern as a tree. Groups leave no trace in it, since nothing is captured.
+indirect enum Expression {
+  case character(CharacterClass)
+  case assertion(Assertion)
+  /// An empty sequence matches the empty text.
+  case sequence([Expression])
+  case choice([Expression])
+  /// A `most` of nil sets no bound.
+  case repetition(Expression, least: Int, most: Int?, isLazy: Bool)
+
+  /// It can match without taking a character.
+  var mayBeEmpty: Bool {
+    switch self {
+    case .character: false
+    case .assertion: true
+    case .sequence(let parts): parts.allSatisfy(\.mayBeEmpty)
+    case .choice(let options): options.contains(where: \.mayBeEmpty)
+    case .repetition(let body, let least, _, _): least == 0 || body.mayBeEmpty
+    }
+  }
+}
+
+/// A condition on the characters before and behind a place.
+enum Assertion: Sendable {
+  case textStart, textEnd, lineStart, lineEnd, wordBoundary, noWordBoundary
+
+  /// Nil stands for an end of the text. All of these look at ASCII only, so bytes will do.
+  func holds(between before: UInt8?, and behind: UInt8?) -> Bool {
+    func isWord(_ byte: UInt8?) -> Bool {
+      byte.map { byte in CharacterClass.word.contains { $0.contains(UInt32(byte)) } } ?? false
+    }
+    return switch self {
+    case .textStart: before == nil
+    case .textEnd: behind == nil
+    case .lineStart: before == nil || before == UInt8(ascii: "\n")
+    case .lineEnd: behind == nil || behind == UInt8(ascii: "\n")
+    case .wordBoundary: isWord(before) != isWord(behind)
+    case .noWordBoundary: isWord(before) == isWord(behind)
+    }
+  }
+}

@@ -1,0 +1,117 @@
+/// Reads the parts of a pattern that match one character.
+extension PatternParser {
+  private static let anything = CharacterClass([], isNegated: true)
+  private static let allButNewline = CharacterClass([.init(ranges: [10...10])], isNegated: true)
+  private static let controls: [Unicode.Scalar: UInt32] = [
+    "a": 7, "t": 9, "n": 10, "v": 11, "f": 12, "r": 13,
+  ]
+
+  mutating func character() throws(PatternError) -> Expression {
+    if take(".") { return .character(flags.dotTakesNewline ? Self.anything : Self.allButNewline) }
+    if next == "[" { return try brackets() }
+    guard let part = try namedClass() else { return literal(try scalar()) }
+    return .character(CharacterClass([part], ignoresCase: flags.ignoresCase))
+  }
+
+  func literal(_ value: UInt32) -> Expression {
+    .character(CharacterClass([.init(ranges: [value...value])], ignoresCase: flags.ignoresCase))
+  }
+
+  private mutating func brackets() throws(PatternError) -> Expression {
+    let start = position
+    position += 1
+    let isNegated = take("^")
+    var parts: [CharacterClass.Part] = []
+    // A bracket in the first place is a character.
+    while parts.isEmpty || !take("]") {
+      guard next != nil else { throw failure(.missingBracket, from: start) }
+      if let part = try posixClass() {
+        parts.append(part)
+      } else if let part = try namedClass() {
+        parts.append(part)
+      } else {
+        parts.append(.init(ranges: [try range()]))
+      }
+    }
+    return .character(CharacterClass(parts, isNegated: isNegated, ignoresCase: flags.ignoresCase))
+  }
+
+  private mutating func range() throws(PatternError) -> ClosedRange<UInt32> {
+    let start = position
+    let low = try scalar()
+    guard next == "-", position + 1 < scalars.count, scalars[position + 1] != "]" else { return low...low }
+    position += 1
+    let high = try scalar()
+    guard low <= high else { throw failure(.characterRange, from: start) }
+    return low...high
+  }
+
+  /// Reads `[:alpha:]` or `[:^alpha:]`.
+  private mutating func posixClass() throws(PatternError) -> CharacterClass.Part? {
+    let start = position
+    guard take("[:"), let end = (position..<scalars.count).dropLast().first(where: { scalars[$0] == ":" && scalars[$0 + 1] == "]" })
+    else {
+      position = start
+      return nil
+    }
+    let isNegated = take("^")
+    let ranges = CharacterClass.posix[text(position..<end)]
+    position = end + 2
+    guard let ranges else { throw failure(.characterRange, from: start) }
+    return .init(ranges: ranges, isNegated: isNegated)
+  }
+
+  /// Reads `\d`, `\pL`, `\p{Lu}` and their like. Scripts such as `\p{Greek}` are not known.
+  private mutating func namedClass() throws(PatternError) -> CharacterClass.Part? {
+    let start = position
+    guard take("\\"), let letter = take(), "dswpDSWP".unicodeScalars.contains(letter) else {
+      position = start
+      return nil
+    }
+    var isNegated = letter.properties.isUppercase
+    if let ranges = CharacterClass.perl[Unicode.Scalar(UInt8(letter.value | 0x20))] {
+      return .init(ranges: ranges, isNegated: isNegated)
+    }
+    var name = take().map(String.init) ?? ""
+    if name == "{" {
+      if take("^") { isNegated.toggle() }
+      let letters = scalars[position...].prefix { $0 != "}" }
+      position += letters.count
+      name = take("}") ? text(letters.indices) : ""
+    }
+    if name == "Any" { return .init(isNegated: !isNegated) }
+    guard GeneralCategory.exists(name) else { throw failure(.characterRange, from: start) }
+    return .init(category: name, isNegated: isNegated)
+  }
+
+  /// Reads a character that stands for itself, or an escape of one.
+  private mutating func scalar() throws(PatternError) -> UInt32 {
+    let start = position
+    guard take("\\") else { return take()?.value ?? 0 }
+    guard let letter = take() else { throw failure(.trailingBackslash, from: position) }
+    var value = Self.controls[letter]
+    switch letter {
+    case "0"..."7":
+      position -= 1
+      // One digit alone would be a reference to a group.
+      value = digits(radix: 8, count: letter == "0" ? 1...3 : 2...3)
+      position = max(position, start + 2)
+    case "x" where take("{"):
+      let number = digits(radix: 16, count: 1...16)
+      value = take("}") ? number : nil
+    case "x": value = digits(radix: 16, count: 2...2)
+    case "8"..."9", "a"..."z", "A"..."Z": break
+    case _: value = letter.isASCII ? letter.value : nil
+    }
+    guard let value, value <= 0x10_FFFF else { throw failure(.escape, from: start) }
+    return value
+  }
+
+  private mutating func digits(radix: Int, count: ClosedRange<Int>) -> UInt32? {
+    let found = scalars[position...].prefix(count.upperBound).prefix {
+      $0.isASCII && Character($0).hexDigitValue ?? radix < radix
+    }
+    position += found.count
+    return count.contains(found.count) ? UInt32(text(found.indices), radix: radix) : nil
+  }
+}

@@ -1,0 +1,184 @@
+/// Reads RE2's syntax into a tree. Characters and their classes are read in `PatternParser+Classes`.
+struct PatternParser {
+  let scalars: [Unicode.Scalar]
+  var position = 0
+  var flags = Flags()
+  private var depth = 0
+
+  /// `(?i)`, `(?m)`, `(?s)` and `(?U)` set these until the end of their group.
+  struct Flags {
+    var ignoresCase = false
+    var hasLines = false
+    var dotTakesNewline = false
+    var isLazy = false
+  }
+
+  /// An expression, with the largest product of the counts that are nested in it.
+  private struct Counted {
+    var expression: Expression
+    var count = 1
+  }
+
+  private static let depthMax = 100
+  private static let countMax = 1000
+  private static let lengthMax = 100_000
+
+  init(_ text: String) {
+    scalars = Array(text.unicodeScalars)
+  }
+
+  mutating func parse() throws(PatternError) -> Expression {
+    guard scalars.count <= Self.lengthMax else { throw failure(.size, from: 0, to: 20) }
+    let whole = try choice()
+    guard next == nil else { throw failure(.unexpectedParenthesis, from: 0, to: scalars.count) }
+    return whole.expression
+  }
+
+  // MARK: - Reading
+
+  var next: Unicode.Scalar? { position < scalars.count ? scalars[position] : nil }
+
+  mutating func take() -> Unicode.Scalar? {
+    defer { position = min(position + 1, scalars.count) }
+    return next
+  }
+
+  mutating func take(_ text: String) -> Bool {
+    guard scalars[position...].starts(with: text.unicodeScalars) else { return false }
+    position += text.unicodeScalars.count
+    return true
+  }
+
+  func text(_ range: Range<Int>) -> String { String(String.UnicodeScalarView(scalars[range])) }
+
+  func failure(_ kind: PatternError.Kind, from start: Int, to end: Int? = nil) -> PatternError {
+    PatternError(kind: kind, part: text(start..<(end ?? position)))
+  }
+
+  // MARK: - Structure
+
+  private mutating func choice() throws(PatternError) -> Counted {
+    var options = [try sequence()]
+    while take("|") { options.append(try sequence()) }
+    return options.count == 1 ? options[0] : Self.join(options, Expression.choice)
+  }
+
+  private static func join(_ parts: [Counted], _ make: ([Expression]) -> Expression) -> Counted {
+    Counted(expression: make(parts.map(\.expression)), count: parts.map(\.count).max() ?? 1)
+  }
+
+  private mutating func sequence() throws(PatternError) -> Counted {
+    var parts: [Counted] = []
+    var lastOperator: Int?
+    while let scalar = next, scalar != "|", scalar != ")" {
+      let start = position
+      guard let (least, most) = try counts() else {
+        parts += try atoms()
+        lastOperator = nil
+        continue
+      }
+      let isLazy = take("?") != flags.isLazy
+      if let lastOperator { throw failure(.nestedRepetition, from: lastOperator) }
+      guard let body = parts.popLast() else { throw failure(.missingArgument, from: start) }
+      let count = body.count * max(1, most ?? least)
+      guard count <= Self.countMax else { throw failure(.repeatCount, from: start) }
+      parts.append(
+        Counted(expression: .repetition(body.expression, least: least, most: most, isLazy: isLazy), count: count))
+      try checkDepth(of: parts[parts.count - 1].expression)
+      lastOperator = start
+    }
+    return Self.join(parts, Expression.sequence)
+  }
+
+  /// Flags between two operators, as in `a*(?i)*`, nest repetitions without any group.
+  private func checkDepth(of expression: Expression) throws(PatternError) {
+    var (inner, levels) = (expression, 0)
+    while case .repetition(let body, _, _, _) = inner { (inner, levels) = (body, levels + 1) }
+    guard levels <= 4 else { throw failure(.depth, from: 0, to: scalars.count) }
+  }
+
+  /// Reads a repetition's operator. A brace that begins none is an ordinary character.
+  private mutating func counts() throws(PatternError) -> (least: Int, most: Int?)? {
+    if take("*") { return (0, nil) }
+    if take("+") { return (1, nil) }
+    if take("?") { return (0, 1) }
+    let start = position
+    if take("{"), let least = number() {
+      let most = take(",") ? number() : least
+      if take("}") {
+        guard max(least, most ?? 0) <= Self.countMax, least <= most ?? least else {
+          throw failure(.repeatCount, from: start)
+        }
+        return (least, most)
+      }
+    }
+    position = start
+    return nil
+  }
+
+  /// Takes nothing of a number that begins with a needless zero.
+  private mutating func number() -> Int? {
+    let digits = scalars[position...].prefix { ("0"..."9").contains($0) }
+    guard let first = digits.first, first != "0" || digits.count == 1 else { return nil }
+    position += digits.count
+    return Int(text(digits.indices)) ?? .max
+  }
+
+  /// Reads what an operator may follow. Flags give nothing, and a quotation gives each character.
+  private mutating func atoms() throws(PatternError) -> [Counted] {
+    if next == "(" { return try group().map { [$0] } ?? [] }
+    if take("\\Q") {
+      var quoted: [Counted] = []
+      while !take("\\E"), let scalar = take() { quoted.append(Counted(expression: literal(scalar.value))) }
+      return quoted
+    }
+    let assertions: [(String, Assertion)] = [
+      ("^", flags.hasLines ? .lineStart : .textStart), ("$", flags.hasLines ? .lineEnd : .textEnd),
+      ("\\A", .textStart), ("\\z", .textEnd), ("\\b", .wordBoundary), ("\\B", .noWordBoundary),
+    ]
+    for (text, assertion) in assertions where take(text) { return [Counted(expression: .assertion(assertion))] }
+    return [Counted(expression: try character())]
+  }
+
+  private mutating func group() throws(PatternError) -> Counted? {
+    let (start, outer) = (position, flags)
+    position += 1
+    if take("?P<") || take("?<") {
+      try captureName(from: start)
+    } else if take("?"), try !readFlags(from: start) {
+      return nil
+    }
+    depth += 1
+    guard depth <= Self.depthMax else { throw failure(.depth, from: 0, to: scalars.count) }
+    let body = try choice()
+    guard take(")") else { throw failure(.missingParenthesis, from: 0, to: scalars.count) }
+    depth -= 1
+    flags = outer
+    return body
+  }
+
+  private mutating func captureName(from start: Int) throws(PatternError) {
+    let name = scalars[position...].prefix { $0 != ">" }
+    position += name.count
+    let isWord = name.allSatisfy { scalar in CharacterClass.word.contains { $0.contains(scalar.value) } }
+    guard take(">"), !name.isEmpty, isWord else { throw failure(.namedCapture, from: start) }
+  }
+
+  /// Tells whether a group follows the flags, as in `(?i:a)`.
+  private mutating func readFlags(from start: Int) throws(PatternError) -> Bool {
+    var (isOn, isComplete) = (true, true)
+    while let scalar = take() {
+      switch scalar {
+      case "i": flags.ignoresCase = isOn
+      case "m": flags.hasLines = isOn
+      case "s": flags.dotTakesNewline = isOn
+      case "U": flags.isLazy = isOn
+      case "-" where isOn: isOn = false
+      case ":" where isComplete, ")" where isComplete: return scalar == ":"
+      case _: throw failure(.perlSyntax, from: start)
+      }
+      isComplete = scalar != "-"
+    }
+    throw failure(.perlSyntax, from: start)
+  }
+}

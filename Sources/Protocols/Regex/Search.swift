@@ -1,0 +1,88 @@
+import Base
+
+/// Runs a program over a text on all of its ways at once, so that no character is read twice (Cox,
+/// "Regular Expression Matching: the Virtual Machine Approach", 2009).
+struct Search {
+  private let program: Program
+  private let text: Bytes
+  /// The round in which each instruction was last reached. A second way to it can only do the same.
+  private var reached: [Int]
+  private var round = 0
+  private var pending: [Int] = []
+
+  /// One way through the program, which waits for a character or has matched.
+  private struct Thread {
+    let instruction: Int
+    let start: Int
+  }
+
+  init(_ program: Program, in text: Bytes) {
+    self.program = program
+    self.text = text
+    reached = Array(repeating: -1, count: program.instructions.count + 1)
+  }
+
+  /// Returns the leftmost match at or behind an offset. With `wantsAny` it is whichever is found first.
+  mutating func find(from first: Int, wantsAny: Bool) -> Range<Int>? {
+    var threads: [Thread] = []
+    var following: [Thread] = []
+    var match: Range<Int>?
+    var offset = first
+    round += 1
+    while true {
+      let mayBegin = match == nil && (offset == 0 || !program.isAnchored)
+      if mayBegin { follow(Thread(instruction: 0, start: offset), at: offset, into: &threads) }
+      guard !threads.isEmpty || mayBegin else { return match }
+      let (scalar, length) = text.scalar(at: offset)
+      round += 1
+      for thread in threads {
+        guard thread.instruction < program.instructions.count else {
+          match = thread.start..<offset
+          // The threads behind this one count less.
+          break
+        }
+        if length > 0, case .take(let set) = program.instructions[thread.instruction], set.contains(scalar) {
+          let moved = Thread(instruction: thread.instruction + 1, start: thread.start)
+          follow(moved, at: offset + length, into: &following)
+        }
+      }
+      if length == 0 || (wantsAny && match != nil) { return match }
+      swap(&threads, &following)
+      following.removeAll(keepingCapacity: true)
+      offset += length
+    }
+  }
+
+  /// Takes a thread as far as it gets without a character, and adds its ends in their order.
+  private mutating func follow(_ thread: Thread, at offset: Int, into threads: inout [Thread]) {
+    pending.append(thread.instruction)
+    while let index = pending.popLast() {
+      guard reached[index] != round else { continue }
+      reached[index] = round
+      switch index < program.instructions.count ? program.instructions[index] : nil {
+      case nil, .take: threads.append(Thread(instruction: index, start: thread.start))
+      case .jump(let target): pending.append(target)
+      case .fork(let first, let second):
+        pending.append(second)
+        pending.append(first)
+      case .check(let assertion):
+        let before = offset > 0 ? text[offset - 1] : nil
+        if assertion.holds(between: before, and: offset < text.count ? text[offset] : nil) {
+          pending.append(index + 1)
+        }
+      }
+    }
+  }
+}
+
+extension Bytes {
+  /// Decodes the UTF-8 at an offset. The length is 0 at the end, and 1 for a byte that begins no scalar.
+  func scalar(at offset: Int) -> (value: UInt32, length: Int) {
+    guard offset < count else { return (0, 0) }
+    guard self[offset] >= 0x80 else { return (UInt32(self[offset]), 1) }
+    var parser = Unicode.UTF8.ForwardParser()
+    var bytes = (offset..<Swift.min(offset + 4, count)).lazy.map { self[$0] }.makeIterator()
+    guard case .valid(let encoded) = parser.parseScalar(from: &bytes) else { return (0xFFFD, 1) }
+    return (Unicode.UTF8.decode(encoded).value, encoded.count)
+  }
+}

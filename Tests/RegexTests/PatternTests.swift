@@ -1,0 +1,76 @@
+import Base
+import Foundation
+import JSON
+import Regex
+import Testing
+
+@Suite struct `A pattern` {
+  private func found(_ pattern: String, in text: String, limit: Int = .max) throws -> [String] {
+    let bytes = Bytes(text)
+    return try Pattern(pattern).ranges(in: bytes, limit: limit).map { bytes[$0].text }
+  }
+
+  @Test func `is refused, or first matches, as RE2 was recorded to`() throws {
+    let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../..")
+    let path =
+      ProcessInfo.processInfo.environment["KEELSON_PATTERNS"]
+      ?? root.appending(path: "Fixtures/expressions/patterns.jsonl").path
+    var (refused, matched) = (0, 0)
+    for line in try Data(contentsOf: URL(filePath: path)).split(separator: UInt8(ascii: "\n")) {
+      let record = try JSONValue(parsing: Bytes(Array(line)))
+      let text = try #require(record[0]?.string)
+      let pattern = try? Pattern(text)
+      #expect((pattern == nil) == (record[1] == .null), "\(text)")
+      guard let pattern else {
+        refused += 1
+        continue
+      }
+      for sample in record[1]?.array ?? [] {
+        let bytes = Bytes(try #require(sample[0]?.string))
+        let expected = sample[1]?.array?.compactMap { $0.int64.map(Int.init) }
+        let range = pattern.ranges(in: bytes, limit: 1).first
+        #expect(range.map { [$0.lowerBound, $0.upperBound] } == expected, "\(text) in \(sample.text())")
+        #expect(pattern.matches(in: bytes) == (expected != nil))
+        matched += expected == nil ? 0 : 1
+      }
+    }
+    #expect(refused > 100 && matched > 1000)
+  }
+
+  /// The answers are those of the examples of Go's `regexp.FindAllString`, and of its rule for empty ones.
+  @Test func `finds all matches as Go does`() throws {
+    #expect(try found("a.", in: "paranormal") == ["ar", "an", "al"])
+    #expect(try found("a.", in: "paranormal", limit: 2) == ["ar", "an"])
+    #expect(try found("a*", in: "baaaé") == ["", "aaa", ""])
+    #expect(try found("^a|\\bb", in: "aab b") == ["a", "b"])
+    #expect(try found("\\Ba", in: "a ba") == ["a"])
+  }
+
+  @Test func `takes a byte that is no UTF-8 for one character`() throws {
+    #expect(try Pattern("^\\x{FFFD}..a$").matches(in: Bytes([0xFF, 0xE2, 0x82, 0x61])))
+  }
+
+  /// A search that backtracks would not end within the lifetime of the machine.
+  @Test(arguments: ["(a*)*b", "(a|a)+b", "(a|aa)+$b", "^(a?){100}a{100}b", "(.*){20}b"])
+  func `that is hostile ends on a long text`(pattern: String) throws {
+    #expect(try !Pattern(pattern).matches(in: Bytes([UInt8](repeating: 0x61, count: 100_000))))
+  }
+
+  @Test(arguments: [
+    ("(", "missing closing ): `(`"), ("a**", "invalid nested repetition operator: `**`"),
+    ("x[b-a]", "invalid character class range: `b-a`"), ("(?=a)", "invalid or unsupported Perl syntax: `(?=`"),
+    ("(a)\\1", "invalid escape sequence: `\\1`"), ("(a{50}){50}", "invalid repeat count: `{50}`"),
+  ])
+  func `that is wrong is refused in Go's words`(pattern: String, words: String) {
+    let error = #expect(throws: PatternError.self) { try Pattern(pattern) }
+    #expect(error?.description == "error parsing regexp: " + words)
+  }
+
+  @Test func `beyond the limits is refused`() {
+    func kind(_ text: String) -> PatternError.Kind? { #expect(throws: PatternError.self) { try Pattern(text) }?.kind }
+    #expect(kind(String(repeating: "(", count: 50_000)) == .depth)
+    #expect(kind("a" + String(repeating: "*(?i)", count: 10_000)) == .depth)
+    #expect(kind(String(repeating: "a{1000}", count: 101)) == .size)
+    #expect(kind("(" + String(repeating: "()", count: 10_000) + "){1000}") == .size)
+  }
+}
