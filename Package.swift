@@ -94,6 +94,7 @@ let table = [
   Row(
     "Objects", "ControlPlane", .pure, ["Base", "JSON", "Protobuf", "NetworkRecords"],
     excluded: ["schema"]),
+  Row("CEL", "ControlPlane", .pure, ["Base", "IP", "JSON", "Regex", "Objects"]),
   Row(
     "Registry", "ControlPlane", .pure, ["Base", "JSON", "NetworkRecords", "Objects"],
     excluded: ["Batch/generate_zones.py"]),
@@ -226,6 +227,7 @@ let tests: [(name: String, imports: [String])] = [
   ),
   ("BaseTests", ["Base"]),
   ("BoltTests", ["Base", "Bolt"]),
+  ("CELTests", ["Base", "JSON", "CEL"]),
   ("ClusterNamesTests", ["Base", "IP", "DNS", "NetworkRecords", "ClusterNames"]),
   (
     "ComponentTests",

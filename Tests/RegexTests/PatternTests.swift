@@ -29,7 +29,8 @@ import Testing
         let bytes = Bytes(try #require(sample[0]?.string))
         let expected = sample[1]?.array?.compactMap { $0.int64.map(Int.init) }
         let range = pattern.ranges(in: bytes, limit: 1).first
-        #expect(range.map { [$0.lowerBound, $0.upperBound] } == expected, "\(text) in \(sample.text())")
+        #expect(
+          range.map { [$0.lowerBound, $0.upperBound] } == expected, "\(text) in \(sample.text())")
         #expect(pattern.matches(in: bytes) == (expected != nil))
         matched += expected == nil ? 0 : 1
       }
@@ -37,7 +38,8 @@ import Testing
     #expect(refused > 100 && matched > 1000)
   }
 
-  /// The answers are those of the examples of Go's `regexp.FindAllString`, and of its rule for empty ones.
+  /// The answers are those of the examples of Go's `regexp.FindAllString`, and of its rule for
+  /// empty ones.
   @Test func `finds all matches as Go does`() throws {
     #expect(try found("a.", in: "paranormal") == ["ar", "an", "al"])
     #expect(try found("a.", in: "paranormal", limit: 2) == ["ar", "an"])
@@ -58,7 +60,8 @@ import Testing
 
   @Test(arguments: [
     ("(", "missing closing ): `(`"), ("a**", "invalid nested repetition operator: `**`"),
-    ("x[b-a]", "invalid character class range: `b-a`"), ("(?=a)", "invalid or unsupported Perl syntax: `(?=`"),
+    ("x[b-a]", "invalid character class range: `b-a`"),
+    ("(?=a)", "invalid or unsupported Perl syntax: `(?=`"),
     ("(a)\\1", "invalid escape sequence: `\\1`"), ("(a{50}){50}", "invalid repeat count: `{50}`"),
   ])
   func `that is wrong is refused in Go's words`(pattern: String, words: String) {
@@ -67,7 +70,9 @@ import Testing
   }
 
   @Test func `beyond the limits is refused`() {
-    func kind(_ text: String) -> PatternError.Kind? { #expect(throws: PatternError.self) { try Pattern(text) }?.kind }
+    func kind(_ text: String) -> PatternError.Kind? {
+      #expect(throws: PatternError.self) { try Pattern(text) }?.kind
+    }
     #expect(kind(String(repeating: "(", count: 50_000)) == .depth)
     #expect(kind("a" + String(repeating: "*(?i)", count: 10_000)) == .depth)
     #expect(kind(String(repeating: "a{1000}", count: 101)) == .size)

@@ -19,7 +19,9 @@ enum CaseFolding {
   private static let lastWithCase: UInt32 = 0x1E943
 
   private static let groups: [UInt32: [UInt32]] = {
-    let cased = (0...lastWithCase).filter { Unicode.Scalar($0)?.properties.changesWhenCaseMapped == true }
+    let cased = (0...lastWithCase).filter {
+      Unicode.Scalar($0)?.properties.changesWhenCaseMapped == true
+    }
     return Dictionary(grouping: cased, by: fold)
   }()
 

@@ -11,9 +11,11 @@ final class CharacterClass: Sendable {
 
     /// Cases are folded before a part is negated, so that `(?i)\W` matches no letter.
     fileprivate func contains(anyOf scalars: [UInt32]) -> Bool {
-      isNegated != scalars.contains { scalar in
-        ranges.contains { $0.contains(scalar) } || category.map { GeneralCategory.of(scalar, is: $0) } == true
-      }
+      isNegated
+        != scalars.contains { scalar in
+          ranges.contains { $0.contains(scalar) }
+            || category.map { GeneralCategory.of(scalar, is: $0) } == true
+        }
     }
   }
 
@@ -31,7 +33,8 @@ final class CharacterClass: Sendable {
   }
 
   func contains(_ scalar: UInt32) -> Bool {
-    scalar < 128 ? ascii >> UInt128(scalar) & 1 == 1 : Self.contains(scalar, parts, ignoresCase) != isNegated
+    scalar < 128
+      ? ascii >> UInt128(scalar) & 1 == 1 : Self.contains(scalar, parts, ignoresCase) != isNegated
   }
 
   private static func contains(_ scalar: UInt32, _ parts: [Part], _ ignoresCase: Bool) -> Bool {
@@ -50,7 +53,8 @@ final class CharacterClass: Sendable {
   static let posix: [String: Ranges] = [
     "alnum": ranges("09AZaz"), "alpha": ranges("AZaz"), "ascii": ranges("\0\u{7F}"),
     "blank": ranges("\t\t  "), "cntrl": ranges("\0\u{1F}\u{7F}\u{7F}"), "digit": ranges("09"),
-    "graph": ranges("!~"), "lower": ranges("az"), "print": ranges(" ~"), "punct": ranges("!/:@[`{~"),
+    "graph": ranges("!~"), "lower": ranges("az"), "print": ranges(" ~"),
+    "punct": ranges("!/:@[`{~"),
     "space": ranges("\t\r  "), "upper": ranges("AZ"), "word": word, "xdigit": ranges("09AFaf"),
   ]
 

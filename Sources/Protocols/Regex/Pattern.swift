@@ -33,7 +33,8 @@ public struct Pattern: Sendable {
       let range = search.find(from: start, wantsAny: false)
     {
       if !range.isEmpty || found.last?.upperBound != range.lowerBound { found.append(range) }
-      start = range.upperBound + (range.isEmpty ? max(1, text.scalar(at: range.upperBound).length) : 0)
+      start =
+        range.upperBound + (range.isEmpty ? max(1, text.scalar(at: range.upperBound).length) : 0)
     }
     return found
   }

@@ -39,7 +39,9 @@ extension PatternParser {
   private mutating func range() throws(PatternError) -> ClosedRange<UInt32> {
     let start = position
     let low = try scalar()
-    guard next == "-", position + 1 < scalars.count, scalars[position + 1] != "]" else { return low...low }
+    guard next == "-", position + 1 < scalars.count, scalars[position + 1] != "]" else {
+      return low...low
+    }
     position += 1
     let high = try scalar()
     guard low <= high else { throw failure(.characterRange, from: start) }
@@ -49,7 +51,10 @@ extension PatternParser {
   /// Reads `[:alpha:]` or `[:^alpha:]`.
   private mutating func posixClass() throws(PatternError) -> CharacterClass.Part? {
     let start = position
-    guard take("[:"), let end = (position..<scalars.count).dropLast().first(where: { scalars[$0] == ":" && scalars[$0 + 1] == "]" })
+    guard take("[:"),
+      let end = (position..<scalars.count).dropLast().first(where: {
+        scalars[$0] == ":" && scalars[$0 + 1] == "]"
+      })
     else {
       position = start
       return nil

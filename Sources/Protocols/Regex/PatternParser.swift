@@ -1,4 +1,5 @@
-/// Reads RE2's syntax into a tree. Characters and their classes are read in `PatternParser+Classes`.
+/// Reads RE2's syntax into a tree. Characters and their classes are read in
+/// `PatternParser+Classes`.
 struct PatternParser {
   let scalars: [Unicode.Scalar]
   var position = 0
@@ -83,7 +84,9 @@ struct PatternParser {
       let count = body.count * max(1, most ?? least)
       guard count <= Self.countMax else { throw failure(.repeatCount, from: start) }
       parts.append(
-        Counted(expression: .repetition(body.expression, least: least, most: most, isLazy: isLazy), count: count))
+        Counted(
+          expression: .repetition(body.expression, least: least, most: most, isLazy: isLazy),
+          count: count))
       try checkDepth(of: parts[parts.count - 1].expression)
       lastOperator = start
     }
@@ -129,14 +132,18 @@ struct PatternParser {
     if next == "(" { return try group().map { [$0] } ?? [] }
     if take("\\Q") {
       var quoted: [Counted] = []
-      while !take("\\E"), let scalar = take() { quoted.append(Counted(expression: literal(scalar.value))) }
+      while !take("\\E"), let scalar = take() {
+        quoted.append(Counted(expression: literal(scalar.value)))
+      }
       return quoted
     }
     let assertions: [(String, Assertion)] = [
       ("^", flags.hasLines ? .lineStart : .textStart), ("$", flags.hasLines ? .lineEnd : .textEnd),
       ("\\A", .textStart), ("\\z", .textEnd), ("\\b", .wordBoundary), ("\\B", .noWordBoundary),
     ]
-    for (text, assertion) in assertions where take(text) { return [Counted(expression: .assertion(assertion))] }
+    for (text, assertion) in assertions where take(text) {
+      return [Counted(expression: .assertion(assertion))]
+    }
     return [Counted(expression: try character())]
   }
 
@@ -160,7 +167,9 @@ struct PatternParser {
   private mutating func captureName(from start: Int) throws(PatternError) {
     let name = scalars[position...].prefix { $0 != ">" }
     position += name.count
-    let isWord = name.allSatisfy { scalar in CharacterClass.word.contains { $0.contains(scalar.value) } }
+    let isWord = name.allSatisfy { scalar in
+      CharacterClass.word.contains { $0.contains(scalar.value) }
+    }
     guard take(">"), !name.isEmpty, isWord else { throw failure(.namedCapture, from: start) }
   }
 

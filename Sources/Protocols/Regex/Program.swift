@@ -54,8 +54,12 @@ struct Program: Sendable {
     guard end <= Self.sizeMax else { throw TooLarge() }
   }
 
-  private mutating func add(_ body: Expression, least: Int, most: Int?, isLazy: Bool) throws(TooLarge) {
-    func fork(again: Int, done: Int) -> Instruction { isLazy ? .fork(done, again) : .fork(again, done) }
+  private mutating func add(_ body: Expression, least: Int, most: Int?, isLazy: Bool)
+    throws(TooLarge)
+  {
+    func fork(again: Int, done: Int) -> Instruction {
+      isLazy ? .fork(done, again) : .fork(again, done)
+    }
     for _ in 0..<(most == nil ? max(0, least - 1) : least) { try add(body) }
     var optional: [Int] = []
     if let most {

@@ -22,7 +22,8 @@ struct Search {
     reached = Array(repeating: -1, count: program.instructions.count + 1)
   }
 
-  /// Returns the leftmost match at or behind an offset. With `wantsAny` it is whichever is found first.
+  /// Returns the leftmost match at or behind an offset. With `wantsAny` it is whichever is found
+  /// first.
   mutating func find(from first: Int, wantsAny: Bool) -> Range<Int>? {
     var threads: [Thread] = []
     var following: [Thread] = []
@@ -41,7 +42,9 @@ struct Search {
           // The threads behind this one count less.
           break
         }
-        if length > 0, case .take(let set) = program.instructions[thread.instruction], set.contains(scalar) {
+        if length > 0, case .take(let set) = program.instructions[thread.instruction],
+          set.contains(scalar)
+        {
           let moved = Thread(instruction: thread.instruction + 1, start: thread.start)
           follow(moved, at: offset + length, into: &following)
         }
@@ -76,7 +79,8 @@ struct Search {
 }
 
 extension Bytes {
-  /// Decodes the UTF-8 at an offset. The length is 0 at the end, and 1 for a byte that begins no scalar.
+  /// Decodes the UTF-8 at an offset. The length is 0 at the end, and 1 for a byte that begins no
+  /// scalar.
   func scalar(at offset: Int) -> (value: UInt32, length: Int) {
     guard offset < count else { return (0, 0) }
     guard self[offset] >= 0x80 else { return (UInt32(self[offset]), 1) }

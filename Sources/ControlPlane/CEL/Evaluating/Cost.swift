@@ -1,0 +1,11 @@
+/// What the steps of an evaluation cost. The units and most prices are Kubernetes'.
+enum Cost {
+  static let reading = 1.0
+  static let newList = 10.0
+  static let newMap = 30.0
+  /// Each round of a loop costs this beside its body.
+  static let round = 3.0
+
+  /// Returns the cost of going once through a text or a list of that extent.
+  static func ofPass(over extent: Double) -> Double { (extent / 10).rounded(.up) }
+}

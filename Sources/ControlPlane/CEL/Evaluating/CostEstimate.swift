@@ -1,0 +1,138 @@
+/// How large a value can be at most, as a schema's `maxLength`, `maxItems` and `maxProperties` say.
+public final class SizeBound: Sendable {
+  /// The bytes of a text, or the items of a list or a map.
+  let count: Double
+  /// It bounds the items of a list, and the values of a map.
+  let item: SizeBound?
+  /// It bounds the keys of a map.
+  let key: SizeBound?
+  let fields: [String: SizeBound]
+
+  /// What is not given has no bound.
+  public convenience init(
+    count: UInt64 = 1, item: SizeBound? = nil, key: SizeBound? = nil,
+    fields: [String: SizeBound] = [:]
+  ) {
+    self.init(Double(count), item: item, key: key, fields: fields)
+  }
+
+  fileprivate init(
+    _ count: Double, item: SizeBound? = nil, key: SizeBound? = nil,
+    fields: [String: SizeBound] = [:]
+  ) {
+    // This keeps products finite.
+    self.count = min(count, Double(UInt64.max))
+    self.item = item
+    self.key = key
+    self.fields = fields
+  }
+
+  fileprivate static let none = SizeBound(count: .max)
+
+  /// Returns a bound that holds for the values of both.
+  fileprivate static func widest(_ left: SizeBound?, _ right: SizeBound?) -> SizeBound? {
+    guard let left, let right, left !== right else { return left === right ? left : nil }
+    // An empty list says nothing of items.
+    guard left.count > 0, right.count > 0 else { return left.count > 0 ? left : right }
+    return SizeBound(
+      max(left.count, right.count), item: widest(left.item, right.item),
+      key: widest(left.key, right.key))
+  }
+}
+
+/// Finds what an expression costs at most, without running it. As in Kubernetes, a list counts by
+/// its items alone here, so comparing lists of lists may cost more when it runs.
+struct CostEstimate {
+  private let variables: [String: SizeBound]
+  private var locals: [SizeBound?] = []
+
+  typealias Finding = (cost: Double, bound: SizeBound?)
+
+  init(variables: [String: SizeBound]) {
+    self.variables = variables
+  }
+
+  mutating func of(_ term: Term) -> Finding {
+    let (cost, bound) = find(term)
+    let hasOneSize = [.null, .bool, .int, .uint, .double, .duration, .timestamp, .type].contains(
+      term.type)
+    return (min(cost, Double(UInt64.max)), hasOneSize ? SizeBound() : bound)
+  }
+
+  private mutating func find(_ term: Term) -> Finding {
+    switch term.form {
+    case .constant(let value): return (0, SizeBound(value.extent))
+    case .variable(let name): return (Cost.reading, variables[name])
+    case .local(let index): return (Cost.reading, locals[index])
+    case .field(let operand, let key, _):
+      let (cost, bound) = of(operand)
+      return (cost + Cost.reading, bound?.fields[key.plainText] ?? bound?.item)
+    case .call(let overloads, let operands): return call(overloads, operands.map { of($0) })
+    case .logic(_, let operands): return (operands.reduce(0) { $0 + of($1).cost }, nil)
+    case .condition(let test, let first, let second):
+      let (first, second) = (of(first), of(second))
+      return (of(test).cost + max(first.cost, second.cost), .widest(first.bound, second.bound))
+    case .fallback(let first, let second, _):
+      let (first, second) = (of(first), of(second))
+      return (first.cost + second.cost, .widest(first.bound, second.bound))
+    case .list(let elements):
+      let items = all(elements.map(\.value))
+      let count = Double(elements.count)
+      return (
+        Cost.newList + Cost.ofPass(over: count) + items.cost, SizeBound(count, item: items.bound)
+      )
+    case .map(let entries):
+      let (keys, values) = (all(entries.map(\.key)), all(entries.map(\.1.value)))
+      let count = Double(entries.count)
+      let cost = Cost.newMap + Cost.ofPass(over: count) + keys.cost + values.cost
+      return (cost, SizeBound(count, item: values.bound, key: keys.bound))
+    case .loop(let loop): return find(loop)
+    }
+  }
+
+  private mutating func all(_ terms: [Term]) -> Finding {
+    terms.map { of($0) }.reduce((0, SizeBound(0))) {
+      ($0.cost + $1.cost, .widest($0.bound, $1.bound))
+    }
+  }
+
+  private func call(_ overloads: [Overload], _ operands: [Finding]) -> Finding {
+    let bounds = operands.map { $0.bound ?? .none }
+    let counts = bounds.map(\.count)
+    let own = overloads.map { max(1, $0.cost(counts).rounded(.up)) }.max() ?? 1
+    let results = overloads.map { overload -> SizeBound? in
+      switch overload.growth {
+      case .unknown: nil
+      case .atMost(let count): SizeBound(count(counts), item: bounds.first)
+      case .likeFirst: bounds[0]
+      case .itemOfFirst: bounds[0].item
+      case .sum: SizeBound(counts[0] + counts[1], item: .widest(bounds[0].item, bounds[1].item))
+      }
+    }
+    return (
+      operands.reduce(own) { $0 + $1.cost },
+      results.dropFirst().reduce(results[0], SizeBound.widest)
+    )
+  }
+
+  private mutating func find(_ loop: Term.Loop) -> Finding {
+    let (cost, range) = of(loop.range)
+    let isOptional = loop.kind == .mapOptional || loop.kind == .flatMapOptional
+    let first: SizeBound? =
+      switch loop.range.type {
+      case _ where isOptional: range
+      case .list: loop.variableCount == 1 ? range?.item : SizeBound()
+      case .map: range?.key
+      case _: nil
+      }
+    locals += [first, range?.item].prefix(loop.variableCount)
+    defer { locals.removeLast(loop.variableCount) }
+    let (body, filter) = (of(loop.body), loop.filter.map { of($0).cost } ?? 0)
+    guard !isOptional else { return (cost + body.cost, body.bound) }
+    let rounds = (range ?? .none).count
+    let entries = loop.kind == .toEntries ? (body.bound ?? .none).count : 0
+    let result = SizeBound(
+      rounds * max(1, entries), item: loop.kind == .filter ? first : entries > 0 ? nil : body.bound)
+    return (cost + rounds * (Cost.round + filter + body.cost + entries), result)
+  }
+}

@@ -1,0 +1,80 @@
+import Base
+
+extension Library {
+  static let orderedTypes: [ValueType] = [
+    .int, .uint, .double, .bool, .string, .bytes, .duration, .timestamp,
+  ]
+
+  /// Adds comparisons, indexes, `in` and `size`.
+  mutating func addOperators() {
+    let shorter: Overload.Measure = { Cost.ofPass(over: min($0[0], $0[1])) }
+    add("!_", [.bool], .bool) { .bool($0[0].equals(.bool(false))) }
+    add("_==_", [.first, .first], .bool, cost: shorter) { .bool($0[0].equals($0[1])) }
+    add("_!=_", [.first, .first], .bool, cost: shorter) { .bool(!$0[0].equals($0[1])) }
+    let numbers = Self.orderedTypes.prefix(3)
+    let pairs =
+      numbers.flatMap { left in numbers.map { [left, $0] } }
+      + Self.orderedTypes.dropFirst(3).map { [$0, $0] }
+    for (name, orders) in [("_<_", [-1]), ("_<=_", [-1, 0]), ("_>_", [1]), ("_>=_", [0, 1])] {
+      for pair in pairs {
+        add(name, pair, .bool, cost: shorter) {
+          .bool($0[0].order(beside: $0[1]).map(orders.contains) ?? false)
+        }
+      }
+    }
+    let hashing: Overload.Measure = { 1 + ($0[1] / 100).rounded(.down) }
+    for (holder, key) in [
+      (ValueType.list(.first), ValueType.int), (.map(.second, .first), .second),
+    ] {
+      let forms: [(String, ValueType, ValueType)] = [
+        ("_[_]", holder, .first), ("_[_]", .optional(holder), .optional(.first)),
+        ("_[?_]", holder, .optional(.first)), ("_[?_]", .optional(holder), .optional(.first)),
+      ]
+      for (name, operand, result) in forms {
+        add(name, [operand, key], result, cost: hashing, growth: .itemOfFirst) {
+          arguments throws(EvaluationError) in
+          try arguments[0].element(at: arguments[1], isOptional: name == "_[?_]")
+        }
+      }
+    }
+    add("@in", [.first, .list(.first)], .bool, cost: { $0[1] }) {
+      .bool($0.items(1).contains(where: $0[0].equals))
+    }
+    add("@in", [.first, .map(.first, .second)], .bool, cost: { 1 + ($0[0] / 100).rounded(.down) }) {
+      .bool($0.map(1)[$0[0]] != nil)
+    }
+    for name in ["size", ".size"] {
+      var ofText = Overload(parameters: [.string], result: .int) {
+        .int(Int64($0.bytes(0).scalarCount))
+      }
+      // Kubernetes' estimate is 1, however long the text is.
+      ofText.furtherCost = { ($0[0].extent / 1000).rounded(.down) }
+      add(name, ofText)
+      add(name, [.bytes], .int) { .int(Int64($0.bytes(0).count)) }
+      add(name, [.list(.first)], .int) { .int(Int64($0.items(0).count)) }
+      add(name, [.map(.first, .second)], .int) { .int(Int64($0.map(0).entries.count)) }
+    }
+  }
+}
+
+extension Value {
+  /// Returns an item of a list, or a value of a map. Within an optional value, or with
+  /// `isOptional`, the result is optional, and a missing one is no error.
+  func element(at key: Value, isOptional: Bool) throws(EvaluationError) -> Value {
+    let found: Value?
+    switch self {
+    case .optional(let held): return try held?.element(at: key, isOptional: true) ?? self
+    case .map(let map): found = map[key]
+    case .list(let list):
+      guard let index = key.wholeNumber else {
+        throw .failed("unsupported index type '\(key.typeName)' in list")
+      }
+      found = (0..<Int128(list.items.count)).contains(index) ? list.items[Int(index)] : nil
+      if found == nil, !isOptional { throw .failed("index out of bounds: \(index)") }
+    case _: found = nil
+    }
+    if isOptional { return .optional(found) }
+    guard let found else { throw .failed("no such key: \(key.plainText)") }
+    return found
+  }
+}

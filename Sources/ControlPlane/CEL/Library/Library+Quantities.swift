@@ -1,0 +1,81 @@
+import Objects
+
+/// A quantity such as `1.5Gi`, as expressions have it.
+private struct QuantityValue: OpaqueValue, CustomStringConvertible {
+  static let typeName = "kubernetes.Quantity"
+
+  let amount: Quantity
+  /// Kubernetes takes a fraction with a binary suffix for no integer, whatever it comes to.
+  var hasFraction = false
+
+  static func == (left: Self, right: Self) -> Bool { left.amount == right.amount }
+
+  var description: String { "\(amount)" }
+
+  var integer: Int64? {
+    !hasFraction && amount.isWhole && Quantity(amount.value) == amount ? amount.value : nil
+  }
+}
+
+extension Library {
+  mutating func addQuantities() {
+    let type = QuantityValue.type
+    @Sendable func own(_ arguments: Arguments, _ index: Int = 0) -> QuantityValue {
+      arguments.opaque(index, QuantityValue.self)
+    }
+    add("isQuantity", [.string], .bool, cost: Self.onePass) { .bool(Quantity($0.text(0)) != nil) }
+    add("quantity", [.string], type, cost: Self.onePass, growth: .likeFirst) {
+      arguments throws(EvaluationError) in
+      let text = arguments.text(0)
+      guard let amount = Quantity(text) else {
+        throw .failed(
+          "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
+        )
+      }
+      return .opaque(
+        QuantityValue(amount: amount, hasFraction: text.contains(".") && text.hasSuffix("i")))
+    }
+    add("sign", [type], .int) {
+      .int(own($0).amount.isZero ? 0 : own($0).amount.isNegative ? -1 : 1)
+    }
+    add(".isInteger", [type], .bool) { .bool(own($0).integer != nil) }
+    add(".asInteger", [type], .int) { arguments throws(EvaluationError) in
+      guard let number = own(arguments).integer else {
+        throw .failed("cannot convert value to integer")
+      }
+      return .int(number)
+    }
+    add(".asApproximateFloat", [type], .double) { .double(own($0).amount.approximation) }
+    add(".isLessThan", [type, type], .bool) { .bool(own($0).amount < own($0, 1).amount) }
+    add(".isGreaterThan", [type, type], .bool) { .bool(own($0).amount > own($0, 1).amount) }
+    add(".compareTo", [type, type], .int) {
+      .int(own($0) == own($0, 1) ? 0 : own($0).amount < own($0, 1).amount ? -1 : 1)
+    }
+    for other in [type, .int] {
+      for name in [".add", ".sub"] {
+        add(name, [type, other], type, growth: .likeFirst) { arguments throws(EvaluationError) in
+          let (left, right) = (
+            own(arguments),
+            other == .int ? QuantityValue(amount: Quantity(arguments.int(1))) : own(arguments, 1)
+          )
+          guard
+            let amount = name == ".add"
+              ? left.amount.adding(right.amount) : left.amount.subtracting(right.amount)
+          else {
+            throw .failed("quantity overflow")
+          }
+          return .opaque(
+            QuantityValue(amount: amount, hasFraction: left.hasFraction || right.hasFraction))
+        }
+      }
+    }
+  }
+}
+
+extension Quantity {
+  /// It goes by the finest unit that still holds the number.
+  fileprivate var approximation: Double {
+    let scaled = [(nanoValue, 1e9), (milliValue, 1e3)].first { $0.0 != .max && $0.0 != .min }
+    return scaled.map { Double($0) / $1 } ?? Double(value)
+  }
+}

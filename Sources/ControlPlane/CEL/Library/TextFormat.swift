@@ -1,0 +1,102 @@
+import Base
+
+/// The text on which `format` is called, cut at its clauses.
+struct TextFormat {
+  private(set) var clauses: [Clause] = []
+  /// One stands before each clause, and one behind the last.
+  private var pieces = [""]
+
+  /// A clause such as `%d` or `%.2f`.
+  struct Clause {
+    let verb: Unicode.Scalar
+    let places: Int
+
+    /// What each verb but `%s` is called, what it takes, and the words for that.
+    private static let rules: [Unicode.Scalar: (name: String, types: [ValueType], words: String)] =
+      [
+        "d": ("decimal", [.int, .uint], "integers"), "o": ("octal", [.int, .uint], "integers"),
+        "b": ("binary", [.int, .uint, .bool], "integers and bools"),
+        "x": ("hex", [.int, .uint, .string, .bytes], "integers, byte buffers, and strings"),
+        "X": ("hex", [.int, .uint, .string, .bytes], "integers, byte buffers, and strings"),
+        "f": ("fixed-point", [.double], "doubles"), "e": ("scientific", [.double], "doubles"),
+      ]
+
+    /// Says why an argument of that type does not fit; nil if it may.
+    func objection(to type: ValueType) -> String? {
+      guard let rule = Self.rules[verb], type != .dyn, !rule.types.contains(type) else {
+        return nil
+      }
+      return
+        "error during formatting: \(rule.name) clause can only be used on \(rule.words), was given \(type)"
+    }
+
+    fileprivate func text(of value: Value) throws(EvaluationError) -> String {
+      if let objection = objection(to: value.plainType) { throw .failed(objection) }
+      switch (verb, value) {
+      case ("s", _), ("d", _): return value.plainText
+      case (_, .double(let number)): return text(of: number)
+      case (_, .bool(let flag)): return flag ? "1" : "0"
+      case (_, .string(let bytes)), (_, .bytes(let bytes)):
+        return verb == "X" ? Hex.encode(bytes).uppercased() : Hex.encode(bytes)
+      case _:
+        return String(
+          value.wholeNumber ?? 0, radix: verb == "b" ? 2 : verb == "o" ? 8 : 16,
+          uppercase: verb == "X")
+      }
+    }
+
+    /// Kubernetes writes an exponent as a printer would: 1.5×10⁰³.
+    private func text(of number: Double) -> String {
+      if let word = DecimalDigits.word(for: number) { return word }
+      let (sign, digits) = (number.sign == .minus ? "-" : "", DecimalDigits(exactly: number))
+      guard verb == "e" else { return sign + digits.text(places: places) }
+      let (mantissa, exponent) = digits.scientific(places: places)
+      let raised = ((abs(exponent) < 10 ? "0" : "") + "\(abs(exponent))").compactMap(
+        \.wholeNumberValue
+      ).map { Array("⁰¹²³⁴⁵⁶⁷⁸⁹")[$0] }
+      return sign + mantissa + "×10" + (exponent < 0 ? "⁻" : "") + String(raised)
+    }
+  }
+
+  private static let placesMax = 100
+
+  /// Throws for a wrong clause, and for more clauses than arguments.
+  init(_ text: Bytes, argumentCount: Int) throws(EvaluationError) {
+    func unreadable(_ reason: String) -> EvaluationError {
+      .failed("could not parse formatting clause: " + reason)
+    }
+    var rest = text.text.unicodeScalars[...]
+    while let scalar = rest.popFirst() {
+      guard scalar == "%", rest.first != "%" else {
+        pieces[pieces.count - 1].unicodeScalars.append(scalar)
+        if scalar == "%" { rest = rest.dropFirst() }
+        continue
+      }
+      var places = 6
+      if rest.first == "." {
+        let digits = rest.dropFirst().prefix { ("0"..."9").contains($0) }
+        guard let count = Int(String(digits)), count <= Self.placesMax else {
+          throw unreadable("expected a precision of 0 to \(Self.placesMax)")
+        }
+        (places, rest) = (count, rest[digits.endIndex...])
+      }
+      guard let verb = rest.popFirst() else { throw .failed("unexpected end of string") }
+      guard "sdobxXfe".unicodeScalars.contains(verb) else {
+        throw unreadable("unrecognized formatting clause \"\(verb)\"")
+      }
+      guard clauses.count < argumentCount else {
+        throw .failed("index \(clauses.count) out of range")
+      }
+      clauses.append(Clause(verb: verb, places: places))
+      pieces.append("")
+    }
+  }
+
+  func text(of arguments: [Value]) throws(EvaluationError) -> String {
+    var text = pieces[0]
+    for (index, clause) in clauses.enumerated() {
+      text += try clause.text(of: arguments[index]) + pieces[index + 1]
+    }
+    return text
+  }
+}

@@ -1,0 +1,173 @@
+import Base
+
+/// One word of an expression.
+struct Token {
+  let kind: Kind
+  /// It counts Unicode scalars from 0.
+  let offset: Int
+
+  enum Kind {
+    case name(String)
+    /// An operator, a bracket, or `in`.
+    case symbol(String)
+    /// The sign before it decides whether it is an `int`.
+    case integer(UInt64)
+    case literal(Value)
+    case end
+  }
+}
+
+/// Cuts an expression into tokens.
+struct Lexer {
+  typealias Fault = CompileError.Fault
+
+  private let scalars: [Unicode.Scalar]
+  private var position = 0
+
+  /// This is Kubernetes' limit too.
+  private static let lengthMax = 100_000
+  private static let symbols =
+    ["==", "!=", "<=", ">=", "&&", "||"] + "<>!?:.,+-*/%()[]{}".map(String.init)
+  private static let escapes: [Unicode.Scalar: UInt8] = [
+    "a": 7, "b": 8, "t": 9, "n": 10, "v": 11, "f": 12, "r": 13, "\"": 34, "'": 39, "?": 63,
+    "\\": 92, "`": 96,
+  ]
+
+  /// The last token is the end.
+  static func tokens(of text: String) throws(Fault) -> [Token] {
+    var lexer = Lexer(scalars: Array(text.unicodeScalars))
+    guard lexer.scalars.count <= lengthMax else {
+      throw Fault(
+        "expression code point size exceeds limit: size: \(lexer.scalars.count), limit \(lengthMax)",
+        at: 0)
+    }
+    var tokens: [Token] = []
+    while true {
+      lexer.skipSpace()
+      let start = lexer.position
+      guard start < lexer.scalars.count else { return tokens + [Token(kind: .end, offset: start)] }
+      tokens.append(Token(kind: try lexer.token(), offset: start))
+    }
+  }
+
+  private mutating func skipSpace() {
+    while true {
+      _ = take { " \t\r\n\u{C}".unicodeScalars.contains($0) }
+      guard take("//") else { return }
+      _ = take { $0 != "\n" }
+    }
+  }
+
+  private mutating func token() throws(Fault) -> Token.Kind {
+    let start = position
+    if isDigit(at: start) || (scalars[start] == "." && isDigit(at: start + 1)) {
+      return try number()
+    }
+    let word = take {
+      $0 == "_" || ($0.isASCII && ($0.properties.isAlphabetic || ("0"..."9").contains($0)))
+    }
+    if ["", "r", "b", "br"].contains(word.lowercased()),
+      let quote = ["\"\"\"", "'''", "\"", "'"].first(where: { take($0) })
+    {
+      let isBytes = word.lowercased().hasPrefix("b")
+      let text = try quoted(
+        until: quote, isRaw: word.lowercased().hasSuffix("r"), isBytes: isBytes, from: start)
+      return .literal(isBytes ? .bytes(text) : .string(text))
+    }
+    switch word {
+    case "true", "false": return .literal(.bool(word == "true"))
+    case "null": return .literal(.null)
+    case "in": return .symbol(word)
+    case "":
+      if let symbol = Self.symbols.first(where: { take($0) }) { return .symbol(symbol) }
+      let stray = "'\(scalars[start])'"
+      throw Fault(
+        scalars[start] == "`"
+          ? "unsupported syntax: \(stray)" : "Syntax error: token recognition error at: \(stray)",
+        at: start)
+    case _: return .name(word)
+    }
+  }
+
+  private mutating func number() throws(Fault) -> Token.Kind {
+    let start = position
+    let isHex = take("0x")
+    var text = take { isHex ? $0.properties.isASCIIHexDigit : ("0"..."9").contains($0) }
+    let whole = position
+    if !isHex, isDigit(at: position + 1), take(".") {
+      text += "." + take { ("0"..."9").contains($0) }
+    }
+    for mark in ["e", "E", "e+", "E+", "e-", "E-"]
+    where !isHex && isDigit(at: position + mark.count) && take(mark) {
+      text += mark + take { ("0"..."9").contains($0) }
+      break
+    }
+    guard position == whole else {
+      guard let number = Double(text), number.isFinite else {
+        throw Fault("invalid double literal", at: start)
+      }
+      return .literal(.double(number))
+    }
+    let isUnsigned = take("u") || take("U")
+    guard let number = UInt64(text, radix: isHex ? 16 : 10) else {
+      throw Fault("invalid \(isUnsigned ? "uint" : "int") literal", at: start)
+    }
+    return isUnsigned ? .literal(.uint(number)) : .integer(number)
+  }
+
+  private mutating func quoted(until quote: String, isRaw: Bool, isBytes: Bool, from start: Int)
+    throws(Fault) -> Bytes
+  {
+    var bytes: [UInt8] = []
+    while !take(quote) {
+      guard position < scalars.count,
+        quote.count == 3 || (scalars[position] != "\n" && scalars[position] != "\r")
+      else {
+        throw Fault("Syntax error: this text is not closed", at: start)
+      }
+      if !isRaw, take("\\") {
+        bytes += try escape(isBytes: isBytes)
+      } else if take("\r\n") || take("\r") {
+        bytes.append(UInt8(ascii: "\n"))
+      } else {
+        bytes += scalars[position].utf8
+        position += 1
+      }
+    }
+    return Bytes(bytes)
+  }
+
+  /// In bytes `\xFF` is one byte, and in a string it is U+00FF.
+  private mutating func escape(isBytes: Bool) throws(Fault) -> [UInt8] {
+    let fault = Fault("Syntax error: invalid escape sequence", at: position - 1)
+    if position < scalars.count, let byte = Self.escapes[scalars[position]] {
+      position += 1
+      return [byte]
+    }
+    let (count, radix) =
+      take("x") || take("X") ? (2, 16) : take("u") ? (4, 16) : take("U") ? (8, 16) : (3, 8)
+    let digits = scalars[position...].prefix(count).prefix { $0.properties.isASCIIHexDigit }
+    position += digits.count
+    guard digits.count == count,
+      let value = UInt32(String(String.UnicodeScalarView(digits)), radix: radix),
+      let scalar = Unicode.Scalar(value), count > 3 ? !isBytes : value <= 0xFF
+    else { throw fault }
+    return isBytes ? [UInt8(value)] : Array(scalar.utf8)
+  }
+
+  private func isDigit(at index: Int) -> Bool {
+    index < scalars.count && ("0"..."9").contains(scalars[index])
+  }
+
+  private mutating func take(_ text: String) -> Bool {
+    guard scalars[position...].starts(with: text.unicodeScalars) else { return false }
+    position += text.unicodeScalars.count
+    return true
+  }
+
+  private mutating func take(while holds: (Unicode.Scalar) -> Bool) -> String {
+    let taken = scalars[position...].prefix(while: holds)
+    position += taken.count
+    return String(String.UnicodeScalarView(taken))
+  }
+}

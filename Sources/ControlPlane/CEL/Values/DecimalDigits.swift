@@ -1,0 +1,92 @@
+/// The digits of a finite double without its sign, which is 0.DIGITS times ten to the power of
+/// `point`.
+struct DecimalDigits {
+  private var digits: [UInt8]
+  private var point: Int
+
+  /// Returns the shortest text that reads back as the number, laid out as by Go's `%g`.
+  static func shortestText(of number: Double) -> String {
+    if let word = word(for: number) { return word }
+    let decimal = DecimalDigits(shortest: number.magnitude)
+    let sign = number.sign == .minus ? "-" : ""
+    guard !(-4..<6).contains(decimal.point - 1) else {
+      return sign + decimal.text(places: max(0, decimal.digits.count - decimal.point))
+    }
+    let (mantissa, exponent) = decimal.scientific(places: decimal.digits.count - 1)
+    return sign + mantissa + (exponent < 0 ? "e-" : "e+") + (abs(exponent) < 10 ? "0" : "")
+      + "\(abs(exponent))"
+  }
+
+  /// Returns nil for a finite number.
+  static func word(for number: Double) -> String? {
+    number.isFinite ? nil : number.isNaN ? "NaN" : number < 0 ? "-Inf" : "+Inf"
+  }
+
+  private init(shortest number: Double) {
+    let parts = number.description.split(separator: "e")
+    let mantissa = Array(parts[0].utf8)
+    digits = mantissa.filter { $0 != UInt8(ascii: ".") }.map { $0 - UInt8(ascii: "0") }
+    point =
+      (mantissa.firstIndex(of: UInt8(ascii: ".")) ?? mantissa.count)
+      + (parts.dropFirst().first.flatMap { Int($0) } ?? 0)
+    trim()
+  }
+
+  /// Takes all digits, of which a double has up to 767.
+  init(exactly number: Double) {
+    let whole = number.significandBitPattern | (number.isNormal ? 1 << 52 : 0)
+    let exponent = max(1, Int(number.exponentBitPattern)) - 1075
+    digits = "\(whole)".utf8.map { $0 - UInt8(ascii: "0") }
+    // To halve is to take five times, and move the point.
+    for _ in 0..<abs(exponent) {
+      var carry: UInt8 = 0
+      for index in digits.indices.reversed() {
+        (carry, digits[index]) = (digits[index] * (exponent < 0 ? 5 : 2) + carry)
+          .quotientAndRemainder(dividingBy: 10)
+      }
+      if carry > 0 { digits.insert(carry, at: 0) }
+    }
+    point = digits.count + min(0, exponent)
+    trim()
+  }
+
+  /// Returns the number with so many digits behind the point.
+  func text(places: Int) -> String {
+    let rounded = rounded(to: point + places)
+    func digit(_ index: Int) -> String {
+      rounded.digits.indices.contains(index) ? "\(rounded.digits[index])" : "0"
+    }
+    let whole = rounded.point > 0 ? (0..<rounded.point).map(digit).joined() : "0"
+    return whole + (places > 0 ? "." : "") + (0..<places).map { digit(rounded.point + $0) }.joined()
+  }
+
+  /// Returns a number with one digit before the point, and the power of ten that belongs to it.
+  func scientific(places: Int) -> (mantissa: String, exponent: Int) {
+    var mantissa = rounded(to: places + 1)
+    let exponent = mantissa.point - 1
+    mantissa.point = 1
+    return (mantissa.text(places: places), exponent)
+  }
+
+  /// Keeps so many digits. A half goes to the even one.
+  private func rounded(to count: Int) -> DecimalDigits {
+    guard count < digits.count else { return self }
+    var result = self
+    result.digits = Array(digits.prefix(max(0, count)))
+    let isTie = count == digits.count - 1 && digits[count] == 5
+    if count >= 0, isTie ? (result.digits.last ?? 0) % 2 == 1 : digits[count] >= 5 {
+      while result.digits.last == 9 { result.digits.removeLast() }
+      if result.digits.isEmpty { result.point += 1 }
+      result.digits.append((result.digits.popLast() ?? 0) + 1)
+    }
+    result.trim()
+    return result
+  }
+
+  private mutating func trim() {
+    while digits.last == 0 { digits.removeLast() }
+    let zeros = digits.prefix { $0 == 0 }.count
+    digits.removeFirst(zeros)
+    point = digits.isEmpty ? 1 : point - zeros
+  }
+}

@@ -1,0 +1,60 @@
+import Base
+
+extension Value {
+  /// This is `==`. Numbers are compared by their values, and other types that differ are unequal.
+  public func equals(_ other: Value) -> Bool {
+    switch (self, other) {
+    case (.null, .null), (.optional(nil), .optional(nil)): true
+    case (.type(let left), .type(let right)): left == right
+    case (.optional(let left?), .optional(let right?)): left.equals(right)
+    case (.opaque(let left), .opaque(let right)): left.equals(right)
+    case (.list(let left), .list(let right)):
+      left.items.count == right.items.count
+        && zip(left.items, right.items).allSatisfy { $0.equals($1) }
+    case (.map(let left), .map(let right)):
+      left.entries.count == right.entries.count
+        && left.entries.allSatisfy { right[$0.key]?.equals($0.value) == true }
+    case _: order(beside: other) == 0
+    }
+  }
+
+  /// Returns -1, 0 or 1; nil for values that have no order, as NaN has none.
+  func order(beside other: Value) -> Int? {
+    func order<Side: Comparable>(_ left: Side, _ right: Side) -> Int? {
+      left < right ? -1 : left > right ? 1 : left == right ? 0 : nil
+    }
+    switch (self, other) {
+    case (.bool(let left), .bool(let right)): return order(left ? 1 : 0, right ? 1 : 0)
+    case (.string(let left), .string(let right)), (.bytes(let left), .bytes(let right)):
+      return order(left, right)
+    case (.duration(let left), .duration(let right)): return order(left, right)
+    case (.timestamp(let left), .timestamp(let right)):
+      return order(left.nanoseconds, right.nanoseconds)
+    // Beside a double, a whole number counts as the nearest double.
+    case (.double(let left), _): return other.approximation.flatMap { order(left, $0) }
+    case (_, .double(let right)): return approximation.flatMap { order($0, right) }
+    case _:
+      guard let left = wholeNumber, let right = other.wholeNumber else { return nil }
+      return order(left, right)
+    }
+  }
+
+  /// Nil for what is no number, or has a fraction.
+  var wholeNumber: Int128? {
+    switch self {
+    case .int(let number): Int128(number)
+    case .uint(let number): Int128(number)
+    case .double(let number): Int128(exactly: number)
+    case _: nil
+    }
+  }
+
+  private var approximation: Double? {
+    switch self {
+    case .int(let number): Double(number)
+    case .uint(let number): Double(number)
+    case .double(let number): number
+    case _: nil
+    }
+  }
+}

@@ -1,0 +1,46 @@
+import Base
+
+extension Value {
+  /// This is what `%s` makes of it.
+  public var plainText: String {
+    switch self {
+    case .null: "null"
+    case .bool(let flag): "\(flag)"
+    case .int(let number): "\(number)"
+    case .uint(let number): "\(number)"
+    case .double(let number): DecimalDigits.shortestText(of: number)
+    case .string(let bytes), .bytes(let bytes): bytes.text
+    case .duration(let time):
+      (time < 0 ? "-" : "") + "\(time.magnitude / 1_000_000_000)"
+        + Timestamp.fraction(time.magnitude % 1_000_000_000) + "s"
+    case .timestamp(let time): time.text
+    case .type(let name): name
+    case .list(let list): "[" + list.items.map(\.textAsPart).joined(separator: ", ") + "]"
+    case .map(let map):
+      "{" + map.entries.map { "\($0.textAsPart):\($1.textAsPart)" }.sorted().joined(separator: ", ")
+        + "}"
+    case .optional(let value): value.map { "optional.of(\($0.textAsPart))" } ?? "optional.none()"
+    case .opaque(let value): "\(value)"
+    }
+  }
+
+  /// Within a list or a map, texts and times are written as an expression would have them.
+  private var textAsPart: String {
+    switch self {
+    case .string(let text): Self.quoted(text)
+    case .bytes(let bytes): "b" + Self.quoted(bytes)
+    case .duration: "duration(\"\(plainText)\")"
+    case .timestamp: "timestamp(\"\(plainText)\")"
+    case _: plainText
+    }
+  }
+
+  static func quoted(_ text: Bytes) -> String {
+    let escapes: [Unicode.Scalar: String] = [
+      "\u{7}": "\\a", "\u{8}": "\\b", "\u{C}": "\\f", "\n": "\\n", "\r": "\\r", "\t": "\\t",
+      "\u{B}": "\\v",
+      "\\": "\\\\", "\"": "\\\"",
+    ]
+    return "\"" + text.text.unicodeScalars.map { escapes[$0] ?? String($0) }.joined() + "\""
+  }
+}

@@ -1,0 +1,166 @@
+public import Base
+public import JSON
+
+/// What an expression takes and gives.
+public indirect enum Value: Sendable {
+  case null
+  case bool(Bool)
+  case int(Int64)
+  case uint(UInt64)
+  case double(Double)
+  /// It is UTF-8. Swift's own strings would count two spellings of one letter as equal.
+  case string(Bytes)
+  case bytes(Bytes)
+  case duration(nanoseconds: Int64)
+  case timestamp(Timestamp)
+  /// A type, by its name.
+  case type(String)
+  case list(ValueList)
+  case map(ValueMap)
+  case optional(Value?)
+  case opaque(any OpaqueValue)
+
+  public init(_ text: String) { self = .string(Bytes(text)) }
+
+  public init(_ items: [Value]) { self = .list(ValueList(items)) }
+
+  /// A number without a fraction or an exponent becomes an `int`, and any other a `double`.
+  public init(json: JSONValue) {
+    switch json {
+    case .null: self = .null
+    case .bool(let flag): self = .bool(flag)
+    case .number(let number):
+      self = Int64(number.text).map(Value.int) ?? .double(number.double ?? .nan)
+    case .string(let text): self.init(text)
+    case .array(let items): self.init(items.map(Value.init(json:)))
+    case .object(let object):
+      self = .map(ValueMap(fields: object.members.map { ($0.name, Value(json: $0.value)) }))
+    }
+  }
+
+  /// Its type, without those of its parts.
+  var plainType: ValueType {
+    switch self {
+    case .null: .null
+    case .bool: .bool
+    case .int: .int
+    case .uint: .uint
+    case .double: .double
+    case .string: .string
+    case .bytes: .bytes
+    case .duration: .duration
+    case .timestamp: .timestamp
+    case .type: .type
+    case .list: .list(.dyn)
+    case .map: .map(.dyn, .dyn)
+    case .optional: .optional(.dyn)
+    case .opaque(let value): Swift.type(of: value).type
+    }
+  }
+
+  /// `type()` gives this name.
+  public var typeName: String {
+    switch self {
+    case .null: "null_type"
+    case .duration: "google.protobuf.Duration"
+    case .timestamp: "google.protobuf.Timestamp"
+    case .list: "list"
+    case .map: "map"
+    case .optional: "optional_type"
+    case _: plainType.description
+    }
+  }
+
+  /// Costs go by this: the bytes of a text, and the values within a list or a map at any depth.
+  var extent: Double {
+    switch self {
+    case .string(let bytes), .bytes(let bytes): Double(bytes.count)
+    case .list(let list): list.extent
+    case .map(let map): map.extent
+    case .optional(let value): value?.extent ?? 1
+    case _: 1
+    }
+  }
+
+  /// What it adds to the extent of a list or a map that holds it.
+  var extentAsPart: Double {
+    switch self {
+    case .string(let bytes), .bytes(let bytes): Double(1 + bytes.count / 100)
+    case .list, .map, .optional: 1 + extent
+    case _: 1
+    }
+  }
+}
+
+/// A library's own kind of value.
+public protocol OpaqueValue: Sendable, Equatable {
+  static var typeName: String { get }
+}
+
+extension OpaqueValue {
+  public static var type: ValueType { .opaque(typeName) }
+
+  func equals(_ other: any OpaqueValue) -> Bool { self == other as? Self }
+}
+
+/// A list's items.
+public struct ValueList: Sendable {
+  public let items: [Value]
+  let extent: Double
+
+  public init(_ items: [Value]) {
+    self.items = items
+    extent = items.reduce(0) { $0 + $1.extentAsPart }
+  }
+}
+
+/// A map's entries, in the order in which they were added.
+public struct ValueMap: Sendable {
+  public private(set) var entries: [(key: Value, value: Value)] = []
+  private(set) var extent = 0.0
+  private var places: [Key: Int] = [:]
+
+  /// Numbers of different types are one key where they are equal.
+  private enum Key: Hashable {
+    case bool(Bool)
+    case number(Int128)
+    case string(Bytes)
+
+    init?(_ value: Value) {
+      switch value {
+      case .bool(let flag): self = .bool(flag)
+      case .string(let text): self = .string(text)
+      case _:
+        guard let number = value.wholeNumber else { return nil }
+        self = .number(number)
+      }
+    }
+  }
+
+  /// Of two fields with one name the first counts.
+  public init(fields: [(name: String, value: Value)] = []) {
+    for (name, value) in fields where places[.string(Bytes(name))] == nil {
+      append(.string(Bytes(name)), Value(name), value)
+    }
+  }
+
+  public subscript(key: Value) -> Value? {
+    Key(key).flatMap { places[$0] }.map { entries[$0].value }
+  }
+
+  mutating func insert(_ value: Value, at key: Value) throws(EvaluationError) {
+    guard let known = Key(key), key.plainType != .double else {
+      throw .failed("unsupported key type: \(key.typeName)")
+    }
+    guard places[known] == nil else {
+      throw .failed("insert failed: key \(key.plainText) already exists")
+    }
+    append(known, key, value)
+  }
+
+  private mutating func append(_ known: Key, _ key: Value, _ value: Value) {
+    places[known] = entries.count
+    entries.append((key, value))
+    extent += key.extentAsPart + value.extentAsPart - 1
+  }
+}
