@@ -92,6 +92,13 @@ import Testing
     #expect(changes { $0.report?.outdated = ["a"] } == [.upgrade(processes: ["a"])])
   }
 
+  @Test mutating func `finishes the joining of a server`() {
+    var server = host("c1", 1, .all)
+    server.isServing = false
+    sound.report?.host = server
+    #expect(plan.changes(for: server, found: sound) == [.start(drift: "its joining was cut short")])
+  }
+
   @Test mutating func `founds a cluster only where there is none`() {
     let first: [FleetPlan.Change] = [
       .installProgram(isMissing: true), .copy(file: "f", isMissing: true),

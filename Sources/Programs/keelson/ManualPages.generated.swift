@@ -277,8 +277,7 @@ keelson token                                  # lists them; keelson token delet
 
 A token is `ID.SECRET.PIN`. The pin names the cluster's CA, so the host sends the secret to nobody else. A token admits any
 number of hosts in its roles until it ends, by default nodes for 24 hours. One for `store` or `control-plane` is worth the whole cluster,
-and lasts 2 hours.
-With `-` in its place, `join` reads it from the standard input.
+and lasts 2 hours. With `-` in its place, `join` reads it from the standard input.
 
 ## The API's address
 
@@ -326,9 +325,10 @@ A removed host that still runs stops itself with its pods, and `up` refuses ther
 - Members elect a new leader after 0.6 s of silence, so their round trips should stay below 50 ms.
 - When a host with a member vanishes, the control plane goes on within 3 s, and nodes within 7 s. If that host led the controllers or
   the scheduler, another copy leads after 10 s.
-- `kubectl proxy` reaches pods only through control hosts that are nodes too. These get pods like all nodes, unless you taint them.
+- `kubectl proxy` reaches pods only through control hosts that are nodes too. These get pods like all nodes, unless you taint them,
+  and have no label `node-role.kubernetes.io/control-plane` unless you give it.
 - A removed host gets no new certificates, but its present ones hold until they end. Roll the CAs over to shut it out:
-  `keelson help pki`.
+  `keelson help pki`. Cut a control host off from the network before, since its key opens the new CAs too.
 - Whoever has a token for nodes can take the place of a node by naming its name and address.
 
 """#),

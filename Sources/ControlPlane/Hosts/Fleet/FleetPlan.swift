@@ -62,8 +62,9 @@ public struct FleetPlan: Sendable {
     }
     guard found.hasCluster else { return changes + [cluster == nil ? .found : .join] }
     guard let report = found.report else { return changes }
-    let drift = [("not running", report.stopped), ("no valid certificate", report.unsound)]
+    var drift = [("not running", report.stopped), ("no valid certificate", report.unsound)]
       .filter { !$1.isEmpty }.map { "\($0) \($1.joined(separator: ", "))" }
+    if host.roles.isServer, !report.host.isServing { drift.append("its joining was cut short") }
     if !drift.isEmpty { changes.append(.start(drift: drift.joined(separator: "; "))) }
     if !report.outdated.isEmpty { changes.append(.upgrade(processes: report.outdated)) }
     return changes

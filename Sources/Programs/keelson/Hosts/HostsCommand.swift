@@ -74,6 +74,7 @@ extension Command {
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { _, plan, folder, loop in
       var report = HostReport(host: try plan.requireMembership().host, cluster: plan.token)
+      report.host.isServing = plan.membership?.isAnnounced == true
       let replacement = ProcessReplacement(plan: plan, folder: folder, loop: loop)
       // What the keeper is starting anew is no drift.
       let lock = try await replacement.takeLock()
