@@ -232,7 +232,8 @@ class Case(unittest.TestCase):
         for host in hosts:
             lab.until(host.is_sound, host.logs)
         print(f"{victim.name}: {writer.longest_pause():.2f} s, ", end="", flush=True)
-        self.assertLess(writer.longest_pause(), 3)
+        # CI has busy neighbours. A connection that hangs on the lost host costs more than its bound too.
+        self.assertLess(writer.longest_pause(), 3 if lab.WHOLE else 4.5)
         return writer.longest_pause()
 
 

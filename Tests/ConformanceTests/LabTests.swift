@@ -17,8 +17,7 @@ extension Conformance {
     }
 
     @Test func `several hosts make one cluster, and it outlives each of them`() async throws {
-      let script = "\(try KubectlScript.fixtures())/hosts/machines.py"
-      try await Self.run([script, "test_join", "test_roles", "test_by_hand"])
+      try await Self.run(["\(KubectlScript.fixtures())/hosts/machines.py", "test_join"])
     }
 
     @Test func `hollow workloads look to kubectl as recorded from Kubernetes`() async throws {
@@ -39,7 +38,11 @@ extension Conformance {
       let names = files.map { String($0.prefix { $0 != "." }) }
       try #require(names.count >= 2)
       let lab: Script = ["\(fixtures)/containers/lab.py"]
-      return [names.prefix(names.count / 2), names.dropFirst(names.count / 2)].map { [lab + $0] }
+      // The first half takes less time, which these fill.
+      let hosts: Script = ["\(fixtures)/hosts/machines.py", "test_roles", "test_by_hand"]
+      return [
+        [lab + names.prefix(names.count / 2), hosts], [lab + names.dropFirst(names.count / 2)],
+      ]
     }
 
     private static func networkLanes(in fixtures: String) throws -> [[Script]] {
