@@ -97,6 +97,9 @@ class Joined(machines.Case):
         self.assertTrue(after.count("BEGIN") == 1 and after != before)
         self.nodes[0].run("keelson certs renew; keelson certs")
 
+    def test_kubectl_shows_which_nodes_are_control_hosts(self):
+        self.assertEqual(re.findall(r"(\w+) +Ready +control-plane", self.first.kubectl("get", "nodes")), ["c1", "c2", "c3"])
+
     def test_only_control_hosts_can_have_the_keys_of_authorities(self):
         node = self.nodes[0]
         self.assertEqual(list(node.disk.glob("pki/*.key")), [])

@@ -325,8 +325,8 @@ A removed host that still runs stops itself with its pods, and `up` refuses ther
 - Members elect a new leader after 0.6 s of silence, so their round trips should stay below 50 ms.
 - When a host with a member vanishes, the control plane goes on within 3 s, and nodes within 7 s. If that host led the controllers or
   the scheduler, another copy leads after 10 s.
-- `kubectl proxy` reaches pods only through control hosts that are nodes too. These get pods like all nodes, unless you taint them,
-  and have no label `node-role.kubernetes.io/control-plane` unless you give it.
+- `kubectl proxy` reaches pods only through control hosts that are nodes too. These get pods like all nodes, unless you taint them;
+  their label is `node-role.kubernetes.io/control-plane`.
 - A removed host gets no new certificates, but its present ones hold until they end. Roll the CAs over to shut it out:
   `keelson help pki`. Cut a control host off from the network before, since its key opens the new CAs too.
 - Whoever has a token for nodes can take the place of a node by naming its name and address.

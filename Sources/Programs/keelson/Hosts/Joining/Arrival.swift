@@ -1,7 +1,10 @@
 import EtcdAPI
 import EventLoop
 import Hosts
+import JSON
 import Linux
+import Objects
+import Registry
 import StoreClient
 
 /// The steps by which a host and its servers become a part of a cluster of several hosts. Every
@@ -94,6 +97,9 @@ struct Arrival {
       {
         _ = try await store.replace(authoritiesOf: 0, with: authorities)
       }
+      if plan.roles.isSuperset(of: [.controlPlane, .node]) {
+        try await label(node: membership.host.name, ObjectAccess(client: store.client))
+      }
       _ = try await store.update { roster in
         var host = membership.host
         guard roster.hosts.isEmpty || roster[host.name]?.uid == host.uid else {
@@ -105,5 +111,25 @@ struct Arrival {
       try Membership.keep(try await store.records().roster.servers, in: folder)
     }
     steps.done("announced", "the other hosts call this one's servers from now on")
+  }
+
+  /// Gives a control host's Node the label by which kubectl shows its role, and manifests choose
+  /// it.
+  private func label(node name: String, _ access: ObjectAccess) async throws {
+    let key = ObjectKey(.node, name: name)
+    try await loop.awaiting(within: .seconds(20)) {
+      UpFailure("no controller manager registers the Node \(name)", advice: "go on with keelson up")
+    } _: { () -> Bool? in
+      let view = try await access.view(of: [key])
+      guard let node = view[key] else { return nil }
+      var labelled = node.json
+      labelled.edit("metadata") {
+        $0.edit("labels") { $0["node-role.kubernetes.io/control-plane"] = "" }
+      }
+      var context = ObjectAccess.context()
+      let transaction = try access.registry.transaction(
+        for: Step([.update(from: node, to: labelled)]), in: view, context: &context)
+      return try await access.commit(transaction) ? true : nil
+    }
   }
 }
