@@ -15,8 +15,15 @@ import Testing
     private(set) var events: [String] = []
     private(set) var frames: [Bytes] = []
     private var transport: PeerTransport?
+    /// It is sent as soon as a peer is connected.
+    var greeting: Bytes?
+    /// It is sent to whoever has sent a frame, under the server's condition for sending.
+    var answer: Bytes?
 
-    init(_ name: String, of cluster: Cluster, loop: EventLoop, token: String = "t") throws {
+    init(
+      _ name: String, of cluster: Cluster, loop: EventLoop, token: String = "t",
+      listens: Bool = true
+    ) throws {
       self.loop = loop
       let configuration = try cluster.configuration(name, token: token)
       let lines = lines
@@ -24,7 +31,7 @@ import Testing
         configuration: configuration, loop: loop,
         logger: Logger("peers", minimum: .info) { lines.append($0) },
         workers: try WorkerPool(threads: 1), delegate: self)
-      for url in configuration.listenPeerURLs {
+      for url in configuration.listenPeerURLs where listens {
         try made.listen(url, on: SocketAddress(.loopbackV4, port: url.port))
       }
       made.dialAll()
@@ -40,9 +47,17 @@ import Testing
       transport = nil
     }
 
-    func peerConnected(_ peer: NodeID) { events.append("connected \(peer)") }
+    func peerConnected(_ peer: NodeID) {
+      events.append("connected \(peer)")
+      if let greeting { loop.atTurnEnd { [self] in send(greeting, to: peer) } }
+    }
+
     func peerDisconnected(_ peer: NodeID) { events.append("disconnected \(peer)") }
-    func peerReceived(_ frame: Bytes, from peer: NodeID) { frames.append(frame) }
+
+    func peerReceived(_ frame: Bytes, from peer: NodeID) {
+      frames.append(frame)
+      if let answer, transport?.takesFrames(for: peer) == true { send(answer, to: peer) }
+    }
   }
 
   private final class Lines: Sendable {
@@ -116,6 +131,27 @@ import Testing
     #expect(third.frames == ["again"])
     first.close()
     third.close()
+  }
+
+  @Test func `keep an answer until their own connection stands, and send it behind their greeting`()
+    throws
+  {
+    let cluster = try Cluster()
+    let (loop, lateLoop) = (try EventLoop(), try EventLoop())
+    // These two are the halves of one member, whose port answers only once the late loop runs.
+    let listening = try End("b", of: cluster, loop: lateLoop)
+    let first = try End("a", of: cluster, loop: loop)
+    let dialling = try End("b", of: cluster, loop: loop, listens: false)
+    (dialling.greeting, first.answer, first.greeting) = ("candidate", "vote", "promise")
+    Self.wait(loop, "a is asked") { first.frames == ["candidate"] }
+    #expect(first.events.isEmpty)
+    let turns = loop.scheduleRepeating(every: .milliseconds(1)) {
+      _ = lateLoop.run(atMost: .milliseconds(1)) { false }
+    }
+    Self.wait(loop, "b has the answer") { listening.frames.count >= 2 }
+    #expect(listening.frames.prefix(2) == ["promise", "vote"])
+    turns.cancel()
+    for end in [first, dialling, listening] { end.close() }
   }
 
   @Test func `refuse a member of another cluster and say so on both sides`() throws {

@@ -171,7 +171,7 @@ final class StoreServer: PeerTransportDelegate {
   }
 
   private func send(_ frame: [Bytes], to peer: NodeID) {
-    guard let peers, peers.isConnected(to: peer) else {
+    guard let peers, peers.takesFrames(for: peer) else {
       return peerMetrics[peer].sendFailures.increment()
     }
     peerMetrics[peer].sentBytes.increment(by: UInt64(frame.reduce(0) { $0 + $1.count }))

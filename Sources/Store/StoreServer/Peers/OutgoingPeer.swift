@@ -25,6 +25,9 @@ final class OutgoingPeer: ChannelDelegate {
   private var stalledSince: Instant?
   private var unsentBefore = 0
   private var isDropping = false
+  /// Frames wait here while this attempt catches up with the peer's own connection; otherwise nil.
+  /// An answer to its first words, such as a vote, would else be lost and cost a time-out.
+  private var held: (frames: [[Bytes]], byteCount: Int)?
 
   private enum State {
     /// Until the timer dials; nil: until `dial`.
@@ -60,9 +63,18 @@ final class OutgoingPeer: ChannelDelegate {
     return false
   }
 
+  var takesFrames: Bool { isConnected || held != nil }
+
   func send(_ frame: [Bytes]) {
-    guard case .connected(let channel) = state else { return }
     let count = frame.reduce(0) { $0 + $1.count }
+    guard case .connected(let channel) = state else {
+      guard let before = held?.byteCount, before + count <= PeerTransport.Bounds.heldBytesMax else {
+        return
+      }
+      held?.frames.append(frame)
+      held?.byteCount += count
+      return
+    }
     guard channel.unsentCount + count <= PeerTransport.Bounds.queueBytesMax else {
       if !isDropping { transport.logger.warn("peer is too slow, frames dropped", ["peer": name]) }
       isDropping = true
@@ -72,6 +84,9 @@ final class OutgoingPeer: ChannelDelegate {
     PeerWire.writeHeader(of: frame, into: &scratch)
     channel.write(&scratch)
     for piece in frame { channel.write(piece) }
+    // The member's promises have to be a connection's first frame. What waited follows at once,
+    // since forwarded writes that are overtaken count as repeated.
+    held.take()?.frames.forEach(send)
   }
 
   /// A connection whose peer takes nothing is as good as lost, long before TCP gives up.
@@ -107,7 +122,12 @@ final class OutgoingPeer: ChannelDelegate {
   // MARK: - Dialling
 
   /// The peer is alive: it has just dialled us.
-  func dialNow() {
+  func heard() {
+    if !isConnected, held == nil { held = ([], 0) }
+    dialNow()
+  }
+
+  private func dialNow() {
     guard case .waiting = state else { return }
     delay = PeerTransport.Bounds.redialFirst
     dial()
@@ -163,6 +183,7 @@ final class OutgoingPeer: ChannelDelegate {
 
   private func retry(because reason: String) {
     complain(reason)
+    held = nil
     let timer = transport.loop.schedule(after: delay) { [self] in
       if case .waiting = state { state = .waiting(nil) }
       dial()

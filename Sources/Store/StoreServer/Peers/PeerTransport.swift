@@ -49,6 +49,8 @@ package final class PeerTransport: Network {
   enum Bounds {
     /// Unsent bytes to one peer; Raft's flow control keeps below it while the peer takes them.
     static let queueBytesMax = 64 << 20
+    /// Bytes for a peer that has dialled us, while our own connection to it is being made.
+    static let heldBytesMax = 1 << 20
     static let helloTimeout = Duration.seconds(5)
     static let redialFirst = Duration.milliseconds(50)
     static let redialMax = Duration.seconds(1)
@@ -155,12 +157,13 @@ package final class PeerTransport: Network {
     }
   }
 
-  /// Queues a frame; drops it where the peer is not connected or its queue is full.
+  /// Queues a frame; drops it where the peer takes none, or its queue is full.
   package func send(_ frame: [Bytes], to peer: NodeID) {
     outgoing[peer]?.send(frame)
   }
 
-  func isConnected(to peer: NodeID) -> Bool { outgoing[peer]?.isConnected ?? false }
+  /// Whether a connection to the peer stands, or frames wait for one that is about to.
+  package func takesFrames(for peer: NodeID) -> Bool { outgoing[peer]?.takesFrames ?? false }
 
   /// Peers to whom frames flow.
   package var connectedCount: Int { outgoing.values.count { $0.isConnected } }
@@ -202,7 +205,7 @@ package final class PeerTransport: Network {
       for (other, peer) in incoming where other != number && peer.peer == hello.from {
         peer.close()
       }
-      outgoing[hello.from]?.dialNow()
+      outgoing[hello.from]?.heard()
     }
     return verdict
   }
