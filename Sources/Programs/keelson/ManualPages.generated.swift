@@ -3185,6 +3185,15 @@ is killed under 10,000 pods is ready again after 0.8 s, and after 1.7 s where an
 (`watchers.py FOLDER --watchers 2 --rate 10 --seconds 4 --kills 2 --pods 10000` on a folder of `keelson up --members 1
 --nodes 0 --api-servers 2` with 100 hollow nodes; `Fixtures/python-clients/README.md` tells more).
 
+## Hosts
+
+As root, `KEELSON=.build/release/keelson python3 Bench/hostbench.py 20` runs on machines that are namespaces of one host.
+
+| 20 rounds | median | longest |
+|---|---|---|
+| `keelson join`, until the node is Ready | 0.43 s | 0.73 s |
+| `keelson up` on a folder with data | 0.60 s | 1.88 s |
+
 ## Memory and idle time
 
 Resident with shared pages (and private), release build, after `keelson up --demo`: a member 18 MiB (3 MiB), an agent
