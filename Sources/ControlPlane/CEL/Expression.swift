@@ -4,7 +4,7 @@
 ///     text --Parser--> Syntax --Checker--> Term --Evaluation--> Value
 ///                                            \--CostEstimate--> cost at most
 public struct Expression: Sendable {
-  /// What it gives, as far as that is known before it runs.
+  /// The result has this type. It is `dyn` where only the evaluation can tell.
   public let type: ValueType
   /// The declared variables that it reads.
   public let variables: Set<String>

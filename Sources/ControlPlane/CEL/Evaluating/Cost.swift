@@ -1,4 +1,5 @@
-/// What the steps of an evaluation cost. The units and most prices are Kubernetes'.
+/// Each step of an evaluation has a price, which counts against the expression's cost limit. The
+/// unit and most prices are those of Kubernetes.
 enum Cost {
   static let reading = 1.0
   static let newList = 10.0

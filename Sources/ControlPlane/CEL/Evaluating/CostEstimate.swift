@@ -8,7 +8,7 @@ public final class SizeBound: Sendable {
   let key: SizeBound?
   let fields: [String: SizeBound]
 
-  /// What is not given has no bound.
+  /// Items, keys and fields for which no bound is passed are taken to be of any size.
   public convenience init(
     count: UInt64 = 1, item: SizeBound? = nil, key: SizeBound? = nil,
     fields: [String: SizeBound] = [:]

@@ -46,7 +46,8 @@ private struct AddressValue: OpaqueValue, CustomStringConvertible {
     begins(v4: (0xE000_0000, 0xFFFF_FF00), v6: (0xFF02_0000, 0xFF0F_0000))
   }
 
-  /// As in Go, private addresses count too.
+  /// Private addresses such as 10.0.0.1 count as global too, as in Go's `netip`, which Kubernetes
+  /// uses.
   var isGlobalUnicast: Bool {
     let isMulticast = begins(v4: (0xE000_0000, 0xF000_0000), v6: (0xFF00_0000, 0xFF00_0000))
     return bits != 0 && !isLoopback && !isLinkLocalUnicast && !isMulticast

@@ -12,8 +12,8 @@ extension Library {
       }
       add("\(type)", [.double], type) { arguments throws(EvaluationError) in
         let number = arguments.double(0)
-        // As in Go's CEL, the lowest int does not come from a double, and no uint from a negative
-        // one.
+        // Go's CEL reports an overflow for int(-2^63 as a double) and for the uint of any negative
+        // double, even -0.5. Rules have to fail here where they fail in Kubernetes.
         let fits = type == .int ? number > Double(Int64.min) : number >= 0
         return try Value(
           fits ? Int128(exactly: number.rounded(.towardZero)) ?? .max : .max, as: type)

@@ -32,7 +32,7 @@ private struct URLValue: OpaqueValue, CustomStringConvertible {
       guard !scheme.isEmpty else {
         throw failure(text.isEmpty ? "empty url" : "invalid URI for request")
       }
-      // As in mailto:somebody, the rest is no path.
+      // A URL such as mailto:somebody has no slash after its scheme, and so it has no path.
       path = ""
       return
     }

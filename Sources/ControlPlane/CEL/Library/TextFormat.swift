@@ -11,7 +11,8 @@ struct TextFormat {
     let verb: Unicode.Scalar
     let places: Int
 
-    /// What each verb but `%s` is called, what it takes, and the words for that.
+    /// Each verb but `%s` accepts only some types. `name` and `words` describe the verb and these
+    /// types in the error for any other argument.
     private static let rules: [Unicode.Scalar: (name: String, types: [ValueType], words: String)] =
       [
         "d": ("decimal", [.int, .uint], "integers"), "o": ("octal", [.int, .uint], "integers"),

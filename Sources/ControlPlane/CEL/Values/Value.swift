@@ -1,7 +1,7 @@
 public import Base
 public import JSON
 
-/// What an expression takes and gives.
+/// A value of CEL is the content of a variable, or the result of an expression or of a part of one.
 public indirect enum Value: Sendable {
   case null
   case bool(Bool)
