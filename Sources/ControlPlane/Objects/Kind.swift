@@ -12,21 +12,38 @@ public struct Kind: Sendable {
     let plural: String
     let apiVersion: String
     let isNamespaced: Bool
+    let isCustom: Bool
+    let folder: String
 
-    init(_ group: String, _ version: String, _ name: String, _ plural: String, _ spaced: Bool) {
+    init(
+      _ group: String, _ version: String, _ name: String, _ plural: String, _ spaced: Bool,
+      isCustom: Bool
+    ) {
       self.group = group
       self.version = version
       self.name = name
       self.plural = plural
+      self.isCustom = isCustom
       apiVersion = group.isEmpty ? version : "\(group)/\(version)"
       isNamespaced = spaced
+      folder = isCustom ? "\(group)/\(plural)" : plural
     }
   }
 
+  /// Makes a kind that is built in.
   public init(
     group: String, version: String, name: String, plural: String, isNamespaced: Bool
   ) {
-    facts = Facts(group, version, name, plural, isNamespaced)
+    facts = Facts(group, version, name, plural, isNamespaced, isCustom: false)
+  }
+
+  /// Makes a kind that a CustomResourceDefinition brings. A key of the store tells neither version
+  /// nor name, so the kind of a key has both empty; `APITypes` knows them.
+  public init(
+    customGroup group: String, version: String = "", name: String = "", plural: String,
+    isNamespaced: Bool
+  ) {
+    facts = Facts(group, version, name, plural, isNamespaced, isCustom: true)
   }
 
   /// Empty for the core group.
@@ -40,6 +57,13 @@ public struct Kind: Sendable {
   /// As `apiVersion:` spells it: `v1`, `apps/v1`.
   public var apiVersion: String { facts.apiVersion }
 
+  /// Tells whether a CustomResourceDefinition brings the kind.
+  public var isCustom: Bool { facts.isCustom }
+
+  /// Its objects lie in this folder of `/registry/`: `pods`, or `cert-manager.io/issuers` for a
+  /// custom kind. Unlike a plural, no other group has it, so tables of kinds are keyed by it.
+  public var folder: String { facts.folder }
+
   /// The same version of the same kind, as far as one look tells: both come from one table.
   public func isIdentical(to other: Kind) -> Bool { facts === other.facts }
 }
@@ -47,13 +71,14 @@ public struct Kind: Sendable {
 /// Two kinds are the same when they share a collection: versions are views of one object.
 extension Kind: Hashable, Comparable {
   public static func == (left: Kind, right: Kind) -> Bool {
-    left.facts === right.facts || left.plural == right.plural && left.name == right.name
+    left.facts === right.facts
+      || left.folder == right.folder && (left.isCustom || left.name == right.name)
   }
 
-  public func hash(into hasher: inout Hasher) { hasher.combine(plural) }
+  public func hash(into hasher: inout Hasher) { hasher.combine(folder) }
 
   public static func < (left: Kind, right: Kind) -> Bool {
-    (left.plural, left.name) < (right.plural, right.name)
+    left != right && (left.folder, left.name) < (right.folder, right.name)
   }
 }
 
@@ -75,6 +100,7 @@ extension Kind {
   public static let csiDriver = kept("csidrivers")
   public static let csiNode = kept("csinodes")
   public static let csiStorageCapacity = kept("csistoragecapacities")
+  public static let customResourceDefinition = kept("customresourcedefinitions")
   public static let daemonSet = kept("daemonsets")
   public static let endpoints = kept("endpoints")
   public static let endpointSlice = kept("endpointslices")

@@ -20,6 +20,35 @@ public final class Resource: Sendable {
     /// `autoscaling/v1/Scale`
     public let kind: String
     public let verbs: [String]
+
+    public init(name: String, kind: String, verbs: [String]) {
+      self.name = name
+      self.kind = kind
+      self.verbs = verbs
+    }
+  }
+
+  /// The names that users may say for a custom resource, beside its plural.
+  public struct Aliases: Hashable, Sendable {
+    public var singular = ""
+    public var shortNames: [String] = []
+    public var categories: [String] = []
+
+    public init() {}
+  }
+
+  /// Makes one version of a custom resource. Such a resource takes every verb.
+  public init(
+    custom kind: Kind, _ aliases: Aliases, storageVersionHash: String, subresources: [Subresource]
+  ) {
+    self.kind = kind
+    isKept = true
+    singular = aliases.singular
+    shortNames = aliases.shortNames
+    categories = aliases.categories
+    verbs = ["delete", "deletecollection", "get", "list", "patch", "create", "update", "watch"]
+    self.storageVersionHash = storageVersionHash
+    self.subresources = subresources
   }
 
   fileprivate init(_ words: [ArraySlice<UInt8>], _ subresources: [Subresource]) {
@@ -116,6 +145,11 @@ extension ResourceTable {
       }
     }
     resources.append(Resource(head, subresources))
+    self.init(resources)
+  }
+
+  /// Of resources with the same name, users mean the first.
+  public init(_ resources: [Resource]) {
     self.resources = resources
     byPlural = Dictionary(grouping: resources) { $0.kind.plural }
   }

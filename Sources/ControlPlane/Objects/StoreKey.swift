@@ -19,7 +19,7 @@ public struct ObjectKey: Hashable, Sendable {
 /// A key of the store that the control plane knows, by what it means. The manual has the table of
 /// who writes and who reads which.
 public enum StoreKey: Hashable, Sendable {
-  /// `/registry/<plural>/[<namespace>/]<name>`
+  /// `/registry/[<group>/]<plural>/[<namespace>/]<name>`; only custom kinds have the group.
   case object(ObjectKey)
   /// `/nodes/<node>/desired/pods/<uid>`
   case desiredPod(node: String, uid: String)
@@ -60,8 +60,8 @@ extension StoreKey {
     switch self {
     case .object(let key):
       key.namespace.isEmpty
-        ? Bytes("/registry/\(key.kind.plural)/\(key.name)")
-        : Bytes("/registry/\(key.kind.plural)/\(key.namespace)/\(key.name)")
+        ? Bytes("/registry/\(key.kind.folder)/\(key.name)")
+        : Bytes("/registry/\(key.kind.folder)/\(key.namespace)/\(key.name)")
     case .desiredPod(let node, let uid): Bytes("/nodes/\(node)/desired/pods/\(uid)")
     case .grant(let node, let key): Bytes("/nodes/\(node)/grants\(key.text)")
     case .actualPod(let node, let uid): Bytes("/nodes/\(node)/actual/pods/\(uid)")
@@ -106,6 +106,15 @@ extension StoreKey {
   }
 
   private init?(registry parts: [String]) {
+    // Every custom group has a dot in its name, and no plural has one.
+    if parts[0].utf8.contains(UInt8(ascii: ".")) {
+      guard (3...4).contains(parts.count), parts.allSatisfy({ !$0.isEmpty }) else { return nil }
+      let isNamespaced = parts.count == 4
+      let kind = Kind(customGroup: parts[0], plural: parts[1], isNamespaced: isNamespaced)
+      self = .object(
+        ObjectKey(kind, namespace: isNamespaced ? parts[2] : "", name: parts[parts.count - 1]))
+      return
+    }
     guard let kind = Kind.kept(plural: parts[0]), parts.count == (kind.isNamespaced ? 3 : 2),
       parts.allSatisfy({ !$0.isEmpty }), let name = parts.last
     else { return nil }
@@ -138,6 +147,11 @@ public enum Collection: Hashable, Sendable {
   case registry
   /// `/registry/<plural>/`
   case objects(Kind)
+  /// `/registry/<group>/`: the objects of all custom kinds of one group
+  case group(String)
+  /// A reconciler that names this reads every `group` that is defined, also those that come while
+  /// it runs.
+  case customObjects
   /// `/nodes/`: what nodes are to do and what they report
   case nodes
   /// `/election/`
@@ -151,8 +165,9 @@ public enum Collection: Hashable, Sendable {
 extension Collection: Comparable {
   public var prefix: Bytes {
     switch self {
-    case .registry: Bytes("/registry/")
-    case .objects(let kind): Bytes("/registry/\(kind.plural)/")
+    case .registry, .customObjects: Bytes("/registry/")
+    case .group(let group): Bytes("/registry/\(group)/")
+    case .objects(let kind): Bytes("/registry/\(kind.folder)/")
     case .nodes: Bytes("/nodes/")
     case .candidates: Bytes("/election/")
     case .allocations: Bytes("/allocations/")
@@ -167,7 +182,7 @@ extension StoreKey {
   /// The collection that the key lies in.
   public var collection: Collection {
     switch self {
-    case .object(let key): .objects(key.kind)
+    case .object(let key): key.kind.isCustom ? .group(key.kind.group) : .objects(key.kind)
     case .desiredPod, .grant, .actualPod, .actualNode, .actualProxy, .desiredVolume, .actualVolume,
       .heartbeat:
       .nodes

@@ -51,7 +51,7 @@ public struct ClusterView: Sendable {
   public func objects(_ kind: Kind, in namespace: String? = nil) -> ArraySlice<StoredObject> {
     guard let all = byCollection[.objects(kind)] else { return [] }
     guard let namespace else { return all.items[...] }
-    return all.range(below: Bytes("/registry/\(kind.plural)/\(namespace)/"))
+    return all.range(below: Bytes("/registry/\(kind.folder)/\(namespace)/"))
   }
 
   public func objects(in collection: Collection) -> ArraySlice<StoredObject> {
@@ -65,7 +65,7 @@ public struct ClusterView: Sendable {
 
   /// The objects of a namespaced kind that no owner controls.
   public func uncontrolled(_ kind: Kind, in namespace: String) -> ArraySlice<StoredObject> {
-    uncontrolledByKind[kind]?.range(below: Bytes("/registry/\(kind.plural)/\(namespace)/")) ?? []
+    uncontrolledByKind[kind]?.range(below: Bytes("/registry/\(kind.folder)/\(namespace)/")) ?? []
   }
 
   /// The Pods that are bound to a node; for an empty name those that are bound to none.

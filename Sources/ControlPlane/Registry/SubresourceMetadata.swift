@@ -10,7 +10,7 @@ enum SubresourceMetadata {
 
   /// Which of them a write of the status leaves as they are.
   static func keptByStatus(of kind: Kind) -> [String] {
-    switch kind.plural {
+    switch kind.folder {
     case "deployments": ["labels"]
     // Old kubelets break them.
     case "pods": ["ownerReferences"]

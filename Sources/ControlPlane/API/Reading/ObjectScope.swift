@@ -28,7 +28,7 @@ struct ObjectScope: Hashable, Sendable {
 
   /// What all keys begin with.
   var prefix: String {
-    namespace.map { "/registry/\(kind.plural)/\($0)/" } ?? "/registry/\(kind.plural)/"
+    namespace.map { "/registry/\(kind.folder)/\($0)/" } ?? "/registry/\(kind.folder)/"
   }
 
   /// Those of the view in the order of their keys, behind the key `prefix` + `last`: perhaps more

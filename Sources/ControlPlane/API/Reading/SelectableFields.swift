@@ -40,7 +40,7 @@ struct SelectableFields: Sendable {
 
   let fields: [Field]
 
-  static subscript(kind: Kind) -> SelectableFields { table[kind.plural] ?? none }
+  static subscript(kind: Kind) -> SelectableFields { table[kind.folder] ?? none }
 
   func place(of label: String) -> Int? {
     fields.firstIndex { $0.label == label || $0.aliases.contains(label) }

@@ -34,7 +34,7 @@ public enum WriteWarnings {
   /// Names that pods' hostnames are made of.
   private static func name(of object: JSONObject, _ kind: Kind) -> [String] {
     let owner: String
-    switch kind.plural {
+    switch kind.folder {
     case "pods": owner = "the Pod's hostname"
     case "cronjobs", "deployments", "jobs", "replicasets", "replicationcontrollers",
       "statefulsets":
@@ -70,7 +70,7 @@ public enum WriteWarnings {
 
   private static func ownContent(of object: JSONObject, _ kind: Kind) -> [String] {
     let annotations = object["metadata"]?["annotations"]
-    switch kind.plural {
+    switch kind.folder {
     case "services": return AddressWarnings.service(object["spec"])
     case "networkpolicies": return AddressWarnings.networkPolicy(object["spec"])
     case "ingresses":
@@ -97,7 +97,7 @@ public enum WriteWarnings {
   }
 
   private static func podSpecPath(_ kind: Kind) -> [String]? {
-    switch kind.plural {
+    switch kind.folder {
     case "pods": ["spec"]
     case "daemonsets", "deployments", "jobs", "replicasets", "replicationcontrollers",
       "statefulsets":

@@ -52,7 +52,7 @@ extension WriteRequest {
       "csidrivers", "csinodes", "persistentvolumeclaims", "persistentvolumes", "pods",
       "podtemplates", "resourcequotas", "serviceaccounts", "services", "storageclasses",
       "volumeattachments",
-    ].contains(kind.plural)
+    ].contains(kind.folder)
   }
 
   /// The object was there, and is no more.

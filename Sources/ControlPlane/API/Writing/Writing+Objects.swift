@@ -179,5 +179,5 @@ enum UpdateRules {
   ]
 
   /// A PUT without resourceVersion replaces whatever is there.
-  static func isUnconditional(_ kind: Kind) -> Bool { !conditional.contains(kind.plural) }
+  static func isUnconditional(_ kind: Kind) -> Bool { !conditional.contains(kind.folder) }
 }

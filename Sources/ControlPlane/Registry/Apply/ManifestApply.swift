@@ -71,7 +71,7 @@ public struct ManifestApply: Sendable {
         if collection != .objects(.namespace) { prefixes.append(collection.prefix) }
         continue
       }
-      prefixes += namespaces.map { Bytes("/registry/\(kind.plural)/\($0)/") }
+      prefixes += namespaces.map { Bytes("/registry/\(kind.folder)/\($0)/") }
     }
     return prefixes
   }

@@ -28,7 +28,7 @@ enum ManifestOrder {
     return ranks
   }()
 
-  static func rank(of kind: Kind) -> Int { ranks[kind.plural] ?? 0 }
+  static func rank(of kind: Kind) -> Int { ranks[kind.folder] ?? 0 }
 }
 
 extension ManifestApply {

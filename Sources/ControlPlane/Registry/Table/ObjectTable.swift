@@ -106,7 +106,7 @@ struct TableRows: Sendable {
   }
 
   /// Kinds without rows of their own show when they were made.
-  static subscript(kind: Kind) -> TableRows { table[kind.plural] ?? plain }
+  static subscript(kind: Kind) -> TableRows { table[kind.folder] ?? plain }
 
   private static let plain = TableRows(
     [.name, .init("Created At", .date, "When the object was made.")]

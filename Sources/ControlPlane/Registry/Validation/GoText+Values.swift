@@ -4,23 +4,6 @@ import Objects
 
 /// Kubernetes' messages show values as Go's `%#v` prints them.
 extension GoText {
-  /// A value of any type, by `%#v`: `map[string]interface {}{"a":1}`.
-  static func value(_ value: JSONValue) -> String {
-    switch value {
-    case .null: return "interface {}(nil)"
-    case .bool(let flag): return "\(flag)"
-    case .number(let number): return number.text
-    case .string(let text): return quoted(text)
-    case .array(let elements):
-      return "[]interface {}{\(elements.map(Self.value).joined(separator: ", "))}"
-    case .object(let object):
-      let members = object.members
-        .sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
-        .map { "\(quoted($0.name)):\(Self.value($0.value))" }
-      return "map[string]interface {}{\(members.joined(separator: ", "))}"
-    }
-  }
-
   /// `map[string]string{"a":"b"}`, by key.
   static func map(_ value: JSONValue?) -> String {
     guard let members = value?.object?.members else { return "map[string]string(nil)" }

@@ -85,7 +85,7 @@ struct ObjectAccess {
     _ kind: Kind, in namespace: String?
   ) async throws -> (objects: [StoredObject], revision: Int64) {
     let prefix =
-      namespace.map { Bytes("/registry/\(kind.plural)/\($0)/") } ?? Collection.objects(kind).prefix
+      namespace.map { Bytes("/registry/\(kind.folder)/\($0)/") } ?? Collection.objects(kind).prefix
     let end = Self.end(ofPrefix: prefix)
     var objects: [StoredObject] = []
     var request = RangeRequest(key: prefix, rangeEnd: end, limit: Self.pageObjects)
@@ -101,7 +101,7 @@ struct ObjectAccess {
   /// The changes of what `list` gave, from behind its revision on.
   func watch(_ kind: Kind, in namespace: String?, after revision: Int64) -> StoreWatch {
     let prefix =
-      namespace.map { Bytes("/registry/\(kind.plural)/\($0)/") } ?? Collection.objects(kind).prefix
+      namespace.map { Bytes("/registry/\(kind.folder)/\($0)/") } ?? Collection.objects(kind).prefix
     var request = WatchCreateRequest(
       key: prefix, rangeEnd: Self.end(ofPrefix: prefix), startRevision: revision + 1, prevKv: true)
     // Where its start moves with the store, a quiet watch outlives compactions and lost members.

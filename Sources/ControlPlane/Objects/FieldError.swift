@@ -1,0 +1,42 @@
+/// One field that validation refuses (apimachinery field.Error).
+public struct FieldError: Hashable, Sendable {
+  /// `spec.template.spec.containers[0].name`
+  public var path: String
+  public var type: ErrorType
+  /// What the user wrote, as Kubernetes prints it; nil where the type prints none.
+  public var value: String?
+  public var detail: String
+
+  public enum ErrorType: String, Sendable {
+    case required = "Required value"
+    case invalid = "Invalid value"
+    case unsupported = "Unsupported value"
+    case duplicate = "Duplicate value"
+    case forbidden = "Forbidden"
+    case tooLong = "Too long"
+    case tooMany = "Too many"
+    case typeInvalid = "Invalid value type"
+    case notFound = "Not found"
+    case internalError = "Internal error"
+  }
+
+  public init(path: String, type: ErrorType, value: String? = nil, detail: String = "") {
+    self.path = path
+    self.type = type
+    self.value = value
+    self.detail = detail
+  }
+}
+
+extension FieldError: CustomStringConvertible {
+  /// `spec.replicas: Invalid value: -1: must be greater than or equal to 0`
+  public var description: String { path.isEmpty ? message : "\(path): \(message)" }
+
+  /// The cause's message: without the path.
+  public var message: String {
+    // Kubernetes tells both alike.
+    var text = (type == .typeInvalid ? .invalid : type).rawValue
+    if let value { text += ": \(value)" }
+    return detail.isEmpty ? text : "\(text): \(detail)"
+  }
+}
