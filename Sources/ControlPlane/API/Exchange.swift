@@ -30,6 +30,8 @@ public struct Exchange: Sendable {
   public var answer: Answer?
   /// Texts of `Warning` header fields (RFC 7234 §5.5, code 299) of the answer, whatever it is.
   public var warnings: [String] = []
+  /// Admission notes these for the audit log, by their keys.
+  var auditAnnotations: [String: String] = [:]
   /// What the shell was asked last; `answer` may be to it.
   var asked: ShellQuestion?
   /// Asks how the store is: that it refuses, or does not answer, is an answer too.
@@ -144,6 +146,8 @@ public enum ShellQuestion: Hashable, Sendable {
   case metrics
   /// How much the nodes of these agents and their pods use.
   case usage([AgentRequest])
+  /// These calls are made side by side, and answered together.
+  case call([OutsideCall])
 }
 
 public enum ShellAnswer: Hashable, Sendable {
@@ -153,6 +157,8 @@ public enum ShellAnswer: Hashable, Sendable {
   case metrics(Bytes)
   /// By node; those whose agent did not answer are missing.
   case usage([String: NodeUsage])
+  /// There is one outcome for each call, in their order.
+  case called([OutsideCall.Outcome])
   case failed(String)
 }
 

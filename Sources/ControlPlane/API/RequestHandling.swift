@@ -86,7 +86,8 @@ enum RequestHandling {
       return .respond(
         APIResponse(.ok, ["content-type": "text/plain; version=0.0.4; charset=utf-8"], body: page))
     case .failed(let text): throw .internalError(text)
-    case .verified, .signed, .usage: preconditionFailure("who asks for figures is told figures")
+    case .verified, .signed, .usage, .called:
+      preconditionFailure("who asks for figures is told figures")
     }
   }
 

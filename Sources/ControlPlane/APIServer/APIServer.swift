@@ -190,6 +190,7 @@ public final class APIServer {
     case .verify(let token): ask(.verify(token), of: id)
     case .sign(let claims): ask(.sign(claims), of: id)
     case .usage(let agents): usage.ask(agents, for: id)
+    case .call: host.take(.answered(id, .failed("this API server calls nobody")))
     case .metrics:
       let page = metrics.page(revision: host.core.revision, watches: host.core.watchCount)
       host.take(.answered(id, .metrics(Bytes(page))))

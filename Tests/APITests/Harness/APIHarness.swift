@@ -24,6 +24,8 @@ final class APIHarness {
   /// The agents' answers by node, and the nodes that were asked last.
   var usage: [String: NodeUsage] = [:]
   var askedAgents: [String] = []
+  /// Plays the servers that the API server calls.
+  var outside: (OutsideCall) -> OutsideCall.Outcome = { _ in .failed("connection refused") }
   private var started: UInt64 = 0
 
   /// Starts the first server and lets it fill its view.
@@ -356,6 +358,7 @@ final class APIHarnessServer {
       harness.tokens[token] = claims
       return .signed(token: token)
     case .metrics: return .metrics("requests 1\n")
+    case .call(let calls): return .called(calls.map(harness.outside))
     case .usage(let agents):
       harness.askedAgents = agents.map(\.node)
       return .usage(harness.usage.filter { harness.askedAgents.contains($0.key) })

@@ -23,7 +23,8 @@ enum TokenAuthentication {
       case nil: return .verdict(.ask(question))
       // Where there are no keys to check with, nobody is believed.
       case .verified, .failed: return .refused()
-      case .signed, .metrics, .usage: preconditionFailure("who asks about a token is told of it")
+      case .signed, .metrics, .usage, .called:
+        preconditionFailure("who asks about a token is told of it")
       }
     }
     let now = serving.now.milliseconds / 1000

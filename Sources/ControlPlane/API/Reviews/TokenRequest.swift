@@ -158,7 +158,7 @@ enum TokenRequest {
     switch answer {
     case .signed(let signed): token = signed
     case .failed(let text): throw .internalError("failed to generate token: \(text)")
-    case .verified, .metrics, .usage:
+    case .verified, .metrics, .usage, .called:
       preconditionFailure("who asks for a signature is told of one")
     }
     object.edit("metadata") { meta in

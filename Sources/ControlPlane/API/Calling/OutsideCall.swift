@@ -1,0 +1,33 @@
+public import Base
+public import HTTP
+
+/// A request that the API server makes over HTTPS for one of its own: to a webhook, or to an issuer
+/// of tokens. The server's certificate is always verified.
+public struct OutsideCall: Hashable, Sendable {
+  /// This is the host that the server's certificate must name.
+  public var host: String
+  /// The call goes to this IP address where there is one, as for a Service. Else `host` is dialled.
+  public var address: String?
+  public var port: Int
+  /// It holds the path and the query, percent-encoded.
+  public var target: String
+  /// The authorities that vouch for the server, in PEM. Where it is empty, the system's count.
+  public var authorities = Bytes()
+  public var method = "POST"
+  public var fields = HeaderFields()
+  public var body = Bytes()
+  /// It counts from the dialling to the answer's last byte.
+  public var timeout = Duration.seconds(10)
+
+  public init(host: String, port: Int, target: String) {
+    self.host = host
+    self.port = port
+    self.target = target
+  }
+
+  public enum Outcome: Hashable, Sendable {
+    case answered(APIResponse)
+    /// No whole answer came. The reason is in Go's words: `context deadline exceeded`.
+    case failed(String)
+  }
+}
