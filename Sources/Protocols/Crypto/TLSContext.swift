@@ -1,4 +1,4 @@
-internal import Base
+public import Base
 internal import COpenSSL
 internal import Synchronization
 
@@ -37,6 +37,8 @@ public struct TLSSettings: Hashable, Sendable {
   /// PEM of the authorities that vouch for peers, each of them an anchor, whoever signed it; nil is
   /// the system's own list.
   public var trustedFile: String?
+  /// These authorities, in PEM, count in place of `trustedFile` unless it is empty.
+  public var trustedPEM = Bytes()
   public var verification: PeerVerification
   /// ALPN, best first: `h2`, `http/1.1`. Empty: not negotiated.
   public var protocols: [String]
@@ -231,6 +233,7 @@ public final class TLSContext: Sendable {
       unsafe X509_VERIFY_PARAM_set_flags(
         SSL_CTX_get0_param(pointer), UInt(X509_V_FLAG_NO_CHECK_TIME))
     }
+    guard settings.trustedPEM.isEmpty else { return try trust(pem: settings.trustedPEM) }
     guard let file = settings.trustedFile else {
       guard unsafe SSL_CTX_set_default_verify_paths(pointer) == 1 else {
         throw .library(reason: takeLibraryReason())
@@ -243,6 +246,13 @@ public final class TLSContext: Sendable {
     guard settings.role == .server, let names = unsafe SSL_load_client_CA_file(file) else { return }
     // Tells a client which of its certificates can help.
     unsafe SSL_CTX_set_client_CA_list(pointer, names)
+  }
+
+  private func trust(pem: Bytes) throws(CryptoError) {
+    for authority in try Certificate.all(inPEM: pem) {
+      guard unsafe X509_STORE_add_cert(SSL_CTX_get_cert_store(pointer), authority.pointer) == 1
+      else { throw .library(reason: takeLibraryReason()) }
+    }
   }
 
   /// The list behind its length, in memory that the context refers to; see COpenSSL.h.
