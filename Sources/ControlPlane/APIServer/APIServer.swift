@@ -23,6 +23,7 @@ public final class APIServer {
   private let metrics: APIServerMetrics
   private let host: CoreHost<APICore>
   private let usage: AgentUsage
+  private let outside: OutsideCaller
   private var caller: StoreCaller?
   private var desk: RequestDesk?
   private var answers: GzipAnswers?
@@ -63,6 +64,7 @@ public final class APIServer {
       settings: configuration.agents.map { ChannelSettings(tls: $0, workers: workers) }, loop: loop,
       logger: logger
     ) { host.take(.answered($0, .usage($1))) }
+    outside = OutsideCaller(workers: workers, loop: loop)
     address = configuration.address
     caller = StoreCaller(client: client, logger: logger) { host.take(.store($0)) }
     host.onStep = { [weak self] in self?.stepped(in: $0) }
@@ -190,7 +192,7 @@ public final class APIServer {
     case .verify(let token): ask(.verify(token), of: id)
     case .sign(let claims): ask(.sign(claims), of: id)
     case .usage(let agents): usage.ask(agents, for: id)
-    case .call: host.take(.answered(id, .failed("this API server calls nobody")))
+    case .call(let calls): outside.make(calls) { [host] in host.take(.answered(id, .called($0))) }
     case .metrics:
       let page = metrics.page(revision: host.core.revision, watches: host.core.watchCount)
       host.take(.answered(id, .metrics(Bytes(page))))
@@ -215,6 +217,7 @@ public final class APIServer {
     guard let caller else { return }
     host.close()
     usage.close()
+    outside.close()
     caller.close()
     self.caller = nil
     desk?.close()

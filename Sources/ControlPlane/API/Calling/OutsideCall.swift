@@ -6,9 +6,11 @@ public import HTTP
 public struct OutsideCall: Hashable, Sendable {
   /// This is the host that the server's certificate must name.
   public var host: String
-  /// The call goes to this IP address where there is one, as for a Service. Else `host` is dialled.
+  /// The call goes to this address or name if there is one, as for a Service, and else to `host`.
   public var address: String?
   public var port: Int
+  /// Messages name this port if a Service is called, whose endpoint listens on `port`.
+  var servicePort: Int?
   /// It holds the path and the query, percent-encoded.
   public var target: String
   /// The authorities that vouch for the server, in PEM. Where it is empty, the system's count.

@@ -1,0 +1,111 @@
+import API
+import Base
+import Crypto
+import EventLoop
+import HTTP
+import Linux
+import Transport
+
+/// Carries out calls to webhooks and to issuers of tokens. Every verb is for the loop's thread.
+final class OutsideCaller {
+  private let workers: WorkerPool
+  private let loop: EventLoop
+  /// Each set of authorities has a client of its own, so that a connection that one of them has
+  /// verified never serves a call that trusts another. The one that was used last comes last.
+  private var clients: [(authorities: Bytes, client: PooledHTTPClient)] = []
+
+  private static let clientCountMax = 64
+  /// No call waits longer. A call's own time-out ends the dialling and the handshake.
+  private static let timeoutMax = Duration.seconds(60)
+
+  init(workers: WorkerPool, loop: EventLoop) {
+    self.workers = workers
+    self.loop = loop
+  }
+
+  /// Makes the calls side by side. `completion` gets their outcomes in their order, and never runs
+  /// within this call.
+  func make(_ calls: [OutsideCall], completion: @escaping ([OutsideCall.Outcome]) -> Void) {
+    guard !calls.isEmpty else { return loop.submitLocally { completion([]) } }
+    var outcomes = [OutsideCall.Outcome?](repeating: nil, count: calls.count)
+    var openCount = calls.count
+    for (index, call) in calls.enumerated() {
+      make(call) { outcome in
+        outcomes[index] = outcome
+        openCount -= 1
+        if openCount == 0 { completion(outcomes.compactMap { $0 }) }
+      }
+    }
+  }
+
+  func close() {
+    for entry in clients { entry.client.close() }
+    clients = []
+  }
+
+  private func make(_ call: OutsideCall, completion: @escaping (OutsideCall.Outcome) -> Void) {
+    func fail(_ reason: String) { loop.submitLocally { completion(.failed(reason)) } }
+    guard let port = UInt16(exactly: call.port) else {
+      return fail("dial tcp: address \(call.port): invalid port")
+    }
+    guard let client = client(trusting: call.authorities) else {
+      return fail("unable to load root certificates: unable to parse bytes as PEM block")
+    }
+    var request = PooledHTTPClient.Request(Bytes(call.method), call.target)
+    (request.fields, request.body) = (call.fields, call.body)
+    let server = PooledHTTPClient.Server(
+      Endpoint(host: call.address ?? call.host, port: port), named: call.host)
+    client.send(request, to: server, timeout: min(call.timeout, Self.timeoutMax)) { outcome in
+      switch outcome {
+      case .success(let answer):
+        completion(.answered(APIResponse(answer.status, answer.fields, body: answer.body)))
+      case .failure(let error): completion(.failed(Self.text(error, host: call.host)))
+      }
+    }
+  }
+
+  /// Returns nil if the authorities are no certificates in PEM.
+  private func client(trusting authorities: Bytes) -> PooledHTTPClient? {
+    if let index = clients.lastIndex(where: { $0.authorities == authorities }) {
+      clients.append(clients.remove(at: index))
+      return clients.last?.client
+    }
+    var tls = TLSSettings.client(trustedFile: nil, protocols: ["http/1.1"])
+    tls.trustedPEM = authorities
+    var settings = ChannelSettings(workers: workers)
+    do { settings.tls = try TLSContext(tls) } catch { return nil }
+    (settings.connectTimeout, settings.handshakeTimeout) = (Self.timeoutMax, Self.timeoutMax)
+    if clients.count == Self.clientCountMax { clients.removeFirst().client.close() }
+    let client = PooledHTTPClient(loop: loop, settings: settings)
+    clients.append((authorities, client))
+    return client
+  }
+
+  // MARK: - Failures
+
+  /// Words a failure as Go does, because operators search for these texts.
+  static func text(_ error: HTTPClientError, host: String) -> String {
+    switch error {
+    case .timedOut: "context deadline exceeded"
+    case .unreachable(.unresolved): "dial tcp: lookup \(host): no such host"
+    case .unreachable(.closed(_, .tls(.certificateRejected(let code, let reason)))):
+      "tls: failed to verify certificate: x509: \(rejection(code, host: host) ?? reason)"
+    case .unreachable(.closed(_, .tls(.protocolFailure(let reason)))): "tls: \(reason)"
+    case .unreachable(.closed(_, .tls(.truncated))), .cutShort(.peer), .cutShort(.tls(.truncated)):
+      "EOF"
+    case .unreachable(.closed(let address, let reason)):
+      "dial tcp \(address): connect: \(reason.description.lowercased())"
+    case .unreachable, .unsupportedScheme, .broken, .cutShort, .bodyTooLarge: error.description
+    }
+  }
+
+  /// Returns Go's words for one of OpenSSL's X509_V_ERR numbers, if it is a common one.
+  private static func rejection(_ code: Int, host: String) -> String? {
+    switch code {
+    case 2, 7, 18...21: "certificate signed by unknown authority"
+    case 9, 10: "certificate has expired or is not yet valid"
+    case 62, 64: "certificate is not valid for \(host)"
+    case _: nil
+    }
+  }
+}
