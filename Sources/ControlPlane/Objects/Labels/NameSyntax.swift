@@ -1,12 +1,12 @@
 /// What names, labels and ports must look like, and Kubernetes' complaints about those that do not
 /// (apimachinery util/validation).
 public enum NameSyntax {
-  static let subdomain = """
+  public static let subdomain = """
     a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', \
     and must start and end with an alphanumeric character (e.g. 'example.com', regex used for \
     validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')
     """
-  static let label = """
+  public static let label = """
     a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must \
     start and end with an alphanumeric character (e.g. 'my-name',  or '123-abc', regex used for \
     validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?')
@@ -16,12 +16,12 @@ public enum NameSyntax {
     alphanumeric character (e.g. 'MyName',  or 'my.name',  or '123-abc', regex used for validation \
     is '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]')
     """
-  static let labelValue = """
+  public static let labelValue = """
     a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', \
     and must start and end with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or \
     '12345', regex used for validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')
     """
-  static let percent = """
+  public static let percent = """
     a valid percent string must be a numeric string followed by an ending '%' (e.g. '1%',  or \
     '93%', regex used for validation is '[0-9]+%')
     """
@@ -30,11 +30,11 @@ public enum NameSyntax {
      or 'KEY_NAME',  or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')
     """
 
-  static func tooLong(_ count: Int) -> String { "must be no more than \(count) characters" }
+  public static func tooLong(_ count: Int) -> String { "must be no more than \(count) characters" }
 
   // MARK: - Names
 
-  static func subdomainComplaints(_ text: String) -> [String] {
+  public static func subdomainComplaints(_ text: String) -> [String] {
     var complaints: [String] = []
     if text.utf8.count > 253 { complaints.append(tooLong(253)) }
     if !isSubdomain(text) { complaints.append(subdomain) }
@@ -51,7 +51,7 @@ public enum NameSyntax {
   }
 
   /// The key of a label, an annotation or a resource.
-  static func qualifiedNameComplaints(_ text: String) -> [String] {
+  public static func qualifiedNameComplaints(_ text: String) -> [String] {
     let parts = text.utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
     guard parts.count <= 2, let name = parts.last else {
       return [
@@ -71,7 +71,7 @@ public enum NameSyntax {
     return complaints
   }
 
-  static func labelValueComplaints(_ text: String) -> [String] {
+  public static func labelValueComplaints(_ text: String) -> [String] {
     var complaints: [String] = []
     if text.utf8.count > 63 { complaints.append(tooLong(63)) }
     if !text.isEmpty, !isName(text.utf8[...]) { complaints.append(labelValue) }
@@ -79,7 +79,7 @@ public enum NameSyntax {
   }
 
   /// A port's name (RFC 6335 section 5.1).
-  static func portNameComplaints(_ text: String) -> [String] {
+  public static func portNameComplaints(_ text: String) -> [String] {
     let bytes = text.utf8
     var complaints: [String] = []
     if bytes.count > 15 { complaints.append(tooLong(15)) }
@@ -98,11 +98,11 @@ public enum NameSyntax {
     return complaints
   }
 
-  static func portNumberComplaints(_ number: Int64) -> [String] {
+  public static func portNumberComplaints(_ number: Int64) -> [String] {
     (1...65535).contains(number) ? [] : ["must be between 1 and 65535, inclusive"]
   }
 
-  static func environmentNameComplaints(_ text: String) -> [String] {
+  public static func environmentNameComplaints(_ text: String) -> [String] {
     let isGood =
       !text.isEmpty
       && text.utf8.allSatisfy { (0x20...0x7E).contains($0) && $0 != UInt8(ascii: "=") }
@@ -115,7 +115,7 @@ public enum NameSyntax {
   }
 
   /// The key of a ConfigMap or Secret.
-  static func configKeyComplaints(_ text: String) -> [String] {
+  public static func configKeyComplaints(_ text: String) -> [String] {
     var complaints: [String] = []
     if text.utf8.count > 253 { complaints.append(tooLong(253)) }
     let isGood =
@@ -129,7 +129,7 @@ public enum NameSyntax {
     return complaints
   }
 
-  static func isPercent(_ text: String) -> Bool {
+  public static func isPercent(_ text: String) -> Bool {
     text.utf8.count > 1 && text.utf8.last == UInt8(ascii: "%")
       && text.utf8.dropLast().allSatisfy { (0x30...0x39).contains($0) }
   }
@@ -138,12 +138,12 @@ public enum NameSyntax {
 
   private static let dash = UInt8(ascii: "-")
 
-  static func isSubdomain(_ text: String) -> Bool {
+  public static func isSubdomain(_ text: String) -> Bool {
     text.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
       .allSatisfy(isDNSLabel)
   }
 
-  static func isDNSLabel(_ bytes: Substring.UTF8View) -> Bool {
+  public static func isDNSLabel(_ bytes: Substring.UTF8View) -> Bool {
     guard let first = bytes.first, let last = bytes.last else { return false }
     return isLowerOrDigit(first) && isLowerOrDigit(last)
       && bytes.allSatisfy { isLowerOrDigit($0) || $0 == dash }
@@ -159,7 +159,7 @@ public enum NameSyntax {
     byte == dash || byte == UInt8(ascii: "_") || byte == UInt8(ascii: ".")
   }
 
-  static func isLowerOrDigit(_ byte: UInt8) -> Bool {
+  public static func isLowerOrDigit(_ byte: UInt8) -> Bool {
     (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte)
       || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte)
   }

@@ -1,11 +1,11 @@
 /// Names with rules of their own kind.
 extension NameSyntax {
-  static let label1035 = """
+  public static let label1035 = """
     a DNS-1035 label must consist of lower case alphanumeric characters or '-', start with an \
     alphabetic character, and end with an alphanumeric character (e.g. 'my-name',  or 'abc-123', \
     regex used for validation is '[a-z]([-a-z0-9]*[a-z0-9])?')
     """
-  static let wildcard = """
+  public static let wildcard = """
     a wildcard DNS-1123 subdomain must start with '*.', followed by a valid DNS subdomain, which \
     must consist of lower case alphanumeric characters, '-' or '.' and end with an alphanumeric \
     character (e.g. '*.example.com', regex used for validation is \
@@ -13,7 +13,7 @@ extension NameSyntax {
     """
 
   /// The name of a Service, which is a label of host names (IsDNS1035Label).
-  static func serviceNameComplaints(_ text: String) -> [String] {
+  public static func serviceNameComplaints(_ text: String) -> [String] {
     var complaints: [String] = []
     if text.utf8.count > 63 { complaints.append(tooLong(63)) }
     let startsWell = text.utf8.first.map { (0x61...0x7A).contains($0) } ?? false
@@ -22,7 +22,7 @@ extension NameSyntax {
   }
 
   /// IsDNS1123Label: a name that may have dots nowhere, told without asking why.
-  static func plainLabelComplaints(_ text: String) -> [String] {
+  public static func plainLabelComplaints(_ text: String) -> [String] {
     var complaints: [String] = []
     if text.utf8.count > 63 { complaints.append(tooLong(63)) }
     if !isDNSLabel(text.utf8[...]) { complaints.append(label) }
@@ -30,7 +30,7 @@ extension NameSyntax {
   }
 
   /// What may be one part of a path (IsValidPathSegmentName): names of RBAC's objects.
-  static func pathSegmentComplaints(_ text: String) -> [String] {
+  public static func pathSegmentComplaints(_ text: String) -> [String] {
     if text == "." || text == ".." { return ["may not be '\(text)'"] }
     var complaints: [String] = []
     for character in ["/", "%"] where text.contains(character) {
@@ -40,7 +40,7 @@ extension NameSyntax {
   }
 
   /// `*.example.com` (IsWildcardDNS1123Subdomain)
-  static func wildcardComplaints(_ text: String) -> [String] {
+  public static func wildcardComplaints(_ text: String) -> [String] {
     var complaints: [String] = []
     if text.utf8.count > 253 { complaints.append(tooLong(253)) }
     if !text.hasPrefix("*.") || !isSubdomain(String(text.dropFirst(2))) {
@@ -50,7 +50,7 @@ extension NameSyntax {
   }
 
   /// A domain of at least three parts (IsFullyQualifiedName).
-  static func qualifiedDomainComplaints(_ text: String) -> [String] {
+  public static func qualifiedDomainComplaints(_ text: String) -> [String] {
     let complaints = subdomainComplaints(text)
     guard complaints.isEmpty else { return complaints }
     let parts = text.utf8.count { $0 == UInt8(ascii: ".") } + 1
@@ -58,7 +58,7 @@ extension NameSyntax {
   }
 
   /// `acme.io/foo` (IsDomainPrefixedPath)
-  static func domainPathComplaints(_ text: String) -> [String] {
+  public static func domainPathComplaints(_ text: String) -> [String] {
     let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
     guard parts.count == 2, !parts[0].isEmpty, !parts[1].isEmpty else {
       return ["must be a domain-prefixed path (such as \"acme.io/foo\")"]
