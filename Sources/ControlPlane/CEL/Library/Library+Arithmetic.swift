@@ -46,7 +46,7 @@ extension Library {
     var lists = Overload(
       parameters: [.list(.first), .list(.first)], result: .list(.first), growth: .sum
     ) {
-      Value($0.items(0) + $0.items(1))
+      .list($0.list(0).joined(with: $0.items(1)))
     }
     // Kubernetes' estimate is 1, since it joins lists without a copy.
     lists.furtherCost = { (($0[0].extent + $0[1].extent) / 10).rounded(.down) }

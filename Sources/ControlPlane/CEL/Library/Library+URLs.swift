@@ -3,6 +3,7 @@ import Base
 /// An absolute URL or an absolute path, as Go's `url.ParseRequestURI` takes them.
 private struct URLValue: OpaqueValue, CustomStringConvertible {
   static let typeName = "kubernetes.URL"
+  static let errorLead = "URL parse error during conversion from string: "
 
   let description: String
   private(set) var scheme = ""
@@ -13,9 +14,7 @@ private struct URLValue: OpaqueValue, CustomStringConvertible {
 
   init(_ text: String) throws(EvaluationError) {
     func failure(_ reason: String) -> EvaluationError {
-      .failed(
-        "URL parse error during conversion from string: parse \(Value.quoted(Bytes(text))): \(reason)"
-      )
+      .failed(Self.errorLead + "parse \(Value.quoted(Bytes(text))): \(reason)")
     }
     guard !text.utf8.contains(where: { $0 < 0x20 || $0 == 0x7F }) else {
       throw failure("net/url: invalid control character in URL")
@@ -91,6 +90,16 @@ private struct URLValue: OpaqueValue, CustomStringConvertible {
 }
 
 extension Library {
+  /// Returns why a text is no URL, or nil where it is one.
+  static func objection(toURL text: String) -> String? {
+    do {
+      _ = try URLValue(text)
+      return nil
+    } catch {
+      return String(error.description.dropFirst(URLValue.errorLead.count))
+    }
+  }
+
   mutating func addURLs() {
     addReading("url", test: "isURL", URLValue.init)
     let parts: [(String, ValueType, @Sendable (URLValue) -> Value)] = [

@@ -7,7 +7,7 @@ public struct Library: Sendable {
   private(set) var opaqueTypes: Set<String> = []
 
   /// It has CEL's own functions, and those that Kubernetes adds for texts, lists, sets, optional
-  /// values, URLs, quantities and addresses.
+  /// values, URLs, quantities, addresses and named formats.
   public static let kubernetes: Library = {
     var library = Library()
     library.addOperators()
@@ -21,6 +21,7 @@ public struct Library: Sendable {
     library.addURLs()
     library.addQuantities()
     library.addAddresses()
+    library.addFormats()
     return library
   }()
 
@@ -159,8 +160,10 @@ struct Arguments {
 
   func text(_ index: Int) -> String { bytes(index).text }
 
-  func items(_ index: Int) -> [Value] {
-    if case .list(let list) = values[index] { list.items } else { mismatch(index) }
+  func items(_ index: Int) -> [Value] { list(index).items }
+
+  func list(_ index: Int) -> ValueList {
+    if case .list(let list) = values[index] { list } else { mismatch(index) }
   }
 
   func map(_ index: Int) -> ValueMap {

@@ -8,9 +8,7 @@ extension Value {
     case (.type(let left), .type(let right)): left == right
     case (.optional(let left?), .optional(let right?)): left.equals(right)
     case (.opaque(let left), .opaque(let right)): left.equals(right)
-    case (.list(let left), .list(let right)):
-      left.items.count == right.items.count
-        && zip(left.items, right.items).allSatisfy { $0.equals($1) }
+    case (.list(let left), .list(let right)): left.equals(right)
     case (.map(let left), .map(let right)):
       left.entries.count == right.entries.count
         && left.entries.allSatisfy { right[$0.key]?.equals($0.value) == true }

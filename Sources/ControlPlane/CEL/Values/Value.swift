@@ -107,9 +107,18 @@ extension OpaqueValue {
 public struct ValueList: Sendable {
   public let items: [Value]
   let extent: Double
+  let kind: Kind
 
-  public init(_ items: [Value]) {
+  /// The kind is a schema's `x-kubernetes-list-type`. It changes what `==` and `+` do.
+  public enum Kind: Sendable, Equatable {
+    case atomic, set
+    /// Each item is a map, and its values at these keys tell it from the others.
+    case map(keys: [String])
+  }
+
+  public init(_ items: [Value], kind: Kind = .atomic) {
     self.items = items
+    self.kind = kind
     extent = items.reduce(0) { $0 + $1.extentAsPart }
   }
 }
