@@ -95,8 +95,10 @@ let table = [
     "Objects", "ControlPlane", .pure, ["Base", "JSON", "Protobuf", "NetworkRecords"],
     excluded: ["schema"]),
   Row("CEL", "ControlPlane", .pure, ["Base", "IP", "JSON", "Regex", "Objects"]),
+  Row("CustomSchemas", "ControlPlane", .pure, ["Base", "JSON", "Regex", "CEL", "Objects"]),
   Row(
-    "Registry", "ControlPlane", .pure, ["Base", "JSON", "NetworkRecords", "Objects"],
+    "Registry", "ControlPlane", .pure,
+    ["Base", "JSON", "NetworkRecords", "Objects", "CustomSchemas"],
     excluded: ["Batch/generate_zones.py"]),
   Row(
     "Reconcilers", "ControlPlane", .pure,
@@ -115,7 +117,7 @@ let table = [
     "API", "ControlPlane", .pure,
     [
       "Base", "IP", "JSON", "Protobuf", "HTTP", "EtcdAPI", "Informers", "Objects", "Registry",
-      "Component",
+      "Component", "CustomSchemas",
     ]),
   Row(
     "APIServer", "ControlPlane", .shell,
@@ -222,7 +224,7 @@ let tests: [(name: String, imports: [String])] = [
     "APITests",
     [
       "Base", "JSON", "Protobuf", "HTTP", "EtcdAPI", "KVStore", "Objects", "Registry",
-      "Component", "API",
+      "Component", "API", "CustomSchemas",
     ]
   ),
   ("BaseTests", ["Base"]),
@@ -268,7 +270,7 @@ let tests: [(name: String, imports: [String])] = [
     ["Base", "JSON", "Objects", "Registry", "Reconcilers", "NetworkRecords", "IP"]
   ),
   ("RegexTests", ["Base", "JSON", "Regex"]),
-  ("RegistryTests", ["Base", "JSON", "Objects", "Registry"]),
+  ("RegistryTests", ["Base", "JSON", "Objects", "Registry", "CustomSchemas"]),
   ("SPDYTests", ["Base", "Deflate", "HTTP", "SPDY"]),
   ("ServiceTableTests", ["Base", "IP", "EtcdAPI", "Netlink", "NetworkRecords", "ServiceTable"]),
   ("SimulationTests", ["Base", "EtcdAPI", "JSON", "Objects", "Raft", "Registry", "Simulator"]),

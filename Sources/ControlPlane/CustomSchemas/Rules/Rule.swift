@@ -1,0 +1,85 @@
+import CEL
+import JSON
+import Objects
+
+/// A rule is one compiled entry of `x-kubernetes-validations`.
+struct Rule: Sendable {
+  /// This is the entry as it was written.
+  let source: JSONObject
+  let test: Result<Expression, Fault>
+  let message: Result<Expression, Fault>?
+  /// The error is reported at this path below the rule's own place. It is empty for that place.
+  let fieldPath: String
+
+  /// A fault says in Kubernetes' words why an expression cannot be used.
+  struct Fault: Error {
+    let text: String
+  }
+
+  /// Compiles the rules of one schema, without those of the schemas within it.
+  static func all(of schema: JSONObject, isRoot: Bool) -> [Rule] {
+    let type = RuleShape(schema, isRoot: isRoot)?.type
+    return schema.list("x-kubernetes-validations").map {
+      Rule($0.object ?? JSONObject(), on: type, schema)
+    }
+  }
+
+  private init(_ source: JSONObject, on type: CEL.ValueType?, _ schema: JSONObject) {
+    func compile(_ field: String, to result: CEL.ValueType, _ failed: String, _ mistyped: String)
+      -> Result<Expression, Fault>
+    {
+      guard let type else {
+        return .failure(Fault(text: "\(failed): a schema without a type cannot have rules"))
+      }
+      let old = source["optionalOldSelf"] == true ? .optional(type) : type
+      do {
+        let expression = try Expression(
+          source.text(field), variables: ["self": type, "oldSelf": old])
+        return expression.type == result ? .success(expression) : .failure(Fault(text: mistyped))
+      } catch {
+        return .failure(Fault(text: "\(failed): \(error)"))
+      }
+    }
+    self.source = source
+    test = compile(
+      "rule", to: .bool, "compilation failed", "cel expression must evaluate to a bool")
+    message =
+      source.text("messageExpression").isEmpty
+      ? nil
+      : compile(
+        "messageExpression", to: .string, "messageExpression compilation failed",
+        "messageExpression must evaluate to a string")
+    fieldPath =
+      switch SchemaPath.resolve(source.text("fieldPath"), in: schema) {
+      case .success(let found): found.path
+      case .failure: ""
+      }
+  }
+
+  /// A transition rule compares a value with the one that it replaces.
+  var isTransition: Bool {
+    if case .success(let test) = test { test.variables.contains("oldSelf") } else { false }
+  }
+
+  var hasOptionalOldSelf: Bool { source["optionalOldSelf"] == true }
+
+  /// Errors name a rule by its message, or else by its text.
+  var title: String { source.text(source.text("message").isEmpty ? "rule" : "message").trimmed }
+
+  var errorType: FieldError.ErrorType { Self.reasons[source.text("reason")] ?? .invalid }
+
+  static let reasons: [String: FieldError.ErrorType] = [
+    "FieldValueDuplicate": .duplicate, "FieldValueForbidden": .forbidden,
+    "FieldValueInvalid": .invalid, "FieldValueRequired": .required,
+  ]
+}
+
+extension String {
+  var trimmed: String {
+    var rest = drop(while: \.isWhitespace)
+    while rest.last?.isWhitespace == true { rest.removeLast() }
+    return String(rest)
+  }
+
+  var hasLineBreak: Bool { utf8.contains { $0 == 0x0A || $0 == 0x0D } }
+}

@@ -1,0 +1,172 @@
+import Base
+import CEL
+import JSON
+import Objects
+
+/// Runs the rules of a schema on a value, within Kubernetes' budgets.
+struct RuleCheck {
+  private(set) var errors: [FieldError] = []
+  /// These are the failures of rules on values that an update has left as they were.
+  private(set) var warnings: [String] = []
+  var path = FieldPath()
+  private var budget = RuleCheck.objectCostMax
+  /// No further rule runs once a budget is spent.
+  private var isStopped = false
+
+  private static let ruleCostMax: UInt64 = 1_000_000
+  private static let objectCostMax: UInt64 = 10_000_000
+  private static let messageBytesMax = 5 << 10
+
+  /// A subject is a value on one side of an update. Its form for rules is made for the first rule
+  /// that needs it, and the rules further down take theirs from that.
+  private struct Subject {
+    let json: JSONValue
+    var converted: Value?
+
+    mutating func value(_ node: SchemaNode) -> Value {
+      let value = converted ?? node.ruleValue(of: json)
+      converted = value
+      return value
+    }
+
+    func member(_ name: String, of node: SchemaNode) -> Subject? {
+      guard let value = json[name], !value.isNull else { return nil }
+      guard case .map(let map)? = converted, !(node.isResource && name == "metadata"),
+        let key = node.entries == nil ? RuleNames.spellings(of: name).first : name
+      else { return Subject(json: value) }
+      return Subject(json: value, converted: map[Value(key)])
+    }
+  }
+
+  mutating func check(_ value: JSONValue, replacing old: JSONValue?, _ node: SchemaNode) {
+    check(Subject(json: value), old.map { Subject(json: $0) }, node, isInUnchangedList: false)
+  }
+
+  private mutating func check(
+    _ new: Subject, _ old: Subject?, _ node: SchemaNode, isInUnchangedList: Bool
+  ) {
+    guard node.contents.contains(.rules), !new.json.isNull else { return }
+    var (new, old) = (new, old)
+    for rule in node.rules?.value ?? [] where !isStopped {
+      guard old != nil || !rule.isTransition || rule.hasOptionalOldSelf else { continue }
+      var variables = ["self": new.value(node)]
+      if rule.isTransition || rule.message != nil {
+        let value = old?.value(node)
+        variables["oldSelf"] = rule.hasOptionalOldSelf ? .optional(value) : value
+      }
+      guard let error = failure(of: rule, variables, node) else { continue }
+      if rule.isTransition || !(isInUnchangedList || new.json == old?.json) {
+        note(error)
+      } else if warnings.count < Findings.errorsMax {
+        warnings.append(error.description)
+      }
+    }
+    for field in new.json.object?.members ?? [] where !isStopped {
+      guard let (schema, part) = node.member(field.name), schema.contents.contains(.rules),
+        let member = new.member(field.name, of: node)
+      else { continue }
+      path.push(part)
+      check(member, old?.member(field.name, of: node), schema, isInUnchangedList: isInUnchangedList)
+      path.pop()
+    }
+    guard let items = new.json.array, let schema = node.items, schema.contents.contains(.rules)
+    else { return }
+    let counterparts = ListItems.counterparts(of: items, in: old?.json, node)
+    let isUnchanged = isInUnchangedList || new.json == old?.json
+    let converted: [Value]? = if case .list(let list)? = new.converted { list.items } else { nil }
+    for (index, item) in items.enumerated() where !isStopped {
+      path.push(.index(index))
+      check(
+        Subject(json: item, converted: converted?[index]),
+        counterparts?[index].map { Subject(json: $0) }, schema, isInUnchangedList: isUnchanged)
+      path.pop()
+    }
+  }
+
+  /// Returns the error of a rule that is false. What keeps it from giving any verdict is noted at
+  /// once, because no update is forgiven that.
+  private mutating func failure(of rule: Rule, _ variables: [String: Value], _ node: SchemaNode)
+    -> FieldError?
+  {
+    let test: Expression
+    switch rule.test {
+    case .success(let expression): test = expression
+    case .failure(let fault):
+      note(error(.invalid, "rule compile error: \(fault.text)", node))
+      return nil
+    }
+    do {
+      if case .bool(true) = try evaluate(test, variables) { return nil }
+    } catch {
+      note(self.error(.invalid, explanation(of: error, in: rule), node))
+      return nil
+    }
+    let fixed = rule.source.text("message").isEmpty ? "failed rule: \(rule.title)" : rule.title
+    return error(rule.errorType, message(of: rule, variables) ?? fixed, node, at: rule.fieldPath)
+  }
+
+  private mutating func evaluate(_ expression: Expression, _ variables: [String: Value])
+    throws(EvaluationError) -> Value
+  {
+    let granted = min(budget, Self.ruleCostMax)
+    var left = granted
+    do {
+      let value = try expression.evaluate(variables, budget: &left)
+      budget -= granted - left
+      return value
+    } catch {
+      budget -= granted - left
+      if error == .overBudget { isStopped = true }
+      throw error
+    }
+  }
+
+  private func explanation(of error: EvaluationError, in rule: Rule) -> String {
+    switch error {
+    case .overBudget where budget == 0:
+      "validation failed due to running out of cost budget, no further validation rules will be run"
+    case .overBudget:
+      "'\(error)': no further validation rules will be run due to call cost exceeds limit for "
+        + "rule: \(rule.title)"
+    case .failed(let reason) where reason.hasPrefix("no such overload"):
+      "'\(reason)': call arguments did not match a supported operator, function or macro "
+        + "signature for rule: \(rule.title)"
+    case .failed(let reason): "\(reason) evaluating rule: \(rule.title)"
+    }
+  }
+
+  /// Returns the result of the `messageExpression`, where that is one line of text.
+  private mutating func message(of rule: Rule, _ variables: [String: Value]) -> String? {
+    guard case .success(let expression)? = rule.message else { return nil }
+    do {
+      guard case .string(let bytes) = try evaluate(expression, variables) else { return nil }
+      let text = bytes.text.trimmed
+      return text.isEmpty || text.hasLineBreak || text.utf8.count > Self.messageBytesMax
+        ? nil : text
+    } catch {
+      guard error == .overBudget else { return nil }
+      // The rules that are skipped from here on might have refused the object.
+      errors.append(
+        FieldError(
+          path: path.text.isEmpty ? FieldPath.rootText : path.text, type: .invalid,
+          detail: "messageExpression evaluation failed due to running out of cost budget, "
+            + "no further validation rules will be run"))
+      return nil
+    }
+  }
+
+  /// Such an error shows the type of the value, and never the value.
+  private func error(
+    _ type: FieldError.ErrorType, _ detail: String, _ node: SchemaNode, at field: String = ""
+  ) -> FieldError {
+    let place = path.text(field)
+    return FieldError(
+      path: place.isEmpty ? FieldPath.rootText : place, type: type,
+      value: type == .invalid || type == .duplicate ? "\"\(node.type?.rawValue ?? "")\"" : nil,
+      detail: type == .duplicate ? "" : detail)
+  }
+
+  private mutating func note(_ error: FieldError) {
+    if errors.count < Findings.errorsMax { errors.append(error) }
+  }
+}

@@ -1,0 +1,45 @@
+import CEL
+import JSON
+
+extension SchemaNode {
+  /// Returns a value as rules see it, with the types of `RuleShape`.
+  func ruleValue(of value: JSONValue) -> Value {
+    switch value {
+    case .null, .bool: return Value(json: value)
+    case .number(let number):
+      return type == .number ? .double(number.double ?? .nan) : Value(json: value.withWholeNumber)
+    case .string(let text):
+      return (isIntOrString ? nil : limits?.format?.checked.value(of: text)) ?? Value(text)
+    case .array(let elements):
+      guard let items else { return Value(json: value) }
+      var kind = listKind
+      if case .map(let keys) = kind { kind = .map(keys: keys.flatMap(RuleNames.spellings)) }
+      return .list(ValueList(elements.map(items.ruleValue), kind: kind))
+    case .object(let object):
+      if let entries {
+        return .map(
+          ValueMap(fields: object.members.map { ($0.name, entries.ruleValue(of: $0.value)) }))
+      }
+      // A field that is null counts as absent.
+      let fields = object.members.filter { !$0.value.isNull }.flatMap { member in
+        let value = ruleValue(of: member)
+        let spellings = RuleNames.spellings(of: member.name)
+        return (spellings.isEmpty ? [member.name] : spellings).map { (name: $0, value: value) }
+      }
+      return .map(ValueMap(fields: fields))
+    }
+  }
+
+  /// Rules cannot name a preserved field, but `self == oldSelf` has to notice its change.
+  private func ruleValue(of member: JSONObject.Member) -> Value {
+    if isResource, member.name == "metadata", var metadata = member.value.object {
+      let known = properties["metadata"]?.properties ?? [:]
+      metadata = JSONObject(
+        distinct: metadata.members.filter {
+          $0.name == "name" || $0.name == "generateName" || known[$0.name] != nil
+        })
+      return Value(json: .object(metadata))
+    }
+    return properties[member.name]?.ruleValue(of: member.value) ?? Value(json: member.value)
+  }
+}

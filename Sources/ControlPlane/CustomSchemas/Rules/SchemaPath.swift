@@ -1,0 +1,54 @@
+public import JSON
+
+/// A schema path names a field that a schema declares, as `.spec.labels['app']` does. The
+/// `fieldPath` of a rule and the `jsonPath` of a selectable field are such paths.
+public enum SchemaPath {
+  public enum Fault: String, Error {
+    case unknownField = "does not refer to a valid field"
+    case brackets = "array notation is not allowed"
+    case syntax = "expected .name or ['name']"
+  }
+
+  /// Returns the path as errors spell it, and the schema at its end.
+  public static func resolve(_ text: String, in schema: JSONObject, allowsBrackets: Bool = true)
+    -> Result<(path: String, schema: JSONObject), Fault>
+  {
+    var (path, schema, rest) = (FieldPath(), schema, text[...])
+    while let sign = rest.popFirst() {
+      guard sign != "[" || allowsBrackets else { return .failure(.brackets) }
+      guard let name = sign == "." ? plain(&rest) : sign == "[" ? quoted(&rest) : nil else {
+        return .failure(.syntax)
+      }
+      let properties = schema["properties"]?.object
+      let found = properties == nil ? schema["additionalProperties"] : properties?[name]
+      guard let found = found?.object else { return .failure(.unknownField) }
+      path.push(properties == nil ? .key(name) : .field(name))
+      schema = found
+    }
+    return .success((path.text, schema))
+  }
+
+  private static func plain(_ rest: inout Substring) -> String? {
+    let name = rest.prefix { !".[]".contains($0) }
+    rest = rest[name.endIndex...]
+    return name.isEmpty ? nil : String(name)
+  }
+
+  private static func quoted(_ rest: inout Substring) -> String? {
+    guard rest.popFirst() == "'" else { return nil }
+    var name = ""
+    while let sign = rest.popFirst() {
+      if sign == "'" { return rest.popFirst() == "]" ? name : nil }
+      guard let meant = sign == "\\" ? rest.popFirst().flatMap({ escapes[$0] }) : sign else {
+        return nil
+      }
+      name.append(meant)
+    }
+    return nil
+  }
+
+  private static let escapes: [Character: Character] = [
+    "'": "'", "\\": "\\", "a": "\u{7}", "b": "\u{8}", "f": "\u{C}", "n": "\n", "r": "\r", "t": "\t",
+    "v": "\u{B}",
+  ]
+}

@@ -1,0 +1,181 @@
+import CEL
+import JSON
+import Regex
+
+/// A node is the schema of one value, with the keywords that every walk needs read out. A keyword
+/// of a wrong type counts as absent.
+final class SchemaNode: Sendable {
+  /// This is the schema as it was written.
+  let source: JSONObject
+  /// The type is nil where the schema has none, or one that OpenAPI does not know.
+  let type: JSONType?
+  let isRoot: Bool
+  let isNullable: Bool
+  let isIntOrString: Bool
+  let isEmbedded: Bool
+  let preservesUnknownFields: Bool
+  let defaultValue: JSONValue?
+  let properties: [String: SchemaNode]
+  /// These properties have a default. They stand in the order of the schema.
+  let defaults: [(name: String, value: JSONValue)]
+  let required: [String]
+  /// This is `additionalProperties` where that is a schema.
+  let entries: SchemaNode?
+  /// This is `additionalProperties` where that is a boolean.
+  let allowsEntries: Bool?
+  let items: SchemaNode?
+  let listKind: ValueList.Kind
+  let limits: Limits?
+  let contents: Contents
+  /// The rules of this node are compiled at their first use.
+  let rules: Deferred<[Rule]>?
+
+  enum JSONType: String, CaseIterable { case array, boolean, integer, number, object, string }
+
+  /// The contents tell what a node or any below it has, so that walks skip what is not theirs.
+  struct Contents: OptionSet {
+    let rawValue: UInt8
+    static let defaults = Contents(rawValue: 1)
+    static let rules = Contents(rawValue: 2)
+    static let uniqueItems = Contents(rawValue: 4)
+    static let embeddedResources = Contents(rawValue: 8)
+  }
+
+  /// The parser's bound on the depth of JSON bounds this recursion, and that of every walk.
+  init(_ source: JSONObject, isRoot: Bool = false) {
+    self.source = source
+    self.isRoot = isRoot
+    type = source["type"]?.string.flatMap(JSONType.init)
+    isNullable = source["nullable"] == true
+    isIntOrString = source["x-kubernetes-int-or-string"] == true
+    isEmbedded = source["x-kubernetes-embedded-resource"] == true
+    preservesUnknownFields = source["x-kubernetes-preserve-unknown-fields"] == true
+    defaultValue = source["default"].flatMap { $0.isNull ? nil : $0 }
+    let fields = (source["properties"]?.object?.members ?? []).map {
+      (name: $0.name, node: SchemaNode($0.value.object ?? JSONObject()))
+    }
+    properties = Dictionary(fields.map { ($0.name, $0.node) }) { first, _ in first }
+    defaults = fields.compactMap { name, node in node.defaultValue.map { (name, $0) } }
+    required = source.texts("required")
+    entries = source["additionalProperties"]?.object.map { SchemaNode($0) }
+    allowsEntries = source["additionalProperties"]?.bool
+    items = source["items"]?.object.map { SchemaNode($0) }
+    listKind =
+      switch source["x-kubernetes-list-type"]?.string {
+      case "set": .set
+      case "map": .map(keys: source.texts("x-kubernetes-list-map-keys"))
+      case _: .atomic
+      }
+    limits = Limits(source)
+    let hasRules = !source.list("x-kubernetes-validations").isEmpty
+    var contents: Contents = [
+      defaultValue == nil ? [] : .defaults, hasRules ? .rules : [],
+      listKind == .atomic ? [] : .uniqueItems, isEmbedded ? .embeddedResources : [],
+    ]
+    for child in fields.map(\.node) + [entries, items].compactMap(\.self) {
+      contents.formUnion(child.contents)
+    }
+    self.contents = contents
+    rules = hasRules ? Deferred { Rule.all(of: source, isRoot: isRoot) } : nil
+  }
+
+  /// A resource has `apiVersion`, `kind` and `metadata`, whatever its schema says.
+  var isResource: Bool { isRoot || isEmbedded }
+
+  static let resourceFields = ["apiVersion", "kind", "metadata"]
+
+  /// Returns the schema of an object's member, and how the member is spelled in a path.
+  func member(_ name: String) -> (node: SchemaNode, part: FieldPath.Part)? {
+    properties[name].map { ($0, .field(name)) } ?? entries.map { ($0, .key(name)) }
+  }
+
+  /// Visits a value and those of its parts whose schemas hold the wanted contents.
+  func visit(
+    _ value: JSONValue, holding wanted: Contents, _ findings: inout Findings,
+    _ body: (JSONValue, SchemaNode, inout Findings) -> Void
+  ) {
+    guard contents.contains(wanted) else { return }
+    body(value, self, &findings)
+    for field in value.object?.members ?? [] {
+      guard let (node, part) = member(field.name) else { continue }
+      findings.path.push(part)
+      node.visit(field.value, holding: wanted, &findings, body)
+      findings.path.pop()
+    }
+    for (index, item) in (value.array ?? []).enumerated() {
+      findings.path.push(.index(index))
+      items?.visit(item, holding: wanted, &findings, body)
+      findings.path.pop()
+    }
+  }
+}
+
+/// Limits are the keywords that restrict a value beyond its type. Most nodes have none.
+final class Limits: Sendable {
+  /// These bound the characters of a string, the items of a list and the members of an object.
+  let length: Count, items: Count, members: Count
+  let minimum: Bound?, maximum: Bound?
+  let multipleOf: JSONNumber?
+  let pattern: (text: String, compiled: Deferred<Result<Pattern, PatternError>>)?
+  let format: (name: String, checked: StringFormat)?
+  let choices: (written: [JSONValue], normalized: Set<JSONValue>)?
+  let allOf: [SchemaNode], anyOf: [SchemaNode], oneOf: [SchemaNode]
+  let not: SchemaNode?
+
+  typealias Count = (least: Int64?, most: Int64?)
+  typealias Bound = (number: JSONNumber, isExclusive: Bool)
+
+  private static let keywords: Set = [
+    "minLength", "maxLength", "minItems", "maxItems", "minProperties", "maxProperties", "minimum",
+    "maximum", "multipleOf", "pattern", "format", "enum", "allOf", "anyOf", "oneOf", "not",
+  ]
+
+  init?(_ source: JSONObject) {
+    guard source.members.contains(where: { Self.keywords.contains($0.name) }) else { return nil }
+    func number(_ keyword: String) -> JSONNumber? {
+      if case .number(let number)? = source[keyword] { number } else { nil }
+    }
+    func branches(_ keyword: String) -> [SchemaNode] {
+      source.list(keyword).map { SchemaNode($0.object ?? JSONObject()) }
+    }
+    length = (source["minLength"]?.int64, source["maxLength"]?.int64)
+    items = (source["minItems"]?.int64, source["maxItems"]?.int64)
+    members = (source["minProperties"]?.int64, source["maxProperties"]?.int64)
+    minimum = number("minimum").map { ($0, source["exclusiveMinimum"] == true) }
+    maximum = number("maximum").map { ($0, source["exclusiveMaximum"] == true) }
+    multipleOf = number("multipleOf")
+    pattern = source["pattern"]?.string.map { text in
+      (text, Deferred { Result { () throws(PatternError) in try Pattern(text) } })
+    }
+    format = source["format"]?.string.flatMap { name in
+      StringFormat(name: name).map { (name, $0) }
+    }
+    let written = source.list("enum")
+    choices = written.isEmpty ? nil : (written, Set(written.map(\.withWholeNumber)))
+    (allOf, anyOf, oneOf) = (branches("allOf"), branches("anyOf"), branches("oneOf"))
+    not = source["not"]?.object.map { SchemaNode($0) }
+  }
+}
+
+extension JSONObject {
+  func list(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
+
+  func texts(_ name: String) -> [String] { list(name).compactMap(\.string) }
+
+  func text(_ name: String) -> String { self[name]?.string ?? "" }
+}
+
+extension JSONNumber {
+  /// This is the number where it is an integer. `1.0` is one, as far as a double is exact.
+  var whole: Int64? {
+    int64 ?? double.flatMap { $0.magnitude < 0x1p53 ? Int64(exactly: $0) : nil }
+  }
+}
+
+extension JSONValue {
+  /// This turns `1.0` into `1`, and leaves any other value as it is.
+  var withWholeNumber: JSONValue {
+    guard case .number(let number) = self, let whole = number.whole else { return self }
+    return .number(JSONNumber(whole))
+  }
+}

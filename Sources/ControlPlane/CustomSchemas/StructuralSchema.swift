@@ -1,0 +1,73 @@
+public import JSON
+public import Objects
+
+/// The schema of one version of a custom kind. It prunes, defaults and checks the kind's objects as
+/// Kubernetes' apiextensions-apiserver does.
+public final class StructuralSchema: Sendable {
+  private let tree: Deferred<SchemaNode>
+
+  /// Any object is taken, because older releases stored definitions without checking them. Nothing
+  /// is read before its first use, so a definition without objects costs nothing here.
+  public init(_ openAPIV3Schema: JSONObject) {
+    tree = Deferred { SchemaNode(openAPIV3Schema, isRoot: true) }
+  }
+
+  /// Drops unknown fields, and nulls that are not nullable, from a whole object. Metadata is pruned
+  /// by the schema of ObjectMeta. The unknown fields are named in sorted order, as `spec.l[0].zz`.
+  public func pruned(_ object: JSONObject) throws(UndecodableMetadata) -> (
+    object: JSONObject, unknownFields: [String]
+  ) {
+    var pruning = Pruning()
+    let pruned = try pruning.changed(.object(object), tree.value)?.object
+    return (pruned ?? object, pruning.unknownFields.sorted())
+  }
+
+  /// Fills in the defaults of the fields that are absent from objects that are present.
+  public func defaulted(_ object: JSONObject) -> JSONObject {
+    tree.value.withDefaults(.object(object))?.object ?? object
+  }
+
+  /// Checks values, list types, embedded resources and rules. An update passes where it leaves a
+  /// wrong value as it was; a rule that such a value breaks gives a warning. The root's metadata is
+  /// checked only as far as the schema speaks of it. `statusOnly` is for the status subresource.
+  public func check(_ object: JSONObject, replacing old: JSONObject?, statusOnly: Bool = false) -> (
+    errors: [FieldError], warnings: [String]
+  ) {
+    let root = tree.value
+    let (value, old) = (JSONValue.object(object), old.map(JSONValue.object))
+    var errors: [FieldError] = []
+    if !statusOnly {
+      errors = ValueCheck.errors(in: value, replacing: old, root)
+      errors += EmbeddedResources.errors(in: value, root)
+    } else if let status = object["status"], let node = root.properties["status"] {
+      errors = ValueCheck.errors(in: status, replacing: old?["status"], node, at: "status")
+    }
+    let duplicates = ListItems.duplicates(in: value, root)
+    if !duplicates.isEmpty, old.map({ ListItems.duplicates(in: $0, root).isEmpty }) ?? true {
+      errors += duplicates
+    }
+    guard root.contents.contains(.rules) else { return (errors, []) }
+    guard !errors.contains(where: { Self.blockingTypes.contains($0.type) }) else {
+      return (errors + [Self.rulesSkipped], [])
+    }
+    var rules = RuleCheck()
+    rules.check(value, replacing: old, root)
+    return (errors + rules.errors, rules.warnings)
+  }
+
+  /// Rules rely on the types and bounds of values, so they do not run after errors of these types.
+  private static let blockingTypes: [FieldError.ErrorType] = [
+    .unsupported, .required, .tooLong, .tooMany, .typeInvalid,
+  ]
+
+  private static let rulesSkipped = FieldError(
+    path: FieldPath.rootText, type: .invalid, value: "\"null\"",
+    detail: "some validation rules were not checked because the object was invalid; "
+      + "correct the existing errors to complete validation")
+}
+
+/// This error says that the metadata of an object, or of a resource within it, has a wrong type.
+public struct UndecodableMetadata: Error {
+  /// Kubernetes prints this after "cannot be handled as a Kind: ".
+  public let text: String
+}

@@ -1,0 +1,71 @@
+import Base
+import JSON
+import Objects
+
+/// An object with `x-kubernetes-embedded-resource` needs a type, and metadata that could be stored.
+enum EmbeddedResources {
+  static func errors(in value: JSONValue, _ root: SchemaNode, at base: String = "") -> [FieldError]
+  {
+    var findings = Findings(at: base)
+    root.visit(value, holding: .embeddedResources, &findings) { value, node, findings in
+      guard node.isEmbedded, !node.isRoot, let object = value.object else { return }
+      checkType(of: object, &findings)
+      guard let metadata = object["metadata"]?.object else { return }
+      findings.within(.field("metadata")) { check(metadata, &$0) }
+    }
+    return findings.errors
+  }
+
+  static func checkType(of object: JSONObject, _ findings: inout Findings) {
+    for field in ["apiVersion", "kind"] {
+      guard let text = object[field]?.string else {
+        findings.report(.required, field, "must not be empty")
+        continue
+      }
+      let complaints = NameSyntax.serviceNameComplaints(text.lowercased())
+      if text.isEmpty {
+        findings.invalid(field, text, "must not be empty")
+      } else if field == "apiVersion", text.count(where: { $0 == "/" }) > 1 {
+        findings.invalid(field, text, "unexpected GroupVersion string: \(text)")
+      } else if field == "kind", !complaints.isEmpty {
+        findings.invalid(
+          field, text,
+          "may have mixed case, but should otherwise match: " + complaints.joined(separator: ","))
+      }
+    }
+  }
+
+  private static func check(_ metadata: JSONObject, _ findings: inout Findings) {
+    func check(_ field: String, _ text: String, by complaints: (String) -> [String]) {
+      for complaint in complaints(text) { findings.invalid(field, text, complaint) }
+    }
+    for field in ["generateName", "name"] {
+      check(field, metadata.text(field), by: NameSyntax.pathSegmentComplaints)
+    }
+    if !metadata.text("namespace").isEmpty {
+      check("namespace", metadata.text("namespace"), by: NameSyntax.labelComplaints)
+    }
+    for label in metadata["labels"]?.object?.members ?? [] {
+      check("labels", label.name, by: NameSyntax.qualifiedNameComplaints)
+      check("labels", label.value.string ?? "", by: NameSyntax.labelValueComplaints)
+    }
+    for annotation in metadata["annotations"]?.object?.members ?? [] {
+      check("annotations", annotation.name) { NameSyntax.qualifiedNameComplaints($0.lowercased()) }
+    }
+    for finalizer in metadata.texts("finalizers") {
+      check("finalizers", finalizer, by: NameSyntax.qualifiedNameComplaints)
+    }
+  }
+}
+
+extension Findings {
+  mutating func invalid(_ field: String, _ text: String, _ detail: String) {
+    report(.invalid, field, value: GoText.quoted(text), detail)
+  }
+
+  mutating func unsupported(_ field: String, _ value: JSONValue, _ choices: [String]) {
+    report(
+      .unsupported, field, value: GoText.value(value),
+      "supported values: " + choices.map { GoText.quoted($0) }.joined(separator: ", "))
+  }
+}

@@ -1,0 +1,217 @@
+import Base
+import CEL
+import JSON
+import Objects
+import Regex
+
+/// Holds a value against the keywords of OpenAPI, in the words of kube-openapi's validator.
+struct ValueCheck {
+  /// The paths of the findings begin at the checked value, as the messages spell them.
+  private var findings = Findings()
+
+  /// `base` is the path of the value itself. Errors of parts that equal their counterparts in `old`
+  /// are left out, which Kubernetes calls ratcheting.
+  static func errors(
+    in value: JSONValue, replacing old: JSONValue?, _ node: SchemaNode, at base: String = ""
+  ) -> [FieldError] {
+    var check = ValueCheck()
+    check.check(value, old, node)
+    return check.findings.errors.map { error in
+      var error = error
+      error.path = FieldPath.joined(base, error.path)
+      if error.path.isEmpty { error.path = FieldPath.rootText }
+      return error
+    }
+  }
+
+  private mutating func check(_ value: JSONValue, _ old: JSONValue?, _ node: SchemaNode) {
+    let known = findings.errors.count
+    checkType(of: value, node)
+    if let limits = node.limits, !value.isNull { check(value, against: limits) }
+    switch value {
+    case .null, .bool, .number, .string: break
+    case .array(let items): check(items, old, node)
+    case .object(let object): check(object, old, node)
+    }
+    if findings.errors.count > known, value == old { findings.errors.removeSubrange(known...) }
+  }
+
+  private mutating func check(_ items: [JSONValue], _ old: JSONValue?, _ node: SchemaNode) {
+    guard let schema = node.items else { return }
+    let counterparts = ListItems.counterparts(of: items, in: old, node)
+    for (index, item) in items.enumerated() {
+      findings.path.push(.index(index))
+      check(item, counterparts?[index], schema)
+      findings.path.pop()
+    }
+  }
+
+  private mutating func check(_ object: JSONObject, _ old: JSONValue?, _ node: SchemaNode) {
+    for member in object.members {
+      if let schema = node.properties[member.name] ?? node.entries {
+        findings.path.push(.field(member.name))
+        check(member.value, old?[member.name], schema)
+        findings.path.pop()
+      } else if node.allowsEntries == false {
+        findings.invalid(
+          "", member.name, "\(findings.path.text(member.name)) in body is a forbidden property")
+      }
+    }
+    for name in node.required where object[name] == nil { findings.report(.required, name) }
+  }
+
+  private mutating func checkType(of value: JSONValue, _ node: SchemaNode) {
+    let found: SchemaNode.JSONType? =
+      switch value {
+      case .null: nil
+      case .bool: .boolean
+      case .string: .string
+      case .array: .array
+      case .object: .object
+      case .number(let number): number.whole == nil ? .number : .integer
+      }
+    if found == nil, node.isNullable { return }
+    if node.isIntOrString {
+      if found != .integer, found != .string { wrongType("integer,string", found?.rawValue) }
+    } else if let type = node.type, type != found, (type, found) != (.number, .integer) {
+      wrongType(type.rawValue, found?.rawValue)
+    }
+  }
+
+  private mutating func wrongType(_ wanted: String, _ found: String?) {
+    let found = GoText.quoted(found ?? "null")
+    inBody(.typeInvalid, found, "must be of type \(wanted): \(found)")
+  }
+
+  private mutating func inBody(_ type: FieldError.ErrorType, _ value: String, _ demand: String) {
+    guard findings.errors.count < Findings.errorsMax else { return }
+    findings.report(type, value: value, "\(findings.path.text) in body \(demand)")
+  }
+
+  // MARK: - Limits
+
+  private mutating func check(_ value: JSONValue, against limits: Limits) {
+    checkBranches(of: value, limits)
+    switch value {
+    case .null, .bool: break
+    case .string(let text): check(text, limits)
+    case .number(let number): check(number, limits)
+    case .array(let items): check(items.count, of: "items", limits.items)
+    case .object(let object): check(object.count, of: "properties", limits.members)
+    }
+    if let choices = limits.choices, !choices.normalized.contains(value.withWholeNumber),
+      findings.errors.count < Findings.errorsMax
+    {
+      findings.unsupported("", value, choices.written.map { $0.string ?? $0.text() })
+    }
+  }
+
+  private mutating func check(_ count: Int, of parts: String, _ bounds: Limits.Count) {
+    if let least = bounds.least, count < least {
+      inBody(.invalid, "\(count)", "should have at least \(least) \(parts)")
+    }
+    if let most = bounds.most, count > most {
+      findings.report(.tooMany, value: "\(count)", "must have at most \(most) items")
+    }
+  }
+
+  private mutating func check(_ text: String, _ limits: Limits) {
+    // The length counts characters, although Kubernetes' message speaks of bytes.
+    if let most = limits.length.most, text.utf8.count > most, text.unicodeScalars.count > most {
+      findings.report(.tooLong, "", "may not be more than \(most) bytes")
+    } else if let least = limits.length.least, text.unicodeScalars.count < least {
+      inBody(.invalid, GoText.quoted(text), "should be at least \(least) chars long")
+    } else if let (written, compiled) = limits.pattern {
+      switch compiled.value {
+      case .success(let pattern):
+        guard !pattern.matches(in: Bytes(text)) else { break }
+        inBody(.invalid, GoText.quoted(text), "should match '\(written)'")
+      case .failure(let error):
+        inBody(
+          .invalid, GoText.quoted(text),
+          "should match '\(written), but pattern is invalid: \(error)'")
+      }
+    }
+    if let format = limits.format, !format.checked.accepts(text) { wrongType(format.name, text) }
+  }
+
+  private mutating func check(_ number: JSONNumber, _ limits: Limits) {
+    if let factor = limits.multipleOf, !number.isMultiple(of: factor) {
+      inBody(.invalid, number.text, "should be a multiple of \(factor.text)")
+    }
+    if let (least, isExclusive) = limits.minimum,
+      isExclusive ? !least.isLess(than: number) : number.isLess(than: least)
+    {
+      let relation = isExclusive ? "greater than" : "greater than or equal to"
+      inBody(.invalid, number.text, "should be \(relation) \(least.text)")
+    }
+    if let (most, isExclusive) = limits.maximum,
+      isExclusive ? !number.isLess(than: most) : most.isLess(than: number)
+    {
+      let relation = isExclusive ? "less than" : "less than or equal to"
+      inBody(.invalid, number.text, "should be \(relation) \(most.text)")
+    }
+  }
+
+  // MARK: - Branches
+
+  private mutating func checkBranches(of value: JSONValue, _ limits: Limits) {
+    if !limits.anyOf.isEmpty {
+      let outcomes = limits.anyOf.map { errors(of: value, in: $0) }
+      if !outcomes.contains([]) {
+        failBranches("must validate at least one schema (anyOf)", closest(outcomes))
+      }
+    }
+    if !limits.oneOf.isEmpty {
+      let outcomes = limits.oneOf.map { errors(of: value, in: $0) }
+      let count = outcomes.count(where: \.isEmpty)
+      let found = count == 0 ? "none valid" : "\(count) valid alternatives"
+      if count != 1 {
+        failBranches(
+          "must validate one and only one schema (oneOf). Found \(found)", closest(outcomes))
+      }
+    }
+    let outcomes = limits.allOf.map { errors(of: value, in: $0) }
+    if !outcomes.allSatisfy(\.isEmpty) {
+      let remark = outcomes.contains([]) ? "" : ". None validated"
+      failBranches("must validate all the schemas (allOf)" + remark, outcomes.flatMap(\.self))
+    }
+    if let not = limits.not, errors(of: value, in: not).isEmpty {
+      failBranches("must not validate the schema (not)", [])
+    }
+  }
+
+  private mutating func errors(of value: JSONValue, in branch: SchemaNode) -> [FieldError] {
+    let outer = findings.errors
+    findings.errors = []
+    defer { findings.errors = outer }
+    check(value, nil, branch)
+    return findings.errors
+  }
+
+  private func closest(_ outcomes: [[FieldError]]) -> [FieldError] {
+    outcomes.min { $0.count < $1.count } ?? []
+  }
+
+  /// Kubernetes names the place of such an error in its message, and not as its field.
+  private mutating func failBranches(_ demand: String, _ causes: [FieldError]) {
+    let detail = "\(GoText.quoted(findings.path.text)) \(demand)"
+    let errors = [FieldError(path: "", type: .invalid, value: "\"\"", detail: detail)] + causes
+    findings.errors += errors.prefix(Findings.errorsMax - findings.errors.count)
+  }
+}
+
+extension JSONNumber {
+  /// Integers are compared exactly, since a double cannot tell large ones apart.
+  func isLess(than other: JSONNumber) -> Bool {
+    if let left = int64, let right = other.int64 { return left < right }
+    return (Double(text) ?? .nan) < (Double(other.text) ?? .nan)
+  }
+
+  fileprivate func isMultiple(of factor: JSONNumber) -> Bool {
+    if let whole, let factor = factor.whole { return whole.isMultiple(of: factor) }
+    // 0.3 is a multiple of 0.1, although the quotient of the two doubles is not quite 3.
+    let quotient = (double ?? .nan) / (factor.double ?? .nan)
+    return (quotient - quotient.rounded()).magnitude <= quotient.magnitude * 1e-9
+  }
+}
