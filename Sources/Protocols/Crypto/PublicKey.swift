@@ -38,7 +38,11 @@ internal import COpenSSL
 
   /// The public half of a private key.
   public convenience init(of key: PrivateKey) throws(CryptoError) {
-    let der = try unsafe Self.subjectInfo(of: key.pointer)
+    try self.init(der: try unsafe Self.subjectInfo(of: key.pointer))
+  }
+
+  /// Reads a SubjectPublicKeyInfo (RFC 5280 section 4.1.2.7).
+  convenience init(der: Bytes) throws(CryptoError) {
     let bytes = der.array
     // Safety: OpenSSL reads the borrowed bytes during the call.
     let pointer = unsafe bytes.withUnsafeBufferPointer { buffer -> OpaquePointer? in
