@@ -49,14 +49,13 @@ extension APICore {
   private mutating func advance(_ taken: consuming Exchange) {
     var exchange = taken
     let id = exchange.id
-    let serving = Serving(
-      view: cache.view, revision: cache.revision, isReady: isReady,
-      settings: configuration.settings, now: now.wall,
-      instant: now.instant, access: access, tokens: tokens)
-    var context = PlanContext(now: now.wall, random: PRNG(seed: random.next()))
     let verdict: Verdict
     do throws(APIStatus) {
-      verdict = try RequestHandling.verdict(&exchange, serving, &context)
+      guard let decided = try decide(&exchange) else {
+        exchanges[id] = exchange
+        return
+      }
+      verdict = decided
     } catch {
       // What a view refuses that is older than the request may be right in the store.
       if exchange.isFresh || RequestHandling.isFinal(error) {
@@ -71,7 +70,24 @@ extension APICore {
     carryOut(verdict, id)
   }
 
+  /// Returns nil for a request that waits for a seat, or for a slice of the server's time.
+  private mutating func decide(_ exchange: inout Exchange) throws(APIStatus) -> Verdict? {
+    let serving = Serving(
+      view: cache.view, revision: cache.revision, isReady: isReady,
+      settings: configuration.settings, now: now.wall,
+      instant: now.instant, access: access, tokens: tokens, issuerKeys: issuerKeys,
+      labels: cache.labels)
+    defer { audit?.note(exchange, access) }
+    if exchange.user == nil {
+      if let verdict = try Authentication.verdict(&exchange, serving) { return verdict }
+    }
+    guard hasSeatAndTime(&exchange) else { return nil }
+    var context = PlanContext(now: now.wall, random: PRNG(seed: random.next()))
+    return try RequestHandling.verdict(&exchange, serving, &context)
+  }
+
   private mutating func carryOut(_ verdict: Verdict, _ id: RequestID) {
+    if verdict.givesSeatBack { flows.release(id) }
     switch verdict {
     case .respond(let response): respond(id, response)
     case .refresh:
@@ -87,6 +103,8 @@ extension APICore {
       exchanges[id]?.asked = question
       exchanges[id]?.answer = nil
       emit(.ask(id, question))
+    case .awaitKeys: issuerKeys?.wait(id)
+    case .select(let selection): goOn(selecting: selection, id)
     case .watch(let plan) where cache.isPastUnread && !hub.canBegin(plan, in: cache):
       wantPast.append(id)
     case .watch(var plan):
@@ -98,12 +116,13 @@ extension APICore {
     case .list(var stream):
       stream.warnings = exchanges[id]?.warnings ?? []
       forget(id)
-      emit(lists.open(id, stream))
+      lists.open(id, stream)
+      sendSlice(of: id)
     case .forward(let request):
-      forget(id)
+      handOver(id)
       emit(.forward(id, request))
     case .proxy(let request):
-      forget(id)
+      handOver(id)
       emit(.proxy(id, request))
     }
   }
@@ -116,9 +135,13 @@ extension APICore {
 
   /// The shell has answered what was asked for a request.
   mutating func answered(_ id: RequestID, _ answer: ShellAnswer) {
+    if let errand = errands.removeValue(forKey: id) { return answered(errand, answer) }
     guard let asked = exchanges[id]?.asked else { return }
     if case .verify(let token) = asked, case .verified(let claims?) = answer {
       tokens.put(token, claims: claims, now: now.instant)
+    }
+    if case .check(let token, let keys) = asked, case .verified(let claims?) = answer {
+      issuerKeys?.put(token, claims: claims, signedByOneOf: keys)
     }
     exchanges[id]?.answer = .shell(answer)
     advance(id)

@@ -8,8 +8,8 @@ import Registry
 /// One API server minus its sockets: a value that takes requests and the store's events, and
 /// answers with effects.
 ///
-///     request --> who asks --> may they --> handler --verdict--> respond | refresh | commit | ...
-///                                ^ asked again when what it waited for has come
+///     request --> who asks --> a seat --> may they --> handler --verdict--> respond | commit | ...
+///                                           ^ asked again when what it waited for has come
 ///     store --> one informer of /registry/ --> view --> handlers, watches
 ///
 /// Stateless over the store: any number run beside each other. `APIServer` runs it on real
@@ -22,6 +22,10 @@ public struct APICore: Core, Sendable {
     public var requestTimeout = Duration.seconds(60)
     /// How long a client of a watch or a long list may take nothing while more is held for it.
     public var stallTimeout = Duration.seconds(30)
+    /// The priority levels share this many seats, see `FlowControl`. It is at least 1.
+    public var seats = 600
+    /// Without a policy, nothing is logged.
+    public var auditPolicy: AuditPolicy?
     public var settings: APISettings
     /// What is kept of past changes for watches.
     var cacheLimits = ObjectCache.Limits()
@@ -45,6 +49,10 @@ public struct APICore: Core, Sendable {
     case writable(RequestID)
     case store(StoreEvent)
     case answered(RequestID, ShellAnswer)
+    /// The shell tells how far it is with the answer to a request that was handed over to it.
+    case relayed(RequestID, RelayProgress)
+    /// The shell has answered a request that it would not read to its end.
+    indirect case turnedAway(APIRequest, APIResponse)
     /// The answer to `makeObjects`.
     case made(PageObjects)
     case tick
@@ -63,6 +71,8 @@ public struct APICore: Core, Sendable {
     case abort(RequestID)
     /// Answered exactly once by `answered`, unless the request is closed before.
     case ask(RequestID, ShellQuestion)
+    /// The next effect gives the request to the shell, which adds these fields to its answer.
+    case handOver(RequestID, HeaderFields)
     /// The request is the shell's from now on.
     case forward(RequestID, AgentRequest)
     /// The request is the shell's from now on, and a pod answers it.
@@ -72,8 +82,15 @@ public struct APICore: Core, Sendable {
     /// A `tick` is wanted, at this time at the latest; each step asks anew.
     case wake(at: Instant)
     case note(Note)
+    /// The events are appended to the audit log, in this order.
+    case audit([AuditEvent])
     /// After `stop`: every request has had its answer.
     case stopped
+  }
+
+  public enum RelayProgress: Sendable {
+    case began(StatusCode)
+    case ended
   }
 
   /// What one answer of the store is for.
@@ -94,6 +111,16 @@ public struct APICore: Core, Sendable {
   var cache: ObjectCache
   var access = AccessRules()
   var tokens = TokenCache()
+  var issuerKeys: IssuerKeys?
+  var audit: AuditTrail?
+  var flows: FlowControl
+  /// These requests got no seat in this step, and are still to be told so.
+  var unseated = Deque<RequestID>()
+  var sharing = TimeSharing()
+  /// This request has just been given a slice of the server's time.
+  var sliceHolder: RequestID?
+  var errands: [RequestID: Errand] = [:]
+  var ownIDCount: UInt64 = 0
   var hub = WatchHub()
   /// Long lists on their way.
   var lists = ListStreams()
@@ -133,6 +160,10 @@ public struct APICore: Core, Sendable {
     self.configuration = configuration
     cache = ObjectCache(limits: configuration.cacheLimits)
     random = PRNG(seed: configuration.entropy)
+    issuerKeys = configuration.settings.oidc.map(IssuerKeys.init)
+    audit = configuration.auditPolicy.map { AuditTrail($0, entropy: ~configuration.entropy) }
+    // A request that gets its seat late still has most of its time left.
+    flows = FlowControl(seats: configuration.seats, waitMax: configuration.requestTimeout / 4)
   }
 
   /// Requests without an answer yet, watches among them.
@@ -150,6 +181,10 @@ public struct APICore: Core, Sendable {
   public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
     now = moment
     tokens.sweep(now.instant)
+    if events.contains(where: \.beginsTurn) {
+      sharing.beginTurn()
+      cache.fillLabelIndex()
+    }
     for event in events { take(event) }
     endGlances()
     sweep()
@@ -162,18 +197,21 @@ public struct APICore: Core, Sendable {
     case .start: goOn(cache.beginListing())
     case .request(let id, let request):
       deadlines.append(Deadline(at: now.instant + configuration.requestTimeout, id: id))
+      audit?.arrived(id, request, at: now.wall)
       begin(id, request)
     case .closed(let id):
       forget(id)
       close(id)
+      ended(id)
     case .congested(let id):
       stalled.begin(id, until: now.instant + configuration.stallTimeout)
       hub.congested(id)
       lists.congested(id)
+      flows.release(id)
     case .writable(let id):
       stalled.end(id)
       hub.writable(id)
-      lists.writable(id)
+      if lists.resumes(id) { sharing.add(id, flows.claim(of: id)) }
     case .store(.answered(let call, let answer)): answered(call, answer)
     case .store(.delivered(let watch, let delivery)):
       if watch == cache.pastWatch {
@@ -183,6 +221,8 @@ public struct APICore: Core, Sendable {
         goOn(cache.take(delivery, now: now.instant, random: &random))
       }
     case .answered(let id, let answer): answered(id, answer)
+    case .relayed(let id, let progress): relayed(id, progress)
+    case .turnedAway(let request, let response): turnedAway(request, response)
     case .made(let objects): if let movement = cache.take(objects) { follow(movement) }
     case .tick: break
     case .stop:
@@ -203,9 +243,11 @@ public struct APICore: Core, Sendable {
 
   // MARK: - Effects
 
-  mutating func emit(_ effect: Effect) { outgoing.append(effect) }
+  mutating func emit(_ effect: Effect) { outgoing.append(witnessed(effect)) }
 
-  mutating func emit(_ effects: [Effect]) { outgoing += effects }
+  mutating func emit(_ effects: [Effect]) {
+    for effect in effects { emit(effect) }
+  }
 
   mutating func call(_ call: StoreCall, for purpose: Purpose) {
     nextNumber += 1
@@ -225,18 +267,24 @@ public struct APICore: Core, Sendable {
   private mutating func sweep() {
     if let pastDue, pastDue <= now.instant || !wantPast.isEmpty { beginPast() }
     endOverdue()
-    passTurn()
     cutOffStalled()
+    for next in cache.due(now.instant) { goOn(next) }
+    runErrands()
+    shareOut()
     renewEventLease()
     emit(hub.tick(now, in: cache))
-    emit(lists.pump())
-    for next in cache.due(now.instant) { goOn(next) }
     if let due = nextDue { emit(.wake(at: due)) }
-    if isStopping && requestCount == 0 { emit(.stopped) }
+    let hasStopped = isStopping && requestCount == 0
+    if hasStopped { audit?.endAll(at: now.wall) }
+    if let events = audit?.events, !events.isEmpty {
+      audit?.events = []
+      emit(.audit(events))
+    }
+    if hasStopped { emit(.stopped) }
   }
 
   private var nextDue: Instant? {
-    if hub.isDue || lists.isDue { return now.instant }
+    if hub.isDue || sharing.isDue || cache.labels.isDue { return now.instant }
     var earliest = cache.nextDue
     func take(_ due: Instant?) {
       if let due, earliest.map({ due < $0 }) ?? true { earliest = due }
@@ -246,6 +294,8 @@ public struct APICore: Core, Sendable {
     take(eventLease.nextDue)
     take(deadlines.first?.at)
     take(stalled.nextDue)
+    take(flows.nextDue)
+    if !isStopping { take(issuerKeys?.nextDue) }
     if !lingering.isEmpty { take(lingering.values.min()) }
     return earliest
   }
@@ -343,6 +393,7 @@ public struct APICore: Core, Sendable {
   /// The view has reached another revision: watches and waiting requests go on.
   private mutating func moved(_ movement: ObjectCache.Movement) {
     access.take(movement.changes)
+    flows.take(movement.changes, in: cache.view)
     emit(hub.take(movement, in: cache, now: now))
     guard !waiting.isEmpty else { return }
     let reached = waiting.filter { $0.value <= cache.revision }.keys.sorted()
@@ -350,6 +401,18 @@ public struct APICore: Core, Sendable {
       waiting[id] = nil
       lingering[id] = nil
       advance(id)
+    }
+  }
+}
+
+extension APICore.Event {
+  /// The loop has looked at its sockets before such an event. Others may follow at once from an
+  /// effect, and one slice after the other would then be sent within one turn.
+  fileprivate var beginsTurn: Bool {
+    switch self {
+    case .tick, .request, .store: true
+    case .start, .closed, .congested, .writable, .answered, .relayed, .turnedAway, .made, .stop:
+      false
     }
   }
 }

@@ -13,6 +13,10 @@ public struct Exchange: Sendable {
   private let origin: Origin
   /// Nil until it is known who asks.
   public var user: UserInfo?
+  /// This is who was authenticated. It differs from `user` if that one is impersonated.
+  var requester: UserInfo?
+  /// Flow control has been asked for a seat.
+  var isClassified = false
   /// RBAC lets the user do it.
   public var isAuthorized = false
   /// The view holds every write that was acknowledged, by any API server, before the request came.
@@ -42,6 +46,8 @@ public struct Exchange: Sendable {
   public var progress = 0
   /// What a list has read so far.
   var list: ListProgress?
+  /// A list from the view has come this far among its candidates.
+  var selection: ListSelection?
   /// How one object is to be shown; kept, as the handler that reads it is asked twice.
   var representation: Representation?
 
@@ -104,6 +110,10 @@ public enum Verdict: Sendable {
   case read(RangeRequest)
   /// Asked again with the shell's answer.
   case ask(ShellQuestion)
+  /// The handler is asked again once the OIDC issuer has been asked for its keys.
+  case awaitKeys
+  /// The handler is asked again with this selection, after others have had their slices of time.
+  case select(ListSelection)
   /// Answered with a list, in slices where it is long.
   case list(ListStream)
   /// The exchange becomes a watch.
@@ -139,6 +149,10 @@ public struct Commit: Sendable {
 public enum ShellQuestion: Hashable, Sendable {
   /// Whether a bearer token bears the signature of one of the cluster's service account keys.
   case verify(token: String)
+  /// The shell says whether one of these JWKs (RFC 7517) has signed a token, by `verified`.
+  case check(token: String, keys: [Bytes])
+  /// The shell reads a file, and answers as it does to one call.
+  case read(file: String)
   /// A token with these claims (RFC 7519), signed ES256 with the service account key. The shell
   /// adds nothing to them.
   case sign(claims: Bytes)

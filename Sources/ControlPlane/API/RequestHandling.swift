@@ -17,6 +17,9 @@ struct Serving: Sendable {
   let access: AccessRules
   /// Tokens whose signature is known to be good.
   let tokens: TokenCache
+  /// This is nil for a server that knows no OIDC issuer.
+  let issuerKeys: IssuerKeys?
+  let labels: LabelIndex
 }
 
 /// What an administrator sets for a cluster's API servers; all of them alike.
@@ -29,22 +32,24 @@ public struct APISettings: Hashable, Sendable {
   /// The keys that tokens are checked with, as a JWK Set (RFC 7517); nil where none is believed.
   public var tokenKeys: Bytes?
 
+  /// The Secrets of bootstrap tokens are believed.
+  public var hasBootstrapTokens = false
+  /// The ID tokens of this issuer are believed.
+  public var oidc: OIDCSettings?
+
   /// Pods run as service accounts that are there, see `ObjectRegistry`.
   public var hasServiceAccounts = false
 
   public init() {}
 }
 
-/// Leads an exchange to the handler that it is for.
+/// Leads an exchange whose user is known to the handler that it is for.
 enum RequestHandling {
   /// Asked again and again until it responds, see `Exchange`. What it throws is answered, once the
   /// view is fresh.
   static func verdict(
     _ exchange: inout Exchange, _ serving: Serving, _ context: inout PlanContext
   ) throws(APIStatus) -> Verdict {
-    if exchange.user == nil {
-      if let verdict = try Authentication.verdict(&exchange, serving) { return verdict }
-    }
     if !exchange.isAuthorized {
       if let verdict = try Authorization.verdict(&exchange, serving) { return verdict }
     }

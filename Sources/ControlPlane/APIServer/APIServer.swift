@@ -24,6 +24,7 @@ public final class APIServer {
   private let host: CoreHost<APICore>
   private let usage: AgentUsage
   private let outside: OutsideCaller
+  private let auditLog: AuditLog?
   private var caller: StoreCaller?
   private var desk: RequestDesk?
   private var answers: GzipAnswers?
@@ -57,7 +58,11 @@ public final class APIServer {
     self.logger = logger
     self.workers = workers
     tokens = configuration.tokens
-    metrics = APIServerMetrics()
+    let metrics = APIServerMetrics()
+    self.metrics = metrics
+    auditLog = try configuration.auditLog.map { file throws(Errno) in
+      try AuditLog(file, metrics.registry, loop: loop, logger: logger)
+    }
     let host = CoreHost(APICore(configuration.coreWithKeys), on: loop)
     self.host = host
     usage = AgentUsage(
@@ -172,6 +177,8 @@ public final class APIServer {
     case .body(let id, let bytes, let isLast): answers?.body(id, bytes, isLast: isLast)
     case .abort(let id): answers?.abort(id)
     case .ask(let id, let question): answer(question, of: id)
+    case .handOver(let id, let fields): desk?.handOver(id, adding: fields)
+    case .audit(let events): auditLog?.append(events)
     case .forward(let id, let request): upstreams?.open(id, request)
     case .proxy(let id, let request): upstreams?.open(id, request)
     case .makeObjects(let page):
@@ -191,11 +198,21 @@ public final class APIServer {
     switch question {
     case .verify(let token): ask(.verify(token), of: id)
     case .sign(let claims): ask(.sign(claims), of: id)
+    case .check(let token, let keys):
+      work(for: id) { .verified(claims: WebKey.claims(of: token, signedByOneOf: keys)) }
+    case .read(let path):
+      work(for: id) {
+        do throws(Errno) {
+          return .called([.answered(APIResponse(.ok, body: try Files.read(path)))])
+        } catch {
+          return .failed("\(path): \(error)")
+        }
+      }
     case .usage(let agents): usage.ask(agents, for: id)
     case .call(let calls): outside.make(calls) { [host] in host.take(.answered(id, .called($0))) }
     case .metrics:
       let page = metrics.page(revision: host.core.revision, watches: host.core.watchCount)
-      host.take(.answered(id, .metrics(Bytes(page))))
+      host.take(.answered(id, .metrics(Bytes(page + host.core.flowControlPage))))
     }
   }
 
@@ -204,8 +221,12 @@ public final class APIServer {
     guard let tokens else {
       return host.take(.answered(id, .failed("this API server has no keys of service accounts")))
     }
+    work(for: id) { tokens.answer(question) }
+  }
+
+  private func work(for id: RequestID, _ body: @escaping @Sendable () -> ShellAnswer) {
     loop.offload(to: workers) {
-      tokens.answer(question)
+      body()
     } completion: { [host] answer in
       host.take(.answered(id, answer))
     }
@@ -224,9 +245,9 @@ public final class APIServer {
     awaitFlush(until: Machine.now() + Bounds.flush)
   }
 
-  /// What was answered last is on its way to the kernel.
+  /// What was answered and logged last is on its way to the kernel.
   private func awaitFlush(until limit: Instant) {
-    guard desk?.connectionCount != 0, Machine.now() < limit else {
+    guard desk?.connectionCount != 0 || auditLog?.isIdle == false, Machine.now() < limit else {
       onStopped?()
       onStopped = nil
       return

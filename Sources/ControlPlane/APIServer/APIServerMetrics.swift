@@ -3,7 +3,7 @@ import EventLoop
 
 /// The page of one API server for Prometheus.
 final class APIServerMetrics {
-  private let registry = MetricsRegistry()
+  let registry = MetricsRegistry()
   let requests: RequestMetrics
   let stepSeconds: Histogram
   private let revision: Gauge

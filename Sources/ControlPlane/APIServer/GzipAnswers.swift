@@ -103,7 +103,8 @@ final class GzipAnswers {
       return false
     case .congested(let id): return noteClient(of: id, isBehind: true)
     case .writable(let id): return noteClient(of: id, isBehind: false)
-    case .start, .request, .store, .answered, .made, .tick, .stop: return false
+    case .start, .request, .store, .answered, .relayed, .turnedAway, .made, .tick, .stop:
+      return false
     }
   }
 

@@ -38,6 +38,8 @@ final class RequestDesk {
     var isCongested = false
     /// How far its client was at the last look.
     var taken: StreamProgress?
+    /// Another server answers the request, and the core has these fields added to that answer.
+    var addedFields: HeaderFields?
 
     var facts: RequestMetrics.Facts {
       RequestMetrics.Facts(
@@ -45,7 +47,7 @@ final class RequestDesk {
     }
   }
 
-  /// `deliver` gets `request`, `closed`, `congested` and `writable`, in order.
+  /// `deliver` gets what becomes of requests and their clients, in order.
   init(
     loop: EventLoop, logger: Logger, metrics: RequestMetrics,
     deliver: @escaping (APICore.Event) -> Void
@@ -93,11 +95,25 @@ final class RequestDesk {
 
   // MARK: - Answers
 
+  /// From now on the core is told how far the request's answer is.
+  func handOver(_ id: RequestID, adding fields: HeaderFields) {
+    requests[id]?.addedFields = fields
+  }
+
+  /// Tells the core that a relayed answer begins, and completes that answer's fields.
+  private func begin(_ id: RequestID, _ status: StatusCode, _ fields: HeaderFields) -> HeaderFields
+  {
+    guard let added = requests[id]?.addedFields else { return fields }
+    deliver(.relayed(id, .began(status)))
+    return HeaderFields(fields.filter { added[$0.name] == nil } + added)
+  }
+
   func respond(_ id: RequestID, _ response: APIResponse) {
+    let fields = begin(id, response.status, response.fields)
     guard var request = end(id) else { return }
     request.status = response.status
     metrics.answered(request.facts)
-    server?.respond(response.status, response.fields, body: response.body, on: request.stream)
+    server?.respond(response.status, fields, body: response.body, on: request.stream)
   }
 
   func head(_ id: RequestID, _ status: StatusCode, _ fields: HeaderFields) {
@@ -105,7 +121,7 @@ final class RequestDesk {
     requests[id]?.status = status
     requests[id]?.isStreaming = true
     if let facts = requests[id]?.facts { metrics.streaming(facts) }
-    server?.sendHead(status, fields, on: stream)
+    server?.sendHead(status, begin(id, status, fields), on: stream)
   }
 
   func body(_ id: RequestID, _ bytes: Bytes, isLast: Bool) {
@@ -124,14 +140,19 @@ final class RequestDesk {
 
   /// Answers with 101 and makes the client one end of a relay; returns nil where it is gone.
   func switchProtocols(_ id: RequestID, _ fields: HeaderFields) -> ChannelRelay? {
-    guard var request = end(id) else { return nil }
+    let fields = begin(id, .switchingProtocols, fields)
+    guard var request = requests.removeValue(forKey: id) else { return nil }
     request.status = .switchingProtocols
     request.isStreaming = true
     let facts = request.facts
     metrics.streaming(facts)
-    let relay = ChannelRelay { [metrics] in metrics.answered(facts) }
-    guard server?.switchProtocols(fields, on: request.stream, to: relay) == true else {
+    let onEnd = { [metrics, deliver] in
       metrics.answered(facts)
+      deliver(.relayed(id, .ended))
+    }
+    let relay = ChannelRelay { onEnd() }
+    guard server?.switchProtocols(fields, on: request.stream, to: relay) == true else {
+      onEnd()
       return nil
     }
     return relay
@@ -166,7 +187,9 @@ final class RequestDesk {
   }
 
   private func end(_ id: RequestID) -> Request? {
-    requests.removeValue(forKey: id)
+    let request = requests.removeValue(forKey: id)
+    if request?.addedFields != nil { deliver(.relayed(id, .ended)) }
+    return request
   }
 }
 
@@ -182,20 +205,25 @@ extension RequestID {
 extension RequestDesk: HTTPServerDelegate {
   func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
     let id = RequestID(stream)
-    let method = request.method == Self.get ? "GET" : request.method.text
-    var asked = APIRequest(
-      method: method, target: request.target.text, fields: request.fields, body: request.body)
+    let asked = Self.apiRequest(request)
     requests[id] = Request(
-      stream: stream, method: method, info: asked.info, arrived: Machine.now(),
+      stream: stream, method: asked.method, info: asked.info, arrived: Machine.now(),
       wantsGzip: !request.peer.address.host.isLoopback && request.fields.acceptsGzip)
-    metrics.arrived(method)
+    metrics.arrived(asked.method)
+    deliver(.request(id, asked))
+  }
+
+  private static func apiRequest(_ request: HTTPRequest) -> APIRequest {
+    var asked = APIRequest(
+      method: request.method == get ? "GET" : request.method.text, target: request.target.text,
+      fields: request.fields, body: request.body)
     asked.certificate = request.peer.identity.map {
       ClientCertificate(
         commonName: $0.commonName, organizations: $0.organizations, fingerprint: $0.fingerprint)
     }
     asked.address = request.peer.host
     asked.authority = request.authority.text
-    deliver(.request(id, asked))
+    return asked
   }
 
   /// Every refusal is a Status, as clients print its message.
@@ -210,13 +238,12 @@ extension RequestDesk: HTTPServerDelegate {
       default: APIStatus(Int(status.rawValue), "", status.reason)
       }
     if let request {
-      let method = request.method.text
-      let asked = APIRequest(
-        method: method, target: request.target.text, fields: request.fields, body: Bytes())
-      metrics.arrived(method)
+      let asked = Self.apiRequest(request)
+      deliver(.turnedAway(asked, answer.response))
+      metrics.arrived(asked.method)
       metrics.answered(
         RequestMetrics.Facts(
-          method: method, info: asked.info, status: status, arrived: Machine.now(),
+          method: asked.method, info: asked.info, status: status, arrived: Machine.now(),
           isStreaming: false))
     }
     let response = answer.response

@@ -128,7 +128,8 @@ final class Upstreams {
       guard let place = streams[id] else { return false }
       place.stream.resume()
       return true
-    case .start, .request, .store, .answered, .made, .tick, .stop: return false
+    case .start, .request, .store, .answered, .relayed, .turnedAway, .made, .tick, .stop:
+      return false
     }
   }
 

@@ -26,6 +26,9 @@ final class APIHarness {
   var askedAgents: [String] = []
   /// Plays the servers that the API server calls.
   var outside: (OutsideCall) -> OutsideCall.Outcome = { _ in .failed("connection refused") }
+  /// Plays the check of a foreign token by JWKs, and the server's files.
+  var check: (_ token: String, _ keys: [Bytes]) -> Bytes? = { _, _ in nil }
+  var files: [String: Bytes] = [:]
   private var started: UInt64 = 0
 
   /// Starts the first server and lets it fill its view.
@@ -127,6 +130,7 @@ final class APIHarnessServer {
   private(set) var wakeAt: Instant?
   private(set) var watches: [StoreWatchID] = []
   private(set) var notes: [Note] = []
+  private(set) var auditEvents: [AuditEvent] = []
   private(set) var hasStopped = false
   /// Answers and parts of answers, by request.
   private(set) var answers: [RequestID: APIResponse] = [:]
@@ -340,6 +344,8 @@ final class APIHarnessServer {
     case .makeObjects(let page): inbox.append(.made(page.objects()))
     case .wake(let at): wakeAt = min(wakeAt ?? at, at)
     case .note(let note): notes.append(note)
+    case .audit(let events): auditEvents += events
+    case .handOver: break
     case .stopped: hasStopped = true
     }
   }
@@ -357,6 +363,10 @@ final class APIHarnessServer {
       let token = "header.claims.\(harness.tokens.count)"
       harness.tokens[token] = claims
       return .signed(token: token)
+    case .check(let token, let keys): return .verified(claims: harness.check(token, keys))
+    case .read(let file):
+      return harness.files[file].map { .called([.answered(APIResponse(.ok, body: $0))]) }
+        ?? .failed("no such file")
     case .metrics: return .metrics("requests 1\n")
     case .call(let calls): return .called(calls.map(harness.outside))
     case .usage(let agents):

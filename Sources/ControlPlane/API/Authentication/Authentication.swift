@@ -22,6 +22,7 @@ enum Authentication {
     } else {
       user = .anonymous
     }
+    exchange.requester = user
     exchange.user = try Impersonation.user(asked: exchange.request, by: user, serving)
     return nil
   }

@@ -8,13 +8,40 @@ enum TokenAuthentication {
   enum Outcome: Sendable {
     /// With those of the audiences that the token is for.
     case user(UserInfo, audiences: [String])
-    /// Only a token with a good signature is told the reason, in Kubernetes' words.
+    /// Only a TokenReview tells the reason.
     case refused(reason: String? = nil)
     /// It takes this to know.
     case verdict(Verdict)
   }
 
   static func verdict(
+    _ token: String, _ audiences: [String], _ exchange: Exchange, _ serving: Serving
+  ) -> Outcome {
+    guard serving.tokens[token] == nil, let outcome = foreign(token, exchange, serving) else {
+      return serviceAccount(token, audiences, exchange, serving)
+    }
+    guard case .user(let user, _) = outcome else { return outcome }
+    // Such a token names none of the cluster's audiences, and is for the API servers alone.
+    let common = audiences.filter(serving.settings.audiences.contains)
+    return common.isEmpty ? .refused() : .user(user, audiences: common)
+  }
+
+  /// Returns nil for a token that is neither a bootstrap token nor one of the OIDC issuer's.
+  private static func foreign(
+    _ token: String, _ exchange: Exchange, _ serving: Serving
+  ) -> Outcome? {
+    if serving.settings.hasBootstrapTokens, let bootstrap = BootstrapToken(token) {
+      if let user = bootstrap.user(in: serving.view, now: serving.now) {
+        return .user(user, audiences: [])
+      }
+      return exchange.isFresh ? .refused() : .verdict(.refresh)
+    }
+    return serving.issuerKeys.flatMap {
+      OIDCAuthentication.outcome(token, $0, exchange, now: serving.now)
+    }
+  }
+
+  private static func serviceAccount(
     _ token: String, _ audiences: [String], _ exchange: Exchange, _ serving: Serving
   ) -> Outcome {
     let question = ShellQuestion.verify(token: token)

@@ -34,6 +34,7 @@ struct ObjectCache: Sendable {
 
   private(set) var view = ClusterView(groupsStorage: false)
   private(set) var window: ChangeWindow
+  var labels = LabelIndex()
   private let limits: Limits
   private var informer = Informer(Collection.registry.prefix)
   /// Nil once it is read.
@@ -137,6 +138,9 @@ struct ObjectCache: Sendable {
     return Movement(changes: changes, isJump: true)
   }
 
+  /// Goes one slice further with a label that is being indexed.
+  mutating func fillLabelIndex() { labels.fillSlice(from: view) }
+
   /// Somebody waits for this revision, which the store has.
   mutating func want(_ revision: Int64) { informer.want(revision) }
 
@@ -213,6 +217,7 @@ struct ObjectCache: Sendable {
       let revision = change.revision > 0 ? change.revision : informer.revision
       applied.append(ObjectChange(revision: revision, old: old, new: nil))
     }
+    labels.take(applied)
     return applied
   }
 

@@ -53,7 +53,7 @@ public struct ListStream: Sendable {
   private var message = ByteBuffer()
   private var hasBegun = false
   /// The head has been sent.
-  fileprivate(set) var isAnnounced = false
+  var isAnnounced = false
   /// What the client is warned of.
   var warnings: [String] = []
 
@@ -72,11 +72,14 @@ public struct ListStream: Sendable {
   }
 
   /// Of the head: the encoding is known once something has been written.
-  fileprivate var fields: HeaderFields {
+  var fields: HeaderFields {
     var fields = representation.encoding.fields
     if !warnings.isEmpty { fields.append(warnings: warnings) }
     return fields
   }
+
+  /// So many items are still to be written.
+  var restCount: Int { rest.count }
 
   /// What comes next, and whether that is the end. The first bytes come with the type of all.
   mutating func next() -> (bytes: Bytes, isLast: Bool) {
@@ -239,62 +242,5 @@ public struct ListStream: Sendable {
       shifted += space.utf8
     }
     return String(decoding: shifted, as: UTF8.self)
-  }
-}
-
-/// Every list that is on its way in slices.
-struct ListStreams: Sendable {
-  private var streams: [RequestID: ListStream] = [:]
-  /// May send now, in the order of their requests.
-  private var ready: [RequestID] = []
-
-  var count: Int { streams.count }
-  func holds(_ id: RequestID) -> Bool { streams[id] != nil }
-  /// Whether another slice can be sent at once.
-  var isDue: Bool { !ready.isEmpty }
-
-  /// A short list is a whole answer.
-  mutating func open(_ id: RequestID, _ stream: ListStream) -> [APICore.Effect] {
-    var stream = stream
-    let (bytes, isLast) = stream.next()
-    let fields = stream.fields
-    if isLast { return [.respond(id, APIResponse(.ok, fields, body: bytes))] }
-    ready.append(id)
-    defer { streams[id] = stream }
-    // Nothing is said before it is known in what form.
-    if bytes.isEmpty { return [] }
-    stream.isAnnounced = true
-    return [.head(id, .ok, fields), .body(id, bytes, isLast: false)]
-  }
-
-  mutating func close(_ id: RequestID) {
-    streams[id] = nil
-    ready.removeAll { $0 == id }
-  }
-
-  mutating func congested(_ id: RequestID) { ready.removeAll { $0 == id } }
-
-  mutating func writable(_ id: RequestID) {
-    guard streams[id] != nil, !ready.contains(id) else { return }
-    ready.append(id)
-  }
-
-  /// One slice of one list: all take turns.
-  mutating func pump() -> [APICore.Effect] {
-    guard let id = ready.first, var stream = streams[id] else { return [] }
-    streams[id] = nil
-    ready.removeFirst()
-    let (bytes, isLast) = stream.next()
-    var effects: [APICore.Effect] = []
-    if !stream.isAnnounced, !bytes.isEmpty {
-      stream.isAnnounced = true
-      effects.append(.head(id, .ok, stream.fields))
-    }
-    if !bytes.isEmpty { effects.append(.body(id, bytes, isLast: isLast)) }
-    if !isLast {
-      streams[id] = stream
-      ready.append(id)
-    }
-    return effects
   }
 }

@@ -33,7 +33,9 @@ struct ObjectScope: Hashable, Sendable {
 
   /// Those of the view in the order of their keys, behind the key `prefix` + `last`: perhaps more
   /// than the selector selects.
-  func candidates(in view: ClusterView, after last: String? = nil) -> ArraySlice<StoredObject> {
+  func candidates(
+    in view: ClusterView, _ labels: LabelIndex = LabelIndex(), after last: String? = nil
+  ) -> ArraySlice<StoredObject> {
     if let only {
       guard let object = view[only], last.map({ only.name > $0 }) ?? true else { return [] }
       return [object]
@@ -44,14 +46,9 @@ struct ObjectScope: Hashable, Sendable {
     {
       found = view.pods(onNode: node)
     }
+    if let labelled = labels.candidates(of: self), labelled.count < found.count { found = labelled }
     guard let last else { return found }
-    let bound = Bytes(prefix + last)
-    var (low, high) = (found.startIndex, found.endIndex)
-    while low < high {
-      let middle = (low + high) / 2
-      if found[middle].key.bytes <= bound { low = middle + 1 } else { high = middle }
-    }
-    return found[low...]
+    return found[found.index(behind: Bytes(prefix + last))...]
   }
 
   /// Whether a change of this object can be the scope's.

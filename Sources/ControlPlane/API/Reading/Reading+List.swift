@@ -18,6 +18,7 @@ extension Reading {
   ) throws(APIStatus) -> Verdict {
     let representation = try Representation(exchange, of: .list)
     let list = ListPlan(scope: scope, representation: representation, limit: max(0, options.limit))
+    if let selection = exchange.selection.take() { return list.goOn(selection, serving) }
     if !options.continueText.isEmpty {
       return try goOn(list, options, &exchange, serving)
     }
@@ -74,7 +75,7 @@ struct ListPlan: Sendable {
 
   /// From the view.
   fileprivate func verdict(_ serving: Serving, after last: String?) -> Verdict {
-    let candidates = scope.candidates(in: serving.view, after: last)
+    let candidates = scope.candidates(in: serving.view, serving.labels, after: last)
     var metadata = ListMetadata(revision: serving.revision)
     if scope.selector.isEverything {
       guard limit > 0, candidates.count > limit else {
@@ -85,15 +86,18 @@ struct ListPlan: Sendable {
       metadata.continueToken = token(serving.revision, last: page.last?.objectKey)
       return stream(.objects(page), metadata, serving)
     }
-    var found: [StoredObject] = []
-    for object in candidates where scope.selector.matches(object) {
-      if limit > 0, found.count == limit {
-        metadata.continueToken = token(serving.revision, last: found.last?.objectKey)
-        break
-      }
-      found.append(object)
+    return goOn(
+      ListSelection(scope, among: candidates, at: serving.revision, limit: limit), serving)
+  }
+
+  fileprivate func goOn(_ selection: consuming ListSelection, _ serving: Serving) -> Verdict {
+    selection.lookAtSlice()
+    guard selection.isDone else { return .select(selection) }
+    var metadata = ListMetadata(revision: selection.revision)
+    if selection.hasMore {
+      metadata.continueToken = token(selection.revision, last: selection.found.last?.objectKey)
     }
-    return stream(.objects(found[...]), metadata, serving)
+    return stream(.objects(selection.found[...]), metadata, serving)
   }
 
   /// From the store, at a revision, in as many pages as it takes.

@@ -87,7 +87,8 @@ struct WatchHub: Sendable {
     switch plan.start {
     case .objects(let marksEnd):
       let objects = HeartbeatLease.shown(
-        plan.scope.candidates(in: cache.view), of: plan.scope.kind, in: cache.view, now: now.wall)
+        plan.scope.candidates(in: cache.view, cache.labels), of: plan.scope.kind, in: cache.view,
+        now: now.wall)
       phase = .objects(objects, marksEnd: marksEnd, then: cache.window.end)
     case .now: phase = .lagging(cache.window.end)
     case .after(let revision):

@@ -60,7 +60,7 @@ extension WriteRequest {
     let namespace = self.target.namespace
     let scope = ObjectScope(
       self.target.served, namespace: namespace.isEmpty ? nil : namespace, options.selector)
-    return scope.candidates(in: serving.view).filter { scope.selector.matches($0) }
+    return scope.candidates(in: serving.view, serving.labels).filter { scope.selector.matches($0) }
   }
 
   /// What was there, as a list.

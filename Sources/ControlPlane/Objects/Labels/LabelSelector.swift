@@ -81,6 +81,17 @@ public struct LabelSelector: Hashable, Sendable {
   /// Whether it selects everything, because it asks for nothing.
   public var isEverything: Bool { requirements?.isEmpty ?? false }
 
+  /// A selected object has each of these labels, with one of the values beside it.
+  public var requiredValues: [(key: String, values: [String])] {
+    (requirements ?? []).compactMap { requirement in
+      switch requirement.condition {
+      case .equals(let value): (requirement.key, [value])
+      case .anyOf(let values): (requirement.key, values)
+      case .notEquals, .noneOf, .exists, .doesNotExist, .greaterThan, .lessThan: nil
+      }
+    }
+  }
+
   public func matches(_ labels: [String: String]) -> Bool {
     guard let requirements else { return false }
     return requirements.allSatisfy { $0.matches(labels[$0.key]) }

@@ -6,7 +6,7 @@ public import Registry
 /// schema whether its level is there (kube-apiserver's priority-and-fairness-config-producer and
 /// -consumer).
 ///
-/// Clients that tune them find what Kubernetes has. Keelson's API servers do not queue by them.
+/// The API servers share their seats and their time by these objects.
 public struct FlowControlReconciler: Reconciler {
   public let name = "flow-control"
   public let electsLeader = true

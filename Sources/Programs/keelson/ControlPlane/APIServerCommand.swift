@@ -10,20 +10,14 @@ extension Command {
   static let apiServer = Command(
     "apiserver", summary: "Serve the Kubernetes API over HTTPS; run as many as you like."
   ) {
-    var flags = FlagSet(command: "keelson apiserver", environmentPrefixes: ["KEELSON_"])
-    flags.declareStoreFlags()
-    flags.declareServingFlags()
-    flags.declareTokenFlags()
-    flags.declareAgentFlags()
-    flags.declare("log-level", .text, default: "info", help: "debug, info, warn or error")
-    return flags
+    .ofAPIServer
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
       guard let level = LogLevel(name: values.text("log-level")) else {
         complain("--log-level: expected debug, info, warn or error")
         return 2
       }
-      do throws(BadFlags) {
+      do throws(BadFlag) {
         let configuration = try APIServerFlags(values).configuration()
         return serve(configuration, values, Logger("apiserver", minimum: level))
       } catch {
@@ -35,6 +29,17 @@ extension Command {
 }
 
 extension FlagSet {
+  static var ofAPIServer: FlagSet {
+    var flags = FlagSet(command: "keelson apiserver", environmentPrefixes: ["KEELSON_"])
+    flags.declareStoreFlags()
+    flags.declareServingFlags()
+    flags.declareTokenFlags()
+    flags.declareAgentFlags()
+    AccessFlags.declare(in: &flags)
+    flags.declare("log-level", .text, default: "info", help: "debug, info, warn or error")
+    return flags
+  }
+
   fileprivate mutating func declareServingFlags() {
     declare(
       "bind-address", .text, default: "0.0.0.0",
@@ -83,85 +88,87 @@ extension FlagSet {
   }
 }
 
-/// What is wrong with a command line.
-private struct BadFlags: Error {
-  let message: String
-}
-
 /// Reads the flags of `keelson apiserver`.
-private struct APIServerFlags {
+struct APIServerFlags {
   private let values: FlagValues
 
   init(_ values: FlagValues) {
     self.values = values
   }
 
-  func configuration() throws(BadFlags) -> APIServerConfiguration {
+  func configuration() throws(BadFlag) -> APIServerConfiguration {
     let texts = values.text("bind-address").split(separator: ",")
     let hosts = texts.compactMap { IPAddress(String($0)) }
     guard let host = hosts.first, hosts.count == texts.count else {
-      throw BadFlags(message: "--bind-address: expected an IP address")
+      throw BadFlag("--bind-address: expected an IP address")
     }
     guard let port = UInt16(exactly: values.integer("secure-port")) else {
-      throw BadFlags(message: "--secure-port: 0 to 65535")
-    }
-    var core = APICore.Configuration(entropy: Machine.randomWord())
-    core.settings = try settings()
-    core.requestTimeout = values.duration("request-timeout")
-    guard core.requestTimeout >= .seconds(1), core.requestTimeout <= .seconds(3600) else {
-      throw BadFlags(message: "--request-timeout: 1s to 1h")
+      throw BadFlag("--secure-port: 0 to 65535")
     }
     var configuration = APIServerConfiguration(
-      core: core, address: SocketAddress(host, port: port), tls: try serving())
+      core: try core(), address: SocketAddress(host, port: port), tls: try serving())
     configuration.furtherHosts = Array(hosts.dropFirst())
     if values.isGiven("take-over") {
       guard let pid = Int32(exactly: values.integer("take-over")), pid > 0 else {
-        throw BadFlags(message: "--take-over: expected a pid")
+        throw BadFlag("--take-over: expected a pid")
       }
       configuration.predecessor = pid
     }
     configuration.tokens = try tokens()
     configuration.agents = try agents()
+    configuration.auditLog = try AccessFlags(values).auditFile()
     return configuration
   }
 
-  private func settings() throws(BadFlags) -> APISettings {
+  /// Reads the flags that need none of the server's own keys.
+  func core() throws(BadFlag) -> APICore.Configuration {
+    var core = APICore.Configuration(entropy: Machine.randomWord())
+    core.settings = try settings()
+    core.requestTimeout = values.duration("request-timeout")
+    guard core.requestTimeout >= .seconds(1), core.requestTimeout <= .seconds(3600) else {
+      throw BadFlag("--request-timeout: 1s to 1h")
+    }
+    try AccessFlags(values).apply(to: &core)
+    return core
+  }
+
+  private func settings() throws(BadFlag) -> APISettings {
     var settings = APISettings()
     settings.hasServiceAccounts = true
     settings.issuer = values.text("service-account-issuer")
     guard !settings.issuer.isEmpty else {
-      throw BadFlags(message: "--service-account-issuer: expected an address")
+      throw BadFlag("--service-account-issuer: expected an address")
     }
     let given = values.repeated("api-audiences").flatMap { $0.split(separator: ",") }
     settings.audiences = given.isEmpty ? [settings.issuer] : given.map(String.init)
     return settings
   }
 
-  private func serving() throws(BadFlags) -> TLSContext {
+  private func serving() throws(BadFlag) -> TLSContext {
     guard let credentials = try credentials("tls-cert-file", "tls-private-key-file") else {
-      throw BadFlags(message: "--tls-cert-file and --tls-private-key-file are needed")
+      throw BadFlag("--tls-cert-file and --tls-private-key-file are needed")
     }
     let clients = path("client-ca-file")
     return try context(APIServerConfiguration.settings(credentials, clients: clients))
   }
 
-  private func agents() throws(BadFlags) -> TLSContext? {
+  private func agents() throws(BadFlag) -> TLSContext? {
     let own = try credentials("kubelet-client-certificate", "kubelet-client-key")
     let authority = path("kubelet-certificate-authority")
     guard let own else {
       if authority == nil { return nil }
-      throw BadFlags(
-        message: "--kubelet-certificate-authority needs --kubelet-client-certificate and "
+      throw BadFlag(
+        "--kubelet-certificate-authority needs --kubelet-client-certificate and "
           + "--kubelet-client-key: agents let nobody else in")
     }
     guard let authority else {
-      throw BadFlags(
-        message: "--kubelet-client-certificate needs --kubelet-certificate-authority")
+      throw BadFlag(
+        "--kubelet-client-certificate needs --kubelet-certificate-authority")
     }
     return try context(.client(own, trustedFile: authority, protocols: ["http/1.1"]))
   }
 
-  private func tokens() throws(BadFlags) -> TokenKeys? {
+  private func tokens() throws(BadFlag) -> TokenKeys? {
     let files = values.repeated("service-account-key-file")
     let signing = path("service-account-signing-key-file")
     if files.isEmpty && signing == nil { return nil }
@@ -176,7 +183,7 @@ private struct APIServerFlags {
       }
       return TokenKeys(signer: signer, verifier: try TokenVerifier(keys))
     } catch {
-      throw BadFlags(message: "keys of service accounts: \(error)")
+      throw BadFlag("keys of service accounts: \(error)")
     }
   }
 
@@ -190,21 +197,21 @@ private struct APIServerFlags {
 
   private func credentials(
     _ certificate: String, _ key: String
-  ) throws(BadFlags) -> TLSCredentials? {
+  ) throws(BadFlag) -> TLSCredentials? {
     switch (path(certificate), path(key)) {
     case (let certificate?, let key?):
       return TLSCredentials(certificateFile: certificate, privateKeyFile: key)
     case (nil, nil): return nil
-    case (.some, nil): throw BadFlags(message: "--\(certificate) needs --\(key)")
-    case (nil, .some): throw BadFlags(message: "--\(key) needs --\(certificate)")
+    case (.some, nil): throw BadFlag("--\(certificate) needs --\(key)")
+    case (nil, .some): throw BadFlag("--\(key) needs --\(certificate)")
     }
   }
 
-  private func context(_ settings: TLSSettings) throws(BadFlags) -> TLSContext {
+  private func context(_ settings: TLSSettings) throws(BadFlag) -> TLSContext {
     do throws(CryptoError) {
       return try TLSContext(settings)
     } catch {
-      throw BadFlags(message: error.description)
+      throw BadFlag(error.description)
     }
   }
 

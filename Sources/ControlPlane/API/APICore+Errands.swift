@@ -1,0 +1,42 @@
+import Base
+
+/// An errand is a question that the core asks the shell for itself, and for no one request.
+enum Errand: Sendable {
+  case issuerKeys
+}
+
+extension APICore {
+  /// Returns an id that no client's request has, since those count up from the other end.
+  mutating func ownID() -> RequestID {
+    ownIDCount += 1
+    return RequestID(.max - ownIDCount)
+  }
+
+  mutating func ask(_ question: ShellQuestion, for errand: Errand) {
+    let id = ownID()
+    errands[id] = errand
+    emit(.ask(id, question))
+  }
+
+  /// Begins the errands that are due.
+  mutating func runErrands() {
+    guard !isStopping else { return }
+    if let question = issuerKeys?.questionDue(now: now.instant) { ask(question, for: .issuerKeys) }
+  }
+
+  mutating func answered(_ errand: Errand, _ answer: ShellAnswer) {
+    switch errand {
+    case .issuerKeys:
+      switch issuerKeys?.take(answer, now: now.instant) {
+      case .ask(let question): ask(question, for: .issuerKeys)
+      case .done(let waiting, let failure):
+        if let failure {
+          let text = "cannot get the keys of the OIDC issuer"
+          emit(.note(Note(isWarning: true, text: text, fields: [["reason", failure]])))
+        }
+        for id in waiting { advance(id) }
+      case nil: break
+      }
+    }
+  }
+}

@@ -1,0 +1,44 @@
+public import Base
+
+/// A rotation says when an audit log's file is set aside, under which name, and how long it stays.
+///
+/// `audit.log` becomes `audit-2024-01-02T03-04-05.000.log`, as it does under kube-apiserver.
+public struct AuditRotation: Hashable, Sendable {
+  /// A file does not grow beyond this, unless its only line is longer.
+  public var bytesMax: UInt64 = 100 << 20
+  /// So many files that were set aside are kept; 0 keeps all.
+  public var backupsMax = 0
+  /// Files are kept for so many days after they were set aside; 0 keeps them for ever.
+  public var daysMax: Int64 = 0
+
+  public init() {}
+
+  /// Returns the name that the file `name` gets when it is set aside at this time.
+  public static func backup(of name: String, at time: WallTime) -> String {
+    let (stem, suffix) = split(name)
+    let stamp = CivilTime(time).description.dropLast().map { $0 == ":" ? "-" : $0 }
+    return "\(stem)-\(String(stamp))\(suffix)"
+  }
+
+  /// Returns those of a folder's names that are backups of the file `name` and have to go.
+  public func expired(of name: String, among names: [String], at now: WallTime) -> [String] {
+    let backups = names.compactMap { other in Self.time(of: other, name).map { (other, $0) } }
+    return backups.sorted { $0.1 > $1.1 }.enumerated().compactMap { index, backup in
+      let isOld = daysMax > 0 && (now.milliseconds - backup.1.milliseconds) / 86_400_000 >= daysMax
+      return isOld || (backupsMax > 0 && index >= backupsMax) ? backup.0 : nil
+    }
+  }
+
+  private static func time(of backup: String, _ name: String) -> WallTime? {
+    let (stem, suffix) = split(name)
+    guard backup.hasPrefix(stem + "-"), backup.hasSuffix(suffix) else { return nil }
+    let stamp = backup.dropFirst(stem.count + 1).dropLast(suffix.count)
+    let clock = stamp.dropFirst(10).map { $0 == "-" ? ":" : $0 }
+    return WallTime(rfc3339: "\(stamp.prefix(10))\(String(clock))Z")
+  }
+
+  private static func split(_ name: String) -> (stem: String, suffix: String) {
+    let dot = name.lastIndex(of: ".") ?? name.endIndex
+    return (String(name[..<dot]), String(name[dot...]))
+  }
+}

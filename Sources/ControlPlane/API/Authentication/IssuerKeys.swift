@@ -1,0 +1,171 @@
+import Base
+import HTTP
+import JSON
+
+/// The keys of the OIDC issuer are kept here, with the tokens that they were found to have signed.
+///
+///     resting --due--> discovering --jwks_uri--> fetching --> resting
+///
+/// The keys are fetched at the start, then at intervals, and when a token comes that none of them
+/// has signed. While the issuer does not answer, the keys that it gave last go on counting.
+struct IssuerKeys: Sendable {
+  static let interval = Duration.seconds(60)
+  /// Two fetches are this far apart at least, however many unknown tokens come.
+  static let pause = Duration.seconds(2)
+  static let waitingCountMax = 1024
+  private static let keyCountMax = 100
+  private static let tokenCountMax = 4096
+
+  let settings: OIDCSettings
+  /// Each key is the text of a JWK (RFC 7517).
+  private(set) var keys: [Bytes] = []
+  /// The last fetch that has ended, well or not, began at this time.
+  private(set) var triedAt: Instant?
+  private var state = State.resting
+  /// These requests go on after the next fetch.
+  private var waiting: [RequestID] = []
+  private var claims: [String: JSONValue] = [:]
+  /// The tokens of `claims` are here in the order of their arrival.
+  private var tokens = Deque<String>()
+
+  private enum State: Sendable {
+    case resting
+    case discovering(since: Instant)
+    case fetching(since: Instant)
+  }
+
+  enum Next: Sendable {
+    case ask(ShellQuestion)
+    case done(waiting: [RequestID], failure: String?)
+  }
+
+  private struct Failure: Error {
+    let text: String
+  }
+
+  init(_ settings: OIDCSettings) {
+    self.settings = settings
+  }
+
+  // MARK: - Tokens
+
+  /// Returns the claims of a token that one of the present keys is known to have signed.
+  subscript(token: String) -> JSONValue? { claims[token] }
+
+  /// One of `signers` has signed the token. Some of them may have gone since that was asked.
+  mutating func put(_ token: String, claims text: Bytes, signedByOneOf signers: [Bytes]) {
+    guard signers.allSatisfy(keys.contains), let json = JSONValue(ifValid: text),
+      claims.updateValue(json, forKey: token) == nil
+    else { return }
+    tokens.append(token)
+    if tokens.count > Self.tokenCountMax, let oldest = tokens.popFirst() { claims[oldest] = nil }
+  }
+
+  var hasRoomToWait: Bool { waiting.count < Self.waitingCountMax }
+
+  mutating func wait(_ id: RequestID) { waiting.append(id) }
+
+  // MARK: - Fetching
+
+  var nextDue: Instant? {
+    guard case .resting = state, let triedAt else { return nil }
+    return triedAt + (waiting.isEmpty ? Self.interval : Self.pause)
+  }
+
+  /// Begins a fetch if one is due. `take` is to be given the answer.
+  mutating func questionDue(now: Instant) -> ShellQuestion? {
+    guard case .resting = state, nextDue.map({ $0 <= now }) ?? true else { return nil }
+    if let file = settings.keyFile {
+      state = .fetching(since: now)
+      return .read(file: file)
+    }
+    state = .discovering(since: now)
+    let root = settings.issuer.hasSuffix("/") ? settings.issuer.dropLast() : settings.issuer[...]
+    do throws(Failure) {
+      return try get(root + "/.well-known/openid-configuration")
+    } catch {
+      preconditionFailure("the issuer's URL was checked with the flags: \(error.text)")
+    }
+  }
+
+  mutating func take(_ answer: ShellAnswer, now: Instant) -> Next {
+    switch state {
+    case .resting: preconditionFailure("nothing was asked")
+    case .discovering(let since):
+      do throws(Failure) {
+        let question = try discovered(try Self.document(answer))
+        state = .fetching(since: since)
+        return .ask(question)
+      } catch {
+        return rest(since, error.text)
+      }
+    case .fetching(let since):
+      do throws(Failure) {
+        try replaceKeys(by: try Self.document(answer))
+        return rest(since, nil)
+      } catch {
+        return rest(since, error.text)
+      }
+    }
+  }
+
+  private mutating func rest(_ since: Instant, _ failure: String?) -> Next {
+    defer { (state, triedAt, waiting) = (.resting, since, []) }
+    return .done(waiting: waiting, failure: failure)
+  }
+
+  /// OpenID Connect Discovery 1.0 §4.3 demands that the document names the very same issuer.
+  private func discovered(_ document: JSONValue) throws(Failure) -> ShellQuestion {
+    let named = document["issuer"]?.string ?? ""
+    guard named == settings.issuer else {
+      throw Failure(text: "it calls itself \(GoText.quoted(named)): give that as --oidc-issuer-url")
+    }
+    return try get(document["jwks_uri"]?.string ?? "")
+  }
+
+  private mutating func replaceKeys(by set: JSONValue) throws(Failure) {
+    guard let listed = set["keys"]?.array, listed.count <= Self.keyCountMax else {
+      throw Failure(text: "expected a JWK Set of at most \(Self.keyCountMax) keys")
+    }
+    let new = listed.map { Bytes($0.text()) }
+    if !keys.allSatisfy(new.contains) { (claims, tokens) = ([:], Deque()) }
+    keys = new
+  }
+
+  private func get(_ text: String) throws(Failure) -> ShellQuestion {
+    let failure = Failure(text: "\(GoText.quoted(text)) is no https URL")
+    let url: URL
+    do throws(URLError) { url = try URL(text) } catch { throw failure }
+    guard url.scheme == "https" else { throw failure }
+    var call = OutsideCall(host: url.host, port: Int(url.port ?? 443), target: url.target)
+    call.method = "GET"
+    call.fields = ["accept": "application/json"]
+    call.authorities = settings.authorities
+    return .call([call])
+  }
+
+  private static func document(_ answer: ShellAnswer) throws(Failure) -> JSONValue {
+    switch answer.outcome {
+    case .failed(let text): throw Failure(text: text)
+    case .answered(let response):
+      guard response.status == .ok else {
+        throw Failure(text: "it answers with the status \(response.status.rawValue)")
+      }
+      guard let json = JSONValue(ifValid: response.body) else {
+        throw Failure(text: "what it gives is no JSON")
+      }
+      return json
+    }
+  }
+}
+
+extension ShellAnswer {
+  /// This is the outcome of the one call that was asked for.
+  var outcome: OutsideCall.Outcome {
+    if case .failed(let text) = self { return .failed(text) }
+    guard case .called(let outcomes) = self, let first = outcomes.first else {
+      preconditionFailure("who asks for a call is told its outcome")
+    }
+    return first
+  }
+}

@@ -1,0 +1,41 @@
+import Base
+import JSON
+
+/// Decides whom an ID token of the OIDC issuer speaks for. The shell checks its signature once, and
+/// its claims are judged at each request.
+enum OIDCAuthentication {
+  /// A longer token is not looked at. Tokens with hundreds of groups stay below this.
+  private static let tokenBytesMax = 64 << 10
+
+  /// Returns nil for a token that does not say that it is this issuer's.
+  static func outcome(
+    _ token: String, _ issuer: IssuerKeys, _ exchange: Exchange, now: WallTime
+  ) -> TokenAuthentication.Outcome? {
+    if let claims = issuer[token] {
+      do throws(OIDCSettings.Refusal) {
+        return .user(try issuer.settings.user(of: claims, now: now), audiences: [])
+      } catch {
+        return .refused(reason: error.reason)
+      }
+    }
+    guard token.utf8.count <= tokenBytesMax else { return nil }
+    let parts = token.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
+    func json(_ index: Int) -> JSONValue? {
+      Base64.decodeURL(String(decoding: parts[index], as: UTF8.self)).flatMap(
+        JSONValue.init(ifValid:))
+    }
+    guard parts.count == 3, json(1)?["iss"]?.string == issuer.settings.issuer else { return nil }
+    guard let header = json(0), issuer.settings.algorithms.contains(header["alg"]?.string ?? "")
+    else { return .refused(reason: "oidc: the token's algorithm is not allowed") }
+    let keyID = header["kid"]?.string ?? ""
+    let keys = issuer.keys.filter {
+      keyID.isEmpty || JSONValue(ifValid: $0)?["kid"]?.string == keyID
+    }
+    let question = ShellQuestion.check(token: token, keys: keys)
+    if !keys.isEmpty, exchange.answer(to: question) == nil { return .verdict(.ask(question)) }
+    // The issuer may have a new key, also under an old id.
+    let hasAsked = issuer.triedAt.map { $0 >= exchange.arrived.instant } ?? false
+    guard hasAsked || !issuer.hasRoomToWait else { return .verdict(.awaitKeys) }
+    return .refused(reason: "oidc: no key of the issuer has signed the token")
+  }
+}

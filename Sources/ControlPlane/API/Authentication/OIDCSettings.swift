@@ -1,0 +1,90 @@
+public import Base
+import JSON
+
+/// These settings say which ID tokens of an OpenID Connect issuer are believed, and whom they speak
+/// for. They are kube-apiserver's `--oidc-*` flags.
+public struct OIDCSettings: Hashable, Sendable {
+  /// This is the issuer's URL, exactly as its tokens have it in `iss`.
+  public var issuer: String
+  /// A token must have this audience.
+  public var clientID: String
+  /// These authorities vouch for the issuer's servers, in PEM. If it is empty, the system's do.
+  public var authorities = Bytes()
+  /// The keys are read from this JWK Set (RFC 7517). Without it, the issuer is asked for them.
+  public var keyFile: String?
+  public var algorithms = ["RS256"]
+  public var usernameClaim = "sub"
+  /// Without a prefix, any name but an email address gets the issuer and `#`. `-` gives none.
+  public var usernamePrefix = ""
+  /// Without such a claim, a user has no groups of the issuer's.
+  public var groupsClaim = ""
+  public var groupsPrefix = ""
+  /// A token must have each of these claims, with this text.
+  public var requiredClaims: [String: String] = [:]
+
+  /// A token counts this many seconds before its `nbf`, since the issuer's clock may be ahead.
+  private static let leewaySeconds = 60.0
+
+  public init(issuer: String, clientID: String) {
+    self.issuer = issuer
+    self.clientID = clientID
+  }
+
+  struct Refusal: Error, Hashable {
+    let reason: String
+
+    init(_ reason: String) { self.reason = "oidc: " + reason }
+  }
+
+  /// Judges the claims of a token whose signature is good (OpenID Connect Core 1.0 §3.1.3.7).
+  func user(of claims: JSONValue, now: WallTime) throws(Refusal) -> UserInfo {
+    guard claims["iss"]?.string == issuer else { throw Refusal("the token is another issuer's") }
+    guard Self.texts(claims["aud"])?.contains(clientID) == true else {
+      throw Refusal("expected audience \(GoText.quoted(clientID))")
+    }
+    let seconds = Double(now.milliseconds) / 1000
+    guard let expiry = Self.seconds(claims["exp"]), seconds < expiry else {
+      throw Refusal("token is expired")
+    }
+    if let start = Self.seconds(claims["nbf"]), seconds + Self.leewaySeconds < start {
+      throw Refusal("token is not valid yet")
+    }
+    for (name, wanted) in requiredClaims.sorted(by: <) where claims[name]?.string != wanted {
+      throw Refusal("required claim \(name) is missing or has another value")
+    }
+    guard let name = claims[usernameClaim]?.string, !name.isEmpty else {
+      throw Refusal("claim \(GoText.quoted(usernameClaim)) holds no name")
+    }
+    if usernameClaim == "email", let verified = claims["email_verified"], verified != true {
+      throw Refusal("email not verified")
+    }
+    guard let groups = Self.texts(groupsClaim.isEmpty ? nil : claims[groupsClaim]) else {
+      throw Refusal("claim \(GoText.quoted(groupsClaim)) is neither a string nor a list of them")
+    }
+    let own = groups.map { groupsPrefix + $0 }.filter { $0 != UserInfo.authenticated }
+    var user = UserInfo(name: namePrefix + name, groups: own + [UserInfo.authenticated])
+    if let id = claims["jti"]?.string, !id.isEmpty {
+      user.extra = [
+        .init(name: "authentication.kubernetes.io/credential-id", values: ["JTI=\(id)"])
+      ]
+    }
+    return user
+  }
+
+  private var namePrefix: String {
+    guard usernamePrefix.isEmpty else { return usernamePrefix == "-" ? "" : usernamePrefix }
+    return usernameClaim == "email" ? "" : issuer + "#"
+  }
+
+  /// Returns nil for a claim that is there and is neither one text nor a list of them.
+  private static func texts(_ claim: JSONValue?) -> [String]? {
+    guard let claim, !claim.isNull else { return [] }
+    let values = claim.array ?? [claim]
+    let texts = values.compactMap(\.string)
+    return texts.count == values.count ? texts : nil
+  }
+
+  private static func seconds(_ claim: JSONValue?) -> Double? {
+    if case .number(let number)? = claim { number.double } else { nil }
+  }
+}

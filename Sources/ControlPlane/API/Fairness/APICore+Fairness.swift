@@ -1,0 +1,84 @@
+import Base
+import HTTP
+
+/// These steps stand between a request whose user is known and its handler: a seat, and for costly
+/// work a slice of the server's time.
+extension APICore {
+  /// A body of more bytes takes long enough to read that it waits for a slice.
+  private static let lightBodyBytesMax = 16 << 10
+  /// Asking a handler costs this much of a slice, whatever it then does.
+  private static let askingCost = 4
+
+  /// Returns false for a request that cannot go on now. It is asked again when it can.
+  mutating func hasSeatAndTime(_ exchange: inout Exchange) -> Bool {
+    if !exchange.isClassified, let user = exchange.user {
+      exchange.isClassified = true
+      switch flows.admit(exchange.id, of: user, exchange.info, now: now.instant) {
+      case .seated: break
+      case .queued: return false
+      case .refused:
+        unseated.append(exchange.id)
+        return false
+      }
+    }
+    let (verb, bodyBytes) = (exchange.info.verb, exchange.request.body.count)
+    guard verb == .list || verb == .watch || bodyBytes > Self.lightBodyBytesMax else { return true }
+    let claim = flows.claim(of: exchange.id)
+    guard sliceHolder.take() == exchange.id || sharing.isFree else {
+      sharing.add(exchange.id, claim)
+      return false
+    }
+    sharing.charge(Self.askingCost + bodyBytes >> 10, to: claim)
+    return true
+  }
+
+  /// The list has looked at one slice of its candidates, and waits for the next.
+  mutating func goOn(selecting selection: ListSelection, _ id: RequestID) {
+    cache.labels.want(selection.scope, now: now.instant)
+    exchanges[id]?.selection = selection
+    let claim = flows.claim(of: id)
+    sharing.add(id, claim)
+    sharing.charge(TimeSharing.sliceCost, to: claim)
+  }
+
+  /// Sends one slice of a list, whose next one then waits behind those of others.
+  mutating func sendSlice(of id: RequestID) {
+    let claim = flows.claim(of: id)
+    guard let slice = lists.slice(id) else { return }
+    if !slice.isLast { sharing.add(id, claim) }
+    sharing.charge(slice.cost, to: claim)
+    emit(slice.effects)
+  }
+
+  /// Refuses those who got no seat, hands out the seats that are free, and uses up the turn.
+  mutating func shareOut() {
+    while true {
+      passTurn()
+      if let id = unseated.popFirst() ?? flows.nextOverdue(now: now.instant) {
+        if isOpen(id) { respond(id, FlowControl.tooManyRequests) }
+      } else if let id = flows.nextSeated(now: now.instant) {
+        advance(id)
+      } else if let id = sharing.next() {
+        sliceHolder = id
+        if isOpen(id) { advance(id) } else { sendSlice(of: id) }
+        sliceHolder = nil
+      } else {
+        return
+      }
+    }
+  }
+
+  /// The metrics of flow control are in Prometheus' text format.
+  public var flowControlPage: String { flows.page }
+}
+
+extension Verdict {
+  /// The request now waits for as long as somebody outside the control plane likes. With its seat
+  /// it could starve the very webhook that it waits for.
+  var givesSeatBack: Bool {
+    switch self {
+    case .ask(.call), .ask(.usage), .linger, .watch, .forward, .proxy, .awaitKeys: true
+    case .respond, .refresh, .wait, .commit, .read, .ask, .list, .select: false
+    }
+  }
+}

@@ -1,0 +1,127 @@
+import Base
+import HTTP
+import JSON
+import Objects
+import Registry
+
+/// A flow schema says which requests belong to which priority level, and how they part into flows
+/// (flowcontrol.apiserver.k8s.io/v1 FlowSchema).
+final class FlowSchema: Sendable {
+  let name: String
+  let level: String
+  /// Of the schemas that match a request, the one with the lowest number has it.
+  let precedence: Int64
+  /// The answers to the schema's requests have these fields.
+  let fields: HeaderFields
+  private let distinguisher: String
+  private let rules: [Rule]
+  private let seed: UInt64
+
+  private struct Rule: Sendable {
+    var users: [String] = []
+    var groups: [String] = []
+    /// The names of all service accounts of one namespace begin with one of these.
+    var userPrefixes: [String] = []
+    var resources: [ResourceRule] = []
+    var paths: [(verbs: [String], paths: [String])] = []
+  }
+
+  private struct ResourceRule: Sendable {
+    let verbs: [String]
+    let groups: [String]
+    let plurals: [String]
+    let namespaces: [String]
+    let isClusterWide: Bool
+  }
+
+  /// Reads the schema's spec. The uids are empty for what stands in for a missing object.
+  init(name: String, spec: JSONValue?, uid: String = "", levelUID: String = "") {
+    self.name = name
+    level = Self.level(in: spec)
+    precedence = spec?["matchingPrecedence"]?.int64 ?? 1000
+    distinguisher = spec?["distinguisherMethod"]?["type"]?.string ?? ""
+    rules = (spec?["rules"]?.array ?? []).map(Self.rule)
+    seed = UInt64(CRC32C.checksum(Bytes(name))) << 32
+    fields =
+      uid.isEmpty
+      ? HeaderFields()
+      : [
+        "x-kubernetes-pf-flowschema-uid": Bytes(uid),
+        "x-kubernetes-pf-prioritylevel-uid": Bytes(levelUID),
+      ]
+  }
+
+  static func level(in spec: JSONValue?) -> String {
+    spec?["priorityLevelConfiguration"]?["name"]?.string ?? ""
+  }
+
+  private static func rule(_ json: JSONValue) -> Rule {
+    func texts(_ value: JSONValue?) -> [String] { (value?.array ?? []).compactMap(\.string) }
+    var rule = Rule()
+    for subject in json["subjects"]?.array ?? [] {
+      if let name = subject["user"]?["name"]?.string { rule.users.append(name) }
+      if let name = subject["group"]?["name"]?.string { rule.groups.append(name) }
+      guard let name = subject["serviceAccount"]?["name"]?.string,
+        let namespace = subject["serviceAccount"]?["namespace"]?.string
+      else { continue }
+      if name == "*" {
+        rule.userPrefixes.append(UserInfo.serviceAccountName(namespace, ""))
+      } else {
+        rule.users.append(UserInfo.serviceAccountName(namespace, name))
+      }
+    }
+    rule.resources = (json["resourceRules"]?.array ?? []).map {
+      ResourceRule(
+        verbs: texts($0["verbs"]), groups: texts($0["apiGroups"]), plurals: texts($0["resources"]),
+        namespaces: texts($0["namespaces"]), isClusterWide: $0["clusterScope"]?.bool == true)
+    }
+    rule.paths = (json["nonResourceRules"]?.array ?? []).map {
+      (texts($0["verbs"]), texts($0["nonResourceURLs"]))
+    }
+    return rule
+  }
+
+  // MARK: - Matching
+
+  func matches(_ user: UserInfo, _ info: RequestInfo) -> Bool {
+    rules.contains { Self.names($0, user) && Self.covers($0, info) }
+  }
+
+  /// Requests of one flow get the same number, and those of two flows hardly ever.
+  func flow(of user: UserInfo, _ info: RequestInfo) -> UInt64 {
+    switch distinguisher {
+    case "ByUser": seed | UInt64(CRC32C.checksum(Bytes(user.name)))
+    case "ByNamespace": seed | UInt64(CRC32C.checksum(Bytes(info.resource?.namespace ?? "")))
+    default: seed
+    }
+  }
+
+  private static func names(_ rule: Rule, _ user: UserInfo) -> Bool {
+    rule.groups.contains { $0 == "*" || user.groups.contains($0) } || has(rule.users, user.name)
+      || rule.userPrefixes.contains { user.name.hasPrefix($0) }
+  }
+
+  private static func covers(_ rule: Rule, _ info: RequestInfo) -> Bool {
+    let verb = info.verb.rawValue
+    guard let asked = info.resource else {
+      return rule.paths.contains { verbs, paths in
+        has(verbs, verb) && paths.contains { covers($0, info.target.path) }
+      }
+    }
+    return rule.resources.contains {
+      has($0.verbs, verb) && has($0.groups, asked.group) && has($0.plurals, asked.qualifiedPlural)
+        && (asked.namespace.isEmpty ? $0.isClusterWide : has($0.namespaces, asked.namespace))
+    }
+  }
+
+  /// A pattern covers its own path and all below it.
+  private static func covers(_ pattern: String, _ path: String) -> Bool {
+    if pattern == "*" || pattern == path { return true }
+    let prefix = pattern.hasSuffix("*") ? String(pattern.dropLast()) : pattern
+    return path.hasPrefix(prefix.hasSuffix("/") ? prefix : prefix + "/")
+  }
+
+  private static func has(_ list: [String], _ word: String) -> Bool {
+    list.contains { $0 == "*" || $0 == word }
+  }
+}

@@ -1,0 +1,73 @@
+public import API
+public import Base
+public import Linux
+
+/// The audit log's lines are appended to this file. Its calls block, so no loop makes them.
+///
+/// Several API servers may share one file, and another program may move it away: it is opened and
+/// locked for each batch of lines.
+public struct AuditFile: Sendable {
+  private let path: String
+  private let rotation: AuditRotation
+
+  private static let standardOutput = "-"
+
+  /// Makes the file and its folder, if they are missing. The path `-` is the standard output.
+  public init(path: String, _ rotation: AuditRotation) throws(Errno) {
+    self.path = path
+    self.rotation = rotation
+    guard path != Self.standardOutput else { return }
+    try Files.makeFolders(folder)
+    try open().close()
+  }
+
+  private var folder: String { Files.folder(of: path) }
+  private var name: String { String(path.split(separator: "/").last ?? "") }
+
+  /// Appends whole lines, and sets the file aside whenever the next one does not fit.
+  public func append(_ lines: [Bytes]) throws(Errno) {
+    guard path != Self.standardOutput else {
+      return try StandardStream.output.write(Bytes(joining: lines))
+    }
+    var rest = lines[...]
+    while !rest.isEmpty {
+      let file = try open()
+      try file.lock()
+      let status = try file.status()
+      // A pipe or a device takes everything.
+      guard status.kind == .file else { return try file.write(Bytes(joining: Array(rest))) }
+      // Another server may have set the file aside while this one waited for the lock.
+      guard Files.exists(path), try Files.status(path).inode == status.inode else { continue }
+      var size = status.size
+      let fitting = rest.prefix { line in
+        defer { size += UInt64(line.count) }
+        return size == 0 || size + UInt64(line.count) <= rotation.bytesMax
+      }
+      do throws(Errno) {
+        try file.write(Bytes(joining: Array(fitting)))
+      } catch {
+        // Half a line would spoil the next one too, once the disk has room again.
+        try file.truncate(to: status.size)
+        throw error
+      }
+      rest = rest.dropFirst(fitting.count)
+      if !rest.isEmpty { try setAside() }
+      try file.close()
+    }
+  }
+
+  private func open() throws(Errno) -> FileDescriptor {
+    try Files.open(path, [.write, .create, .append])
+  }
+
+  private func setAside() throws(Errno) {
+    var time = Machine.wallTime()
+    while Files.exists("\(folder)/\(AuditRotation.backup(of: name, at: time))") {
+      time = WallTime(milliseconds: time.milliseconds + 1)
+    }
+    try Files.rename(path, to: "\(folder)/\(AuditRotation.backup(of: name, at: time))")
+    for old in rotation.expired(of: name, among: try Files.list(folder), at: time) {
+      try Files.removeTree("\(folder)/\(old)")
+    }
+  }
+}
