@@ -191,7 +191,7 @@ struct ClusterCommands {
       "--kubelet-client-certificate", folder.certificate("agents/kube-apiserver"),
       "--kubelet-client-key", folder.key("agents/kube-apiserver"),
       "--kubelet-certificate-authority", trusted(.agents),
-    ]
+    ] + plan.apiServerFlags
   }
 
   private func componentFlags(_ component: ClusterComponent) -> [String] {

@@ -20,6 +20,8 @@ struct ClusterPlan: Hashable, Sendable {
   var certificateTerms = CertificateTerms()
   /// The user's own flags of the controller managers: values by name.
   var controllerFlags: [String: String] = [:]
+  /// The user gives every API server these flags, each as `--NAME=VALUE`.
+  var apiServerFlags: [String] = []
   /// The folder held other files before the first `up`, so a purge takes only the cluster's.
   var sharesFolder = false
   /// One CA serves all doors: `--pki=simple`.
@@ -153,7 +155,7 @@ struct ClusterPlan: Hashable, Sendable {
     [
       "token": .string(token), "nodeSettings": nodeSettings.json, "network": network.json,
       "certificateTerms": certificateTerms.json, "hasOneAuthority": .bool(hasOneAuthority),
-      "hasStaticPods": .bool(hasStaticPods),
+      "hasStaticPods": .bool(hasStaticPods), "apiServerFlags": .strings(apiServerFlags),
       "controllerFlags": .object(
         JSONObject(controllerFlags.sorted(by: <).map { .init(name: $0, value: .string($1)) })),
     ]
@@ -199,6 +201,7 @@ struct ClusterPlan: Hashable, Sendable {
       try Self.field("certificateTerms", in: value, CertificateTerms.init) ?? certificateTerms
     hasOneAuthority = value["hasOneAuthority"]?.bool == true
     hasStaticPods = value["hasStaticPods"]?.bool == true
+    apiServerFlags = try Self.list("apiServerFlags", in: value) { $0.string }
     for flag in value["controllerFlags"]?.object?.members ?? [] {
       controllerFlags[flag.name] = flag.value.string
     }

@@ -10,6 +10,7 @@ struct ClusterWishes {
   let runtime: RuntimeClass?
   let clusterRange: IPv4Range?
   let agentFlags: [String]?
+  let apiServerFlags: [String]?
   let controllerFlags: [String: String]
   let network: NetworkWishes
   let certificates: CertificateWishes
@@ -62,6 +63,9 @@ struct ClusterWishes {
     flags.declare(
       "agent-flag", .repeated,
       help: "NAME=VALUE, a flag for every agent; kept until others are given, or an empty one")
+    flags.declare(
+      "apiserver-flag", .repeated,
+      help: "NAME=VALUE, a flag for every API server; kept until others are given, or an empty one")
     AutoscalerFlags.declare(in: &flags)
   }
 
@@ -76,6 +80,7 @@ struct ClusterWishes {
       ? try values.range("cluster-cidr", prefixLengthMax: NodeSettings.prefixLengthMax) : nil
     agentFlags =
       values.isGiven("agent-flag") ? try Self.agentFlags(values.repeated("agent-flag")) : nil
+    apiServerFlags = try APIServerWishes.flags(values)
     controllerFlags = try AutoscalerFlags.given(values)
     network = try NetworkWishes(values)
     certificates = CertificateWishes(values)
@@ -114,6 +119,7 @@ struct ClusterWishes {
     if let runtime { plan.nodeSettings.runtime = runtime }
     if let clusterRange { plan.nodeSettings.clusterRange = clusterRange }
     if let agentFlags { plan.nodeSettings.agentFlags = agentFlags }
+    if let apiServerFlags { plan.apiServerFlags = apiServerFlags }
     if let hasOneAuthority { plan.hasOneAuthority = hasOneAuthority }
     if let hasStaticPods { plan.hasStaticPods = hasStaticPods }
     if let apiNames { plan.membership?.apiNames = apiNames }
