@@ -59,7 +59,7 @@ let table = [
   Row("WebSocket", "Protocols", .pure, ["Base", "HTTP"]),
   Row("SPDY", "Protocols", .pure, ["Base", "Deflate", "HTTP"]),
   Row("DNS", "Protocols", .pure, ["Base", "IP"]),
-  Row("Regex", "Protocols", .pure, ["Base"]),
+  Row("Regex", "Protocols", .pure, ["Base"], excluded: ["generate_scripts.pl"]),
   Row("COpenSSL", "Protocols", .systemLibrary),
   Row("Crypto", "Protocols", .shell, ["Base", "JSON", "COpenSSL"]),
 
@@ -243,6 +243,7 @@ let tests: [(name: String, imports: [String])] = [
     ]
   ),
   ("CryptoTests", ["Base", "Linux", "JSON", "Crypto"]),
+  ("CustomSchemasTests", ["Base", "JSON", "CEL", "Objects", "CustomSchemas"]),
   ("DNSTests", ["Base", "IP", "DNS"]),
   ("DeflateTests", ["Base", "Deflate"]),
   ("EtcdAPITests", ["Base", "Linux", "Protobuf", "EtcdAPI"]),

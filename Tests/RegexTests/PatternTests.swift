@@ -48,6 +48,13 @@ import Testing
     #expect(try found("\\Ba", in: "a ba") == ["a"])
   }
 
+  @Test func `knows Unicode's scripts`() throws {
+    let text = Bytes("aβγ漢д")
+    #expect(try Pattern(#"\p{Greek}+"#).ranges(in: text) == [1..<5])
+    #expect(try Pattern(#"[\p{Han}\p{Latin}]"#).ranges(in: text) == [0..<1, 5..<8])
+    #expect(try Pattern(#"\P{Cyrillic}+"#).ranges(in: text) == [0..<8])
+  }
+
   @Test func `takes a byte that is no UTF-8 for one character`() throws {
     #expect(try Pattern("^\\x{FFFD}..a$").matches(in: Bytes([0xFF, 0xE2, 0x82, 0x61])))
   }

@@ -27,9 +27,21 @@ final class CharacterClass: Sendable {
 
   init(_ parts: [Part], isNegated: Bool = false, ignoresCase: Bool = false) {
     (self.parts, self.isNegated, self.ignoresCase) = (parts, isNegated, ignoresCase)
-    ascii = (0..<128).reduce(0) { bits, scalar in
-      Self.contains(scalar, parts, ignoresCase) != isNegated ? bits | 1 << UInt128(scalar) : bits
+    var bits: UInt128 = 0
+    if ignoresCase || parts.contains(where: { $0.category != nil }) {
+      for scalar: UInt32 in 0..<128 where Self.contains(scalar, parts, ignoresCase) {
+        bits |= 1 << UInt128(scalar)
+      }
+    } else {
+      // Each character of a pattern is a class, so the usual ones must be quick to make.
+      for part in parts {
+        let own = part.ranges.reduce(UInt128(0)) {
+          $0 | (UInt128.max << $1.lowerBound & ~(UInt128.max << ($1.upperBound + 1)))
+        }
+        bits |= part.isNegated ? ~own : own
+      }
     }
+    ascii = isNegated ? ~bits : bits
   }
 
   func contains(_ scalar: UInt32) -> Bool {

@@ -66,7 +66,7 @@ extension PatternParser {
     return .init(ranges: ranges, isNegated: isNegated)
   }
 
-  /// Reads `\d`, `\pL`, `\p{Lu}` and their like. Scripts such as `\p{Greek}` are not known.
+  /// Reads `\d`, `\pL`, `\p{Lu}`, `\p{Greek}` and their like.
   private mutating func namedClass() throws(PatternError) -> CharacterClass.Part? {
     let start = position
     guard take("\\"), let letter = take(), "dswpDSWP".unicodeScalars.contains(letter) else {
@@ -85,8 +85,9 @@ extension PatternParser {
       name = take("}") ? text(letters.indices) : ""
     }
     if name == "Any" { return .init(isNegated: !isNegated) }
-    guard GeneralCategory.exists(name) else { throw failure(.characterRange, from: start) }
-    return .init(category: name, isNegated: isNegated)
+    if GeneralCategory.exists(name) { return .init(category: name, isNegated: isNegated) }
+    guard let ranges = Scripts.ranges[name] else { throw failure(.characterRange, from: start) }
+    return .init(ranges: ranges, isNegated: isNegated)
   }
 
   /// Reads a character that stands for itself, or an escape of one.
