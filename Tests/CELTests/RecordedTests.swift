@@ -17,9 +17,9 @@ func evaluate(_ expression: CEL.Expression, _ values: [String: Value] = [:]) thr
 }
 
 @Suite struct `Expressions as they were recorded` {
-  /// These need what an API server hands in, or the rules of names and time zones that it has.
+  /// These need what an API server hands in, or the rules of time zones that it has.
   private static let leftOut = [
-    "format.", "request.", "namespaceObject.", "'Europe/Berlin'", "creationTimestamp",
+    "request.", "namespaceObject.", "'Europe/Berlin'", "creationTimestamp",
     "metadata.uid",
   ]
 
@@ -47,10 +47,15 @@ func evaluate(_ expression: CEL.Expression, _ values: [String: Value] = [:]) thr
 
   @Test func `from Kubernetes`() throws {
     var (asserted, skipped) = (0, 0)
+    let named = try String(contentsOf: fixture("../registry/validation.md"), encoding: .utf8)
+      .matches(of: /\| («\w+») \| (.*) \|/)
     for line in try String(contentsOf: fixture("kubernetes.md"), encoding: .utf8).split(
       separator: "\n") where line.hasPrefix("| `")
     {
-      let cells = line.dropFirst(3).dropLast(2).components(separatedBy: "` | ")
+      let cells = named.reduce(String(line)) {
+        $0.replacing($1.1, with: $1.2.replacing("\\", with: "\\\\"))
+      }
+      .dropFirst(3).dropLast(2).components(separatedBy: "` | ")
       let text = cells[0].replacing("\\|", with: "|")
       guard !Self.leftOut.contains(where: text.contains) else {
         skipped += 1

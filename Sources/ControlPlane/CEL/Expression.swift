@@ -2,7 +2,7 @@
 /// 1.33 has that language (github.com/google/cel-spec, doc/langdef.md).
 ///
 ///     text --Parser--> Syntax --Checker--> Term --Evaluation--> Value
-///                                            \--CostEstimate--> cost at most
+///                                            \--CostEstimate--> estimated cost
 public struct Expression: Sendable {
   /// The result has this type. It is `dyn` where only the evaluation can tell.
   public let type: ValueType
@@ -35,7 +35,7 @@ public struct Expression: Sendable {
     return try evaluation.value(of: term)
   }
 
-  /// Returns what an evaluation costs at most, where the variables keep within these bounds.
+  /// Estimates the cost of an evaluation whose variables are as large as these bounds allow.
   public func estimatedCost(within bounds: [String: SizeBound]) -> UInt64 {
     var estimate = CostEstimate(variables: bounds)
     return UInt64(exactly: estimate.of(term).cost.rounded(.up)) ?? .max

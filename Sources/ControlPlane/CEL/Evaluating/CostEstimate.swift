@@ -40,8 +40,9 @@ public final class SizeBound: Sendable {
   }
 }
 
-/// Finds what an expression costs at most, without running it. As in Kubernetes, a list counts by
-/// its items alone here, so comparing lists of lists may cost more when it runs.
+/// Estimates what an expression costs, without running it. A definition that Kubernetes accepts
+/// must pass here too, so the estimate leaves out what Kubernetes' leaves out, such as the size of
+/// objects that are compared. A run may therefore cost more, and its own budget then stops it.
 struct CostEstimate {
   private let variables: [String: SizeBound]
   private var locals: [SizeBound?] = []
@@ -64,10 +65,11 @@ struct CostEstimate {
     case .constant(let value): return (0, SizeBound(value.extent))
     case .variable(let name): return (Cost.reading, variables[name])
     case .local(let index): return (Cost.reading, locals[index])
-    case .field(let operand, let key, _):
+    case .field(let operand, let key, let use):
       let (cost, bound) = of(operand)
-      return (cost + Cost.reading, bound?.fields[key.plainText] ?? bound?.item)
-    case .call(let overloads, let operands): return call(overloads, operands.map { of($0) })
+      let own = use == .presence || operand.type == .dyn ? 0 : Cost.reading
+      return (cost + own, bound?.fields[key.plainText] ?? bound?.item)
+    case .call(let overloads, let operands): return call(overloads, operands)
     case .logic(_, let operands): return (operands.reduce(0) { $0 + of($1).cost }, nil)
     case .condition(let test, let first, let second):
       let (first, second) = (of(first), of(second))
@@ -79,12 +81,12 @@ struct CostEstimate {
       let items = all(elements.map(\.value))
       let count = Double(elements.count)
       return (
-        Cost.newList + Cost.ofPass(over: count) + items.cost, SizeBound(count, item: items.bound)
+        Cost.newList + items.cost, SizeBound(count, item: items.bound)
       )
     case .map(let entries):
       let (keys, values) = (all(entries.map(\.key)), all(entries.map(\.1.value)))
       let count = Double(entries.count)
-      let cost = Cost.newMap + Cost.ofPass(over: count) + keys.cost + values.cost
+      let cost = Cost.newMap + keys.cost + values.cost
       return (cost, SizeBound(count, item: values.bound, key: keys.bound))
     case .loop(let loop): return find(loop)
     }
@@ -96,16 +98,20 @@ struct CostEstimate {
     }
   }
 
-  private func call(_ overloads: [Overload], _ operands: [Finding]) -> Finding {
+  private mutating func call(_ overloads: [Overload], _ terms: [Term]) -> Finding {
+    let operands = terms.map { of($0) }
     let bounds = operands.map { $0.bound ?? .none }
     let counts = bounds.map(\.count)
-    let own = overloads.map { max(1, $0.cost(counts).rounded(.up)) }.max() ?? 1
+    let own = overloads.map { $0.cost(counts).rounded(.up) }.max() ?? 1
     let results = overloads.map { overload -> SizeBound? in
       switch overload.growth {
       case .unknown: nil
       case .atMost(let count): SizeBound(count(counts), item: bounds.first)
       case .likeFirst: bounds[0]
       case .itemOfFirst: bounds[0].item
+      case .split: SizeBound(min(counts[0], Self.limit(terms.last) ?? .infinity), item: bounds[0])
+      case .joined:
+        SizeBound(counts[0] * ((bounds[0].item ?? .none).count + (counts.dropFirst().first ?? 0)))
       case .sum: SizeBound(counts[0] + counts[1], item: .widest(bounds[0].item, bounds[1].item))
       }
     }
@@ -113,6 +119,10 @@ struct CostEstimate {
       operands.reduce(own) { $0 + $1.cost },
       results.dropFirst().reduce(results[0], SizeBound.widest)
     )
+  }
+
+  private static func limit(_ term: Term?) -> Double? {
+    if case .int(let limit)? = term?.constant, limit >= 0 { Double(limit) } else { nil }
   }
 
   private mutating func find(_ loop: Term.Loop) -> Finding {
@@ -133,6 +143,7 @@ struct CostEstimate {
     let entries = loop.kind == .toEntries ? (body.bound ?? .none).count : 0
     let result = SizeBound(
       rounds * max(1, entries), item: loop.kind == .filter ? first : entries > 0 ? nil : body.bound)
-    return (cost + rounds * (Cost.round + filter + body.cost + entries), result)
+    let round = loop.kind == .existsOne || loop.kind == .toEntries ? Cost.round - 1 : Cost.round
+    return (cost + rounds * (round + filter + body.cost), result)
   }
 }

@@ -64,8 +64,10 @@ struct Evaluation {
   private mutating func field(_ key: Value, of holder: Value, _ use: Term.FieldUse)
     throws(EvaluationError) -> Value
   {
-    try pay(Cost.reading)
-    guard use == .presence else { return try holder.element(at: key, isOptional: use == .optional) }
+    guard use == .presence else {
+      try pay(Cost.reading)
+      return try holder.element(at: key, isOptional: use == .optional)
+    }
     guard case .optional(.some) = try holder.element(at: key, isOptional: true) else {
       return .bool(false)
     }

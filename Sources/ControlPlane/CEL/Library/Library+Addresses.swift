@@ -105,7 +105,7 @@ extension Library {
     }
     addReading("ip", test: "isIP", AddressValue.init)
     addReading("cidr", test: "isCIDR", RangeValue.init)
-    add("ip.isCanonical", [.string], .bool, cost: Self.onePass) {
+    addUnestimatedPass("ip.isCanonical", [.string], .bool) {
       arguments throws(EvaluationError) in
       .bool(try AddressValue(arguments.text(0)).description == arguments.text(0))
     }

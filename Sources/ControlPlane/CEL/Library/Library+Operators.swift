@@ -22,7 +22,6 @@ extension Library {
         }
       }
     }
-    let hashing: Overload.Measure = { 1 + ($0[1] / 100).rounded(.down) }
     for (holder, key) in [
       (ValueType.list(.first), ValueType.int), (.map(.second, .first), .second),
     ] {
@@ -31,18 +30,23 @@ extension Library {
         ("_[?_]", holder, .optional(.first)), ("_[?_]", .optional(holder), .optional(.first)),
       ]
       for (name, operand, result) in forms {
-        add(name, [operand, key], result, cost: hashing, growth: .itemOfFirst) {
+        var index = Overload(parameters: [operand, key], result: result, growth: .itemOfFirst) {
           arguments throws(EvaluationError) in
           try arguments[0].element(at: arguments[1], isOptional: name == "_[?_]")
         }
+        // A long key has to be hashed, which Kubernetes' estimate leaves out.
+        index.furtherCost = { ($0[1].extent / 100).rounded(.down) }
+        add(name, index)
       }
     }
     add("@in", [.first, .list(.first)], .bool, cost: { $0[1] }) {
       .bool($0.items(1).contains(where: $0[0].equals))
     }
-    add("@in", [.first, .map(.first, .second)], .bool, cost: { 1 + ($0[0] / 100).rounded(.down) }) {
+    var hasKey = Overload(parameters: [.first, .map(.first, .second)], result: .bool) {
       .bool($0.map(1)[$0[0]] != nil)
     }
+    hasKey.furtherCost = { ($0[0].extent / 100).rounded(.down) }
+    add("@in", hasKey)
     for name in ["size", ".size"] {
       var ofText = Overload(parameters: [.string], result: .int) {
         .int(Int64($0.bytes(0).scalarCount))

@@ -37,7 +37,7 @@ extension Library {
     var overload = Overload(
       parameters: [.string, .string] + more, result: result,
       cost: { Cost.ofPass(over: $0[0] + 1) * ($0[1] / 4).rounded(.up) },
-      growth: .atMost { $0[0] + 1 }
+      growth: .atMost { $0[0] }
     ) { arguments throws(EvaluationError) in search(try compile(arguments[1]), arguments) }
     overload.preparation = .init(
       argument: 1, refusal: "invalid \(name.drop { $0 == "." }) argument"

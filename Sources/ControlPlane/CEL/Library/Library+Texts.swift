@@ -51,7 +51,7 @@ extension Library {
       }
       return offsets[Int(position)]
     }
-    add(".charAt", [.string, .int], .string, cost: Self.onePass, growth: .atMost { _ in 4 }) {
+    addUnestimatedPass(".charAt", [.string, .int], .string, growth: .atMost { _ in 4 }) {
       arguments throws(EvaluationError) in
       let rest = arguments.bytes(0).dropFirst(
         try offset(1, arguments, arguments.bytes(0).scalarOffsets))
@@ -95,7 +95,7 @@ extension Library {
     for more in [[], [ValueType.int]] {
       add(
         ".split", [.string, .string] + more, .list(.string), cost: twice,
-        growth: .atMost { $0[0] + 1 }
+        growth: .split
       ) { arguments in
         let (text, separator, count) = (arguments.bytes(0), arguments.bytes(1), limit(2, arguments))
         guard count > 0, !(text.isEmpty && separator.isEmpty) else { return Value([]) }
@@ -106,7 +106,10 @@ extension Library {
       }
       var replace = Overload(
         parameters: [.string, .string, .string] + more, result: .string, cost: twice,
-        growth: .atMost { $0[0] + ($0[0] + 1) * $0[2] }
+        growth: .atMost {
+          $0[1] == 0
+            ? $0[0] + ($0[0] + 1) * $0[2] : max($0[0], ($0[0] / $0[1]).rounded(.up) * $0[2])
+        }
       ) { arguments in
         let (text, old) = (arguments.bytes(0), arguments.bytes(1))
         let places = text.occurrences(of: old, overlapping: false).prefix(limit(3, arguments))
@@ -121,7 +124,9 @@ extension Library {
       add(".replace", replace)
     }
     for more in [[], [ValueType.string]] {
-      var join = Overload(parameters: [.list(.string)] + more, result: .string, cost: twice) {
+      var join = Overload(
+        parameters: [.list(.string)] + more, result: .string, cost: twice, growth: .joined
+      ) {
         arguments throws(EvaluationError) in
         var texts: [Bytes] = []
         for item in arguments.items(0) {

@@ -101,7 +101,7 @@ extension Library {
   }
 
   mutating func addURLs() {
-    addReading("url", test: "isURL", URLValue.init)
+    addReading("url", test: "isURL", growth: .likeFirst, URLValue.init)
     let parts: [(String, ValueType, @Sendable (URLValue) -> Value)] = [
       (".getScheme", .string, { Value($0.scheme) }), (".getHost", .string, { Value($0.host) }),
       (".getHostname", .string, { Value($0.hostName) }), (".getPort", .string, { Value($0.port) }),

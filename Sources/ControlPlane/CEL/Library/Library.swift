@@ -48,14 +48,14 @@ public struct Library: Sendable {
 
   /// Adds a function that makes an opaque value of a string, and one that tells whether it can.
   mutating func addReading<Kind: OpaqueValue>(
-    _ name: String, test: String,
+    _ name: String, test: String, growth: Overload.Growth = .atMost { _ in 1 },
     _ read: @escaping @Sendable (String) throws(EvaluationError) -> Kind
   ) {
-    add(name, [.string], Kind.type, cost: Self.onePass, growth: .likeFirst) {
+    addUnestimatedPass(name, [.string], Kind.type, growth: growth) {
       arguments throws(EvaluationError) in
       .opaque(try read(arguments.text(0)))
     }
-    add(test, [.string], .bool, cost: Self.onePass) { arguments in
+    addUnestimatedPass(test, [.string], .bool) { arguments in
       do {
         _ = try read(arguments.text(0))
         return .bool(true)
@@ -63,6 +63,17 @@ public struct Library: Sendable {
         return .bool(false)
       }
     }
+  }
+
+  /// Adds a function that goes once through its first argument, but which Kubernetes estimates at
+  /// 1. Definitions rely on that estimate, so the pass is paid for only when the function runs.
+  mutating func addUnestimatedPass(
+    _ name: String, _ parameters: [ValueType], _ result: ValueType,
+    growth: Overload.Growth = .unknown, _ body: @escaping Overload.Body
+  ) {
+    var overload = Overload(parameters: parameters, result: result, growth: growth, body: body)
+    overload.furtherCost = { max(0, Cost.ofPass(over: $0[0].extent) - 1) }
+    add(name, overload)
   }
 
   /// This is the cost of a function that goes once through its first argument.
@@ -88,6 +99,8 @@ struct Overload: Sendable {
   /// Says how large the result is at most.
   enum Growth: Sendable {
     case unknown, likeFirst, itemOfFirst, sum
+    /// The result is the pieces of a text, or the text that is made of a list of pieces.
+    case split, joined
     /// The items of such a list are no larger than the first argument.
     case atMost(Measure)
   }

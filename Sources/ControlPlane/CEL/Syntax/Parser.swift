@@ -83,6 +83,9 @@ struct Parser {
         operand = try node(.call(name, target: nil, [operand, try expression()]), at: mark)
         try expect("]")
       } else if take(".") {
+        if case .end = tokens[position].kind {
+          throw Fault("Syntax error: no viable alternative at input '.'", at: offset)
+        }
         let (isOptional, name) = (take("?"), try name())
         let bracket = offset
         operand =

@@ -5,7 +5,7 @@ extension ValueList {
   func equals(_ other: ValueList) -> Bool {
     guard items.count == other.items.count else { return false }
     if zip(items, other.items).allSatisfy({ $0.equals($1) }) { return true }
-    return kind != .atomic && Set(items.map(Hashed.init)) == Set(other.items.map(Hashed.init))
+    return kind != .atomic && Set(items.map(Identity.init)) == Set(other.items.map(Identity.init))
   }
 
   /// Returns the result of `+`. In a set or a map list, an item of the right operand takes the
@@ -22,35 +22,37 @@ extension ValueList {
     return ValueList(all, kind: kind)
   }
 
-  private func identity(of item: Value) -> Hashed {
-    guard case .map(let keys) = kind, case .map(let fields) = item else { return Hashed(item) }
-    return Hashed(Value(keys.map { fields[Value($0)] ?? .null }))
+  private func identity(of item: Value) -> Identity {
+    guard case .map(let keys) = kind, case .map(let fields) = item else { return Identity(item) }
+    return Identity(Value(keys.map { fields[Value($0)] ?? .null }))
   }
 }
 
-/// This makes a value hashable by CEL's equality, so that sets are compared in linear time.
-private struct Hashed: Hashable {
-  let value: Value
+/// Values that CEL finds equal have the same identity, so sets are compared in linear time. No
+/// schema puts an optional or an opaque value into a list; their texts stand for them.
+private indirect enum Identity: Hashable {
+  case whole(Int128, type: String)
+  case text(Bytes, type: String)
+  case list([Identity])
+  case set(Set<Identity>)
+  case map([Identity: Identity])
 
-  init(_ value: Value) { self.value = value }
-
-  static func == (left: Hashed, right: Hashed) -> Bool { left.value.equals(right.value) }
-
-  func hash(into hasher: inout Hasher) {
+  init(_ value: Value) {
+    if let number = value.wholeNumber {
+      self = .whole(number, type: "number")
+      return
+    }
     switch value {
-    case .null, .optional(nil), .opaque: break
-    case .bool(let flag): hasher.combine(flag)
-    case .int(let number), .duration(let number): hasher.combine(Double(number))
-    case .uint(let number): hasher.combine(Double(number))
-    case .double(let number): hasher.combine(number)
-    case .string(let bytes), .bytes(let bytes): hasher.combine(bytes)
-    case .timestamp(let time): hasher.combine(time.nanoseconds)
-    case .type(let name): hasher.combine(name)
-    case .optional(let held?): hasher.combine(Hashed(held))
-    // A sum does not depend on the order of its parts.
-    case .list(let list): hasher.combine(list.items.reduce(0) { $0 &+ Hashed($1).hashValue })
+    case .string(let bytes), .bytes(let bytes): self = .text(bytes, type: value.typeName)
+    case .timestamp(let time): self = .whole(time.nanoseconds, type: value.typeName)
+    case .list(let list):
+      let items = list.items.map(Identity.init)
+      self = list.kind == .atomic ? .list(items) : .set(Set(items))
     case .map(let map):
-      hasher.combine(map.entries.reduce(0) { $0 &+ [Hashed($1.key), Hashed($1.value)].hashValue })
+      self = .map(
+        Dictionary(map.entries.map { (Identity($0), Identity($1)) }) { first, _ in first })
+    case .null, .bool, .int, .uint, .double, .duration, .type, .optional, .opaque:
+      self = .text(Bytes(value.plainText), type: value.typeName)
     }
   }
 }
