@@ -98,8 +98,11 @@ extension KindRules {
   private static let server: [Kind: KindRules] = [
     kind("customresourcedefinitions"): KindRules(
       countsGenerations: true, defaults: ClusterDefaults.customResource,
+      beforeUpdate: { object, _ in ClusterDefaults.storedVersions(&object) },
       newStatus: ClusterDefaults.customResourceStatus, content: { $0.customResource($1) },
-      update: { $0.customResourceUpdate($1, replacing: $2) }),
+      newContent: { $0.apiApproval(of: $1, replacing: nil) },
+      update: { $0.customResourceUpdate($1, replacing: $2) },
+      status: { $0.ifObject("acceptedNames", of: $1) { $0.definitionNames($1) } }),
     kind("apiservices"): KindRules(
       name: NameSyntax.pathSegmentComplaints,
       defaults: { DefaultRows.apiService.apply(to: &$0) },

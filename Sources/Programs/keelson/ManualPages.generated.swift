@@ -2814,10 +2814,10 @@ upward and impure edges; `Tests/TidyTests` refuse what it cannot see.
 | layer | targets |
 |---|---|
 | Base | `Base` bytes, containers, time, seams; `IP` addresses and ranges; `Netlink` the kernel's messages; `CLinux`, `Linux` typed system calls |
-| Protocols | `JSON`, `Protobuf`, `Deflate`, `HTTP` (HTTP/1.1, HTTP/2, HPACK, gRPC), `WebSocket`, `SPDY`, `DNS`, `Regex` (RE2's syntax, without scripts such as `\p{Greek}`); `Crypto` (TLS, X.509) |
+| Protocols | `JSON`, `Protobuf`, `Deflate`, `HTTP` (HTTP/1.1, HTTP/2, HPACK, gRPC), `WebSocket`, `SPDY`, `DNS`, `Regex` (RE2's syntax); `Crypto` (TLS, X.509) |
 | Runtime | `EventLoop` epoll loop, disk thread, workers, logs, metrics; `Transport` servers and clients |
 | Store | `Raft`, `WAL`, `EtcdAPI`, `Bolt` the file format of backups, `KVStore`, `Member`, `StoreCalls` the store's client as a value (pure); `StoreServer` and `StoreClient` their shells; `StoreCommands` the command line |
-| ControlPlane | `NetworkRecords` the values under `/network/`; `Objects` kinds, schema, quantities, patches; `CEL` Kubernetes' expressions, which nothing calls yet; `Registry` intents to transactions; `Reconcilers`; `Informers` local copies of key ranges; `Component` queues, elections, the fence; `API` an API server as a value; `PKI` the times of renewals and rollovers; `Hosts` who may join, the API's address, a fleet's changes (all pure); `ReconcilerRuntime` and `APIServer` their shells |
+| ControlPlane | `NetworkRecords` the values under `/network/`; `Objects` kinds, schema, quantities, patches; `CEL` Kubernetes' expressions; `CustomSchemas` the schemas of custom kinds; `Registry` intents to transactions; `Reconcilers`; `Informers` local copies of key ranges; `Component` queues, elections, the fence; `API` an API server as a value; `PKI` the times of renewals and rollovers; `Hosts` who may join, the API's address, a fleet's changes (all pure); `ReconcilerRuntime` and `APIServer` their shells |
 | DataPlane | `Node` the cores of agent and pod supervisor, `Images` names, manifests and pulls, `PodStreams` exec, attach and port-forward, `ServiceTable` the proxy's table and plans, `ClusterNames` the name server (all pure); `NodeAgent`, `ImageStore`, `ServiceProxy`, `ClusterDNS` and `NetworkSource` their shells |
 | Simulation | `Simulator` |
 | Programs | `keelson`; `simulate`, the simulator alone |

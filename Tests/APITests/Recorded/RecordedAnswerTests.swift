@@ -20,7 +20,6 @@ private let leftOut: [String: String] = [
   "fieldSelector on custom object": "custom objects",
   "JSON patch: replace of a missing path":
     "the released kube-apiserver 1.33.4 adds the member, and people's patches rely on it",
-  "CRD: CEL rule syntax error": "expressions are not compiled",
   "ValidatingAdmissionPolicy: CEL compile error": "expressions are not compiled",
   "ValidatingAdmissionPolicy action Warn": "expressions are not evaluated",
   "ValidatingAdmissionPolicy denies (message given, reason Forbidden)":

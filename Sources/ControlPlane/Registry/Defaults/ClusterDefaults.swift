@@ -105,11 +105,15 @@ enum ClusterDefaults {
   static func customResourceStatus(_ object: inout JSONObject) {
     object["status"] = nil
     DefaultRows.customResourceStatus.apply(to: &object)
-    let stored = (object["spec"]?["versions"]?.array ?? []).filter { $0["storage"] == true }
-    guard !stored.isEmpty else { return }
-    object.edit("status") {
-      $0["storedVersions"] = .strings(stored.compactMap { $0["name"]?.string })
-    }
+    storedVersions(&object)
+  }
+
+  /// Adds a definition's storage version to the versions in which objects may be stored.
+  static func storedVersions(_ object: inout JSONObject) {
+    let stored = object["status"]?["storedVersions"]?.array ?? []
+    let storage = object["spec"]?["versions"]?.array?.first { $0["storage"] == true }
+    guard let name = storage?["name"], !stored.contains(name) else { return }
+    object.edit("status") { $0["storedVersions"] = .array(stored + [name]) }
   }
 
   static func priorityLevel(_ object: inout JSONObject) {

@@ -1,135 +1,145 @@
+import Base
 import JSON
 import Objects
 
-/// apiextensions.k8s.io/v1 CustomResourceDefinition. Rules in CEL are kept and not compiled.
+/// These are the rules of apiextensions.k8s.io/v1 CustomResourceDefinition. The paths of errors are
+/// those of Kubernetes' internal form of the kind, such as `spec.validation`.
 extension Validator {
   mutating func customResource(_ object: JSONObject) {
     let spec = object["spec"]?.object ?? JSONObject()
     let names = spec["names"]?.object ?? JSONObject()
     let group = spec["group"]?.string ?? ""
     let name = object["metadata"]?["name"]?.string ?? ""
-    if name != "\(names["plural"]?.string ?? "").\(group)" {
+    if old == nil, name != "\(names["plural"]?.string ?? "").\(group)" {
       invalid("metadata.name", name, "must be spec.names.plural+\".\"+spec.group")
     }
+    let versions = (spec["versions"]?.array ?? []).map { $0.object ?? JSONObject() }
     within("spec") { validator in
-      if group.isEmpty {
-        validator.required("group")
-      } else {
-        validator.subdomain("group", of: spec)
-      }
+      validator.definitionGroup(group)
       validator.requiredOneOf(["Cluster", "Namespaced"], "scope", of: spec)
-      validator.versions(of: spec)
-      validator.ifObject("names", of: spec) { validator, names in
-        for field in ["plural", "singular", "kind", "listKind"] {
-          let text = names[field]?.string ?? ""
-          if text.isEmpty {
-            validator.required(field)
-          } else {
-            validator.invalid(
-              field, text, NameSyntax.serviceNameComplaints(text.lowercased()))
-          }
+      validator.definitionVersions(versions)
+      validator.within("names") { validator in
+        for field in ["plural", "singular", "kind", "listKind"]
+        where (names[field]?.string ?? "").isEmpty {
+          validator.required(field)
         }
+        validator.definitionNames(names)
       }
+      validator.sharedParts(of: versions)
+      validator.ifObject("conversion", of: spec) { $0.conversion($1) }
     }
-    if (object["status"]?["storedVersions"]?.array ?? []).isEmpty {
+    storedVersions(of: object, versions)
+    if spec["preserveUnknownFields"] == true {
       report(
-        .invalid, "status.storedVersions", value: "[]string(nil)",
-        "must have at least one stored version")
+        .invalid, "spec.preserveUnknownFields", value: "true",
+        "cannot set to true, set x-kubernetes-preserve-unknown-fields to true in "
+          + "spec.versions[*].schema instead")
     }
-    protectedGroup(group, of: object)
   }
 
-  private mutating func protectedGroup(_ group: String, of object: JSONObject) {
-    let isProtected =
-      ["k8s.io", "kubernetes.io"].contains { group == $0 || group.hasSuffix(".\($0)") }
+  private mutating func definitionGroup(_ group: String) {
+    let complaints = NameSyntax.subdomainComplaints(group)
+    if group.isEmpty {
+      required("group")
+    } else if !complaints.isEmpty {
+      invalid("group", group, complaints.joined(separator: ","))
+    } else if !group.contains(".") {
+      invalid("group", group, "should be a domain with at least one dot")
+    }
+  }
+
+  /// Checks `spec.names` or `status.acceptedNames`. A name that is absent is no error here.
+  mutating func definitionNames(_ names: JSONObject) {
+    for field in ["plural", "singular", "kind", "listKind"] {
+      guard let name = names[field]?.string, !name.isEmpty else { continue }
+      let isKind = field == "kind" || field == "listKind"
+      let complaints = NameSyntax.serviceNameComplaints(isKind ? name.lowercased() : name)
+      guard !complaints.isEmpty else { continue }
+      let lead = isKind ? "may have mixed case, but should otherwise match: " : ""
+      invalid(field, name, lead + complaints.joined(separator: ","))
+    }
+    for field in ["shortNames", "categories"] {
+      eachText(field, of: names) { $0.invalid(nil, $1, NameSyntax.serviceNameComplaints($1)) }
+    }
+    if let kind = names["kind"]?.string, !kind.isEmpty, names["listKind"] == names["kind"] {
+      invalid("listKind", kind, "kind and listKind may not be the same")
+    }
+  }
+
+  /// Groups of the Kubernetes project need an annotation that says who approved the definition.
+  mutating func apiApproval(of object: JSONObject, replacing old: JSONObject?) {
+    let group = object["spec"]?["group"]?.string ?? ""
     let key = "api-approved.kubernetes.io"
-    if isProtected, (object["metadata"]?["annotations"]?[key]?.string ?? "").isEmpty {
-      required(
-        "metadata.annotations[\(key)]",
-        "protected groups must have approval annotation \"\(key)\", "
-          + "see https://github.com/kubernetes/enhancements/pull/1111")
+    let text = object["metadata"]?["annotations"]?[key]?.string ?? ""
+    guard ["k8s.io", "kubernetes.io"].contains(where: { ".\(group)".hasSuffix(".\($0)") }),
+      old.map({ $0["metadata"]?["annotations"]?[key]?.string ?? "" }) != text
+    else { return }
+    let lead = "protected groups must have approval annotation \"\(key)\""
+    let source = "see https://github.com/kubernetes/enhancements/pull/1111"
+    let parts = text.split(separator: "://", maxSplits: 1)
+    if text.isEmpty {
+      required("metadata.annotations[\(key)]", "\(lead), \(source)")
+    } else if !text.hasPrefix("unapproved"), parts.count < 2 || parts[0].contains(" ") {
+      invalid(
+        "metadata.annotations[\(key)]", text,
+        "\(lead) with either a URL or a reason starting with \"unapproved\", \(source)")
     }
   }
 
-  private mutating func versions(of spec: JSONObject) {
-    let versions = spec["versions"]?.array ?? []
-    if versions.count(where: { $0["storage"]?.bool == true }) != 1 {
+  private mutating func conversion(_ conversion: JSONObject) {
+    requiredOneOf(["None", "Webhook"], "strategy", of: conversion)
+    let webhook = conversion["webhook"]?.object ?? JSONObject()
+    let client = webhook["clientConfig"]
+    let versions = (webhook["conversionReviewVersions"]?.array ?? []).compactMap(\.string)
+    guard conversion["strategy"] == "Webhook" else {
+      let detail = "should not be set when strategy is not set to Webhook"
+      if client != nil { forbidden("webhookClientConfig", detail) }
+      if !versions.isEmpty { forbidden("conversionReviewVersions", detail) }
+      return
+    }
+    if let client {
+      var hook = JSONObject()
+      hook["webhookClientConfig"] = client
+      clientConfiguration(of: hook, field: "webhookClientConfig")
+    } else {
+      required("webhookClientConfig", "required when strategy is set to Webhook")
+    }
+    var seen: Set<String> = []
+    eachText("conversionReviewVersions", of: webhook) { validator, version in
+      let isNew = seen.insert(version).inserted
+      validator.invalid(
+        nil, version, isNew ? NameSyntax.serviceNameComplaints(version) : ["duplicate version"])
+    }
+    if versions.isEmpty {
+      required("conversionReviewVersions")
+    } else if seen.isDisjoint(with: ["v1", "v1beta1"]) {
       report(
-        .invalid, "versions",
-        value: "[]apiextensions.CustomResourceDefinitionVersion{\(versions.count)}",
-        "must have exactly one version marked as storage version")
-    }
-    let schemas = versions.compactMap { $0["schema"]?["openAPIV3Schema"]?.object }
-    let isOne = schemas.count == versions.count && Set(schemas).count == 1
-    var names: Set<String> = []
-    each("versions", of: spec) { validator, version, _ in
-      let name = version["name"]?.string ?? ""
-      validator.invalid("name", name, NameSyntax.serviceNameComplaints(name))
-      if !names.insert(name).inserted { validator.duplicate("name", name) }
-      if version["schema"]?["openAPIV3Schema"]?.object == nil {
-        validator.required("schema.openAPIV3Schema", "schemas are required")
-      }
-      guard !isOne else { return }
-      validator.ifObject("schema", of: version) { validator, schema in
-        validator.ifObject("openAPIV3Schema", of: schema) { $0.rootSchema($1) }
-      }
-    }
-    // As Kubernetes has it: a schema that all versions share is told of in its old place.
-    guard isOne, let schema = schemas.first else { return }
-    within("validation") { validator in
-      validator.within("openAPIV3Schema") { $0.rootSchema(schema) }
+        .invalid, "conversionReviewVersions", value: Self.goList(versions),
+        "must include at least one of v1, v1beta1")
     }
   }
 
-  private mutating func rootSchema(_ schema: JSONObject) {
-    let type = schema["type"]?.string ?? ""
-    if type.isEmpty {
-      required("type", "must not be empty at the root")
-    } else if type != "object" {
-      return invalid("type", type, "must be object at the root")
+  /// Objects may still be stored in each of these versions, so the definition has to keep them all.
+  private mutating func storedVersions(of object: JSONObject, _ versions: [JSONObject]) {
+    let status = object["status"]?.object ?? JSONObject()
+    let stored = (status["storedVersions"]?.array ?? []).compactMap(\.string)
+    let field = "status.storedVersions"
+    guard !stored.isEmpty else {
+      return report(
+        .invalid, field, value: "[]string(nil)", "must have at least one stored version")
     }
-    let known = errors.count
-    nestedSchemas(of: schema, depth: 0)
-    // Kubernetes looks at the defaults of a schema that is good otherwise.
-    if errors.count == known { rootDefaults(of: schema) }
-  }
-
-  /// Deeper ones are not looked at: a body has not so many levels.
-  private static let depthMax = 64
-
-  private mutating func nestedSchemas(of schema: JSONObject, depth: Int) {
-    guard depth < Self.depthMax else { return }
-    let listType = schema["x-kubernetes-list-type"]?.string
-    if listType == "map", (schema["x-kubernetes-list-map-keys"]?.array ?? []).isEmpty {
-      required(
-        "x-kubernetes-list-map-keys", "must not be empty if x-kubernetes-list-type is map")
+    let storage = versions.filter { $0["storage"] == true }.map { $0["name"]?.string ?? "" }
+    for name in storage where !stored.contains(name) {
+      report(.invalid, field, value: Self.goList(stored), "must have the storage version \(name)")
     }
-    if schema["type"] == "array", schema["items"]?.object == nil {
-      required("items", "must be specified")
+    let names = Set(versions.map { $0["name"]?.string ?? "" })
+    for (index, name) in stored.enumerated() where !names.contains(name) {
+      invalid(
+        "\(field)[\(index)]", name,
+        "missing from spec.versions; \(name) was previously a storage version, and must remain in "
+          + "spec.versions until a storage migration ensures no data remains persisted in \(name) "
+          + "and removes \(name) from status.storedVersions")
     }
-    if let properties = schema["properties"]?.object {
-      within("properties") { validator in
-        for member in properties.members {
-          validator.within(key: member.name) {
-            $0.structural(member.value.object ?? JSONObject(), "specified object fields", depth)
-          }
-        }
-      }
-    }
-    ifObject("items", of: schema) { $0.structural($1, "specified array items", depth) }
-    ifObject("additionalProperties", of: schema) {
-      $0.structural($1, "specified object fields", depth)
-    }
-  }
-
-  private mutating func structural(_ schema: JSONObject, _ place: String, _ depth: Int) {
-    let isFree =
-      schema["x-kubernetes-int-or-string"]?.bool == true
-      || schema["x-kubernetes-preserve-unknown-fields"]?.bool == true
-    if (schema["type"]?.string ?? "").isEmpty, !isFree {
-      required("type", "must not be empty for \(place)")
-    }
-    nestedSchemas(of: schema, depth: depth + 1)
   }
 
   // MARK: - Updates
@@ -152,5 +162,6 @@ extension Validator {
         validator.immutable("plural", of: names, replacing: namesBefore)
       }
     }
+    apiApproval(of: object, replacing: old)
   }
 }

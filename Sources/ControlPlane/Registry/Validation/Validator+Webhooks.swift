@@ -76,14 +76,14 @@ extension Validator {
     oneOf(["*", "Cluster", "Namespaced"], "scope", of: rule)
   }
 
-  private mutating func clientConfiguration(of hook: JSONObject) {
-    let client = hook["clientConfig"]?.object ?? JSONObject()
+  mutating func clientConfiguration(of hook: JSONObject, field: String = "clientConfig") {
+    let client = hook[field]?.object ?? JSONObject()
     let url = client["url"]?.string
     let service = client["service"]?.object
     guard (url == nil) != (service == nil) else {
-      return required("clientConfig", "exactly one of url or service is required")
+      return required(field, "exactly one of url or service is required")
     }
-    within("clientConfig") { validator in
+    within(field) { validator in
       if let url { validator.webhookURL(url) }
       validator.ifObject("service", of: client) { validator, service in
         for field in ["name", "namespace"] where (service[field]?.string ?? "").isEmpty {

@@ -17,8 +17,6 @@ struct Validator {
   /// The object before an update, with its defaults; nil for a new one. A few fields only matter
   /// when they change.
   var old: JSONObject?
-  /// What patterns of a schema may still take, see `Pattern`.
-  var patternSteps = Pattern.stepsMax
 
   private enum Part {
     case field(String)
@@ -95,6 +93,11 @@ struct Validator {
   ) {
     guard errors.count < Self.errorsMax else { return }
     errors.append(FieldError(path: pathText(field), type: type, value: value, detail: detail))
+  }
+
+  /// Takes errors whose paths are whole already.
+  mutating func add(_ found: [FieldError]) {
+    errors += found.prefix(max(0, Self.errorsMax - errors.count))
   }
 
   /// Drops the errors at `place` and behind it that are among these, each once.

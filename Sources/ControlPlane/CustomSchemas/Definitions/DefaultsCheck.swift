@@ -1,0 +1,61 @@
+import Base
+import JSON
+import Objects
+
+/// Each default has to be a value that its own schema takes, without fields that would be pruned.
+struct DefaultsCheck {
+  private var findings: Findings
+  /// All defaults of a schema share the budget that one object has for its rules.
+  private var rules = RuleCheck()
+
+  static func errors(in root: SchemaNode, at path: String) -> [FieldError] {
+    var check = DefaultsCheck(findings: Findings(at: path))
+    check.check(root, isInMetadata: false)
+    return Array((check.findings.errors + check.rules.errors).prefix(Findings.errorsMax))
+  }
+
+  private mutating func check(_ node: SchemaNode, isInMetadata: Bool) {
+    guard node.contents.contains(.defaults), findings.errors.count < Findings.errorsMax else {
+      return
+    }
+    if let value = node.defaultValue {
+      findings.path.push(.field("default"))
+      check(value, node, isInMetadata: isInMetadata)
+      findings.path.pop()
+    }
+    if let items = node.items {
+      findings.path.push(.field("items"))
+      check(items, isInMetadata: isInMetadata)
+      findings.path.pop()
+    }
+    for (name, _) in node.source.properties {
+      guard let property = node.properties[name] else { continue }
+      findings.path.push(.field("properties"))
+      findings.path.push(.key(name))
+      check(property, isInMetadata: isInMetadata || (node.isResource && name == "metadata"))
+      findings.path.pop()
+      findings.path.pop()
+    }
+  }
+
+  /// Metadata is pruned by the schema of ObjectMeta, so a default there may have further fields.
+  private mutating func check(_ value: JSONValue, _ node: SchemaNode, isInMetadata: Bool) {
+    var pruning = Pruning()
+    do {
+      _ = try pruning.changed(value, node)
+    } catch {
+      return findings.report(.invalid, value: GoText.value(value), error.text)
+    }
+    if !isInMetadata, !pruning.unknownFields.isEmpty {
+      findings.report(.invalid, value: GoText.value(value), "must not have unknown fields")
+    }
+    let (known, path) = (findings.errors.count, findings.path.text)
+    if node.isRoot { EmbeddedResources.checkType(of: value.object ?? JSONObject(), &findings) }
+    findings.errors += EmbeddedResources.errors(in: value, node, at: path)
+    guard findings.errors.count == known else { return }
+    findings.errors += ValueCheck.errors(in: value, replacing: nil, node, at: path)
+    guard findings.errors.count == known else { return }
+    rules.path = findings.path
+    rules.check(value, replacing: nil, node)
+  }
+}

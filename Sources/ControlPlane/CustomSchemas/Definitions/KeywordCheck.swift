@@ -1,0 +1,200 @@
+import Base
+import JSON
+import Objects
+
+/// Checks that a schema has only keywords that Kubernetes supports, and that they go together.
+struct KeywordCheck {
+  private(set) var findings: Findings
+  /// The schema has a keyword with which its structure cannot be judged.
+  private(set) var hasUnsupported = false
+
+  init(at path: String) { findings = Findings(at: path) }
+
+  /// `resourceField` is `apiVersion`, `kind` or `metadata` within that field of a resource.
+  mutating func check(
+    _ schema: JSONObject, isRoot: Bool = false, resourceField: (name: String, isOfRoot: Bool)? = nil
+  ) {
+    checkSupport(of: schema)
+    if let field = resourceField {
+      if field.isOfRoot, schema.has("default") {
+        findings.report(.forbidden, "default", "must not be set in top-level \(field.name)")
+      }
+      if schema["x-kubernetes-embedded-resource"] == true {
+        findings.report(
+          .forbidden, "x-kubernetes-embedded-resource", "must not be used inside of resource meta")
+      }
+    }
+    let isResource = isRoot || schema["x-kubernetes-embedded-resource"] == true
+    for (name, property) in schema.properties {
+      let isOwn = isResource && SchemaNode.resourceFields.contains(name)
+      findings.path.push(.field("properties"))
+      findings.path.push(.key(name))
+      check(property, resourceField: isOwn ? (name, isRoot) : resourceField)
+      findings.path.pop()
+      findings.path.pop()
+    }
+    let parts = ["additionalProperties", "items"].compactMap { keyword in
+      schema[keyword]?.object.map { (place: keyword, schema: $0) }
+    }
+    for (place, part) in parts + schema.branches {
+      findings.path.push(.field(place))
+      check(part, resourceField: resourceField)
+      findings.path.pop()
+    }
+    checkMerging(of: schema)
+    for (index, rule) in schema.list("x-kubernetes-validations").enumerated() {
+      findings.within(.field("x-kubernetes-validations"), .index(index)) {
+        Self.checkTexts(of: rule.object ?? JSONObject(), on: schema, &$0)
+      }
+    }
+  }
+
+  private static let unsupported: Set = [
+    "id", "$schema", "$ref", "additionalItems", "patternProperties", "definitions", "dependencies",
+  ]
+
+  private mutating func checkSupport(of schema: JSONObject) {
+    let type = schema.text("type")
+    if !type.isEmpty, SchemaNode.JSONType(rawValue: type) == nil {
+      findings.unsupported("type", .string(type), SchemaNode.JSONType.allCases.map(\.rawValue))
+    }
+    for member in schema.members
+    where Self.unsupported.contains(member.name) && schema.has(member.name) {
+      hasUnsupported = true
+      findings.report(.forbidden, member.name, "\(member.name) is not supported")
+    }
+    if type == "null" {
+      findings.report(
+        .forbidden, "type", "type cannot be set to null, use nullable as an alternative")
+    }
+    if !schema.list("items").isEmpty {
+      hasUnsupported = true
+      findings.report(.forbidden, "items", "items must be a schema object and not an array")
+    }
+    if schema["uniqueItems"] == true {
+      findings.report(
+        .forbidden, "uniqueItems",
+        "uniqueItems cannot be set to true since the runtime complexity becomes quadratic")
+    }
+    if let entries = schema["additionalProperties"], entries != true, schema.has("properties") {
+      findings.report(
+        .forbidden, "additionalProperties",
+        "additionalProperties and properties are mutual exclusive")
+    }
+    if schema["x-kubernetes-preserve-unknown-fields"] == false {
+      hasUnsupported = true
+      findings.report(
+        .invalid, "x-kubernetes-preserve-unknown-fields", value: "false",
+        "must be true or undefined")
+    }
+  }
+
+  // MARK: - Lists and maps
+
+  private static let listType = "x-kubernetes-list-type"
+  private static let mapType = "x-kubernetes-map-type"
+  private static let mapKeys = "x-kubernetes-list-map-keys"
+
+  private mutating func checkMerging(of schema: JSONObject) {
+    for (keyword, type, choices) in [
+      (Self.mapType, "object", ["atomic", "granular"]),
+      (Self.listType, "array", ["atomic", "set", "map"]),
+    ] {
+      guard let choice = schema[keyword]?.string else { continue }
+      findings.demand(type, of: schema, "if \(keyword) is specified")
+      if !choices.contains(choice) { findings.unsupported(keyword, .string(choice), choices) }
+    }
+    let kind = schema[Self.listType]?.string
+    if !schema.list(Self.mapKeys).isEmpty, kind != "map" {
+      findings.report(
+        kind == nil ? .required : .invalid, Self.listType, value: kind.map { GoText.quoted($0) },
+        "must be map if \(Self.mapKeys) is non-empty")
+    }
+    guard let kind, kind == "set" || kind == "map" else { return }
+    if kind == "map", schema.list(Self.mapKeys).isEmpty {
+      findings.report(.required, Self.mapKeys, "must not be empty if \(Self.listType) is map")
+    }
+    guard let items = schema["items"]?.object else { return }
+    if kind == "map" {
+      checkKeys(schema.texts(Self.mapKeys), of: items)
+    } else {
+      checkSet(of: items)
+    }
+    if items["nullable"] == true {
+      findings.report(
+        .forbidden, "items.nullable", "cannot be nullable when \(Self.listType) is \(kind)")
+    }
+  }
+
+  private mutating func checkSet(of items: JSONObject) {
+    let demand = "must be atomic as item of a list with \(Self.listType)=set"
+    if items["type"] == "array", let kind = items[Self.listType]?.string, kind != "atomic" {
+      findings.invalid("items.\(Self.listType)", kind, demand)
+    }
+    if items["type"] == "object", items[Self.mapType] != "atomic" {
+      findings.invalid("items.\(Self.mapType)", items[Self.mapType]?.string ?? "null", demand)
+    }
+  }
+
+  private mutating func checkKeys(_ keys: [String], of items: JSONObject) {
+    let condition = "if parent array's \(Self.listType) is map"
+    guard items["type"] == "object" else {
+      return findings.invalid("items.type", items.text("type"), "must be object \(condition)")
+    }
+    let written = "[]string{\(keys.map { GoText.quoted($0) }.joined(separator: ", "))}"
+    let required = Set(items.texts("required"))
+    var seen: Set<String> = []
+    for key in keys {
+      if !seen.insert(key).inserted {
+        findings.report(
+          .invalid, Self.mapKeys, value: written, "must not contain duplicate entries")
+      }
+      guard let property = items["properties"]?[key]?.object else {
+        findings.report(
+          .invalid, Self.mapKeys, value: written, "entries must all be names of item properties")
+        continue
+      }
+      let (place, lead) = ("items.properties[\(key)]", "this property is in \(Self.mapKeys), so it")
+      if property["type"] == "array" || property["type"] == "object" {
+        findings.invalid(
+          "\(place).type", property.text("type"), "must be a scalar type \(condition)")
+      }
+      if !required.contains(key), !property.has("default") {
+        findings.report(
+          .required, "\(place).default", "\(lead) must have a default or be a required property")
+      }
+      if property["nullable"] == true {
+        findings.report(.forbidden, "\(place).nullable", "\(lead) cannot be nullable")
+      }
+    }
+  }
+
+  // MARK: - Rules
+
+  private static func checkTexts(
+    of rule: JSONObject, on schema: JSONObject, _ findings: inout Findings
+  ) {
+    func isBlank(_ field: String) -> Bool { rule.has(field) && rule.text(field).trimmed.isEmpty }
+    let (text, message) = (rule.text("rule").trimmed, rule.text("message"))
+    if text.isEmpty {
+      findings.report(.required, "rule", "rule is not specified")
+    } else if isBlank("message") {
+      findings.invalid("message", message, "message must be non-empty if specified")
+    } else if message.trimmed.hasLineBreak {
+      findings.invalid("message", message, "message must not contain line breaks")
+    } else if text.hasLineBreak, message.isEmpty {
+      findings.report(
+        .required, "message", "message must be specified if rule contains line breaks")
+    }
+    if isBlank("messageExpression") {
+      findings.report(
+        .required, "messageExpression", "messageExpression must be non-empty if specified")
+    }
+    if let reason = rule["reason"]?.string, Rule.reasons[reason] == nil {
+      findings.unsupported("reason", .string(reason), Rule.reasons.keys.sorted())
+    }
+    if case .failure = SchemaPath.resolve(rule.text("fieldPath"), in: schema) {
+      findings.invalid("fieldPath", rule.text("fieldPath"), "fieldPath must be a valid path")
+    }
+  }
+}

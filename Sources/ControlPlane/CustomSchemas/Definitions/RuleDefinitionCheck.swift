@@ -1,0 +1,138 @@
+import Base
+import CEL
+import JSON
+import Objects
+
+/// Compiles all rules of a schema, and holds their estimated costs against Kubernetes' limits.
+struct RuleDefinitionCheck {
+  private(set) var findings: Findings
+  /// These expressions are the reason of an error, or would be if they were not tolerated.
+  private(set) var refusedExpressions: Set<String> = []
+  private let tolerated: Set<String>
+  private var totalCost = 0.0
+  /// These take at least a hundredth of the schema's budget each.
+  private var expensive: [(path: String, cost: Double)] = []
+
+  private static let ruleCostMax = 10_000_000.0
+  private static let schemaCostMax = 100_000_000.0
+  private static let contributorsMax = 4
+
+  init(at path: String, tolerating tolerated: Set<String>) {
+    findings = Findings(at: path)
+    self.tolerated = tolerated
+  }
+
+  mutating func check(_ root: SchemaNode) {
+    check(root, occurrences: 1, uncorrelatedList: nil)
+    guard totalCost > Self.schemaCostMax else { return }
+    for (path, _) in expensive.sorted(by: { $0.cost > $1.cost }).prefix(Self.contributorsMax) {
+      let detail =
+        "contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema"
+      findings.errors.append(FieldError(path: path, type: .forbidden, detail: detail))
+    }
+    let name = "x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema"
+    findings.report(.forbidden, "", Self.excess(of: name, by: totalCost / Self.schemaCostMax))
+  }
+
+  /// `occurrences` says how many such values an object can have; nil where no schema bounds that.
+  /// `uncorrelatedList` is the outermost list around the node whose items have no keys.
+  private mutating func check(_ node: SchemaNode, occurrences: Double?, uncorrelatedList: String?) {
+    guard node.contents.contains(.rules) else { return }
+    func times(_ keyword: String) -> Double? {
+      occurrences.flatMap { outer in node.source.count(keyword).map { outer * Double($0) } }
+    }
+    if let entries = node.entries {
+      findings.path.push(.field("additionalProperties"))
+      check(entries, occurrences: times("maxProperties"), uncorrelatedList: uncorrelatedList)
+      findings.path.pop()
+    }
+    for (name, _) in node.source.properties {
+      guard let property = node.properties[name] else { continue }
+      findings.path.push(.field("properties"))
+      findings.path.push(.key(name))
+      check(property, occurrences: occurrences, uncorrelatedList: uncorrelatedList)
+      findings.path.pop()
+      findings.path.pop()
+    }
+    if let items = node.items {
+      let own: String? = if case .map = node.listKind { nil } else { findings.path.text }
+      findings.path.push(.field("items"))
+      check(items, occurrences: times("maxItems"), uncorrelatedList: uncorrelatedList ?? own)
+      findings.path.pop()
+    }
+    guard let rules = node.rules?.value else { return }
+    let shape = RuleShape(node.source, isRoot: node.isRoot)
+    let fitting = Double(RuleShape.requestBytesMax / ((shape?.bytesMin ?? 1) + 1))
+    for (index, rule) in rules.enumerated() {
+      findings.path.push(.field("x-kubernetes-validations[\(index)]"))
+      check("rule", rule.test, of: rule, shape, occurrences: occurrences ?? fitting)
+      if case .success = rule.test, let message = rule.message {
+        check("messageExpression", message, of: rule, shape, occurrences: 1)
+      }
+      checkOldSelf(in: rule, uncorrelatedList: uncorrelatedList)
+      findings.path.pop()
+    }
+  }
+
+  private mutating func check(
+    _ field: String, _ compiled: Result<Expression, Rule.Fault>, of rule: Rule, _ shape: RuleShape?,
+    occurrences: Double
+  ) {
+    switch compiled {
+    case .failure(let fault):
+      guard refuses(rule.source.text(field)) else { return }
+      findings.report(.invalid, field, value: Self.goText(of: rule.source), fault.text)
+    case .success(let expression):
+      let bounds = shape.map { ["self": $0.bound, "oldSelf": $0.bound] } ?? [:]
+      let cost = Double(expression.estimatedCost(within: bounds)) * occurrences
+      if cost > Self.ruleCostMax {
+        guard refuses(rule.source.text(field)) else { return }
+        findings.report(
+          .forbidden, field, Self.excess(of: "estimated \(field) cost", by: cost / Self.ruleCostMax)
+        )
+      }
+      totalCost += cost
+      if cost >= Self.schemaCostMax / 100 { expensive.append((findings.path.text(field), cost)) }
+    }
+  }
+
+  private mutating func checkOldSelf(in rule: Rule, uncorrelatedList: String?) {
+    let text = rule.source.text("rule")
+    if rule.isTransition {
+      guard let uncorrelatedList, refuses(text) else { return }
+      findings.invalid(
+        "rule", text,
+        "oldSelf cannot be used on the uncorrelatable portion of the schema within "
+          + uncorrelatedList)
+    } else if let flag = rule.source["optionalOldSelf"]?.bool, refuses(text) {
+      findings.report(
+        .invalid, "optionalOldSelf", value: "\(flag)",
+        "may not be set if oldSelf is not used in rule")
+    }
+  }
+
+  private mutating func refuses(_ expression: String) -> Bool {
+    refusedExpressions.insert(expression)
+    return !tolerated.contains(expression)
+  }
+
+  private static func excess(of name: String, by factor: Double) -> String {
+    // One decimal would show a small excess as "1.0x".
+    let scale = factor < 1.5 ? 1_000_000 : 10
+    let scaled = Int((min(factor, 100) * Double(scale)).rounded())
+    let decimal = "\(scaled / scale).\(String(scale + scaled % scale).dropFirst())"
+    return "\(name) exceeds budget by factor of \(factor > 100 ? "more than 100" : decimal)x "
+      + "(try simplifying the rule, or adding maxItems, maxProperties, and maxLength where "
+      + "arrays, maps, and strings are declared)"
+  }
+
+  /// Returns a rule as Go prints its struct, but with values where Go shows addresses.
+  private static func goText(of rule: JSONObject) -> String {
+    func text(_ field: String) -> String { GoText.quoted(rule.text(field)) }
+    func pointer(_ field: String) -> String { rule[field].map(GoText.value) ?? "nil" }
+    return "apiextensions.ValidationRule{Rule:\(text("rule")), Message:\(text("message")), "
+      + "MessageExpression:\(text("messageExpression")), "
+      + "Reason:(*apiextensions.FieldValueErrorReason)(\(pointer("reason"))), "
+      + "FieldPath:\(text("fieldPath")), OptionalOldSelf:(*bool)(\(pointer("optionalOldSelf")))}"
+  }
+}

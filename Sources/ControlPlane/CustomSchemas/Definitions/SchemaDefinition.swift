@@ -1,0 +1,88 @@
+import Base
+public import JSON
+public import Objects
+
+/// Judges the schema of a CustomResourceDefinition before it is stored, in the order and the words
+/// of Kubernetes: its structure, its defaults, its keywords, then its rules.
+public enum SchemaDefinition {
+  /// `path` is that of `openAPIV3Schema`. `stored` are the schemas of the definition that an update
+  /// replaces: what was wrong there already holds nobody up, since older releases checked less.
+  public static func errors(
+    in schema: JSONObject, at path: String, hasStatus: Bool, replacing stored: [JSONObject] = []
+  ) -> [FieldError] {
+    let errors = hasStatus ? errorsBesideStatus(in: schema, at: path) : []
+    guard !stored.contains(schema) else { return errors }
+    let own = judge(schema, at: path).errors
+    guard !own.isEmpty, !stored.isEmpty else { return errors + own }
+    let former = stored.map { judge($0, at: path) }
+    let known = Set(former.flatMap(\.errors))
+    return errors
+      + judge(schema, at: path, tolerating: Set(former.flatMap(\.refusedExpressions))).errors
+      .filter { !known.contains($0) }
+  }
+
+  private static func judge(
+    _ schema: JSONObject, at path: String, tolerating tolerated: Set<String> = []
+  ) -> (errors: [FieldError], refusedExpressions: Set<String>) {
+    var findings = Findings(at: path)
+    if schema["nullable"] == true {
+      findings.report(.forbidden, "nullable", "nullable cannot be true at the root")
+    }
+    var keywords = KeywordCheck(at: path)
+    keywords.check(schema, isRoot: true)
+    var errors = keywords.hasUnsupported ? [] : StructureCheck.errors(in: schema, at: path)
+    guard errors.isEmpty, !keywords.hasUnsupported else {
+      return (findings.errors + errors + keywords.findings.errors, [])
+    }
+    let root = SchemaNode(schema, isRoot: true)
+    errors = findings.errors + DefaultsCheck.errors(in: root, at: path) + keywords.findings.errors
+    var rules = RuleDefinitionCheck(at: path, tolerating: tolerated)
+    if errors.isEmpty { rules.check(root) }
+    return (errors + rules.findings.errors, rules.refusedExpressions)
+  }
+
+  /// The status is validated apart from the rest, so the root may not tie the two together.
+  private static func errorsBesideStatus(in schema: JSONObject, at path: String) -> [FieldError] {
+    var findings = Findings(at: path)
+    let tying = [
+      "default", "enum", "maxProperties", "minProperties", "allOf", "oneOf", "anyOf", "not",
+      "additionalProperties", "x-kubernetes-embedded-resource", "x-kubernetes-int-or-string",
+      "x-kubernetes-list-type", "x-kubernetes-map-type",
+    ]
+    if !["", "object"].contains(schema.text("type")) {
+      findings.invalid(
+        "type", schema.text("type"),
+        "only \"object\" is allowed as the type at the root of the schema if the status "
+          + "subresource is enabled")
+    } else if let keyword = tying.first(where: schema.has) {
+      findings.invalid(
+        "", keyword,
+        "only [Description Type Format Title Maximum ExclusiveMaximum Minimum ExclusiveMinimum "
+          + "MaxLength MinLength Pattern MaxItems MinItems UniqueItems MultipleOf Required Items "
+          + "Properties ExternalDocs Example XPreserveUnknownFields XValidations] fields are "
+          + "allowed at the root of the schema if the status subresource is enabled")
+    }
+    return findings.errors
+  }
+}
+
+extension JSONObject {
+  /// Tells whether a keyword says anything. Go's structs cannot tell an empty one from none.
+  func has(_ keyword: String) -> Bool {
+    guard let value = self[keyword], !value.isNull else { return false }
+    return ["default", "not", "items", "additionalProperties", "additionalItems"].contains(keyword)
+      || ![false, "", [], [:]].contains(value)
+  }
+
+  /// These are the schemas under `properties`.
+  var properties: [(name: String, schema: JSONObject)] {
+    (self["properties"]?.object?.members ?? []).map { ($0.name, $0.value.object ?? JSONObject()) }
+  }
+
+  /// These are the schemas under `allOf`, `anyOf`, `oneOf` and `not`, with their places.
+  var branches: [(place: String, schema: JSONObject)] {
+    ["allOf", "anyOf", "oneOf"].flatMap { keyword in
+      list(keyword).enumerated().map { ("\(keyword)[\($0)]", $1.object ?? JSONObject()) }
+    } + (self["not"]?.object.map { [("not", $0)] } ?? [])
+  }
+}

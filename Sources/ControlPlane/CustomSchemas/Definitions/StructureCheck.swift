@@ -1,0 +1,187 @@
+import Base
+import JSON
+import Objects
+import Regex
+
+/// A schema is structural where it gives each field a type outside of `allOf`, `anyOf`, `oneOf` and
+/// `not`, and only restricts values within them. Pruning and defaulting rely on that.
+struct StructureCheck {
+  private var findings: Findings
+  /// Large definitions repeat a few patterns hundreds of times.
+  private var goodPatterns: Set<String> = []
+
+  private enum Level: String {
+    case root = "at the root"
+    case item = "for specified array items"
+    case field = "for specified object fields"
+  }
+
+  /// The errors are sorted by their texts.
+  static func errors(in schema: JSONObject, at path: String) -> [FieldError] {
+    var check = StructureCheck(findings: Findings(at: path))
+    check.check(schema, .root)
+    for (place, branch) in schema.branches {
+      check.checkDeclared(branch, at: "\(path).\(place)", in: schema)
+    }
+    return check.findings.errors.sorted { Bytes($0.description) < Bytes($1.description) }
+  }
+
+  private mutating func within(_ parts: FieldPath.Part..., body: (inout Self) -> Void) {
+    for part in parts { findings.path.push(part) }
+    body(&self)
+    for _ in parts { findings.path.pop() }
+  }
+
+  private mutating func check(_ schema: JSONObject, _ level: Level) {
+    if let items = schema["items"]?.object {
+      within(.field("items")) { $0.check(items, .item) }
+    } else if schema["type"] == "array" {
+      findings.report(.required, "items", "must be specified")
+    }
+    for (name, property) in schema.properties {
+      within(.field("properties"), .key(name)) { $0.check(property, .field) }
+    }
+    if level == .root, schema.has("additionalProperties") {
+      findings.report(.forbidden, "additionalProperties", "must not be used at the root")
+    }
+    if let entries = schema["additionalProperties"]?.object {
+      within(.field("additionalProperties")) { $0.check(entries, .field) }
+    }
+    checkRestrictions(of: schema, mayBeIntOrString: true)
+    checkType(of: schema, level)
+    if level == .root || schema[Self.embedded] == true { checkResource(schema, level) }
+  }
+
+  private static let embedded = "x-kubernetes-embedded-resource"
+  private static let preserving = "x-kubernetes-preserve-unknown-fields"
+  private static let intOrString = "x-kubernetes-int-or-string"
+
+  private mutating func checkType(of schema: JSONObject, _ level: Level) {
+    let type = schema.text("type")
+    let isIntOrString = schema[Self.intOrString] == true
+    for keyword in [Self.preserving, Self.embedded] where isIntOrString && schema[keyword] == true {
+      findings.report(
+        .invalid, keyword, value: "true", "must be false if \(Self.intOrString) is true")
+    }
+    if schema[Self.embedded] == true {
+      findings.demand("object", of: schema, "if \(Self.embedded) is true")
+    } else if type.isEmpty, !isIntOrString, schema[Self.preserving] != true {
+      findings.report(.required, "type", "must not be empty \(level.rawValue)")
+    }
+    if level == .root, !type.isEmpty { findings.demand("object", of: schema, level.rawValue) }
+  }
+
+  private mutating func checkResource(_ schema: JSONObject, _ level: Level) {
+    for (name, wanted) in [("apiVersion", "string"), ("kind", "string"), ("metadata", "object")] {
+      guard let field = schema["properties"]?[name]?.object, field.text("type") != wanted else {
+        continue
+      }
+      findings.invalid("properties[\(name)].type", field.text("type"), "must be \(wanted)")
+    }
+    if level == .root, let metadata = schema["properties"]?["metadata"]?.object {
+      let free = ["type", "default", "properties", "example", "externalDocs"]
+      if metadata.members.contains(where: { !free.contains($0.name) && metadata.has($0.name) })
+        || metadata.properties.contains(where: { !["name", "generateName"].contains($0.name) })
+      {
+        findings.report(
+          .forbidden, "properties[metadata]",
+          "must not specify anything other than name and generateName, but metadata is "
+            + "implicitly specified")
+      }
+    }
+    guard schema[Self.embedded] == true else { return }
+    if schema.has("additionalProperties") {
+      findings.report(
+        .forbidden, "additionalProperties", "must not be used if \(Self.embedded) is set")
+    }
+    if schema[Self.preserving] != true, !schema.has("properties") {
+      findings.report(
+        .required, "properties",
+        "must not be empty if \(Self.embedded) is true without \(Self.preserving)")
+    }
+  }
+
+  // MARK: - Branches
+
+  /// The one place where a branch may name types is `anyOf: [integer, string]`, either at a node or
+  /// first in its `allOf`.
+  private mutating func checkRestrictions(
+    of schema: JSONObject, mayBeIntOrString: Bool, isBranch: Bool = false
+  ) {
+    let isIntOrString =
+      mayBeIntOrString && schema["anyOf"] == [["type": "integer"], ["type": "string"]]
+    for (place, branch) in schema.branches where !(isIntOrString && place.hasPrefix("anyOf")) {
+      within(.field(place)) {
+        $0.checkBranch(branch, mayBeIntOrString: !isBranch && place == "allOf[0]")
+      }
+    }
+    guard let pattern = schema["pattern"]?.string, !goodPatterns.contains(pattern) else { return }
+    do {
+      _ = try Pattern(pattern)
+      goodPatterns.insert(pattern)
+    } catch {
+      findings.invalid(
+        "pattern", pattern, "must be a valid regular expression, but isn't: \(error)")
+    }
+  }
+
+  private static let notInBranches = [
+    "type": "empty", "title": "empty", "description": "empty", "additionalProperties": "undefined",
+    "default": "undefined", "nullable": "false", preserving: "false", embedded: "false",
+    intOrString: "false", "x-kubernetes-list-map-keys": "empty",
+    "x-kubernetes-list-type": "undefined", "x-kubernetes-map-type": "undefined",
+    "x-kubernetes-validations": "empty",
+  ]
+
+  private mutating func checkBranch(_ branch: JSONObject, mayBeIntOrString: Bool = false) {
+    checkRestrictions(of: branch, mayBeIntOrString: mayBeIntOrString, isBranch: true)
+    if let items = branch["items"]?.object { within(.field("items")) { $0.checkBranch(items) } }
+    for (name, property) in branch.properties {
+      within(.field("properties"), .key(name)) { $0.checkBranch(property) }
+    }
+    for member in branch.members where branch.has(member.name) {
+      guard let state = Self.notInBranches[member.name] else { continue }
+      findings.report(.forbidden, member.name, "must be \(state) to be structural")
+    }
+    if branch["properties"]?["metadata"] != nil {
+      findings.report(
+        .forbidden, "properties[metadata]", "must not be specified in a nested context")
+    }
+  }
+
+  /// A branch of the root may speak only of fields that are declared outside of it. Kubernetes does
+  /// not ask this of deeper branches, and definitions rely on that.
+  private mutating func checkDeclared(
+    _ branch: JSONObject, at place: String, in schema: JSONObject?
+  ) {
+    guard let schema else {
+      return findings.report(.required, "", "because it is defined in \(place)")
+    }
+    for inner in branch.branches {
+      checkDeclared(inner.schema, at: "\(place).\(inner.place)", in: schema)
+    }
+    if let items = branch["items"]?.object {
+      within(.field("items")) {
+        $0.checkDeclared(items, at: "\(place).items", in: schema["items"]?.object)
+      }
+    }
+    for (name, property) in branch.properties {
+      within(.field("properties"), .key(name)) {
+        $0.checkDeclared(
+          property, at: "\(place).properties[\(name)]", in: schema["properties"]?[name]?.object)
+      }
+    }
+  }
+}
+
+extension Findings {
+  /// Reports a schema whose type is missing or another than the wanted one.
+  mutating func demand(_ wanted: String, of schema: JSONObject, _ condition: String) {
+    let type = schema.text("type")
+    if type.isEmpty {
+      report(.required, "type", "must be \(wanted) \(condition)")
+    } else if type != wanted {
+      invalid("type", type, "must be \(wanted) \(condition)")
+    }
+  }
+}

@@ -1,0 +1,174 @@
+import CustomSchemas
+import JSON
+import Objects
+
+/// These are the rules of the versions of a CustomResourceDefinition. Kubernetes reports a part
+/// that all versions share once, directly under `spec`, and any other part under its version.
+extension Validator {
+  private static let selectableFieldsMax = 8
+  private static let deprecationWarningBytesMax = 256
+
+  mutating func definitionVersions(_ versions: [JSONObject]) {
+    for (index, version) in versions.enumerated() where Self.schema(of: version) == nil {
+      required("versions[\(index)].schema.openAPIV3Schema", "schemas are required")
+    }
+    let shared = Self.sharedFields(of: versions)
+    let names = versions.map { $0["name"]?.string ?? "" }
+    for (index, version) in versions.enumerated() {
+      within("versions[\(index)]") { validator in
+        validator.invalid("name", names[index], NameSyntax.serviceNameComplaints(names[index]))
+        validator.deprecation(of: version)
+        if !shared.contains("schema") {
+          validator.schema(
+            of: version, at: "versions[\(index)].schema",
+            hasStatus: version["subresources"]?["status"] != nil)
+        }
+        validator.servingParts(of: version) { !shared.contains($0) }
+      }
+    }
+    let written =
+      "[]apiextensions.CustomResourceDefinitionVersion{\(names.joined(separator: ", "))}"
+    if Set(names).count < names.count {
+      report(.invalid, "versions", value: written, "must contain unique version names")
+    }
+    if versions.count(where: { $0["storage"] == true }) != 1 {
+      report(
+        .invalid, "versions", value: written,
+        "must have exactly one version marked as storage version")
+    }
+    if let first = names.first, !first.isEmpty {
+      invalid("version", first, NameSyntax.serviceNameComplaints(first))
+    }
+  }
+
+  mutating func sharedParts(of versions: [JSONObject]) {
+    guard let first = versions.first else { return }
+    let shared = Self.sharedFields(of: versions)
+    if shared.contains("schema") {
+      let hasStatus = versions.contains { $0["subresources"]?["status"] != nil }
+      schema(of: first, at: "validation", hasStatus: hasStatus)
+    }
+    servingParts(of: first, where: shared.contains)
+  }
+
+  private static func sharedFields(of versions: [JSONObject]) -> [String] {
+    let shared = ["schema", "subresources", "additionalPrinterColumns", "selectableFields"].filter {
+      field in versions.dropFirst().allSatisfy { $0[field] == versions[0][field] }
+    }
+    // Selectable fields are judged against a schema.
+    return shared.filter { $0 != "selectableFields" || shared.contains("schema") }
+  }
+
+  private static func schema(of version: JSONObject) -> JSONObject? {
+    version["schema"]?["openAPIV3Schema"]?.object
+  }
+
+  /// `place` is the path of the version's `schema` below `spec`.
+  private mutating func schema(of version: JSONObject, at place: String, hasStatus: Bool) {
+    guard let schema = Self.schema(of: version) else { return }
+    let stored = (old?["spec"]?["versions"]?.array ?? []).compactMap {
+      $0.object.flatMap(Self.schema)
+    }
+    add(
+      SchemaDefinition.errors(
+        in: schema, at: "spec.\(place).openAPIV3Schema", hasStatus: hasStatus, replacing: stored))
+  }
+
+  private mutating func deprecation(of version: JSONObject) {
+    let field = "deprecationWarning"
+    guard let warning = version[field]?.string else { return }
+    guard version["deprecated"] == true else {
+      return invalid(field, warning, "can only be set for deprecated versions")
+    }
+    if warning.utf8.count > Self.deprecationWarningBytesMax {
+      invalid(field, warning, "must be <= \(Self.deprecationWarningBytesMax) characters long")
+    }
+    if warning.isEmpty { invalid(field, warning, "must not be an empty string") }
+    // The warning becomes a header of answers.
+    if let index = Array(warning.utf8).firstIndex(where: { $0 < 0x20 || $0 == 0x7F }) {
+      invalid(
+        field, warning,
+        "must only contain printable UTF-8 characters; non-printable character found at index "
+          + "\(index)")
+    }
+  }
+
+  private mutating func servingParts(of version: JSONObject, where isWanted: (String) -> Bool) {
+    if isWanted("subresources"), let scale = version["subresources"]?["scale"]?.object {
+      within("subresources.scale") { $0.scalePaths(scale) }
+    }
+    if isWanted("additionalPrinterColumns") {
+      each("additionalPrinterColumns", of: version) { validator, column, _ in
+        validator.printerColumn(column)
+      }
+    }
+    if isWanted("selectableFields") { selectableFields(of: version) }
+  }
+
+  private mutating func scalePaths(_ scale: JSONObject) {
+    for (field, roots) in [
+      ("specReplicasPath", [".spec"]), ("statusReplicasPath", [".status"]),
+      ("labelSelectorPath", [".spec", ".status"]),
+    ] {
+      let path = scale[field]?.string ?? ""
+      if path.isEmpty {
+        if roots.count == 1 { required(field) }
+      } else if !path.hasPrefix(".") {
+        invalid(field, path, "must be a simple json path starting with .")
+      } else if !roots.contains(where: { path.hasPrefix($0 + ".") }) {
+        let place = (roots.count > 1 ? "either " : "") + roots.joined(separator: " or ")
+        invalid(field, path, "should be a json path under \(place)")
+      }
+    }
+  }
+
+  private mutating func printerColumn(_ column: JSONObject) {
+    func demand(_ choices: [String]) -> String {
+      "must be one of \(choices.joined(separator: ","))"
+    }
+    let types = ["boolean", "date", "integer", "number", "string"]
+    let formats = ["byte", "date", "date-time", "double", "float", "int32", "int64", "password"]
+    if (column["name"]?.string ?? "").isEmpty { required("name") }
+    if (column["type"]?.string ?? "").isEmpty { required("type", demand(types)) }
+    for (field, choices) in [("type", types), ("format", formats)] {
+      guard let text = column[field]?.string, !text.isEmpty, !choices.contains(text) else {
+        continue
+      }
+      invalid(field, text, demand(choices))
+    }
+    let path = column["jsonPath"]?.string ?? ""
+    if path.isEmpty {
+      required("JSONPath")
+    } else if !path.hasPrefix(".") {
+      invalid("JSONPath", path, "must be a simple json path starting with .")
+    }
+  }
+
+  private mutating func selectableFields(of version: JSONObject) {
+    let schema = Self.schema(of: version) ?? JSONObject()
+    var seen: Set<String> = []
+    each("selectableFields", of: version) { validator, field, _ in
+      let path = field["jsonPath"]?.string ?? ""
+      guard !path.isEmpty else { return validator.required("jsonPath") }
+      switch SchemaPath.resolve(path, in: schema, allowsBrackets: false) {
+      case .failure(let fault):
+        validator.invalid("jsonPath", path, "is an invalid path: \(fault.rawValue)")
+      case .success(let found):
+        if "\(path).".hasPrefix(".metadata.") {
+          validator.invalid("jsonPath", path, "must not point to fields in metadata")
+        }
+        if !["string", "boolean", "integer"].contains(found.schema["type"]?.string) {
+          validator.invalid(
+            "jsonPath", path,
+            "must point to a field of type string, boolean or integer. Enum string fields and "
+              + "strings with formats are allowed.")
+        }
+        if !seen.insert(path).inserted { validator.duplicate("jsonPath", path) }
+      }
+    }
+    guard seen.count > Self.selectableFieldsMax else { return }
+    report(
+      .tooMany, "selectableFields", value: "\(seen.count)",
+      "must have at most \(Self.selectableFieldsMax) items")
+  }
+}
