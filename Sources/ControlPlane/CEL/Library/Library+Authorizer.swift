@@ -1,0 +1,132 @@
+import Base
+
+/// What an expression asks of `authorizer`: whether somebody may do something.
+public struct AccessQuestion: Hashable, Sendable {
+  /// The question is about this service account. If it is nil, it is about the request's user.
+  public var account: Account?
+  /// The question is about this path if there is one, and else about the resource.
+  public var path: String?
+  public var group = ""
+  public var resource = ""
+  public var subresource = ""
+  public var namespace = ""
+  public var name = ""
+  public var verb = ""
+
+  public struct Account: Hashable, Sendable {
+    public let namespace: String
+    public let name: String
+  }
+
+  /// An authorizer returns why it allows something, or nil if it does not allow it.
+  public typealias Authorizer = @Sendable (AccessQuestion) -> String?
+
+  public init() {}
+}
+
+/// An expression builds its question call by call. Each stage is a type of its own, so that the
+/// checker refuses `authorizer.check('get')`.
+private protocol QuestionStage: Sendable {
+  static var typeName: String { get }
+}
+
+private enum Start: QuestionStage { static let typeName = "kubernetes.authorization.Authorizer" }
+private enum OfPath: QuestionStage { static let typeName = "kubernetes.authorization.PathCheck" }
+private enum OfGroup: QuestionStage { static let typeName = "kubernetes.authorization.GroupCheck" }
+private enum OfResource: QuestionStage {
+  static let typeName = "kubernetes.authorization.ResourceCheck"
+}
+
+private struct Draft<Stage: QuestionStage>: OpaqueValue {
+  static var typeName: String { Stage.typeName }
+
+  let question: AccessQuestion
+  let authorizer: AccessQuestion.Authorizer
+
+  static func == (left: Draft, right: Draft) -> Bool { left.question == right.question }
+}
+
+private struct Decision: OpaqueValue {
+  static let typeName = "kubernetes.authorization.Decision"
+
+  let grant: String?
+}
+
+extension ValueType {
+  /// The variable `authorizer` has this type.
+  public static let authorizer = Draft<Start>.type
+  /// The variable `authorizer.requestResource` has this type.
+  public static let resourceCheck = Draft<OfResource>.type
+}
+
+extension Value {
+  public static func authorizer(_ authorizer: @escaping AccessQuestion.Authorizer) -> Value {
+    .opaque(Draft<Start>(question: AccessQuestion(), authorizer: authorizer))
+  }
+
+  /// Makes a question about a resource that only lacks its verb.
+  public static func resourceCheck(
+    _ question: AccessQuestion, _ authorizer: @escaping AccessQuestion.Authorizer
+  ) -> Value {
+    .opaque(Draft<OfResource>(question: question, authorizer: authorizer))
+  }
+}
+
+extension Library {
+  /// It has the functions of `kubernetes`, and those of `authorizer`.
+  public static let admission: Library = {
+    var library = Library.kubernetes
+    library.addAuthorizer()
+    return library
+  }()
+
+  /// Kubernetes prices a check so that an expression can afford two.
+  private static let checkCost = 350_000.0
+
+  private mutating func addAuthorizer() {
+    addStep(".path", from: Start.self, to: OfPath.self) { $0.path = $1 }
+    addStep(".group", from: Start.self, to: OfGroup.self) { $0.group = $1 }
+    addStep(".resource", from: OfGroup.self, to: OfResource.self) { $0.resource = $1 }
+    addStep(".subresource", from: OfResource.self, to: OfResource.self) { $0.subresource = $1 }
+    addStep(".namespace", from: OfResource.self, to: OfResource.self) { $0.namespace = $1 }
+    addStep(".name", from: OfResource.self, to: OfResource.self) { $0.name = $1 }
+    // RBAC grants nothing by a selector, so these two cannot change a decision.
+    for name in [".fieldSelector", ".labelSelector"] {
+      addStep(name, from: OfResource.self, to: OfResource.self) { _, _ in }
+    }
+    add(".serviceAccount", [.authorizer, .string, .string], .authorizer) { arguments in
+      var question = AccessQuestion()
+      question.account = .init(namespace: arguments.text(1), name: arguments.text(2))
+      let authorizer = arguments.opaque(0, Draft<Start>.self).authorizer
+      return .opaque(Draft<Start>(question: question, authorizer: authorizer))
+    }
+    addCheck(of: OfPath.self)
+    addCheck(of: OfResource.self)
+    add(".allowed", [Decision.type], .bool) { .bool($0.opaque(0, Decision.self).grant != nil) }
+    add(".reason", [Decision.type], .string) { Value($0.opaque(0, Decision.self).grant ?? "") }
+    // Decisions are made from a view in memory, which cannot fail.
+    add(".errored", [Decision.type], .bool) { _ in .bool(false) }
+    add(".error", [Decision.type], .string) { _ in Value("") }
+  }
+
+  private mutating func addStep<From: QuestionStage, To: QuestionStage>(
+    _ name: String, from: From.Type, to: To.Type,
+    _ change: @escaping @Sendable (inout AccessQuestion, String) -> Void
+  ) {
+    add(name, [Draft<From>.type, .string], Draft<To>.type) { arguments in
+      let draft = arguments.opaque(0, Draft<From>.self)
+      var question = draft.question
+      change(&question, arguments.text(1))
+      return .opaque(Draft<To>(question: question, authorizer: draft.authorizer))
+    }
+  }
+
+  private mutating func addCheck<Stage: QuestionStage>(of stage: Stage.Type) {
+    add(".check", [Draft<Stage>.type, .string], Decision.type, cost: { _ in Self.checkCost }) {
+      let draft = $0.opaque(0, Draft<Stage>.self)
+      var question = draft.question
+      question.verb = $0.text(1)
+      return .opaque(Decision(grant: draft.authorizer(question)))
+    }
+  }
+}
