@@ -95,14 +95,15 @@ let table = [
     "Objects", "ControlPlane", .pure, ["Base", "JSON", "Protobuf", "NetworkRecords"],
     excluded: ["schema"]),
   Row("CEL", "ControlPlane", .pure, ["Base", "IP", "JSON", "Regex", "Objects"]),
+  Row("AdmissionControl", "ControlPlane", .pure, ["Base", "JSON", "Objects", "CEL"]),
   Row("CustomSchemas", "ControlPlane", .pure, ["Base", "JSON", "Regex", "CEL", "Objects"]),
   Row(
     "Registry", "ControlPlane", .pure,
-    ["Base", "JSON", "NetworkRecords", "Objects", "CustomSchemas"],
+    ["Base", "JSON", "NetworkRecords", "Objects", "CustomSchemas", "CEL", "AdmissionControl"],
     excluded: ["Batch/generate_zones.py"]),
   Row(
     "Reconcilers", "ControlPlane", .pure,
-    ["Base", "JSON", "Objects", "Registry", "NetworkRecords", "IP"]),
+    ["Base", "JSON", "Objects", "Registry", "NetworkRecords", "IP", "AdmissionControl"]),
   Row(
     "Component", "ControlPlane", .pure,
     ["Base", "JSON", "EtcdAPI", "Informers", "Objects", "Registry"]),
@@ -117,7 +118,7 @@ let table = [
     "API", "ControlPlane", .pure,
     [
       "Base", "IP", "JSON", "Protobuf", "HTTP", "EtcdAPI", "Informers", "Objects", "Registry",
-      "Component", "CustomSchemas",
+      "Component", "CustomSchemas", "CEL", "AdmissionControl",
     ]),
   Row(
     "APIServer", "ControlPlane", .shell,

@@ -10,7 +10,7 @@ public import Registry
 /// what it waited for has come, and decides anew from the view.
 public struct Exchange: Sendable {
   /// What does not change, behind one reference: an exchange is moved about often.
-  private let origin: Origin
+  private var origin: Origin
   /// Nil until it is known who asks.
   public var user: UserInfo?
   /// This is who was authenticated. It differs from `user` if that one is impersonated.
@@ -36,6 +36,8 @@ public struct Exchange: Sendable {
   public var warnings: [String] = []
   /// Admission notes these for the audit log, by their keys.
   var auditAnnotations: [String: String] = [:]
+  /// Webhooks have been asked so far. It is nil in a cluster without webhooks and policies.
+  var admission: AdmissionProgress?
   /// What the shell was asked last; `answer` may be to it.
   var asked: ShellQuestion?
   /// Asks how the store is: that it refuses, or does not answer, is an answer too.
@@ -67,6 +69,11 @@ public struct Exchange: Sendable {
 
   public init(id: RequestID, request: APIRequest, info: RequestInfo, arrived: Moment) {
     origin = Origin(id, request, info, arrived)
+  }
+
+  /// Goes on with the request as a mutating webhook has changed it.
+  mutating func replaceRequest(by request: APIRequest) {
+    origin = Origin(id, request, request.info ?? info, arrived)
   }
 
   public var id: RequestID { origin.id }

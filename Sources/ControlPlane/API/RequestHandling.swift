@@ -61,6 +61,8 @@ enum RequestHandling {
       return try ResourceMetrics.verdict(exchange, resource, serving)
     }
     exchange.warnings = WriteWarnings.deprecation(served.kind)
+    if let verdict = try DocumentAdmission.verdict(&exchange, serving, &context) { return verdict }
+    defer { DocumentAdmission.addWarnings(to: &exchange) }
     if let verdict = try Reviews.verdict(&exchange, serving, &context) { return verdict }
     if resource.plural == "pods", let connection = PodConnection(rawValue: resource.subresource) {
       return try connection.verdict(exchange, resource, serving)

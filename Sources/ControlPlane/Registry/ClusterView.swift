@@ -1,3 +1,4 @@
+public import AdmissionControl
 public import Base
 import JSON
 public import NetworkRecords
@@ -25,6 +26,8 @@ public struct ClusterView: Sendable {
   /// The names of the Nodes that are silent as far as is known without a clock: their agent's
   /// heartbeat is gone, or their kubelet has been found silent.
   public private(set) var silentNodes: Set<String> = []
+  /// These are the webhooks and the policies among the objects, compiled.
+  public private(set) var admission = AdmissionRules()
 
   public init() {}
 
@@ -124,6 +127,7 @@ public struct ClusterView: Sendable {
     case .object(let key):
       putIntoIndexes(object, bytes, key, replacing: old)
       regroup(from: old, to: object, bytes, key)
+      admission.follow(key, object)
     case .desiredPod(let node, _), .grant(let node, _), .actualPod(let node, _),
       .actualNode(let node), .actualProxy(let node), .heartbeat(let node),
       .desiredVolume(let node, _), .actualVolume(let node, _):
@@ -216,6 +220,7 @@ public struct ClusterView: Sendable {
     switch key {
     case .object(let key):
       regroup(from: old, to: nil, bytes, key)
+      admission.follow(key, nil)
       let ties = old.ties
       if key.kind == .lease, key.namespace == Self.nodeLeases { renewals[key.name] = nil }
       if key.kind.isNamespaced, !ties.isControlled { uncontrolledByKind[key.kind]?.remove(bytes) }

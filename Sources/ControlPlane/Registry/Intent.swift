@@ -29,6 +29,17 @@ public enum Intent: Hashable, Sendable {
   /// Removes a key that is no API object.
   case remove(StoredObject)
 
+  /// This is the kind of the API object that is written, or nil for any other key.
+  public var objectKind: Kind? {
+    switch self {
+    case .create(let kind, _): kind
+    case .update(let old, _), .updateStatus(let old, _), .updateSubresource(let old, _, _),
+      .bind(let old, _), .delete(let old, _):
+      old.objectKey?.kind
+    case .put, .mark, .putRecord, .remove: nil
+    }
+  }
+
   /// A part of an object that is written apart from the rest, beside its status.
   public enum Subresource: String, Hashable, Sendable {
     /// `spec.finalizers` of a Namespace.

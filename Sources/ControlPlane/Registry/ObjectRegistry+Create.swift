@@ -1,16 +1,56 @@
+import AdmissionControl
 import Base
 import JSON
 import Objects
 
 extension ObjectRegistry {
-  /// A new object: system fields, defaults, admission, validation (apiserver rest.BeforeCreate).
+  /// Makes a new object in Kubernetes' steps: system fields, defaults, mutating admission,
+  /// validation, validating admission, quota (apiserver rest.BeforeCreate).
   func create(
     _ kind: Kind, _ json: JSONObject, in view: ClusterView, context: inout PlanContext,
     into transaction: inout ObjectTransaction
   ) throws(Rejection) {
-    let rules = KindRules[kind]
+    let rules = view.rules(for: kind)
+    let attempt = Attempt(operation: .create, kind: kind)
+    let admission = context.admission
+    var object = try Self.withSystemFields(json, of: kind, rules, in: view, &context)
+    try admitNamespace(of: kind, object, in: view, into: &transaction)
+    Self.setDefaults(ofNew: &object, kind, rules)
+    Self.keepAccount(context, from: nil, to: &object, of: kind)
+    try admit(new: &object, kind, rules, in: view, &context.random)
+    let sent = object
+    try mutate(&object, attempt, in: view, admission, notes: &transaction.notes) {
+      patched throws(Rejection) in
+      try Self.keepSystemFields(ofNew: sent, in: &patched)
+      Self.setDefaults(ofNew: &patched, kind, rules)
+    } readmit: { patched throws(Rejection) in
+      try admit(new: &patched, kind, rules, in: view, &context.random)
+    }
+    rules.newStatus(&object)
+    object = object.inWrittenForm(of: kind)
+    let key = try Self.checkedKey(of: kind, object, rules, sentAs: context.manager?.apiVersion)
+    if let other = view[key] {
+      if admission.admitsIdleWrites {
+        try judge(object, attempt, in: view, admission, notes: &transaction.notes)
+      }
+      throw other.meta.isBeingDeleted
+        ? .beingDeleted(kind, name: key.name) : .alreadyExists(kind, name: key.name)
+    }
+    let allocations = try allocate(for: key, &object, in: view, &context, &transaction)
+    try judge(object, attempt, in: view, admission, notes: &transaction.notes)
+    transaction.expect(.object(key), modRevision: 0)
+    transaction.put(key, object)
+    transaction.writes += allocations
+    try Self.keepBounds(of: kind, object, replacing: nil, in: view, into: &transaction)
+  }
+
+  /// Returns the object with its type, its name, its uid and its time of creation.
+  private static func withSystemFields(
+    _ json: JSONObject, of kind: Kind, _ rules: KindRules, in view: ClusterView,
+    _ context: inout PlanContext
+  ) throws(Rejection) -> JSONObject {
     var object = json
-    try Self.setType(of: kind, in: &object)
+    try setType(of: kind, in: &object)
     try TypeCheck.check(object, of: kind)
     if object["metadata"]?["resourceVersion"]?.string?.isEmpty == false {
       throw .failed("resourceVersion should not be set on objects to be created")
@@ -19,41 +59,55 @@ extension ObjectRegistry {
       if (meta["name"]?.string ?? "").isEmpty,
         let base = meta["generateName"]?.string, !base.isEmpty
       {
-        meta["name"] = .string(Self.freeName(kind, base, of: meta, in: view, &context.random))
+        meta["name"] = .string(freeName(kind, base, of: meta, in: view, &context.random))
       }
-      for name in [
-        "resourceVersion", "deletionTimestamp", "deletionGracePeriodSeconds", "selfLink",
-      ] {
-        meta[name] = nil
-      }
+      for name in absentAtFirst { meta[name] = nil }
       meta["uid"] = .string(ObjectNames.uid(&context.random))
       meta["creationTimestamp"] = .string(context.now.rfc3339)
       meta["generation"] = rules.countsGenerations ? 1 : nil
     }
-    try admitNamespace(of: kind, object, in: view, into: &transaction)
+    return object
+  }
+
+  private static let absentAtFirst = [
+    "resourceVersion", "deletionTimestamp", "deletionGracePeriodSeconds", "selfLink",
+  ]
+
+  /// A webhook may rename a new object, but it may not move it or choose its system fields.
+  private static func keepSystemFields(
+    ofNew sent: JSONObject, in object: inout JSONObject
+  ) throws(Rejection) {
+    let before = sent["metadata"]
+    if let moved = object["metadata"]?["namespace"], moved != "", moved != before?["namespace"] {
+      throw .badRequest(
+        "the namespace of the provided object does not match the namespace sent on the request")
+    }
+    object.edit("metadata") { meta in
+      for name in absentAtFirst + ["namespace", "uid", "creationTimestamp", "generation"] {
+        meta[name] = before?[name]
+      }
+    }
+  }
+
+  private static func setDefaults(ofNew object: inout JSONObject, _ kind: Kind, _ rules: KindRules)
+  {
     rules.defaults(&object)
     // Not before: a list that is given and empty gets no default.
     object = EmptyFields.dropped(from: object, of: kind)
-    Self.keepAccount(context, from: nil, to: &object, of: kind)
+  }
+
+  /// Runs the mutating admission that is built in. It bears being run twice.
+  private func admit(
+    new object: inout JSONObject, _ kind: Kind, _ rules: KindRules, in view: ClusterView,
+    _ random: inout PRNG
+  ) throws(Rejection) {
     if kind == .pod, hasServiceAccounts,
-      let rejection = ServiceAccountAdmission.newPod(&object, in: view, &context.random)
+      let rejection = ServiceAccountAdmission.newPod(&object, in: view, &random)
     {
       throw rejection
     }
     if let rejection = rules.admission(&object) { throw rejection }
     if let rejection = rules.clusterAdmission(&object, view) { throw rejection }
-    rules.newStatus(&object)
-    object = object.inWrittenForm(of: kind)
-    let key = try Self.checkedKey(of: kind, object, sentAs: context.manager?.apiVersion)
-    if let other = view[key] {
-      throw other.meta.isBeingDeleted
-        ? .beingDeleted(kind, name: key.name) : .alreadyExists(kind, name: key.name)
-    }
-    let allocations = try allocate(for: key, &object, in: view, &context, &transaction)
-    transaction.expect(.object(key), modRevision: 0)
-    transaction.put(key, object)
-    transaction.writes += allocations
-    try Self.keepBounds(of: kind, object, replacing: nil, in: view, into: &transaction)
   }
 
   /// What validating plugins refuse, and what they count: LimitRanger, PersistentVolumeClaimResize,
@@ -137,11 +191,11 @@ extension ObjectRegistry {
 
   /// The object's key, once its metadata is known to be good.
   private static func checkedKey(
-    of kind: Kind, _ object: JSONObject, sentAs apiVersion: String?
+    of kind: Kind, _ object: JSONObject, _ rules: KindRules, sentAs apiVersion: String?
   ) throws(Rejection) -> ObjectKey {
     let meta = object["metadata"]
     let name = meta?["name"]?.string ?? ""
-    let errors = Validation.errors(inNew: object, of: kind, sentAs: apiVersion)
+    let errors = Validation.errors(inNew: object, of: kind, rules, sentAs: apiVersion)
     guard errors.isEmpty else { throw .invalid(kind, name: name, errors) }
     return ObjectKey(
       kind, namespace: kind.isNamespaced ? meta?["namespace"]?.string ?? "" : "", name: name)

@@ -6,7 +6,7 @@ extension ObjectRegistry {
   /// A user's DELETE (apiserver rest.BeforeDelete and registry.Store.Delete): the object goes, or
   /// is marked as on its way out while finalizers or its grace hold it.
   func delete(
-    _ old: StoredObject, _ options: DeleteOptions, context: PlanContext,
+    _ old: StoredObject, _ options: DeleteOptions, in view: ClusterView, context: PlanContext,
     into transaction: inout ObjectTransaction
   ) throws(Rejection) {
     let key = Self.objectKey(of: old)
@@ -38,7 +38,11 @@ extension ObjectRegistry {
     #if PLANTED_BUGS
       if plantedBug == .droppedFinalizer { isHeld = graceLeft > 0 }
     #endif
-    if isHeld && object == old.json { return }
+    let isIdle = isHeld && object == old.json
+    if !isIdle || context.admission.admitsIdleWrites {
+      try admitDeletion(of: old, options, in: view, context.admission, &transaction.notes)
+    }
+    if isIdle { return }
     transaction.expect(old.key, modRevision: old.modRevision)
     if isHeld {
       transaction.put(key, object)

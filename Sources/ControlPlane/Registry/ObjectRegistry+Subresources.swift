@@ -1,3 +1,4 @@
+import AdmissionControl
 import Base
 import JSON
 import Objects
@@ -13,44 +14,29 @@ extension ObjectRegistry {
     let key = Self.objectKey(of: old)
     try Self.checkIdentity(of: json, replacing: old, key)
     let current = old.json.inWrittenForm(of: key.kind)
-    var object = current
-    switch subresource {
-    case .finalize:
-      precondition(key.kind == .namespace, "namespaces are finalized")
-      object.edit("spec") { $0["finalizers"] = json["spec"]?["finalizers"] }
-    case .ephemeralContainers:
-      precondition(key.kind == .pod, "pods have ephemeral containers")
-      object.edit("spec") {
-        $0["ephemeralContainers"] = json["spec"]?["ephemeralContainers"]
-      }
-      Defaults.pod(&object)
-    case .resize:
-      precondition(key.kind == .pod, "pods are resized")
-      object.edit("spec") { spec in
-        for list in ["containers", "initContainers"] {
-          Self.takeResources(of: json["spec"]?[list]?.array ?? [], into: &spec, list)
-        }
-      }
-      Defaults.pod(&object)
-    case .approval:
-      object.edit("status") { $0["conditions"] = json["status"]?["conditions"] }
-      SigningRequest.dateConditions(of: &object, after: current, at: context.now)
-    }
-    if subresource == .finalize || subresource == .approval {
-      SubresourceMetadata.take(from: json, into: &object)
-      if key.kind == .namespace { Defaults.namespaceLabel(&object) }
-    }
-    object = object.inWrittenForm(of: key.kind)
+    var object = Self.with(subresource, of: json, current, key.kind, at: context.now)
     Self.takeAccount(context, from: json, into: &object)
     Self.keepAccount(context, from: current, to: &object, of: key.kind)
-    guard object != current else { return }
+    let admission = context.admission
+    guard admission.admitsIdleWrites || object != current else { return }
+    let attempt = Attempt(
+      operation: .update, kind: key.kind, old: old, subresource: subresource.rawValue)
+    let account = object["metadata"]?["managedFields"]
+    try mutate(&object, attempt, in: view, admission, notes: &transaction.notes) { patched in
+      patched = Self.with(subresource, of: patched, current, key.kind, at: context.now)
+      patched.edit("metadata") { $0["managedFields"] = account }
+    }
+    guard object != current else {
+      return try judge(object, attempt, in: view, admission, notes: &transaction.notes)
+    }
     if key.kind == .pod, object["spec"] != current["spec"] {
       let next = old.meta.generation.addingReportingOverflow(1).partialValue
       object.edit("metadata") { $0["generation"] = .number(next) }
     }
     let errors = Validation.errors(
-      in: object, replacing: current, of: key.kind, through: subresource)
+      in: object, replacing: current, of: key.kind, view.rules(for: key.kind), through: subresource)
     guard errors.isEmpty else { throw .invalid(key.kind, name: key.name, errors) }
+    try judge(object, attempt, in: view, admission, notes: &transaction.notes)
     transaction.expect(old.key, modRevision: old.modRevision)
     if Self.isLeaving(object, key.kind) {
       transaction.remove(key, last: object)
@@ -61,6 +47,41 @@ extension ObjectRegistry {
           of: key.kind, object, replacing: current, in: view, into: &transaction)
       }
     }
+  }
+
+  /// Returns the current object with the part of `json` that the subresource is about.
+  private static func with(
+    _ subresource: Intent.Subresource, of json: JSONObject, _ current: JSONObject, _ kind: Kind,
+    at now: WallTime
+  ) -> JSONObject {
+    var object = current
+    switch subresource {
+    case .finalize:
+      precondition(kind == .namespace, "namespaces are finalized")
+      object.edit("spec") { $0["finalizers"] = json["spec"]?["finalizers"] }
+    case .ephemeralContainers:
+      precondition(kind == .pod, "pods have ephemeral containers")
+      object.edit("spec") {
+        $0["ephemeralContainers"] = json["spec"]?["ephemeralContainers"]
+      }
+      Defaults.pod(&object)
+    case .resize:
+      precondition(kind == .pod, "pods are resized")
+      object.edit("spec") { spec in
+        for list in ["containers", "initContainers"] {
+          takeResources(of: json["spec"]?[list]?.array ?? [], into: &spec, list)
+        }
+      }
+      Defaults.pod(&object)
+    case .approval:
+      object.edit("status") { $0["conditions"] = json["status"]?["conditions"] }
+      SigningRequest.dateConditions(of: &object, after: current, at: now)
+    }
+    if subresource == .finalize || subresource == .approval {
+      SubresourceMetadata.take(from: json, into: &object)
+      if kind == .namespace { Defaults.namespaceLabel(&object) }
+    }
+    return object.inWrittenForm(of: kind)
   }
 
   /// What is wanted of a part of an object.

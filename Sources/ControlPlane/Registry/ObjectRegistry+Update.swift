@@ -1,3 +1,4 @@
+import AdmissionControl
 import Base
 import JSON
 import Objects
@@ -14,42 +15,45 @@ extension ObjectRegistry {
     try TypeCheck.check(
       key.kind.hasStatus ? json.without("status") : json, replacing: current, of: key.kind)
     try Self.checkIdentity(of: json, replacing: old, key)
-    var object = json
-    object["apiVersion"] = current["apiVersion"]
-    object["kind"] = current["kind"]
-    if key.kind.hasStatus { object["status"] = current["status"] }
-    Self.keepSystemFields(of: current, in: &object)
+    let rules = view.rules(for: key.kind)
+    let attempt = Attempt(operation: .update, kind: key.kind, old: old)
+    let admission = context.admission
     // What was written before a default came has it from now on, and loses empty fields that were
     // kept once: that is no change of its own.
     var before = current
-    let rules = KindRules[key.kind]
     rules.defaults(&before)
-    rules.defaults(&object)
     before = before.inWrittenForm(of: key.kind)
-    object = object.inWrittenForm(of: key.kind)
     // An older release kept texts as they were written: their one spelling is no change either.
     if let type = Schema.kubernetes.type(of: key.kind) { before = type.withOneSpelling(before) }
-    Self.keepAccount(context, from: before, to: &object, of: key.kind)
-    if key.kind == .pod { Admission.changedPod(&object) }
-    Self.keepReadOnlyFields(of: before, key.kind, in: &object)
-    rules.beforeUpdate(&object, before)
-    if rules.countsGenerations {
-      // Of kinds without a spec all but the metadata counts.
-      let changed =
-        object.without("metadata", "status") != before.without("metadata", "status")
-      let generation = old.meta.generation.addingReportingOverflow(changed ? 1 : 0).partialValue
-      object.edit("metadata") { $0["generation"] = .number(generation) }
+    var wanted = Self.withDefaults(json, replacing: current, key.kind, rules)
+    Self.keepAccount(context, from: before, to: &wanted, of: key.kind)
+    if key.kind == .pod { Admission.changedPod(&wanted) }
+    var object = Self.prepared(wanted, replacing: before, of: old, rules)
+    guard admission.admitsIdleWrites || object != before else { return }
+    let isMutated = try mutate(&wanted, attempt, in: view, admission, notes: &transaction.notes) {
+      patched throws(Rejection) in
+      try Self.checkIdentity(of: patched, replacing: old, key)
+      patched = Self.withDefaults(patched, replacing: current, key.kind, rules)
+      if key.kind == .pod { Admission.changedPod(&patched) }
     }
-    guard object != before else { return }
-    let errors = Validation.errors(in: object, replacing: before, of: key.kind)
+    if isMutated {
+      object = Self.prepared(wanted, replacing: before, of: old, rules)
+      Self.keepAccountIfUnchanged(of: before, in: &object)
+    }
+    if admission.admitsIdleWrites || isMutated, object == before {
+      return try judge(object, attempt, in: view, admission, notes: &transaction.notes)
+    }
+    let errors = Validation.errors(in: object, replacing: before, of: key.kind, rules)
     guard errors.isEmpty else { throw .invalid(key.kind, name: key.name, errors) }
     transaction.expect(old.key, modRevision: old.modRevision)
     if Self.isLeaving(object, key.kind) {
+      try judge(object, attempt, in: view, admission, notes: &transaction.notes)
       transaction.remove(key, last: object)
       release(before, at: key, into: &transaction)
     } else {
       let allocations = try allocate(
         for: key, &object, replacing: before, in: view, &context, &transaction)
+      try judge(object, attempt, in: view, admission, notes: &transaction.notes)
       transaction.put(key, object)
       transaction.writes += allocations
       try Self.keepBounds(
@@ -57,33 +61,67 @@ extension ObjectRegistry {
     }
   }
 
+  /// Returns what an update wants, with its defaults and with what it cannot change.
+  private static func withDefaults(
+    _ json: JSONObject, replacing current: JSONObject, _ kind: Kind, _ rules: KindRules
+  ) -> JSONObject {
+    var object = json
+    object["apiVersion"] = current["apiVersion"]
+    object["kind"] = current["kind"]
+    if kind.hasStatus { object["status"] = current["status"] }
+    keepSystemFields(of: current, in: &object)
+    rules.defaults(&object)
+    return object.inWrittenForm(of: kind)
+  }
+
+  /// Returns what is kept of an update's object, with its generation. `before` is the old object
+  /// with its defaults.
+  private static func prepared(
+    _ wanted: JSONObject, replacing before: JSONObject, of old: StoredObject, _ rules: KindRules
+  ) -> JSONObject {
+    var object = wanted
+    keepReadOnlyFields(of: before, objectKey(of: old).kind, in: &object)
+    rules.beforeUpdate(&object, before)
+    guard rules.countsGenerations else { return object }
+    // Of kinds without a spec all but the metadata counts.
+    let changed = object.without("metadata", "status") != before.without("metadata", "status")
+    let generation = old.meta.generation.addingReportingOverflow(changed ? 1 : 0).partialValue
+    object.edit("metadata") { $0["generation"] = .number(generation) }
+    return object
+  }
+
   /// Only the status, and the metadata that the kind takes with it; everything else stays as it is.
   /// `json` is the whole object.
   func updateStatus(
-    _ old: StoredObject, to json: JSONObject, context: PlanContext,
+    _ old: StoredObject, to json: JSONObject, in view: ClusterView, context: PlanContext,
     into transaction: inout ObjectTransaction
   ) throws(Rejection) {
     let key = Self.objectKey(of: old)
     precondition(key.kind.hasStatus, "\(key.kind.name) has no status")
+    let rules = view.rules(for: key.kind)
+    let attempt = Attempt(operation: .update, kind: key.kind, old: old, subresource: "status")
+    let admission = context.admission
     let current = old.json.inWrittenForm(of: key.kind)
-    var object = current
-    object["status"] = json["status"]
-    if key.kind == .certificateSigningRequest {
-      SigningRequest.keepApproval(of: current, in: &object)
-      SigningRequest.dateConditions(of: &object, after: current, at: context.now)
-    }
-    SubresourceMetadata.take(
-      from: json, into: &object, keeping: SubresourceMetadata.keptByStatus(of: key.kind))
-    if key.kind == .namespace { Defaults.namespaceLabel(&object) }
-    object = object.inWrittenForm(of: key.kind, changed: ["metadata", "status"])
+    var object = Self.withStatus(of: json, current, key.kind, at: context.now)
     let isApplied = context.manager?.operation == .apply
-    guard isApplied || object != current else { return }
+    guard isApplied || admission.admitsIdleWrites || object != current else { return }
     try Self.checkIdentity(of: json, replacing: old, key)
     Self.takeAccount(context, from: json, into: &object)
     Self.keepAccount(context, from: current, to: &object, of: key.kind, subresource: "status")
-    guard object != current else { return }
-    let errors = Validation.errors(inStatusOf: object, replacing: current, of: key.kind)
+    let account = object["metadata"]?["managedFields"]
+    let isMutated = try mutate(&object, attempt, in: view, admission, notes: &transaction.notes) {
+      patched in
+      rules.defaults(&patched)
+      patched = Self.withStatus(of: patched, current, key.kind, at: context.now)
+      patched.edit("metadata") { $0["managedFields"] = account }
+    }
+    if isMutated { Self.keepAccountIfUnchanged(of: current, in: &object) }
+    let errors =
+      object == current
+      ? [] : Validation.errors(inStatusOf: object, replacing: current, of: key.kind, rules)
     guard errors.isEmpty else { throw .invalid(key.kind, name: key.name, errors) }
+    try judge(object, attempt, in: view, admission, notes: &transaction.notes)
+    guard object != current else { return }
     transaction.expect(old.key, modRevision: old.modRevision)
     if Self.isLeaving(object, key.kind), !Self.isLeaving(current, key.kind) {
       transaction.remove(key, last: object)
@@ -93,13 +131,31 @@ extension ObjectRegistry {
     }
   }
 
+  /// Returns the current object with the status of `json`.
+  private static func withStatus(
+    of json: JSONObject, _ current: JSONObject, _ kind: Kind, at now: WallTime
+  ) -> JSONObject {
+    var object = current
+    object["status"] = json["status"]
+    if kind == .certificateSigningRequest {
+      SigningRequest.keepApproval(of: current, in: &object)
+      SigningRequest.dateConditions(of: &object, after: current, at: now)
+    }
+    SubresourceMetadata.take(
+      from: json, into: &object, keeping: SubresourceMetadata.keptByStatus(of: kind))
+    if kind == .namespace { Defaults.namespaceLabel(&object) }
+    return object.inWrittenForm(of: kind, changed: ["metadata", "status"])
+  }
+
   /// Puts an unbound pod on a node (core/v1 Binding).
   func bind(
-    _ pod: StoredObject, to node: String, context: PlanContext,
+    _ pod: StoredObject, to wanted: String, in view: ClusterView, context: PlanContext,
     into transaction: inout ObjectTransaction
   ) throws(Rejection) {
     let key = Self.objectKey(of: pod)
-    precondition(key.kind == .pod && !node.isEmpty, "pods are bound to nodes")
+    precondition(key.kind == .pod && !wanted.isEmpty, "pods are bound to nodes")
+    let node = try admitBinding(
+      of: pod, to: wanted, in: view, context.admission, &transaction.notes)
     if let bound = pod.pod?.node, !bound.isEmpty {
       throw .conflict(
         .binding, name: key.name, reason: "pod \(key.name) is already assigned to node \"\(bound)\""

@@ -1,3 +1,4 @@
+import AdmissionControl
 import Base
 import JSON
 public import Objects
@@ -17,6 +18,9 @@ public struct ObjectRegistry: Sendable {
   /// New pods run as service accounts that are there, and get what these give them. Not where
   /// nobody makes accounts.
   public var hasServiceAccounts = false
+  /// Webhooks and policies are read too. The simulator has none, and so leaves their collections
+  /// out.
+  public var hasAdmissionRules = false
   #if PLANTED_BUGS
     public var plantedBug: PlantedBug?
   #endif
@@ -31,9 +35,13 @@ public struct ObjectRegistry: Sendable {
     .objects(.resourceQuota), .objects(.runtimeClass), .objects(.storageClass),
   ]
 
+  /// These hold the webhooks and the policies.
+  public static let ruleCollections = AdmissionRules.kinds.map(Collection.objects)
+
   /// What admission reads, with what its settings ask for.
   public var admissionCollections: [Collection] {
     Self.collections + (hasServiceAccounts ? [.objects(.serviceAccount)] : [])
+      + (hasAdmissionRules ? Self.ruleCollections : [])
   }
 
   /// The Txn that carries out a step, without a component's fence. Without writes when everything
@@ -46,8 +54,9 @@ public struct ObjectRegistry: Sendable {
     for step: Step, in view: ClusterView, context: inout PlanContext
   ) throws(Rejection) -> ObjectTransaction {
     precondition(mayMergeSteps || Self.isLegal(step), "a step writes one object of a collection")
-    var transaction = ObjectTransaction()
-    for intent in step.intents {
+    var transaction = step.admitted ?? ObjectTransaction()
+    defer { context.admission.notes.add(transaction.notes) }
+    for intent in step.intents where step.admitted == nil || intent.objectKind == nil {
       try lower(intent, in: view, context: &context, into: &transaction)
     }
     if let event = step.event, step.intents.isEmpty || !transaction.writes.isEmpty {
@@ -69,14 +78,14 @@ public struct ObjectRegistry: Sendable {
     case .update(let old, let json):
       try update(old, to: json, in: view, context: &context, into: &transaction)
     case .updateStatus(let old, let json):
-      try updateStatus(old, to: json, context: context, into: &transaction)
+      try updateStatus(old, to: json, in: view, context: context, into: &transaction)
     case .updateSubresource(let old, let json, let subresource):
       let change = SubresourceChange(subresource: subresource, old: old, json: json)
       try update(change, in: view, context: context, into: &transaction)
     case .bind(let pod, let node):
-      try bind(pod, to: node, context: context, into: &transaction)
+      try bind(pod, to: node, in: view, context: context, into: &transaction)
     case .delete(let object, let options):
-      try delete(object, options, context: context, into: &transaction)
+      try delete(object, options, in: view, context: context, into: &transaction)
     case .put(let key, let json, let old):
       precondition(key.isWrittenDirectly, "API objects are created and updated")
       if let old, old.json == json { return }

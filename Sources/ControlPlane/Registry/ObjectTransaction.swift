@@ -1,3 +1,4 @@
+public import AdmissionControl
 public import Base
 public import JSON
 public import Objects
@@ -11,6 +12,21 @@ public struct ObjectTransaction: Hashable, Sendable {
   /// The API objects among the writes, for who answers with them: as the writes leave them, and one
   /// that goes as it was at its end.
   public private(set) var written: [Written] = []
+
+  /// Admission tells this beside its decision.
+  public var notes = AdmissionNotes()
+
+  /// The client gets each of these in a `Warning` field, also if the write is refused after all.
+  public var warnings: [String] {
+    get { notes.warnings }
+    set { notes.warnings = newValue }
+  }
+
+  /// The audit log gets these, also if the write is refused after all.
+  public var auditAnnotations: [String: String] {
+    get { notes.auditAnnotations }
+    set { notes.auditAnnotations = newValue }
+  }
 
   public struct Written: Hashable, Sendable {
     public let key: ObjectKey

@@ -52,6 +52,9 @@ public struct Step: Hashable, Sendable {
   public var guards: [Guard]
   /// Recorded in the same Txn, so that it is told exactly when the state changes.
   public var event: EventNote?
+  /// An API server has made this of the intents about API objects, see `DelegatedStep`. Reconcilers
+  /// leave it nil.
+  public var admitted: ObjectTransaction?
 
   public init(_ intents: [Intent], guards: [Guard] = [], event: EventNote? = nil) {
     self.intents = intents

@@ -75,6 +75,8 @@ public struct PlanContext: Sendable {
   public var memory: (any Sendable)?
   /// The reconciler's index, if its host keeps one. It is kept whatever becomes of the plan.
   public var index: (any ViewIndex)?
+  /// The registry shows this to webhooks and policies.
+  public var admission = AdmissionContext()
   #if PLANTED_BUGS
     public var plantedBug: PlantedBug?
   #endif

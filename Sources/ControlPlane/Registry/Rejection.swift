@@ -1,3 +1,4 @@
+public import AdmissionControl
 public import Objects
 
 /// Why the registry does not write what was asked; Kubernetes' reasons and texts.
@@ -20,6 +21,12 @@ public enum Rejection: Error, Hashable, Sendable {
   case conflict(Kind, name: String, reason: String)
   /// 500 without a reason: what Kubernetes' registry words as a plain error.
   case failed(String)
+  /// A webhook or a policy has refused the write, with a code of its own.
+  case denied(Denial)
+  /// Nothing is decided before these calls are answered. Only an API server gets this.
+  case awaitsWebhooks([WebhookCall])
+  /// The webhook or the policy that the text names can be asked by an API server only.
+  case needsAPIServer(for: String)
 }
 
 extension Rejection {
@@ -35,7 +42,8 @@ extension Rejection {
     case .forbidden, .namespaceTerminating: 403
     case .notFound: 404
     case .alreadyExists, .beingDeleted, .conflict: 409
-    case .failed: 500
+    case .failed, .awaitsWebhooks, .needsAPIServer: 500
+    case .denied(let denial): denial.code
     }
   }
 
@@ -49,6 +57,8 @@ extension Rejection {
     case .alreadyExists, .beingDeleted: "AlreadyExists"
     case .conflict: "Conflict"
     case .failed: ""
+    case .awaitsWebhooks, .needsAPIServer: "InternalError"
+    case .denied(let denial): denial.reason
     }
   }
 
@@ -59,6 +69,10 @@ extension Rejection {
     case .invalid(let kind, let name, let errors):
       return "\(Self.qualified(kind.name, kind)) \"\(name)\" is invalid: \(Self.joined(errors))"
     case .badRequest(let text), .failed(let text): return text
+    case .denied(let denial): return denial.message
+    case .awaitsWebhooks(let calls):
+      return "no answer yet from \(calls.map(\.occasion.webhook).joined(separator: ", "))"
+    case .needsAPIServer(let what): return "only an API server can ask \(what)"
     case .forbidden(let kind, let name, let reason):
       return "\(Self.resource(kind)) \"\(name)\" is forbidden: \(reason)"
     case .namespaceTerminating(let kind, let name, let namespace):

@@ -19,7 +19,8 @@ enum ObjectCheck {
     }
     let problem = SchemaCheck.firstUndecodable(in: object.json, type: type)
     #expect(problem == nil, "\(note): \(object.json.bytes)", sourceLocation: source)
-    let errors = Validation.errors(in: object.json, replacing: object.json, of: key.kind)
+    let errors = Validation.errors(
+      in: object.json, replacing: object.json, of: key.kind, KindRules[key.kind])
     #expect(errors == [], "\(note): \(object.json.bytes)", sourceLocation: source)
     do throws(ManagedFieldsError) {
       _ = try ManagedFields(object.json["metadata"]?["managedFields"])

@@ -1,3 +1,4 @@
+import AdmissionControl
 import Base
 import HTTP
 public import JSON
@@ -121,7 +122,10 @@ extension APIStatus {
 extension APIStatus.Details {
   init?(_ rejection: Rejection) {
     switch rejection {
-    case .badRequest, .failed: return nil
+    case .badRequest, .failed, .awaitsWebhooks, .needsAPIServer: return nil
+    case .denied(let denial):
+      guard let details = denial.details else { return nil }
+      self.init(details)
     case .invalid(let kind, let name, let errors):
       self.init(name: name, group: kind.group, kind: kind.name)
       causes = errors.map {

@@ -4,7 +4,28 @@ import HTTP
 extension HeaderFields {
   /// One `Warning` field for each text (RFC 7234 §5.5, code 299), as kubectl prints them.
   mutating func append(warnings: [String]) {
-    for warning in warnings { append("warning", Bytes("299 - \(Self.quoted(warning))")) }
+    for warning in Self.bounded(warnings) {
+      append("warning", Bytes("299 - \(Self.quoted(warning))"))
+    }
+  }
+
+  /// If the warnings of one answer have more characters than this, each is cut to `cutScalars`, and
+  /// those beyond the bound are left out (apiserver filters.WithWarningRecorder).
+  private static let scalarsMax = 4096
+  private static let cutScalars = 256
+
+  private static func bounded(_ warnings: [String]) -> [String] {
+    var seen: Set<String> = []
+    let distinct = warnings.filter { seen.insert($0).inserted }
+    guard distinct.reduce(0, { $0 + $1.unicodeScalars.count }) > scalarsMax else { return distinct }
+    var kept: [String] = []
+    var count = 0
+    for warning in distinct where count < scalarsMax {
+      let cut = warning.unicodeScalars.prefix(cutScalars)
+      kept.append(String(cut))
+      count += cut.count
+    }
+    return kept
   }
 
   /// A quoted-string (RFC 9110 §5.6.4) on one line.

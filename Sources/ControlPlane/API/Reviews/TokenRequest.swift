@@ -45,7 +45,7 @@ enum TokenRequest {
   }
 
   /// With the defaults (apis/authentication defaults).
-  private static func filled(_ object: JSONObject, _ settings: APISettings) -> JSONObject {
+  static func filled(_ object: JSONObject, _ settings: APISettings) -> JSONObject {
     var spec = object["spec"]?.object ?? JSONObject()
     if (spec["audiences"]?.array ?? []).isEmpty {
       spec["audiences"] = .strings(settings.audiences)

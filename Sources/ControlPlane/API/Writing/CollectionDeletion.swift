@@ -23,19 +23,23 @@ extension WriteRequest {
     var deletion: CollectionDeletion
     if let begun = exchange.deletion {
       deletion = begun
+      // An object that finalizers hold must not be shown to webhooks a second time.
+      if case .committed? = exchange.answer {
+        (deletion.next, exchange.answer) = (begun.next + 1, nil)
+      }
     } else {
       guard exchange.isFresh else { return .refresh }
       deletion = CollectionDeletion(
         objects: try selected(exchange.info.target), revision: serving.revision)
     }
     while deletion.next < deletion.objects.count {
+      exchange.deletion = deletion
       let transaction = try transaction(
         deleting: deletion.objects[deletion.next], request, among: deletion)
       guard let transaction, !transaction.writes.isEmpty, !request.isDryRun else {
         deletion.next += 1
         continue
       }
-      exchange.deletion = deletion
       return .commit(Commit(transaction, then: .askAgain))
     }
     return .respond(list(deletion))

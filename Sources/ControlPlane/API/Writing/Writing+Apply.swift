@@ -23,7 +23,7 @@ extension WriteRequest {
     do throws(ApplyFailure) {
       merged = try ManagedFields.apply(
         configuration, to: current?.json, of: target.kind, by: manager,
-        force: options.isForced, at: serving.now)
+        force: options.isForced, at: context.now)
     } catch {
       throw APIStatus(error)
     }

@@ -1,3 +1,4 @@
+import AdmissionControl
 import Base
 import HTTP
 import JSON
@@ -26,7 +27,19 @@ enum Writing {
     let representation = try Representation(exchange, of: subject(of: exchange.info))
     var write = WriteRequest(
       target: target, representation: representation, serving: serving, context: context)
-    defer { context = write.context }
+    try write.prepareAdmission(&exchange)
+    defer { exchange.take(write.context.admission.notes) }
+    do {
+      return try verdict(of: &write, &exchange)
+    } catch {
+      guard !write.awaited.isEmpty else { throw error }
+      return exchange.call(write.awaited, serving, random: &context.random)
+    }
+  }
+
+  private static func verdict(
+    of write: inout WriteRequest, _ exchange: inout Exchange
+  ) throws(APIStatus) -> Verdict {
     if let subresource = exchange.info.resource?.subresource, !subresource.isEmpty {
       return try write.subresource(subresource, &exchange)
     }
@@ -62,7 +75,7 @@ enum Writing {
     var write = WriteRequest(
       target: target, representation: try Representation(exchange, of: .document),
       serving: serving, context: context)
-    defer { context = write.context }
+    write.context.admission.isExempt = true
     return try write.bind(&exchange)
   }
 }
@@ -75,6 +88,10 @@ struct WriteRequest {
   var context: PlanContext
   /// Of what the registry has taken: what is refused is not warned of.
   private(set) var warnings: [String] = []
+  /// The write was given up for now, because these calls have to be made first.
+  private(set) var awaited: [WebhookCall] = []
+  /// The client writes a Scale, and so webhooks and policies are shown one.
+  var showsScale = false
 
   init(
     target: WriteTarget, representation: Representation, serving: Serving, context: PlanContext
@@ -100,6 +117,7 @@ struct WriteRequest {
   ) throws(APIStatus) -> ObjectTransaction {
     context.manager = manager
     do throws(Rejection) {
+      let intents = showsScale ? try admittedAsScale(intents) : intents
       let transaction = try Writing.registry(serving.settings).transaction(
         for: Step(intents, guards: guards), in: serving.view, context: &context)
       for intent in intents {
@@ -107,6 +125,7 @@ struct WriteRequest {
       }
       return transaction
     } catch {
+      if case .awaitsWebhooks(let calls) = error { awaited = calls }
       throw APIStatus(error)
     }
   }

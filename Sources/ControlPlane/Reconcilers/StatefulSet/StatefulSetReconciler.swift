@@ -63,7 +63,9 @@ struct StatefulSetReconciler: SetController {
       let noun = kind == .persistentVolumeClaim ? "Claim" : kind.name
       note.message =
         "create \(noun) \(name) in StatefulSet \(set.meta.name) failed error: \(rejection.message)"
-    case .badRequest, .namespaceTerminating, .notFound, .conflict, .failed: break
+    case .badRequest, .namespaceTerminating, .notFound, .conflict, .failed, .denied,
+      .awaitsWebhooks, .needsAPIServer:
+      break
     }
     return note
   }

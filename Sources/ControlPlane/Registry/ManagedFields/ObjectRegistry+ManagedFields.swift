@@ -28,12 +28,17 @@ extension ObjectRegistry {
     case .update:
       ManagedFields.record(manager, from: old, to: &new, of: kind, at: context.now)
     case .apply:
-      guard let old, let before = old["metadata"]?["managedFields"],
-        ManagedFields.isSame(before, new["metadata"]?["managedFields"])
-      else { return }
-      var same = new
-      same.edit("metadata") { $0["managedFields"] = before }
-      if same == old { new = same }
+      if let old { keepAccountIfUnchanged(of: old, in: &new) }
     }
+  }
+
+  /// An object that differs from the old one only in its account's times becomes the old one.
+  static func keepAccountIfUnchanged(of old: JSONObject, in new: inout JSONObject) {
+    guard let before = old["metadata"]?["managedFields"],
+      ManagedFields.isSame(before, new["metadata"]?["managedFields"])
+    else { return }
+    var same = new
+    same.edit("metadata") { $0["managedFields"] = before }
+    if same == old { new = same }
   }
 }

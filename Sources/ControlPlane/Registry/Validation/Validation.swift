@@ -5,12 +5,11 @@ import Objects
 enum Validation {
   /// `apiVersion` is the version that its writer speaks; nil for the one that is kept.
   static func errors(
-    inNew object: JSONObject, of kind: Kind, sentAs apiVersion: String?
+    inNew object: JSONObject, of kind: Kind, _ rules: KindRules, sentAs apiVersion: String?
   ) -> [FieldError] {
-    let rules = KindRules[kind]
     var validator = Validator()
     validator.apiVersion = apiVersion ?? kind.apiVersion
-    validator.metadata(of: object, kind: kind)
+    validator.metadata(of: object, kind: kind, rules)
     rules.content(&validator, object)
     rules.newContent(&validator, object)
     return validator.errors
@@ -18,12 +17,11 @@ enum Validation {
 
   /// `old` has its defaults, so that a default that came later counts as no change.
   static func errors(
-    in object: JSONObject, replacing old: JSONObject, of kind: Kind
+    in object: JSONObject, replacing old: JSONObject, of kind: Kind, _ rules: KindRules
   ) -> [FieldError] {
-    let rules = KindRules[kind]
     var validator = Validator()
     validator.old = old
-    validator.metadata(of: object, kind: kind)
+    validator.metadata(of: object, kind: kind, rules)
     validator.metadataUpdate(object, replacing: old)
     // What has not changed was good when it was written: writers of metadata pay for metadata.
     if object.without("metadata") != old.without("metadata") {
@@ -43,29 +41,29 @@ enum Validation {
 
   /// Only what the subresource is about has changed, and perhaps the metadata.
   static func errors(
-    in object: JSONObject, replacing old: JSONObject, of kind: Kind,
+    in object: JSONObject, replacing old: JSONObject, of kind: Kind, _ rules: KindRules,
     through subresource: Intent.Subresource
   ) -> [FieldError] {
     var validator = Validator()
-    validator.changedMetadata(of: object, replacing: old, kind)
+    validator.changedMetadata(of: object, replacing: old, kind, rules)
     switch subresource {
     case .finalize: validator.namespaceFinalizers(object)
     case .ephemeralContainers: validator.ephemeralContainers(object, replacing: old)
     case .resize: validator.resize(object, replacing: old)
-    case .approval: return errors(inStatusOf: object, replacing: old, of: kind)
+    case .approval: return errors(inStatusOf: object, replacing: old, of: kind, rules)
     }
     return validator.errors
   }
 
   /// Only the status has changed, and perhaps the metadata.
   static func errors(
-    inStatusOf object: JSONObject, replacing old: JSONObject, of kind: Kind
+    inStatusOf object: JSONObject, replacing old: JSONObject, of kind: Kind, _ rules: KindRules
   ) -> [FieldError] {
     var validator = Validator()
     validator.old = old
-    validator.changedMetadata(of: object, replacing: old, kind)
+    validator.changedMetadata(of: object, replacing: old, kind, rules)
     validator.within("status") {
-      KindRules[kind].status(&$0, object["status"]?.object ?? JSONObject())
+      rules.status(&$0, object["status"]?.object ?? JSONObject())
     }
     return validator.errors
   }
@@ -73,10 +71,10 @@ enum Validation {
 
 extension Validator {
   fileprivate mutating func changedMetadata(
-    of object: JSONObject, replacing old: JSONObject, _ kind: Kind
+    of object: JSONObject, replacing old: JSONObject, _ kind: Kind, _ rules: KindRules
   ) {
     guard object["metadata"] != old["metadata"] else { return }
-    metadata(of: object, kind: kind)
+    metadata(of: object, kind: kind, rules)
     metadataUpdate(object, replacing: old)
   }
 }

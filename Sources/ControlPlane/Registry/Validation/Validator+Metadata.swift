@@ -4,10 +4,10 @@ import Objects
 
 /// apimachinery api/validation ObjectMeta.
 extension Validator {
-  mutating func metadata(of object: JSONObject, kind: Kind) {
+  mutating func metadata(of object: JSONObject, kind: Kind, _ rules: KindRules) {
     let meta = object["metadata"]?.object ?? JSONObject()
     within("metadata") { validator in
-      validator.names(meta, kind)
+      validator.names(meta, kind, rules)
       validator.nonnegative("generation", of: meta)
       validator.labels("labels", of: meta)
       validator.annotations(of: meta)
@@ -16,12 +16,12 @@ extension Validator {
     }
   }
 
-  private mutating func names(_ meta: JSONObject, _ kind: Kind) {
+  private mutating func names(_ meta: JSONObject, _ kind: Kind, _ rules: KindRules) {
     let name = meta["name"]?.string ?? ""
     if name.isEmpty {
       required("name", "name or generateName is required")
     } else {
-      invalid("name", name, KindRules[kind].name(name))
+      invalid("name", name, rules.name(name))
     }
     let namespace = meta["namespace"]?.string ?? ""
     switch (kind.isNamespaced, namespace.isEmpty) {

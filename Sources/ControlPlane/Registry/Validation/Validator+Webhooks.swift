@@ -1,3 +1,4 @@
+import AdmissionControl
 import Base
 import JSON
 import Objects
@@ -34,6 +35,7 @@ extension Validator {
       ifObject(field, of: hook) { $0.labelSelector($1) }
     }
     clientConfiguration(of: hook)
+    matchConditions(Webhook(.object(hook), of: "", isMutating: false).conditions)
     let field = "admissionReviewVersions"
     let versions = (hook[field]?.array ?? []).compactMap(\.string)
     if versions.isEmpty {
@@ -111,53 +113,6 @@ extension Validator {
     for (mark, what) in [("@", "user information is"), ("#", "fragments are")]
     where url.contains(mark) {
       invalid("url", url, "\(what) not permitted in the URL")
-    }
-  }
-
-  // MARK: - Policies
-
-  mutating func admissionPolicy(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
-    within("spec") { validator in
-      validator.oneOf(["Fail", "Ignore"], "failurePolicy", of: spec)
-      let constraints = spec["matchConstraints"]?.object
-      if constraints == nil { validator.required("matchConstraints") }
-      validator.ifObject("matchConstraints", of: spec) { validator, constraints in
-        if (constraints["resourceRules"]?.array ?? []).isEmpty {
-          validator.required("resourceRules")
-        }
-        validator.each("resourceRules", of: constraints) { validator, rule, _ in
-          validator.operationRule(rule)
-        }
-      }
-      if (spec["validations"]?.array ?? []).isEmpty,
-        (spec["auditAnnotations"]?.array ?? []).isEmpty
-      {
-        for field in ["validations", "auditAnnotations"] {
-          validator.required(
-            field, "validations or auditAnnotations must contain at least one item")
-        }
-      }
-      validator.each("validations", of: spec) { validator, validation, _ in
-        if (validation["expression"]?.string ?? "").trimmingSpaces.isEmpty {
-          validator.required("expression", "expression is not specified")
-        }
-      }
-    }
-  }
-
-  mutating func admissionBinding(_ object: JSONObject) {
-    let spec = object["spec"]?.object ?? JSONObject()
-    within("spec") { validator in
-      if (spec["policyName"]?.string ?? "").isEmpty { validator.required("policyName") }
-      validator.subdomain("policyName", of: spec)
-      if (spec["validationActions"]?.array ?? []).isEmpty {
-        validator.required("validationActions")
-      }
-      validator.eachText("validationActions", of: spec) { validator, action in
-        let supported = ["Audit", "Deny", "Warn"]
-        if !supported.contains(action) { validator.unsupported(nil, action, supported) }
-      }
     }
   }
 }

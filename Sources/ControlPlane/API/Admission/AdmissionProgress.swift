@@ -1,0 +1,123 @@
+import AdmissionControl
+import Base
+import CEL
+import JSON
+import Objects
+import Registry
+
+/// What one request keeps between its waits for webhooks.
+///
+/// The handler runs anew after each wait. With the same time and the same random numbers it makes
+/// the same uid and the same generated name, so its reviews are the same and find their answers.
+struct AdmissionProgress: Sendable {
+  let now: WallTime
+  let seed: UInt64
+  var answers = WebhookAnswers()
+  /// The shell is making these calls.
+  var underWay: [Post] = []
+  /// Admission has taken the request's own document, and has given these warnings.
+  var documentWarnings: [String]?
+
+  struct Post: Sendable {
+    let call: WebhookCall
+    let uid: String
+    let outside: OutsideCall
+
+    func answer(from outcome: OutsideCall.Outcome) -> WebhookAnswer {
+      do {
+        return WebhookAnswer(try outside.body(of: outcome), to: call, uid: uid)
+      } catch {
+        return .unanswered(error.text)
+      }
+    }
+  }
+}
+
+extension Exchange {
+  /// Returns the context for one run of a write, with all that webhooks have answered so far.
+  /// `writer` is whom admission is to see.
+  mutating func admissionContext(
+    as writer: UserInfo, _ serving: Serving, _ context: inout PlanContext
+  ) -> PlanContext {
+    var progress = admission ?? AdmissionProgress(now: context.now, seed: context.random.next())
+    if case .called(let outcomes)? = answer(to: .call(progress.underWay.map(\.outside))) {
+      for (post, outcome) in zip(progress.underWay, outcomes) {
+        progress.answers.record(post.answer(from: outcome), to: post.call)
+      }
+      progress.underWay = []
+    }
+    admission = progress
+    // A deletion's time is in no review, and a pod's grace must not pass while webhooks are asked.
+    let isDeletion = info.verb == .delete || info.verb == .deletecollection
+    var fixed = PlanContext(
+      now: isDeletion ? context.now : progress.now, random: PRNG(seed: progress.seed))
+    fixed.admission.user = writer.json
+    fixed.admission.server = AdmissionContext.Server(
+      answers: progress.answers, authorizer: Self.authorizer(for: writer, serving))
+    return fixed
+  }
+
+  /// Has the calls made. `admissionContext` has run for this exchange.
+  mutating func call(_ calls: [WebhookCall], _ serving: Serving, random: inout PRNG) -> Verdict {
+    // From an older view, a webhook would be shown an object that is no more, and then be asked
+    // again.
+    guard isFresh else { return .refresh }
+    var posts: [AdmissionProgress.Post] = []
+    for call in calls {
+      do {
+        var outside = try OutsideCall(
+          clientConfig: call.clientConfig, timeoutSeconds: call.timeoutSeconds, in: serving.view,
+          random: &random)
+        let uid = ObjectNames.uid(&random)
+        outside.body = call.body(uid: uid)
+        posts.append(.init(call: call, uid: uid, outside: outside))
+      } catch {
+        admission?.answers.record(.unanswered(error.text), to: call)
+      }
+    }
+    admission?.underWay = posts
+    return .ask(.call(posts.map(\.outside)))
+  }
+
+  mutating func take(_ notes: AdmissionNotes) {
+    warnings += notes.warnings
+    auditAnnotations.merge(notes.auditAnnotations) { _, latest in latest }
+  }
+
+  private static func authorizer(for writer: UserInfo, _ serving: Serving)
+    -> AccessQuestion.Authorizer
+  {
+    { [access = serving.access] question in
+      let user = question.account.map { UserInfo(account: $0) } ?? writer
+      let resource = AccessAttributes.Resource(
+        group: question.group, plural: question.resource, subresource: question.subresource,
+        namespace: question.namespace, name: question.name)
+      let target = question.path.map(AccessAttributes.Target.path) ?? .resource(resource)
+      return access.reason(user, may: AccessAttributes(verb: question.verb, target))
+    }
+  }
+}
+
+extension UserInfo {
+  fileprivate init(account: AccessQuestion.Account) {
+    self.init(
+      name: Self.serviceAccountName(account.namespace, account.name),
+      groups: ["system:serviceaccounts", "system:serviceaccounts:\(account.namespace)"])
+  }
+}
+
+extension APIStatus.Details {
+  /// Reads the meta/v1 StatusDetails of a denial.
+  init(_ json: JSONObject) {
+    self.init(
+      name: json["name"]?.string ?? "", group: json["group"]?.string ?? "",
+      kind: json["kind"]?.string ?? "")
+    uid = json["uid"]?.string ?? ""
+    retryAfterSeconds = json["retryAfterSeconds"]?.int64 ?? 0
+    causes = (json["causes"]?.array ?? []).map { cause in
+      APIStatus.Cause(
+        reason: cause["reason"]?.string ?? "", message: cause["message"]?.string ?? "",
+        field: cause["field"]?.string ?? "")
+    }
+  }
+}

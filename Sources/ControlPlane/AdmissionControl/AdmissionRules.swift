@@ -1,0 +1,76 @@
+import JSON
+public import Objects
+
+/// The cluster's webhooks and policies, each compiled once when it is written.
+public struct AdmissionRules: Sendable {
+  /// They are in the order in which they are called: by their configurations' names.
+  public private(set) var mutating: [Webhook] = []
+  public private(set) var validating: [Webhook] = []
+  /// Only policies with a binding are here. Policies and bindings are in the order of their names.
+  public private(set) var bound: [(policy: Policy, bindings: [PolicyBinding])] = []
+  private var policies: [String: Policy] = [:]
+  private var bindings: [String: PolicyBinding] = [:]
+
+  /// These kinds configure admission. Their own objects are never shown to a webhook or a policy,
+  /// so that a dead webhook can be removed.
+  public static let kinds: [Kind] = [
+    .mutatingWebhookConfiguration, .validatingAdmissionPolicy, .validatingAdmissionPolicyBinding,
+    .validatingWebhookConfiguration,
+  ]
+
+  public init() {}
+
+  public var isEmpty: Bool { mutating.isEmpty && validating.isEmpty && bound.isEmpty }
+
+  public static func isConfiguration(_ kind: Kind) -> Bool {
+    kind.group == "admissionregistration.k8s.io" && kinds.contains(kind)
+  }
+
+  /// Takes note of an object that came or changed, or with nil of one that went.
+  public mutating func follow(_ key: ObjectKey, _ object: StoredObject?) {
+    guard Self.isConfiguration(key.kind) else { return }
+    let json = object?.json
+    switch key.kind {
+    case .mutatingWebhookConfiguration: Self.replace(key.name, by: json, in: &mutating, true)
+    case .validatingWebhookConfiguration: Self.replace(key.name, by: json, in: &validating, false)
+    case .validatingAdmissionPolicy:
+      policies[key.name] = json.map { Policy($0) }
+      bind()
+    case _:
+      bindings[key.name] = json.map(PolicyBinding.init)
+      bind()
+    }
+  }
+
+  private static func replace(
+    _ configuration: String, by json: JSONObject?, in webhooks: inout [Webhook], _ isMutating: Bool
+  ) {
+    webhooks.removeAll { $0.configuration == configuration }
+    let new = (json?["webhooks"]?.array ?? []).map {
+      Webhook($0, of: configuration, isMutating: isMutating)
+    }
+    let place = webhooks.firstIndex { $0.configuration > configuration } ?? webhooks.count
+    webhooks.insert(contentsOf: new, at: place)
+  }
+
+  private mutating func bind() {
+    let byPolicy = Dictionary(
+      grouping: bindings.keys.sorted().compactMap { bindings[$0] }, by: \.policyName)
+    bound = byPolicy.keys.sorted().compactMap { name in
+      policies[name].map { ($0, byPolicy[name] ?? []) }
+    }
+  }
+}
+
+extension Kind {
+  public static let mutatingWebhookConfiguration = admission("mutatingwebhookconfigurations")
+  public static let validatingWebhookConfiguration = admission("validatingwebhookconfigurations")
+  public static let validatingAdmissionPolicy = admission("validatingadmissionpolicies")
+  public static let validatingAdmissionPolicyBinding = admission(
+    "validatingadmissionpolicybindings")
+
+  private static func admission(_ plural: String) -> Kind {
+    guard let kind = kept(plural: plural) else { preconditionFailure("\(plural) are kept") }
+    return kind
+  }
+}

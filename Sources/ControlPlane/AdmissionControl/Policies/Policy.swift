@@ -1,0 +1,73 @@
+import CEL
+public import JSON
+
+/// A ValidatingAdmissionPolicy, compiled.
+public struct Policy: Sendable {
+  public let name: String
+  public let filter: RequestFilter
+  /// A request passes if the policy cannot be evaluated: `failurePolicy: Ignore`.
+  public let failsOpen: Bool
+  public let paramKind: (apiVersion: String, name: String)?
+  public let conditions: MatchConditions
+  public let variables: [NamedExpression]
+  public let validations: [Validation]
+  public let auditAnnotations: [NamedExpression]
+  /// Some expression reads `authorizer`.
+  public let asksAuthorizer: Bool
+
+  public struct Validation: Sendable {
+    public let expression: AdmissionExpression
+    public let messageExpression: AdmissionExpression?
+    let message: String
+    /// This is a meta/v1 StatusReason.
+    let reason: String
+  }
+
+  public init(_ json: JSONObject) { self.init(json, object: .dyn, params: .dyn) }
+
+  /// Compiles the expressions for objects and params of these types.
+  init(_ json: JSONObject, object: ValueType, params: ValueType) {
+    let spec = json["spec"]
+    name = json["metadata"]?["name"]?.string ?? ""
+    filter = RequestFilter(spec?["matchConstraints"], rulesField: "resourceRules")
+    failsOpen = spec?["failurePolicy"] == "Ignore"
+    paramKind = spec?["paramKind"]?.object.map {
+      ($0["apiVersion"]?.string ?? "", $0["kind"]?.string ?? "")
+    }
+    var scope = ExpressionScope(object: object, params: paramKind == nil ? nil : params)
+    conditions = MatchConditions(spec?["matchConditions"], scope)
+    variables = Self.variables(spec?["variables"]?.array ?? [], into: &scope)
+    let ofMessages = scope.withoutAuthorizer
+    validations = (spec?["validations"]?.array ?? []).map { json in
+      let message = json["messageExpression"]?.string ?? ""
+      return Validation(
+        expression: AdmissionExpression(json["expression"]?.string ?? "", scope, results: [.bool]),
+        messageExpression: message.isEmpty
+          ? nil : AdmissionExpression(message, ofMessages, results: [.string]),
+        message: json["message"]?.string ?? "", reason: json["reason"]?.string ?? "Invalid")
+    }
+    auditAnnotations = (spec?["auditAnnotations"]?.array ?? []).map { json in
+      NamedExpression(
+        name: json["key"]?.string ?? "",
+        expression: AdmissionExpression(
+          json["valueExpression"]?.string ?? "", scope, results: [.string, .null]))
+    }
+    let expressions =
+      (variables + auditAnnotations).map(\.expression) + validations.map(\.expression)
+    asksAuthorizer = conditions.asksAuthorizer || expressions.contains(where: \.asksAuthorizer)
+  }
+
+  private static func variables(
+    _ list: [JSONValue], into scope: inout ExpressionScope
+  ) -> [NamedExpression] {
+    if !list.isEmpty { scope.openVariables() }
+    var variables: [NamedExpression] = []
+    for json in list {
+      let name = json["name"]?.string ?? ""
+      let expression = AdmissionExpression(json["expression"]?.string ?? "", scope, results: [])
+      scope.declare(variable: name, expression.expression?.type ?? .dyn, at: variables.count)
+      variables.append(NamedExpression(name: name, expression: expression))
+    }
+    return variables
+  }
+}

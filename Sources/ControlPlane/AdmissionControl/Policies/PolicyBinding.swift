@@ -1,0 +1,36 @@
+import JSON
+public import Objects
+
+/// A ValidatingAdmissionPolicyBinding. It says where a policy holds, and what a failure leads to.
+public struct PolicyBinding: Sendable {
+  public let name: String
+  let policyName: String
+  public let filter: RequestFilter
+  /// These are among `Deny`, `Warn` and `Audit`.
+  let actions: [String]
+  public let params: ParamReference?
+
+  public struct ParamReference: Sendable {
+    /// If it is empty, `selector` chooses.
+    public let name: String
+    /// If it is empty, params that have namespaces are taken from that of the request.
+    public let namespace: String
+    public let selector: LabelSelector
+    /// A request passes if there are no params: `parameterNotFoundAction: Allow`.
+    public let allowsAbsence: Bool
+  }
+
+  init(_ json: JSONObject) {
+    let spec = json["spec"] ?? .null
+    name = json["metadata"]?["name"]?.string ?? ""
+    policyName = spec["policyName"]?.string ?? ""
+    filter = RequestFilter(spec["matchResources"], rulesField: "resourceRules", needsRules: false)
+    actions = spec.texts("validationActions")
+    params = spec["paramRef"]?.object.map { reference in
+      ParamReference(
+        name: reference["name"]?.string ?? "", namespace: reference["namespace"]?.string ?? "",
+        selector: LabelSelector(admitting: reference["selector"]),
+        allowsAbsence: reference["parameterNotFoundAction"] == "Allow")
+    }
+  }
+}

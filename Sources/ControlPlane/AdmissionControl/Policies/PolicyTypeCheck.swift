@@ -1,0 +1,71 @@
+import CEL
+public import JSON
+import Objects
+
+/// Compiles a policy's expressions against the types of the built-in kinds that it names. What it
+/// finds only warns: a policy is evaluated without types.
+public enum PolicyTypeCheck {
+  /// Kubernetes checks no more kinds of one policy either.
+  private static let kindsMax = 10
+
+  /// Returns the policy's `status.typeChecking`.
+  public static func status(of json: JSONObject) -> JSONValue {
+    let untyped = Policy(json)
+    let params = untyped.paramKind.flatMap {
+      Schema.kubernetes.type(apiVersion: $0.apiVersion, kind: $0.name)
+    }
+    let typed = kinds(of: untyped).map { kind in
+      let object = Schema.kubernetes.type(of: kind)
+      return (kind, Policy(json, object: type(of: object), params: type(of: params)))
+    }
+    let fields: [(String, (Policy.Validation) -> AdmissionExpression?)] = [
+      ("expression", \.expression), ("messageExpression", \.messageExpression),
+    ]
+    var warnings: [JSONValue] = []
+    for index in untyped.validations.indices {
+      for (field, expression) in fields {
+        let texts = typed.compactMap { kind, policy -> String? in
+          guard case .uncompiled(let faults)? = expression(policy.validations[index])?.fault else {
+            return nil
+          }
+          return "\(kind.group)/\(kind.version), Kind=\(kind.name): \(faults)\n"
+        }
+        guard !texts.isEmpty else { continue }
+        warnings.append([
+          "fieldRef": .string("spec.validations[\(index)].\(field)"),
+          "warning": .string(texts.joined(separator: "\n")),
+        ])
+      }
+    }
+    return warnings.isEmpty ? [:] : ["expressionWarnings": .array(warnings)]
+  }
+
+  private static func kinds(of policy: Policy) -> [Kind] {
+    let named = ResourceTable.kubernetes.resources.map(\.kind).filter(policy.filter.names)
+    let sorted = named.sorted { ($0.group, $0.version, $0.name) < ($1.group, $1.version, $1.name) }
+    return Array(sorted.prefix(kindsMax))
+  }
+
+  /// A type that holds itself is `dyn` from its second appearance on.
+  private static func type(of schema: TypeSchema?, within outer: [String] = []) -> CEL.ValueType {
+    guard let schema, schema.form == .fields, !outer.contains(schema.name) else { return .dyn }
+    var fields: [String: CEL.ValueType] = [:]
+    for field in schema.fields {
+      fields[field.name] = type(of: field.type, within: outer + [schema.name])
+    }
+    return .object(name: schema.name, fields: fields)
+  }
+
+  private static func type(of value: Objects.ValueType, within outer: [String]) -> CEL.ValueType {
+    switch value {
+    case .string, .bytes: .string
+    case .int32, .int64: .int
+    case .double: .double
+    case .boolean: .bool
+    case .any: .dyn
+    case .object(let name): type(of: Schema.kubernetes.type(name), within: outer)
+    case .list(let item): .list(type(of: item, within: outer))
+    case .map(let item): .map(.string, type(of: item, within: outer))
+    }
+  }
+}

@@ -1,0 +1,45 @@
+public import JSON
+import Objects
+
+/// One webhook of a MutatingWebhookConfiguration or a ValidatingWebhookConfiguration.
+public struct Webhook: Sendable {
+  public let configuration: String
+  public let name: String
+  public let filter: RequestFilter
+  public let conditions: MatchConditions
+  /// A request passes if the webhook cannot be asked: `failurePolicy: Ignore`.
+  public let failsOpen: Bool
+  /// The webhook is asked once more if the object changes after it: `reinvocationPolicy: IfNeeded`.
+  public let isReinvoked: Bool
+  private let isMutating: Bool
+  private let clientConfig: JSONObject
+  private let timeoutSeconds: Int64
+  private let reviewVersion: String
+
+  public init(_ json: JSONValue, of configuration: String, isMutating: Bool) {
+    self.configuration = configuration
+    self.isMutating = isMutating
+    name = json["name"]?.string ?? ""
+    filter = RequestFilter(json, rulesField: "rules")
+    conditions = MatchConditions(json["matchConditions"], ExpressionScope())
+    failsOpen = json["failurePolicy"] == "Ignore"
+    isReinvoked = json["reinvocationPolicy"] == "IfNeeded"
+    clientConfig = json["clientConfig"]?.object ?? JSONObject()
+    timeoutSeconds = json["timeoutSeconds"]?.int64 ?? 10
+    reviewVersion =
+      json.texts("admissionReviewVersions").first { ["v1", "v1beta1"].contains($0) } ?? "v1"
+  }
+
+  /// Makes the call that asks about a request. `round` is 1 for a reinvocation, and else 0.
+  public func call(about versioned: VersionedRequest, round: Int = 0) -> WebhookCall {
+    var request = versioned.attributes
+    request["object"] = .some(versioned.request.object.map(JSONValue.object) ?? .null)
+    request["oldObject"] = .some(versioned.request.old.map(JSONValue.object) ?? .null)
+    let occasion = WebhookCall.Occasion(
+      configuration: configuration, webhook: name, isMutating: isMutating, round: round,
+      resource: versioned.request.resource.folder)
+    return WebhookCall(
+      occasion: occasion, clientConfig: clientConfig, timeoutSeconds: timeoutSeconds,
+      reviewVersion: reviewVersion, request: request)
+  }
+}

@@ -1,0 +1,55 @@
+public import Base
+public import JSON
+
+/// One question to a webhook. Two that are equal have the same answer, so only one is sent.
+public struct WebhookCall: Hashable, Sendable {
+  public let occasion: Occasion
+  public let clientConfig: JSONObject
+  public let timeoutSeconds: Int64
+  /// It is `v1` or `v1beta1`.
+  let reviewVersion: String
+  /// This is the review's `request` without its uid.
+  let request: JSONObject
+
+  /// Names the place of a call within one attempt to write.
+  public struct Occasion: Hashable, Sendable {
+    public let configuration: String
+    public let webhook: String
+    public let isMutating: Bool
+    let round: Int
+    let resource: String
+  }
+
+  var apiVersion: String { "admission.k8s.io/\(reviewVersion)" }
+
+  /// Returns the AdmissionReview that is posted.
+  public func body(uid: String) -> Bytes {
+    let members = [JSONObject.Member(name: "uid", value: .string(uid))] + request.members
+    let review: JSONValue = [
+      "kind": "AdmissionReview", "apiVersion": .string(apiVersion),
+      "request": .object(JSONObject(distinct: members)),
+    ]
+    var buffer = ByteBuffer()
+    review.write(into: &buffer)
+    return buffer.take()
+  }
+}
+
+/// What webhooks have answered for one request.
+///
+/// A write is decided anew after each wait, and finds its earlier answers here. Each occasion keeps
+/// its latest answer only, so an object that keeps changing does not make this grow.
+public struct WebhookAnswers: Sendable {
+  private var latest: [WebhookCall.Occasion: (call: WebhookCall, answer: WebhookAnswer)] = [:]
+
+  public init() {}
+
+  public subscript(call: WebhookCall) -> WebhookAnswer? {
+    guard let known = latest[call.occasion], known.call == call else { return nil }
+    return known.answer
+  }
+
+  public mutating func record(_ answer: WebhookAnswer, to call: WebhookCall) {
+    latest[call.occasion] = (call, answer)
+  }
+}

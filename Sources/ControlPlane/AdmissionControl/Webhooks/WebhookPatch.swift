@@ -1,0 +1,67 @@
+public import Base
+public import JSON
+public import Objects
+
+/// Applies the JSON patch of a mutating webhook.
+public enum WebhookPatch {
+  /// Returns the patched object as a decoder of its kind reads it, so without unknown fields.
+  ///
+  /// Throws an internal error for a patch that does not fit. No failure policy excuses that,
+  /// because the webhook has answered.
+  public static func apply(
+    _ patch: Bytes, to object: JSONObject, of kind: Kind
+  ) throws(Denial) -> JSONObject {
+    let document: JSONValue
+    do {
+      document = try JSONValue(parsing: patch)
+    } catch {
+      throw .internalError("the webhook's patch is no JSON: \(error)")
+    }
+    let result: JSONValue
+    var operations: [JSONPatch.Operation] = []
+    do throws(JSONPatchError) {
+      // A webhook in Go writes an empty list of operations as null.
+      if !document.isNull { operations = try JSONPatch(document).operations }
+      result = try JSONPatch(operations).apply(to: .object(object))
+    } catch {
+      throw .internalError(text(of: error, among: operations))
+    }
+    guard var patched = result.object else {
+      throw .internalError(
+        "json: cannot unmarshal \(result.goKind) into Go value of type \(kind.name)")
+    }
+    guard patched != object else { return object }
+    (patched["apiVersion"], patched["kind"]) = (object["apiVersion"], object["kind"])
+    guard !kind.isCustom, let type = Schema.kubernetes.type(of: kind) else { return patched }
+    if let problem = SchemaCheck.firstUndecodable(in: patched, type: type) {
+      throw .internalError(problem.kubernetesText)
+    }
+    return type.decoded(SchemaCheck.pruned(patched, type: type))
+  }
+
+  private static func text(of path: JSONPointer) -> String { path.tokens.map { "/\($0)" }.joined() }
+
+  private static func text(
+    of error: JSONPatchError, among operations: [JSONPatch.Operation]
+  ) -> String {
+    switch error {
+    case .notAnArray: return "the webhook's patch is no list of operations"
+    case .tooManyOperations(let count):
+      return "the webhook's patch has \(count) operations, more than \(JSONPatch.operationsMax)"
+    case .malformed(let index, let member):
+      return "operation \(index) of the webhook's patch has no valid \"\(member)\""
+    case .unknownOperation(_, let name): return "Unexpected kind: \(name)"
+    case .failed(let index, .nothingThere(let path)), .failed(let index, .noPlace(let path)):
+      guard case .remove = operations[index] else {
+        return "operation does not apply: doc is missing path: \"\(text(of: path))\": missing value"
+      }
+      return "error in remove for path: '\(text(of: path))': Unable to remove nonexistent key: "
+        + "\(path.tokens.last ?? ""): missing value"
+    case .failed(_, .testFailed(let path)):
+      return "testing value \(text(of: path)) failed: test failed"
+    case .failed(_, .movedIntoItself(let path)):
+      return "\(text(of: path)) cannot be moved into itself"
+    case .failed(_, .copiesTooMuch): return "the webhook's patch copies too much"
+    }
+  }
+}

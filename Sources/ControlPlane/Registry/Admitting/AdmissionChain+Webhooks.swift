@@ -1,0 +1,150 @@
+import AdmissionControl
+import Base
+import JSON
+import Objects
+
+extension AdmissionChain {
+  typealias Edit = (inout JSONObject) throws(Rejection) -> Void
+
+  /// Asks the mutating webhooks, and returns the object as they leave it.
+  ///
+  /// - Parameters:
+  ///   - notes: gets the webhooks' warnings and audit annotations.
+  ///   - settle: runs after each patch, and sets the defaults of what the patch has added.
+  ///   - readmit: runs between the rounds if the object has changed, so that an injected container
+  ///     gets its token and its limits.
+  /// - Returns: the request's object, which is nil for a deletion.
+  /// - Throws: a webhook's denial, or the call that has to be made first.
+  mutating func mutate(
+    notes: inout AdmissionNotes, settle: Edit = { _ in }, readmit: Edit = { _ in }
+  ) throws(Rejection) -> JSONObject? {
+    let webhooks = view.admission.mutating
+    // These have seen the object as it is now, and ask to see it again if it changes.
+    var current: [Int] = []
+    var outdated: Set<Int> = []
+    for round in 0...1 {
+      var hasChanged = false
+      for (index, webhook) in webhooks.enumerated() where round == 0 || outdated.contains(index) {
+        guard let versioned = try match(webhook) else { continue }
+        let place = "round_\(round)_index_\(index)"
+        if try mutate(
+          by: webhook.call(about: versioned, round: round), webhook, at: place, &notes, settle)
+        {
+          hasChanged = true
+          outdated.formUnion(current)
+          current = []
+        }
+        if webhook.isReinvoked { current.append(index) }
+      }
+      guard round == 0, hasChanged, var object = request.object else { break }
+      try readmit(&object)
+      if object != request.object { outdated.formUnion(current) }
+      request.object = object
+    }
+    return request.object
+  }
+
+  /// Returns whether the webhook has changed the object.
+  private mutating func mutate(
+    by call: WebhookCall, _ webhook: Webhook, at place: String, _ notes: inout AdmissionNotes,
+    _ settle: Edit
+  ) throws(Rejection) -> Bool {
+    guard let answer = server?.answers[call] else { throw .awaitsWebhooks([call]) }
+    let before = request.object
+    defer {
+      let record: JSONValue = [
+        "configuration": .string(webhook.configuration), "webhook": .string(webhook.name),
+        "mutated": .bool(request.object != before),
+      ]
+      notes.auditAnnotations["mutation.webhook.admission.k8s.io/\(place)"] = record.text()
+    }
+    let opening = "failed-open.mutation.webhook.admission.k8s.io/\(place)"
+    guard let patch = try Self.take(answer, of: webhook, opening: opening, &notes),
+      var object = try patched(by: patch, of: webhook)
+    else { return false }
+    try settle(&object)
+    request.object = object
+    return object != before
+  }
+
+  /// Returns nil if the patch changes nothing.
+  private func patched(by patch: Bytes, of webhook: Webhook) throws(Rejection) -> JSONObject? {
+    guard let version = try version(for: webhook.filter) else { return nil }
+    do throws(Denial) {
+      guard let shown = versioned(version).request.object else {
+        guard patch != "[]", patch != "null" else { return nil }
+        throw .internalError(
+          "admission webhook \(GoText.quoted(webhook.name)) attempted to modify the object, which "
+            + "is not supported for this operation")
+      }
+      let object = try WebhookPatch.apply(patch, to: shown, of: request.documentKind ?? version)
+      return object == shown ? nil : unversioned(object)
+    } catch {
+      throw .denied(error)
+    }
+  }
+
+  /// All of them are called at once. Of several refusals the first by the webhooks' order counts.
+  func askValidatingWebhooks(notes: inout AdmissionNotes) throws(Rejection) {
+    var answered: [(Webhook, WebhookAnswer)] = []
+    var missing: [WebhookCall] = []
+    for webhook in view.admission.validating {
+      guard let call = try match(webhook).map({ webhook.call(about: $0) }) else { continue }
+      if let answer = server?.answers[call] {
+        answered.append((webhook, answer))
+      } else {
+        missing.append(call)
+      }
+    }
+    guard missing.isEmpty else { throw .awaitsWebhooks(missing) }
+    var refusal: Rejection?
+    for (index, (webhook, answer)) in answered.enumerated() {
+      let opening = "failed-open.validating.webhook.admission.k8s.io/round_0_index_\(index)"
+      do {
+        _ = try Self.take(answer, of: webhook, opening: opening, &notes)
+      } catch {
+        refusal = refusal ?? error
+      }
+    }
+    if let refusal { throw refusal }
+  }
+
+  /// Returns the request as the webhook is to see it, or nil if it is not for this webhook.
+  private func match(_ webhook: Webhook) throws(Rejection) -> VersionedRequest? {
+    guard let version = try version(for: webhook.filter) else { return nil }
+    let versioned = versioned(version)
+    if !webhook.conditions.isEmpty, server != nil || !webhook.conditions.asksAuthorizer {
+      do {
+        guard try webhook.conditions.areMet(by: inputs(versioned)) else { return nil }
+      } catch {
+        if webhook.failsOpen { return nil }
+        throw .denied(Denial(forbidding: request, error.text))
+      }
+    }
+    guard server != nil else {
+      throw .needsAPIServer(for: "admission webhook \(GoText.quoted(webhook.name))")
+    }
+    return versioned
+  }
+
+  /// Returns the patch of an answer that lets the request pass. A failure that is ignored is noted
+  /// for the audit log under the key `opening`.
+  private static func take(
+    _ answer: WebhookAnswer, of webhook: Webhook, opening: String, _ notes: inout AdmissionNotes
+  ) throws(Rejection) -> Bytes? {
+    switch answer {
+    case .allowed(let patch, let told):
+      notes.add(told)
+      return patch
+    case .denied(let denial, let told):
+      notes.add(told)
+      throw .denied(denial)
+    case .failed where webhook.failsOpen:
+      notes.auditAnnotations[opening] = webhook.name
+      return nil
+    case .failed(let reason):
+      throw .denied(
+        .internalError("failed calling webhook \(GoText.quoted(webhook.name)): \(reason)"))
+    }
+  }
+}

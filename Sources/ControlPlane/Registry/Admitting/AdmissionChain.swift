@@ -1,0 +1,96 @@
+public import AdmissionControl
+import CEL
+public import JSON
+import Objects
+
+/// Leads one request past the cluster's webhooks and policies.
+///
+///     mutate: webhooks in turn --> built-in admission again --> webhooks that ask for it again
+///     judge:  policies --> validating webhooks side by side
+///
+/// Nothing here waits. If an answer is missing, `Rejection.awaitsWebhooks` is thrown. The API
+/// server makes the calls and runs the whole write again, against whatever view it has by then.
+/// That run finds the answers in its context, unless the questions have changed.
+public struct AdmissionChain {
+  var request: AdmissionRequest
+  let view: ClusterView
+  let server: AdmissionContext.Server?
+  /// The request's objects are in this version, which need not be the client's.
+  private let held: Kind
+
+  /// Returns nil if the cluster has nothing that could be asked about the request.
+  public init?(
+    _ request: AdmissionRequest, in view: ClusterView, server: AdmissionContext.Server?
+  ) {
+    guard !view.admission.isEmpty, !AdmissionRules.isConfiguration(request.resource) else {
+      return nil
+    }
+    self.request = request
+    self.view = view
+    self.server = server
+    let apiVersion = (request.object ?? request.old)?["apiVersion"]?.string
+    held =
+      view.versions(of: request.resource).first { $0.apiVersion == apiVersion } ?? request.resource
+  }
+
+  /// Mutates and judges a request that no registry stores as it is, such as a Scale or an Eviction.
+  /// Returns its object as the webhooks leave it.
+  public mutating func admitDocument(
+    notes: inout AdmissionNotes
+  ) throws(Rejection) -> JSONObject? {
+    let object = try mutate(notes: &notes)
+    try judge(notes: &notes)
+    return object
+  }
+
+  /// Asks the policies, then the validating webhooks. A policy's denial saves the calls.
+  func judge(notes: inout AdmissionNotes) throws(Rejection) {
+    try askPolicies(notes: &notes)
+    try askValidatingWebhooks(notes: &notes)
+  }
+
+  // MARK: - Matching
+
+  /// Returns the version in which a webhook or a policy wants the request, or nil if it does not.
+  func version(for filter: RequestFilter) throws(Rejection) -> Kind? {
+    guard let version = filter.version(for: request, among: view.versions(of: request.resource)),
+      filter.selectsObject(of: request)
+    else { return nil }
+    guard !filter.namespaceSelector.isEverything, let labels = try namespaceLabels() else {
+      return version
+    }
+    return filter.namespaceSelector.matches(labels) ? version : nil
+  }
+
+  /// Returns nil for an object of the whole cluster, which every namespace selector takes.
+  private func namespaceLabels() throws(Rejection) -> [String: String]? {
+    if request.resource == .namespace, let object = request.object ?? request.old {
+      return ObjectMeta(of: object).labels
+    }
+    guard request.resource.isNamespaced else { return nil }
+    guard let namespace else { throw .notFound(.namespace, name: request.namespace) }
+    return namespace.meta.labels
+  }
+
+  private var namespace: StoredObject? {
+    request.resource.isNamespaced ? view[ObjectKey(.namespace, name: request.namespace)] : nil
+  }
+
+  func versioned(_ version: Kind) -> VersionedRequest {
+    var shown = request
+    if request.documentKind == nil {
+      shown.object = request.object.map { view.converted($0, to: version) }
+      shown.old = request.old.map { view.converted($0, to: version) }
+    }
+    return VersionedRequest(shown, in: version)
+  }
+
+  /// Returns an object that a webhook has patched in the version that the chain holds.
+  func unversioned(_ object: JSONObject) -> JSONObject {
+    request.documentKind == nil ? view.converted(object, to: held) : object
+  }
+
+  func inputs(_ versioned: VersionedRequest) -> ExpressionInputs {
+    ExpressionInputs(versioned, namespace: namespace?.versionedJSON, authorizer: server?.authorizer)
+  }
+}

@@ -1,0 +1,44 @@
+public import JSON
+public import Objects
+
+/// What admission asks about kinds and their versions.
+extension ClusterView {
+  /// Returns what the registry does for a kind beside what it does for all. A write asks once.
+  func rules(for kind: Kind) -> KindRules { KindRules[kind] }
+
+  /// Returns all versions in which a resource is served. `matchPolicy: Equivalent` chooses among
+  /// them.
+  func versions(of resource: Kind) -> [Kind] {
+    Self.builtInVersions[resource] ?? [resource]
+  }
+
+  private static let builtInVersions = Dictionary(
+    grouping: ResourceTable.kubernetes.resources.map(\.kind), by: { $0 })
+
+  /// Returns the kind that a policy's `paramKind` names, or nil if no such objects are kept.
+  func keptKind(apiVersion: String, name: String) -> Kind? {
+    let resource = ResourceTable.kubernetes.resource(apiVersion: apiVersion, kind: name)
+    return resource?.keptKind == nil ? nil : resource?.kind
+  }
+
+  /// Returns the object in another version of its kind. Admission converts nowhere else.
+  func converted(_ object: JSONObject, to version: Kind) -> JSONObject {
+    KindVersion.shown(object, as: version)
+  }
+}
+
+extension StoredObject {
+  /// This is the object as a client reads it, with its resourceVersion.
+  public var versionedJSON: JSONObject { json.atVersion(of: self) }
+}
+
+extension JSONObject {
+  /// Returns the object with the resourceVersion of a stored one, or without any.
+  func atVersion(of stored: StoredObject?) -> JSONObject {
+    var object = self
+    object.edit("metadata") {
+      $0["resourceVersion"] = stored.map { .string(String($0.modRevision)) }
+    }
+    return object
+  }
+}

@@ -1,0 +1,145 @@
+import AdmissionControl
+import Base
+public import JSON
+import Objects
+
+/// Shows the registry's writes to webhooks and policies.
+extension ObjectRegistry {
+  /// One write of one object, as its steps of admission know it.
+  struct Attempt {
+    let operation: AdmissionRequest.Operation
+    let kind: Kind
+    var old: StoredObject?
+    var subresource = ""
+    /// These are the options of a writer that is no client of an API server.
+    var options = JSONObject()
+  }
+
+  /// Lets the mutating webhooks change the object. See `AdmissionChain.mutate` for the two edits.
+  /// Returns whether they have changed it.
+  @discardableResult
+  func mutate(
+    _ object: inout JSONObject, _ attempt: Attempt, in view: ClusterView,
+    _ context: AdmissionContext, notes: inout AdmissionNotes, settle: AdmissionChain.Edit,
+    readmit: AdmissionChain.Edit = { _ in }
+  ) throws(Rejection) -> Bool {
+    guard !view.admission.mutating.isEmpty, var chain = chain(attempt, object, in: view, context)
+    else { return false }
+    let before = chain.request.object
+    let mutated = try chain.mutate(
+      notes: &notes,
+      settle: { patched throws(Rejection) in
+        try settle(&patched)
+        patched = patched.atVersion(of: attempt.old)
+      }, readmit: readmit)
+    guard let mutated, mutated != before else { return false }
+    object = mutated.atVersion(of: nil)
+    return true
+  }
+
+  /// Asks the policies and the validating webhooks about the object as it is to be stored.
+  func judge(
+    _ object: JSONObject, _ attempt: Attempt, in view: ClusterView, _ context: AdmissionContext,
+    notes: inout AdmissionNotes
+  ) throws(Rejection) {
+    try chain(attempt, object, in: view, context)?.judge(notes: &notes)
+  }
+
+  /// Shows a reconciler's binding as the Binding that a client would post. Returns the node that
+  /// the webhooks leave in it.
+  func admitBinding(
+    of pod: StoredObject, to node: String, in view: ClusterView, _ context: AdmissionContext,
+    _ notes: inout AdmissionNotes
+  ) throws(Rejection) -> String {
+    guard !view.admission.isEmpty else { return node }
+    let meta = pod.meta
+    let binding: JSONValue = [
+      "kind": "Binding", "apiVersion": "v1",
+      "metadata": [
+        "name": .string(meta.name), "namespace": .string(meta.namespace), "uid": .string(meta.uid),
+      ],
+      "target": ["kind": "Node", "name": .string(node)],
+    ]
+    let attempt = Attempt(operation: .create, kind: .pod, subresource: "binding")
+    var chain = chain(attempt, binding.object, as: .binding, in: view, context)
+    guard let admitted = try chain?.admitDocument(notes: &notes) else { return node }
+    guard let name = admitted["target"]?["name"]?.string, !name.isEmpty else {
+      throw .failed("target.name: Required value")
+    }
+    return name
+  }
+
+  /// Shows a deletion to webhooks and policies.
+  func admitDeletion(
+    of object: StoredObject, _ options: DeleteOptions, in view: ClusterView,
+    _ context: AdmissionContext, _ notes: inout AdmissionNotes
+  ) throws(Rejection) {
+    guard !view.admission.isEmpty else { return }
+    var attempt = Attempt(operation: .delete, kind: Self.objectKey(of: object).kind, old: object)
+    attempt.options = options.json
+    var chain = chain(attempt, nil, in: view, context)
+    _ = try chain?.admitDocument(notes: &notes)
+  }
+
+  /// Returns nil if nobody has to be asked. `object` is nil for a deletion.
+  func chain(
+    _ attempt: Attempt, _ object: JSONObject?, as documentKind: Kind? = nil, in view: ClusterView,
+    _ context: AdmissionContext
+  ) -> AdmissionChain? {
+    guard !view.admission.isEmpty, !context.isExempt else { return nil }
+    let old = attempt.old?.versionedJSON
+    let named = old ?? object ?? JSONObject()
+    var request = AdmissionRequest(
+      attempt.operation, context.server?.resource ?? Self.resource(attempt.kind, of: named))
+    (request.subresource, request.documentKind) = (attempt.subresource, documentKind)
+    let name = named["metadata"]?["name"]?.string ?? ""
+    if context.server?.isOfCollection != true { request.name = name }
+    request.namespace =
+      attempt.kind == .namespace ? name : named["metadata"]?["namespace"]?.string ?? ""
+    request.user = context.user ?? Self.user(of: writer)
+    request.options = context.server?.options ?? attempt.options
+    request.isDryRun = request.options["dryRun"] != nil
+    (request.object, request.old) = (object?.atVersion(of: attempt.old), old)
+    return AdmissionChain(request, in: view, server: context.server)
+  }
+
+  /// The key of a custom object tells neither its version nor its kind's name.
+  private static func resource(_ kind: Kind, of object: JSONObject) -> Kind {
+    guard kind.isCustom else { return kind }
+    let version = (object["apiVersion"]?.string ?? "").split(separator: "/").last ?? ""
+    return Kind(
+      customGroup: kind.group, version: String(version), name: object["kind"]?.string ?? "",
+      plural: kind.plural, isNamespaced: kind.isNamespaced)
+  }
+
+  /// Returns the user as whom webhooks and policies see a writer that goes to the store itself.
+  /// These are the users of a cluster that kubeadm has made, because policies name them.
+  public static func user(of writer: String) -> JSONValue {
+    let name: String
+    var groups: [String] = []
+    switch writer {
+    case "keelson": (name, groups) = ("kubernetes-admin", ["system:masters"])
+    case "default-scheduler": name = "system:kube-scheduler"
+    case _:
+      name = "system:serviceaccount:kube-system:\(writer)"
+      groups = ["system:serviceaccounts", "system:serviceaccounts:kube-system"]
+    }
+    return ["username": .string(name), "groups": .strings(groups + ["system:authenticated"])]
+  }
+}
+
+extension DeleteOptions {
+  /// These are the members of meta/v1 DeleteOptions that say the same.
+  public var json: JSONObject {
+    var json = JSONObject()
+    json["gracePeriodSeconds"] = graceSeconds.map(JSONValue.number)
+    json["propagationPolicy"] = propagation.map { .string($0.rawValue) }
+    return json
+  }
+}
+
+extension AdmissionContext {
+  /// A client's request is shown to admission even if it changes nothing, as in Kubernetes. A
+  /// reconciler would not have sent it.
+  var admitsIdleWrites: Bool { server?.options != nil && !isExempt }
+}
