@@ -21,6 +21,12 @@ func yaml(_ text: String) throws -> JSONObject {
     return errors.map(\.description) + warnings.map { "warning: \($0)" }
   }
 
+  @Test func `keeps numbers, and takes a null default for none`() throws {
+    let schema = try schema("{i: {type: integer}, f: {type: number}, d: {default: null}}")
+    let object = try yaml("{i: 1, f: 1.5}")
+    #expect(schema.defaulted(try schema.pruned(object).object) == object)
+  }
+
   // The notes of section 3 of Fixtures/registry/extensions.md tell of these cases.
   @Test func `lets an update keep a wrong value, by key in maps and map lists`() throws {
     let schema = try schema(

@@ -50,7 +50,7 @@ final class SchemaNode: Sendable {
     isIntOrString = source["x-kubernetes-int-or-string"] == true
     isEmbedded = source["x-kubernetes-embedded-resource"] == true
     preservesUnknownFields = source["x-kubernetes-preserve-unknown-fields"] == true
-    defaultValue = source["default"].flatMap { $0.isNull ? nil : $0 }
+    defaultValue = source["default"]?.isNull == true ? .none : source["default"]
     let fields = (source["properties"]?.object?.members ?? []).map {
       (name: $0.name, node: SchemaNode($0.value.object ?? JSONObject()))
     }

@@ -20,7 +20,8 @@ struct Pruning {
     switch value {
     case .null, .bool, .string: return nil
     case .number(let number):
-      return number.int64 == nil && number.whole != nil ? value.withWholeNumber : nil
+      guard number.int64 == nil, number.whole != nil else { return nil }
+      return value.withWholeNumber
     case .array(let items):
       guard node.items != nil || !isPreserved else { return nil }
       var result: [JSONValue]?
