@@ -45,7 +45,13 @@ public final class HTTPStream {
     public init(
       address: SocketAddress, serverName: String, path: Bytes, fields: HeaderFields = HeaderFields()
     ) {
-      endpoint = Endpoint(host: address.host.description, port: address.port)
+      self.init(
+        endpoint: Endpoint(host: address.host.description, port: address.port),
+        serverName: serverName, path: path, fields: fields)
+    }
+
+    public init(endpoint: Endpoint, serverName: String, path: Bytes, fields: HeaderFields) {
+      self.endpoint = endpoint
       self.serverName = serverName
       self.path = path
       self.fields = fields
