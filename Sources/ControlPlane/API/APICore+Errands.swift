@@ -3,6 +3,7 @@ import Base
 /// An errand is a question that the core asks the shell for itself, and for no one request.
 enum Errand: Sendable {
   case issuerKeys
+  case extensionCheck(ExtensionCheck)
 }
 
 extension APICore {
@@ -21,11 +22,13 @@ extension APICore {
   /// Begins the errands that are due.
   mutating func runErrands() {
     guard !isStopping else { return }
+    checkExtensions()
     if let question = issuerKeys?.questionDue(now: now.instant) { ask(question, for: .issuerKeys) }
   }
 
   mutating func answered(_ errand: Errand, _ answer: ShellAnswer) {
     switch errand {
+    case .extensionCheck(let check): checked(check.spec) { check.apply(answer.outcomes, to: &$0) }
     case .issuerKeys:
       switch issuerKeys?.take(answer, now: now.instant) {
       case .ask(let question): ask(question, for: .issuerKeys)
@@ -37,6 +40,18 @@ extension APICore {
         for id in waiting { advance(id) }
       case nil: break
       }
+    }
+  }
+}
+
+extension ShellAnswer {
+  /// These are the outcomes of the calls that an errand has asked for.
+  var outcomes: [OutsideCall.Outcome] {
+    switch self {
+    case .called(let outcomes): outcomes
+    case .failed(let text): [.failed(text)]
+    case .verified, .signed, .metrics, .usage:
+      preconditionFailure("who asks for calls is told their outcomes")
     }
   }
 }

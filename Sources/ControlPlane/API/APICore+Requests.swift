@@ -76,7 +76,7 @@ extension APICore {
       view: cache.view, revision: cache.revision, isReady: isReady,
       settings: configuration.settings, now: now.wall,
       instant: now.instant, access: access, tokens: tokens, issuerKeys: issuerKeys,
-      labels: cache.labels)
+      labels: cache.labels, extensions: extensions)
     defer { audit?.note(exchange, access) }
     if exchange.user == nil {
       if let verdict = try Authentication.verdict(&exchange, serving) { return verdict }
@@ -124,6 +124,7 @@ extension APICore {
     case .proxy(let request):
       handOver(id)
       emit(.proxy(id, request))
+    case .delegate(let call): delegate(id, call)
     }
   }
 

@@ -77,6 +77,8 @@ public struct APICore: Core, Sendable {
     case forward(RequestID, AgentRequest)
     /// The request is the shell's from now on, and a pod answers it.
     case proxy(RequestID, ProxyRequest)
+    /// The request is the shell's from now on, and the server of an extension API answers it.
+    case delegate(RequestID, ExtensionCall)
     /// `objects()` is to be called on another thread, and answered by `made`.
     case makeObjects(ListedPage)
     /// A `tick` is wanted, at this time at the latest; each step asks anew.
@@ -112,6 +114,7 @@ public struct APICore: Core, Sendable {
   var access = AccessRules()
   var tokens = TokenCache()
   var issuerKeys: IssuerKeys?
+  var extensions = ExtensionAPIs()
   var audit: AuditTrail?
   var flows: FlowControl
   /// These requests got no seat in this step, and are still to be told so.
@@ -195,10 +198,7 @@ public struct APICore: Core, Sendable {
   private mutating func take(_ event: Event) {
     switch event {
     case .start: goOn(cache.beginListing())
-    case .request(let id, let request):
-      deadlines.append(Deadline(at: now.instant + configuration.requestTimeout, id: id))
-      audit?.arrived(id, request, at: now.wall)
-      begin(id, request)
+    case .request(let id, let request): receive(id, request)
     case .closed(let id):
       forget(id)
       close(id)
@@ -229,6 +229,12 @@ public struct APICore: Core, Sendable {
       isStopping = true
       emit(hub.stop())
     }
+  }
+
+  mutating func receive(_ id: RequestID, _ request: APIRequest) {
+    deadlines.append(Deadline(at: now.instant + configuration.requestTimeout, id: id))
+    audit?.arrived(id, request, at: now.wall)
+    begin(id, request)
   }
 
   /// The request has no answer yet. By the key alone: the exchange itself is not copied.
@@ -295,7 +301,10 @@ public struct APICore: Core, Sendable {
     take(deadlines.first?.at)
     take(stalled.nextDue)
     take(flows.nextDue)
-    if !isStopping { take(issuerKeys?.nextDue) }
+    if !isStopping {
+      take(issuerKeys?.nextDue)
+      take(extensions.nextDue)
+    }
     if !lingering.isEmpty { take(lingering.values.min()) }
     return earliest
   }
@@ -394,6 +403,7 @@ public struct APICore: Core, Sendable {
   private mutating func moved(_ movement: ObjectCache.Movement) {
     access.take(movement.changes)
     flows.take(movement.changes, in: cache.view)
+    followExtensions(movement.changes)
     emit(hub.take(movement, in: cache, now: now))
     guard !waiting.isEmpty else { return }
     let reached = waiting.filter { $0.value <= cache.revision }.keys.sorted()

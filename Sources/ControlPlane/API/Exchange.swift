@@ -129,6 +129,8 @@ public enum Verdict: Sendable {
   case forward(AgentRequest)
   /// The exchange is the shell's from now on: a pod answers it.
   case proxy(ProxyRequest)
+  /// The exchange is the shell's from now on: the server of an extension API answers it.
+  case delegate(ExtensionCall)
 }
 
 /// One Txn on behalf of a request.
@@ -169,6 +171,8 @@ public enum ShellQuestion: Hashable, Sendable {
   case usage([AgentRequest])
   /// These calls are made side by side, and answered together.
   case call([OutsideCall])
+  /// These calls are made as the front proxy, and answered like those of `call`.
+  case callExtensions([ExtensionCall])
 }
 
 public enum ShellAnswer: Hashable, Sendable {

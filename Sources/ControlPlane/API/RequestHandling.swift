@@ -20,6 +20,7 @@ struct Serving: Sendable {
   /// This is nil for a server that knows no OIDC issuer.
   let issuerKeys: IssuerKeys?
   let labels: LabelIndex
+  let extensions: ExtensionAPIs
 }
 
 /// What an administrator sets for a cluster's API servers; all of them alike.
@@ -52,6 +53,9 @@ enum RequestHandling {
   ) throws(APIStatus) -> Verdict {
     if !exchange.isAuthorized {
       if let verdict = try Authorization.verdict(&exchange, serving) { return verdict }
+    }
+    if let verdict = try ExtensionProxy.verdict(&exchange, serving, random: &context.random) {
+      return verdict
     }
     guard let resource = exchange.info.resource else {
       if exchange.info.target.path == "/metrics" { return try metrics(exchange) }

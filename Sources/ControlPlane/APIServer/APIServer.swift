@@ -24,6 +24,7 @@ public final class APIServer {
   private let host: CoreHost<APICore>
   private let usage: AgentUsage
   private let outside: OutsideCaller
+  private let frontProxy: FrontProxy
   private let auditLog: AuditLog?
   private var caller: StoreCaller?
   private var desk: RequestDesk?
@@ -70,6 +71,7 @@ public final class APIServer {
       logger: logger
     ) { host.take(.answered($0, .usage($1))) }
     outside = OutsideCaller(workers: workers, loop: loop)
+    frontProxy = FrontProxy(configuration.frontProxy, workers: workers, loop: loop)
     address = configuration.address
     caller = StoreCaller(client: client, logger: logger) { host.take(.store($0)) }
     host.onStep = { [weak self] in self?.stepped(in: $0) }
@@ -181,6 +183,7 @@ public final class APIServer {
     case .audit(let events): auditLog?.append(events)
     case .forward(let id, let request): upstreams?.open(id, request)
     case .proxy(let id, let request): upstreams?.open(id, request)
+    case .delegate(let id, let call): upstreams?.open(id, call, through: frontProxy)
     case .makeObjects(let page):
       loop.offload(to: workers) {
         page.objects()
@@ -210,6 +213,8 @@ public final class APIServer {
       }
     case .usage(let agents): usage.ask(agents, for: id)
     case .call(let calls): outside.make(calls) { [host] in host.take(.answered(id, .called($0))) }
+    case .callExtensions(let calls):
+      frontProxy.make(calls) { [host] in host.take(.answered(id, .called($0))) }
     case .metrics:
       let page = metrics.page(revision: host.core.revision, watches: host.core.watchCount)
       host.take(.answered(id, .metrics(Bytes(page + host.core.flowControlPage))))
@@ -239,6 +244,7 @@ public final class APIServer {
     host.close()
     usage.close()
     outside.close()
+    frontProxy.close()
     caller.close()
     self.caller = nil
     desk?.close()

@@ -18,6 +18,8 @@ public struct APIServerConfiguration: Sendable {
   public var tokens: TokenKeys?
   /// The client's side of connections to agents: nil for a server that reaches none.
   public var agents: TLSContext?
+  /// The servers of extension APIs are shown this certificate. Without it, none is reached.
+  public var frontProxy: TLSCredentials?
   /// The events of the core's audit policy go here.
   public var auditLog: AuditFile?
 

@@ -6,9 +6,9 @@ import HTTP
 import Linux
 import Transport
 
-/// Requests that an agent or a pod answers: opens a connection to that server for each, and lets
-/// its bytes flow to the client, no faster than the client takes them. Where the server switches
-/// protocols, the two connections are joined and leave this type.
+/// Requests that an agent, a pod or an extension's server answers: opens a connection to that
+/// server for each, and lets its bytes flow to the client, no faster than the client takes them.
+/// Where the server switches protocols, the two connections are joined and leave this type.
 ///
 /// On the loop's thread only.
 final class Upstreams {
@@ -24,7 +24,7 @@ final class Upstreams {
     let stream: HTTPStream
     var answer: any RelayedAnswer
     let wantsUpgrade: Bool
-    /// This is nil for a pod, whose failures are not the cluster's and are not logged.
+    /// This is nil for other servers, whose failures are not the cluster's and are not logged.
     let agent: AgentRequest?
     /// The client has been sent a head.
     var hasHead = false
@@ -90,6 +90,17 @@ final class Upstreams {
     streams[id] = Place(
       stream: stream, answer: ProxiedAnswer(to: request),
       wantsUpgrade: !request.fields.upgrades.isEmpty, agent: nil)
+  }
+
+  /// Asks the server of an extension API on behalf of a client, who hears of it from here only.
+  func open(_ id: RequestID, _ asked: ExtensionCall, through proxy: FrontProxy) {
+    do throws(FrontProxy.Obstacle) {
+      streams[id] = Place(
+        stream: try proxy.stream(asked) { [weak self] in self?.received($0, for: id) },
+        answer: ExtensionAnswer(), wantsUpgrade: !asked.call.fields.upgrades.isEmpty, agent: nil)
+    } catch {
+      desk.respond(id, ExtensionAnswer().failure(error.text))
+    }
   }
 
   /// No authority of the cluster vouches for a pod's certificate. As under Kubernetes, this hop is

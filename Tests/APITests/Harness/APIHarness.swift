@@ -140,6 +140,7 @@ final class APIHarnessServer {
   /// Of those, the ones that were cut off.
   private(set) var aborted: Set<RequestID> = []
   private(set) var forwarded: [RequestID: AgentRequest] = [:]
+  private(set) var delegated: [RequestID: ExtensionCall] = [:]
   private(set) var proxied: [RequestID: ProxyRequest] = [:]
   /// Calls that it has made of the store.
   private(set) var calls: [StoreCall] = []
@@ -341,6 +342,7 @@ final class APIHarnessServer {
     case .ask(let id, let question): inbox.append(.answered(id, answer(question)))
     case .forward(let id, let request): forwarded[id] = request
     case .proxy(let id, let request): proxied[id] = request
+    case .delegate(let id, let call): delegated[id] = call
     case .makeObjects(let page): inbox.append(.made(page.objects()))
     case .wake(let at): wakeAt = min(wakeAt ?? at, at)
     case .note(let note): notes.append(note)
@@ -369,6 +371,7 @@ final class APIHarnessServer {
         ?? .failed("no such file")
     case .metrics: return .metrics("requests 1\n")
     case .call(let calls): return .called(calls.map(harness.outside))
+    case .callExtensions(let calls): return .called(calls.map { harness.outside($0.call) })
     case .usage(let agents):
       harness.askedAgents = agents.map(\.node)
       return .usage(harness.usage.filter { harness.askedAgents.contains($0.key) })

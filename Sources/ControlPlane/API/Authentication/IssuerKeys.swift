@@ -145,7 +145,8 @@ struct IssuerKeys: Sendable {
   }
 
   private static func document(_ answer: ShellAnswer) throws(Failure) -> JSONValue {
-    switch answer.outcome {
+    switch answer.outcomes.first {
+    case nil: preconditionFailure("each call has an outcome")
     case .failed(let text): throw Failure(text: text)
     case .answered(let response):
       guard response.status == .ok else {
@@ -156,16 +157,5 @@ struct IssuerKeys: Sendable {
       }
       return json
     }
-  }
-}
-
-extension ShellAnswer {
-  /// This is the outcome of the one call that was asked for.
-  var outcome: OutsideCall.Outcome {
-    if case .failed(let text) = self { return .failed(text) }
-    guard case .called(let outcomes) = self, let first = outcomes.first else {
-      preconditionFailure("who asks for a call is told its outcome")
-    }
-    return first
   }
 }

@@ -63,7 +63,8 @@ public struct ProxyRequest: Hashable, Sendable {
     )
   }
 
-  private static func fields(of request: APIRequest) -> HeaderFields {
+  /// Returns the client's fields as a proxy passes them on.
+  static func fields(of request: APIRequest) -> HeaderFields {
     let given = request.fields
     var fields = HeaderFields(
       given.endToEnd.filter { !withheld.contains($0.name) && !$0.name.hasPrefix("impersonate-") })

@@ -35,6 +35,10 @@ extension FlagSet {
     flags.declareServingFlags()
     flags.declareTokenFlags()
     flags.declareAgentFlags()
+    flags.declare(
+      "proxy-client-cert-file", .text,
+      help: "PEM certificate that the servers of extension APIs are shown")
+    flags.declare("proxy-client-key-file", .text, help: "PEM key of that certificate")
     AccessFlags.declare(in: &flags)
     flags.declare("log-level", .text, default: "info", help: "debug, info, warn or error")
     return flags
@@ -116,6 +120,11 @@ struct APIServerFlags {
     }
     configuration.tokens = try tokens()
     configuration.agents = try agents()
+    configuration.frontProxy = try credentials("proxy-client-cert-file", "proxy-client-key-file")
+    // Files that cannot be used are an error of the start, not of the first call.
+    _ = try configuration.frontProxy.map { own throws(BadFlag) in
+      try context(.client(own, trustedFile: own.certificateFile))
+    }
     configuration.auditLog = try AccessFlags(values).auditFile()
     return configuration
   }

@@ -1,0 +1,86 @@
+public import Base
+public import HTTP
+import Registry
+
+/// Passes the requests for an extension API on to its server, in the name of their user.
+enum ExtensionProxy {
+  /// Returns nil for a request that no extension API has a part in.
+  static func verdict(
+    _ exchange: inout Exchange, _ serving: Serving, random: inout PRNG
+  ) throws(APIStatus) -> Verdict? {
+    guard !serving.extensions.apis.isEmpty else { return nil }
+    let parts = exchange.info.target.parts
+    let isOpenAPI = parts.count == 5 && parts.starts(with: ["openapi", "v3"])
+    let words = isOpenAPI ? Array(parts.dropFirst(2)) : parts
+    guard words.count >= 3, words[0] == "apis",
+      let api = serving.extensions.apis[.init(group: words[1], version: words[2])]
+    else { return try ExtensionDiscovery.verdict(&exchange, serving) }
+    // The server might read such a path as another one than that which was authorized.
+    guard !parts.contains(where: { $0 == "." || $0 == ".." || $0.contains("/") }),
+      exchange.request.target.utf8.allSatisfy({ $0 > 0x20 })
+    else { throw .badRequest("the path holds a space, an encoded slash, or . or .. as a part") }
+    var call: ExtensionCall
+    do throws(Availability) {
+      if let found = api.availability, !found.isAvailable { throw found }
+      call = try api.call(exchange.request.target, in: serving.view, random: &random)
+    } catch {
+      // The condition says more, to those who may read it.
+      throw APIStatus(503, "ServiceUnavailable", "service unavailable: \(error.reason)")
+    }
+    (call.call.method, call.call.body) = (exchange.request.method, exchange.request.body)
+    call.call.fields = try fields(of: exchange)
+    return .delegate(call)
+  }
+
+  /// The client's own claims to be somebody are dropped. Some servers read `_` as `-`.
+  private static func fields(of exchange: Exchange) throws(APIStatus) -> HeaderFields {
+    guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
+    var fields = HeaderFields(
+      ProxyRequest.fields(of: exchange.request).filter { field in
+        !Bytes(field.name.array.map { $0 == UInt8(ascii: "_") ? UInt8(ascii: "-") : $0 })
+          .hasPrefix("x-remote-")
+      })
+    if let codings = exchange.request.fields["accept-encoding"] {
+      fields.append("accept-encoding", codings)
+    }
+    var claims = [("user", user.name)] + user.groups.map { ("group", $0) }
+    if !user.uid.isEmpty { claims.append(("uid", user.uid)) }
+    for extra in user.extra {
+      let name = "extra-" + PercentEncoding.encoded(extra.name).lowercased()
+      claims += extra.values.map { (name, $0) }
+    }
+    for (name, value) in claims {
+      // A line break would begin another field, and a space at an end would be cut off.
+      let bytes = value.utf8
+      guard bytes.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }), bytes.first != 0x20, bytes.last != 0x20
+      else { throw .badRequest("\(GoText.quoted(value)) cannot be told to an extension's server") }
+      fields.append(Bytes("x-remote-" + name), Bytes(value))
+    }
+    return fields
+  }
+}
+
+/// Passes an extension server's answer on as it comes, whatever its status.
+public struct ExtensionAnswer: RelayedAnswer {
+  /// An answer that has no body is held until its end.
+  private var bodiless: APIResponse?
+
+  public init() {}
+
+  public mutating func head(_ status: StatusCode, _ fields: HeaderFields) -> [AnswerPart] {
+    let passed = HeaderFields(fields.endToEnd)
+    guard status.forbidsBody else { return [.head(status, passed)] }
+    bodiless = APIResponse(status, passed)
+    return []
+  }
+
+  public func body(_ bytes: Bytes) -> [AnswerPart] { [.body(bytes, isLast: false)] }
+
+  public func end() -> [AnswerPart] {
+    [bodiless.map(AnswerPart.whole) ?? .body(Bytes(), isLast: true)]
+  }
+
+  public func failure(_ reason: String) -> APIResponse {
+    APIStatus(503, "ServiceUnavailable", "error trying to reach service: \(reason)").response
+  }
+}

@@ -1,0 +1,112 @@
+import API
+import Base
+import Crypto
+import EventLoop
+import HTTP
+import Transport
+
+/// The front proxy is the API server as a client of extension servers. It shows them its
+/// certificate, and verifies each by its own APIService. Every verb is for the loop's thread.
+final class FrontProxy {
+  private let credentials: TLSCredentials?
+  private let workers: WorkerPool
+  private let loop: EventLoop
+  /// The oldest comes first. The client keeps the connections of the checks.
+  private var sides: [(trust: Trust, settings: ChannelSettings, client: PooledHTTPClient)] = []
+
+  private static let sideCountMax = 64
+
+  private struct Trust: Hashable {
+    let authorities: Bytes
+    let verifiesServer: Bool
+  }
+
+  /// No call can be made, for this reason.
+  struct Obstacle: Error {
+    let text: String
+  }
+
+  init(_ credentials: TLSCredentials?, workers: WorkerPool, loop: EventLoop) {
+    self.credentials = credentials
+    self.workers = workers
+    self.loop = loop
+  }
+
+  /// Begins a call whose answer is read as it arrives, however long it lasts.
+  func stream(
+    _ asked: ExtensionCall, handler: @escaping (HTTPStreamEvent) -> Void
+  ) throws(Obstacle) -> HTTPStream {
+    let call = asked.call
+    var fields = call.fields
+    fields.append("host", Bytes(call.host))
+    let target = HTTPStream.Target(
+      endpoint: try Self.endpoint(of: call), serverName: call.host, path: Bytes(call.target),
+      fields: fields)
+    return HTTPStream(
+      Bytes(call.method), target, body: call.body, settings: try side(for: asked).settings,
+      loop: loop, headTimeout: call.timeout, handler: handler)
+  }
+
+  /// Makes at least one call, side by side. `completion` gets the outcomes in their order.
+  func make(_ calls: [ExtensionCall], completion: @escaping ([OutsideCall.Outcome]) -> Void) {
+    var outcomes = [OutsideCall.Outcome?](repeating: nil, count: calls.count)
+    func take(_ outcome: OutsideCall.Outcome, at index: Int) {
+      outcomes[index] = outcome
+      if !outcomes.contains(nil) { completion(outcomes.compactMap { $0 }) }
+    }
+    for (index, asked) in calls.enumerated() {
+      let call = asked.call
+      var request = PooledHTTPClient.Request(Bytes(call.method), call.target)
+      request.fields = call.fields
+      do throws(Obstacle) {
+        let server = PooledHTTPClient.Server(try Self.endpoint(of: call), named: call.host)
+        try side(for: asked).client.send(request, to: server, timeout: call.timeout) { outcome in
+          switch outcome {
+          case .success(let answer):
+            take(.answered(APIResponse(answer.status, answer.fields, body: answer.body)), at: index)
+          case .failure(let error):
+            take(.failed(OutsideCaller.text(error, host: call.host)), at: index)
+          }
+        }
+      } catch {
+        take(.failed(error.text), at: index)
+      }
+    }
+  }
+
+  func close() {
+    for side in sides { side.client.close() }
+    sides = []
+  }
+
+  private static func endpoint(of call: OutsideCall) throws(Obstacle) -> Endpoint {
+    guard let port = UInt16(exactly: call.port) else {
+      throw Obstacle(text: "\(call.port) is no port")
+    }
+    return Endpoint(host: call.address ?? call.host, port: port)
+  }
+
+  private func side(
+    for asked: ExtensionCall
+  ) throws(Obstacle) -> (settings: ChannelSettings, client: PooledHTTPClient) {
+    let trust = Trust(authorities: asked.call.authorities, verifiesServer: asked.verifiesServer)
+    if let known = sides.first(where: { $0.trust == trust }) {
+      return (known.settings, known.client)
+    }
+    guard let credentials else {
+      throw Obstacle(text: "this API server has no --proxy-client-cert-file")
+    }
+    var tls = TLSSettings.client(credentials, trustedFile: nil, protocols: ["http/1.1"])
+    if trust.verifiesServer { tls.trustedPEM = trust.authorities } else { tls.verification = .none }
+    var settings = ChannelSettings(workers: workers)
+    do throws(CryptoError) {
+      settings.tls = try TLSContext(tls)
+    } catch {
+      throw Obstacle(text: "caBundle or --proxy-client-cert-file cannot be used: \(error)")
+    }
+    if sides.count == Self.sideCountMax { sides.removeFirst().client.close() }
+    let client = PooledHTTPClient(loop: loop, settings: settings)
+    sides.append((trust, settings, client))
+    return (settings, client)
+  }
+}
