@@ -99,6 +99,7 @@ import Testing
       ([serving.setting(usages, ["digital signature", "server auth", "client auth"])], "usages"),
       ([Samples.object(Samples.master, .client)], "system:masters"),
       ([Samples.object(Samples.apiServer, .client)], "name of the API servers"),
+      ([Samples.object(Samples.frontProxy, .client)], "name of the API servers"),
       ([Samples.object(Samples.master, .nodeClient)], "organization"),
       ([Samples.object(Samples.namelessNode, .nodeClient)], "common name"),
       ([Samples.object(Samples.serving, .nodeClient)], "not allowed"),

@@ -25,6 +25,16 @@ enum SampleRequests {
     -----END CERTIFICATE REQUEST-----
     """
 
+  /// `-subj /CN=system:auth-proxy`
+  static let frontProxy = """
+    -----BEGIN CERTIFICATE REQUEST-----
+    MIGbME8CAQAwHDEaMBgGA1UEAwwRc3lzdGVtOmF1dGgtcHJveHkwKjAFBgMrZXAD
+    IQBNs6K+crBV2ZCL349YVFTo3LIVN/oLYuTQRUIJ5TwEEaAAMAUGAytlcANBAG0n
+    TV7bx2WdP+tCDLD7g5d/CHKlPt0QL8BjE+1lcpr07fl2z7xEeZCLvXfFKD1vGsLG
+    +S0M1ePXccjJIdl1YQo=
+    -----END CERTIFICATE REQUEST-----
+    """
+
   /// `-subj /CN=kube-apiserver-kubelet-client`
   static let apiServer = """
     -----BEGIN CERTIFICATE REQUEST-----

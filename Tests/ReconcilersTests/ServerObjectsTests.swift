@@ -85,6 +85,16 @@ import Testing
     try expect(world, has: .apiService, as: "apiservices")
   }
 
+  @Test func `an APIService that was given a Service keeps it over a start`() {
+    var world = world(APIServiceReconciler())
+    let key = ObjectKey(.apiService, name: "v1beta1.metrics.k8s.io")
+    world.edit(key, ["spec", "service"], ["namespace": "kube-system", "name": "metrics-server"])
+    world.settle()
+    var context = PlanContext(now: world.now, random: PRNG(seed: 2))
+    let plan = APIServiceReconciler().reconcile(.everything, in: world.truth, context: &context)
+    #expect(plan.steps.isEmpty && world.truth[key]?.json["spec"]?["service"] != nil)
+  }
+
   // MARK: - Addresses
 
   private func service(_ name: String, _ spec: JSONValue) -> JSONValue {
@@ -165,8 +175,30 @@ import Testing
     #expect(world.rejections.isEmpty)
   }
 
+  @Test func `other API servers are told how requests are passed on to them`() {
+    var facts = APIServerFacts()
+    (facts.proxyCertificates, facts.proxyNames) = ("PROXY\n", ["ours"])
+    var world = world(AuthenticationTrustReconciler(facts))
+    let key = AuthenticationTrustReconciler.key
+    world.edit(
+      key, ["data"],
+      ["requestheader-allowed-names": #"["theirs"]"#, "requestheader-group-headers": "broken"])
+    world.settle()
+    let expected: JSONValue = [
+      "requestheader-client-ca-file": "PROXY\n",
+      "requestheader-allowed-names": #"["theirs","ours"]"#,
+      "requestheader-username-headers": #"["X-Remote-User"]"#,
+      "requestheader-uid-headers": #"["X-Remote-Uid"]"#,
+      "requestheader-group-headers": #"["X-Remote-Group"]"#,
+      "requestheader-extra-headers-prefix": #"["X-Remote-Extra-"]"#,
+    ]
+    #expect(world.truth[key]?.json["data"] == expected)
+  }
+
   @Test func `other API servers are told whose clients are good`() throws {
-    var world = world(AuthenticationTrustReconciler(certificates: "OURS\n"))
+    var facts = APIServerFacts()
+    facts.clientCertificates = "OURS\n"
+    var world = world(AuthenticationTrustReconciler(facts))
     let key = AuthenticationTrustReconciler.key
     #expect(world.truth[key]?.json["data"] == ["client-ca-file": "OURS\n"])
     world.edit(key, ["data"], ["client-ca-file": "THEIRS\n", "more": "1"])

@@ -17,7 +17,7 @@ public enum ReconcilerTable {
   ) -> [any Reconciler] {
     let reconcilers: [any Reconciler] = [
       APIServiceReconciler(),
-      AuthenticationTrustReconciler(certificates: apiServers.clientCertificates),
+      AuthenticationTrustReconciler(apiServers),
       BootstrapPolicyReconciler(),
       RoleAggregation(),
       CronJobReconciler(),

@@ -5,8 +5,9 @@ import Registry
 /// Says what each of Kubernetes' signers never certifies, whoever has approved it.
 enum SignerPolicy {
   private static let nodePrefix = "system:node:"
-  /// Agents run commands in any pod for this user. It matters where they share the users' CA.
-  private static let agentClient = "kube-apiserver-kubelet-client"
+  /// Agents run commands in any pod for the first of these users, and extension servers believe
+  /// whatever the second says. It matters where they share the users' CA.
+  private static let apiServerNames = ["kube-apiserver-kubelet-client", "system:auth-proxy"]
 
   /// Returns nil where the signer may certify these names for these usages.
   static func objection(
@@ -28,7 +29,8 @@ enum SignerPolicy {
     if names.organizations.contains("system:masters") {
       return "the group system:masters is never certified; bind the role cluster-admin instead"
     }
-    return names.commonName == agentClient ? "\(agentClient) is the name of the API servers" : nil
+    return apiServerNames.contains(names.commonName)
+      ? "\(names.commonName) is the name of the API servers" : nil
   }
 
   private static func objection(toNode names: RequestedNames, isServing: Bool) -> String? {

@@ -4,6 +4,10 @@ public struct APIServerFacts: Hashable, Sendable {
   public var rootCertificates = ""
   /// PEM of whoever vouches for their clients; empty: not known.
   public var clientCertificates = ""
+  /// These authorities, in PEM, vouch for the API servers towards the servers of extension APIs.
+  public var proxyCertificates = ""
+  /// The API servers have one of these common names there. If it is empty, any name counts.
+  public var proxyNames: [String] = []
   /// Where each of them serves.
   public var endpoints: [Endpoint] = []
 

@@ -56,8 +56,9 @@ public struct APIServiceReconciler: Reconciler {
     guard key == .everything else { return .nothing }
     let intents = Self.objects.compactMap { key, wanted -> Intent? in
       guard let old = view[key] else { return .create(.apiService, wanted) }
-      // Without the label it is somebody's own.
-      guard old.meta.labels[Self.label] != nil, !old.meta.isBeingDeleted,
+      // Without the label it is somebody's own. `kubectl apply` adds a Service and keeps the label.
+      guard old.meta.labels[Self.label] != nil, old.json["spec"]?["service"] == nil,
+        !old.meta.isBeingDeleted,
         old.json["spec"] != wanted["spec"]
       else { return nil }
       var object = old.json

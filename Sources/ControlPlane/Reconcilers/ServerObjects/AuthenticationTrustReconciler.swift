@@ -1,3 +1,4 @@
+import Base
 import JSON
 public import Objects
 public import Registry
@@ -5,7 +6,7 @@ public import Registry
 /// Keeps the ConfigMap `extension-apiserver-authentication`, by which API servers of others know
 /// whose client certificates are good (kube-apiserver's cluster-authentication-trust controller).
 ///
-/// It says nothing of request headers: Keelson's API servers hand on no requests in others' names.
+/// It also says by which certificate and which fields the API servers pass a user's request on.
 public struct AuthenticationTrustReconciler: Reconciler {
   public let name = "cluster-authentication"
   public let electsLeader = true
@@ -13,12 +14,11 @@ public struct AuthenticationTrustReconciler: Reconciler {
 
   static let key = ObjectKey(
     .configMap, namespace: "kube-system", name: "extension-apiserver-authentication")
-  private static let field = "client-ca-file"
-  private let certificates: String
+  private let facts: APIServerFacts
 
-  /// PEM; empty where nobody has said it: then nothing is published.
-  public init(certificates: String) {
-    self.certificates = certificates
+  /// Nothing is published of an authority that the facts do not have.
+  public init(_ facts: APIServerFacts) {
+    self.facts = facts
   }
 
   public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
@@ -30,24 +30,52 @@ public struct AuthenticationTrustReconciler: Reconciler {
   public func reconcile(
     _ key: WorkKey, in view: ClusterView, context: inout PlanContext
   ) -> Plan {
-    guard !certificates.isEmpty, view[ObjectKey(.namespace, name: Self.key.namespace)] != nil
-    else { return .nothing }
-    guard let present = view[Self.key] else {
-      let object = JSONObject([
-        .init(
-          name: "metadata",
-          value: ["name": .string(Self.key.name), "namespace": .string(Self.key.namespace)]),
-        .init(name: "data", value: [Self.field: .string(certificates)]),
-      ])
-      return Plan([Step([.create(.configMap, object)])])
-    }
-    // Certificates that others have added are good too.
-    let said = present.json["data"]?[Self.field]?.string ?? ""
-    guard !said.contains(certificates), !present.meta.isBeingDeleted else { return .nothing }
-    var object = present.json
+    guard view[ObjectKey(.namespace, name: Self.key.namespace)] != nil else { return .nothing }
+    let present = view[Self.key]
+    let said = present?.json["data"]?.object ?? JSONObject()
+    let data = completed(said)
+    guard data != said, present?.meta.isBeingDeleted != true else { return .nothing }
+    let metadata: JSONValue = [
+      "name": .string(Self.key.name), "namespace": .string(Self.key.namespace),
+    ]
+    var object = present?.json ?? JSONObject([.init(name: "metadata", value: metadata)])
+    object["data"] = .object(data)
+    return Plan([
+      Step([present.map { .update(from: $0, to: object) } ?? .create(.configMap, object)])
+    ])
+  }
+
+  /// What others have added is good too, and stays.
+  private func completed(_ said: JSONObject) -> JSONObject {
+    var data = said
+    Self.add(certificates: facts.clientCertificates, to: &data["client-ca-file"])
+    guard !facts.proxyCertificates.isEmpty else { return data }
+    Self.add(certificates: facts.proxyCertificates, to: &data["requestheader-client-ca-file"])
+    let lists = [
+      ("allowed-names", facts.proxyNames), ("username-headers", ["X-Remote-User"]),
+      ("uid-headers", ["X-Remote-Uid"]), ("group-headers", ["X-Remote-Group"]),
+      ("extra-headers-prefix", ["X-Remote-Extra-"]),
+    ]
+    for (name, words) in lists { Self.add(words: words, to: &data["requestheader-" + name]) }
+    return data
+  }
+
+  private static func add(certificates: String, to field: inout JSONValue?) {
+    let said = field?.string ?? ""
+    guard !certificates.isEmpty, !said.contains(certificates) else { return }
     // Each certificate begins a line (RFC 7468, section 2).
     let joint = said.isEmpty || said.hasSuffix("\n") ? "" : "\n"
-    object.edit("data") { $0[Self.field] = .string(said + joint + certificates) }
-    return Plan([Step([.update(from: present, to: object)])])
+    field = .string(said + joint + certificates)
+  }
+
+  /// The field holds a list as a text of JSON. Anything else in it is replaced.
+  private static func add(words: [String], to field: inout JSONValue?) {
+    var said: [String]?
+    do throws(JSONError) {
+      said = try JSONValue(parsing: Bytes(field?.string ?? "")).array?.compactMap(\.string)
+    } catch {}
+    let missing = words.filter { said?.contains($0) != true }
+    guard said == nil || !missing.isEmpty else { return }
+    field = .string(JSONValue.strings((said ?? []) + missing).text())
   }
 }

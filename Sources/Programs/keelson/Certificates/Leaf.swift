@@ -18,6 +18,9 @@ struct Leaf {
 
   /// API servers ask agents under the name that kubeadm gives them.
   static let agentClient = "kube-apiserver-kubelet-client"
+  /// Extension servers believe the user that a client of this name tells them. No node can have it.
+  static let frontProxyName = "system:auth-proxy"
+  static let frontProxyFile = "agents/front-proxy"
   /// Where one CA signs everything, members know each other by this CN, which no node can have.
   static let peerName = "keelson:member"
   /// A host shows this leaf to registrars, and a registrar shows that one to hosts.
@@ -83,6 +86,7 @@ struct Leaf {
     ),
     Leaf(name: "api/controller-manager", door: .api, user: "system:kube-controller-manager"),
     Leaf(name: "agents/kube-apiserver", door: .agents, user: agentClient),
+    Leaf(name: frontProxyFile, door: .agents, user: frontProxyName),
   ]
 
   private static var hollowNodes: Leaf {

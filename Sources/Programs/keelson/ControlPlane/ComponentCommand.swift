@@ -75,6 +75,13 @@ struct ComponentCommand: Sendable {
         "PEM certificates of whoever vouches for the API servers' clients, for API servers of "
         + "others: the ConfigMap kube-system/extension-apiserver-authentication")
     flags.declare(
+      "requestheader-client-ca-file", .text,
+      help: "PEM certificates of whoever vouches for the API servers' --proxy-client-cert-file, "
+        + "for that ConfigMap too")
+    flags.declare(
+      "requestheader-allowed-names", .repeated,
+      help: "the CNs of those certificates, comma-separated (default: any that it has signed)")
+    flags.declare(
       "api-servers", .repeated,
       help: "where each API server serves, comma-separated, such as 192.0.2.10:6443: the "
         + "endpoints of the Service kubernetes")
@@ -134,10 +141,13 @@ struct ComponentCommand: Sendable {
   private func apiServers(_ values: FlagValues) -> APIServerFacts? {
     var facts = APIServerFacts()
     guard let root = certificates("root-ca-file", values),
-      let clients = certificates("client-ca-file", values)
+      let clients = certificates("client-ca-file", values),
+      let proxies = certificates("requestheader-client-ca-file", values)
     else { return nil }
     facts.rootCertificates = root
     facts.clientCertificates = clients
+    facts.proxyCertificates = proxies
+    facts.proxyNames = values.list("requestheader-allowed-names")
     for text in values.repeated("api-servers").flatMap({ $0.split(separator: ",") }) {
       guard let address = SocketAddress(flag: String(text)), address.port > 0 else {
         complain("--api-servers: expected IP addresses and ports, such as 192.0.2.10:6443")

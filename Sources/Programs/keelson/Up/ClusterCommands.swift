@@ -191,6 +191,8 @@ struct ClusterCommands {
       "--kubelet-client-certificate", folder.certificate("agents/kube-apiserver"),
       "--kubelet-client-key", folder.key("agents/kube-apiserver"),
       "--kubelet-certificate-authority", trusted(.agents),
+      "--proxy-client-cert-file", folder.certificate(Leaf.frontProxyFile),
+      "--proxy-client-key-file", folder.key(Leaf.frontProxyFile),
     ] + plan.apiServerFlags
   }
 
@@ -206,6 +208,8 @@ struct ClusterCommands {
       return flags + wishes + [
         "--root-ca-file", trusted(.api),
         "--client-ca-file", trusted(.api),
+        "--requestheader-client-ca-file", trusted(.agents),
+        "--requestheader-allowed-names", Leaf.frontProxyName,
         "--api-servers", apiServersForPods,
         "--master", apiServers(at: .loopback), "--api-cacert", trusted(.api),
         "--api-cert", folder.certificate("api/controller-manager"),
