@@ -37,11 +37,12 @@ extension ObjectRegistry {
     return true
   }
 
-  /// Asks the policies and the validating webhooks about the object as it is to be stored.
+  /// Asks Pod Security, policies and validating webhooks about the object as it is to be stored.
   func judge(
     _ object: JSONObject, _ attempt: Attempt, in view: ClusterView, _ context: AdmissionContext,
     notes: inout AdmissionNotes
   ) throws(Rejection) {
+    try PodSecurity.judge(object, attempt, in: view, notes: &notes)
     try chain(attempt, object, in: view, context)?.judge(notes: &notes)
   }
 

@@ -724,6 +724,57 @@ kubectl delete pvc data-database-0        # the data stays until you do this
 ```
 
 """#),
+  ManualPage(topic: "pod-security", title: "Pod Security", text: #"""
+# Pod Security
+
+Labels on a namespace hold its pods to one of Kubernetes' Pod Security Standards. Without them any pod is taken.
+
+```sh
+kubectl label --dry-run=server namespace shop pod-security.kubernetes.io/enforce=restricted   # names the pods that would break it
+kubectl label namespace shop pod-security.kubernetes.io/enforce=baseline pod-security.kubernetes.io/warn=restricted
+```
+
+| label `pod-security.kubernetes.io/…` | a pod that breaks the level | a workload whose template breaks it |
+|---|---|---|
+| `enforce` | is refused with 403 | is stored; its pods are refused, and its events say why |
+| `warn` | gets a warning | gets a warning |
+| `audit` | is marked `pod-security.kubernetes.io/audit-violations` in the audit log | is marked likewise |
+
+Each label takes `privileged`, `baseline` or `restricted`. Without a `warn` label the enforced level also warns.
+`enforce-version`, `warn-version` and `audit-version` pin a level to its definition in a release of Kubernetes, such as `v1.25`.
+The default, `latest`, is that of 1.33. Any other value is refused.
+
+## Levels
+
+| level | forbids |
+|---|---|
+| `privileged` | nothing |
+| `baseline` | privileged containers, the host's namespaces, ports and paths, capabilities beyond the usual thirteen, unconfined seccomp or AppArmor, an unmasked `/proc`, SELinux users, roles and unusual types, unsafe sysctls, Windows host processes |
+| `restricted` | all that, and volumes other than `configMap`, `csi`, `downwardAPI`, `emptyDir`, `ephemeral`, `image`, `persistentVolumeClaim`, `projected` and `secret`; user 0; any capability but `NET_BIND_SERVICE` |
+
+`restricted` also demands these settings of each container. The last two may stand in the pod's `securityContext` instead.
+
+```yaml
+securityContext:
+  allowPrivilegeEscalation: false
+  capabilities: {drop: [ALL]}
+  runAsNonRoot: true
+  seccompProfile: {type: RuntimeDefault}
+```
+
+## When a pod is judged
+
+A pod is judged when it is made, whether by a client, a reconciler or `keelson apply`. It is judged again when one of its images
+changes or it gets an ephemeral container (`kubectl debug`).
+
+A stricter level stops no running pod. The answer to the namespace's change warns of those among its first 3,000 pods that break it.
+
+## Limits
+
+- There is no default level for the cluster, and no user, runtime class or namespace is exempt.
+- A level judges what a pod asks for. `keelson help confinement` says what the nodes enforce.
+
+"""#),
   ManualPage(topic: "rollouts", title: "Rollouts", text: #"""
 # Rollouts
 
@@ -2394,7 +2445,6 @@ long as a node's heartbeat stands, API servers answer with a `renewTime` of now,
 
 - There are no webhooks, custom resources, aggregation and audit log, and no priority and fairness.
   Encryption at rest is the disk's.
-- Pod Security labels are kept and not acted on.
 - Secrets of the type `kubernetes.io/service-account-token` are never filled: `kubectl create token` gives one.
 - A second ServiceCIDR adds no addresses.
 - For watches that resume, a server keeps the last 20,000 changes, 32 MiB at most. Older ones get 410 and list

@@ -1,0 +1,107 @@
+import AdmissionControl
+import JSON
+import Objects
+
+/// Holds pods and the templates of workloads to the standards that their namespace's labels choose,
+/// as Kubernetes' PodSecurity admission does.
+enum PodSecurity {
+  /// A change of a namespace's level looks at so many of its pods.
+  private static let checkedPodsMax = 3000
+
+  /// Each of these kinds has its pod template at this path.
+  private static let templatePaths: [String: [String]] = [
+    "podtemplates": ["template"], "replicationcontrollers": ["spec", "template"],
+    "replicasets": ["spec", "template"], "deployments": ["spec", "template"],
+    "statefulsets": ["spec", "template"], "daemonsets": ["spec", "template"],
+    "jobs": ["spec", "template"], "cronjobs": ["spec", "jobTemplate", "spec", "template"],
+  ]
+
+  /// Refuses a pod that breaks the enforced standard, and a namespace with wrong labels. A workload
+  /// is never refused: its pods are.
+  static func judge(
+    _ object: JSONObject, _ attempt: ObjectRegistry.Attempt, in view: ClusterView,
+    notes: inout AdmissionNotes
+  ) throws(Rejection) {
+    let kind = attempt.kind
+    let isEphemeral = attempt.subresource == Intent.Subresource.ephemeralContainers.rawValue
+    guard !kind.isCustom, attempt.subresource.isEmpty || isEphemeral else { return }
+    if kind == .namespace {
+      return try judge(namespace: object, replacing: attempt.old, in: view, notes: &notes)
+    }
+    guard let path = kind == .pod ? [] : templatePaths[kind.plural] else { return }
+    let namespace = object["metadata"]?["namespace"]?.string ?? ""
+    let labels = SecurityLabels(
+      view[ObjectKey(.namespace, name: namespace)]?.json["metadata"]?["labels"])
+    guard !labels.restrictsNothing, let pod = path.reduce(JSONValue.object(object), { $0?[$1] })
+    else { return }
+    // A pod that was there before the level keeps its right to new labels and to lose finalizers.
+    if kind == .pod, let old = attempt.old, images(of: pod) == images(of: .object(old.json)) {
+      return
+    }
+    func breach(of standard: SecurityStandard) -> String? {
+      let violations = standard.violations(of: pod).map(\.description)
+      return violations.isEmpty
+        ? nil : "PodSecurity \"\(standard)\": \(violations.joined(separator: ", "))"
+    }
+    notes.auditAnnotations[SecurityLabels.prefix + "audit-violations"] =
+      breach(of: labels.audit).map { "would violate \($0)" }
+    if kind == .pod {
+      notes.auditAnnotations[SecurityLabels.prefix + "enforce-policy"] = "\(labels.enforce)"
+      if let breach = breach(of: labels.enforce) {
+        let name = object["metadata"]?["name"]?.string ?? ""
+        throw .forbidden(kind, name: name, reason: "violates \(breach)")
+      }
+    }
+    if let breach = breach(of: labels.warn) { notes.warnings.append("would violate \(breach)") }
+  }
+
+  private static func images(of pod: JSONValue) -> [JSONValue?] {
+    PodSettings(pod, under: SecurityStandard()).containers.map { $0["image"] }
+  }
+
+  private static func judge(
+    namespace: JSONObject, replacing old: StoredObject?, in view: ClusterView,
+    notes: inout AdmissionNotes
+  ) throws(Rejection) {
+    let name = namespace["metadata"]?["name"]?.string ?? ""
+    let labels = SecurityLabels(namespace["metadata"]?["labels"])
+    let before = SecurityLabels(old?.json["metadata"]?["labels"])
+    guard labels.errors.isEmpty || labels.errors == before.errors else {
+      throw .invalid(.namespace, name: name, labels.errors)
+    }
+    let (now, was) = (labels.enforce, before.enforce)
+    let isEased = was.level == .restricted && now.minorVersion == was.minorVersion
+    guard old != nil, now != was, now.level != .privileged, !isEased else { return }
+    notes.warnings += warnings(aboutPodsIn: name, under: now, view)
+  }
+
+  /// Pods that break the same controls share one warning.
+  private static func warnings(
+    aboutPodsIn namespace: String, under standard: SecurityStandard, _ view: ClusterView
+  ) -> [String] {
+    let pods = view.objects(.pod, in: namespace)
+    var names: [String: [String]] = [:]
+    for pod in pods.prefix(checkedPodsMax) {
+      let reasons = standard.violations(of: .object(pod.json)).map(\.reason)
+      if !reasons.isEmpty {
+        names[reasons.joined(separator: ", "), default: []].append(pod.meta.name)
+      }
+    }
+    var warnings: [String] = []
+    if pods.count > checkedPodsMax {
+      warnings.append(
+        "new PodSecurity enforce level only checked against the first \(checkedPodsMax) of "
+          + "\(pods.count) existing pods")
+    }
+    guard !names.isEmpty else { return warnings }
+    warnings.append(
+      "existing pods in namespace \"\(namespace)\" violate the new PodSecurity enforce level "
+        + "\"\(standard)\"")
+    return warnings
+      + names.map { reasons, names in
+        let others = names.count - 1
+        let more = others == 0 ? "" : " (and \(others) \(PodSettings.plural("other pod", others)))"
+        return "\(names.min() ?? "")\(more): \(reasons)"
+      }.sorted()
+  }
+}

@@ -1,0 +1,81 @@
+import Base
+import JSON
+import Objects
+
+/// A level of the Pod Security Standards, as one release of Kubernetes defined it.
+struct SecurityStandard: Hashable, CustomStringConvertible {
+  var level = Level.privileged
+  /// This is the x of `v1.x`. It is nil for `latest`.
+  var minorVersion: Int?
+
+  enum Level: String, CaseIterable { case privileged, baseline, restricted }
+
+  /// The text reads as `restricted:v1.25`.
+  var description: String { "\(level):\(minorVersion.map { "v1.\($0)" } ?? "latest")" }
+
+  func isAtLeast(_ minor: Int) -> Bool { minorVersion ?? .max >= minor }
+
+  /// Returns what a pod or a pod template does that the standard forbids, in Kubernetes' order.
+  func violations(of pod: JSONValue) -> [PodSettings.Violation] {
+    guard level != .privileged else { return [] }
+    let pod = PodSettings(pod, under: self)
+    return (pod.baseline + (level == .restricted ? pod.restricted : [])).compactMap(\.self)
+  }
+}
+
+/// The labels `pod-security.kubernetes.io/*` of a namespace choose a standard for each of the three
+/// modes.
+struct SecurityLabels {
+  private(set) var enforce = SecurityStandard()
+  private(set) var audit = SecurityStandard()
+  private(set) var warn = SecurityStandard()
+  /// These are the labels whose values name no level or version.
+  private(set) var errors: [FieldError] = []
+
+  static let prefix = "pod-security.kubernetes.io/"
+
+  /// A wrong level, which an older release may have stored, enforces `restricted` and does nothing
+  /// in the other modes.
+  init(_ labels: JSONValue?) {
+    guard let labels = labels?.object,
+      labels.members.contains(where: { $0.name.hasPrefix(Self.prefix) })
+    else { return }
+    enforce = read("enforce", labels, ifWrong: .restricted)
+    let isEnforceGood = !errors.contains { $0.path.hasSuffix("enforce]") }
+    audit = read("audit", labels, ifWrong: .privileged)
+    warn = read("warn", labels, ifWrong: .privileged)
+    // The writer of a workload should hear that its pods will be refused.
+    guard isEnforceGood, labels[Self.prefix + "warn"] == nil else { return }
+    warn.level = enforce.level
+    if labels[Self.prefix + "warn-version"] == nil { warn.minorVersion = enforce.minorVersion }
+  }
+
+  var restrictsNothing: Bool { [enforce, audit, warn].allSatisfy { $0.level == .privileged } }
+
+  private mutating func read(
+    _ mode: String, _ labels: JSONObject, ifWrong fallback: SecurityStandard.Level
+  ) -> SecurityStandard {
+    var standard = SecurityStandard()
+    if let text = labels[Self.prefix + mode]?.string {
+      let level = SecurityStandard.Level(rawValue: text)
+      standard.level = level ?? fallback
+      if level == nil { refuse(mode, text, "must be one of privileged, baseline, restricted") }
+    }
+    if let text = labels[Self.prefix + mode + "-version"]?.string, text != "latest" {
+      standard.minorVersion = Int(text.dropFirst(3)).flatMap {
+        $0 >= 0 && text == "v1.\($0)" ? $0 : nil
+      }
+      if standard.minorVersion == nil {
+        refuse(mode + "-version", text, "must be \"latest\" or \"v1.x\"")
+      }
+    }
+    return standard
+  }
+
+  private mutating func refuse(_ label: String, _ text: String, _ detail: String) {
+    errors.append(
+      FieldError(
+        path: "metadata.labels[\(Self.prefix)\(label)]", type: .invalid,
+        value: GoText.value(.string(text)), detail: detail))
+  }
+}
