@@ -234,7 +234,7 @@ let tests: [(name: String, imports: [String])] = [
   ("ClusterNamesTests", ["Base", "IP", "DNS", "NetworkRecords", "ClusterNames"]),
   (
     "ComponentTests",
-    ["Base", "JSON", "EtcdAPI", "Informers", "Objects", "Registry", "Component"]
+    ["Base", "JSON", "EtcdAPI", "Informers", "Objects", "Registry", "Reconcilers", "Component"]
   ),
   (
     "ConformanceTests",

@@ -88,6 +88,7 @@ final class Process {
   private var events: [ControlComponent.Event] = [.start]
   private var watches: [StoreWatchID: Watch] = [:]
   private var order: [StoreWatchID] = []
+  var watchCount: Int { watches.count }
 
   private struct Watch {
     let request: WatchCreateRequest

@@ -22,7 +22,10 @@ extension ControlComponent {
       apply(Informer.changes(found, against: view.objects(in: collections[index])), to: index)
       // A list does not show what came and went since the last event, such as a pod that a plan
       // made and a user deleted. Nothing else would wake its owner.
-      for reader in readers[index] where hosted[reader].isActing { queueEverything(reader) }
+      // Of a new group nothing can have been missed.
+      if !collections[index].isGroup || informers[index].listCount > 1 {
+        for reader in readers[index] where hosted[reader].isActing { queueEverything(reader) }
+      }
       let watch = watchID()
       emit(.store(.watch(watch, informers[index].follow(watch))))
       moved(index)
@@ -70,6 +73,9 @@ extension ControlComponent {
       #endif
       let (old, new) = apply(change)
       if old == nil && new == nil { continue }
+      if let key = (new ?? old)?.objectKey, key.kind == .customResourceDefinition {
+        followGroup(ofDefinition: key.name)
+      }
       for reader in readers[index] where hosted[reader].isActing {
         hosted[reader].viewIndex?.follow(old: old, new: new, in: view)
         for key in hosted[reader].reconciler.keys(old: old, new: new, in: view) {
@@ -91,7 +97,9 @@ extension ControlComponent {
   }
 
   /// Kinds of which there are many, and of which reconcilers ask what `ObjectMeta` says.
-  private static let kindsAsText: Set<Kind> = [.configMap, .event, .secret]
+  private static let kindsAsText: Set<Kind> = [
+    .configMap, .customResourceDefinition, .event, .secret,
+  ]
 
   /// What cannot be decoded counts as absent.
   private mutating func apply(

@@ -89,13 +89,16 @@ public struct ControlComponent: Core, Sendable {
   /// What the view's objects have alike.
   var subtrees = SharedSubtrees.ofObjects
   /// The collections that reconcilers or admission read; `informers` has one for each, in order.
-  let collections: [Collection]
+  /// Those of custom groups come last, and follow the definitions.
+  var collections: [Collection]
   var informers: [Informer]
   /// In the order of the configuration.
   var hosted: [Hosted]
   /// By informer: the reconcilers that read it.
-  let readers: [[Int]]
-  let informerOfCollection: [Collection: Int]
+  var readers: [[Int]]
+  var informerOfCollection: [Collection: Int]
+  /// The informers at these places were of groups that are gone, and wait for new ones.
+  var freeInformers: [Int] = []
   var session: SessionLease
   var eventLease = EventLease()
   /// A step waits for a lease for its event.
@@ -122,6 +125,7 @@ public struct ControlComponent: Core, Sendable {
     let admission = registry.admissionCollections
     var collections = Set(reconcilers.flatMap(\.collections) + admission)
     if reconcilers.contains(where: \.electsLeader) { collections.insert(.candidates) }
+    collections.remove(.customObjects)
     let sorted = collections.sorted()
     self.collections = sorted
     informers = sorted.map { Informer($0.prefix) }
@@ -297,7 +301,7 @@ public struct ControlComponent: Core, Sendable {
   public var status: ComponentStatus {
     ComponentStatus(
       reconcilers: hosted.map(\.status),
-      informers: zip(collections, informers).map { collection, informer in
+      informers: zip(collections, informers).filter { !$0.0.isGroup }.map { collection, informer in
         InformerStatus(
           collection: collection, isListed: informer.isListed, revision: informer.revision,
           lastHeard: informer.lastHeard, lists: informer.listCount,

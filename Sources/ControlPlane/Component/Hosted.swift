@@ -6,7 +6,7 @@ struct Hosted: Sendable {
   /// Lowers its steps, in its own name.
   var registry: ObjectRegistry
   /// Those that must be fresh for it: what it reads, what admission reads, the candidates.
-  let informers: [Int]
+  var informers: [Int]
   var queue: WorkQueue
   /// nil for one that elects nobody.
   var candidacy: Candidacy?

@@ -59,7 +59,9 @@ extension StoredObject {
 
   private static func isTextAlone(_ key: StoreKey, _ value: Bytes, _ kinds: Set<Kind>) -> Bool {
     guard case .object(let object) = key else { return false }
-    return value.count <= textBytesMax && kinds.contains(object.kind)
+    // A definition's tree is ten times its text, and `APITypes` keeps what is asked of it.
+    return (value.count <= textBytesMax || object.kind == .customResourceDefinition)
+      && kinds.contains(object.kind)
   }
 
   private static func json(

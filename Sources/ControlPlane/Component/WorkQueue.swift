@@ -78,6 +78,8 @@ struct WorkQueue: Sendable {
     waiting = Array(repeating: Heap(), count: informers)
   }
 
+  mutating func addInformer() { waiting.append(Heap()) }
+
   /// Keys that could be planned now.
   var depth: Int { ready.count }
 

@@ -1,5 +1,6 @@
 import CEL
 import JSON
+import Objects
 import Regex
 
 /// A node is the schema of one value, with the keywords that every walk needs read out. A keyword

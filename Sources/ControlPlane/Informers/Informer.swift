@@ -107,6 +107,12 @@ public struct Informer: Sendable {
     if case .following(let watch) = phase { watch } else { nil }
   }
 
+  /// Ends it for good. It counts as having reached every revision, so that nobody waits for it.
+  public mutating func retire() {
+    phase = .idle
+    revision = .max
+  }
+
   // MARK: - Time
 
   /// When `due` has something to say.

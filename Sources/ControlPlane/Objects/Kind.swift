@@ -14,16 +14,18 @@ public struct Kind: Sendable {
     let isNamespaced: Bool
     let isCustom: Bool
     let folder: String
+    let definition: (any KindDefinition)?
 
     init(
       _ group: String, _ version: String, _ name: String, _ plural: String, _ spaced: Bool,
-      isCustom: Bool
+      isCustom: Bool, definition: (any KindDefinition)? = nil
     ) {
       self.group = group
       self.version = version
       self.name = name
       self.plural = plural
       self.isCustom = isCustom
+      self.definition = definition
       apiVersion = group.isEmpty ? version : "\(group)/\(version)"
       isNamespaced = spaced
       folder = isCustom ? "\(group)/\(plural)" : plural
@@ -37,13 +39,14 @@ public struct Kind: Sendable {
     facts = Facts(group, version, name, plural, isNamespaced, isCustom: false)
   }
 
-  /// Makes a kind that a CustomResourceDefinition brings. A key of the store tells neither version
-  /// nor name, so the kind of a key has both empty; `APITypes` knows them.
+  /// Makes a kind that a CustomResourceDefinition brings. A key of the store tells no version, name
+  /// or definition, so the kind of a key lacks them; `APITypes` knows them.
   public init(
     customGroup group: String, version: String = "", name: String = "", plural: String,
-    isNamespaced: Bool
+    isNamespaced: Bool, definition: (any KindDefinition)? = nil
   ) {
-    facts = Facts(group, version, name, plural, isNamespaced, isCustom: true)
+    facts = Facts(
+      group, version, name, plural, isNamespaced, isCustom: true, definition: definition)
   }
 
   /// Empty for the core group.
@@ -60,6 +63,9 @@ public struct Kind: Sendable {
   /// Tells whether a CustomResourceDefinition brings the kind.
   public var isCustom: Bool { facts.isCustom }
 
+  /// A custom kind carries its type with it, so that no table has to be asked for it.
+  public var definition: (any KindDefinition)? { facts.definition }
+
   /// Its objects lie in this folder of `/registry/`: `pods`, or `cert-manager.io/issuers` for a
   /// custom kind. Unlike a plural, no other group has it, so tables of kinds are keyed by it.
   public var folder: String { facts.folder }
@@ -67,6 +73,9 @@ public struct Kind: Sendable {
   /// The same version of the same kind, as far as one look tells: both come from one table.
   public func isIdentical(to other: Kind) -> Bool { facts === other.facts }
 }
+
+/// Describes one version of a custom kind. The registry has the one type that conforms.
+public protocol KindDefinition: AnyObject, Sendable {}
 
 /// Two kinds are the same when they share a collection: versions are views of one object.
 extension Kind: Hashable, Comparable {

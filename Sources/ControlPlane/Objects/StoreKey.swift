@@ -175,6 +175,10 @@ extension Collection: Comparable {
     }
   }
 
+  public var isGroup: Bool {
+    if case .group = self { true } else { false }
+  }
+
   public static func < (left: Collection, right: Collection) -> Bool { left.prefix < right.prefix }
 }
 
@@ -182,7 +186,7 @@ extension StoreKey {
   /// The collection that the key lies in.
   public var collection: Collection {
     switch self {
-    case .object(let key): key.kind.isCustom ? .group(key.kind.group) : .objects(key.kind)
+    case .object(let key): key.kind.collection
     case .desiredPod, .grant, .actualPod, .actualNode, .actualProxy, .desiredVolume, .actualVolume,
       .heartbeat:
       .nodes
@@ -191,4 +195,9 @@ extension StoreKey {
     case .record, .drain: .network
     }
   }
+}
+
+extension Kind {
+  /// Its objects are listed and watched with this collection.
+  public var collection: Collection { isCustom ? .group(group) : .objects(self) }
 }

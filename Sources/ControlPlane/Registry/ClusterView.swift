@@ -18,6 +18,8 @@ public struct ClusterView: Sendable {
   private var uncontrolledByKind: [Kind: SortedObjects] = [:]
   private var byStorageGroup: [StorageGroup: SortedObjects] = [:]
   private var groupsStorage = true
+  /// The API has these types, by the definitions in the view.
+  public private(set) var types = APITypes()
   /// Every collection holds all changes up to this revision. What a component's informers say; a
   /// view made of objects is complete.
   public var reached: Int64 = .max
@@ -52,13 +54,39 @@ public struct ClusterView: Sendable {
 
   /// All of a kind; within one namespace where one is named.
   public func objects(_ kind: Kind, in namespace: String? = nil) -> ArraySlice<StoredObject> {
-    guard let all = byCollection[.objects(kind)] else { return [] }
-    guard let namespace else { return all.items[...] }
+    guard let all = byCollection[kind.collection] else { return [] }
+    guard let namespace else {
+      return kind.isCustom ? all.range(below: Collection.objects(kind).prefix) : all.items[...]
+    }
     return all.range(below: Bytes("/registry/\(kind.folder)/\(namespace)/"))
   }
 
   public func objects(in collection: Collection) -> ArraySlice<StoredObject> {
-    byCollection[collection]?.items[...] ?? []
+    switch collection {
+    case .objects(let kind): return objects(kind)
+    case .registry, .customObjects:
+      let parts = byCollection.keys.filter { part in
+        if case .objects = part { collection == .registry } else { part.isGroup }
+      }
+      return parts.sorted().flatMap { byCollection[$0]?.items ?? [] }[...]
+    case .group, .nodes, .candidates, .allocations, .network:
+      return byCollection[collection]?.items[...] ?? []
+    }
+  }
+
+  /// Returns the objects that name an owner of this custom kind which is not there, and that the
+  /// garbage collector has still to deal with. It looks at every owner in the view.
+  public func orphans(of kind: Kind) -> [StoredObject] {
+    byOwner.keys.filter { byUID[$0] == nil }.sorted().flatMap { uid in
+      dependents(of: uid).filter { dependent in
+        let meta = dependent.meta
+        return !meta.isBeingDeleted && (!kind.isNamespaced || !meta.namespace.isEmpty)
+          && dependent.objectKey?.kind != .event
+          && meta.owners.contains {
+            $0.uid == uid && $0.kind == kind.name && $0.apiVersion.hasPrefix("\(kind.group)/")
+          }
+      }
+    }
   }
 
   /// The API objects that name this uid among their owners.
@@ -128,6 +156,7 @@ public struct ClusterView: Sendable {
       putIntoIndexes(object, bytes, key, replacing: old)
       regroup(from: old, to: object, bytes, key)
       admission.follow(key, object)
+      if key.kind == .customResourceDefinition { types.follow(key.name, object) }
     case .desiredPod(let node, _), .grant(let node, _), .actualPod(let node, _),
       .actualNode(let node), .actualProxy(let node), .heartbeat(let node),
       .desiredVolume(let node, _), .actualVolume(let node, _):
@@ -221,6 +250,7 @@ public struct ClusterView: Sendable {
     case .object(let key):
       regroup(from: old, to: nil, bytes, key)
       admission.follow(key, nil)
+      if key.kind == .customResourceDefinition { types.follow(key.name, nil) }
       let ties = old.ties
       if key.kind == .lease, key.namespace == Self.nodeLeases { renewals[key.name] = nil }
       if key.kind.isNamespaced, !ties.isControlled { uncontrolledByKind[key.kind]?.remove(bytes) }

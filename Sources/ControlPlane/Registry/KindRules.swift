@@ -27,7 +27,7 @@ struct KindRules: Sendable {
   /// What is wrong with the status.
   var status: @Sendable (inout Validator, JSONObject) -> Void = { _, _ in }
 
-  static subscript(kind: Kind) -> KindRules { table[kind] ?? plain }
+  static subscript(kind: Kind) -> KindRules { kind.custom?.rules ?? table[kind] ?? plain }
 
   /// A status is written by whoever acts on the object, never with it.
   private static let plain = KindRules(newStatus: { $0["status"] = nil })
@@ -90,5 +90,7 @@ struct KindRules: Sendable {
 
 extension Kind {
   /// Its objects have a status, which is written apart from the rest.
-  var hasStatus: Bool { Schema.kubernetes.type(of: self)?.field("status") != nil }
+  var hasStatus: Bool {
+    custom?.version.hasStatus ?? (Schema.kubernetes.type(of: self)?.field("status") != nil)
+  }
 }

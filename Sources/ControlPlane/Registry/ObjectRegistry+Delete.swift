@@ -30,8 +30,11 @@ extension ObjectRegistry {
     if key.kind == .namespace {
       object.edit("status") { $0["phase"] = "Terminating" }
     }
+    if key.kind == .customResourceDefinition, !old.meta.isBeingDeleted {
+      DefinitionLife.markDeletion(of: &object, at: context.now)
+    }
     let graceLeft = object["metadata"]?["deletionGracePeriodSeconds"]?.int64 ?? 0
-    var isHeld = !holders.isEmpty || graceLeft > 0
+    var isHeld = object["metadata"]?["finalizers"]?.array?.isEmpty == false || graceLeft > 0
     if key.kind == .namespace {
       isHeld = isHeld || !(object["spec"]?["finalizers"]?.array ?? []).isEmpty
     }

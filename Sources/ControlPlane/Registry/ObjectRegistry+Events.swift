@@ -12,7 +12,7 @@ extension ObjectRegistry {
     _ note: EventNote, in view: ClusterView, context: inout PlanContext,
     into transaction: inout ObjectTransaction
   ) {
-    let regarding = Self.objectKey(of: note.regarding)
+    let regarding = Self.objectKey(of: view.types.typed(note.regarding))
     let namespaceName = regarding.namespace.isEmpty ? "default" : regarding.namespace
     guard let namespace = view[ObjectKey(.namespace, name: namespaceName)],
       !Self.isTerminating(namespace)

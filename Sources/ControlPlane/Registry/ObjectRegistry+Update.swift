@@ -29,7 +29,9 @@ extension ObjectRegistry {
     Self.keepAccount(context, from: before, to: &wanted, of: key.kind)
     if key.kind == .pod { Admission.changedPod(&wanted) }
     var object = Self.prepared(wanted, replacing: before, of: old, rules)
-    guard admission.admitsIdleWrites || object != before else { return }
+    guard admission.admitsIdleWrites || object != before else {
+      return Self.migrate(old, in: view, into: &transaction)
+    }
     let isMutated = try mutate(&wanted, attempt, in: view, admission, notes: &transaction.notes) {
       patched throws(Rejection) in
       try Self.checkIdentity(of: patched, replacing: old, key)
@@ -41,9 +43,11 @@ extension ObjectRegistry {
       Self.keepAccountIfUnchanged(of: before, in: &object)
     }
     if admission.admitsIdleWrites || isMutated, object == before {
-      return try judge(object, attempt, in: view, admission, notes: &transaction.notes)
+      try judge(object, attempt, in: view, admission, notes: &transaction.notes)
+      return Self.migrate(old, in: view, into: &transaction)
     }
-    let errors = Validation.errors(in: object, replacing: before, of: key.kind, rules)
+    var errors = Validation.errors(in: object, replacing: before, of: key.kind, rules)
+    errors += key.kind.custom?.errors(in: object, replacing: before, &transaction.notes) ?? []
     guard errors.isEmpty else { throw .invalid(key.kind, name: key.name, errors) }
     transaction.expect(old.key, modRevision: old.modRevision)
     if Self.isLeaving(object, key.kind) {
@@ -84,7 +88,8 @@ extension ObjectRegistry {
     rules.beforeUpdate(&object, before)
     guard rules.countsGenerations else { return object }
     // Of kinds without a spec all but the metadata counts.
-    let changed = object.without("metadata", "status") != before.without("metadata", "status")
+    let apart = objectKey(of: old).kind.hasStatus ? "status" : "metadata"
+    let changed = object.without("metadata", apart) != before.without("metadata", apart)
     let generation = old.meta.generation.addingReportingOverflow(changed ? 1 : 0).partialValue
     object.edit("metadata") { $0["generation"] = .number(generation) }
     return object
@@ -116,9 +121,12 @@ extension ObjectRegistry {
       patched.edit("metadata") { $0["managedFields"] = account }
     }
     if isMutated { Self.keepAccountIfUnchanged(of: current, in: &object) }
-    let errors =
+    var errors =
       object == current
       ? [] : Validation.errors(inStatusOf: object, replacing: current, of: key.kind, rules)
+    errors +=
+      key.kind.custom?.errors(in: object, replacing: current, statusOnly: true, &transaction.notes)
+      ?? []
     guard errors.isEmpty else { throw .invalid(key.kind, name: key.name, errors) }
     try judge(object, attempt, in: view, admission, notes: &transaction.notes)
     guard object != current else { return }
@@ -144,6 +152,7 @@ extension ObjectRegistry {
     SubresourceMetadata.take(
       from: json, into: &object, keeping: SubresourceMetadata.keptByStatus(of: kind))
     if kind == .namespace { Defaults.namespaceLabel(&object) }
+    kind.custom?.rules.defaults(&object)
     return object.inWrittenForm(of: kind, changed: ["metadata", "status"])
   }
 

@@ -57,6 +57,7 @@ public struct ObjectRegistry: Sendable {
     var transaction = step.admitted ?? ObjectTransaction()
     defer { context.admission.notes.add(transaction.notes) }
     for intent in step.intents where step.admitted == nil || intent.objectKind == nil {
+      let intent = try Self.defined(intent, in: view, into: &transaction)
       try lower(intent, in: view, context: &context, into: &transaction)
     }
     if let event = step.event, step.intents.isEmpty || !transaction.writes.isEmpty {

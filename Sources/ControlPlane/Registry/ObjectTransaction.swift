@@ -81,11 +81,19 @@ public struct ObjectTransaction: Hashable, Sendable {
   }
 
   mutating func put(_ key: ObjectKey, _ json: JSONObject) {
+    let json = key.kind.custom?.stored(json) ?? json
     let (store, value) = (StoreKey.object(key), json.bytes)
     // What happened is told for an hour after it was told last.
     writes.append(
       key.kind == .event ? .putEvent(key: store, value: value) : .put(key: store, value: value))
     written.append(Written(key: key, json: json, value: value))
+  }
+
+  /// Stores other content for an object that is put: what a webhook has converted it to.
+  public mutating func store(_ json: JSONObject, at key: ObjectKey) {
+    for place in writes.indices where writes[place].key == .object(key) {
+      writes[place] = .put(key: .object(key), value: json.bytes)
+    }
   }
 
   mutating func remove(_ key: ObjectKey, last json: JSONObject) {

@@ -17,7 +17,7 @@ enum SubresourceMetadata {
     case "apiservices", "flowschemas", "prioritylevelconfigurations", "servicecidrs",
       "validatingadmissionpolicies", "volumeattachments":
       fields
-    default: []
+    default: kind.isCustom ? fields : []
     }
   }
 

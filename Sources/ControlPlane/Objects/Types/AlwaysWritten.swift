@@ -59,7 +59,7 @@ public struct AlwaysWritten: Sendable {
 
   /// Adds what an object of the kind lacks.
   public func complete(_ object: inout JSONObject, of kind: Kind) {
-    guard let type = schema.place(apiVersion: kind.apiVersion, kind: kind.name) else { return }
+    guard let type = schema.place(of: kind) else { return }
     _ = complete(&object, type)
   }
 

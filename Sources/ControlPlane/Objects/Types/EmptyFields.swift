@@ -52,7 +52,7 @@ public struct EmptyFields: Sendable {
 
   /// The object without them; the same where it has none. Fields that the kind does not have stay.
   public static func dropped(from object: JSONObject, of kind: Kind) -> JSONObject {
-    let place = kubernetes.schema.place(apiVersion: kind.apiVersion, kind: kind.name)
+    let place = kubernetes.schema.place(of: kind)
     return place.flatMap { kubernetes.shorter(object, $0) } ?? object
   }
 

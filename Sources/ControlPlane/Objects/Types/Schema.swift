@@ -31,7 +31,7 @@ public struct Schema: Sendable {
 
   /// The type of a kind; nil for a kind that the API does not have.
   public func type(of kind: Kind) -> TypeSchema? {
-    type(apiVersion: kind.apiVersion, kind: kind.name)
+    place(of: kind).map { types[$0] }
   }
 
   /// As a manifest spells them: `apps/v1` and `Deployment`.
@@ -42,7 +42,12 @@ public struct Schema: Sendable {
   /// A type's place in `types`.
   func place(_ name: String) -> Int? { places[name] }
 
-  /// The same for a kind.
+  /// Returns the place of a kind's type. A custom kind has none, whatever it is called.
+  func place(of kind: Kind) -> Int? {
+    kind.isCustom ? nil : place(apiVersion: kind.apiVersion, kind: kind.name)
+  }
+
+  /// Returns the place of the type that a manifest names.
   func place(apiVersion: String, kind: String) -> Int? {
     kinds["\(apiVersion)/\(kind)"] ?? kinds["*/\(kind)"]
   }

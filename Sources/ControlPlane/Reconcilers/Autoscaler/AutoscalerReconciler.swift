@@ -26,9 +26,8 @@ public struct AutoscalerReconciler: Reconciler {
   /// Only workloads of `kinds` are followed and scaled.
   public init(_ settings: AutoscalerSettings = AutoscalerSettings(), kinds: [Kind] = Kind.all) {
     self.settings = settings
-    collections =
-      ([.event, .horizontalPodAutoscaler, .pod] + ScaleTarget.kinds.filter(kinds.contains))
-      .map(Collection.objects)
+    let targets = (ScaleTarget.kinds + [.customResourceDefinition]).filter(kinds.contains)
+    collections = .of([.event, .horizontalPodAutoscaler, .pod] + targets)
   }
 
   public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {

@@ -8,6 +8,7 @@ struct ScaleTarget {
   let replicas: Int64
   let selector: LabelSelector
   private let namespace: String
+  private let path: MemberPath
 
   static let kinds: [Kind] = [.deployment, .replicaSet, .replicationController, .statefulSet]
 
@@ -16,7 +17,11 @@ struct ScaleTarget {
     let reference = autoscaler.json["spec"]?["scaleTargetRef"]
     let (kindName, name) = (reference?["kind"]?.string ?? "", reference?["name"]?.string ?? "")
     let group = (reference?["apiVersion"]?.string ?? "").split(separator: "/").dropLast().joined()
-    guard let kind = Self.kinds.first(where: { $0.name == kindName && $0.group == group }) else {
+    let custom = view.types.keptKind(apiVersion: "\(group)/", name: kindName)
+    let kinds =
+      Self.kinds
+      + [custom].compactMap { $0?.isCustom == true && $0?.isNamespaced == true ? $0 : nil }
+    guard let kind = kinds.first(where: { $0.name == kindName && $0.group == group }) else {
       throw AutoscalerFailure(
         "FailedGetScale", "no matches for kind \"\(kindName)\" in group \"\(group)\"")
     }
@@ -25,12 +30,15 @@ struct ScaleTarget {
       let resource = kind.plural + (group.isEmpty ? "" : ".\(group)")
       throw AutoscalerFailure("FailedGetScale", "\(resource) \"\(name)\" not found")
     }
-    guard let selector = LabelSelector(ofWorkload: object) else {
+    guard let scale = WorkloadScale(of: object, in: view) else {
+      throw AutoscalerFailure("FailedGetScale", "\(kindName) \"\(name)\" has no scale subresource")
+    }
+    guard let selector = scale.selector else {
       throw AutoscalerFailure("FailedGetScale", "\(kindName) \"\(name)\" has no valid selector")
     }
     self.object = object
     self.selector = selector
-    replicas = object.json["spec"]?.count("replicas") ?? 1
+    (path, replicas) = (scale.path, scale.replicas)
   }
 
   var question: UsageQuestion {
@@ -59,7 +67,7 @@ struct ScaleTarget {
 
   func scaling(to replicas: Int64) -> Intent {
     var json = object.json
-    json.edit("spec") { $0["replicas"] = .number(replicas) }
+    path.set(.number(replicas), in: &json)
     return .update(from: object, to: json)
   }
 }

@@ -48,7 +48,8 @@ struct BudgetDemand {
         owner = try Self.controller(of: owner, for: pod, in: view) ?? owner
       }
       guard counted.insert(owner.key).inserted else { continue }
-      expected = min(expected + (owner.json["spec"]?.count("replicas") ?? 1), Int64(Int32.max))
+      expected = min(
+        expected + (WorkloadScale(of: owner, in: view)?.replicas ?? 0), Int64(Int32.max))
     }
   }
 
@@ -56,8 +57,8 @@ struct BudgetDemand {
     of object: StoredObject, for pod: StoredObject, in view: ClusterView
   ) throws(UnknownScale) -> StoredObject? {
     guard let reference = object.meta.controller else { return nil }
-    let kind = Kind.kept(apiVersion: reference.apiVersion, name: reference.kind)
-    if let kind, !scalableKinds.contains(kind) {
+    let kind = view.types.keptKind(apiVersion: reference.apiVersion, name: reference.kind)
+    if let kind, !scalableKinds.contains(kind), kind.custom?.version.scale == nil {
       let resource = kind.group.isEmpty ? kind.plural : "\(kind.plural).\(kind.group)"
       throw UnknownScale(
         message: "\(resource) does not implement the scale subresource", revision: 0)

@@ -8,13 +8,16 @@ public struct DisruptionReconciler: Reconciler {
   public let name = "disruption"
   public let eventSource = "controllermanager"
   public let electsLeader = true
-  public let collections = ([.podDisruptionBudget, .pod] + BudgetDemand.scalableKinds).map(
-    Collection.objects)
+  public let collections: [Collection]
 
   /// A pod that is listed as disrupted and is not deleted within this time counts again.
   private static let deletionTimeout = Duration.seconds(120)
 
-  public init() {}
+  /// Custom workloads are followed where `kinds` has their definitions.
+  public init(kinds: [Kind] = Kind.all) {
+    let definitions = kinds.filter { $0 == .customResourceDefinition }
+    collections = .of([.podDisruptionBudget, .pod] + BudgetDemand.scalableKinds + definitions)
+  }
 
   // MARK: - What matters
 
@@ -29,14 +32,18 @@ public struct DisruptionReconciler: Reconciler {
         isSame && old?.meta.labels == new?.meta.labels && old?.pod?.isReady == new?.pod?.isReady
         && old?.meta.isBeingDeleted == new?.meta.isBeingDeleted
       if !countsAlike { pods = [old, new].compactMap { $0 } }
-    } else if BudgetDemand.scalableKinds.contains(key.kind),
-      !isSame || old?.json["spec"]?["replicas"] != new?.json["spec"]?["replicas"]
+    } else if BudgetDemand.scalableKinds.contains(key.kind) || key.kind.isCustom,
+      !isSame || replicas(of: old, in: view) != replicas(of: new, in: view)
     {
       let dependents = [old, new].compactMap { $0 }.flatMap { view.dependents(of: $0.meta.uid) }
       pods = (dependents + dependents.flatMap { view.dependents(of: $0.meta.uid) })
         .filter { $0.objectKey?.kind == .pod }
     }
     return DisruptionBudget.covering(pods, in: view).map { .key($0.stored.key) }
+  }
+
+  private func replicas(of workload: StoredObject?, in view: ClusterView) -> Int64? {
+    workload.flatMap { WorkloadScale(of: $0, in: view) }?.replicas
   }
 
   // MARK: - Planning

@@ -12,7 +12,7 @@ public import Registry
 /// An owner is gone when no object of its kind and uid is there. Before a dependent goes, the store
 /// itself compares that the owner's key is empty or holds another object: so a view that has not
 /// heard of an owner yet removes nothing. The component plans only once all collections are listed.
-/// Owners of kinds that Keelson does not keep are never taken for gone.
+/// Owners of kinds that are neither built in nor defined are never taken for gone.
 public struct GarbageCollector: Reconciler {
   public let name = "garbage-collector"
   public let electsLeader = true
@@ -28,7 +28,7 @@ public struct GarbageCollector: Reconciler {
 
   /// Of these kinds; events have no owners.
   public init(kinds: [Kind] = Kind.all) {
-    collections = kinds.filter { $0 != .event }.map(Collection.objects)
+    collections = .of(kinds.filter { $0 != .event })
   }
 
   // MARK: - What matters
@@ -43,6 +43,12 @@ public struct GarbageCollector: Reconciler {
     }
     if let new, Self.waitsInForeground(new), old.map(Self.waitsInForeground) != true {
       keys += view.dependents(of: new.meta.uid).map { .key($0.key) }
+    }
+    // Owners of a kind that nobody knew can now be found to be gone.
+    if key.kind == .customResourceDefinition, old != nil,
+      let kind = view.types[definition: key.name]?.kept
+    {
+      keys += view.orphans(of: kind).map { .key($0.key) }
     }
     // Its owners, which may wait for it.
     for uid in Self.ownerUIDs(old, new) {

@@ -24,7 +24,8 @@ struct Ownership {
 
   private mutating func sort(_ reference: OwnerReference, of key: ObjectKey) {
     guard !reference.name.isEmpty,
-      let kind = Kind.kept(apiVersion: reference.apiVersion, name: reference.kind), kind != .event,
+      let kind = view.types.keptKind(apiVersion: reference.apiVersion, name: reference.kind),
+      kind != .event,
       // An object outside namespaces cannot have an owner in one: Kubernetes leaves it alone.
       !kind.isNamespaced || !key.namespace.isEmpty
     else { return solid.append(reference) }

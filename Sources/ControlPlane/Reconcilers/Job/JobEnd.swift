@@ -1,6 +1,7 @@
 import Base
 import JSON
 import Objects
+import Registry
 
 /// How and when a Job has finished.
 struct JobEnd {

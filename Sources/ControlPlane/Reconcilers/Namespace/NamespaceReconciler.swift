@@ -21,12 +21,12 @@ public struct NamespaceReconciler: Reconciler {
   /// The finalizer in `spec.finalizers` that is ours to take off.
   private static let finalizer = "kubernetes"
   /// What namespaces hold, in the order of the keys.
-  private let contents: [Kind]
+  private let builtIn: [Kind]
 
   /// Namespaces are emptied of objects of these kinds.
   public init(kinds: [Kind] = Kind.all) {
-    collections = kinds.map(Collection.objects)
-    contents = kinds.filter(\.isNamespaced)
+    collections = .of(kinds)
+    builtIn = kinds.filter(\.isNamespaced)
   }
 
   // MARK: - What matters
@@ -66,12 +66,16 @@ public struct NamespaceReconciler: Reconciler {
 
   // MARK: - On its way out
 
+  private func contents(_ view: ClusterView) -> [Kind] {
+    builtIn + view.types.customKinds.filter(\.isNamespaced)
+  }
+
   private func empty(
     _ namespace: StoredObject, _ name: String, in view: ClusterView, _ context: PlanContext
   ) -> Plan {
     let deletions = deletions(name, in: view)
     if !deletions.isEmpty { return Plan(deletions, order: .independent) }
-    let remains = Remains(contents.map { ($0, view.objects($0, in: name)) })
+    let remains = Remains(contents(view).map { ($0, view.objects($0, in: name)) })
     if remains.isEmpty {
       guard view.reached >= namespace.modRevision else {
         return .waiting(for: namespace.modRevision)
@@ -93,7 +97,7 @@ public struct NamespaceReconciler: Reconciler {
   /// it (Kubernetes' OrderedNamespaceDeletion).
   private func deletions(_ name: String, in view: ClusterView) -> [Step] {
     let pods = view.objects(.pod, in: name)
-    let kinds = pods.isEmpty ? contents.filter { $0 != .pod } : [.pod]
+    let kinds = pods.isEmpty ? contents(view).filter { $0 != .pod } : [.pod]
     var steps: [Step] = []
     for kind in kinds {
       for object in view.objects(kind, in: name) where !object.meta.isBeingDeleted {

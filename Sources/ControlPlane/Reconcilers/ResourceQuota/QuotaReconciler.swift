@@ -16,8 +16,8 @@ public struct QuotaReconciler: Reconciler {
 
   /// Objects of these kinds are counted.
   public init(kinds: [Kind] = Kind.all) {
-    let counted = kinds.filter(QuotaCount.counts) + [.resourceQuota]
-    collections = Set(counted).sorted().map(Collection.objects)
+    let counted = kinds.filter { QuotaCount.counts($0) || $0 == .customResourceDefinition }
+    collections = .of(Set(counted + [.resourceQuota]).sorted())
   }
 
   // MARK: - What matters

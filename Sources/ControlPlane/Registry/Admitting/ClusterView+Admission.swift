@@ -9,7 +9,7 @@ extension ClusterView {
   /// Returns all versions in which a resource is served. `matchPolicy: Equivalent` chooses among
   /// them.
   func versions(of resource: Kind) -> [Kind] {
-    Self.builtInVersions[resource] ?? [resource]
+    types[resource]?.served.map(\.kind) ?? Self.builtInVersions[resource] ?? [resource]
   }
 
   private static let builtInVersions = Dictionary(
@@ -17,7 +17,7 @@ extension ClusterView {
 
   /// Returns the kind that a policy's `paramKind` names, or nil if no such objects are kept.
   func keptKind(apiVersion: String, name: String) -> Kind? {
-    let resource = ResourceTable.kubernetes.resource(apiVersion: apiVersion, kind: name)
+    let resource = types.table.resource(apiVersion: apiVersion, kind: name)
     return resource?.keptKind == nil ? nil : resource?.kind
   }
 

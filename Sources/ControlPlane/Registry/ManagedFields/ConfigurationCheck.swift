@@ -24,6 +24,9 @@ struct ConfigurationCheck {
     self.walk = walk
   }
 
+  /// Kubernetes shows the values of custom objects in other words.
+  private var isCustom: Bool { walk.shapes.root != nil }
+
   private mutating func check(_ value: JSONValue, _ shape: MergeShape) {
     guard !value.isNull, problems.count < Self.problemsMax else { return }
     switch shape {
@@ -42,7 +45,7 @@ struct ConfigurationCheck {
     case .boolean: if value.bool == nil { report("expected boolean, got \(value.goValue)") }
     case .number:
       if case .number = value { return }
-      report("expected numeric (int or float), got \(value.goValue)")
+      report("expected numeric (int or float), got \(isCustom ? value.goType : value.goValue)")
     case .scalar:
       switch value {
       case .object, .array: report("expected scalar, got \(value.goValue)")
@@ -61,7 +64,7 @@ struct ConfigurationCheck {
     for member in object.members {
       if let shape = fields.shape(of: member.name) {
         descend(.field(member.name), member.value, shape)
-      } else {
+      } else if !fields.takesOthers {
         path.append(.field(member.name))
         report("field not declared in schema")
         path.removeLast()
@@ -120,7 +123,7 @@ struct ConfigurationCheck {
   }
 
   private mutating func reportMap(_ value: JSONValue) {
-    report("expected map, got \(value.goValue)")
+    report("expected map, got \(isCustom ? "&{\(value.string ?? value.text())}" : value.goValue)")
   }
 
   private mutating func reportList(_ value: JSONValue) {
@@ -134,6 +137,15 @@ struct ConfigurationCheck {
 }
 
 extension JSONValue {
+  fileprivate var goType: String {
+    switch self {
+    case .string: "string"
+    case .bool: "bool"
+    case .array: "[]interface {}"
+    case .object, .null, .number: "map[string]interface {}"
+    }
+  }
+
   /// As structured-merge-diff shows a value that does not fit.
   fileprivate var goValue: String {
     let inner =

@@ -52,7 +52,7 @@ extension ManagedFields {
       self.kind = kind
       self.manager = manager
       self.now = now
-      walk = FieldWalk(shapes: .kubernetes)
+      walk = FieldWalk(shapes: .of(kind))
       shape = walk.shapes.shape(of: kind)
       try Self.check(configuration, kind, shape, walk)
       var bare = live
@@ -89,7 +89,9 @@ extension ManagedFields {
       }
       if let problem = ConfigurationCheck.problem(in: configuration, shape, walk) {
         let name = "\(meta?["namespace"]?.string ?? "")/\(meta?["name"]?.string ?? "")"
-        throw .untyped("failed to create typed patch object (\(name); \(type)): \(problem)")
+        let text = "failed to create typed patch object (\(name); \(type)): \(problem)"
+        // Kubernetes answers 500, which makes clients retry what can never succeed.
+        throw kind.isCustom ? .badRequest(text) : .untyped(text)
       }
     }
 

@@ -36,7 +36,7 @@ extension ManagedFields {
     new.edit("metadata") { $0["managedFields"] = nil }
     if old != nil && managed.isEmpty { return }
     let isChanged = managed.update(
-      by: manager, from: old ?? MergeShapes.kubernetes.zero(of: kind), to: new, of: kind, at: now)
+      by: manager, from: old ?? MergeShapes.of(kind).zero(of: kind), to: new, of: kind, at: now)
     // What is as it was keeps its very text.
     let isKept = !isChanged && given == old?["metadata"]?["managedFields"]
     new.edit("metadata") { $0["managedFields"] = isKept ? given : managed.json }
@@ -92,7 +92,7 @@ extension ManagedFields {
   static func comparison(
     from old: JSONObject, to new: JSONObject, of kind: Kind, _ subresource: String
   ) -> FieldComparison {
-    let shapes = MergeShapes.kubernetes
+    let shapes = MergeShapes.of(kind)
     let comparison = FieldComparison(
       from: old, to: new, shapes.shape(of: kind), FieldWalk(shapes: shapes)
     ).removing(Self.managedFieldsPath)

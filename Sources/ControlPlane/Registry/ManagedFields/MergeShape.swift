@@ -49,12 +49,19 @@ struct MergeShapes: Sendable {
     private let shapes: [MergeShape]
     /// What Go's zero value of the type writes in JSON.
     let zero: [JSONObject.Member]
+    /// Fields that the type does not name are kept too (`x-kubernetes-preserve-unknown-fields`).
+    let takesOthers: Bool
 
-    init(_ fields: [(name: String, shape: MergeShape)], zero: [JSONObject.Member]) {
+    init(
+      _ fields: [(name: String, shape: MergeShape)], zero: [JSONObject.Member],
+      takesOthers: Bool = false
+    ) {
       names = fields.map(\.name)
       shapes = fields.map(\.shape)
-      places = Dictionary(uniqueKeysWithValues: names.enumerated().map { ($1, $0) })
+      // Two names of a custom schema may differ in their bytes, and be the same text to Swift.
+      places = Dictionary(names.enumerated().map { ($1, $0) }) { first, _ in first }
       self.zero = zero
+      self.takesOthers = takesOthers
     }
 
     func shape(of name: String) -> MergeShape? {
@@ -65,6 +72,10 @@ struct MergeShapes: Sendable {
 
   private let types: [Fields]
   private let places: [String: MergeShape.Place]
+  /// The types of a custom kind have their places behind those that are built in.
+  private var customTypes: [Fields] = []
+  /// A custom kind's objects have this shape.
+  var root: MergeShape?
 
   init(_ schema: Schema) {
     var places: [String: MergeShape.Place] = [:]
@@ -77,9 +88,24 @@ struct MergeShapes: Sendable {
     }
   }
 
-  subscript(place: MergeShape.Place) -> Fields { types[place] }
+  init(extending base: MergeShapes) { self = base }
+
+  /// Returns the shapes that a kind's objects are made of.
+  static func of(_ kind: Kind) -> MergeShapes { kind.custom?.version.mergeShapes ?? .kubernetes }
+
+  subscript(place: MergeShape.Place) -> Fields {
+    place < types.count ? types[place] : customTypes[place - types.count]
+  }
+
+  mutating func add(_ fields: Fields) -> MergeShape.Place {
+    customTypes.append(fields)
+    return types.count + customTypes.count - 1
+  }
+
+  var metadata: MergeShape { places["meta.v1.ObjectMeta"].map(MergeShape.fields) ?? .unknown }
 
   func shape(of kind: Kind) -> MergeShape {
+    if let root { return root }
     let name = Schema.kubernetes.type(of: kind)?.name
     return name.flatMap { places[$0] }.map(MergeShape.fields) ?? .unknown
   }
@@ -87,7 +113,7 @@ struct MergeShapes: Sendable {
   /// The object that Go makes of `{}`: structs that are no pointers are there.
   func zero(of kind: Kind) -> JSONObject {
     guard case .fields(let place) = shape(of: kind) else { return JSONObject() }
-    return JSONObject(types[place].zero)
+    return JSONObject(self[place].zero)
   }
 
   // MARK: - From the schema

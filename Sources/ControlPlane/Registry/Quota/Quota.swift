@@ -97,8 +97,8 @@ struct Quota {
   // MARK: - Counting
 
   /// Kinds of which the quota limits something.
-  static func kinds(limitedBy names: [String]) -> [Kind] {
-    Kind.all.filter { kind in
+  static func kinds(limitedBy names: [String], among kinds: [Kind] = Kind.all) -> [Kind] {
+    kinds.filter { kind in
       QuotaUsage.counts(kind) && names.contains { QuotaUsage.concerns(kind, $0) }
     }
   }
@@ -118,7 +118,9 @@ struct Quota {
   func usage(in view: ClusterView) -> ResourceSums {
     var sums = ResourceSums()
     for name in hard.names { sums[name] = Quantity(0) }
-    for kind in Self.kinds(limitedBy: hard.names) { sums.add(usage(of: kind, in: view)) }
+    for kind in Self.kinds(limitedBy: hard.names, among: Kind.all + view.types.customKinds) {
+      sums.add(usage(of: kind, in: view))
+    }
     return sums.only { hard[$0] != nil }
   }
 }

@@ -26,6 +26,18 @@ public struct ObjectTable: Sendable {
       priority = 0
     }
 
+    /// Reads one of a definition's `additionalPrinterColumns`.
+    init(defined json: JSONValue) {
+      name = json["name"]?.string ?? ""
+      type = CellType(rawValue: json["type"]?.string ?? "") ?? .string
+      format = json["format"]?.string ?? ""
+      priority = json["priority"]?.int64 ?? 0
+      let path = json["jsonPath"]?.string ?? ""
+      description =
+        json["description"]?.string
+        ?? "Custom resource definition column (in JSONPath format): \(path)"
+    }
+
     init(
       _ name: String, format: String = "", priority: Int64 = 0, _ description: String
     ) {
@@ -41,6 +53,7 @@ public struct ObjectTable: Sendable {
   public enum CellType: String, Sendable {
     case string
     case integer
+    case number
     case boolean
     case date
   }
@@ -51,7 +64,7 @@ public struct ObjectTable: Sendable {
   private let makeCells: @Sendable (TableRow) -> [JSONValue]
 
   public init(_ kind: Kind) {
-    self.init(kind, TableRows[kind])
+    self.init(kind, kind.custom.map { TableRows($0.version) } ?? TableRows[kind])
   }
 
   private init(_ kind: Kind, _ rows: TableRows) {

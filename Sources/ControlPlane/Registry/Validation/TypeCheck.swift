@@ -6,7 +6,11 @@ import Objects
 /// fields, and texts that must be one of a few, are validation's.
 enum TypeCheck {
   static func check(_ object: JSONObject, of kind: Kind) throws(Rejection) {
-    guard let type = Schema.kubernetes.type(of: kind) else {
+    // A custom kind's schema judges all but the metadata, as a part of validation.
+    let object = kind.isCustom ? object["metadata"]?.object ?? JSONObject() : object
+    let schema = Schema.kubernetes
+    guard let type = kind.isCustom ? schema.type("meta.v1.ObjectMeta") : schema.type(of: kind)
+    else {
       preconditionFailure("the schema has no \(kind.name)")
     }
     guard let problem = SchemaCheck.firstUndecodable(in: object, type: type) else { return }

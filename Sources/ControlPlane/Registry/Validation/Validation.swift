@@ -12,7 +12,7 @@ enum Validation {
     validator.metadata(of: object, kind: kind, rules)
     rules.content(&validator, object)
     rules.newContent(&validator, object)
-    return validator.errors
+    return validator.errors + (kind.custom?.errors(inNew: object) ?? [])
   }
 
   /// `old` has its defaults, so that a default that came later counts as no change.

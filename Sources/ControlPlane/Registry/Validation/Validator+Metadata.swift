@@ -12,7 +12,8 @@ extension Validator {
       validator.labels("labels", of: meta)
       validator.annotations(of: meta)
       validator.owners(of: meta)
-      validator.finalizers(of: meta)
+      validator.finalizers(
+        of: meta, needDomains: !kind.isCustom && kind != .customResourceDefinition)
     }
   }
 
@@ -92,12 +93,14 @@ extension Validator {
 
   private static let standardFinalizers = ["foregroundDeletion", "kubernetes", "orphan"]
 
-  private mutating func finalizers(of meta: JSONObject) {
+  /// A custom object's finalizer without a domain is only warned of, and a definition's own
+  /// finalizer has none.
+  private mutating func finalizers(of meta: JSONObject, needDomains: Bool) {
     guard case .array(let elements)? = meta["finalizers"] else { return }
     let finalizers = elements.compactMap(\.string)
     for (place, finalizer) in finalizers.enumerated() {
       invalid("finalizers", finalizer, NameSyntax.qualifiedNameComplaints(finalizer))
-      if !finalizer.utf8.contains(UInt8(ascii: "/")),
+      if needDomains, !finalizer.utf8.contains(UInt8(ascii: "/")),
         !Self.standardFinalizers.contains(finalizer)
       {
         invalid(

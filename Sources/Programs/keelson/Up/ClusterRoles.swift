@@ -22,12 +22,11 @@ enum ClusterRoles {
       ["grants": "/nodes/{cn}/grants", "access": "read"],
     ])
 
-  /// Every kind, because whoever ends a namespace or collects garbage deletes of every kind; and
-  /// what nodes are to do and to know of the network.
+  /// Every kind, also those that are defined later, because whoever ends a namespace or collects
+  /// garbage deletes of every kind; and what nodes are to do and to know of the network.
   private static let controllerManager = role(
     "controller-manager",
-    Kind.all.map { prefix("/registry/\($0.plural)/", .readWrite) }
-      + ["/nodes/", "/network/", "/allocations/"].map { prefix($0, .readWrite) }
+    ["/registry/", "/nodes/", "/network/", "/allocations/"].map { prefix($0, .readWrite) }
       + elections(ReconcilerTable.controllerManager()))
 
   /// Binds and preempts pods, chooses their volumes and charges their budgets; all else it reads.

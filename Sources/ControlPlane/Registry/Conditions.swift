@@ -1,19 +1,18 @@
-import Base
-import JSON
-import Registry
+public import Base
+public import JSON
 
 /// The conditions of a status, in their order.
-struct Conditions: Hashable {
-  private(set) var list: [JSONValue]
+public struct Conditions: Hashable, Sendable {
+  public private(set) var list: [JSONValue]
 
   /// One statement and why.
-  struct Statement: Hashable {
-    let type: String
-    let status: String
-    let reason: String
-    let message: String
+  public struct Statement: Hashable, Sendable {
+    public let type: String
+    public let status: String
+    public let reason: String
+    public let message: String
 
-    init(_ type: String, _ status: String, _ reason: String, _ message: String) {
+    public init(_ type: String, _ status: String, _ reason: String, _ message: String) {
       self.type = type
       self.status = status
       self.reason = reason
@@ -21,22 +20,22 @@ struct Conditions: Hashable {
     }
   }
 
-  init(_ status: JSONValue?) {
+  public init(_ status: JSONValue?) {
     list = status?["conditions"]?.array ?? []
   }
 
-  subscript(type: String) -> JSONValue? { list.first { $0["type"]?.string == type } }
+  public subscript(type: String) -> JSONValue? { list.first { $0["type"]?.string == type } }
 
-  func holds(_ type: String) -> Bool { self[type]?["status"] == "True" }
+  public func holds(_ type: String) -> Bool { self[type]?["status"] == "True" }
 
-  mutating func remove(_ type: String) { list.removeAll { $0["type"]?.string == type } }
+  public mutating func remove(_ type: String) { list.removeAll { $0["type"]?.string == type } }
 }
 
 extension Conditions {
   /// A Deployment's condition, which also says when it was last confirmed. Nothing changes when it
   /// says the same for the same reason; `isNews` confirms it anyhow
   /// (deploymentutil.SetDeploymentCondition).
-  mutating func set(_ statement: Statement, isNews: Bool = false, at now: WallTime) {
+  public mutating func set(_ statement: Statement, isNews: Bool = false, at now: WallTime) {
     let current = self[statement.type]
     let isSame = current?["status"]?.string == statement.status
     if !isNews, isSame, current?["reason"]?.string == statement.reason { return }
@@ -51,7 +50,7 @@ extension Conditions {
   }
 
   /// A condition in its place, whose time is that of the last change of its status.
-  mutating func state(_ statement: Statement, at now: WallTime) {
+  public mutating func state(_ statement: Statement, at now: WallTime) {
     let place = list.firstIndex { $0["type"]?.string == statement.type }
     let current = place.map { list[$0] }
     let time = JSONValue.string(now.rfc3339)

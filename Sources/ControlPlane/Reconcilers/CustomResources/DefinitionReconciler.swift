@@ -1,0 +1,37 @@
+public import Objects
+public import Registry
+
+/// Establishes CustomResourceDefinitions whose names have come free, and empties those that are
+/// deleted. `DefinitionLife` decides; API servers run the same for what they write themselves.
+public struct DefinitionReconciler: Reconciler {
+  public let name = "customresourcedefinition"
+  /// Each step compares all that it relies on.
+  public let electsLeader = false
+  public let fieldManager = DefinitionLife.manager
+  public let collections: [Collection] = [.objects(.customResourceDefinition), .customObjects]
+
+  public init() {}
+
+  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    guard let key = (new ?? old)?.objectKey else { return [] }
+    if key.kind.isCustom {
+      let definition = view.types[key.kind]?.definition.object
+      return definition.flatMap { $0.meta.isBeingDeleted ? [.key($0.key)] : nil } ?? []
+    }
+    guard old != nil, let group = APITypes.group(ofDefinition: key.name) else {
+      return [.object(key)]
+    }
+    // It may have given up a name that another one waits for.
+    let waiting = view.types.definitions(in: group).map(\.definition).filter {
+      !$0.isEstablished || $0.wanted != $0.accepted
+    }
+    return [.object(key)] + waiting.map { .key($0.object.key) }
+  }
+
+  public func reconcile(
+    _ key: WorkKey, in view: ClusterView, context: inout PlanContext
+  ) -> Plan {
+    guard case .key(.object(let key)) = key else { return .nothing }
+    return DefinitionLife.plan(key.name, in: view, at: context.now)
+  }
+}

@@ -1,0 +1,140 @@
+public import Base
+import JSON
+import Objects
+
+/// The life of a CustomResourceDefinition (apiextensions' naming, establishing, approval and
+/// finalizing controllers).
+///
+///     created --names are free--> established --DELETE--> terminating --emptied--> gone
+///
+/// The API server that wrote a definition settles it before it answers, so that it is served at
+/// once. A reconciler does the same for what is left over, and deletes the objects.
+public enum DefinitionLife {
+  static let finalizer = "customresourcecleanup.apiextensions.k8s.io"
+
+  /// Kubernetes records a definition's status under this field manager.
+  public static let manager = "kube-apiserver"
+
+  /// One plan deletes at most this many objects.
+  private static let deletionsPerPlanMax = 500
+
+  /// Returns what is to be written next for the definition of this name.
+  public static func plan(_ name: String, in view: ClusterView, at now: WallTime) -> Plan {
+    guard let object = view[ObjectKey(.customResourceDefinition, name: name)] else {
+      return .nothing
+    }
+    let resource = view.types[definition: name]
+    if object.meta.isBeingDeleted { return ending(object, resource, in: view, at: now) }
+    return resource.map { establishing($0.definition, in: view, at: now) } ?? .nothing
+  }
+
+  // MARK: - Names
+
+  private static func establishing(
+    _ definition: CustomDefinition, in view: ClusterView, at now: WallTime
+  ) -> Plan {
+    let group = view.types.definitions(in: definition.group).map(\.definition)
+    let outcome = NameClaims(against: definition, in: group).outcome(for: definition)
+    let before = definition.object.json
+    var json = before
+    json.edit("status") { status in
+      var conditions = Conditions(.object(status))
+      for statement in approval(of: definition) + statements(outcome, of: definition) {
+        conditions.state(statement, at: now)
+      }
+      status["conditions"] = .array(conditions.list)
+      status["acceptedNames"] = outcome.accepted.json
+    }
+    guard json["status"] != before["status"] else { return .nothing }
+    // Whoever grants a rival the same name meanwhile has changed that rival.
+    let rivals = group.filter { $0 !== definition && $0.wanted.overlaps(definition.wanted) }
+    let guards = rivals.prefix(rivalsMax).map { Guard.unchanged($0.object) }
+    return Plan([Step([.updateStatus(from: definition.object, to: json)], guards: guards)])
+  }
+
+  /// A Txn has 128 compares at most.
+  private static let rivalsMax = 100
+
+  private static func statements(
+    _ outcome: NameClaims.Outcome, of definition: CustomDefinition
+  ) -> [Conditions.Statement] {
+    let established = Conditions.Statement(
+      "Established", "True", "InitialNamesAccepted", "the initial names have been accepted")
+    guard let conflict = outcome.conflict else {
+      return [.init("NamesAccepted", "True", "NoConflicts", "no conflicts found"), established]
+    }
+    return [
+      .init("NamesAccepted", "False", conflict.reason, conflict.message),
+      definition.isEstablished
+        ? established : .init("Established", "False", "NotAccepted", "not all names are accepted"),
+    ]
+  }
+
+  /// Only Kubernetes' own groups need an approval.
+  private static func approval(of definition: CustomDefinition) -> [Conditions.Statement] {
+    guard [".k8s.io", ".kubernetes.io"].contains(where: ".\(definition.group)".hasSuffix),
+      let text = definition.object.meta.annotations["api-approved.kubernetes.io"]
+    else { return [] }
+    let type = "KubernetesAPIApprovalPolicyConformant"
+    return [
+      text.hasPrefix("unapproved")
+        ? .init(type, "False", "UnapprovedAnnotation", "not approved: \(GoText.quoted(text))")
+        : .init(type, "True", "ApprovedAnnotation", "approved in \(text)")
+    ]
+  }
+
+  // MARK: - The end
+
+  /// Makes a definition that is being deleted wait for its objects.
+  static func markDeletion(of definition: inout JSONObject, at now: WallTime) {
+    definition.edit("metadata") { meta in
+      let others = (meta["finalizers"]?.array ?? []).filter { $0.string != finalizer }
+      meta["finalizers"] = .array(others + [.string(finalizer)])
+    }
+    state(
+      "True", "InstanceDeletionPending",
+      "CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon",
+      in: &definition, at: now)
+  }
+
+  /// Nothing slips in: each write of a custom object compares its definition, and the kind counts
+  /// as empty only in a view that has reached the definition's mark.
+  private static func ending(
+    _ object: StoredObject, _ resource: CustomResource?, in view: ClusterView, at now: WallTime
+  ) -> Plan {
+    guard object.meta.finalizers.contains(finalizer) else { return .nothing }
+    var json = object.json
+    if let kind = resource?.kept {
+      if !view.objects(kind).isEmpty {
+        state(
+          "True", "InstanceDeletionInProgress", "CustomResource deletion is in progress", in: &json,
+          at: now)
+        guard object.isSame(as: json) else {
+          return Plan([Step([.updateStatus(from: object, to: json)])])
+        }
+        let live = view.objects(kind).lazy.filter { !$0.meta.isBeingDeleted }
+        let steps = live.prefix(deletionsPerPlanMax).map { Step([.delete($0, DeleteOptions())]) }
+        return Plan(Array(steps), order: .independent)
+      }
+      guard view.reached >= object.modRevision else { return .waiting(for: object.modRevision) }
+      // The garbage collector needs the definition to find that their owners are gone.
+      guard view.orphans(of: kind).isEmpty else { return Plan(lookAgain: .milliseconds(100)) }
+    }
+    json.edit("metadata") {
+      $0["finalizers"] = .strings(object.meta.finalizers.filter { $0 != finalizer })
+    }
+    state("False", "InstanceDeletionCompleted", "removed all instances", in: &json, at: now)
+    return Plan([Step([.updateStatus(from: object, to: json)])])
+  }
+
+  private static func state(
+    _ status: String, _ reason: String, _ message: String, in definition: inout JSONObject,
+    at now: WallTime
+  ) {
+    definition.edit("status") { own in
+      var conditions = Conditions(.object(own))
+      conditions.state(.init("Terminating", status, reason, message), at: now)
+      own["conditions"] = .array(conditions.list)
+    }
+  }
+}

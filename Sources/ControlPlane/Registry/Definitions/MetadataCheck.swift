@@ -1,0 +1,21 @@
+public import JSON
+public import Objects
+
+/// Checks what a conversion webhook has made of an object's metadata.
+public enum MetadataCheck {
+  /// `field` is `labels` or `annotations`.
+  public static func errors(in field: String, of metadata: JSONObject) -> [FieldError] {
+    var validator = Validator()
+    validator.within("metadata") { validator in
+      for member in metadata[field]?.object?.members ?? [] where member.value.string == nil {
+        validator.report(.invalid, field, value: member.value.text(), "must be a string")
+      }
+      if field == "labels" {
+        validator.labels(field, of: metadata)
+      } else {
+        validator.annotations(of: metadata)
+      }
+    }
+    return validator.errors
+  }
+}

@@ -1,0 +1,74 @@
+import Base
+import Objects
+
+/// Decides which of its names a definition gets, among those of its group (apiextensions
+/// NamingConditionController).
+///
+/// Unlike in Kubernetes, only an established definition holds names. So two that wait cannot block
+/// each other for good: the older one is established.
+struct NameClaims {
+  /// Plurals, singulars and short names share one space, and kinds and list kinds another.
+  private var resources: Set<String> = []
+  private var kinds: Set<String> = []
+
+  struct Outcome {
+    var accepted: DefinedNames
+    /// Only the last conflict that was found is told.
+    var conflict: (reason: String, message: String)?
+  }
+
+  /// Takes the names that the others hold, and those that older ones are about to get.
+  init(against own: CustomDefinition, in group: [CustomDefinition]) {
+    for other in group where other.isEstablished { hold(other.accepted) }
+    let older = group.filter { $0.object.createRevision < own.object.createRevision }
+    for other in older.sorted(by: { $0.object.createRevision < $1.object.createRevision })
+    where !other.isEstablished || other.wanted != other.accepted {
+      let outcome = outcome(for: other)
+      if other.isEstablished || outcome.conflict == nil { hold(outcome.accepted) }
+    }
+  }
+
+  private mutating func hold(_ names: DefinedNames) {
+    resources.formUnion(names.resourceNames)
+    kinds.formUnion(names.kindNames)
+  }
+
+  /// A name that is taken stays as the definition had it before.
+  func outcome(for definition: CustomDefinition) -> Outcome {
+    let wanted = definition.wanted
+    let held = definition.isEstablished ? definition.accepted : DefinedNames(nil)
+    var outcome = Outcome(accepted: held)
+    func claim<Name>(
+      _ path: WritableKeyPath<DefinedNames, Name>, _ names: [String], _ reason: String,
+      isKind: Bool = false
+    ) {
+      let (taken, own) = isKind ? (kinds, held.kindNames) : (resources, held.resourceNames)
+      let texts = names.filter { taken.contains($0) && !own.contains($0) }.map {
+        "\(GoText.quoted($0)) is already in use"
+      }
+      guard !texts.isEmpty else { return outcome.accepted[keyPath: path] = wanted[keyPath: path] }
+      let message = texts.count == 1 ? texts[0] : "[\(texts.joined(separator: ", "))]"
+      outcome.conflict = (reason, message)
+    }
+    claim(\.plural, [wanted.plural], "PluralConflict")
+    claim(\.aliases.singular, [wanted.aliases.singular], "SingularConflict")
+    claim(\.aliases.shortNames, wanted.aliases.shortNames, "ShortNamesConflict")
+    claim(\.kind, [wanted.kind], "KindConflict", isKind: true)
+    claim(\.listKind, [wanted.listKind], "ListKindConflict", isKind: true)
+    outcome.accepted.aliases.categories = wanted.aliases.categories
+    return outcome
+  }
+}
+
+extension DefinedNames {
+  fileprivate var resourceNames: [String] {
+    ([plural, aliases.singular] + aliases.shortNames).filter { !$0.isEmpty }
+  }
+
+  fileprivate var kindNames: [String] { [kind, listKind].filter { !$0.isEmpty } }
+
+  func overlaps(_ other: DefinedNames) -> Bool {
+    resourceNames.contains(where: other.resourceNames.contains)
+      || kindNames.contains(where: other.kindNames.contains)
+  }
+}
