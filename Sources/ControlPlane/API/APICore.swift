@@ -220,9 +220,10 @@ public struct APICore: Core, Sendable {
         // Another one was cancelled, and its last deliveries are of no use.
         goOn(cache.take(delivery, now: now.instant, random: &random))
       }
-    case .answered(let id, let answer): answered(id, answer)
     case .relayed(let id, let progress): relayed(id, progress)
     case .turnedAway(let request, let response): turnedAway(request, response)
+    case .answered(let id, let answer):
+      if hub.holds(id) { emit(hub.answered(id, answer)) } else { answered(id, answer) }
     case .made(let objects): if let movement = cache.take(objects) { follow(movement) }
     case .tick: break
     case .stop:

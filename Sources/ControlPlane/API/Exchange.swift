@@ -53,6 +53,11 @@ public struct Exchange: Sendable {
   /// How one object is to be shown; kept, as the handler that reads it is asked twice.
   var representation: Representation?
 
+  /// It is set for a custom resource, which may change while the request waits.
+  var resolved: RequestInfo?
+  /// It holds what the request keeps about custom resources and their definitions.
+  var custom: CustomProgress?
+
   private final class Origin: Sendable {
     let id: RequestID
     let request: APIRequest
@@ -78,7 +83,7 @@ public struct Exchange: Sendable {
 
   public var id: RequestID { origin.id }
   public var request: APIRequest { origin.request }
-  public var info: RequestInfo { origin.info }
+  public var info: RequestInfo { resolved ?? origin.info }
   public var arrived: Moment { origin.arrived }
 
   public enum Answer: Hashable, Sendable {

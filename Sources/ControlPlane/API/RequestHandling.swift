@@ -61,6 +61,11 @@ enum RequestHandling {
       if exchange.info.target.path == "/metrics" { return try metrics(exchange) }
       return try Documents.verdict(&exchange, serving)
     }
+    if resource.resource?.kind.isCustom != false,
+      let verdict = try CustomRequest.verdict(&exchange, serving, &context)
+    {
+      return verdict
+    }
     guard let served = resource.resource else {
       return try ResourceMetrics.verdict(exchange, resource, serving)
     }
@@ -83,7 +88,9 @@ enum RequestHandling {
         : try Reading.verdict(&exchange, serving)
     case .watch: return try Reading.verdict(&exchange, serving)
     case .create, .update, .patch, .delete, .deletecollection:
-      return try Writing.verdict(&exchange, serving, &context)
+      return served.kind == .customResourceDefinition
+        ? try Writing.definitionVerdict(&exchange, serving, &context)
+        : try Writing.verdict(&exchange, serving, &context)
     case .post, .put, .head, .options: throw .noSuchPath
     }
   }

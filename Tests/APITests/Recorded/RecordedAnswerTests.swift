@@ -8,16 +8,8 @@ import Testing
 
 /// Rows of the tables that no test asserts, and why.
 private let leftOut: [String: String] = [
-  "GET missing (custom)": "custom objects",
-  "custom object with protobuf Accept": "custom objects",
-  "custom object with protobuf Content-Type": "custom objects",
-  "custom object: schema maxLength": "custom objects",
-  "custom object: strategic merge patch": "custom objects",
-  "custom object: unknown field pruned, fieldValidation=Warn": "custom objects",
-  "custom object: unknown field, fieldValidation=Strict": "custom objects",
-  "custom object: wrong apiVersion": "custom objects",
-  "custom object: wrong type": "custom objects",
-  "fieldSelector on custom object": "custom objects",
+  "custom object with protobuf Accept": "the refusal is the same, but its Status is JSON",
+  "custom object with protobuf Content-Type": "Kubernetes drops the connection; Keelson says 415",
   "JSON patch: replace of a missing path":
     "the released kube-apiserver 1.33.4 adds the member, and people's patches rely on it",
   "ValidatingAdmissionPolicy: CEL compile error": "expressions are not compiled",

@@ -69,8 +69,10 @@ import Testing
     // Defaults of defaults are none: the object as it came changes nothing.
     guard let meta = object["metadata"], meta["resourceVersion"] != nil else { return }
     let path = try #require(row.input.send["path"]?.string) + "/\(meta["name"]?.string ?? "")"
-    // The API server itself has said by now whether an APIService is available.
-    let present = row.kind == "APIService" ? cluster.harness.send("GET", path).json : object
+    // The API server itself has said by now whether an APIService is available, and a
+    // definition established.
+    let hasNews = row.kind == "APIService" || path.contains("customresourcedefinitions")
+    let present = hasNews ? cluster.harness.send("GET", path).json : object
     let again = cluster.harness.send("PUT", path, body: present)
     let version = present["metadata"]?["resourceVersion"]
     #expect(again.code == 200 && again.json["metadata"]?["resourceVersion"] == version)

@@ -112,8 +112,8 @@ struct ObjectCache: Sendable {
         return .makeObjects(last)
       }
       // In the order of the keys, as the store lists them.
-      let known = Kind.all.flatMap { view.objects($0) }
-      return .listed(jump(apply(Informer.changes(found, against: known[...]))))
+      let known = view.objects(in: .registry)
+      return .listed(jump(apply(Informer.changes(found, against: known))))
     case .changed(let changes):
       let applied = apply(changes)
       for change in applied { if let past = PastChange(change) { window.append(past) } }
@@ -199,7 +199,7 @@ struct ObjectCache: Sendable {
 
   /// Kinds that are answered as their text, and whose content no admission asks for. Events are
   /// selected by what they say, many at a time.
-  static let kindsAsText: Set<Kind> = [.configMap, .secret]
+  static let kindsAsText: Set<Kind> = [.configMap, .customResourceDefinition, .secret]
 
   /// What cannot be decoded counts as absent.
   private mutating func apply(_ changes: [Informer.Change]) -> [ObjectChange] {

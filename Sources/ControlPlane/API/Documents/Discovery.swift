@@ -2,34 +2,34 @@ import Base
 import HTTP
 import JSON
 import Objects
+import Registry
 
 /// What the API serves, as clients find it out: aggregated (apidiscovery.k8s.io/v2 and v2beta1) and
 /// plain (meta/v1 APIVersions, APIGroupList, APIGroup, APIResourceList).
 enum Discovery {
   /// Nil for a path that is none of discovery's.
-  static func response(_ exchange: Exchange) -> APIResponse? {
+  static func response(_ exchange: Exchange, _ types: APITypes) -> APIResponse? {
     let parts = exchange.info.target.parts
-    switch (parts.first, parts.count) {
-    case ("api", 1), ("apis", 1):
-      let isCore = parts[0] == "api"
-      for version in Aggregation.accepted(exchange.request.fields) {
-        guard let version else { break }
-        return document(isCore ? version.core : version.groups, version.contentType, exchange)
+    guard parts.first == "api" || parts.first == "apis" else { return nil }
+    let catalog = Catalog.of(types)
+    let isCore = parts[0] == "api"
+    let found: Document?
+    switch (isCore, parts.count) {
+    case (_, 1):
+      if let version = Aggregation.accepted(exchange.request.fields).first ?? nil {
+        let list = isCore ? version.core : catalog.aggregated[version]?.value
+        return list.map { document($0, version.contentType, exchange) }
       }
-      return document(isCore ? Plain.versions : Plain.groups, "application/json", exchange)
-    case ("api", 2):
-      return Plain.resources["/\(parts[1])"].map { document($0, "application/json", exchange) }
-    case ("apis", 2):
-      return Plain.group[parts[1]].map { document($0, "application/json", exchange) }
-    case ("apis", 3):
-      return Plain.resources["\(parts[1])/\(parts[2])"].map {
-        document($0, "application/json", exchange)
-      }
-    default: return nil
+      found = isCore ? Plain.versions : catalog.list.value
+    case (true, 2): found = catalog.resources["/\(parts[1])"]?.value
+    case (false, 2): found = catalog.group[parts[1]]?.value
+    case (false, 3): found = catalog.resources["\(parts[1])/\(parts[2])"]?.value
+    default: found = nil
     }
+    return found.map { document($0, "application/json", exchange) }
   }
 
-  /// A document that stays the same while the process lives; clients that have it are told so.
+  /// Clients that have the document already are told so.
   private static func document(
     _ document: Document, _ contentType: String, _ exchange: Exchange
   ) -> APIResponse {
@@ -75,51 +75,85 @@ struct GroupVersion: Sendable {
   /// Metrics come last, so that clients take `pods` and `nodes` for the core group's.
   static let all = published + versions(in: .metrics)
 
-  private static func versions(in table: ResourceTable) -> [GroupVersion] {
-    var names: [(group: String, version: String)] = []
-    for resource in table.resources {
-      let name = (group: resource.kind.group, version: resource.kind.version)
-      if !names.contains(where: { $0 == name }) { names.append(name) }
-    }
-    return names.map { name in
-      GroupVersion(
-        group: name.group, version: name.version,
-        resources: table.resources.filter {
-          $0.kind.group == name.group && $0.kind.version == name.version
-        })
+  static let builtInGroups = Set(all.map(\.group))
+
+  /// Returns the versions in the order in which the table has them first.
+  static func versions(in table: ResourceTable) -> [GroupVersion] {
+    table.resources.grouped(by: \.kind.apiVersion).map {
+      GroupVersion(group: $0[0].kind.group, version: $0[0].kind.version, resources: $0)
     }
   }
+}
 
-  /// Groups in the order in which they come first, each with its versions.
-  static let groups: [(name: String, versions: [GroupVersion])] = {
-    var groups: [(name: String, versions: [GroupVersion])] = []
-    for version in all {
-      if let place = groups.firstIndex(where: { $0.name == version.group }) {
-        groups[place].versions.append(version)
-      } else {
-        groups.append((version.group, [version]))
+/// The documents of discovery for one state of the API's types. Each is made when it is first asked
+/// for.
+final class Catalog: Sendable {
+  typealias Group = (name: String, versions: [GroupVersion])
+
+  /// Groups that are built in come first. Of each the preferred version is the first.
+  let groups: [Group]
+  fileprivate let list: Deferred<Document>
+  fileprivate let aggregated: [Aggregation: Deferred<Document>]
+  fileprivate let group: [String: Deferred<Document>]
+  /// They are keyed by `<group>/<version>`, and the core group's by `/v1`.
+  fileprivate let resources: [String: Deferred<Document>]
+
+  static func of(_ types: APITypes) -> Catalog { types.derived(Catalog.init) }
+
+  private init(_ types: APITypes) {
+    let custom = types.table.resources.filter(\.kind.isCustom)
+    let table = ResourceTable(GroupVersion.all.flatMap(\.resources) + custom)
+    groups = GroupVersion.versions(in: table).grouped(by: \.group).map { versions in
+      (versions[0].group, versions.sorted { VersionOrder.isBefore($0.version, $1.version) })
+    }
+    let named = groups.filter { !$0.name.isEmpty }
+    list = Deferred { Plain.list(named) }
+    aggregated = Dictionary(
+      uniqueKeysWithValues: Aggregation.allCases.map { kind in (kind, Deferred { kind.list(named) })
       }
+    )
+    group = Dictionary(
+      uniqueKeysWithValues: named.map { group in (group.name, Deferred { Plain.group(group) }) })
+    resources = Dictionary(
+      groups.flatMap(\.versions).map { version in
+        ("\(version.group)/\(version.version)", Deferred { Plain.resources(version) })
+      }
+    ) { first, _ in first }
+  }
+}
+
+extension Array {
+  /// Returns the elements by their keys, in the order in which the keys come first.
+  fileprivate func grouped(by key: (Element) -> String) -> [[Element]] {
+    var places: [String: Int] = [:]
+    var groups: [[Element]] = []
+    for element in self {
+      let place = places[key(element), default: groups.count]
+      places[key(element)] = place
+      if place == groups.count { groups.append([]) }
+      groups[place].append(element)
     }
     return groups
-  }()
+  }
 }
 
 // MARK: - Aggregated
 
 /// One version of aggregated discovery.
-private struct Aggregation: Sendable {
-  let contentType: String
-  let core: Document
-  let groups: Document
+private enum Aggregation: String, CaseIterable, Sendable {
+  case v2, v2beta1
 
-  static let v2 = Aggregation("v2")
-  static let v2beta1 = Aggregation("v2beta1")
-
-  private init(_ version: String) {
-    contentType = "application/json;g=apidiscovery.k8s.io;v=\(version);as=APIGroupDiscoveryList"
-    core = Self.list(version, GroupVersion.groups.filter { $0.name.isEmpty })
-    groups = Self.list(version, GroupVersion.groups.filter { !$0.name.isEmpty })
+  var contentType: String {
+    "application/json;g=apidiscovery.k8s.io;v=\(rawValue);as=APIGroupDiscoveryList"
   }
+
+  /// No definition adds to the core group.
+  var core: Document? { Self.cores[self] }
+
+  private static let cores = Dictionary(
+    uniqueKeysWithValues: allCases.map {
+      ($0, $0.list([("", GroupVersion.all.filter(\.group.isEmpty))]))
+    })
 
   /// What a client accepts, best first; nil stands for plain JSON.
   static func accepted(_ fields: HeaderFields) -> [Aggregation?] {
@@ -140,18 +174,16 @@ private struct Aggregation: Sendable {
     }
   }
 
-  private static func list(
-    _ version: String, _ groups: [(name: String, versions: [GroupVersion])]
-  ) -> Document {
+  func list(_ groups: [Catalog.Group]) -> Document {
     let items = groups.map { group -> JSONValue in
       [
         "metadata": group.name.isEmpty
           ? ["creationTimestamp": nil] : ["name": .string(group.name), "creationTimestamp": nil],
-        "versions": .array(group.versions.map(self.version)),
+        "versions": .array(group.versions.map(Self.version)),
       ]
     }
     return Document([
-      "kind": "APIGroupDiscoveryList", "apiVersion": .string("apidiscovery.k8s.io/\(version)"),
+      "kind": "APIGroupDiscoveryList", "apiVersion": .string("apidiscovery.k8s.io/\(rawValue)"),
       "metadata": .object(JSONObject()), "items": .array(items),
     ])
   }
@@ -214,35 +246,28 @@ private enum Plain {
     "serverAddressByClientCIDRs": [["clientCIDR": "0.0.0.0/0", "serverAddress": ""]],
   ])
 
-  static let groups = Document([
-    "kind": "APIGroupList", "apiVersion": "v1",
-    "groups": .array(GroupVersion.groups.filter { !$0.name.isEmpty }.map(description)),
-  ])
+  static func list(_ groups: [Catalog.Group]) -> Document {
+    Document([
+      "kind": "APIGroupList", "apiVersion": "v1", "groups": .array(groups.map(description)),
+    ])
+  }
 
-  static let group: [String: Document] = Dictionary(
-    uniqueKeysWithValues: GroupVersion.groups.filter { !$0.name.isEmpty }.map { group in
-      var object = JSONObject([
-        .init(name: "kind", value: "APIGroup"), .init(name: "apiVersion", value: "v1"),
-      ])
-      for member in description(group).object?.members ?? [] { object[member.name] = member.value }
-      return (group.name, Document(.object(object)))
-    })
+  static func group(_ group: Catalog.Group) -> Document {
+    var object = JSONObject([
+      .init(name: "kind", value: "APIGroup"), .init(name: "apiVersion", value: "v1"),
+    ])
+    for member in description(group).object?.members ?? [] { object[member.name] = member.value }
+    return Document(.object(object))
+  }
 
-  /// By `<group>/<version>`; the core group's by `/v1`.
-  static let resources: [String: Document] = Dictionary(
-    uniqueKeysWithValues: GroupVersion.all.map { version in
-      (
-        "\(version.group)/\(version.version)",
-        Document([
-          "kind": "APIResourceList", "apiVersion": "v1", "groupVersion": .string(version.name),
-          "resources": .array(version.resources.flatMap(entries)),
-        ])
-      )
-    })
+  static func resources(_ version: GroupVersion) -> Document {
+    Document([
+      "kind": "APIResourceList", "apiVersion": "v1", "groupVersion": .string(version.name),
+      "resources": .array(version.resources.flatMap(entries)),
+    ])
+  }
 
-  private static func description(
-    _ group: (name: String, versions: [GroupVersion])
-  ) -> JSONValue {
+  private static func description(_ group: Catalog.Group) -> JSONValue {
     let versions = group.versions.map { version -> JSONValue in
       ["groupVersion": .string(version.name), "version": .string(version.version)]
     }

@@ -1,6 +1,7 @@
 import Base
 import HTTP
 import JSON
+import Registry
 
 /// What is served under paths that name no resource: health, version, discovery, OpenAPI.
 enum Documents {
@@ -11,7 +12,7 @@ enum Documents {
     switch exchange.info.target.path {
     case "/":
       return .respond(
-        APIResponse(.ok, ["content-type": "application/json"], body: paths(serving.settings)))
+        APIResponse(.ok, ["content-type": "application/json"], body: paths(serving)))
     case "/version", "/version/":
       return .respond(
         APIResponse(.ok, ["content-type": "application/json"], body: Bytes(version.text())))
@@ -20,8 +21,11 @@ enum Documents {
       if let response = try TokenIssuer.response(exchange, serving.settings) {
         return .respond(response)
       }
+      // A client that missed the custom kinds would take them for deleted.
+      if exchange.info.target.parts.first == "apis", !serving.isReady { return .refresh }
       guard
-        let response = Discovery.response(exchange) ?? OpenAPI.response(exchange)
+        let response = Discovery.response(exchange, serving.view.types) ?? OpenAPI.response(
+          exchange)
           ?? OpenAPI2.response(exchange)
       else {
         throw .pageNotFound
@@ -39,13 +43,13 @@ enum Documents {
   ]
 
   /// meta/v1 RootPaths: where there is something to read.
-  private static func paths(_ settings: APISettings) -> Bytes {
+  private static func paths(_ serving: Serving) -> Bytes {
     var paths = [
       "/healthz", "/livez", "/metrics", "/openapi/v2", "/openapi/v3", "/readyz", "/version",
     ]
     paths += Health.checkPaths
-    if settings.tokenKeys != nil { paths += TokenIssuer.paths }
-    for version in GroupVersion.all {
+    if serving.settings.tokenKeys != nil { paths += TokenIssuer.paths }
+    for version in Catalog.of(serving.view.types).groups.flatMap(\.versions) {
       paths += version.group.isEmpty ? ["/api"] : ["/apis", "/apis/\(version.group)"]
       paths.append(version.group.isEmpty ? "/api/\(version.name)" : "/apis/\(version.name)")
     }

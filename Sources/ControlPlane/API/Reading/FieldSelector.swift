@@ -1,9 +1,13 @@
+import JSON
 import Objects
+import Registry
 
 /// Which fields an object must have (apimachinery fields.ParseSelector): `a=b,c!=d`.
 struct FieldSelector: Hashable, Sendable {
   /// All must hold.
   private let terms: [Term]
+  /// Terms about the fields of a custom kind are held against objects in this version.
+  private var version: Kind?
 
   struct Term: Hashable, Sendable {
     let field: Field
@@ -16,6 +20,8 @@ struct FieldSelector: Hashable, Sendable {
     case namespace
     /// Among the kind's selectable fields.
     case place(Int)
+    /// It is one of a definition's `selectableFields`.
+    case custom(MemberPath)
   }
 
   static let everything = FieldSelector(terms: [])
@@ -32,9 +38,12 @@ struct FieldSelector: Hashable, Sendable {
       guard let (label, isEqual, value) = Self.sides(of: part) else {
         throw .badRequest("invalid selector: '\(text)'; can't understand '\(part)'")
       }
+      let isCustom = kind.custom?.version.selectableFields.contains(label) == true
+      if isCustom { version = kind }
       terms.append(
         Term(
-          field: try Self.field(label, selectable), isEqual: isEqual,
+          field: isCustom ? .custom(MemberPath(label)) : try Self.field(label, selectable),
+          isEqual: isEqual,
           value: try Self.unescaped(value)))
     }
     self.terms = terms
@@ -66,15 +75,30 @@ struct FieldSelector: Hashable, Sendable {
     terms.first { $0.field == field && $0.isEqual }?.value
   }
 
-  /// `value`: of the kind's field at a place.
+  /// Tells whether the terms about custom fields hold. They count as holding for a state that a
+  /// webhook has still to convert: it is asked about again after that.
+  func matchesCustom(_ state: ObjectState) -> Bool {
+    guard let custom = version?.custom, !state.needsWebhook(for: custom) else { return true }
+    let json = state.json(as: custom)
+    return terms.allSatisfy { term in
+      guard case .custom(let path) = term.field else { return true }
+      let own = path.value(in: json).flatMap { $0.isNull ? nil : $0.string ?? $0.text() } ?? ""
+      return (own == term.value) == term.isEqual
+    }
+  }
+
+  var hasCustomFields: Bool { version != nil }
+
+  /// Tells whether the other terms hold. `value` gives the kind's field at a place.
   func matches(_ key: ObjectKey, _ value: (Int) -> String) -> Bool {
     terms.allSatisfy { term in
-      let own =
-        switch term.field {
-        case .name: key.name
-        case .namespace: key.namespace
-        case .place(let place): value(place)
-        }
+      let own: String
+      switch term.field {
+      case .name: own = key.name
+      case .namespace: own = key.namespace
+      case .place(let place): own = value(place)
+      case .custom: return true
+      }
       return (own == term.value) == term.isEqual
     }
   }
@@ -175,6 +199,9 @@ struct ObjectSelector: Hashable, Sendable {
     guard let key = object.objectKey else { return false }
     if !labels.isEverything, !labels.matches(object.meta.labels) { return false }
     if fields.isEverything { return true }
+    if fields.hasCustomFields, ObjectState(object).map(fields.matchesCustom) != true {
+      return false
+    }
     let selectable = SelectableFields[key.kind]
     let json = object.json
     return fields.matches(key) { selectable.fields[$0].value(in: json) }
@@ -194,6 +221,6 @@ struct SelectableFacts: Hashable, Sendable {
 
   init(_ object: StoredObject, _ selectable: SelectableFields) {
     labels = object.meta.labels
-    fields = selectable.values(of: object.json)
+    fields = selectable.fields.isEmpty ? [] : selectable.values(of: object.json)
   }
 }

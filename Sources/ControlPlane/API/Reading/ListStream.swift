@@ -46,7 +46,7 @@ public struct ListStream: Sendable {
   private let metadata: ListMetadata
   private let table: TableDocument?
   private let now: WallTime
-  private let items: ListItems
+  private var items: ListItems
   private var rest: ListItems
   private var told = 0
   /// The list's message: its length stands ahead of it, so that it is sent as a whole.
@@ -69,6 +69,22 @@ public struct ListStream: Sendable {
       case .table: TableDocument(plan.representation, plan.scope.kind)
       case .whole, .partial: nil
       }
+  }
+
+  /// These are all that the list is to tell.
+  var states: [ObjectState] {
+    switch items {
+    case .objects(let objects): objects.compactMap(ObjectState.init)
+    case .states(let states): Array(states)
+    }
+  }
+
+  /// Returns the list with other items. Nothing of it has been sent.
+  func holding(_ states: [ObjectState]) -> ListStream {
+    var stream = self
+    stream.items = .states(states[...])
+    stream.rest = stream.items
+    return stream
   }
 
   /// Of the head: the encoding is known once something has been written.
@@ -166,15 +182,24 @@ public struct ListStream: Sendable {
   private var envelope: [(name: String, value: JSONValue)] {
     let (name, version): (String, String) =
       switch representation.form {
-      case .whole: ("\(kind.name)List", kind.apiVersion)
+      case .whole: (kind.listName, kind.apiVersion)
       case .partial(let version): ("PartialObjectMetadataList", "meta.k8s.io/\(version)")
       case .table(let version): ("Table", "meta.k8s.io/\(version)")
       }
     var members: [(String, JSONValue)] = [
-      ("kind", .string(name)), ("apiVersion", .string(version)), ("metadata", metadata.json),
+      ("kind", .string(name)), ("apiVersion", .string(version)), ("metadata", listMetadata),
     ]
     if let table { members.append(("columnDefinitions", table.columns)) }
     return members
+  }
+
+  /// A list of custom objects has its members in the order of their names, as in Kubernetes.
+  private var isSorted: Bool { kind.isCustom && representation.form == .whole }
+
+  private var listMetadata: JSONValue {
+    var metadata = metadata
+    if isSorted { metadata.continueToken = metadata.continueToken ?? "" }
+    return metadata.json
   }
 
   private var itemsName: String { table == nil ? "items" : "rows" }
@@ -182,6 +207,8 @@ public struct ListStream: Sendable {
   private func begin(_ buffer: inout ByteBuffer) {
     let object = JSONObject(envelope.map { JSONObject.Member(name: $0.name, value: $0.value) })
     switch layout {
+    case .compact where isSorted:
+      buffer.write("{\"apiVersion\":\(JSONValue.string(kind.apiVersion).text()),\"items\":[")
     case .compact:
       let text = object.bytes
       buffer.write(text.prefix(text.count - 1))
@@ -198,6 +225,9 @@ public struct ListStream: Sendable {
 
   private func end(_ buffer: inout ByteBuffer) {
     switch layout {
+    case .compact where isSorted:
+      let rest: JSONValue = ["kind": .string(kind.listName), "metadata": listMetadata.sorted]
+      buffer.write("]," + rest.text().dropFirst() + "\n")
     case .compact: buffer.write("]}\n")
     case .indented: buffer.write(told == 0 ? "]\n}\n" : "\n  ]\n}\n")
     case .yaml: break

@@ -44,6 +44,7 @@ struct ObjectState: Sendable {
 
   /// The object as answers show it: with its resourceVersion, in the version that was asked for.
   func json(as kind: Kind) -> JSONObject {
+    if let custom = kind.custom { return json(as: custom) }
     var json = KindVersion.shown(object?.json ?? JSONObject(), as: kind)
     json["kind"] = .string(kind.name)
     json["apiVersion"] = .string(kind.apiVersion)

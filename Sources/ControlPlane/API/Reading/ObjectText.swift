@@ -17,7 +17,7 @@ struct ObjectText {
 
   private let text: Bytes
   /// Within the braces of `metadata`.
-  private let metadata: Range<Int>
+  let metadata: Range<Int>
   /// Members ahead of `tail` other than apiVersion, kind and metadata.
   private var kept: [Range<Int>] = []
   /// From a comma, or the closing brace, to the end.

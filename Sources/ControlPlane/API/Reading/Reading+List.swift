@@ -16,6 +16,18 @@ extension Reading {
   static func list(
     _ scope: ObjectScope, _ options: ListOptions, _ exchange: inout Exchange, _ serving: Serving
   ) throws(APIStatus) -> Verdict {
+    let verdict = try find(scope, options, &exchange, serving)
+    guard let custom = scope.kind.custom, custom.definition.webhook != nil,
+      case .list(let stream) = verdict
+    else { return verdict }
+    return try converting(stream.states, to: custom, &exchange, serving) { states in
+      .list(stream.holding(states.filter(scope.selector.fields.matchesCustom)))
+    }
+  }
+
+  private static func find(
+    _ scope: ObjectScope, _ options: ListOptions, _ exchange: inout Exchange, _ serving: Serving
+  ) throws(APIStatus) -> Verdict {
     let representation = try Representation(exchange, of: .list)
     let list = ListPlan(scope: scope, representation: representation, limit: max(0, options.limit))
     if let selection = exchange.selection.take() { return list.goOn(selection, serving) }

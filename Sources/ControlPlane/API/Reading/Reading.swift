@@ -87,10 +87,21 @@ enum Reading {
       // The store itself has said so: no fresher view would tell more.
       return .respond(APIStatus(.notFound(key.kind, name: key.name)).response)
     }
-    return .respond(
-      representation.response(
-        .ok, shown(state, as: aspect, serving), as: aspect == .scale ? Scale.kind : version,
-        now: serving.now))
+    guard let custom = version.custom else {
+      return .respond(
+        representation.response(
+          .ok, shown(state, as: aspect, serving), as: aspect == .scale ? Scale.kind : version,
+          now: serving.now))
+    }
+    let now = serving.now
+    guard aspect == .scale || custom.definition.webhook != nil else {
+      return .respond(representation.response(.ok, state, as: version, now: now))
+    }
+    return try converting([state], to: custom, &exchange, serving) { states throws(APIStatus) in
+      let state = aspect == .scale ? try Scale.state(of: states[0], custom, version) : states[0]
+      return .respond(
+        representation.response(.ok, state, as: aspect == .scale ? Scale.kind : version, now: now))
+    }
   }
 
   /// What a path shows: the object itself, or a part of it that can be read.

@@ -81,6 +81,7 @@ extension Representation {
   func write(
     _ state: ObjectState, as kind: Kind, _ place: Place, into buffer: inout ByteBuffer
   ) {
+    if let custom = kind.custom, !form.isPartial { return state.write(as: custom, into: &buffer) }
     let isAsStored =
       kind.isIdentical(to: state.key.kind) || kind.apiVersion == state.key.kind.apiVersion
     let text = isAsStored ? ObjectText(state.value) : nil
@@ -186,7 +187,9 @@ struct TableDocument: Sendable {
 
   /// Without the comma ahead of it.
   func writeRow(_ state: ObjectState, now: WallTime, into buffer: inout ByteBuffer) {
-    let cells = state.object.map { table.values(of: $0, now: now) } ?? []
+    var object = state.object
+    if kind.isCustom { object = object?.seen(as: kind, state.json(as: kind)) }
+    let cells = object.map { table.values(of: $0, now: now) } ?? []
     buffer.write("{\"cells\":")
     JSONValue.array(cells).write(into: &buffer)
     switch representation.rowObject {

@@ -24,6 +24,10 @@ struct Representation: Hashable, Sendable {
     /// PartialObjectMetadata, or a list of them. The version is the one asked for.
     case partial(version: String)
     case table(version: String)
+
+    var isPartial: Bool {
+      if case .partial = self { true } else { false }
+    }
   }
 
   /// meta/v1 TableOptions, includeObject.
@@ -49,11 +53,13 @@ struct Representation: Hashable, Sendable {
 
   /// Throws 406 where no clause can be met, and 422 for an includeObject that there is not.
   init(_ exchange: Exchange, of subject: Subject) throws(APIStatus) {
-    try self.init(exchange.request.fields, exchange.info.target, of: subject)
+    try self.init(
+      exchange.request.fields, exchange.info.target, of: subject,
+      isCustom: exchange.info.resource?.resource?.kind.isCustom == true)
   }
 
   init(
-    _ fields: HeaderFields, _ target: RequestTarget, of subject: Subject
+    _ fields: HeaderFields, _ target: RequestTarget, of subject: Subject, isCustom: Bool = false
   ) throws(APIStatus) {
     let clauses = AcceptClause.clauses(fields)
     var isMediaTypeKnown = false
@@ -62,6 +68,8 @@ struct Representation: Hashable, Sendable {
       else { continue }
       isMediaTypeKnown = true
       guard let form = Self.form(clause, encoding, subject) else { continue }
+      // A custom object has no protobuf form, though its metadata has.
+      if isCustom, encoding == .protobuf, form == .whole { continue }
       self.encoding = encoding
       self.form = form
       isPretty = encoding == .json && subject != .watch && Self.wantsPretty(clause, fields, target)

@@ -107,8 +107,10 @@ extension APIStatus {
   public var response: APIResponse {
     let status = StatusCode(rawValue: UInt16(clamping: code))
     guard !isText else {
-      return APIResponse(
-        status, ["content-type": "text/plain; charset=utf-8"], body: Bytes(message + "\n"))
+      let fields: HeaderFields = [
+        "content-type": "text/plain; charset=utf-8", "x-content-type-options": "nosniff",
+      ]
+      return APIResponse(status, fields, body: Bytes(message + "\n"))
     }
     var fields = HeaderFields()
     fields.append("content-type", "application/json")

@@ -40,7 +40,8 @@ public final class RequestInfo: Sendable {
     public let namespace: String
     /// Empty for a collection.
     public let name: String
-    /// The resource of that name; nil for metrics, and for what is not served.
+    /// The resource of that name; nil for metrics, and for what is not served. A custom resource is
+    /// here once `Exchange.resolve(in:)` has found it.
     public let resource: Resource?
     /// Of `/api/v1/watch/pods`, which watches without being asked to by its query: deprecated, and
     /// all that some clients know.
@@ -49,6 +50,13 @@ public final class RequestInfo: Sendable {
     /// As RBAC and messages name it: `pods`, `pods/log`.
     public var qualifiedPlural: String {
       subresource.isEmpty ? plural : "\(plural)/\(subresource)"
+    }
+
+    fileprivate init(_ asked: ResourceRequest, resource: Resource?) {
+      (group, version, plural) = (asked.group, asked.version, asked.plural)
+      (namespace, name, subresource) = (asked.namespace, asked.name, asked.subresource)
+      (rest, isWatchPath) = (asked.rest, asked.isWatchPath)
+      self.resource = resource
     }
 
     /// Nil where the path names no resource.
@@ -99,6 +107,12 @@ public final class RequestInfo: Sendable {
     self.target = target
     self.resource = resource
     self.verb = verb
+  }
+
+  /// Makes the same request for a resource that a definition brings, or brings no longer.
+  init(_ info: RequestInfo, resource: Resource?) {
+    (verb, target) = (info.verb, info.target)
+    self.resource = info.resource.map { ResourceRequest($0, resource: resource) }
   }
 
   private static func verb(

@@ -26,11 +26,14 @@ struct WatchStyle: Hashable, Sendable {
   let kind: Kind
   /// Kinds are equal over versions.
   private let version: String
+  /// A custom kind's columns and defaults change with the revision of its definition.
+  private let definition: Int64?
 
   init(_ representation: Representation, _ kind: Kind) {
     self.representation = representation
     self.kind = kind
     version = kind.apiVersion
+    definition = kind.custom?.definition.object.modRevision
   }
 
   var headers: HeaderFields {
@@ -146,33 +149,43 @@ struct WatchFrames: Sendable {
   private static let countMax = 4096
   private static let bytesMax = 1 << 20
 
-  private var styles: [WatchStyle] = []
+  /// Each is held with the number of watches that use it.
+  private var styles: [Int: (style: WatchStyle, users: Int)] = [:]
+  private var nextPlace = 0
   private var places: [WatchStyle: Int] = [:]
   private var frames: [Key: Bytes] = [:]
   private var bytes = 0
 
-  /// A style's number, for `frame`.
+  /// Returns a style's number, which holds until `release`.
   mutating func place(of style: WatchStyle) -> Int {
-    if let place = places[style] { return place }
-    styles.append(style)
-    places[style] = styles.count - 1
-    return styles.count - 1
+    let place = places[style] ?? nextPlace
+    if place == nextPlace { nextPlace += 1 }
+    places[style] = place
+    styles[place, default: (style, 0)].users += 1
+    return place
   }
 
-  subscript(style: Int) -> WatchStyle { styles[style] }
+  /// Forgets a style with its last watch, since it holds on to a custom kind's definition.
+  mutating func release(_ place: Int) {
+    styles[place]?.users -= 1
+    guard let (style, users) = styles[place], users == 0 else { return }
+    styles[place] = nil
+    places[style] = nil
+  }
 
-  /// `side`: of the change with that number.
+  subscript(place: Int) -> WatchStyle {
+    guard let style = styles[place]?.style else { preconditionFailure("a watch holds its style") }
+    return style
+  }
+
+  /// Returns the frame of the change with that number. `state` is the side of it that is told.
   mutating func frame(
-    _ type: WatchEventType, _ number: Int, _ change: PastChange, style: Int, columns: Bool,
-    now: WallTime
+    _ type: WatchEventType, _ number: Int, _ state: @autoclosure () -> ObjectState, style: Int,
+    columns: Bool, now: WallTime
   ) -> Bytes {
     let key = Key(number: number, style: style, type: type, columns: columns)
     if let frame = frames[key] { return frame }
-    guard let side = type == .deleted ? change.old : change.new else {
-      preconditionFailure("a change is told of the side that it has")
-    }
-    let state = ObjectState(change.key, side.value, revision: change.revision)
-    let frame = styles[style].frame(type, state, columns: columns, now: now)
+    let frame = self[style].frame(type, state(), columns: columns, now: now)
     if frames.count >= Self.countMax || bytes + frame.count > Self.bytesMax {
       frames.removeAll(keepingCapacity: true)
       bytes = 0

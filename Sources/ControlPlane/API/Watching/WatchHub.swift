@@ -16,12 +16,14 @@ struct WatchHub: Sendable {
   /// Changes that are looked at for one watch in one turn.
   private static let sliceChangesMax = 4096
   static let bookmarkPeriod = Duration.seconds(60)
+  /// A watch that lags has this long to catch up when its kind's definition changes.
+  private static let lastWords = Duration.milliseconds(500)
 
   private struct Watcher: Sendable {
     let id: RequestID
     let plan: WatchPlan
     let style: Int
-    let deadline: Instant
+    var deadline: Instant
     var phase: Phase
     /// What happened up to it is not told: it is known, or has been told.
     var after: Int64
@@ -29,6 +31,8 @@ struct WatchHub: Sendable {
     /// A table's columns have been told.
     var hasToldColumns = false
     var bookmarkDue: Instant?
+    /// It is set where a webhook converts the kind's objects.
+    var conversions: WatchConversions?
 
     var nextDue: Instant { min(deadline, bookmarkDue ?? deadline) }
 
@@ -108,6 +112,7 @@ struct WatchHub: Sendable {
       id: id, plan: plan, style: frames.place(of: style), deadline: deadline, phase: phase,
       after: after)
     if plan.allowsBookmarks { watcher.bookmarkDue = now.instant + Self.bookmarkPeriod }
+    watcher.conversions = WatchConversions(plan.scope.kind)
     watchers[slot] = watcher
     slots[id] = slot
     index.insert(id, slot: slot, plan.scope)
@@ -123,6 +128,7 @@ struct WatchHub: Sendable {
   mutating func close(_ id: RequestID) {
     guard let slot = slots.removeValue(forKey: id), let watcher = watchers[slot] else { return }
     index.remove(id, watcher.plan.scope)
+    frames.release(watcher.style)
     pending.removeAll { $0 == slot }
     watchers[slot] = nil
     freeSlots.append(slot)
@@ -170,10 +176,34 @@ struct WatchHub: Sendable {
       let change = cache.window[number]
       for slot in index.slots(of: change.key) {
         guard case .live? = watchers[slot]?.phase else { continue }
-        tell(slot, number, change, now, &effects)
+        if watchers[slot]?.conversions == nil {
+          tell(slot, number, change, now, &effects)
+        } else {
+          watchers[slot]?.phase = .lagging(number)
+          pending.append(slot)
+        }
       }
     }
+    for change in movement.changes { endOutdated(by: change, now) }
     return effects
+  }
+
+  /// Ends the watches of a custom kind whose definition has changed or gone. Their clients go on
+  /// from where they are, with the new definition.
+  private mutating func endOutdated(by change: ObjectChange, _ now: Moment) {
+    guard let old = change.old, let key = old.objectKey, key.kind == .customResourceDefinition,
+      old.meta.generation != change.new?.meta.generation, change.new?.meta.isBeingDeleted != true
+    else { return }
+    for slot in watchers.indices {
+      guard let watcher = watchers[slot],
+        watcher.plan.scope.kind.custom?.definition.object.key == old.key
+      else { continue }
+      // One that lags is still to be told of the last deletions.
+      let isLive = if case .live = watcher.phase { true } else { false }
+      let end = min(watcher.deadline, now.instant + (isLive ? .zero : Self.lastWords))
+      watchers[slot]?.deadline = end
+      dues.insert(Due(at: end, id: watcher.id, slot: slot))
+    }
   }
 
   /// One delivery held more than the window does.
@@ -193,12 +223,20 @@ struct WatchHub: Sendable {
     guard let watcher = watchers[slot], change.revision > watcher.after else { return }
     let selector = watcher.plan.scope.selector
     let isEverything = selector.isEverything
-    let was = change.old.map { isEverything || selector.matches(change.key, $0.facts) } ?? false
-    let isNow = change.new.map { isEverything || selector.matches(change.key, $0.facts) } ?? false
-    guard was || isNow else { return }
+    func state(_ side: PastChange.Side) -> ObjectState {
+      let stored = ObjectState(change.key, side.value, revision: change.revision)
+      return watcher.conversions?.shown(stored) ?? stored
+    }
+    func selects(_ side: PastChange.Side?) -> Bool {
+      guard let side, !isEverything else { return side != nil }
+      return selector.matches(change.key, side.facts)
+        && (!selector.fields.hasCustomFields || selector.fields.matchesCustom(state(side)))
+    }
+    let (was, isNow) = (selects(change.old), selects(change.new))
+    guard let side = isNow ? change.new : was ? change.old : nil else { return }
     let type: WatchEventType = was && isNow ? .modified : isNow ? .added : .deleted
     let frame = frames.frame(
-      type, number, change, style: watcher.style, columns: tellsColumns(slot), now: now.wall)
+      type, number, state(side), style: watcher.style, columns: tellsColumns(slot), now: now.wall)
     effects.append(.body(watcher.id, frame, isLast: false))
   }
 
@@ -250,15 +288,21 @@ struct WatchHub: Sendable {
   private mutating func pump(
     _ slot: Int, _ cache: ObjectCache, _ now: Moment, _ effects: inout [APICore.Effect]
   ) {
-    guard let watcher = watchers[slot] else { return }
+    guard let count = prepare(slot, cache, now, &effects), let watcher = watchers[slot] else {
+      return
+    }
     switch watcher.phase {
     case .live: return
     case .objects(var rest, let marksEnd, let then):
       let style = frames[watcher.style]
       var bytes = 0
-      while bytes < Self.sliceBytesMax, let object = rest.popFirst() {
-        guard watcher.plan.scope.selector.matches(object), let state = ObjectState(object) else {
-          continue
+      let selector = watcher.plan.scope.selector
+      let left = max(0, rest.count - count)
+      while bytes < Self.sliceBytesMax, rest.count > left, let object = rest.popFirst() {
+        guard selector.matches(object), var state = ObjectState(object) else { continue }
+        if let conversions = watcher.conversions {
+          state = conversions.shown(state)
+          guard selector.fields.matchesCustom(state) else { continue }
         }
         let frame = style.frame(.added, state, columns: tellsColumns(slot), now: now.wall)
         effects.append(.body(watcher.id, frame, isLast: false))
@@ -274,27 +318,29 @@ struct WatchHub: Sendable {
         effects.append(.body(watcher.id, frame, isLast: false))
       }
       watchers[slot]?.phase = .lagging(then)
-      if !catchUp(slot, from: then, cache, now, &effects) { pending.append(slot) }
+      guard watcher.conversions == nil else { return pending.append(slot) }
+      if !catchUp(slot, then..<then + Self.sliceChangesMax, cache, now, &effects) {
+        pending.append(slot)
+      }
     case .lagging(let number):
-      if !catchUp(slot, from: number, cache, now, &effects) { pending.append(slot) }
+      let numbers = number..<number + min(count, Self.sliceChangesMax)
+      if !catchUp(slot, numbers, cache, now, &effects) { pending.append(slot) }
     }
   }
 
   /// False while there is more to tell.
   private mutating func catchUp(
-    _ slot: Int, from number: Int, _ cache: ObjectCache, _ now: Moment,
+    _ slot: Int, _ numbers: Range<Int>, _ cache: ObjectCache, _ now: Moment,
     _ effects: inout [APICore.Effect]
   ) -> Bool {
     guard let watcher = watchers[slot] else { return true }
-    guard number >= cache.window.first else {
-      let status = Self.tooOld(watcher.after, cache.window)
-      effects.append(.body(watcher.id, frames[watcher.style].error(status), isLast: false))
-      end(watcher.id, &effects)
+    guard numbers.lowerBound >= cache.window.first else {
+      fail(watcher, Self.tooOld(watcher.after, cache.window), &effects)
       return true
     }
-    var next = number
+    var next = numbers.lowerBound
     var bytes = 0
-    let last = min(cache.window.end, number + Self.sliceChangesMax)
+    let last = min(cache.window.end, numbers.upperBound)
     while next < last, bytes < Self.sliceBytesMax {
       let change = cache.window[next]
       if watcher.plan.scope.covers(change.key) {
@@ -312,5 +358,55 @@ struct WatchHub: Sendable {
     }
     watchers[slot]?.phase = .live
     return true
+  }
+
+  // MARK: - Conversion webhooks
+
+  /// Returns how many of a watch's next objects or changes can be told now. It returns nil where a
+  /// webhook is to convert some first; `answered` then lets the watch go on.
+  private mutating func prepare(
+    _ slot: Int, _ cache: ObjectCache, _ now: Moment, _ effects: inout [APICore.Effect]
+  ) -> Int? {
+    guard let watcher = watchers[slot], var conversions = watcher.conversions else { return .max }
+    guard !conversions.isAsking else { return nil }
+    let batch: WatchConversions.Batch
+    switch watcher.phase {
+    case .live: return .max
+    case .objects(let rest, _, _): batch = .init(rest, watcher.plan.scope)
+    case .lagging(let number):
+      guard number >= cache.window.first else { return .max }
+      let numbers = number..<min(cache.window.end, number + Self.sliceChangesMax)
+      batch = .init(numbers.lazy.map { cache.window[$0] }, watcher.plan.scope)
+    }
+    do throws(APIStatus) {
+      let seed = watcher.id.number &+ UInt64(now.instant.nanoseconds)
+      let question = try conversions.question(for: batch, in: cache.view, seed: seed)
+      watchers[slot]?.conversions = conversions
+      guard let question else { return batch.count }
+      effects.append(.ask(watcher.id, question))
+    } catch {
+      fail(watcher, error, &effects)
+    }
+    return nil
+  }
+
+  /// Takes a webhook's answer for a watch. One that fails ends the watch with its error.
+  mutating func answered(_ id: RequestID, _ answer: ShellAnswer) -> [APICore.Effect] {
+    guard let slot = slots[id], let watcher = watchers[slot] else { return [] }
+    var effects: [APICore.Effect] = []
+    do throws(APIStatus) {
+      try watchers[slot]?.conversions?.take(answer)
+      if !watcher.isCongested { pending.append(slot) }
+    } catch {
+      fail(watcher, error, &effects)
+    }
+    return effects
+  }
+
+  private mutating func fail(
+    _ watcher: Watcher, _ status: APIStatus, _ effects: inout [APICore.Effect]
+  ) {
+    effects.append(.body(watcher.id, frames[watcher.style].error(status), isLast: false))
+    end(watcher.id, &effects)
   }
 }

@@ -42,7 +42,13 @@ extension WriteRequest {
       }
       return .commit(Commit(transaction, then: .askAgain))
     }
-    return .respond(list(deletion))
+    let (kind, representation) = (target.served, representation)
+    let states = deletion.objects.compactMap(ObjectState.init)
+    let answer: @Sendable ([ObjectState]) -> Verdict = { [revision = deletion.revision] states in
+      .respond(representation.response(.ok, document: Self.list(states, kind, at: revision)))
+    }
+    guard let custom = kind.custom else { return answer(states) }
+    return try Reading.converting(states, to: custom, &exchange, serving, finish: answer)
   }
 
   /// Nil for an object that is gone already, or has been made anew. Preconditions are of each one.
@@ -68,18 +74,13 @@ extension WriteRequest {
   }
 
   /// What was there, as a list.
-  private func list(_ deletion: CollectionDeletion) -> APIResponse {
-    let items = deletion.objects.map { object in
-      var json = KindVersion.shown(object.json, as: target.served)
-      json.edit("metadata") { $0["resourceVersion"] = .string(String(object.modRevision)) }
-      return JSONValue.object(json)
-    }
-    let list = JSONObject([
-      .init(name: "kind", value: .string("\(target.served.name)List")),
-      .init(name: "apiVersion", value: .string(target.served.apiVersion)),
-      .init(name: "metadata", value: ["resourceVersion": .string(String(deletion.revision))]),
-      .init(name: "items", value: .array(items)),
+  private static func list(_ states: [ObjectState], _ kind: Kind, at revision: Int64) -> JSONObject
+  {
+    JSONObject([
+      .init(name: "kind", value: .string(kind.listName)),
+      .init(name: "apiVersion", value: .string(kind.apiVersion)),
+      .init(name: "metadata", value: ["resourceVersion": .string(String(revision))]),
+      .init(name: "items", value: .array(states.map { .object($0.json(as: kind)) })),
     ])
-    return representation.response(.ok, document: list)
   }
 }

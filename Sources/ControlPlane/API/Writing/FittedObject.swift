@@ -1,5 +1,8 @@
+import Base
+import CustomSchemas
 import JSON
 import Objects
+import Registry
 
 /// An object as a typed decoder takes it: only fields that its type has, nulls gone as if nobody
 /// had written them, bytes and times in their one spelling.
@@ -29,5 +32,29 @@ struct FittedObject: Hashable, Sendable {
     }
     if !unknownFields.isEmpty { self.object = SchemaCheck.pruned(object, type: type) }
     self.object = type.decoded(self.object)
+  }
+
+  /// Fits a custom object to its schema. Throws where its metadata cannot be read.
+  init(_ object: JSONObject, _ custom: CustomVersion) throws(UndecodableMetadata) {
+    (self.object, unknownFields) = try custom.version.schema.pruned(object)
+  }
+
+  /// Names each unknown field of a custom object, as strict decoding does.
+  var complaints: [String] {
+    unknownFields.prefix(Self.problemsMax).map { "unknown field \(GoText.quoted($0))" }
+  }
+
+  /// Throws 422 for a custom object that says it is of another kind.
+  func checkKind(is kind: Kind) throws(APIStatus) {
+    let errors = [("kind", kind.name), ("apiVersion", kind.apiVersion)].compactMap { field, own in
+      let said = object[field]?.string ?? ""
+      return said == own
+        ? nil
+        : FieldError(
+          path: field, type: .invalid, value: GoText.quoted(said), detail: "must be \(own)")
+    }
+    guard errors.isEmpty else {
+      throw APIStatus(.invalid(kind, name: object["metadata"]?["name"]?.string ?? "", errors))
+    }
   }
 }

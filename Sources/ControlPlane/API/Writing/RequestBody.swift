@@ -1,7 +1,9 @@
 import Base
+import CustomSchemas
 import HTTP
 import JSON
 import Objects
+import Registry
 
 /// Reads the object of a request's body, as Kubernetes' decoders do: what they cannot read is 400
 /// with Go's texts, fields that the kind does not have are dropped, named in warnings or refused.
@@ -42,7 +44,12 @@ struct RequestBody {
     switch format {
     case .json: object = try json(request.body, &notes)
     case .yaml: object = try yaml(request.body, &notes)
+    case .protobuf where kind.isCustom:
+      throw BodyFormat.unsupported([BodyFormat.json, .yaml].map(\.rawValue))
     case .protobuf: object = try protobuf(request.body)
+    }
+    if let custom = kind.custom {
+      return try checked(object, as: custom, notes, request.body, isJSON: format == .json)
     }
     try setType(of: &object)
     return try checked(object, notes, text: format == .json ? request.body : nil)
@@ -163,11 +170,43 @@ struct RequestBody {
         text.map { StrictFields.complaints(in: $0, as: .type(.object(type.name))) }
         ?? StrictFields.complaints(in: object, type: type)
     }
-    guard validation == .strict else {
-      return Decoded(object: fitted.object, warnings: notes.repeatedKeys.lines + complaints)
+    return try judged(fitted.object, complaints, notes)
+  }
+
+  /// A custom object must say its own type, and its schema tells which fields it has.
+  private func checked(
+    _ object: JSONObject, as custom: CustomVersion, _ notes: TextNotes, _ body: Bytes, isJSON: Bool
+  ) throws(APIStatus) -> Decoded {
+    guard let name = object["kind"]?.string, !name.isEmpty else {
+      throw unrecognized("Object 'Kind' is missing in '\(body.text)'", body)
     }
-    if let error = notes.repeatedKeys.error { complaints.insert(error, at: 0) }
-    guard !complaints.isEmpty else { return decoded }
+    let apiVersion = object["apiVersion"]?.string ?? ""
+    guard apiVersion == kind.apiVersion else {
+      throw .badRequest(
+        "the API version in the data (\(apiVersion)) does not match the expected API version "
+          + "(\(kind.apiVersion))")
+    }
+    let fitted: FittedObject
+    do throws(UndecodableMetadata) {
+      fitted = try FittedObject(object, custom)
+    } catch {
+      throw refusal(kind.name, kind.version, error.text)
+    }
+    try fitted.checkKind(is: kind)
+    guard validation != .ignore else { return Decoded(object: fitted.object, warnings: []) }
+    let repeated = notes.isRepeating && isJSON ? StrictFields.complaints(in: body, as: .free) : []
+    return try judged(fitted.object, repeated + fitted.complaints, notes)
+  }
+
+  /// Warns of what strict decoding minds, or refuses it.
+  private func judged(
+    _ object: JSONObject, _ complaints: [String], _ notes: TextNotes
+  ) throws(APIStatus) -> Decoded {
+    guard validation == .strict else {
+      return Decoded(object: object, warnings: notes.repeatedKeys.lines + complaints)
+    }
+    let complaints = (notes.repeatedKeys.error.map { [$0] } ?? []) + complaints
+    guard !complaints.isEmpty else { return Decoded(object: object, warnings: []) }
     throw refusal(
       kind.name, kind.version,
       "strict decoding error: " + complaints.joined(separator: ", "))

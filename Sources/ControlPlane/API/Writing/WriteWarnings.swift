@@ -21,6 +21,9 @@ public enum WriteWarnings {
   /// Of a new object, or of what a change makes of an older one: once is enough.
   public static func content(of intent: Intent) -> [String] {
     switch intent {
+    case .create(let kind, let object) where kind.isCustom: return finalizers(of: object, were: [])
+    case .update(let old, let object) where old.objectKey?.kind.isCustom == true:
+      return finalizers(of: object, were: old.meta.finalizers)
     case .create(let kind, let object): return name(of: object, kind) + content(of: object, kind)
     case .update(let old, let object):
       guard case .object(let key) = old.key, object["spec"] != old.json["spec"] else { return [] }
@@ -28,6 +31,17 @@ public enum WriteWarnings {
       return content(of: object, key.kind).filter { !before.contains($0) }
     case .updateStatus, .updateSubresource, .bind, .delete, .put, .mark, .putRecord, .remove:
       return []
+    }
+  }
+
+  /// Custom objects may have finalizers without a domain, which other kinds refuse.
+  private static func finalizers(of object: JSONObject, were known: [String]) -> [String] {
+    let finalizers = (object["metadata"]?["finalizers"]?.array ?? []).compactMap(\.string)
+    return finalizers.filter {
+      !$0.contains("/") && !known.contains($0) && !["orphan", "foregroundDeletion"].contains($0)
+    }.map {
+      "metadata.finalizers: \(GoText.quoted($0)): prefer a domain-qualified finalizer name to "
+        + "avoid accidental conflicts with other finalizer writers"
     }
   }
 

@@ -118,7 +118,7 @@ extension Scale {
       .init(name: "kind", value: .string(kind.name)),
       .init(name: "metadata", value: .object(JSONObject(meta))),
     ])
-    if scale["spec"]?["replicas"] != nil { object["spec"] = ["replicas": .number(replicas)] }
+    if scale["spec"]?["replicas"] != nil { wantedPath(kind).set(.number(replicas), in: &object) }
     return object
   }
 }

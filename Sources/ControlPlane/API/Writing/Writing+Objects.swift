@@ -179,5 +179,7 @@ enum UpdateRules {
   ]
 
   /// A PUT without resourceVersion replaces whatever is there.
-  static func isUnconditional(_ kind: Kind) -> Bool { !conditional.contains(kind.folder) }
+  static func isUnconditional(_ kind: Kind) -> Bool {
+    !kind.isCustom && !conditional.contains(kind.folder)
+  }
 }

@@ -1,4 +1,5 @@
 import Base
+import CustomSchemas
 import HTTP
 import JSON
 import Objects
@@ -16,6 +17,11 @@ extension WriteRequest {
     }
     let options = try WriteOptions(exchange)
     let patch = try PatchBody(exchange.request)
+    if target.kind.isCustom, case .strategic = patch {
+      throw BodyFormat.unsupported([
+        "application/json-patch+json", "application/merge-patch+json", PatchBody.apply,
+      ])
+    }
     let current = try existing()
     let base = versioned(current, aspect)
     let type = Schema.kubernetes.type(of: aspect.served(target))
@@ -40,25 +46,8 @@ extension WriteRequest {
     _ patched: JSONValue, by patch: PatchBody, _ aspect: ObjectAspect, _ options: WriteOptions,
     _ exchange: inout Exchange
   ) throws(APIStatus) -> JSONObject {
-    let kind = aspect.served(target)
-    guard let object = patched.object, let type = Schema.kubernetes.type(of: kind) else {
-      throw Self.unfit(
-        patch.shown(patched),
-        "json: cannot unmarshal \(patched.goKind) into Go value of type \(kind.name)")
-    }
-    if let complaint = Self.complaint(aboutKindOf: object, kind) {
-      throw Self.unfit(patch.shown(patched), complaint)
-    }
-    let fitted: FittedObject
-    do throws(SchemaProblem) {
-      fitted = try FittedObject(object, type)
-    } catch {
-      throw Self.unfit(patch.shown(patched), error.kubernetesText)
-    }
-    var complaints = patch.complaints
-    if !fitted.unknownFields.isEmpty {
-      complaints += StrictFields.complaints(in: object, type: type)
-    }
+    let (fitted, unknown) = try Self.fitted(patched, to: aspect.served(target), by: patch)
+    let complaints = patch.complaints + unknown
     switch options.fieldValidation {
     case .strict where !complaints.isEmpty:
       throw Self.unfit(
@@ -66,7 +55,39 @@ extension WriteRequest {
     case .warn: exchange.warnings += complaints
     case .strict, .ignore: break
     }
-    return fitted.object
+    return fitted
+  }
+
+  /// Returns the object, and what strict decoding minds of it.
+  private static func fitted(
+    _ patched: JSONValue, to kind: Kind, by patch: PatchBody
+  ) throws(APIStatus) -> (JSONObject, [String]) {
+    if let object = patched.object, let custom = kind.custom {
+      let fitted: FittedObject
+      do throws(UndecodableMetadata) {
+        fitted = try FittedObject(object, custom)
+      } catch {
+        throw unfit(patch.shown(patched), error.text)
+      }
+      try fitted.checkKind(is: kind)
+      return (fitted.object, fitted.complaints)
+    }
+    guard let object = patched.object, let type = Schema.kubernetes.type(of: kind) else {
+      throw unfit(
+        patch.shown(patched),
+        "json: cannot unmarshal \(patched.goKind) into Go value of type \(kind.name)")
+    }
+    if let complaint = complaint(aboutKindOf: object, kind) {
+      throw unfit(patch.shown(patched), complaint)
+    }
+    let fitted: FittedObject
+    do throws(SchemaProblem) {
+      fitted = try FittedObject(object, type)
+    } catch {
+      throw unfit(patch.shown(patched), error.kubernetesText)
+    }
+    let isExact = fitted.unknownFields.isEmpty
+    return (fitted.object, isExact ? [] : StrictFields.complaints(in: object, type: type))
   }
 
   private static func complaint(aboutKindOf object: JSONObject, _ kind: Kind) -> String? {

@@ -40,6 +40,7 @@ enum Writing {
   private static func verdict(
     of write: inout WriteRequest, _ exchange: inout Exchange
   ) throws(APIStatus) -> Verdict {
+    if let verdict = try write.showCustom(&exchange) { return verdict }
     if let subresource = exchange.info.resource?.subresource, !subresource.isEmpty {
       return try write.subresource(subresource, &exchange)
     }
@@ -93,6 +94,9 @@ struct WriteRequest {
   /// The client writes a Scale, and so webhooks and policies are shown one.
   var showsScale = false
 
+  /// A custom object is changed in the version that the path names.
+  var shown: StoredObject?
+
   init(
     target: WriteTarget, representation: Representation, serving: Serving, context: PlanContext
   ) {
@@ -103,7 +107,7 @@ struct WriteRequest {
   }
 
   /// What the path names, as the view has it.
-  var current: StoredObject? { serving.view[target.key] }
+  var current: StoredObject? { shown ?? serving.view[target.key] }
 
   /// As `current`; 404 where there is none.
   func existing() throws(APIStatus) -> StoredObject {
