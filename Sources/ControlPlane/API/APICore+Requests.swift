@@ -116,7 +116,7 @@ extension APICore {
     case .list(var stream):
       stream.warnings = exchanges[id]?.warnings ?? []
       forget(id)
-      lists.open(id, stream)
+      lists.open(id, stream, flows.claim(of: id))
       sendSlice(of: id)
     case .forward(let request):
       handOver(id)

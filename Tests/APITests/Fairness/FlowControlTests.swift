@@ -1,4 +1,5 @@
 import Base
+import EtcdAPI
 import Foundation
 import HTTP
 import JSON
@@ -136,6 +137,73 @@ import Testing
     #expect(server.send("GET", Self.maps + "/m1", user: .alice).code == 200)
   }
 
+  /// Steps a core by hand, so that nothing answers what it asks.
+  private func step(_ core: inout APICore, _ events: [APICore.Event]) -> [APICore.Effect] {
+    var effects: [APICore.Effect] = []
+    core.step(events, at: harness.moment, into: &effects)
+    return effects
+  }
+
+  @Test func `requests that wait for a webhook keep no seats`() {
+    let hook: JSONValue = [
+      "name": "slow.example.com", "clientConfig": ["url": "https://slow.example"],
+      "admissionReviewVersions": ["v1"], "sideEffects": "None",
+      "rules": [
+        [
+          "apiGroups": [""], "apiVersions": ["v1"], "resources": ["configmaps"],
+          "operations": ["*"],
+        ]
+      ],
+    ]
+    story.make(
+      "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",
+      ["kind": "ValidatingWebhookConfiguration", "metadata": ["name": "h"], "webhooks": [hook]])
+    var core = harness.startServer { $0.seats = 1 }.core
+    var events = (0..<Int(30)).map { number -> APICore.Event in
+      var request = APIRequest(
+        method: "POST", target: Self.maps, body: Bytes(#"{"metadata": {"name": "m\#(number)"}}"#))
+      request.certificate = .alice
+      return .request(RequestID(UInt64(number)), request)
+    }
+    var calls = 0
+    while !events.isEmpty {
+      events = step(&core, events).compactMap { effect -> APICore.Event? in
+        if case .ask(_, .call) = effect { calls += 1 }
+        guard case .store(.call(let id, let call)) = effect else { return nil }
+        return .store(.answered(id, harness.store.answer(call)))
+      }
+    }
+    #expect(calls == 30)
+  }
+
+  @Test func `few lists in protobuf are gathered at a time, and another flow's is next`() {
+    let data: JSONValue = ["k": .string(String(repeating: "v", count: 1000))]
+    for number in 0..<600 {
+      story.make(
+        Self.maps, ["kind": "ConfigMap", "metadata": ["name": .string("m\(number)")], "data": data])
+    }
+    var list = APIRequest(
+      method: "GET", target: Self.maps + "?resourceVersion=0",
+      fields: ["accept": "application/vnd.kubernetes.protobuf"])
+    var core = harness.server.core
+    var events = (0..<Int(10)).map { number -> APICore.Event in
+      list.certificate = number == 9 ? .bob : .alice
+      return .request(RequestID(10_000 + UInt64(number)), list)
+    }
+    var (begun, ended, longest) = ([(number: UInt64, turn: Int)](), 0, 0)
+    for turn in 0..<200 {
+      for effect in step(&core, events) {
+        if case .head(let id, _, _) = effect { begun.append((id.number - 10_000, turn)) }
+        guard case .body(_, let bytes, let isLast) = effect else { continue }
+        (ended, longest) = (ended + (isLast ? 1 : 0), max(longest, bytes.count))
+      }
+      events = [.tick]
+    }
+    #expect(ended == 10 && longest <= 2 * ListStream.sliceBytesMax)
+    // Side by side, ten lists of five slices would take 40 turns before the first one begins.
+    #expect(begun.first?.turn ?? .max < 25 && begun.prefix(5).contains { $0.number == 9 })
+  }
+
   @Test(arguments: [ClientCertificate.alice, .administrator])
   func `among 500 lists, probes and leaders are answered at once and nodes next`(
     lister: ClientCertificate
@@ -150,8 +218,7 @@ import Testing
       return .request(RequestID(10_000 + number), request)
     }
     func step(_ events: [APICore.Event]) -> (answered: [UInt64], slices: Int) {
-      var effects: [APICore.Effect] = []
-      core.step(events, at: harness.moment, into: &effects)
+      let effects = self.step(&core, events)
       let answered = effects.compactMap { effect -> UInt64? in
         guard case .respond(let id, let response) = effect, response.code == 200 else { return nil }
         return id.number - 10_000

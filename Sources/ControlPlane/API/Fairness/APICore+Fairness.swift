@@ -45,7 +45,7 @@ extension APICore {
   mutating func sendSlice(of id: RequestID) {
     let claim = flows.claim(of: id)
     guard let slice = lists.slice(id) else { return }
-    if !slice.isLast { sharing.add(id, claim) }
+    if slice.goesOn { sharing.add(id, claim) }
     sharing.charge(slice.cost, to: claim)
     emit(slice.effects)
   }
@@ -58,6 +58,8 @@ extension APICore {
         if isOpen(id) { respond(id, FlowControl.tooManyRequests) }
       } else if let id = flows.nextSeated(now: now.instant) {
         advance(id)
+      } else if let id = lists.woken.popFirst() {
+        sharing.add(id, flows.claim(of: id))
       } else if let id = sharing.next() {
         sliceHolder = id
         if isOpen(id) { advance(id) } else { sendSlice(of: id) }
