@@ -28,6 +28,7 @@ keelson down --purge          # stop, and remove the data and the keys
 | `--overlay O` | `none` (host routes) or `vxlan` between nodes; changed only after `down` | none |
 | `--proxy-mode M` | `ipvs`, `nftables`, or `auto`: IPVS where the kernel has it | auto |
 | `--ipvs-scheduler S` | how IPVS picks an endpoint: `keelson help ipvs` | rr |
+| `--apiserver-flag NAME=VALUE` | a flag of every API server, for OIDC, the audit log and more: `keelson help apiserver`; may be repeated | none |
 | `--agent-flag NAME=VALUE` | a flag of `keelson agent`, for every node; may be repeated | none |
 | `--certificate-validity D`, `--ca-validity D` | how long certificates and CAs last: `keelson help pki` | 8760h, 87600h |
 | `--pki simple` | one CA instead of five, for a new cluster: `keelson help pki` | separate |
@@ -265,7 +266,7 @@ When a server comes or goes, it starts the processes that call servers anew; pod
 | `--address A` | where the other hosts reach it | the one on the way to the cluster |
 
 `init` also takes the flags of `up` that shape a cluster: `--runtime`, `--cluster-cidr`, `--overlay`, `--proxy-mode`,
-`--ipvs-scheduler`, `--agent-flag`, `--pki`, `--static-pods` and the validities. A host that joins copies them. Where routers lie
+`--ipvs-scheduler`, `--agent-flag`, `--apiserver-flag`, `--pki`, `--static-pods` and the validities. A host that joins copies them. Where routers lie
 between the nodes, or the network drops unknown addresses as most clouds' do, give `--overlay vxlan`.
 
 ## Tokens
@@ -319,7 +320,7 @@ A removed host that still runs stops itself with its pods, and `up` refuses ther
 ## Limits
 
 - Addresses are IPv4. Each host takes a /24 of `--cluster-cidr`, so the default has room for 256.
-- The settings of `init` cannot be changed for all hosts at once. `keelson up --agent-flag` and `--proxy-mode` change one host.
+- The settings of `init` cannot be changed for all hosts at once. `keelson up --agent-flag`, `--apiserver-flag` and `--proxy-mode` change one host.
   Each host has its own `registries.yaml` and `scheduler.yaml`.
 - A cluster of `up` cannot be joined. Move its objects by `kubectl get -o yaml` and `apply`.
 - Members elect a new leader after 0.6 s of silence, so their round trips should stay below 50 ms.
@@ -2218,7 +2219,7 @@ and a certificate of one door is refused at the four others. All of them renew t
 | `client-ca` | the members' port for clients | API servers, controller managers, schedulers, you |
 | `node-ca` | the members' port for nodes | agents, proxies and name servers, in the role `node` whatever their certificates say |
 | `api-ca` | the API servers | users, nodes and controller managers; pods show tokens instead |
-| `agent-ca` | the agents | API servers |
+| `agent-ca` | the agents, and the servers of extension APIs | API servers |
 
 ```sh
 keelson certs             # what ends when, and what happens next; exit code 1 if one is missing, overdue or does not hold
@@ -2325,7 +2326,7 @@ kubectl --user=ada auth whoami
 
 | signer `kubernetes.io/` | certifies | CA in `keelson up` |
 |---|---|---|
-| `kube-apiserver-client` | a client, but never the group `system:masters` or the user `kube-apiserver-kubelet-client` | `api-ca` |
+| `kube-apiserver-client` | a client, but never the group `system:masters` or the users `kube-apiserver-kubelet-client` and `system:auth-proxy` | `api-ca` |
 | `kube-apiserver-client-kubelet` | a client `/O=system:nodes/CN=system:node:NAME` without alternative names | `api-ca` |
 | `kubelet-serving` | a server of that subject with host names or addresses, but no wildcard and no other node's name | `agent-ca` |
 
@@ -2411,8 +2412,8 @@ copy. A read without `resourceVersion` reflects every write that any of them ack
 refused because a copy is older than the request. Watches resume at another server, also at one that was just
 started.
 
-- **Users** are client certificates (CN and O), service account tokens, and whom they may impersonate. RBAC
-  decides, with Kubernetes' default roles. Tokens are signed with ES256.
+- **Users** are client certificates (CN and O), tokens, and whom they may impersonate. RBAC
+  decides, with Kubernetes' default roles. Service account tokens are signed with ES256.
 - **Forms**: JSON, YAML and protobuf; the four patches; server-side apply with managed fields; tables; discovery
   and OpenAPI for every kind of Kubernetes 1.33. HTTP/1.1 and HTTP/2 share the port. Request headers may have
   1 MiB.
@@ -2423,6 +2424,19 @@ started.
   in `/readyz/etcd`, which `/readyz` leaves out: without a majority of the store, reads are still served. `/metrics` has kube-apiserver's names.
 - `kubectl get componentstatuses`, `/.well-known/openid-configuration`, `/openid/v1/jwks` and watches by
   `/api/v1/watch/...` answer as kube-apiserver does.
+
+## Further flags
+
+| flags | `keelson help` |
+|---|---|
+| `--oidc-*`, `--enable-bootstrap-token-auth` | `authentication` |
+| `--audit-policy-file`, `--audit-log-*` | `audit` |
+| `--max-requests-inflight`, `--max-mutating-requests-inflight` | `fairness` |
+| `--proxy-client-cert-file`, `--proxy-client-key-file` | `aggregation` |
+
+`keelson up` and `keelson init` hand the first three rows on as `--apiserver-flag NAME=VALUE`, and so also
+`--request-timeout`, `--service-account-issuer`, `--api-audiences` and `--log-level`. The flags are kept until others are
+given, which replace them all. Files that they name must be on each control host, at the same path.
 
 ## Nodes
 
@@ -2439,11 +2453,13 @@ long as a node's heartbeat stands, API servers answer with a `renewTime` of now,
 | Service, EndpointSlice, Endpoints | `keelson help services` |
 | StatefulSet, DaemonSet, ReplicationController, Job, CronJob, HorizontalPodAutoscaler, PodDisruptionBudget, volumes and claims | `keelson help workloads` |
 | CertificateSigningRequest | `keelson help certificates` |
-| Ingress, NetworkPolicy, the kinds of CSI, webhooks, CustomResourceDefinition, APIService, flow control | stored, checked and shown; nothing acts on them yet |
+| APIService | `keelson help aggregation` |
+| FlowSchema, PriorityLevelConfiguration | `keelson help fairness` |
+| Ingress, NetworkPolicy, the kinds of CSI, webhooks, CustomResourceDefinition | stored, checked and shown; nothing acts on them yet |
 
 ## Limits
 
-- There are no webhooks, custom resources, aggregation and audit log, and no priority and fairness.
+- There are no webhooks and custom resources.
   Encryption at rest is the disk's.
 - Secrets of the type `kubernetes.io/service-account-token` are never filled: `kubectl create token` gives one.
 - A second ServiceCIDR adds no addresses.
@@ -2451,6 +2467,255 @@ long as a node's heartbeat stands, API servers answer with a `renewTime` of now,
   anew.
 - A connection may hold 256 KiB that its client has not read. It is cut off after 30 s in which the client reads
   nothing.
+
+"""#),
+  ManualPage(topic: "authentication", title: "Authentication", text: #"""
+# Authentication
+
+An API server knows a client by its certificate, else by a bearer token, else as `system:anonymous`. RBAC then
+decides what that user may do. A token that is not believed gets 401.
+
+| credential | user | needs |
+|---|---|---|
+| client certificate | its CN, with its Os as groups | `keelson help certificates` |
+| service account token | `system:serviceaccount:NAMESPACE:NAME` | `kubectl create token NAME` |
+| ID token of an OIDC issuer | one of its claims | `--oidc-issuer-url`, `--oidc-client-id` |
+| bootstrap token | `system:bootstrap:ID` | `--enable-bootstrap-token-auth` |
+
+## OIDC
+
+```sh
+keelson up --apiserver-flag oidc-issuer-url=https://id.example.com --apiserver-flag oidc-client-id=cluster \
+  --apiserver-flag oidc-username-claim=email --apiserver-flag oidc-groups-claim=groups \
+  --apiserver-flag oidc-groups-prefix=oidc:
+kubectl create clusterrolebinding readers --clusterrole=view --group=oidc:staff
+kubectl --kubeconfig=/dev/null --server=https://127.0.0.1:6443 --certificate-authority=api-ca.crt \
+  --token="$ID_TOKEN" auth whoami
+```
+
+| flag | meaning | default |
+|---|---|---|
+| `--oidc-issuer-url` | an https URL, exactly as tokens have it in `iss` | |
+| `--oidc-client-id` | a token's `aud` must hold it | |
+| `--oidc-ca-file` | who vouches for the issuer's servers | the system's CAs |
+| `--oidc-jwks-file` | the keys as a JWK Set; the issuer is then never called | found by discovery |
+| `--oidc-signing-algs` | any of RS, PS and ES with 256, 384 and 512 | `RS256` |
+| `--oidc-username-claim` | the user's name; `email` is refused if `email_verified` is there and not true | `sub` |
+| `--oidc-username-prefix` | goes before the name; `-` for none | `ISSUER#`, and none for `email` |
+| `--oidc-groups-claim`, `--oidc-groups-prefix` | a string or a list of strings, and what goes before each | no groups |
+| `--oidc-required-claim NAME=VALUE` | a claim that each token must have; may be repeated | |
+
+Give groups a prefix: without one, the issuer can name `system:masters`.
+
+The keys are read at the start, every minute, and when a token comes that none of them has signed, but at most every
+2 s. So a new key counts at once, and a key that is gone counts for a minute at most. While the issuer does not
+answer, its last keys go on counting and the API server logs why. A TokenReview tells why a token is refused.
+
+There is one issuer. `--authentication-config`, distributed claims and RSA keys under 2,048 bits are not supported.
+
+## Bootstrap tokens
+
+```sh
+keelson up --apiserver-flag enable-bootstrap-token-auth=true
+kubectl -n kube-system create secret generic bootstrap-token-abc123 --type=bootstrap.kubernetes.io/token \
+  --from-literal=token-id=abc123 --from-literal=token-secret=0123456789abcdef \
+  --from-literal=usage-bootstrap-authentication=true --from-literal=expiration=2030-01-01T00:00:00Z
+```
+
+The token `abc123.0123456789abcdef` then passes until its `expiration`, or until the Secret is deleted. Its user is in
+the group `system:bootstrappers`, and in those of `auth-extra-groups`, which must begin with `system:bootstrappers:`.
+Expired Secrets are not removed. The tokens of `keelson join` are of another kind: `keelson help hosts`.
+
+## Asking for others
+
+A server with the ClusterRole `system:auth-delegator` can leave both questions to the cluster. A TokenReview says whom
+any of these tokens speaks for, and a SubjectAccessReview whether that user may do something. ID tokens and bootstrap
+tokens count only for the API servers' own audiences. Webhooks for authentication or authorization, and
+authenticating proxies in front of the API server, are not supported.
+
+"""#),
+  ManualPage(topic: "audit", title: "The audit log", text: #"""
+# The audit log
+
+An API server with a policy logs who asked for what, and what came of it: one line of JSON for each event of
+`audit.k8s.io/v1`.
+
+```yaml
+apiVersion: audit.k8s.io/v1
+kind: Policy
+omitStages: [RequestReceived]
+omitManagedFields: true
+rules:
+- level: None
+  nonResourceURLs: ["/readyz*", "/livez*"]
+- level: RequestResponse
+  resources: [{group: rbac.authorization.k8s.io}]
+- level: Metadata
+```
+
+```sh
+keelson up --apiserver-flag audit-policy-file=policy.yaml --apiserver-flag audit-log-path=/var/log/keelson/audit.log \
+  --apiserver-flag audit-log-maxbackup=10
+```
+
+| flag | meaning | default |
+|---|---|---|
+| `--audit-policy-file` | read at the start; an unknown field in it is an error | nothing is logged |
+| `--audit-log-path` | the file, which API servers of one host may share; `-` is the standard output | |
+| `--audit-log-maxsize` | MiB at which the file becomes `audit-TIME.log` | 100 |
+| `--audit-log-maxbackup`, `--audit-log-maxage` | how many of those are kept, and for how many days | all, for ever |
+
+## Rules
+
+The first rule that matches decides, and a request that matches none is not logged. A rule may name `users`,
+`userGroups`, `verbs`, `namespaces`, `resources` and `nonResourceURLs`. It goes by the user who was authenticated;
+whom that user impersonates stands in `impersonatedUser`.
+
+| level | the event has |
+|---|---|
+| `None` | there is none |
+| `Metadata` | user, verb, object, addresses, status, and the annotations of RBAC and admission |
+| `Request` | the request's body too, as JSON whatever form it had |
+| `RequestResponse` | the answer too, unless it is a stream, an extension server's, or over 8 MiB |
+
+The last two levels log the content of Secrets and tokens unless an earlier rule keeps those at `Metadata`.
+
+| stage | when |
+|---|---|
+| `RequestReceived` | the user is known |
+| `ResponseStarted` | a watch, `log`, `exec`, `attach`, `portforward` or `proxy` begins; the only stage of a 401 |
+| `ResponseComplete` | the answer has ended, or the client is gone |
+
+Each answer has its events' id in the header `Audit-Id`. A client may choose the id by sending that header.
+
+## Limits
+
+- Requests never wait for the disk. If it is full, or lags by 64 MiB, events are lost: the server warns, and counts
+  them in `apiserver_audit_error_total`. A server that is killed loses the events that it had not written yet.
+- Only what passes an API server is logged. Reconcilers, agents and `keelson apply` write to the store itself.
+- There is no webhook back end.
+
+"""#),
+  ManualPage(topic: "fairness", title: "Fairness", text: #"""
+# Fairness
+
+An API server shares itself among its clients by the cluster's FlowSchemas and PriorityLevelConfigurations. It begins
+with Kubernetes' own, under which a client that floods it delays neither nodes, nor leaders, nor health checks.
+
+A FlowSchema puts a request into a priority level and a flow, such as that of its user. The headers
+`X-Kubernetes-PF-FlowSchema-UID` and `X-Kubernetes-PF-PriorityLevel-UID` of the answer say which. This gives one
+greedy operator a level of its own:
+
+```yaml
+apiVersion: flowcontrol.apiserver.k8s.io/v1
+kind: PriorityLevelConfiguration
+metadata: {name: batch}
+spec:
+  type: Limited
+  limited: {nominalConcurrencyShares: 5, limitResponse: {type: Queue, queuing: {queues: 8, handSize: 2}}}
+---
+apiVersion: flowcontrol.apiserver.k8s.io/v1
+kind: FlowSchema
+metadata: {name: batch}
+spec:
+  priorityLevelConfiguration: {name: batch}
+  rules:
+  - subjects: [{kind: ServiceAccount, serviceAccount: {namespace: reports, name: "*"}}]
+    resourceRules: [{verbs: ["*"], apiGroups: ["*"], resources: ["*"], namespaces: ["*"], clusterScope: true}]
+```
+
+## Seats
+
+A server has `--max-requests-inflight` (400) plus `--max-mutating-requests-inflight` (200) seats. The levels own them
+in proportion to their shares, and borrow the idle ones that others lend. A request takes one seat, or waits in a queue
+of its level. It gets 429 with `Retry-After` if its queues are full, or after a quarter of `--request-timeout`.
+`system:masters` and health checks need no seat.
+
+A request gives its seat back as soon as it waits for somebody else: a webhook, an extension server, an agent, changes
+to watch, or a client that does not read. So none of these can lock the cluster up.
+
+## Time
+
+A server works on one thread, so it shares its time too. Lists are selected and written in slices of 128 objects or
+128 KiB, and other requests are served between any two slices. The levels get slices in proportion to their shares, and
+the flows of a level in turn. The exempt level counts as 100 shares here. A list in protobuf has to be gathered whole,
+and at most four long ones of a level are gathered at a time.
+
+The first list that selects by a label's value among more than 512 objects looks at them all, and has that label
+indexed. Later lists, watches and deletions look only at the objects with that value. A server indexes up to 32 pairs
+of a kind and a label, and begins without any.
+
+## Metrics
+
+| `apiserver_flowcontrol_` | counts |
+|---|---|
+| `dispatched_requests_total`, `rejected_requests_total` | requests with and without a seat, the latter by `reason` |
+| `current_executing_requests`, `current_executing_seats`, `current_inqueue_requests` | who has a seat now, and who waits |
+| `request_wait_duration_seconds` | the time in queues |
+| `nominal_limit_seats` | the seats that a level owns |
+
+`KEELSON=.build/release/keelson python3 Bench/fairbench.py` times nodes, leaders and health checks beside 500 clients
+that list 100,000 ConfigMaps, and the selection of ten of them by a label.
+
+"""#),
+  ManualPage(topic: "aggregation", title: "Extension API servers", text: #"""
+# Extension API servers
+
+An APIService with a Service hands one version of a group to a server of your own. API servers authenticate and
+authorize its requests and pass them on, also watches and upgraded connections.
+
+```yaml
+apiVersion: apiregistration.k8s.io/v1
+kind: APIService
+metadata: {name: v1.sea.example}
+spec:
+  group: sea.example
+  version: v1
+  groupPriorityMinimum: 1000
+  versionPriority: 15
+  service: {namespace: kube-system, name: sea, port: 443}
+  caBundle: LS0tLS1CRUdJTi...
+```
+
+A request goes to a ready endpoint of the Service, or to its external name. The server's certificate must name
+`sea.kube-system.svc` and lead to `caBundle`, or without one to a CA of the system. Only `insecureSkipTLSVerify: true`
+turns that check off. `Fixtures/extensions/fish_server.py` is a whole server.
+
+## Who asks
+
+The server is told the user in `X-Remote-User`, `X-Remote-Uid`, `X-Remote-Group` and `X-Remote-Extra-*`. A client's own
+headers of these names are dropped, and so is its token. The server must believe them only from a client certificate
+that the ConfigMap `kube-system/extension-apiserver-authentication` describes:
+
+| key | in `keelson up` and `init` | by hand |
+|---|---|---|
+| `requestheader-client-ca-file` | `agent-ca` | `keelson controller-manager --requestheader-client-ca-file` |
+| `requestheader-allowed-names` | `system:auth-proxy` | `keelson controller-manager --requestheader-allowed-names` |
+
+API servers show the certificate of `--proxy-client-cert-file` and `--proxy-client-key-file`. `up`, `init` and
+`upgrade` make it, as `pki/agents/front-proxy`. CAs and names are only ever added to the ConfigMap; delete it to have
+it made anew.
+
+## Availability
+
+Each API server asks the extension for its resources every 10 s, and at once when the APIService, the Service or its
+endpoints change. `kubectl get apiservices` shows the condition `Available`, and `describe` its message.
+
+| reason | what is wrong |
+|---|---|
+| `ServiceNotFound`, `ServicePortError` | there is no such Service, or it has no such port |
+| `EndpointsNotFound`, `MissingEndpoints` | no pod is ready |
+| `FailedDiscoveryCheck` | the server does not answer within 5 s, refuses, or has the wrong certificate |
+
+While it is not available, its requests get 503 at once and aggregated discovery calls it stale. Nothing else waits
+for it. An available one is in both forms of discovery and in `/openapi/v3`.
+
+## Limits
+
+- `v1beta1.metrics.k8s.io` with a Service, as metrics-server brings it, takes the place of the built-in metrics. For
+  every other built-in group a Service is ignored.
+- `/openapi/v2` has no extensions.
+- An extension's objects are its own: they do not go with their namespace or their owner.
 
 """#),
   ManualPage(topic: "reconcilers", title: "The reconcilers", text: #"""
@@ -2513,7 +2778,7 @@ Three reconcilers need to be told of the API servers: `root-ca-certificate-publi
 | `ephemeral-volume` | a claim for each `ephemeral` volume of a pod |
 | `storage-protection` | claims and volumes go once nothing uses them |
 | `service-address` | the service range as a ServiceCIDR, and an IPAddress for each address taken |
-| `flow-control` | Kubernetes' flow schemas and priority levels; API servers do not queue by them |
+| `flow-control` | Kubernetes' flow schemas and priority levels: `keelson help fairness` |
 | `apiservice-registration` | an APIService for each group that API servers serve themselves |
 | `cluster-authentication` | whose client certificates other API servers may believe |
 | `node-lease` | a Lease for every node of Keelson's own |
