@@ -47,6 +47,7 @@ public enum ReconcilerTable {
       NodeLifecycle(),
       PodGarbage(),
       PodStatusReconciler(),
+      PolicyStatusReconciler(),
       QuotaReconciler(kinds: kinds),
       ReplicaSetReconciler(),
       ReplicaSetReconciler.replicationControllers,
