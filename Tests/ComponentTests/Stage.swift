@@ -75,6 +75,7 @@ final class Process {
   /// What the next process in this one's place finds.
   private(set) var savedLease: Int64?
   var usageTickets: [UsageTicket] = []
+  var delegated: [(ticket: DelegationTicket, step: DelegatedStep)] = []
   var late: [(StoreCallID, StoreCall)] = []
   /// Calls that the component has given up and that the store may still get.
   private var lost: [StoreCall] = []
@@ -163,6 +164,7 @@ final class Process {
       progressRequests += 1
       watches[id]?.owesProgress = true
     case .saveLease(let lease): savedLease = lease
+    case .delegate(let ticket, let step): delegated.append((ticket, step))
     case .askUsage(let ticket, _): usageTickets.append(ticket)
     case .wake(let at): wakeAt = min(wakeAt ?? at, at)
     case .note(let note): notes.append(note)

@@ -51,6 +51,9 @@ enum RequestHandling {
   static func verdict(
     _ exchange: inout Exchange, _ serving: Serving, _ context: inout PlanContext
   ) throws(APIStatus) -> Verdict {
+    if exchange.info.resource == nil, exchange.info.target.path == DelegatedStep.path {
+      return try DelegatedAdmission.verdict(&exchange, serving, &context)
+    }
     if !exchange.isAuthorized {
       if let verdict = try Authorization.verdict(&exchange, serving) { return verdict }
     }

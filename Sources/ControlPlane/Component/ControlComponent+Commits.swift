@@ -102,17 +102,26 @@ extension ControlComponent {
         hosted[index][run: key] = run
         if !transaction.writes.isEmpty { commit(index, key, transaction, eventLease: lease) }
       } catch {
-        hosted[index].tally.rejections += 1
-        // One of many alike is enough for people to read.
-        if !run.hasFailed {
-          note("step rejected", [["reconciler", hosted[index].name], ["reason", "\(error)"]])
+        if case .needsAPIServer = error {
+          hosted[index][run: key] = run
+          delegate(step, for: key, of: index)
+        } else {
+          reject(error, in: &run, of: index)
+          hosted[index][run: key] = run
         }
-        run.fail(with: error)
-        hosted[index][run: key] = run
       }
     }
     if explainRejection(index, key) { return send(index, key) }
     finishIfDone(index, key)
+  }
+
+  mutating func reject(_ rejection: Rejection, in run: inout PlanRun, of index: Int) {
+    hosted[index].tally.rejections += 1
+    // One of many alike is enough for people to read.
+    if !run.hasFailed {
+      note("step rejected", [["reconciler", hosted[index].name], ["reason", "\(rejection)"]])
+    }
+    run.fail(with: rejection)
   }
 
   /// Asks the reconciler what to write about a step that was refused; false where there is nothing.
@@ -133,6 +142,11 @@ extension ControlComponent {
     _ step: Step, _ run: inout PlanRun, of index: Int
   ) throws(Rejection) -> ObjectTransaction {
     let registry = hosted[index].registry
+    // Nobody reads a reconciler's warnings, and a long plan would gather them.
+    run.context.admission = AdmissionContext()
+    run.context.admission.heldKinds = view.paramKinds.filter { kind in
+      informerOfCollection[.objects(kind)].map { informers[$0].isListed } ?? false
+    }
     var transaction = try registry.transaction(for: step, in: view, context: &run.context)
     #if PLANTED_BUGS
       if configuration.plantedBug == .twoPodsInOneTxn, run.order == .independent,

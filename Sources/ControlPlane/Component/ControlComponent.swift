@@ -31,6 +31,8 @@ public struct ControlComponent: Core, Sendable {
     public var standbyDelay = Duration.seconds(1)
     /// New pods run as service accounts that are there, see `ObjectRegistry`.
     public var hasServiceAccounts = false
+    /// Writes are shown to the cluster's webhooks and policies, see `ObjectRegistry`.
+    public var hasAdmissionRules = false
     #if PLANTED_BUGS
       public var plantedBug: PlantedBug?
     #endif
@@ -47,6 +49,7 @@ public struct ControlComponent: Core, Sendable {
     case start
     case store(StoreEvent)
     case usage(UsageTicket, UsageAnswer.Outcome)
+    case admitted(DelegationTicket, DelegatedStep.Outcome)
     case tick
     /// The process is asked to end: candidates are withdrawn, so that a standby acts at once.
     case stop
@@ -58,6 +61,8 @@ public struct ControlComponent: Core, Sendable {
     case saveLease(Int64)
     /// Answered exactly once, by `usage`.
     case askUsage(UsageTicket, UsageQuestion)
+    /// An API server is to admit the step. This is answered exactly once, by `admitted`.
+    case delegate(DelegationTicket, DelegatedStep)
     /// A `tick` is wanted, at this time at the latest.
     case wake(at: Instant)
     case note(Note)
@@ -122,6 +127,7 @@ public struct ControlComponent: Core, Sendable {
     random = PRNG(seed: configuration.entropy)
     var registry = ObjectRegistry(writer: "")
     registry.hasServiceAccounts = configuration.hasServiceAccounts
+    registry.hasAdmissionRules = configuration.hasAdmissionRules
     let admission = registry.admissionCollections
     var collections = Set(reconcilers.flatMap(\.collections) + admission)
     if reconcilers.contains(where: \.electsLeader) { collections.insert(.candidates) }
@@ -175,11 +181,13 @@ public struct ControlComponent: Core, Sendable {
       answered(id, answer)
     case (.running, .store(.delivered(let id, let delivery))): delivered(id, delivery)
     case (.running, .usage(let ticket, let outcome)): answered(ticket, outcome)
+    case (.running, .admitted(let ticket, let outcome)): answered(ticket, outcome)
     case (.running, .stop): stop()
     case (.fresh, .stop), (.stopping, .stop): finishStop()
     // The step's end asks for the next wake, if anything is still awaited.
     case (.running, .tick): wakeAt = nil
-    case (_, .tick), (_, .start), (_, .usage), (.fresh, .store), (.stopping, .store),
+    case (_, .tick), (_, .start), (_, .usage), (_, .admitted), (.fresh, .store),
+      (.stopping, .store),
       (.stopped, .store),
       (.stopped, .stop):
       break

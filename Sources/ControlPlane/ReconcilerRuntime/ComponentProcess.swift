@@ -13,17 +13,20 @@ public final class ComponentProcess {
   private let caller: StoreCaller
   private let leaseFile: LeaseFile?
   private let usage: UsageClient?
+  private let delegation: DelegationClient?
   private var onStopped: (() -> Void)?
   public let metrics: ComponentMetrics
 
   /// `leaseFile`: where the lease of the candidates is remembered, and the last one was.
   public init(
     _ configuration: ControlComponent.Configuration, client: StoreClient, loop: EventLoop,
-    logger: Logger, leaseFile: LeaseFile? = nil, usage: UsageClient? = nil
+    logger: Logger, leaseFile: LeaseFile? = nil, usage: UsageClient? = nil,
+    delegation: DelegationClient? = nil
   ) {
     self.logger = logger
     self.leaseFile = leaseFile
     self.usage = usage
+    self.delegation = delegation
     var configuration = configuration
     configuration.formerLease = leaseFile?.former
     let host = CoreHost(ControlComponent(configuration), on: loop)
@@ -62,12 +65,14 @@ public final class ComponentProcess {
     case .store(let effect): caller.perform(effect)
     case .saveLease(let lease): save(lease: lease)
     case .askUsage(let ticket, let question): ask(question, ticket)
+    case .delegate(let ticket, let step): delegate(step, ticket)
     case .wake(let due): host.wake(at: due)
     case .note(let note):
       logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
     case .stopped:
       host.close()
       caller.close()
+      delegation?.close()
       onStopped?()
       onStopped = nil
     }
@@ -79,6 +84,14 @@ public final class ComponentProcess {
       return host.take(.usage(ticket, .failed(reason: reason)))
     }
     usage.ask(question) { [host] in host.take(.usage(ticket, $0)) }
+  }
+
+  private func delegate(_ step: DelegatedStep, _ ticket: DelegationTicket) {
+    guard let delegation else {
+      let reason = "admission needs an API server, and none is known: give the component --master"
+      return host.take(.admitted(ticket, .rejected(.failed(reason))))
+    }
+    delegation.ask(step) { [host] in host.take(.admitted(ticket, $0)) }
   }
 
   private func save(lease: Int64) {

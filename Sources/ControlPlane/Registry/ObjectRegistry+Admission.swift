@@ -101,7 +101,9 @@ extension ObjectRegistry {
     request.options = context.server?.options ?? attempt.options
     request.isDryRun = request.options["dryRun"] != nil
     (request.object, request.old) = (object?.atVersion(of: attempt.old), old)
-    return AdmissionChain(request, in: view, server: context.server)
+    var chain = AdmissionChain(request, in: view, server: context.server)
+    chain?.heldKinds = context.heldKinds
+    return chain
   }
 
   /// The key of a custom object tells neither its version nor its kind's name.

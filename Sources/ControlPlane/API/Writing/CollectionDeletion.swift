@@ -13,10 +13,15 @@ struct CollectionDeletion: Sendable {
   var next = 0
   /// Of the view that they were read from.
   let revision: Int64
+  /// Admission has given these for the objects that are dealt with.
+  var warnings: [String] = []
 }
 
 /// DELETE of a collection.
 extension WriteRequest {
+  /// An answer has no room for more.
+  private static let warningsMax = 256
+
   mutating func deleteCollection(_ exchange: inout Exchange) throws(APIStatus) -> Verdict {
     let request = try DeleteRequest(exchange)
     exchange.warnings = request.warnings(for: target.kind)
@@ -32,14 +37,20 @@ extension WriteRequest {
       deletion = CollectionDeletion(
         objects: try selected(exchange.info.target), revision: serving.revision)
     }
+    exchange.warnings += deletion.warnings
     while deletion.next < deletion.objects.count {
       exchange.deletion = deletion
       let transaction = try transaction(
         deleting: deletion.objects[deletion.next], request, among: deletion)
+      for warning in transaction?.warnings ?? []
+      where deletion.warnings.count < Self.warningsMax && !deletion.warnings.contains(warning) {
+        deletion.warnings.append(warning)
+      }
       guard let transaction, !transaction.writes.isEmpty, !request.isDryRun else {
         deletion.next += 1
         continue
       }
+      exchange.deletion = deletion
       return .commit(Commit(transaction, then: .askAgain))
     }
     let (kind, representation) = (target.served, representation)

@@ -72,6 +72,8 @@ extension Inquiry {
     var registry = ObjectRegistry(writer: "why")
     registry.hasServiceAccounts = !view.objects(.serviceAccount).isEmpty
     var context = PlanContext(now: now, random: PRNG(seed: 0))
+    // A question calls no webhook. The workload's events tell of their refusals.
+    context.admission.isExempt = true
     do {
       _ = try registry.transaction(for: Step([.create(.pod, pod)]), in: view, context: &context)
       return nil

@@ -30,8 +30,8 @@ extension AdmissionChain {
       }
       for binding in bindings where try self.version(for: binding.filter) != nil {
         // Only an API server's view is sure to hold the roles, and the params of any kind.
-        let hasParams = paramKind != nil && binding.params != nil
-        guard server != nil || !(policy.asksAuthorizer || hasParams) else {
+        let lacksParams = binding.params != nil && paramKind.map(heldKinds.contains) == false
+        guard server != nil || !(policy.asksAuthorizer || lacksParams) else {
           throw Self.need(of: policy)
         }
         let inputs = byVersion[version.apiVersion] ?? inputs(versioned(version))

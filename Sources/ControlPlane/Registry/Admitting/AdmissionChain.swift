@@ -15,6 +15,8 @@ public struct AdmissionChain {
   var request: AdmissionRequest
   let view: ClusterView
   let server: AdmissionContext.Server?
+  /// See `AdmissionContext.heldKinds`.
+  var heldKinds: Set<Kind> = []
   /// The request's objects are in this version, which need not be the client's.
   private let held: Kind
 

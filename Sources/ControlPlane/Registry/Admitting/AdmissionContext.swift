@@ -11,6 +11,8 @@ public struct AdmissionContext: Sendable {
   /// Only an API server has this. A write that needs it ends in `Rejection.needsAPIServer`
   /// elsewhere.
   public var server: Server?
+  /// The view holds every object of these kinds, so a policy with such params needs no API server.
+  public var heldKinds: Set<Kind> = []
   /// Webhooks and policies are left out, because they have seen the request in another form, such
   /// as an Eviction for a deletion.
   public var isExempt = false

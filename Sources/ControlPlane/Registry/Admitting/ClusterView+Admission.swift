@@ -1,3 +1,4 @@
+import AdmissionControl
 public import JSON
 public import Objects
 
@@ -19,6 +20,12 @@ extension ClusterView {
   func keptKind(apiVersion: String, name: String) -> Kind? {
     let resource = types.table.resource(apiVersion: apiVersion, kind: name)
     return resource?.keptKind == nil ? nil : resource?.kind
+  }
+
+  /// These are the kinds of the params that the cluster's policies read.
+  public var paramKinds: Set<Kind> {
+    let named = admission.bound.compactMap(\.policy.paramKind)
+    return Set(named.compactMap { keptKind(apiVersion: $0.apiVersion, name: $0.name) })
   }
 
   /// Returns the object in another version of its kind. Admission converts nowhere else.

@@ -32,6 +32,8 @@ public struct ManifestApply: Sendable {
     /// Without writes where nothing is to be changed.
     public let transaction: ObjectTransaction
     public let outcome: Outcome
+    /// If this is set, an API server has to admit the change, and `transaction` is only a forecast.
+    public var delegated: DelegatedStep?
   }
 
   /// Where the last applied manifest is kept.
@@ -134,16 +136,33 @@ public struct ManifestApply: Sendable {
     let intent: Intent =
       current.map { .update(from: $0, to: wanted) } ?? .create(manifest.kind, wanted)
     let transaction: ObjectTransaction
+    var delegated: DelegatedStep?
     do throws(Rejection) {
       transaction = try registry.transaction(for: Step([intent]), in: view, context: &context)
     } catch {
-      throw .rejected(error)
+      guard case .needsAPIServer = error else { throw .rejected(error) }
+      delegated = DelegatedStep(Step([intent]), of: registry, manager: manager)
+      transaction = forecast(of: intent, in: view, context: &context)
     }
     let outcome: Outcome =
       mode != .clientSide
       ? .appliedByServer
       : current == nil ? .created : transaction.writes.isEmpty ? .unchanged : .configured
-    return Change(intent: intent, transaction: transaction, outcome: outcome)
+    return Change(intent: intent, transaction: transaction, outcome: outcome, delegated: delegated)
+  }
+
+  /// Returns the Txn as it would be without webhooks and policies, so that later manifests can be
+  /// checked against it. An object that is invalid is not refused here: a webhook may mend it.
+  private func forecast(
+    of intent: Intent, in view: ClusterView, context: inout PlanContext
+  ) -> ObjectTransaction {
+    context.admission.isExempt = true
+    defer { context.admission.isExempt = false }
+    do {
+      return try registry.transaction(for: Step([intent]), in: view, context: &context)
+    } catch {
+      return ObjectTransaction()
+    }
   }
 
   /// What kubectl itself warns of.

@@ -85,6 +85,7 @@ struct Leaf {
       name: "api/kubernetes-admin", door: .api, user: "kubernetes-admin", groups: ["system:masters"]
     ),
     Leaf(name: "api/controller-manager", door: .api, user: "system:kube-controller-manager"),
+    Leaf(name: "api/scheduler", door: .api, user: "system:kube-scheduler"),
     Leaf(name: "agents/kube-apiserver", door: .agents, user: agentClient),
     Leaf(name: frontProxyFile, door: .agents, user: frontProxyName),
   ]

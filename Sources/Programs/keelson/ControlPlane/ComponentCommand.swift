@@ -29,6 +29,13 @@ struct ComponentCommand: Sendable {
       flags.declare("config", .text, help: "a KubeSchedulerConfiguration: profiles and weights")
     }
     flags.declare(
+      "master", .repeated,
+      help: "HOST:PORT of API servers, comma-separated: they show writes to webhooks"
+        + (isControllerManager ? ", and tell autoscalers how much pods use" : ""))
+    flags.declare("api-cacert", .text, help: "PEM certificates of those API servers' authority")
+    flags.declare("api-cert", .text, help: "PEM certificate for them: CN is system:kube-\(name)")
+    flags.declare("api-key", .text, help: "PEM key of that certificate")
+    flags.declare(
       "metrics-address", .text, default: metricsAddress,
       help: "where /healthz, /livez, /readyz and /metrics are served; port 0 takes a free one")
     flags.declare(
@@ -88,13 +95,6 @@ struct ComponentCommand: Sendable {
     flags.declare(
       "kube-dns-service", .boolean,
       help: "keep the Service kube-system/kube-dns, for a cluster whose nodes run `keelson dns`")
-    flags.declare(
-      "master", .repeated,
-      help: "HOST:PORT of API servers, comma-separated, that autoscalers ask how much pods use")
-    flags.declare("api-cacert", .text, help: "PEM certificates of those API servers' authority")
-    flags.declare(
-      "api-cert", .text, help: "PEM certificate for them: CN is system:kube-controller-manager")
-    flags.declare("api-key", .text, help: "PEM key of that certificate")
     AutoscalerFlags.declare(in: &flags)
     SigningFlags.declare(in: &flags)
   }
@@ -205,13 +205,17 @@ struct ComponentCommand: Sendable {
         reconcilers: chosen,
         entropy: Machine.randomWord())
       configuration.hasServiceAccounts = isControllerManager
+      configuration.hasAdmissionRules = true
       configuration.leaseSeconds =
         values.duration("leader-elect-lease-duration").milliseconds / 1000
-      let api = isControllerManager ? try values.apiAccess(servers: "master") : nil
+      let api = try values.apiAccess(servers: "master")
       let process = ComponentProcess(
         configuration, client: client, loop: loop, logger: logger,
         leaseFile: try leaseFile(values, logger),
-        usage: api.map { UsageClient(servers: $0.endpoints, settings: $0.settings, loop: loop) })
+        usage: api.map { UsageClient(servers: $0.endpoints, settings: $0.settings, loop: loop) },
+        delegation: api.map {
+          DelegationClient(servers: $0.endpoints, settings: $0.settings, loop: loop)
+        })
       let port = try HealthPort(
         metricsAddress: address, loop: loop, logger: logger, metrics: { process.metricsPage },
         obstacles: { process.obstacles })

@@ -69,10 +69,10 @@ struct ObjectApplication {
       registry: try await access.clusterRegistry(), mode: mode, fieldManager: fieldManager)
     var view = try await view(of: manifests, apply)
     let missing = ManifestApply.missingNamespaces(for: manifests, in: view)
-    var context = ObjectAccess.context()
+    var context = ObjectAccess.context(for: view)
     for (place, name) in missing.enumerated() {
       let transaction = try access.registry.transaction(
-        for: ManifestApply.namespaceStep(name), in: view, context: &context)
+        for: ManifestApply.namespaceStep(name), in: ClusterView(), context: &context)
       try view.apply(transaction, at: Int64.max / 4 + Int64(place))
     }
     try ManifestFiles.refuse(apply.problems(of: manifests, in: view, context: context))
@@ -87,7 +87,7 @@ struct ObjectApplication {
   private func view(
     of manifests: [Manifest], _ apply: ManifestApply
   ) async throws -> ClusterView {
-    try await access.view(
+    try await access.viewWithParams(
       of: ManifestApply.keys(of: manifests), below: apply.admissionPrefixes(of: manifests))
   }
 
@@ -118,15 +118,14 @@ struct ObjectApplication {
       }
       let change = try change(for: manifest, apply, view)
       do {
-        var isDone = change.transaction.writes.isEmpty
-        if !isDone { isDone = try await access.commit(change.transaction) }
-        if isDone {
+        if let transaction = try await committed(change) {
           warnings.print(
             apply.warnings(about: manifest, in: view)
               + WriteWarnings.deprecation(manifest.served)
-              + WriteWarnings.content(of: change.intent))
+              + WriteWarnings.content(of: change.intent) + transaction.warnings)
           warnings.print(SidecarHint.warnings(about: manifest.name, spec: manifest.json["spec"]))
-          return change.outcome
+          guard mode == .clientSide, view[manifest.key] != nil else { return change.outcome }
+          return transaction.writes.isEmpty ? .unchanged : .configured
         }
       } catch StoreError.outcomeUnknown, StoreError.timedOut {
         // Read again: it was written, or it is written now.
@@ -140,10 +139,21 @@ struct ObjectApplication {
     }
   }
 
+  /// Returns the Txn that has made the change, or nil if somebody else has written meanwhile.
+  private func committed(_ change: ManifestApply.Change) async throws -> ObjectTransaction? {
+    var transaction = change.transaction
+    if let step = change.delegated {
+      guard let admitted = try await access.admitted(step) else { return nil }
+      transaction = admitted
+    }
+    if transaction.writes.isEmpty { return transaction }
+    return try await access.commit(transaction) ? transaction : nil
+  }
+
   private func change(
     for manifest: Manifest, _ apply: ManifestApply, _ view: ClusterView
   ) throws -> ManifestApply.Change {
-    var context = ObjectAccess.context()
+    var context = ObjectAccess.context(for: view)
     do throws(ManifestFailure) {
       return try apply.change(for: manifest, in: view, context: &context)
     } catch {

@@ -138,11 +138,13 @@ struct ObjectDeletion {
   /// What was deleted, as it was before; nil where there is no such object.
   private func delete(_ key: ObjectKey) async throws -> StoredObject? {
     for _ in 0..<Self.attemptsMax {
-      let view = try await access.view(of: [key])
+      let namespace = key.namespace.isEmpty ? [] : [ObjectKey(.namespace, name: key.namespace)]
+      let view = try await access.viewWithParams(
+        of: [key] + namespace, below: ObjectRegistry.ruleCollections.map(\.prefix))
       guard let object = view[key] else { return nil }
-      var context = ObjectAccess.context()
-      let transaction = try access.registry.transaction(
-        for: Step([.delete(object, options)]), in: view, context: &context)
+      guard let transaction = try await transaction(for: Step([.delete(object, options)]), in: view)
+      else { continue }
+      for warning in transaction.warnings { complain("Warning: \(warning)") }
       // It is on its way out already.
       if transaction.writes.isEmpty { return object }
       if try await access.commit(transaction) { return object }
@@ -150,6 +152,17 @@ struct ObjectDeletion {
     throw ObjectFailure(
       "Error from server (Conflict): \(key.kind.qualifiedPlural) \"\(key.name)\" is changed by "
         + "others again and again")
+  }
+
+  /// Returns nil if an API server was asked, and has found the step outdated.
+  private func transaction(for step: Step, in view: ClusterView) async throws -> ObjectTransaction?
+  {
+    var context = ObjectAccess.context(for: view)
+    do {
+      return try access.registry.transaction(for: step, in: view, context: &context)
+    } catch .needsAPIServer {
+      return try await access.admitted(DelegatedStep(step, of: access.registry, manager: nil))
+    }
   }
 
   /// Returns when the object is gone, or another has its name.

@@ -7,11 +7,12 @@ import Objects
 import Registry
 import StoreClient
 
-/// The API's objects in the store, for the administrator's commands: no API server is asked, and
-/// the same registry decides what may be written.
+/// The API's objects in the store, for the administrator's commands: the same registry decides what
+/// may be written. An API server is asked only for a write that a webhook has to see.
 struct ObjectAccess {
   let client: StoreClient
   let registry = ObjectRegistry(writer: "keelson")
+  var admission: AdmissionAccess?
 
   /// Keys that one Txn reads: etcd allows 128 operations.
   private static let keysMax = 128
@@ -41,6 +42,24 @@ struct ObjectAccess {
     return view
   }
 
+  /// Returns that view with the params of the policies that it holds, see `context(for:)`.
+  func viewWithParams(of keys: [ObjectKey], below prefixes: [Bytes]) async throws -> ClusterView {
+    var kinds: Set<Kind> = []
+    while true {
+      let params = kinds.sorted().map { Collection.objects($0).prefix }
+      let view = try await view(of: keys, below: prefixes + params)
+      if view.paramKinds.isSubset(of: kinds) { return view }
+      kinds.formUnion(view.paramKinds)
+    }
+  }
+
+  /// Returns the context for a write against a view that `viewWithParams` has read.
+  static func context(for view: ClusterView) -> PlanContext {
+    var context = context()
+    context.admission.heldKinds = view.paramKinds
+    return context
+  }
+
   /// Returns those of the keys that exist, each as an empty object.
   func presence(of keys: [StoreKey]) async throws -> [StoredObject] {
     var found: [StoredObject] = []
@@ -67,6 +86,7 @@ struct ObjectAccess {
     let first = RangeRequest(
       key: accounts, rangeEnd: Self.end(ofPrefix: accounts), limit: 1, keysOnly: true)
     var registry = registry
+    registry.hasAdmissionRules = true
     registry.hasServiceAccounts = try await !client.range(first).kvs.isEmpty
     return registry
   }
@@ -107,6 +127,18 @@ struct ObjectAccess {
     // Where its start moves with the store, a quiet watch outlives compactions and lost members.
     request.progressNotify = true
     return client.watch(request)
+  }
+
+  /// Returns the Txn that an API server makes of a step, or nil if the step is outdated.
+  func admitted(_ step: DelegatedStep) async throws -> ObjectTransaction? {
+    guard let admission else {
+      throw ObjectFailure("error: a webhook or a policy has to see this write; use kubectl for it")
+    }
+    switch try await admission.ask(step) {
+    case .admitted(let transaction): return transaction
+    case .outdated: return nil
+    case .rejected(let rejection): throw rejection
+    }
   }
 
   /// Whether the store has taken it: false where something that it compares is no longer so. Events

@@ -33,6 +33,7 @@ enum ObjectCommand {
     flags.declare(
       "skip-unknown-kinds", .boolean,
       help: "leave out objects of kinds that Keelson does not keep, and take the rest")
+    AdmissionAccess.declareFlags(&flags)
   }
 
   /// Parses the flags, connects and runs `body`; gives kubectl's exit code: 1 for anything wrong.
@@ -54,7 +55,8 @@ enum ObjectCommand {
       complain("error: \(failure.message)")
       if let hint = failure.hint { complain(hint) }
     } catch let rejection as Rejection {
-      complain("Error from server (\(rejection.reason)): \(rejection.message)")
+      let reason = rejection.reason.isEmpty ? "" : " (\(rejection.reason))"
+      complain("Error from server\(reason): \(rejection.message)")
     } catch let error as StoreError where error.isRefusal {
       complain("error: the store refuses: \(error)")
     } catch let error as StoreError {
@@ -79,11 +81,14 @@ enum ObjectCommand {
     }
     let loop = try EventLoop()
     Signal.pipe.ignore()
+    // Other endpoints may be another cluster's, whose writes this one's webhooks must not judge.
+    let folder = values.text("endpoints").isEmpty ? Files.folder(of: path) : nil
+    let admission = AdmissionAccess(values: values, folder: folder, loop: loop)
     return try loop.runBlocking {
       let client = try StoreClient(
         endpoints: configuration.endpoints, credentials: configuration.credentials,
         options: configuration.options, loop: loop)
-      let value = try await body(values, ObjectAccess(client: client), loop)
+      let value = try await body(values, ObjectAccess(client: client, admission: admission), loop)
       await client.close()
       return value
     }

@@ -211,13 +211,19 @@ struct ClusterCommands {
         "--requestheader-client-ca-file", trusted(.agents),
         "--requestheader-allowed-names", Leaf.frontProxyName,
         "--api-servers", apiServersForPods,
-        "--master", apiServers(at: .loopback), "--api-cacert", trusted(.api),
-        "--api-cert", folder.certificate("api/controller-manager"),
-        "--api-key", folder.key("api/controller-manager"),
-      ] + signingFlags + (plan.network.isOn ? ["--kube-dns-service"] : [])
+      ] + apiAccess(as: "api/controller-manager") + signingFlags
+        + (plan.network.isOn ? ["--kube-dns-service"] : [])
     case .scheduler:
-      return flags + (Files.exists(folder.schedulerFile) ? ["--config", folder.schedulerFile] : [])
+      return flags + apiAccess(as: "api/scheduler")
+        + (Files.exists(folder.schedulerFile) ? ["--config", folder.schedulerFile] : [])
     }
+  }
+
+  private func apiAccess(as leaf: String) -> [String] {
+    [
+      "--master", apiServers(at: .loopback), "--api-cacert", trusted(.api),
+      "--api-cert", folder.certificate(leaf), "--api-key", folder.key(leaf),
+    ]
   }
 
   /// The only CA signs no requests: whoever approves one could make an administrator of the store.

@@ -39,7 +39,10 @@ enum ClusterRoles {
       prefix("/registry/persistentvolumeclaims/", .readWrite),
       prefix("/registry/poddisruptionbudgets/", .readWrite),
       prefix("/election/scheduler-", .readWrite),
-    ] + ObjectRegistry.collections.map { prefix("\($0.prefix)", .read) }
+    ]
+      + (ObjectRegistry.collections + ObjectRegistry.ruleCollections).map {
+        prefix("\($0.prefix)", .read)
+      }
       + elections(ReconcilerTable.scheduler()))
 
   /// Everything that users may see and want, as RBAC allows each of them, the addresses that

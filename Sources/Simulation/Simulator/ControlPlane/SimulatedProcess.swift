@@ -197,6 +197,7 @@ final class SimulatedProcess {
       caller?.perform(effect)
     // Nobody looks for what a process left: its leases lapse.
     case .saveLease: break
+    case .delegate: preconditionFailure("a simulated component follows no webhooks")
     case .askUsage(let ticket, let question):
       cluster.plan(
         .usage(process: number, life: life, ticket, cluster.answer(question)),

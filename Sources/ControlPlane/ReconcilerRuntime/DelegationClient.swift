@@ -1,0 +1,54 @@
+import Base
+public import EventLoop
+import HTTP
+public import Registry
+public import Transport
+
+/// Asks the API servers to admit steps, side by side. It dials nobody before the first step. Every
+/// verb is for the loop's thread.
+public final class DelegationClient {
+  /// The first is the one in use.
+  private var servers: [Endpoint]
+  private let client: PooledHTTPClient
+
+  /// An API server ends a request after a minute itself, however many webhooks it asks.
+  private static let timeout = Duration.seconds(65)
+
+  /// There is at least one server. `settings` hold their authority and the client's certificate.
+  public init(servers: [Endpoint], settings: ChannelSettings, loop: EventLoop) {
+    precondition(!servers.isEmpty, "a client needs a server")
+    self.servers = servers
+    client = PooledHTTPClient(loop: loop, settings: settings)
+  }
+
+  /// `completion` runs once, never within this call. A server that fails passes the step on to the
+  /// next one, which is safe because none of them writes.
+  public func ask(_ step: DelegatedStep, completion: @escaping (DelegatedStep.Outcome) -> Void) {
+    var request = PooledHTTPClient.Request("POST", DelegatedStep.path)
+    request.fields = ["content-type": "application/json", "user-agent": "keelson"]
+    request.body = step.body
+    send(request, to: servers[...], completion: completion)
+  }
+
+  public func close() { client.close() }
+
+  private func send(
+    _ request: PooledHTTPClient.Request, to untried: ArraySlice<Endpoint>,
+    completion: @escaping (DelegatedStep.Outcome) -> Void
+  ) {
+    guard let server = untried.first else { preconditionFailure("a server is left") }
+    let isLast = untried.count == 1
+    client.send(request, to: .init(server, named: server.host), timeout: Self.timeout) { [self] in
+      switch $0 {
+      case .success(let response) where response.status.rawValue != 503 || isLast:
+        completion(.init(code: Int(response.status.rawValue), body: response.body))
+      case .failure(let error) where isLast:
+        completion(
+          .rejected(.failed("admission needs an API server, and none answers: \(error)")))
+      case .success, .failure:
+        if servers.first == server { servers.append(servers.removeFirst()) }
+        send(request, to: untried.dropFirst(), completion: completion)
+      }
+    }
+  }
+}

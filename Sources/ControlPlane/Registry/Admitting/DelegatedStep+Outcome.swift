@@ -1,0 +1,92 @@
+import AdmissionControl
+public import Base
+import JSON
+import Objects
+
+extension DelegatedStep {
+  /// What an API server has made of a step.
+  public enum Outcome: Hashable, Sendable {
+    /// The writer hands this in as `Step.admitted`.
+    case admitted(ObjectTransaction)
+    /// An object that the step replaces has changed, so the writer has to plan again.
+    case outdated
+    case rejected(Rejection)
+
+    /// Reads an API server's answer. One that is no success holds a meta/v1 Status.
+    public init(code: Int, body: Bytes) {
+      let unreadable = Outcome.rejected(
+        .failed("the API server answers a step with status \(code) and nothing that can be read"))
+      let json: JSONValue
+      do {
+        json = try JSONValue(parsing: body)
+      } catch {
+        self = unreadable
+        return
+      }
+      if code != 200 {
+        self = json["kind"] == "Status" ? .rejected(.denied(Denial(status: json))) : unreadable
+      } else if json["isOutdated"] == true {
+        self = .outdated
+      } else {
+        self = Self.transaction(json).map(Outcome.admitted) ?? unreadable
+      }
+    }
+
+    /// Returns the body of an answer of success. `transaction` is nil for an outdated step.
+    public static func body(of transaction: ObjectTransaction?) -> Bytes {
+      var json = JSONObject()
+      guard let transaction else {
+        json["isOutdated"] = true
+        return json.bytes
+      }
+      json["compares"] = .array(transaction.compares.map(Self.json(ofCompare:)))
+      json["writes"] = .array(transaction.writes.map(Self.json(ofWrite:)))
+      json["warnings"] = .strings(transaction.warnings)
+      return json.bytes
+    }
+
+    private static func json(ofCompare compare: ObjectTransaction.Expectation) -> JSONValue {
+      let key = JSONValue.string(compare.key.text)
+      switch compare.revision {
+      case .modified(let revision): return ["key": key, "modified": .number(revision)]
+      case .created(let revision): return ["key": key, "created": .number(revision)]
+      }
+    }
+
+    private static func json(ofWrite write: ObjectTransaction.Write) -> JSONValue {
+      let key = JSONValue.string(write.key.bytes.text)
+      switch write {
+      case .put(_, let value): return ["key": key, "value": .string(value.text)]
+      case .putEvent(_, let value): return ["key": key, "event": .string(value.text)]
+      case .delete: return ["key": key, "delete": true]
+      }
+    }
+
+    private static func transaction(_ json: JSONValue) -> ObjectTransaction? {
+      guard let compares = json["compares"]?.array, let writes = json["writes"]?.array else {
+        return nil
+      }
+      var transaction = ObjectTransaction(
+        compares: compares.compactMap(compare), writes: writes.compactMap(write))
+      transaction.warnings = (json["warnings"]?.array ?? []).compactMap(\.string)
+      let isWhole =
+        transaction.compares.count == compares.count && transaction.writes.count == writes.count
+      return isWhole ? transaction : nil
+    }
+
+    private static func compare(_ json: JSONValue) -> ObjectTransaction.Expectation? {
+      guard let key = json["key"]?.string else { return nil }
+      if let revision = json["created"]?.int64 {
+        return .init(key: Bytes(key), revision: .created(revision))
+      }
+      return json["modified"]?.int64.map { .init(key: Bytes(key), modRevision: $0) }
+    }
+
+    private static func write(_ json: JSONValue) -> ObjectTransaction.Write? {
+      guard let key = StoreKey(Bytes(json["key"]?.string ?? "")) else { return nil }
+      if let value = json["value"]?.string { return .put(key: key, value: Bytes(value)) }
+      if let value = json["event"]?.string { return .putEvent(key: key, value: Bytes(value)) }
+      return json["delete"] == true ? .delete(key: key) : nil
+    }
+  }
+}

@@ -1,0 +1,137 @@
+public import Base
+import JSON
+import Objects
+
+/// A step that its writer cannot turn into a Txn by itself, because a webhook or a policy has to be
+/// asked that only an API server can ask.
+///
+///     writer --intents--> API server --> webhooks and policies
+///     writer <--compares and writes--'
+///        `--> one Txn: those, and the writer's fence, guards and event
+///
+/// The API server writes nothing. So the write stays within the writer's own role in the store, and
+/// a lost answer leaves no doubt about what has happened.
+public struct DelegatedStep: Hashable, Sendable {
+  /// The body is posted to this path.
+  public static let path = "/keelson/v1/admission"
+
+  /// This is JSON. An object that is replaced is named by its key and its revision.
+  public let body: Bytes
+
+  public init(_ step: Step, of registry: ObjectRegistry, manager: FieldManager?) {
+    var json = JSONObject()
+    json["writer"] = .string(registry.writer)
+    json["hasServiceAccounts"] = .bool(registry.hasServiceAccounts)
+    json["manager"] = manager.map {
+      [
+        "name": .string($0.name), "operation": .string($0.operation.rawValue),
+        "apiVersion": .string($0.apiVersion),
+      ]
+    }
+    json["intents"] = .array(step.intents.compactMap(Self.json))
+    body = json.bytes
+  }
+
+  private static func json(of intent: Intent) -> JSONValue? {
+    func change(_ verb: String, _ old: StoredObject, _ value: JSONValue) -> JSONValue {
+      [
+        "verb": .string(verb), "key": .string(old.key.bytes.text),
+        "revision": .number(old.modRevision), "value": value,
+      ]
+    }
+    switch intent {
+    case .create(let kind, let object):
+      // The key of any object of the kind names the kind.
+      let key = ObjectKey(kind, namespace: kind.isNamespaced ? "any" : "", name: "any")
+      return [
+        "verb": "create", "key": .string(StoreKey.object(key).bytes.text), "value": .object(object),
+      ]
+    case .update(let old, let object): return change("update", old, .object(object))
+    case .updateStatus(let old, let object): return change("status", old, .object(object))
+    case .updateSubresource(let old, let object, let subresource):
+      return change(subresource.rawValue, old, .object(object))
+    case .bind(let pod, let node): return change("bind", pod, .string(node))
+    case .delete(let old, let options):
+      var json = options.json
+      json["droppedFinalizer"] = options.droppedFinalizer.map(JSONValue.string)
+      json["disruption"] = options.disruption.map {
+        ["reason": .string($0.reason), "message": .string($0.message)]
+      }
+      return change("delete", old, .object(json))
+    case .put, .mark, .putRecord, .remove: return nil
+    }
+  }
+}
+
+extension DelegatedStep {
+  /// The step as an API server reads it.
+  public struct Received {
+    public let registry: ObjectRegistry
+    public let manager: FieldManager?
+    /// It is nil if an object that the step replaces has changed since.
+    public let intents: [Intent]?
+
+    /// Throws `Rejection.badRequest` for a body that no writer of this version sends.
+    public init(_ body: Bytes, in view: ClusterView) throws(Rejection) {
+      let json: JSONValue
+      do { json = try JSONValue(parsing: body) } catch { throw Self.malformed("\(error)") }
+      guard let writer = json["writer"]?.string, let list = json["intents"]?.array else {
+        throw Self.malformed("writer and intents are required")
+      }
+      var registry = ObjectRegistry(writer: writer)
+      registry.hasServiceAccounts = json["hasServiceAccounts"] == true
+      self.registry = registry
+      manager = json["manager"]?.object.map {
+        FieldManager(
+          name: $0["name"]?.string ?? "", operation: $0["operation"] == "Apply" ? .apply : .update,
+          apiVersion: $0["apiVersion"]?.string ?? "")
+      }
+      let read = try list.map { json throws(Rejection) in try Self.intent(json, in: view) }
+      let current = read.compactMap { $0 }
+      guard Set(current.map(\.objectKind)).count == current.count else {
+        throw Self.malformed("a step writes one object of a collection")
+      }
+      intents = current.count == read.count ? current : nil
+    }
+
+    private static func intent(_ json: JSONValue, in view: ClusterView) throws(Rejection) -> Intent?
+    {
+      guard case .object(let key)? = StoreKey(Bytes(json["key"]?.string ?? "")) else {
+        throw malformed("a key names no API object")
+      }
+      let verb = json["verb"]?.string ?? ""
+      let object = json["value"]?.object ?? JSONObject()
+      if verb == "create" { return .create(key.kind, object) }
+      guard let old = view[key], old.modRevision == json["revision"]?.int64 else { return nil }
+      switch (verb, key.kind) {
+      case ("update", _): return .update(from: old, to: object)
+      case ("status", let kind) where kind.hasStatus: return .updateStatus(from: old, to: object)
+      case ("delete", _): return .delete(old, options(object))
+      case ("finalize", .namespace): return .updateSubresource(from: old, to: object, .finalize)
+      case ("approval", .certificateSigningRequest):
+        return .updateSubresource(from: old, to: object, .approval)
+      case ("resize", .pod): return .updateSubresource(from: old, to: object, .resize)
+      case ("ephemeralcontainers", .pod):
+        return .updateSubresource(from: old, to: object, .ephemeralContainers)
+      case ("bind", .pod) where json["value"]?.string?.isEmpty == false:
+        return .bind(pod: old, node: json["value"]?.string ?? "")
+      case _: throw malformed("\(GoText.quoted(verb)) is not for \(key.kind.plural)")
+      }
+    }
+
+    private static func options(_ json: JSONObject) -> DeleteOptions {
+      var options = DeleteOptions(
+        graceSeconds: json["gracePeriodSeconds"]?.int64,
+        propagation: json["propagationPolicy"]?.string.flatMap(DeleteOptions.Propagation.init))
+      options.droppedFinalizer = json["droppedFinalizer"]?.string
+      options.disruption = json["disruption"]?.object.map {
+        Disruption(reason: $0["reason"]?.string ?? "", message: $0["message"]?.string ?? "")
+      }
+      return options
+    }
+
+    private static func malformed(_ reason: String) -> Rejection {
+      .badRequest("the body is no step of a reconciler: \(reason)")
+    }
+  }
+}
