@@ -1828,6 +1828,7 @@ With `kubectl proxy` a browser reaches the same path at `http://127.0.0.1:8001`.
 `keelson apply`, `get` and `delete` read and write the store themselves, by the same rules and merges as the API
 server. They work while no API server runs, and find endpoints and certificates that `keelson up` made, in
 `$KEELSON_DIR` if that is set. For another store, give `--endpoints`, `--cacert`, `--cert` and `--key`.
+A write that a webhook has to see does need an API server: `keelson help webhooks`.
 
 ```sh
 keelson apply -f web.yaml                # deployment.apps/web created
@@ -2203,7 +2204,7 @@ So whoever signs nodes' certificates cannot make an administrator. A store witho
 |---|---|---|
 | `node` | `/nodes/{cn}/`, `/network/`, `/cluster/`, what it is granted | `/nodes/{cn}/actual/`, `/nodes/{cn}/heartbeat` |
 | `controller-manager` | `/election/` and what it writes | every kind of `/registry/`, `/nodes/`, `/network/`, `/allocations/`, its reconcilers' keys below `/election/` |
-| `scheduler` | `/election/`, nodes, namespaces, LimitRanges, ResourceQuotas, the priority, runtime and storage classes, and what it writes | pods, claims, volumes, disruption budgets, events, the schedulers' keys below `/election/` |
+| `scheduler` | `/election/`, nodes, namespaces, LimitRanges, ResourceQuotas, the priority, runtime and storage classes, webhook configurations, admission policies and their bindings, and what it writes | pods, claims, volumes, disruption budgets, events, the schedulers' keys below `/election/` |
 | `apiserver` | `/election/` and what it writes | `/registry/`, `/allocations/` |
 
 """#),
@@ -2453,13 +2454,14 @@ long as a node's heartbeat stands, API servers answer with a `renewTime` of now,
 | Service, EndpointSlice, Endpoints | `keelson help services` |
 | StatefulSet, DaemonSet, ReplicationController, Job, CronJob, HorizontalPodAutoscaler, PodDisruptionBudget, volumes and claims | `keelson help workloads` |
 | CertificateSigningRequest | `keelson help certificates` |
+| webhook configurations, admission policies and their bindings | `keelson help webhooks`, `keelson help policies` |
 | APIService | `keelson help aggregation` |
 | FlowSchema, PriorityLevelConfiguration | `keelson help fairness` |
-| Ingress, NetworkPolicy, the kinds of CSI, webhooks, CustomResourceDefinition | stored, checked and shown; nothing acts on them yet |
+| Ingress, NetworkPolicy, the kinds of CSI, CustomResourceDefinition | stored, checked and shown; nothing acts on them yet |
 
 ## Limits
 
-- There are no webhooks and custom resources.
+- There are no custom resources.
   Encryption at rest is the disk's.
 - Secrets of the type `kubernetes.io/service-account-token` are never filled: `kubectl create token` gives one.
 - A second ServiceCIDR adds no addresses.
@@ -2718,6 +2720,169 @@ for it. An available one is in both forms of discovery and in `/openapi/v3`.
 - An extension's objects are its own: they do not go with their namespace or their owner.
 
 """#),
+  ManualPage(topic: "webhooks", title: "Admission webhooks", text: #"""
+# Admission webhooks
+
+A webhook is an HTTPS server of yours that changes or refuses writes before they are stored. Keelson calls it as
+Kubernetes 1.33 does. For a rule that only looks at the object, a policy needs no server: `keelson help policies`.
+
+```yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingWebhookConfiguration
+metadata: {name: injector}
+webhooks:
+- name: sidecars.example.com
+  clientConfig:
+    service: {namespace: tools, name: injector, path: /inject}
+    caBundle: LS0tLS1CRUdJTi...
+  rules:
+  - {apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}
+  namespaceSelector: {matchLabels: {inject: "yes"}}
+  sideEffects: None
+  admissionReviewVersions: [v1]
+```
+
+## The order of a write
+
+1. The object gets its name, its uid and its defaults. A pod gets its token, limits and priority.
+2. Mutating webhooks are called one after the other, by the names of their configurations. If one changes the object,
+   step 1 runs again, and then those with `reinvocationPolicy: IfNeeded` that have not seen the change.
+3. The object is validated.
+4. Policies judge it.
+5. Validating webhooks are called side by side.
+6. Quotas are charged, and the object is stored.
+
+A webhook sees each attempt once. If another writer changes the object meanwhile, a patch is applied anew and that is a
+new attempt. A dry run calls webhooks too, with `dryRun: true`.
+
+## What is shown
+
+| request | the review has |
+|---|---|
+| create, update, any patch, `status` and other parts of an object | the whole object, and the old one |
+| delete | the old object; for a collection, one review for each object |
+| `scale`, `binding`, `eviction`, `token`, reviews of access and tokens | the Scale, Binding, Eviction or review |
+| `exec`, `attach`, `portforward`, `proxy` | `CONNECT`, with the connection's options |
+
+The resource `*` leaves subresources out, and `*/*` takes them in. With `matchPolicy: Equivalent`, the default, a
+webhook gets the object in the version that its rules name. `matchConditions` are written like a policy's expressions.
+Reviews are of `v1` or `v1beta1`, whichever the webhook names first.
+
+## How a webhook is reached
+
+API servers call a `url` by their host's resolver. They call a `service` at one of its ready endpoints, or at its
+`externalName`, and its certificate must bear `NAME.NAMESPACE.svc`. Their hosts therefore need a route to the pods. The
+certificate is verified against `caBundle`, or without one against the host's authorities. Calls use HTTP/1.1 on kept
+connections, show no client certificate, and take answers of up to 16 MiB.
+
+## When a webhook fails
+
+A call fails if no valid review comes back within `timeoutSeconds`, 10 by default. With `failurePolicy: Fail`, the default,
+the write is refused with 500 and the reason. With `Ignore` it goes on, and the audit log notes that.
+
+Webhook configurations, policies and their bindings are never shown to a webhook or a policy, so this always works:
+
+```sh
+keelson delete mutatingwebhookconfiguration injector
+```
+
+## Writes of reconcilers and of `keelson apply`
+
+These writers go to the store themselves. If a webhook matches, they first send the write to an API server, which calls
+the webhooks and returns the transaction. The writer commits it under its own fence. A ReplicaSet's pods so get their
+sidecars, and a refusal shows in `kubectl describe replicaset`.
+
+| writer | webhooks and policies see the user |
+|---|---|
+| a reconciler of the controller manager | `system:serviceaccount:kube-system:` and its name in events, such as `replicaset-controller`; `pod-status-controller` writes what nodes report of pods |
+| the scheduler | `system:kube-scheduler` |
+| `keelson apply` and `keelson delete` | `kubernetes-admin` |
+
+`keelson up` tells every writer its API servers. By hand, give them `--master`, `--api-cacert`, `--api-cert` and
+`--api-key`. The certificate's CN must be `system:kube-controller-manager` or `system:kube-scheduler`, or its O
+`system:masters`. While no API server answers, the writes that a webhook matches fail whatever its failure policy is,
+and all others go on.
+
+## Limits
+
+- The events that reconcilers record are not shown to webhooks. Those that clients and nodes write are.
+- `keelson apply` checks all manifests before it writes one, but it calls webhooks only as it writes. A refusal can
+  therefore come after earlier manifests are applied.
+- `/metrics` has no figures of single webhooks.
+
+"""#),
+  ManualPage(topic: "policies", title: "Admission policies", text: #"""
+# Admission policies
+
+A ValidatingAdmissionPolicy refuses writes by expressions in CEL, without a server of yours. It acts once a binding
+names it.
+
+```yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: few-replicas}
+spec:
+  matchConstraints:
+    resourceRules:
+    - {apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments]}
+  validations:
+  - expression: object.spec.replicas <= 5
+    messageExpression: "'at most 5 replicas, not ' + string(object.spec.replicas)"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: few-replicas}
+spec:
+  policyName: few-replicas
+  validationActions: [Deny]
+  matchResources: {namespaceSelector: {matchLabels: {stage: test}}}
+```
+
+Policies judge an object after mutating webhooks and validation, and they match requests as webhooks do:
+`keelson help webhooks`. They never judge policies, bindings, webhook configurations, or reviews of access and tokens.
+
+## What an expression can read
+
+| name | value |
+|---|---|
+| `object`, `oldObject` | the new and the old object; null where there is none |
+| `request` | the operation, resource, name, namespace, `userInfo`, `dryRun` and options |
+| `namespaceObject` | the object's Namespace; null for an object of the whole cluster |
+| `params` | each object of the policy's `paramKind` that the binding's `paramRef` names or selects |
+| `variables.NAME` | the value of one of the policy's `variables`, each of which may read those before it |
+| `authorizer` | what RBAC allows: `authorizer.group('').resource('pods').namespace('a').check('create').allowed()` |
+
+`matchConditions` cannot read `variables`, and a `messageExpression` cannot read `authorizer`. An expression may cost
+1,000,000 of CEL's units, and those of one binding 10,000,000 together. A check by `authorizer` costs 350,000.
+
+## What a failure leads to
+
+| action | effect |
+|---|---|
+| `Deny` | the write is refused with the first failure: 422, or the code of the validation's `reason` |
+| `Warn` | the client gets a warning for each failure |
+| `Audit` | the audit log gets the binding's first failure |
+
+An expression that ends in an error counts as a failure, unless the policy has `failurePolicy: Ignore`. Missing params
+refuse the write unless the binding has `parameterNotFoundAction: Allow`. `auditAnnotations` go to the audit log under
+`POLICY/KEY`.
+
+A policy whose expressions do not compile is refused. The controller manager also checks them against the types of the
+built-in kinds that the rules name, and writes what it finds into `status.typeChecking`. Those findings only warn.
+
+## Writes of reconcilers and of `keelson apply`
+
+The controller manager, the scheduler, `keelson apply` and `keelson delete` judge their writes themselves, by the same
+code, so a policy holds while no API server runs. Two kinds of policy send a write by an API server, as a webhook does:
+one that reads `authorizer`, and one with params of a kind that the component does not follow. A reconciler's write leaves
+no warning, and one that is judged in place leaves nothing in the audit log.
+
+## Limits
+
+- There is no MutatingAdmissionPolicy, which Kubernetes 1.33 has as an alpha only.
+- Expressions are not checked against the schemas of custom kinds.
+
+"""#),
   ManualPage(topic: "reconcilers", title: "The reconcilers", text: #"""
 # The reconcilers
 
@@ -2738,6 +2903,7 @@ no failover ever stops pods from starting. `--metrics-address` (127.0.0.1:10257 
 
 Three reconcilers need to be told of the API servers: `root-ca-certificate-publisher` by `--root-ca-file`,
 `cluster-authentication` by `--client-ca-file`, and `kubernetes-service` by `--api-servers`, for its endpoints.
+Writes that a webhook has to see go by the API servers of `--master`: `keelson help webhooks`.
 
 | reconciler | makes so |
 |---|---|
@@ -2778,6 +2944,7 @@ Three reconcilers need to be told of the API servers: `root-ca-certificate-publi
 | `ephemeral-volume` | a claim for each `ephemeral` volume of a pod |
 | `storage-protection` | claims and volumes go once nothing uses them |
 | `service-address` | the service range as a ServiceCIDR, and an IPAddress for each address taken |
+| `validatingadmissionpolicy-status` | what a check of types finds in a policy: `keelson help policies` |
 | `flow-control` | Kubernetes' flow schemas and priority levels: `keelson help fairness` |
 | `apiservice-registration` | an APIService for each group that API servers serve themselves |
 | `cluster-authentication` | whose client certificates other API servers may believe |
@@ -3132,7 +3299,7 @@ upward and impure edges; `Tests/TidyTests` refuse what it cannot see.
 | Protocols | `JSON`, `Protobuf`, `Deflate`, `HTTP` (HTTP/1.1, HTTP/2, HPACK, gRPC), `WebSocket`, `SPDY`, `DNS`, `Regex` (RE2's syntax); `Crypto` (TLS, X.509) |
 | Runtime | `EventLoop` epoll loop, disk thread, workers, logs, metrics; `Transport` servers and clients |
 | Store | `Raft`, `WAL`, `EtcdAPI`, `Bolt` the file format of backups, `KVStore`, `Member`, `StoreCalls` the store's client as a value (pure); `StoreServer` and `StoreClient` their shells; `StoreCommands` the command line |
-| ControlPlane | `NetworkRecords` the values under `/network/`; `Objects` kinds, schema, quantities, patches; `CEL` Kubernetes' expressions; `CustomSchemas` the schemas of custom kinds; `Registry` intents to transactions; `Reconcilers`; `Informers` local copies of key ranges; `Component` queues, elections, the fence; `API` an API server as a value; `PKI` the times of renewals and rollovers; `Hosts` who may join, the API's address, a fleet's changes (all pure); `ReconcilerRuntime` and `APIServer` their shells |
+| ControlPlane | `NetworkRecords` the values under `/network/`; `Objects` kinds, schema, quantities, patches; `CEL` Kubernetes' expressions; `CustomSchemas` the schemas of custom kinds; `AdmissionControl` webhooks and policies, compiled; `Registry` intents to transactions; `Reconcilers`; `Informers` local copies of key ranges; `Component` queues, elections, the fence; `API` an API server as a value; `PKI` the times of renewals and rollovers; `Hosts` who may join, the API's address, a fleet's changes (all pure); `ReconcilerRuntime` and `APIServer` their shells |
 | DataPlane | `Node` the cores of agent and pod supervisor, `Images` names, manifests and pulls, `PodStreams` exec, attach and port-forward, `ServiceTable` the proxy's table and plans, `ClusterNames` the name server (all pure); `NodeAgent`, `ImageStore`, `ServiceProxy`, `ClusterDNS` and `NetworkSource` their shells |
 | Simulation | `Simulator` |
 | Programs | `keelson`; `simulate`, the simulator alone |
@@ -3205,6 +3372,10 @@ is whole. The changes that led there are read afterwards, for watches that resum
   waiting for the answers before.
 - **One admission.** Every write passes the same rules, kubectl's, a controller's and `apply`'s. All quotas over an
   object are charged in the transaction that makes it.
+- **A write that waits for a webhook is run again.** The registry throws the call that it lacks. The next run has the same
+  time and seed, so it asks the same and finds the answer, unless the object has changed meanwhile.
+- **A component commits what an API server has admitted.** The server calls the webhooks and returns the transaction. So
+  the write stays within the component's role and fence, and a server that dies leaves no write in doubt.
 - **A node calls the API server for two things.** Tokens must not pass through the store, whose history would keep them.
   Its events may be lost, and are sent a moment later, off the way of a pod's start.
 - **Memory.** What is freed in large blocks goes back to the system at once. Members keep 1 MiB of compacted log, and
