@@ -25,6 +25,8 @@ public enum Rejection: Error, Hashable, Sendable {
   case denied(Denial)
   /// Nothing is decided before these calls are answered. Only an API server gets this.
   case awaitsWebhooks([WebhookCall])
+  /// Nothing is decided before this object is converted. Only an API server gets this.
+  case awaitsConversion(ConversionCall)
   /// The webhook or the policy that the text names can be asked by an API server only.
   case needsAPIServer(for: String)
 }
@@ -42,7 +44,7 @@ extension Rejection {
     case .forbidden, .namespaceTerminating: 403
     case .notFound: 404
     case .alreadyExists, .beingDeleted, .conflict: 409
-    case .failed, .awaitsWebhooks, .needsAPIServer: 500
+    case .failed, .awaitsWebhooks, .awaitsConversion, .needsAPIServer: 500
     case .denied(let denial): denial.code
     }
   }
@@ -57,7 +59,7 @@ extension Rejection {
     case .alreadyExists, .beingDeleted: "AlreadyExists"
     case .conflict: "Conflict"
     case .failed: ""
-    case .awaitsWebhooks, .needsAPIServer: "InternalError"
+    case .awaitsWebhooks, .awaitsConversion, .needsAPIServer: "InternalError"
     case .denied(let denial): denial.reason
     }
   }
@@ -72,6 +74,7 @@ extension Rejection {
     case .denied(let denial): return denial.message
     case .awaitsWebhooks(let calls):
       return "no answer yet from \(calls.map(\.occasion.webhook).joined(separator: ", "))"
+    case .awaitsConversion(let call): return "not yet converted to \(call.version.apiVersion)"
     case .needsAPIServer(let what): return "only an API server can ask \(what)"
     case .forbidden(let kind, let name, let reason):
       return "\(Self.resource(kind)) \"\(name)\" is forbidden: \(reason)"

@@ -15,6 +15,8 @@ struct AdmissionProgress: Sendable {
   var answers = WebhookAnswers()
   /// The shell is making these calls.
   var underWay: [Post] = []
+  /// The shell is making this call to a definition's webhook.
+  var converting: (call: ConversionCall, conversion: Conversion)?
   /// Admission has taken the request's own document, and has given these warnings.
   var documentWarnings: [String]?
 
@@ -46,6 +48,16 @@ extension Exchange {
       }
       progress.underWay = []
     }
+    if let (call, conversion) = progress.converting, let answer = answer(to: conversion.question) {
+      do {
+        let object = try conversion.objects(in: answer)[0]
+        progress.answers.conversions[call] = .success(
+          call.version.custom?.converted(object) ?? object)
+      } catch {
+        progress.answers.conversions[call] = .failure(Denial(status: error.json))
+      }
+      progress.converting = nil
+    }
     admission = progress
     // A deletion's time is in no review, and a pod's grace must not pass while webhooks are asked.
     let isDeletion = info.verb == .delete || info.verb == .deletecollection
@@ -57,11 +69,29 @@ extension Exchange {
     return fixed
   }
 
-  /// Has the calls made. `admissionContext` has run for this exchange.
-  mutating func call(_ calls: [WebhookCall], _ serving: Serving, random: inout PRNG) -> Verdict {
+  /// Has the calls made that a write waits for, or throws what has refused it. `admissionContext`
+  /// has run for this exchange if there are any.
+  mutating func verdict(
+    after rejection: Rejection, _ serving: Serving, random: inout PRNG
+  ) throws(APIStatus) -> Verdict {
+    guard rejection.isWait else { throw APIStatus(rejection) }
     // From an older view, a webhook would be shown an object that is no more, and then be asked
     // again.
     guard isFresh else { return .refresh }
+    if case .awaitsWebhooks(let calls) = rejection { return post(calls, serving, random: &random) }
+    guard case .awaitsConversion(let call) = rejection, let custom = call.version.custom else {
+      preconditionFailure("only custom objects are converted by a webhook")
+    }
+    let conversion = try Conversion(
+      [call.object], to: custom.apiVersion, by: custom.definition, in: serving.view, random: &random
+    )
+    admission?.converting = (call, conversion)
+    return .ask(conversion.question)
+  }
+
+  private mutating func post(_ calls: [WebhookCall], _ serving: Serving, random: inout PRNG)
+    -> Verdict
+  {
     var posts: [AdmissionProgress.Post] = []
     for call in calls {
       do {
@@ -94,6 +124,18 @@ extension Exchange {
         namespace: question.namespace, name: question.name)
       let target = question.path.map(AccessAttributes.Target.path) ?? .resource(resource)
       return access.reason(user, may: AccessAttributes(verb: question.verb, target))
+    }
+  }
+}
+
+extension Rejection {
+  /// Tells whether the write is not refused, but waits for a webhook.
+  var isWait: Bool {
+    switch self {
+    case .awaitsWebhooks, .awaitsConversion: true
+    case .invalid, .badRequest, .forbidden, .namespaceTerminating, .notFound, .alreadyExists,
+      .beingDeleted, .conflict, .failed, .denied, .needsAPIServer:
+      false
     }
   }
 }

@@ -48,8 +48,7 @@ enum DelegatedAdmission {
       return answer(
         try step.registry.transaction(for: Step(intents), in: serving.view, context: &fixed))
     } catch {
-      guard case .awaitsWebhooks(let calls) = error else { throw APIStatus(error) }
-      return exchange.call(calls, serving, random: &context.random)
+      return try exchange.verdict(after: error, serving, random: &context.random)
     }
   }
 

@@ -37,11 +37,8 @@ enum DocumentAdmission {
       let admitted = try chain?.admitDocument(notes: &notes)
       if let admitted, admitted != request.object { rewrite(&exchange, request, to: admitted) }
     } catch {
-      if case .awaitsWebhooks(let calls) = error {
-        return exchange.call(calls, serving, random: &context.random)
-      }
       exchange.take(notes)
-      throw APIStatus(error)
+      return try exchange.verdict(after: error, serving, random: &context.random)
     }
     exchange.take(notes)
     exchange.admission?.documentWarnings = notes.warnings

@@ -124,7 +124,7 @@ extension APIStatus {
 extension APIStatus.Details {
   init?(_ rejection: Rejection) {
     switch rejection {
-    case .badRequest, .failed, .awaitsWebhooks, .needsAPIServer: return nil
+    case .badRequest, .failed, .awaitsWebhooks, .awaitsConversion, .needsAPIServer: return nil
     case .denied(let denial):
       guard let details = denial.details else { return nil }
       self.init(details)

@@ -32,8 +32,8 @@ enum Writing {
     do {
       return try verdict(of: &write, &exchange)
     } catch {
-      guard !write.awaited.isEmpty else { throw error }
-      return exchange.call(write.awaited, serving, random: &context.random)
+      guard let awaited = write.awaited else { throw error }
+      return try exchange.verdict(after: awaited, serving, random: &context.random)
     }
   }
 
@@ -89,8 +89,8 @@ struct WriteRequest {
   var context: PlanContext
   /// Of what the registry has taken: what is refused is not warned of.
   private(set) var warnings: [String] = []
-  /// The write was given up for now, because these calls have to be made first.
-  private(set) var awaited: [WebhookCall] = []
+  /// The write was given up for now, because it waits for a webhook.
+  private(set) var awaited: Rejection?
   /// The client writes a Scale, and so webhooks and policies are shown one.
   var showsScale = false
 
@@ -129,7 +129,7 @@ struct WriteRequest {
       }
       return transaction
     } catch {
-      if case .awaitsWebhooks(let calls) = error { awaited = calls }
+      if error.isWait { awaited = error }
       throw APIStatus(error)
     }
   }

@@ -7,6 +7,7 @@ import CEL
 struct ExpressionScope {
   private(set) var declared: [String: ValueType]
   private var places: [String: Int] = [:]
+  private var variableTypes: [String: ValueType] = [:]
 
   /// `params` is nil for a webhook, and for a policy without a `paramKind`.
   init(object: ValueType = .dyn, params: ValueType? = nil) {
@@ -30,11 +31,10 @@ struct ExpressionScope {
   mutating func openVariables() { declared["variables"] = Self.variables([:]) }
 
   mutating func declare(variable name: String, _ type: ValueType, at place: Int) {
-    guard case .object(_, var fields)? = declared.removeValue(forKey: "variables") else {
-      preconditionFailure("variables are opened before one is declared")
-    }
-    fields[name] = type
-    declared["variables"] = Self.variables(fields)
+    // Otherwise the old type would share the dictionary, and each variable would copy it.
+    declared["variables"] = nil
+    variableTypes[name] = type
+    declared["variables"] = Self.variables(variableTypes)
     declared["variables.\(name)"] = type
     places["variables.\(name)"] = place
   }

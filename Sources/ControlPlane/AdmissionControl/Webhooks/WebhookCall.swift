@@ -1,5 +1,6 @@
 public import Base
 public import JSON
+public import Objects
 
 /// One question to a webhook. Two that are equal have the same answer, so only one is sent.
 public struct WebhookCall: Hashable, Sendable {
@@ -35,12 +36,28 @@ public struct WebhookCall: Hashable, Sendable {
   }
 }
 
+/// A custom object that its definition's webhook has to turn into another version, because a
+/// webhook or a policy speaks that one.
+public struct ConversionCall: Hashable, Sendable {
+  public let object: JSONObject
+  public let version: Kind
+  /// The versions of a kind are equal, so this tells two calls apart.
+  private let apiVersion: String
+
+  public init(_ object: JSONObject, to version: Kind) {
+    self.object = object
+    self.version = version
+    apiVersion = version.apiVersion
+  }
+}
+
 /// What webhooks have answered for one request.
 ///
 /// A write is decided anew after each wait, and finds its earlier answers here. Each occasion keeps
-/// its latest answer only, so an object that keeps changing does not make this grow.
+/// its latest answer only.
 public struct WebhookAnswers: Sendable {
   private var latest: [WebhookCall.Occasion: (call: WebhookCall, answer: WebhookAnswer)] = [:]
+  public var conversions: [ConversionCall: Result<JSONObject, Denial>] = [:]
 
   public init() {}
 

@@ -64,7 +64,7 @@ struct StatefulSetReconciler: SetController {
       note.message =
         "create \(noun) \(name) in StatefulSet \(set.meta.name) failed error: \(rejection.message)"
     case .badRequest, .namespaceTerminating, .notFound, .conflict, .failed, .denied,
-      .awaitsWebhooks, .needsAPIServer:
+      .awaitsWebhooks, .awaitsConversion, .needsAPIServer:
       break
     }
     return note

@@ -34,19 +34,37 @@ extension AdmissionChain {
         guard server != nil || !(policy.asksAuthorizer || lacksParams) else {
           throw Self.need(of: policy)
         }
-        let inputs = byVersion[version.apiVersion] ?? inputs(versioned(version))
-        byVersion[version.apiVersion] = inputs
-        do throws(MissingParams) {
-          for params in try params(of: paramKind, binding.params) {
-            judgement.judge(inputs.with(params: params), by: policy, binding)
-          }
+        let found: [StoredObject?]
+        do {
+          found = try params(of: paramKind, binding.params)
         } catch {
           judgement.misconfigured(policy, binding, error.text)
+          continue
+        }
+        let inputs = try inputs(in: version, known: &byVersion)
+        for params in found {
+          judgement.judge(
+            inputs.with(params: try shown(params, as: paramKind)), by: policy, binding)
         }
       }
     }
     notes.add(judgement.notes)
     if let denial = judgement.denial(of: request) { throw .denied(denial) }
+  }
+
+  private func inputs(
+    in version: Kind, known: inout [String: ExpressionInputs]
+  ) throws(Rejection) -> ExpressionInputs {
+    if let inputs = known[version.apiVersion] { return inputs }
+    let made = inputs(try versioned(version))
+    known[version.apiVersion] = made
+    return made
+  }
+
+  /// Returns params as a client reads them in the version that the policy names.
+  private func shown(_ params: StoredObject?, as kind: Kind?) throws(Rejection) -> JSONObject? {
+    guard let json = params?.versionedJSON, let kind else { return nil }
+    return try converted(kind.custom?.read(json) ?? json, to: kind)
   }
 
   private static func need(of policy: Policy) -> Rejection {
@@ -56,7 +74,7 @@ extension AdmissionChain {
   /// The policy is evaluated once for each. If it has no params, that is once with nil.
   private func params(
     of kind: Kind?, _ reference: PolicyBinding.ParamReference?
-  ) throws(MissingParams) -> [JSONObject?] {
+  ) throws(MissingParams) -> [StoredObject?] {
     guard let kind, let reference else { return [nil] }
     var namespace = reference.namespace
     guard kind.isNamespaced || namespace.isEmpty else {
@@ -81,6 +99,6 @@ extension AdmissionChain {
       throw MissingParams(
         text: "no params found for policy binding with `Deny` parameterNotFoundAction")
     }
-    return found.map { view.converted($0.versionedJSON, to: kind) }
+    return found
   }
 }

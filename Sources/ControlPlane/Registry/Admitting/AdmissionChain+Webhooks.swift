@@ -70,18 +70,20 @@ extension AdmissionChain {
   /// Returns nil if the patch changes nothing.
   private func patched(by patch: Bytes, of webhook: Webhook) throws(Rejection) -> JSONObject? {
     guard let version = try version(for: webhook.filter) else { return nil }
-    do throws(Denial) {
-      guard let shown = versioned(version).request.object else {
-        guard patch != "[]", patch != "null" else { return nil }
-        throw .internalError(
+    guard let shown = try versioned(version).request.object else {
+      guard patch != "[]", patch != "null" else { return nil }
+      throw .denied(
+        .internalError(
           "admission webhook \(GoText.quoted(webhook.name)) attempted to modify the object, which "
-            + "is not supported for this operation")
-      }
-      let object = try WebhookPatch.apply(patch, to: shown, of: request.documentKind ?? version)
-      return object == shown ? nil : unversioned(object)
+            + "is not supported for this operation"))
+    }
+    let object: JSONObject
+    do {
+      object = try WebhookPatch.apply(patch, to: shown, of: request.documentKind ?? version)
     } catch {
       throw .denied(error)
     }
+    return object == shown ? nil : try unversioned(object)
   }
 
   /// All of them are called at once. Of several refusals the first by the webhooks' order counts.
@@ -112,7 +114,7 @@ extension AdmissionChain {
   /// Returns the request as the webhook is to see it, or nil if it is not for this webhook.
   private func match(_ webhook: Webhook) throws(Rejection) -> VersionedRequest? {
     guard let version = try version(for: webhook.filter) else { return nil }
-    let versioned = versioned(version)
+    let versioned = try versioned(version)
     if !webhook.conditions.isEmpty, server != nil || !webhook.conditions.asksAuthorizer {
       do {
         guard try webhook.conditions.areMet(by: inputs(versioned)) else { return nil }

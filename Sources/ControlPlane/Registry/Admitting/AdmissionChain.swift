@@ -78,18 +78,36 @@ public struct AdmissionChain {
     request.resource.isNamespaced ? view[ObjectKey(.namespace, name: request.namespace)] : nil
   }
 
-  func versioned(_ version: Kind) -> VersionedRequest {
+  // MARK: - Versions
+
+  func versioned(_ version: Kind) throws(Rejection) -> VersionedRequest {
     var shown = request
     if request.documentKind == nil {
-      shown.object = request.object.map { view.converted($0, to: version) }
-      shown.old = request.old.map { view.converted($0, to: version) }
+      if let object = request.object { shown.object = try converted(object, to: version) }
+      if let old = request.old { shown.old = try converted(old, to: version) }
     }
     return VersionedRequest(shown, in: version)
   }
 
   /// Returns an object that a webhook has patched in the version that the chain holds.
-  func unversioned(_ object: JSONObject) -> JSONObject {
-    request.documentKind == nil ? view.converted(object, to: held) : object
+  func unversioned(_ object: JSONObject) throws(Rejection) -> JSONObject {
+    request.documentKind == nil ? try converted(object, to: held) : object
+  }
+
+  /// Returns the object in another version of its kind. Admission converts nowhere else.
+  func converted(_ object: JSONObject, to version: Kind) throws(Rejection) -> JSONObject {
+    guard version.custom?.needsWebhook(from: object["apiVersion"]?.string) == true else {
+      return KindVersion.shown(object, as: version)
+    }
+    guard let server else {
+      throw .needsAPIServer(for: "the conversion webhook of \(version.plural).\(version.group)")
+    }
+    let call = ConversionCall(object, to: version)
+    switch server.answers.conversions[call] {
+    case .success(let converted)?: return converted
+    case .failure(let denial)?: throw .denied(denial)
+    case nil: throw .awaitsConversion(call)
+    }
   }
 
   func inputs(_ versioned: VersionedRequest) -> ExpressionInputs {

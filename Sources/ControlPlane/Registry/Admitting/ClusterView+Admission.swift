@@ -27,11 +27,6 @@ extension ClusterView {
     let named = admission.bound.compactMap(\.policy.paramKind)
     return Set(named.compactMap { keptKind(apiVersion: $0.apiVersion, name: $0.name) })
   }
-
-  /// Returns the object in another version of its kind. Admission converts nowhere else.
-  func converted(_ object: JSONObject, to version: Kind) -> JSONObject {
-    KindVersion.shown(object, as: version)
-  }
 }
 
 extension StoredObject {

@@ -37,6 +37,7 @@ public struct DelegatedStep: Hashable, Sendable {
       [
         "verb": .string(verb), "key": .string(old.key.bytes.text),
         "revision": .number(old.modRevision), "value": value,
+        "version": .string(old.objectKey?.kind.version ?? ""),
       ]
     }
     switch intent {
@@ -101,9 +102,20 @@ extension DelegatedStep {
       }
       let verb = json["verb"]?.string ?? ""
       let object = json["value"]?.object ?? JSONObject()
-      if verb == "create" { return .create(key.kind, object) }
-      guard let old = view[key], old.modRevision == json["revision"]?.int64 else { return nil }
-      switch (verb, key.kind) {
+      if verb == "create" {
+        guard let kind = key.kind.isCustom ? view.types[key.kind]?.kind(of: object) : key.kind
+        else { throw .notFound(key.kind, name: object["metadata"]?["name"]?.string ?? "") }
+        return .create(kind, object)
+      }
+      guard let stored = view[key], stored.modRevision == json["revision"]?.int64 else {
+        return nil
+      }
+      // The writer may have seen a custom object in another version than it is stored in.
+      let seen = view.types[key.kind]?.kinds.first { $0.version == json["version"]?.string }
+      let old =
+        seen.map { stored.seen(as: $0, $0.custom?.shown(stored.json) ?? stored.json) }
+        ?? view.types.typed(stored)
+      switch (verb, old.objectKey?.kind ?? key.kind) {
       case ("update", _): return .update(from: old, to: object)
       case ("status", let kind) where kind.hasStatus: return .updateStatus(from: old, to: object)
       case ("delete", _): return .delete(old, options(object))
