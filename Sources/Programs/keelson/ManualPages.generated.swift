@@ -2808,6 +2808,8 @@ and all others go on.
 - The events that reconcilers record are not shown to webhooks. Those that clients and nodes write are.
 - `keelson apply` checks all manifests before it writes one, but it calls webhooks only as it writes. A refusal can
   therefore come after earlier manifests are applied.
+- If a webhook matches `customresourcedefinitions/status`, a new definition is established by the controller manager, a
+  moment after its creation is answered.
 - `/metrics` has no figures of single webhooks.
 
 """#),

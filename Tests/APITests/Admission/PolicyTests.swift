@@ -1,4 +1,5 @@
 import Base
+import EtcdAPI
 import HTTP
 import JSON
 import Testing
@@ -88,7 +89,16 @@ import Testing
       let expression = index == 0 ? "0" : "variables.v\(index - 1) + 1"
       return ["name": .string("v\(index)"), "expression": .string(expression)]
     }
-    require("variables.v2999 != 2999", ["variables": .array(chain)])
+    let spec: JSONValue = [
+      "matchConstraints": ["resourceRules": Story.rules("configmaps")], "variables": .array(chain),
+      "validations": [["expression": "variables.v2999 != 2999"]],
+    ]
+    // It goes to the store directly: managed fields for so long a list take seconds in debug.
+    let policy: JSONValue = ["metadata": ["name": "p"], "spec": spec]
+    let put = PutRequest(
+      key: "/registry/validatingadmissionpolicies/p", value: Bytes(policy.text()))
+    _ = story.harness.store.answer(.txn(TxnRequest(success: [RequestOp(request: .put(put))])))
+    story.binding()
     #expect(story.createMap().json["message"]?.string?.contains("failed expression") == true)
   }
 

@@ -34,7 +34,7 @@ import Testing
   }
 
   /// Leaves out what the recording has trimmed, and what differs from run to run.
-  private static func trimmed(_ request: JSONValue) -> JSONValue {
+  static func trimmed(_ request: JSONValue) -> JSONValue {
     var json = Story.merged(request, ["uid": .null, "userInfo": .null]).object ?? JSONObject()
     for side in ["object", "oldObject"] {
       guard var object = json[side]?.object, let meta = object["metadata"] else { continue }
