@@ -64,6 +64,7 @@ extension APICore {
       verdict = .refresh
     }
     if case .respond(let response) = verdict {
+      charge(response, of: exchange)
       return finish(id, response, exchange.warnings)
     }
     exchanges[id] = exchange

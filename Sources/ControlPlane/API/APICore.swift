@@ -280,6 +280,7 @@ public struct APICore: Core, Sendable {
     shareOut()
     renewEventLease()
     emit(hub.tick(now, in: cache))
+    while let id = hub.newlyListing.popFirst() { sharing.add(id, flows.claim(of: id)) }
     if let due = nextDue { emit(.wake(at: due)) }
     let hasStopped = isStopping && requestCount == 0
     if hasStopped { audit?.endAll(at: now.wall) }

@@ -2638,10 +2638,11 @@ to watch, or a client that does not read. So none of these can lock the cluster 
 
 ## Time
 
-A server works on one thread, so it shares its time too. Lists are selected and written in slices of 128 objects or
-128 KiB, and other requests are served between any two slices. The levels get slices in proportion to their shares, and
-the flows of a level in turn. The exempt level counts as 100 shares here. A list in protobuf has to be gathered whole,
-and at most four long ones of a level are gathered at a time.
+A server works on one thread, so it shares its time too. Lists are selected and written in slices of 128 objects or 128
+KiB, and other requests are served between any two slices. A watch's initial events, OpenAPI documents and bodies over
+16 KiB wait for their slices too. The levels get slices in proportion to their shares, and the flows of a level in turn.
+The exempt level counts as 100 shares here. A list in protobuf has to be gathered whole, and at most four long ones of a
+level are gathered at a time.
 
 The first list that selects by a label's value among more than 512 objects looks at them all, and has that label
 indexed. Later lists, watches and deletions look only at the objects with that value. A server indexes up to 32 pairs

@@ -204,6 +204,28 @@ import Testing
     #expect(begun.first?.turn ?? .max < 25 && begun.prefix(5).contains { $0.number == 9 })
   }
 
+  @Test(arguments: [maps + "?watch=1&resourceVersion=0", "/openapi/v3/api/v1"])
+  func `initial events and OpenAPI documents go to one client in a turn`(path: String) {
+    for number in 0..<100 {
+      story.make(Self.maps, ["kind": "ConfigMap", "metadata": ["name": .string("m\(number)")]])
+    }
+    var core = harness.server.core
+    var request = APIRequest(method: "GET", target: path)
+    request.certificate = .administrator
+    var events = (10_000..<UInt64(10_020)).map { APICore.Event.request(RequestID($0), request) }
+    var served: Set<RequestID> = []
+    for _ in 0..<25 {
+      let before = served.count
+      for effect in step(&core, events) {
+        if case .body(let id, _, _) = effect { served.insert(id) }
+        if case .respond(let id, _) = effect { served.insert(id) }
+      }
+      #expect(served.count <= before + 1)
+      events = [.tick]
+    }
+    #expect(served.count == 20)
+  }
+
   @Test(arguments: [ClientCertificate.alice, .administrator])
   func `among 500 lists, probes and leaders are answered at once and nodes next`(
     lister: ClientCertificate

@@ -21,15 +21,29 @@ extension APICore {
         return false
       }
     }
-    let (verb, bodyBytes) = (exchange.info.verb, exchange.request.body.count)
-    guard verb == .list || verb == .watch || bodyBytes > Self.lightBodyBytesMax else { return true }
+    guard Self.isCostly(exchange) else { return true }
     let claim = flows.claim(of: exchange.id)
     guard sliceHolder.take() == exchange.id || sharing.isFree else {
       sharing.add(exchange.id, claim)
       return false
     }
-    sharing.charge(Self.askingCost + bodyBytes >> 10, to: claim)
+    sharing.charge(Self.askingCost + exchange.request.body.count >> 10, to: claim)
     return true
+  }
+
+  /// A whole answer of a costly request is paid for by its length.
+  mutating func charge(_ response: APIResponse, of exchange: Exchange) {
+    guard response.body.count > Self.lightBodyBytesMax, Self.isCostly(exchange) else { return }
+    sharing.charge(response.body.count >> 10, to: flows.claim(of: exchange.id))
+  }
+
+  private static func isCostly(_ exchange: Exchange) -> Bool {
+    switch exchange.info.verb {
+    case .list, .watch, .deletecollection: true
+    case .get, .head: exchange.info.resource == nil && exchange.info.target.parts.first == "openapi"
+    case .create, .update, .patch, .delete, .post, .put, .options:
+      exchange.request.body.count > lightBodyBytesMax
+    }
   }
 
   /// The list has looked at one slice of its candidates, and waits for the next.
@@ -41,9 +55,13 @@ extension APICore {
     sharing.charge(TimeSharing.sliceCost, to: claim)
   }
 
-  /// Sends one slice of a list, whose next one then waits behind those of others.
+  /// Sends one slice of a list or of a watch's initial objects. The next waits behind others'.
   mutating func sendSlice(of id: RequestID) {
     let claim = flows.claim(of: id)
+    if let effects = hub.slice(of: id, now, in: cache) {
+      sharing.charge(TimeSharing.sliceCost, to: claim)
+      return emit(effects)
+    }
     guard let slice = lists.slice(id) else { return }
     if slice.goesOn { sharing.add(id, claim) }
     sharing.charge(slice.cost, to: claim)

@@ -15,6 +15,8 @@ struct WatchHub: Sendable {
   private static let sliceBytesMax = 64 << 10
   /// Changes that are looked at for one watch in one turn.
   private static let sliceChangesMax = 4096
+  /// So many initial objects are told without waiting for a slice of the server's time.
+  private static let fewObjectsMax = 16
   static let bookmarkPeriod = Duration.seconds(60)
   /// A watch that lags has this long to catch up when its kind's definition changes.
   private static let lastWords = Duration.milliseconds(500)
@@ -62,6 +64,10 @@ struct WatchHub: Sendable {
   private var dues = Heap<Due>()
   /// Those that are neither live nor congested, in the order in which they came to be so.
   private var pending: [Int] = []
+  /// These watches have many initial objects left, and wait for a slice as lists do.
+  private var listing: Set<RequestID> = []
+  /// Of those, these are still to be told to `TimeSharing`. The owner takes them away.
+  var newlyListing = Deque<RequestID>()
   /// The number behind the last change that live watches have been told.
   private var told = 0
 
@@ -258,11 +264,31 @@ struct WatchHub: Sendable {
     var effects: [APICore.Effect] = []
     let turn = pending
     pending.removeAll(keepingCapacity: true)
-    for slot in turn { pump(slot, cache, now, &effects) }
+    for slot in turn {
+      if let watcher = watchers[slot], case .objects(let rest, _, _) = watcher.phase,
+        rest.count > Self.fewObjectsMax || listing.contains(watcher.id)
+      {
+        if listing.insert(watcher.id).inserted { newlyListing.append(watcher.id) }
+      } else {
+        pump(slot, cache, now, &effects)
+      }
+    }
     while let due = dues.first, due.at <= now.instant {
       _ = dues.popFirst()
       take(due, cache, now, &effects)
     }
+    return effects
+  }
+
+  /// Tells a watch of `newlyListing` a slice of its objects. Returns nil if it cannot take one.
+  mutating func slice(
+    of id: RequestID, _ now: Moment, in cache: ObjectCache
+  ) -> [APICore.Effect]? {
+    guard listing.remove(id) != nil, let slot = slots[id], watchers[slot]?.isCongested == false
+    else { return nil }
+    var effects: [APICore.Effect] = []
+    pending.removeAll { $0 == slot }
+    pump(slot, cache, now, &effects)
     return effects
   }
 
@@ -297,7 +323,7 @@ struct WatchHub: Sendable {
       let style = frames[watcher.style]
       var bytes = 0
       let selector = watcher.plan.scope.selector
-      let left = max(0, rest.count - count)
+      let left = max(0, rest.count - min(count, ListSelection.sliceCount))
       while bytes < Self.sliceBytesMax, rest.count > left, let object = rest.popFirst() {
         guard selector.matches(object), var state = ObjectState(object) else { continue }
         if let conversions = watcher.conversions {
