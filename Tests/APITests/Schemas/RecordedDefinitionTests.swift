@@ -30,7 +30,7 @@ import Testing
     #expect(Self.inputs.object?.members.map(\.name) == Self.rows.map(\.idea))
   }
 
-  @Test(arguments: rows.filter { $0.idea != manyLists && !$0.idea.hasPrefix("apiVersion v1beta1") })
+  @Test(arguments: rows.filter { $0.idea != manyLists })
   func `as it was recorded`(row: SchemaRow) throws { row.expect(try answer(to: row.idea)) }
 
   @Test func `by the sum of its rules' costs`() throws {

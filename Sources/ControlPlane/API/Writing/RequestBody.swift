@@ -128,7 +128,10 @@ struct RequestBody {
 
   private func otherKind(_ apiVersion: String, _ name: String) -> APIStatus {
     let version = String(apiVersion.split(separator: "/").last ?? "")
-    guard let other = ResourceTable.kubernetes.resource(apiVersion: apiVersion, kind: name) else {
+    // Kubernetes still knows the first version of definitions, although it serves it no more.
+    let served =
+      apiVersion == "apiextensions.k8s.io/v1beta1" ? "apiextensions.k8s.io/v1" : apiVersion
+    guard let other = ResourceTable.kubernetes.resource(apiVersion: served, kind: name) else {
       return refusal(
         name, version,
         "no kind \"\(name)\" is registered for version \"\(apiVersion)\" "
