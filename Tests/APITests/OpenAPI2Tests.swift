@@ -63,30 +63,31 @@ import Testing
 
   /// Field numbers of gnostic's OpenAPIv2.proto, bytes by protobuf's rules.
   @Test func `protobuf of a small document`() {
+    let document = JSONObject([
+      .init(
+        name: "paths",
+        value: [
+          "/p": [
+            "patch": [
+              "operationId": "o",
+              "parameters": [
+                ["name": "q", "in": "query", "type": "string", "uniqueItems": true]
+              ], "responses": ["200": ["schema": ["$ref": "r"]]], "x-a": 1,
+            ]
+          ]
+        ]),
+      .init(
+        name: "definitions",
+        value: [
+          "D": [
+            "type": "object", "required": ["f"],
+            "properties": ["f": ["type": "array", "items": ["type": "string", "enum": ["e"]]]],
+          ]
+        ]),
+    ])
     let bytes = GnosticEncoding.bytes(
-      of: JSONObject([
-        .init(name: "swagger", value: "2.0"), .init(name: "info", value: ["title": "t"]),
-        .init(
-          name: "paths",
-          value: [
-            "/p": [
-              "patch": [
-                "operationId": "o",
-                "parameters": [
-                  ["name": "q", "in": "query", "type": "string", "uniqueItems": true]
-                ], "responses": ["200": ["schema": ["$ref": "r"]]], "x-a": 1,
-              ]
-            ]
-          ]),
-        .init(
-          name: "definitions",
-          value: [
-            "D": [
-              "type": "object", "required": ["f"],
-              "properties": ["f": ["type": "array", "items": ["type": "string", "enum": ["e"]]]],
-            ]
-          ]),
-      ]))
+      paths: document["paths"]?.object ?? JSONObject(),
+      definitions: document["definitions"]?.object ?? JSONObject())
     func field(_ number: UInt8, _ content: [UInt8]) -> [UInt8] {
       // Tags from 16 on take two bytes.
       let tag = Int(number) << 3 | 2
@@ -109,6 +110,6 @@ import Testing
       text(1, "2.0") + field(2, text(1, "t"))
       + field(8, field(2, text(1, "/p") + field(2, field(8, patch))))
       + field(9, field(1, text(1, "D") + field(2, definition)))
-    #expect(Array(bytes.array) == expected)
+    #expect(GnosticEncoding.head("t", "").array + bytes.array == expected)
   }
 }

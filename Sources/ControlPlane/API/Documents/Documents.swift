@@ -22,11 +22,12 @@ enum Documents {
         return .respond(response)
       }
       // A client that missed the custom kinds would take them for deleted.
-      if exchange.info.target.parts.first == "apis", !serving.isReady { return .refresh }
+      let hasCustomKinds = ["apis", "openapi"].contains(exchange.info.target.parts.first)
+      if hasCustomKinds, !serving.isReady { return .refresh }
+      let types = serving.view.types
       guard
-        let response = Discovery.response(exchange, serving.view.types) ?? OpenAPI.response(
-          exchange)
-          ?? OpenAPI2.response(exchange)
+        let response = Discovery.response(exchange, types) ?? OpenAPI.response(exchange, types)
+          ?? OpenAPI2.response(exchange, types)
       else {
         throw .pageNotFound
       }

@@ -3,34 +3,36 @@ import JSON
 import Protobuf
 
 /// OpenAPI 2 documents in protobuf, as kubectl reads them (gnostic's OpenAPIv2.proto, whose field
-/// numbers these are). It writes what `OpenAPIPaths` and `OpenAPISchemas` make and nothing else.
+/// numbers these are). It writes what `OpenAPIPaths`, `OpenAPISchemas` and
+/// `CustomKindSchema` make.
 struct GnosticEncoding {
-  private var buffer = ByteBuffer(capacity: 1 << 20)
-
-  static func bytes(of document: JSONObject) -> Bytes {
-    var encoding = GnosticEncoding()
-    encoding.document(document)
-    return encoding.buffer.take()
-  }
+  private var buffer = ByteBuffer()
 
   // MARK: - Document
 
-  private mutating func document(_ document: JSONObject) {
-    string(document["swagger"], 1)
-    nested(2) { encoding in
-      encoding.string(document["info"]?["title"], 1)
-      encoding.string(document["info"]?["version"], 2)
+  /// Returns the start of a document. Any number of `bytes(paths:definitions:)` may follow it,
+  /// because protobuf merges the messages of a field that comes more than once.
+  static func head(_ title: String, _ version: String) -> Bytes {
+    var encoding = GnosticEncoding()
+    encoding.string("2.0", 1)
+    encoding.nested(2) { encoding in
+      encoding.string(.string(title), 1)
+      encoding.string(.string(version), 2)
     }
-    nested(8) { encoding in
-      for path in document["paths"]?.object?.members ?? [] {
-        encoding.named(path.name, 2) { $0.pathItem(path.value) }
-      }
+    return encoding.buffer.take()
+  }
+
+  static func bytes(paths: JSONObject, definitions: JSONObject) -> Bytes {
+    var encoding = GnosticEncoding()
+    encoding.nested(8) { encoding in
+      for path in paths.members { encoding.named(path.name, 2) { $0.pathItem(path.value) } }
     }
-    nested(9) { encoding in
-      for definition in document["definitions"]?.object?.members ?? [] {
+    encoding.nested(9) { encoding in
+      for definition in definitions.members {
         encoding.named(definition.name, 1) { $0.schema(definition.value) }
       }
     }
+    return encoding.buffer.take()
   }
 
   private mutating func pathItem(_ item: JSONValue) {
@@ -107,12 +109,17 @@ struct GnosticEncoding {
   private mutating func schema(_ schema: JSONValue) {
     string(schema["$ref"], 1)
     string(schema["format"], 2)
+    string(schema["title"], 3)
     string(schema["description"], 4)
     if let value = schema["default"] { any(value, 5) }
+    limits(of: schema)
     strings(schema["required"], 19)
     for value in schema["enum"]?.array ?? [] { any(value, 20) }
     if let inner = schema["additionalProperties"] {
-      nested(21) { $0.nested(1) { $0.schema(inner) } }
+      nested(21) { encoding in
+        guard let flag = inner.bool else { return encoding.nested(1) { $0.schema(inner) } }
+        encoding.buffer.write(varint: flag ? 1 : 0, field: 2)
+      }
     }
     if schema["type"] != nil { nested(22) { $0.string(schema["type"], 1) } }
     if let items = schema["items"] { nested(23) { $0.nested(1) { $0.schema(items) } } }
@@ -124,6 +131,23 @@ struct GnosticEncoding {
       }
     }
     extensions(of: schema, 31)
+  }
+
+  private mutating func limits(of schema: JSONValue) {
+    for (keyword, number) in [("multipleOf", 6 as UInt32), ("maximum", 7), ("minimum", 9)] {
+      guard case .number(let bound)? = schema[keyword], let bound = bound.double else { continue }
+      buffer.write(fixed64: bound.bitPattern, field: number)
+    }
+    flag(schema["exclusiveMaximum"], 8)
+    flag(schema["exclusiveMinimum"], 10)
+    string(schema["pattern"], 13)
+    for (keyword, number) in [
+      ("maxLength", 11 as UInt32), ("minLength", 12), ("maxItems", 14), ("minItems", 15),
+      ("maxProperties", 17), ("minProperties", 18),
+    ] {
+      guard let count = schema[keyword]?.int64 else { continue }
+      buffer.write(varint: UInt64(bitPattern: count), field: number)
+    }
   }
 
   /// Members whose names begin with `x-`, as NamedAny.

@@ -2,19 +2,34 @@ import Base
 import HTTP
 import JSON
 import Objects
+import Registry
 
 /// OpenAPI 3 by group and version, generated from the schema and the table of resources.
 enum OpenAPI {
   /// Nil for a path that is none of theirs.
-  static func response(_ exchange: Exchange) -> APIResponse? {
+  static func response(_ exchange: Exchange, _ types: APITypes = APITypes()) -> APIResponse? {
     let parts = exchange.info.target.parts
     guard parts.count >= 2, parts[0] == "openapi", parts[1] == "v3" else { return nil }
-    if parts.count == 2 { return answer(root, exchange, isImmutable: false) }
-    guard let document = documents[parts.dropFirst(2).joined(separator: "/")] else { return nil }
+    if parts.count == 2 {
+      let root = types.derived(Index.init).root
+      return answer(root.tag, exchange, isImmutable: false) { root.body }
+    }
+    let path = parts.dropFirst(2).joined(separator: "/")
     // Servers of two versions may stand behind one address: what is asked for by another one's hash
     // must not be kept under it.
-    return answer(
-      document, exchange, isImmutable: exchange.info.target["hash"] == hash(of: document))
+    let asked = exchange.info.target["hash"]
+    if let document = documents[path] {
+      return answer(document.tag, exchange, isImmutable: asked == hash(of: document)) {
+        document.body
+      }
+    }
+    guard parts.count == 5, parts[2] == "apis" else { return nil }
+    let custom = definitions(in: parts[3], serving: parts[4], types)
+    guard !custom.isEmpty else { return nil }
+    let hash = CustomResource.hash(of: custom)
+    return answer(Bytes("\"\(hash)\""), exchange, isImmutable: asked == hash) {
+      body(of: custom, version: parts[4])
+    }
   }
 
   /// The hash at the end of a document's address, which changes with its content.
@@ -23,11 +38,11 @@ enum OpenAPI {
   }
 
   private static func answer(
-    _ document: Document, _ exchange: Exchange, isImmutable: Bool
+    _ tag: Bytes, _ exchange: Exchange, isImmutable: Bool, body: () -> Bytes
   ) -> APIResponse {
     var fields = HeaderFields()
     fields.append("content-type", "application/json")
-    fields.append("etag", document.tag)
+    fields.append("etag", tag)
     fields.append("vary", "Accept")
     fields.append("cache-control", isImmutable ? "public, immutable" : "no-cache, private")
     if isImmutable {
@@ -37,8 +52,8 @@ enum OpenAPI {
       let end = WallTime(milliseconds: exchange.arrived.wall.milliseconds + yearMilliseconds)
       fields.append("expires", end.httpDate)
     }
-    return exchange.request.fields["if-none-match"] == document.tag
-      ? APIResponse(.notModified, fields) : APIResponse(.ok, fields, body: document.body)
+    return exchange.request.fields["if-none-match"] == tag
+      ? APIResponse(.notModified, fields) : APIResponse(.ok, fields, body: body())
   }
 
   /// By what follows `/openapi/v3/`: `api/v1`, `apis/apps/v1`.
@@ -75,13 +90,55 @@ enum OpenAPI {
     return buffer.take()
   }
 
-  private static let root: Document = {
-    var paths = JSONObject()
-    for version in GroupVersion.published {
-      let path = path(of: version)
-      let hash = documents[path].map(hash) ?? ""
-      paths[path] = ["serverRelativeURL": .string("/openapi/v3/\(path)?hash=\(hash)")]
+  // MARK: - Custom kinds
+
+  private static func definitions(in group: String, serving version: String, _ types: APITypes)
+    -> [CustomResource]
+  {
+    types.definitions(in: group).filter { $0.published.contains { $0.kind.version == version } }
+  }
+
+  private static func body(of custom: [CustomResource], version: String) -> Bytes {
+    let form = OpenAPIPart.Form.v3(version: version)
+    let isScaled = custom.contains {
+      $0.definition.versions.contains { $0.name == version && $0.scale != nil }
     }
-    return Document(["paths": .object(paths)])
-  }()
+    return OpenAPIPart.document(
+      custom.map { $0.part(form) } + [isScaled ? metaAndScale : meta], form,
+      title: "Kubernetes CRD Swagger", version: "v0.1.0")
+  }
+
+  private static let meta = shared([])
+  private static let metaAndScale = shared(["autoscaling.v1.Scale"])
+
+  /// Makes the part with the built-in types that custom kinds refer to.
+  private static func shared(_ more: [String]) -> OpenAPIPart {
+    let names = ["ObjectMeta", "DeleteOptions", "Patch", "Status"].map { "meta.v1.\($0)" }
+    return OpenAPIPart(
+      paths: JSONObject(), schemas: OpenAPIPart.schemas(of: names + more, .v3), .v3(version: ""))
+  }
+
+  /// The index names each document with its hash. No custom kind's document is made for that.
+  private struct Index: Sendable {
+    let root: Document
+
+    init(_ types: APITypes) {
+      var paths = JSONObject()
+      func add(_ path: String, hash: @autoclosure () -> String) {
+        guard paths[path] == nil else { return }
+        paths[path] = ["serverRelativeURL": .string("/openapi/v3/\(path)?hash=\(hash())")]
+      }
+      for path in GroupVersion.published.map(path) {
+        add(path, hash: documents[path].map(hash) ?? "")
+      }
+      for group in types.customGroups {
+        for version in types.definitions(in: group).flatMap(\.published).map(\.kind.version) {
+          add(
+            "apis/\(group)/\(version)",
+            hash: CustomResource.hash(of: definitions(in: group, serving: version, types)))
+        }
+      }
+      root = Document(["paths": .object(paths)])
+    }
+  }
 }

@@ -6,6 +6,8 @@ import Objects
 struct OpenAPIPaths: Sendable {
   let schemas: OpenAPISchemas
   let version: GroupVersion
+  /// Where the version holds one custom resource, this is the kind of its lists.
+  var customList: String?
 
   /// Every path with its operations.
   var paths: JSONObject {
@@ -98,18 +100,21 @@ struct OpenAPIPaths: Sendable {
       return .object(object)
     }
     object["parameters"] = .array(Self.options(verb).map { parameter($0) })
-    let type = Self.type(kindText)?.name ?? "meta.v1.Status"
+    if kind.isCustom { object["description"] = .string(Self.purpose(verb, kind, subresource)) }
+    let status = OpenAPISchemas.name("meta.v1.Status")
+    let type = schemaName(kindText, kind) ?? status
+    let list = "\(kind.apiVersion)/\(customList ?? kind.name + "List")"
     let answer =
       switch verb {
-      case "list": Self.type("\(kind.apiVersion)/\(kind.name)List")?.name ?? type
-      case "delete", "deletecollection": "meta.v1.Status"
+      case "list": schemaName(list, kind) ?? type
+      case "delete", "deletecollection": status
       default: type
       }
     switch verb {
-    case "create", "update": addBody(type, Self.objectTypes, to: &object)
-    case "patch": addBody("meta.v1.Patch", Self.patchTypes, to: &object)
+    case "create", "update": addBody(type, objectTypes, to: &object)
+    case "patch": addBody(OpenAPISchemas.name("meta.v1.Patch"), patchTypes, to: &object)
     case "delete", "deletecollection":
-      addBody("meta.v1.DeleteOptions", Self.objectTypes, to: &object)
+      addBody(OpenAPISchemas.name("meta.v1.DeleteOptions"), objectTypes, to: &object)
     default: break
     }
     var responses = JSONObject()
@@ -123,13 +128,37 @@ struct OpenAPIPaths: Sendable {
     return .object(object)
   }
 
-  private static let objectTypes = [
-    "application/json", "application/yaml", "application/vnd.kubernetes.protobuf",
-  ]
-  private static let patchTypes = [
-    "application/json-patch+json", "application/merge-patch+json",
-    "application/strategic-merge-patch+json", "application/apply-patch+yaml",
-  ]
+  /// Returns the name under which the schema of a kind such as `apps/v1/Deployment` is published.
+  private func schemaName(_ text: String, _ kind: Kind) -> String? {
+    let (group, _, name) = KindText.parts(text)
+    if kind.isCustom, group == kind.group { return CustomKindSchema.name(name, in: kind) }
+    return Self.type(text).map { OpenAPISchemas.name($0.name) }
+  }
+
+  private static func purpose(_ verb: String, _ kind: Kind, _ part: Resource.Subresource?) -> String
+  {
+    let target = (part.map { "\($0.name) of " } ?? "") + "the specified \(kind.name)"
+    return switch verb {
+    case "list": "list objects of kind \(kind.name)"
+    case "create", "delete": "\(verb) a \(kind.name)"
+    case "deletecollection": "delete collection of \(kind.name)"
+    case "get": "read \(target)"
+    case "update": "replace \(target)"
+    default: "partially update \(target)"
+    }
+  }
+
+  private var objectTypes: [String] {
+    ["application/json", "application/yaml"]
+      + (customList == nil ? ["application/vnd.kubernetes.protobuf"] : [])
+  }
+
+  /// kubectl chooses its kind of patch by these, and custom kinds take no strategic one.
+  private var patchTypes: [String] {
+    ["application/json-patch+json", "application/merge-patch+json"]
+      + (customList == nil ? ["application/strategic-merge-patch+json"] : [])
+      + ["application/apply-patch+yaml"]
+  }
 
   private func addBody(_ type: String, _ mediaTypes: [String], to object: inout JSONObject) {
     switch schemas.version {
@@ -138,7 +167,7 @@ struct OpenAPIPaths: Sendable {
     case .v2:
       object["consumes"] = .array(mediaTypes.map(JSONValue.string))
       let body: JSONValue = [
-        "in": "body", "name": "body", "required": true, "schema": schemas.reference(type),
+        "in": "body", "name": "body", "required": true, "schema": schemas.reference(named: type),
       ]
       object["parameters"] = .array((object["parameters"]?.array ?? []) + [body])
     }
@@ -146,21 +175,26 @@ struct OpenAPIPaths: Sendable {
 
   private func response(_ type: String) -> JSONValue {
     switch schemas.version {
-    case .v3: ["description": "OK", "content": content(type, Self.objectTypes)]
-    case .v2: ["description": "OK", "schema": schemas.reference(type)]
+    case .v3: ["description": "OK", "content": content(type, objectTypes)]
+    case .v2: ["description": "OK", "schema": schemas.reference(named: type)]
     }
   }
 
   private func content(_ type: String, _ mediaTypes: [String]) -> JSONValue {
     var content = JSONObject()
-    for mediaType in mediaTypes { content[mediaType] = ["schema": schemas.reference(type)] }
+    for mediaType in mediaTypes { content[mediaType] = ["schema": schemas.reference(named: type)] }
     return .object(content)
   }
 
   // MARK: - Names
 
-  /// `core_v1`, `apps_v1`
+  /// `core_v1`, `apps_v1`; `certManagerIo_v1` for a custom group.
   private var tag: String {
+    if customList != nil {
+      let words = version.group.split { $0 == "." || $0 == "-" }
+      let rest = words.dropFirst().map { $0.prefix(1).uppercased() + $0.dropFirst() }
+      return (words.prefix(1).map(String.init) + rest).joined() + "_\(version.version)"
+    }
     let group = version.group.isEmpty ? "core" : version.group.replacing(".k8s.io", with: "")
     return group.map { $0 == "." ? "_" : $0 }.map(String.init).joined() + "_\(version.version)"
   }

@@ -27,9 +27,11 @@ struct OpenAPISchemas: Sendable {
     }
   }
 
-  func reference(_ type: String) -> JSONValue {
+  func reference(_ type: String) -> JSONValue { reference(named: Self.name(type)) }
+
+  func reference(named name: String) -> JSONValue {
     let folder = version == .v2 ? "#/definitions/" : "#/components/schemas/"
-    return ["$ref": .string(folder + Self.name(type))]
+    return ["$ref": .string(folder + name)]
   }
 
   // MARK: - Types

@@ -1,3 +1,4 @@
+import Base
 public import JSON
 public import Objects
 
@@ -10,6 +11,7 @@ public final class CustomResource: Sendable {
   public let served: [Resource]
   /// New objects are stored in this version. It is nil until the definition is established.
   public let kept: Kind?
+  private let derivations = Guarded<[ObjectIdentifier: any Sendable]>([:])
 
   init(_ object: StoredObject) {
     let definition = CustomDefinition(object)
@@ -43,6 +45,16 @@ public final class CustomResource: Sendable {
       subresources.append(.init(name: "scale", kind: "autoscaling/v1/Scale", verbs: verbs))
     }
     return subresources
+  }
+
+  /// Returns the one value of its type that is kept with this state of the definition. It is made
+  /// at the first call, and must not hold the resource itself.
+  public func derived<Value: Sendable>(_ make: () -> Value) -> Value {
+    derivations.with { known in
+      let value = known[ObjectIdentifier(Value.self)] as? Value ?? make()
+      known[ObjectIdentifier(Value.self)] = value
+      return value
+    }
   }
 
   /// Returns the version that an object is written in. For one that the definition has dropped, it

@@ -1,0 +1,116 @@
+import JSON
+import Objects
+
+/// Turns the schema of a CustomResourceDefinition into the one that OpenAPI's documents publish.
+struct CustomKindSchema {
+  let schemas: OpenAPISchemas
+
+  /// `example.e.v1.Sub` is the name of the kind `Sub` in `e.example/v1`.
+  static func name(_ name: String, in kind: Kind) -> String {
+    (kind.group.split(separator: ".").reversed() + ["\(kind.version).\(name)"])
+      .joined(separator: ".")
+  }
+
+  func object(_ kind: Kind, schema: JSONObject, selectableFields: [String]) -> JSONValue {
+    var object = published(schema, isRoot: true)
+    object["type"] = "object"
+    object["x-kubernetes-group-version-kind"] = [
+      OpenAPISchemas.groupVersionKind(kind.group, kind.version, kind.name)
+    ]
+    if !selectableFields.isEmpty {
+      object["x-kubernetes-selectable-fields"] = .array(
+        selectableFields.map { ["fieldPath": .string($0)] })
+    }
+    return .object(object)
+  }
+
+  func list(_ name: String, of kind: Kind) -> JSONValue {
+    var properties = resourceFields(metadata: "meta.v1.ListMeta")
+    properties["items"] = [
+      "description": .string("List of \(kind.plural)."), "type": "array",
+      "items": schemas.reference(named: Self.name(kind.name, in: kind)),
+    ]
+    return [
+      "description": .string("\(name) is a list of \(kind.name)"), "type": "object",
+      "required": ["items"], "properties": .object(properties),
+      "x-kubernetes-group-version-kind": [
+        OpenAPISchemas.groupVersionKind(kind.group, kind.version, name)
+      ],
+    ]
+  }
+
+  /// The fields that every resource has are described as those of a built-in kind are.
+  private func resourceFields(metadata type: String) -> JSONObject {
+    let model = type == "meta.v1.ListMeta" ? "core.v1.ConfigMapList" : "core.v1.ConfigMap"
+    var fields = JSONObject()
+    for name in ["apiVersion", "kind", "metadata"] {
+      let reference = schemas.reference(type)
+      let value: JSONValue =
+        name != "metadata"
+        ? ["type": "string"] : schemas.version == .v3 ? ["allOf": [reference]] : reference
+      var field = value.object ?? JSONObject()
+      field["description"] = Descriptions.kubernetes.field(name, of: model).map(JSONValue.string)
+      fields[name] = .object(field)
+    }
+    return fields
+  }
+
+  /// An older release stored definitions with these. One such keyword would make kubectl refuse the
+  /// whole document.
+  private static let unsupported: Set = [
+    "id", "$schema", "$ref", "additionalItems", "patternProperties", "definitions", "dependencies",
+  ]
+  private static let types: [JSONValue] = [
+    "array", "boolean", "integer", "number", "object", "string",
+  ]
+  private static let onlyInVersion3: Set = [
+    "allOf", "anyOf", "oneOf", "not", "nullable", "default",
+  ]
+
+  private func published(_ schema: JSONObject, isRoot: Bool = false) -> JSONObject {
+    func inner(_ value: JSONValue) -> JSONValue { .object(published(value.object ?? JSONObject())) }
+    var object = JSONObject()
+    for member in schema.members where !Self.unsupported.contains(member.name) {
+      if schemas.version == .v2, Self.onlyInVersion3.contains(member.name) { continue }
+      switch (member.name, member.value) {
+      case ("type", let type) where !Self.types.contains(type): break
+      case ("items", let value), ("not", let value): object[member.name] = inner(value)
+      case ("additionalProperties", .object): object[member.name] = inner(member.value)
+      case ("allOf", .array(let all)), ("anyOf", .array(let all)), ("oneOf", .array(let all)):
+        object[member.name] = .array(all.map(inner))
+      case ("properties", .object(let all)):
+        let members = all.members.map { JSONObject.Member(name: $0.name, value: inner($0.value)) }
+        object[member.name] = .object(JSONObject(distinct: members))
+      default: object[member.name] = member.value
+      }
+    }
+    if isRoot || schema["x-kubernetes-embedded-resource"] == true {
+      var properties = object["properties"]?.object ?? JSONObject()
+      for field in resourceFields(metadata: "meta.v1.ObjectMeta").members {
+        properties[field.name] = field.value
+      }
+      object["properties"] = .object(properties)
+    }
+    if schemas.version == .v2 {
+      loosen(&object, schema)
+    } else if schema["x-kubernetes-int-or-string"] == true, object["anyOf"] == nil {
+      object["anyOf"] = [["type": "integer"], ["type": "string"]]
+    }
+    return object
+  }
+
+  /// kubectl validates by version 2, which can say neither "null" nor "any further field". A value
+  /// that may be such is published without a type, so that kubectl leaves it to the server.
+  private func loosen(_ object: inout JSONObject, _ schema: JSONObject) {
+    if schema["nullable"] == true || schema["x-kubernetes-preserve-unknown-fields"] == true {
+      for keyword in ["items", "properties"] { object[keyword] = nil }
+      if schema["nullable"] == true || object["type"] == "object" { object["type"] = nil }
+    }
+    if object["type"] == "array", object["items"] == nil { object["type"] = nil }
+    let required = (schema["required"]?.array ?? []).filter { name in
+      let field = schema["properties"]?[name.string ?? ""] ?? schema["additionalProperties"]
+      return field?["nullable"] != true
+    }
+    object["required"] = required.isEmpty ? .none : .array(required)
+  }
+}
