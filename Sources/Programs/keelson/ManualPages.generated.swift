@@ -3469,6 +3469,7 @@ hundred kills, the package, thousands of seeds and optimized tests, which takes 
 - Machines in namespaces on one link: `python3 Fixtures/hosts/machines.py test_join` joins them, switches them off under writes, and rolls
   their CAs over. With `KEELSON_WHOLE=1` there are six, over a Debian from debootstrap, and `test_fleet` reaches them by sshd.
 - What RE2, CEL for C++ and Kubernetes 1.33 answered to patterns and expressions: `Fixtures/expressions/`, whose scripts record more.
+- Public definitions and their samples, and the kopf operator of PyPI's `dask-kubernetes` while API servers are killed: `Fixtures/extensions/`.
 - etcdctl, and folders that released versions wrote (`Fixtures/released/`).
 - etcd, by the scripts of `Fixtures/store/`:
 
