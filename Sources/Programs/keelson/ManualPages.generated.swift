@@ -1079,8 +1079,8 @@ keelson agent --hollow 100 --cacert client-ca.crt --cert clients/root.crt --key 
 
 ## Limits
 
-Metrics of the types `Pods`, `Object` and `External` fail, and the autoscaler says so. Custom resources are no
-targets. Recommendations live in the leader's memory: a new leader waits a whole window before it scales down, and
+Metrics of the types `Pods`, `Object` and `External` fail, and the autoscaler says so. A custom resource is a
+target if its scale subresource has a `labelSelectorPath`. Recommendations live in the leader's memory: a new leader waits a whole window before it scales down, and
 begins the periods of policies anew. Agents serve neither `/stats/summary` nor `/metrics/resource`.
 
 As in Kubernetes, the target's selector decides which pods count, whoever made them. Give the pods of Jobs other labels:
@@ -1822,6 +1822,94 @@ With `kubectl proxy` a browser reaches the same path at `http://127.0.0.1:8001`.
 - Hollow nodes serve no streams.
 
 """#),
+  ManualPage(topic: "custom-resources", title: "Custom resources", text: #"""
+# Custom resources
+
+A CustomResourceDefinition adds a kind to the API. Operators such as cert-manager or Argo CD bring theirs along.
+
+```sh
+kubectl apply -f - <<EOF
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: widgets.shop.example}
+spec:
+  group: shop.example
+  scope: Namespaced
+  names: {plural: widgets, kind: Widget}
+  versions:
+  - name: v1
+    served: true
+    storage: true
+    additionalPrinterColumns: [{name: Size, type: integer, jsonPath: .spec.size}]
+    schema:
+      openAPIV3Schema:
+        type: object
+        properties:
+          spec:
+            type: object
+            properties:
+              size: {type: integer, default: 1}
+            x-kubernetes-validations: [{rule: self.size <= 10, message: ten at most}]
+EOF
+kubectl apply -f - <<EOF
+apiVersion: shop.example/v1
+kind: Widget
+metadata: {name: a}
+spec: {}
+EOF
+kubectl get widgets
+keelson store get /registry/shop.example/widgets/ --prefix
+```
+
+The kind is served when the first `apply` returns: there is nothing to wait for.
+
+## What a definition can say
+
+| | |
+|---|---|
+| schema | Unknown fields are dropped, defaults are set, and the rest is checked. An update may leave a wrong value as it is. |
+| `x-kubernetes-validations` | Rules in CEL, with Kubernetes' libraries and limits of cost. Patterns take linear time. |
+| `x-kubernetes-list-type`, `-map-type` | Server-side apply merges by them. |
+| `subresources` | `status` is written apart from the rest. `scale` serves `kubectl scale`, autoscalers and disruption budgets. |
+| `additionalPrinterColumns`, `categories` | `kubectl get` shows them, and finds the kind by them. |
+| `selectableFields` | `--field-selector spec.color=red` takes them. |
+
+Custom objects go with their owner and with their namespace, and may own any other object. A quota counts them as
+`count/widgets.shop.example`. `keelson apply`, `get` and `delete` do not know custom objects: use kubectl.
+
+## Versions
+
+One version is stored, and each one that is served is a view of it. Without a webhook only `apiVersion` changes, and a
+field that the stored version lacks is lost. With `conversion.strategy: Webhook`, an API server calls the webhook
+whenever a client's version is not the object's, with up to 100 objects in a call. Requests in the stored version go on
+while the webhook is down, and so does the deletion of a namespace or of the definition.
+
+To drop a version, mark another one as `storage`, write every object once, and take the old one out of
+`status.storedVersions` and then out of `spec.versions`:
+
+```sh
+kubectl get widgets -A -o json | kubectl replace -f -
+kubectl patch crd widgets.shop.example --subresource=status --type=merge -p '{"status":{"storedVersions":["v2"]}}'
+```
+
+A change of the definition ends the watches of its kind. Clients resume them without loss.
+
+## Deleting a definition
+
+This deletes all of its objects. The definition stays, and refuses new ones, until their finalizers are gone.
+`kubectl describe crd NAME` shows its conditions, and also tells when a name is in use by another definition.
+
+## Where Keelson differs from Kubernetes 1.33
+
+- A definition that waits for a name holds no names itself, so two cannot block each other.
+- An object that is left in a version that was dropped can still be listed and deleted. It is read as the stored version.
+- A server-side apply that does not fit the schema gets 400, not 500. A body in protobuf gets 415.
+- Server-side apply compares the fields of all managers by their paths. If a webhook moves a field between versions, its
+  managers in different versions do not conflict.
+- Server-side apply takes a set of objects as a whole.
+- Each watch has its own changes converted, so the webhook's load grows with the watches of other versions.
+
+"""#),
   ManualPage(topic: "objects", title: "Objects without an API server", text: #"""
 # Objects without an API server
 
@@ -2367,6 +2455,7 @@ What is wanted and what is so are keys of the store. Every component watches som
 | key | holds | written by | read by |
 |---|---|---|---|
 | `/registry/<plural>/[<namespace>/]<name>` | an API object, as JSON | API servers, `keelson apply`, the reconcilers | everybody |
+| `/registry/<group>/<plural>/[<namespace>/]<name>` | a custom object, as JSON | API servers, the reconcilers | they |
 | `/nodes/<node>/desired/pods/<uid>` | a pod that the node must run, with its Services, claims and runtime handler | the dispatcher | the node's agent |
 | `/nodes/<node>/grants<key>` | the pods for which the node may read `<key>` | the dispatcher | the store, by the node's role |
 | `/nodes/<node>/actual/pods/<uid>` | the status of a pod on the node; of a static pod also its manifest | the node's agent | `pod-status`, `mirror-pods` |
@@ -2921,6 +3010,8 @@ Writes that a webhook has to see go by the API servers of `--master`: `keelson h
 | `cronjob` | a Job at each time of a schedule; old ones go |
 | `ttl-after-finished` | finished Jobs go after their time to live |
 | `scheduler` | each pod on a node that fits: `keelson help scheduler` |
+| `customresourcedefinition` | definitions get names that have come free, and deleted ones are emptied: `keelson help custom-resources` |
+| `crd-autoregistration` | an APIService for each version that definitions serve |
 | `dispatcher` | bound pods under `/nodes/<node>/desired/`, deletions too; grants for their ConfigMaps and Secrets |
 | `pod-status` | what nodes report into the Pods; stopped pods go |
 | `mirror-pods` | a Pod for each static pod that a node reports: `keelson help static-pods` |
@@ -3462,7 +3553,7 @@ hundred kills, the package, thousands of seeds and optimized tests, which takes 
   suite runs on IPVS under Debian's kernel, which `second_kernel.py` emulates. `names/name_rig.py` asks the name server
   with dig, glibc, musl and Python, and `cluster/three_nodes.py` lives through a user's first hour.
 - Kubernetes 1.33's conformance suite, by hand: its `e2e.test` on `keelson up --nodes 2`, with images rebuilt from Debian's
-  programs. 371 of its 419 cases pass. 46 need custom resources, webhooks, policies or aggregation. One compares a
+  programs. 371 of its 419 cases pass. 46 need custom resources, webhooks, policies or aggregation, and were not run with these. One compares a
   ControllerRevision's bytes with those of 1.33, where Keelson writes those of 1.34, and one expects busybox' shell.
 - A Debian 12 from debootstrap, where `python3 Fixtures/package/trial.py` installs, runs and removes the package and the
   archive. It also boots that Debian in QEMU, where systemd starts and kills the units.
