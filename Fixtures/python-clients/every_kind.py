@@ -65,6 +65,9 @@ def make_objects(cluster):
         if "name" not in body.get("metadata", {}) or row.get("before") or body["kind"] in made:
             continue
         made.add(body["kind"])
+        # Nobody answers these webhooks, so they would refuse the pod that is written later.
+        for webhook in body.get("webhooks", []):
+            webhook["objectSelector"] = {"matchLabels": {"selected": "never"}}
         cluster.write(row["send"]["path"], body)
     cluster.write(f"/apis/storage.k8s.io/v1/namespaces/{SPACE}/csistoragecapacities", {
         "metadata": {"name": "x"}, "storageClassName": "x"})
@@ -77,9 +80,11 @@ def make_objects(cluster):
 
 
 def kinds(cluster):
-    """Every one that can be listed and watched."""
+    """Every one that is built in, and can be listed and watched."""
     versions = ["v1"]
     for group in cluster.get("/apis")["groups"]:
+        if group["name"].endswith(".example"):
+            continue
         versions += [version["groupVersion"] for version in group["versions"]]
     found = []
     for version in versions:
