@@ -2546,12 +2546,12 @@ long as a node's heartbeat stands, API servers answer with a `renewTime` of now,
 | webhook configurations, admission policies and their bindings | `keelson help webhooks`, `keelson help policies` |
 | APIService | `keelson help aggregation` |
 | FlowSchema, PriorityLevelConfiguration | `keelson help fairness` |
-| Ingress, NetworkPolicy, the kinds of CSI, CustomResourceDefinition | stored, checked and shown; nothing acts on them yet |
+| CustomResourceDefinition | `keelson help custom-resources` |
+| Ingress, NetworkPolicy, the kinds of CSI | stored, checked and shown; nothing acts on them yet |
 
 ## Limits
 
-- There are no custom resources.
-  Encryption at rest is the disk's.
+- Encryption at rest is the disk's.
 - Secrets of the type `kubernetes.io/service-account-token` are never filled: `kubectl create token` gives one.
 - A second ServiceCIDR adds no addresses.
 - For watches that resume, a server keeps the last 20,000 changes, 32 MiB at most. Older ones get 410 and list
