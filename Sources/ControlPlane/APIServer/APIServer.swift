@@ -251,7 +251,7 @@ public final class APIServer {
     awaitFlush(until: Machine.now() + Bounds.flush)
   }
 
-  /// What was answered and logged last is on its way to the kernel.
+  /// Waits until the last answers and audit events have reached the kernel, or until `limit`.
   private func awaitFlush(until limit: Instant) {
     guard desk?.connectionCount != 0 || auditLog?.isIdle == false, Machine.now() < limit else {
       onStopped?()

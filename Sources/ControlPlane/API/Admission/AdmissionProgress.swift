@@ -5,7 +5,7 @@ import JSON
 import Objects
 import Registry
 
-/// What one request keeps between its waits for webhooks.
+/// Holds the answers that webhooks have given to one request, between its waits for them.
 ///
 /// The handler runs anew after each wait. With the same time and the same random numbers it makes
 /// the same uid and the same generated name, so its reviews are the same and find their answers.

@@ -99,7 +99,7 @@ struct Conversion: Sendable {
     return response
   }
 
-  /// Of the metadata a webhook may change only labels and annotations.
+  /// Checks a converted object. A webhook may change no metadata but labels and annotations.
   private func checked(
     _ converted: JSONObject, against original: JSONObject
   ) throws(APIStatus) -> JSONObject {

@@ -49,7 +49,7 @@ enum CustomRequest {
   }
 }
 
-/// What a request keeps between its waits, where custom resources or definitions are concerned.
+/// Holds the state of a request for a custom resource or a definition, between its waits.
 struct CustomProgress: Sendable {
   /// A read waits for these objects.
   var reading: PendingRead?

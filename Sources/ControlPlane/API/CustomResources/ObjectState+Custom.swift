@@ -35,7 +35,7 @@ extension ObjectState {
 
   /// Writes the whole object. Items of lists have `apiVersion` and `kind` too.
   func write(as custom: CustomVersion, into buffer: inout ByteBuffer) {
-    // What was written after the definition has its defaults: the write compared the definition.
+    // An object that is newer than its definition has its defaults already, so it is copied.
     guard revision > custom.definition.object.modRevision, custom.definition.webhook == nil,
       begins(as: custom), let metadata = ObjectText(value)?.metadata,
       metadata.count >= Self.uidBytes,

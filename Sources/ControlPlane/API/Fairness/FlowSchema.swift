@@ -9,7 +9,7 @@ import Registry
 final class FlowSchema: Sendable {
   let name: String
   let level: String
-  /// Of the schemas that match a request, the one with the lowest number has it.
+  /// If several schemas match a request, the one with the lowest number gets it.
   let precedence: Int64
   /// The answers to the schema's requests have these fields.
   let fields: HeaderFields

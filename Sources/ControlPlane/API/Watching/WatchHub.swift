@@ -66,7 +66,7 @@ struct WatchHub: Sendable {
   private var pending: [Int] = []
   /// These watches have many initial objects left, and wait for a slice as lists do.
   private var listing: Set<RequestID> = []
-  /// Of those, these are still to be told to `TimeSharing`. The owner takes them away.
+  /// `TimeSharing` has not yet heard of these listing watches. The hub's owner takes them away.
   var newlyListing = Deque<RequestID>()
   /// The number behind the last change that live watches have been told.
   private var told = 0

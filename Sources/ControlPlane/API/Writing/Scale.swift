@@ -28,7 +28,7 @@ enum Scale {
     return ObjectState(state.key, of(object, kind).bytes, revision: state.revision)
   }
 
-  /// What the scale subresource shows.
+  /// Returns the Scale that the scale subresource shows of an object.
   static func of(_ object: JSONObject, _ kind: Kind) -> JSONObject {
     let meta = object["metadata"]
     var shown = JSONObject()
