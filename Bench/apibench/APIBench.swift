@@ -33,6 +33,7 @@ struct BenchPlan: Sendable {
   let members: Int
   let clients: Int
   let requests: Int
+  let definitions: Int
 
   /// Nil where `--help` was all that was asked for.
   init?(_ arguments: [String]) throws {
@@ -41,11 +42,13 @@ struct BenchPlan: Sendable {
     flags.declare("clients", .integer, default: "20", help: "that create the bare pods, and read")
     flags.declare(
       "requests", .integer, default: "1000", help: "one after the other, of one client")
+    flags.declare("definitions", .integer, default: "500", help: "of custom resources; 0 for none")
     ControlPlanePlan.declare(in: &flags, nodes: 10)
     guard let values = try flags.values(arguments) else { return nil }
     members = try values.count("members", least: 1)
     clients = try values.count("clients", least: 1)
     requests = try values.count("requests", least: 10)
+    definitions = try values.count("definitions", least: 0)
     control = try ControlPlanePlan(values)
   }
 }

@@ -31,6 +31,10 @@ struct Measurement {
     if plan.control.pods > 0 { isRight = try await barePods(client, &table) && isRight }
     let usage = try cluster.control.servers.usage()
     addMemory(usage, &table)
+    if plan.definitions > 0 {
+      let custom = CustomResources(plan: plan, cluster: cluster, client: client, loop: loop)
+      isRight = try await custom.run(&table) && isRight
+    }
     table.show()
     say("")
     for process in usage { say(process.line()) }

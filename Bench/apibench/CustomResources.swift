@@ -1,0 +1,175 @@
+import Base
+import Benchmark
+import EventLoop
+import JSON
+import Linux
+import Synchronization
+
+/// Measures custom objects beside ConfigMaps, and what many definitions cost everybody else.
+struct CustomResources {
+  let plan: BenchPlan
+  let cluster: APICluster
+  let client: APIConnection
+  let loop: EventLoop
+
+  private static let definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+  /// Both kinds take turns in this many rounds, so that a noisy neighbour slows both alike.
+  private static let rounds = 10
+  /// A ratio of two medians that is below this is taken for noise.
+  private static let noise = 1.2
+
+  /// Returns whether everything was read back.
+  func run(_ table: inout Figures) async throws -> Bool {
+    try await client.create("/api/v1/namespaces", #"{"metadata":{"name":"custom"}}"#)
+    let isRight = try await objects(&table)
+    let before = try await others("before")
+    let memory = try proportionalBytes()
+    var bytes = 0
+    for number in 1...plan.definitions {
+      let definition = Self.definition(number)
+      bytes += definition.utf8.count
+      try await client.create(Self.definitions, definition)
+      try await client.create(Self.path(number), Self.object("a", of: number))
+    }
+    let after = try await others("after")
+    let grown = (try proportionalBytes() - memory) >> 20
+    table.add(
+      "\(plan.definitions) definitions of \(bytes / plan.definitions / 1000) kB, each in use",
+      "\(grown) MiB", kubernetes: "", isMet: grown < 100, wanted: "100 MiB")
+    compare("a watch with them, and without", after.watch, before.watch, Self.noise, &table)
+    compare("a group's discovery, the same", after.discovery, before.discovery, Self.noise, &table)
+    var found = 0
+    for number in 1...plan.definitions { found += try await client.list(Self.path(number)).count }
+    say("  read back: \(found) objects of \(plan.definitions) custom kinds")
+    return isRight && found == plan.definitions
+  }
+
+  // MARK: - Objects
+
+  private func objects(_ table: inout Figures) async throws -> Bool {
+    try await client.create(Self.definitions, Self.definition(0))
+    let paths = [Self.path(0), "/api/v1/namespaces/custom/configmaps"]
+    let count = plan.requests / Self.rounds
+    var creates = [Duration.zero, .zero]
+    var gets = creates
+    for round in 0..<Self.rounds {
+      let names = (0..<count).map { "o\(round)-\($0)" }
+      for (side, path) in paths.enumerated() {
+        creates[side] += try await cpu(names) { name in
+          try await client.create(path, side == 0 ? Self.object(name, of: 0) : Self.map(name))
+        }
+        gets[side] += try await cpu(names) { try await get("\(path)/\($0)") }
+      }
+    }
+    let all = count * Self.rounds
+    compare("CPU per create: custom, ConfigMap", creates[0] / all, creates[1] / all, 1.3, &table)
+    compare("CPU per get: custom, ConfigMap", gets[0] / all, gets[1] / all, 1.3, &table)
+    let defaulted = try await client.list(paths[0]).count { $0["spec"]?["size"] == 1 }
+    say("  read back: \(defaulted) custom objects with their default")
+    return defaulted == all
+  }
+
+  /// Returns the API server's CPU time for one request of each name.
+  private func cpu(
+    _ names: [String], _ request: (String) async throws -> Void
+  ) async throws -> Duration {
+    let before = try cluster.serverCPU()
+    for name in names { try await request(name) }
+    return try cluster.serverCPU() - before
+  }
+
+  private func get(_ path: String) async throws {
+    let status = try await client.send("GET", path).status
+    guard status == 200 else { throw BenchError.refused("GET \(path) answers \(status)") }
+  }
+
+  // MARK: - Everybody else
+
+  /// Returns the medians from a ConfigMap's POST to its event, and of a group's discovery.
+  private func others(_ phase: String) async throws -> (watch: Duration, discovery: Duration) {
+    let path = "/api/v1/namespaces/\(phase)/configmaps"
+    try await client.create("/api/v1/namespaces", #"{"metadata":{"name":"\#(phase)"}}"#)
+    let follower = try cluster.connect(on: loop)
+    let arrivals = Arrivals()
+    await follower.watch("\(path)?watch=true&labelSelector=bench") { [plan] _ in
+      arrivals.note(of: plan.requests)
+    }
+    var starts: [Instant] = []
+    var discoveries: [Duration] = []
+    for number in 0..<plan.requests {
+      starts.append(Machine.now())
+      try await client.create(path, #"{"metadata":{"name":"c\#(number)","labels":{"bench":""}}}"#)
+      let began = Machine.now()
+      try await get("/apis/apps/v1")
+      discoveries.append(Machine.now() - began)
+    }
+    try await arrivals.all.wait("events have come", cluster)
+    await follower.close()
+    let delays = zip(arrivals.times.withLock { $0 }, starts).map { $0 - $1 }
+    return (delays.sorted()[delays.count / 2], discoveries.sorted()[discoveries.count / 2])
+  }
+
+  private final class Arrivals: Sendable {
+    let times = Mutex<[Instant]>([])
+    let all = Milestone()
+
+    func note(of wanted: Int) {
+      times.withLock { times in
+        times.append(Machine.now())
+        all.note(times.count, of: wanted)
+      }
+    }
+  }
+
+  /// The sum is of every process but the fake nodes.
+  private func proportionalBytes() throws -> Int {
+    try cluster.control.servers.usage().filter { $0.name != "agent" }
+      .reduce(0) { $0 + Int($1.proportionalBytes) }
+  }
+
+  private func compare(
+    _ what: String, _ own: Duration, _ other: Duration, _ most: Double, _ table: inout Figures
+  ) {
+    let ratio = seconds(own) / seconds(other)
+    table.add(
+      what, "\(microseconds(own)), \(microseconds(other)): \(decimal(ratio))", kubernetes: "",
+      isMet: ratio <= most, wanted: decimal(most))
+  }
+
+  // MARK: - Texts
+
+  /// Ten definitions share a group, as those of one operator do.
+  private static func group(_ number: Int) -> String { "g\(number / 10).bench.example" }
+
+  private static func path(_ number: Int) -> String {
+    "/apis/\(group(number))/v1/namespaces/custom/k\(number)s"
+  }
+
+  private static func map(_ name: String) -> String {
+    #"{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"\#(name)"},"#
+      + #""data":{"key":"value of \#(name)"}}"#
+  }
+
+  private static func object(_ name: String, of number: Int) -> String {
+    #"{"apiVersion":"\#(group(number))/v1","kind":"K\#(number)","metadata":{"name":"\#(name)"},"#
+      + #""spec":{"key":"value of \#(name)"}}"#
+  }
+
+  /// Returns a definition of 100 fields, each with a description of its own.
+  private static func definition(_ number: Int) -> String {
+    let fields = (0..<100).map { field in
+      let words = String(
+        repeating: "Field \(field) of kind \(number) is described here. ", count: 4)
+      return #""field\#(field)":{"type":"string","description":"\#(words)"}"#
+    }
+    let spec =
+      #"{"type":"object","required":["key"],"properties":{"key":{"type":"string","maxLength":63},"#
+      + #""size":{"type":"integer","default":1},\#(fields.joined(separator: ","))}}"#
+    return #"""
+      {"metadata":{"name":"k\#(number)s.\#(group(number))"},"spec":{"group":"\#(group(number))",\#
+      "scope":"Namespaced","names":{"plural":"k\#(number)s","kind":"K\#(number)"},"versions":[\#
+      {"name":"v1","served":true,"storage":true,"subresources":{"status":{}},\#
+      "schema":{"openAPIV3Schema":{"type":"object","properties":{"spec":\#(spec)}}}}]}}
+      """#
+  }
+}
