@@ -30,6 +30,65 @@ extension Conformance {
     private static let monitor =
       "apiVersion: monitoring.coreos.com/v1\nkind: ServiceMonitor\nmetadata: {name: m}\n"
 
+    private static let widgets = """
+      apiVersion: shop.example/v1
+      kind: Widget
+      metadata: {name: a, finalizers: [shop.example/stock]}
+      spec: {color: red}
+      ---
+      apiVersion: apiextensions.k8s.io/v1
+      kind: CustomResourceDefinition
+      metadata: {name: widgets.shop.example}
+      spec:
+        group: shop.example
+        scope: Namespaced
+        names: {plural: widgets, kind: Widget, shortNames: [wd]}
+        versions:
+        - name: v1
+          served: true
+          storage: true
+          additionalPrinterColumns: [{name: Size, type: integer, jsonPath: .spec.size}]
+          schema:
+            openAPIV3Schema:
+              type: object
+              properties:
+                spec:
+                  type: object
+                  properties: {size: {type: integer, default: 1}, color: {type: string}}
+
+      """
+
+    @Test func `a definition and its objects are applied together, shown and deleted`() async throws
+    {
+      try await Self.serving { setting in
+        for (wrong, told) in [
+          ("colour: red", #"w.yaml:4:8: unknown field "spec.colour""#),
+          ("size: big", "spec.size in body must be of type integer"),
+        ] {
+          let text = String(Self.widgets.split(separator: "color: red").joined(separator: wrong))
+          let refused = try await setting.apply("-f", try setting.folder.write("w.yaml", text))
+          #expect(refused.status == 1 && refused.errors.contains(told), "\(refused)")
+        }
+        let file = try setting.folder.write("w.yaml", Self.widgets)
+        for outcome in ["created", "unchanged"] {
+          let applied = try await setting.apply("-f", file)
+          #expect(
+            applied.output == """
+              customresourcedefinition.apiextensions.k8s.io/widgets.shop.example \(outcome)
+              widget.shop.example/a \(outcome)
+
+              """, "\(applied)")
+        }
+        let keelson = setting.keelson
+        #expect(try await keelson.run(["get", "wd"]).output == "NAME   SIZE\na      1\n")
+        let deleted = try await keelson.run(["delete", "widget", "a", "--wait=false"])
+        #expect(deleted.output == "widget.shop.example \"a\" deleted\n", "\(deleted)")
+        _ = try await keelson.run(["delete", "crd", "widgets.shop.example", "--wait=false"])
+        let why = try await keelson.run(["why", "crd/widgets.shop.example"])
+        #expect(why.output.contains("the finalizer shop.example/stock is still there"), "\(why)")
+      }
+    }
+
     @Test func `one unknown kind stops the whole, and the rest is taken on request`() async throws {
       try await Self.serving { setting in
         let bundle = try setting.folder.write(

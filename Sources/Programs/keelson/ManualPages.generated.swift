@@ -1938,7 +1938,8 @@ It merges as kubectl's client-side apply does, so that fields set by others stay
 - It takes files, folders (`-R`), `a.yaml,b.yaml`, URLs, `-` for standard input, and `-k FOLDER`, which your
   own kubectl or kustomize builds. What others need goes first: namespaces, CRDs, classes, accounts,
   configuration.
-- A kind that Keelson does not keep stops the whole input; `--skip-unknown-kinds` applies the rest.
+- Custom objects may come with their definitions. One that a conversion webhook would have to convert needs kubectl.
+- A kind that is neither built in nor defined stops the whole input; `--skip-unknown-kinds` applies the rest.
 - `--server-side`, `--force-conflicts` and `--field-manager` are kubectl's. A manifest over 256 KiB needs
   `--server-side`: the copy that a client-side apply keeps of it has no room.
 - YAML means what it means to kubectl. A key that comes twice is warned of, and the last one counts.

@@ -21,7 +21,8 @@ extension Writing {
       exchange.warnings = exchange.custom?.warnings ?? []
       exchange.progress += 1
       guard exchange.progress <= settlingStepsMax,
-        let transaction = settling(name, serving, &context)
+        let transaction = DefinitionLife.settlement(
+          of: name, in: serving.view, registry(serving.settings), &context)
       else { return .respond(response) }
       return .commit(Commit(transaction, then: .askAgain))
     }
@@ -33,22 +34,5 @@ extension Writing {
     exchange.withCustom { ($0.definition, $0.warnings) = ((name, answer), warnings) }
     commit.then = .askAgain
     return .commit(commit)
-  }
-
-  /// Returns the Txn that brings a definition further; nil where there is none, or the registry
-  /// refuses it.
-  private static func settling(
-    _ name: String, _ serving: Serving, _ context: inout PlanContext
-  ) -> ObjectTransaction? {
-    let plan = DefinitionLife.plan(name, in: serving.view, at: serving.now)
-    guard let step = plan.steps.first, case .updateStatus? = step.intents.first else { return nil }
-    context.manager = FieldManager(name: DefinitionLife.manager, operation: .update, apiVersion: "")
-    do throws(Rejection) {
-      let transaction = try registry(serving.settings).transaction(
-        for: step, in: serving.view, context: &context)
-      return transaction.writes.isEmpty ? nil : transaction
-    } catch {
-      return nil
-    }
   }
 }

@@ -11,6 +11,7 @@ extension Inquiry {
     StorageProtection.claimFinalizer: "storage-protection",
     StorageProtection.volumeFinalizer: "storage-protection",
     LocalProvisioner.finalizer: "local-provisioner", ObjectTies.jobFinalizer: "job",
+    DefinitionLife.finalizer: "customresourcedefinition",
   ]
 
   /// `passed` are the objects that have led here. Owners may form a ring.
@@ -44,13 +45,15 @@ extension Inquiry {
         remedy: "start that controller, or remove it by the subresource finalize")
     }
     let owner = finalizers.first.flatMap { Self.finalizerOwners[$0] } ?? "namespace"
-    return absence(of: owner)
+    // The reconciler of definitions stands in no election, and runs beside that of namespaces.
+    return absence(of: finalizers.first == DefinitionLife.finalizer ? "namespace" : owner)
       ?? Explanation(warning(about: object) ?? "the reconciler \(owner) is still at work")
   }
 
   /// Explains the object that is least likely to go by itself; nil for an empty namespace.
   private func remains(in namespace: StoredObject, passed: Set<StoreKey>) -> Explanation? {
-    let all = Kind.all.filter(\.isNamespaced).flatMap { view.objects($0, in: namespace.meta.name) }
+    let kinds = (Kind.all + view.types.customKinds).filter(\.isNamespaced)
+    let all = kinds.flatMap { view.objects($0, in: namespace.meta.name) }
     guard !all.isEmpty else { return nil }
     let leaving = all.filter(\.meta.isBeingDeleted)
     let held = leaving.first { $0.meta.finalizers.contains { Self.finalizerOwners[$0] == nil } }
@@ -79,6 +82,8 @@ extension Inquiry {
       others = users.filter { $0.pod?.node.isEmpty == false }
     case StorageProtection.volumeFinalizer:
       others = Array(view.members(of: .claims(naming: object.meta.name)))
+    case DefinitionLife.finalizer:
+      others = object.definedKind(in: view.types).map { Array(view.objects($0)) } ?? []
     case _: return nil
     }
     guard let other = others.first(where: { !passed.contains($0.key) }) else { return nil }
@@ -114,5 +119,12 @@ extension Inquiry {
     return Explanation(
       held, "its owner \(writer) has not removed it",
       remedy: "look at the pod \(pod.qualifiedName), or \(skipping)")
+  }
+}
+
+extension StoredObject {
+  /// Returns the kind that a CustomResourceDefinition brings; nil for any other object.
+  func definedKind(in types: APITypes) -> Kind? {
+    objectKey?.kind == .customResourceDefinition ? types[definition: meta.name]?.kept : nil
   }
 }

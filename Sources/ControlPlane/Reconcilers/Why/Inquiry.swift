@@ -26,7 +26,9 @@ public struct Inquiry {
   }
 
   /// Returns the objects that an answer may need; a nil namespace stands for all.
-  public static func reads(for object: StoredObject) -> [(kind: Kind, namespace: String?)] {
+  public static func reads(for object: StoredObject, types: APITypes = APITypes()) -> [(
+    kind: Kind, namespace: String?
+  )] {
     let everywhere: [Kind] = [
       .namespace, .node, .pod, .replicaSet, .deployment, .statefulSet, .replicationController,
       .persistentVolume, .persistentVolumeClaim, .storageClass, .podDisruptionBudget,
@@ -34,10 +36,11 @@ public struct Inquiry {
     ]
     let nearby: [Kind] =
       object.meta.isBeingDeleted
-      ? Kind.all.filter { $0.isNamespaced && !everywhere.contains($0) }
+      ? (Kind.all + types.customKinds).filter { $0.isNamespaced && !everywhere.contains($0) }
       : [.event, .limitRange, .resourceQuota, .serviceAccount, .endpointSlice]
     let own = object.objectKey?.kind == .namespace ? object.meta.name : object.meta.namespace
-    return everywhere.map { ($0, nil) } + (own.isEmpty ? [] : nearby.map { ($0, own) })
+    let defined = [object.definedKind(in: types)].compactMap { $0 }
+    return (everywhere + defined).map { ($0, nil) } + (own.isEmpty ? [] : nearby.map { ($0, own) })
   }
 
   /// Explains an object of any kind, also one of which all is well.

@@ -59,6 +59,9 @@ public struct ManifestApply: Sendable {
       if !manifest.namespace.isEmpty {
         wanted.append(ObjectKey(.namespace, name: manifest.namespace))
       }
+      if let definition = manifest.kind.custom?.definition.object.objectKey {
+        wanted.append(definition)
+      }
       for key in wanted where seen.insert(key).inserted { keys.append(key) }
     }
     return keys
@@ -119,7 +122,7 @@ public struct ManifestApply: Sendable {
   public func change(
     for manifest: Manifest, in view: ClusterView, context: inout PlanContext
   ) throws(ManifestFailure) -> Change {
-    let current = view[manifest.key]
+    let (manifest, current) = try Self.resolved(manifest, in: view)
     let manager = FieldManager(
       name: fieldManager, operation: mode == .clientSide ? .update : .apply,
       apiVersion: manifest.served.apiVersion)
@@ -183,6 +186,13 @@ public struct ManifestApply: Sendable {
   public func problems(
     of manifests: [Manifest], in view: ClusterView, context: PlanContext
   ) -> [ManifestProblem] {
+    forecast(manifests, in: view, context).problems
+  }
+
+  /// Returns the view as the manifests leave it, and what is wrong with those that it lacks.
+  func forecast(
+    _ manifests: [Manifest], in view: ClusterView, _ context: PlanContext
+  ) -> (view: ClusterView, problems: [ManifestProblem]) {
     var problems: [ManifestProblem] = []
     var view = view
     var context = context
@@ -207,8 +217,12 @@ public struct ManifestApply: Sendable {
       } catch {
         preconditionFailure("a Txn does not fit the view that it was made from")
       }
+      if manifest.kind == .customResourceDefinition {
+        revision += 1
+        Self.settle(manifest.name, in: &view, at: revision, context)
+      }
     }
-    return problems
+    return (view, problems)
   }
 
   private static func account(_ key: ObjectKey, at revision: Int64) -> StoredObject {

@@ -1,4 +1,5 @@
 public import Base
+import CustomSchemas
 import JSON
 import Objects
 
@@ -9,6 +10,8 @@ public struct ManifestReader: Sendable {
   public let namespace: String
   /// The user named it: an object that says another is refused, as kubectl does.
   public let isNamespaceGiven: Bool
+  /// Manifests may name the kinds of these types.
+  private let types: APITypes
   /// In the order of the input.
   public private(set) var manifests: [Manifest] = []
   public private(set) var problems: [ManifestProblem] = []
@@ -17,7 +20,10 @@ public struct ManifestReader: Sendable {
   /// Kinds that are not kept, in the order in which they came first.
   public private(set) var unknownKinds: [UnknownKind] = []
 
-  public init(namespace: String = "default", isNamespaceGiven: Bool = false) {
+  public init(
+    namespace: String = "default", isNamespaceGiven: Bool = false, types: APITypes = APITypes()
+  ) {
+    self.types = types
     self.namespace = namespace
     self.isNamespaceGiven = isNamespaceGiven
   }
@@ -66,7 +72,7 @@ public struct ManifestReader: Sendable {
     if kind == "List" || kind.hasSuffix("List"), value["items"] != nil {
       return readList(value, source)
     }
-    let resource = ResourceTable.kubernetes.resource(apiVersion: apiVersion, kind: kind)
+    let resource = types.table.resource(apiVersion: apiVersion, kind: kind)
     guard let resource, let kept = resource.keptKind else {
       return noteUnknown(apiVersion, kind, source)
     }
@@ -120,6 +126,7 @@ public struct ManifestReader: Sendable {
   private mutating func fits(
     _ object: JSONObject, _ kind: Kind, _ source: Manifest.Source
   ) -> Bool {
+    if let custom = kind.custom { return fits(object, custom, source) }
     guard let type = Schema.kubernetes.type(of: kind) else {
       preconditionFailure("the schema has no \(kind.name)")
     }
@@ -141,6 +148,23 @@ public struct ManifestReader: Sendable {
           ).because(of: source.cause(ofBadValueAt: problem.path)))
       case .missing, .unsupported: break
       }
+    }
+    return problems.count == before
+  }
+
+  private mutating func fits(
+    _ object: JSONObject, _ custom: CustomVersion, _ source: Manifest.Source
+  ) -> Bool {
+    let before = problems.count
+    do throws(UndecodableMetadata) {
+      for path in try custom.version.schema.pruned(object).unknownFields {
+        let position = source.positions.position(of: path)
+        problems.append(
+          ManifestProblem(file: source.file, position: position, text: "unknown field \"\(path)\"")
+            .because(of: source.text.cause(ofUnknownKeyAt: position)))
+      }
+    } catch {
+      problems.append(ManifestProblem(source, path: "metadata", error.text))
     }
     return problems.count == before
   }

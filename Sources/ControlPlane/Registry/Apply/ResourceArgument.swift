@@ -23,7 +23,9 @@ public struct ResourceArgument: Hashable, Sendable {
     case ambiguous
   }
 
-  public init(_ operands: [String]) throws(Failure) {
+  /// The operands may name the kinds of `types`.
+  public init(_ operands: [String], types: APITypes = APITypes()) throws(Failure) {
+    let table = types.table
     guard let first = operands.first else { throw .nothing }
     if first.contains("/") {
       var objects: [Named] = []
@@ -31,7 +33,8 @@ public struct ResourceArgument: Hashable, Sendable {
         let parts = operand.split(separator: "/", omittingEmptySubsequences: false)
         guard parts.count > 1 else { throw .mixed }
         guard parts.count == 2, !parts[1].isEmpty else { throw .noName(operand) }
-        objects.append(Named(kind: try Self.kind(String(parts[0])), name: String(parts[1])))
+        objects.append(
+          Named(kind: try Self.kind(String(parts[0]), in: table), name: String(parts[1])))
       }
       self.objects = objects
       var seen: Set<Kind> = []
@@ -40,7 +43,8 @@ public struct ResourceArgument: Hashable, Sendable {
     }
     var kinds: [Kind] = []
     for name in first.split(separator: ",") {
-      let found = name == "all" ? Self.everything : [try Self.kind(String(name))]
+      let found =
+        name == "all" ? Self.everything(in: table) : [try Self.kind(String(name), in: table)]
       for kind in found where !kinds.contains(kind) { kinds.append(kind) }
     }
     guard let kind = kinds.first else { throw .nothing }
@@ -52,11 +56,12 @@ public struct ResourceArgument: Hashable, Sendable {
   }
 
   /// The category `all`, of what is kept.
-  private static let everything = ResourceTable.kubernetes.resources
-    .filter { $0.isKept && $0.categories.contains("all") }.map(\.kind)
+  private static func everything(in table: ResourceTable) -> [Kind] {
+    table.resources.filter { $0.isKept && $0.categories.contains("all") }.map(\.kind)
+  }
 
-  private static func kind(_ name: String) throws(Failure) -> Kind {
-    guard let resource = ResourceTable.kubernetes.resource(named: name) else {
+  private static func kind(_ name: String, in table: ResourceTable) throws(Failure) -> Kind {
+    guard let resource = table.resource(named: name) else {
       throw .unknown(name)
     }
     guard resource.isKept else { throw .notKept(resource.kind) }

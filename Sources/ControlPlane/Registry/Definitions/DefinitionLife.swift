@@ -10,7 +10,8 @@ import Objects
 /// The API server that wrote a definition settles it before it answers, so that it is served at
 /// once. A reconciler does the same for what is left over, and deletes the objects.
 public enum DefinitionLife {
-  static let finalizer = "customresourcecleanup.apiextensions.k8s.io"
+  /// It holds a definition until its objects are gone.
+  public static let finalizer = "customresourcecleanup.apiextensions.k8s.io"
 
   /// Kubernetes records a definition's status under this field manager.
   public static let manager = "kube-apiserver"
@@ -26,6 +27,22 @@ public enum DefinitionLife {
     let resource = view.types[definition: name]
     if object.meta.isBeingDeleted { return ending(object, resource, in: view, at: now) }
     return resource.map { establishing($0.definition, in: view, at: now) } ?? .nothing
+  }
+
+  /// Returns the Txn of the next step, unless that deletes objects or the registry refuses it.
+  public static func settlement(
+    of name: String, in view: ClusterView, _ registry: ObjectRegistry, _ context: inout PlanContext
+  ) -> ObjectTransaction? {
+    guard let step = plan(name, in: view, at: context.now).steps.first,
+      case .updateStatus? = step.intents.first
+    else { return nil }
+    context.manager = FieldManager(name: manager, operation: .update, apiVersion: "")
+    do throws(Rejection) {
+      let transaction = try registry.transaction(for: step, in: view, context: &context)
+      return transaction.writes.isEmpty ? nil : transaction
+    } catch {
+      return nil
+    }
   }
 
   // MARK: - Names

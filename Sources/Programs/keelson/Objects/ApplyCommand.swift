@@ -32,7 +32,7 @@ extension Command {
       guard isServerSide || !takesFields else {
         throw ObjectFailure("error: --force-conflicts only works with --server-side")
       }
-      let manifests = try await ManifestFiles(values: values, loop: loop).read()
+      let manifests = try await ManifestFiles(values: values, loop: loop).read(access)
       var application = ObjectApplication(access: access)
       if isServerSide { application.mode = .serverSide(takesFields: takesFields) }
       if !values.text("field-manager").isEmpty {
@@ -78,9 +78,17 @@ struct ObjectApplication {
     try ManifestFiles.refuse(apply.problems(of: manifests, in: view, context: context))
     for name in missing { try await create(namespace: name) }
     var warnings = WarningPrinter()
+    var unsettled: [String] = []
     for manifest in manifests {
+      if manifest.kind == .customResourceDefinition {
+        unsettled.append(manifest.name)
+      } else {
+        try await access.settle(unsettled)
+        unsettled = []
+      }
       done(manifest, try await write(manifest, apply, &warnings))
     }
+    try await access.settle(unsettled)
   }
 
   /// What these manifests are about, and what admission reads of it.

@@ -111,9 +111,9 @@ struct ObjectDeletion {
         throw ObjectFailure(
           "error: when paths are provided as input, you may not specify resource arguments as well")
       }
-      return try await ManifestFiles(values: values, loop: loop).read().map(\.key)
+      return try await ManifestFiles(values: values, loop: loop).read(access).map(\.key)
     }
-    let named = try argument(values.operands)
+    let named = try await access.argument(values.operands)
     let selector = try selector(values.text("selector"))
     if named.objects.isEmpty {
       guard selector != nil || values.boolean("all") else {
@@ -123,6 +123,7 @@ struct ObjectDeletion {
       for kind in named.kinds {
         let found = try await access.list(kind, in: kind.isNamespaced ? namespace : nil).objects
         keys += found.filter { selector?.matches($0.meta.labels) ?? true }.compactMap(\.objectKey)
+          .map { ObjectKey(kind, namespace: $0.namespace, name: $0.name) }
       }
       if keys.isEmpty { say("No resources found") }
       return keys
@@ -140,7 +141,8 @@ struct ObjectDeletion {
     for _ in 0..<Self.attemptsMax {
       let namespace = key.namespace.isEmpty ? [] : [ObjectKey(.namespace, name: key.namespace)]
       let view = try await access.viewWithParams(
-        of: [key] + namespace, below: ObjectRegistry.ruleCollections.map(\.prefix))
+        of: [key] + namespace + [key.kind.custom?.definition.object.objectKey].compactMap { $0 },
+        below: ObjectRegistry.ruleCollections.map(\.prefix))
       guard let object = view[key] else { return nil }
       guard let transaction = try await transaction(for: Step([.delete(object, options)]), in: view)
       else { continue }
@@ -205,15 +207,6 @@ extension ObjectAccess {
         }
       }
     }
-  }
-}
-
-/// Objects that operands name.
-func argument(_ operands: [String]) throws -> ResourceArgument {
-  do throws(ResourceArgument.Failure) {
-    return try ResourceArgument(operands)
-  } catch {
-    throw ObjectFailure("error: \(error)")
   }
 }
 

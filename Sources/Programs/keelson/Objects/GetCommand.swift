@@ -23,7 +23,7 @@ extension Command {
     return flags
   } run: { flags, arguments in
     ObjectCommand.run(flags, arguments) { values, access, _ in
-      var listing = try ObjectListing(access: access, values: values)
+      var listing = try await ObjectListing(access: access, values: values)
       return try await listing.run()
     }
   }
@@ -46,7 +46,7 @@ struct ObjectListing {
   private let selector: LabelSelector?
   private var table = TableText()
 
-  init(access: ObjectAccess, values: FlagValues) throws {
+  init(access: ObjectAccess, values: FlagValues) async throws {
     self.access = access
     self.values = values
     guard let form = Form(rawValue: values.text("output")) else {
@@ -55,7 +55,7 @@ struct ObjectListing {
           + "\"\(values.text("output"))\", allowed formats are: json,name,wide,yaml")
     }
     self.form = form
-    named = try argument(values.operands)
+    named = try await access.argument(values.operands)
     selector = try keelson.selector(values.text("selector"))
     if !named.objects.isEmpty, values.boolean("all-namespaces") {
       throw ObjectFailure(
@@ -80,7 +80,7 @@ struct ObjectListing {
     } else {
       (groups, revision, code) = try await readNamed()
     }
-    show(groups)
+    show(groups.map { kind, objects in (kind, objects.map { Self.shown($0, as: kind) }) })
     if values.boolean("watch"), code == 0, let kind = named.kinds.first {
       try await follow(kind, after: revision)
     }
@@ -118,6 +118,14 @@ struct ObjectListing {
   }
 
   // MARK: - Printing
+
+  /// A custom object that only a webhook could convert is shown in the version that it is stored
+  /// in.
+  private static func shown(_ object: StoredObject, as kind: Kind) -> StoredObject {
+    guard let custom = kind.custom else { return object }
+    let isApart = custom.needsWebhook(from: object.json["apiVersion"]?.string)
+    return object.seen(as: kind, isApart ? custom.read(object.json) : custom.shown(object.json))
+  }
 
   private mutating func show(_ groups: [(kind: Kind, objects: [StoredObject])]) {
     let all = groups.flatMap(\.objects)
@@ -224,7 +232,7 @@ struct ObjectListing {
     for try await batch in access.watch(kind, in: namespace(kind), after: revision) {
       for event in batch.events {
         guard let kv = event.type == .put ? event.kv : event.prevKv else { continue }
-        let object = try ObjectAccess.object(kv)
+        let object = Self.shown(try ObjectAccess.object(kv), as: kind)
         guard names.isEmpty || names.contains(object.meta.name),
           selector?.matches(object.meta.labels) ?? true
         else { continue }

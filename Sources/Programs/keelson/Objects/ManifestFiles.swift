@@ -19,24 +19,15 @@ struct ManifestFiles {
   }
 
   /// All of them, or what is wrong with any: then nothing is to be written.
-  func read() async throws -> [Manifest] {
-    var reader = ManifestReader(
-      namespace: values.text("namespace"), isNamespaceGiven: values.isGiven("namespace"))
-    let folder = values.text("kustomize")
-    if !folder.isEmpty {
-      guard values.repeated("filename").isEmpty, !values.boolean("recursive") else {
-        throw ObjectFailure("error: the -k flag can't be used with -f or -R")
-      }
-      reader.read(try Kustomization(folder: folder).build(), file: folder)
-    }
-    for path in try values.repeated("filename").flatMap(Self.paths) {
-      if path == "-" {
-        reader.read(try Self.standardInput(), file: "-")
-      } else if path.hasPrefix("http://") || path.hasPrefix("https://") {
-        reader.read(try await ManifestDownload(loop: loop).text(of: path), file: path)
-      } else {
-        try readFiles(path, into: &reader)
-      }
+  func read(_ access: ObjectAccess) async throws -> [Manifest] {
+    let texts = try await texts()
+    var reader = reader(of: texts, APITypes())
+    if !reader.unknownKinds.isEmpty {
+      let apply = ManifestApply(registry: access.registry, mode: .serverSide(takesFields: true))
+      let types = apply.types(
+        after: reader.manifests, in: try await access.definitions(), context: ObjectAccess.context()
+      )
+      reader = self.reader(of: texts, types)
     }
     for warning in reader.warnings { complain("Warning: \(warning)") }
     try check(reader)
@@ -44,7 +35,38 @@ struct ManifestFiles {
     return reader.manifests
   }
 
-  private func readFiles(_ path: String, into reader: inout ManifestReader) throws {
+  private typealias Text = (bytes: Bytes, file: String)
+
+  private func reader(of texts: [Text], _ types: APITypes) -> ManifestReader {
+    var reader = ManifestReader(
+      namespace: values.text("namespace"), isNamespaceGiven: values.isGiven("namespace"),
+      types: types)
+    for text in texts { reader.read(text.bytes, file: text.file) }
+    return reader
+  }
+
+  private func texts() async throws -> [Text] {
+    var texts: [Text] = []
+    let folder = values.text("kustomize")
+    if !folder.isEmpty {
+      guard values.repeated("filename").isEmpty, !values.boolean("recursive") else {
+        throw ObjectFailure("error: the -k flag can't be used with -f or -R")
+      }
+      texts.append((try Kustomization(folder: folder).build(), folder))
+    }
+    for path in try values.repeated("filename").flatMap(Self.paths) {
+      if path == "-" {
+        texts.append((try Self.standardInput(), "-"))
+      } else if path.hasPrefix("http://") || path.hasPrefix("https://") {
+        texts.append((try await ManifestDownload(loop: loop).text(of: path), path))
+      } else {
+        try readFiles(path, into: &texts)
+      }
+    }
+    return texts
+  }
+
+  private func readFiles(_ path: String, into texts: inout [Text]) throws {
     let skips = values.boolean("skip-unknown-kinds")
     for file in try Self.files(path, isRecursive: values.boolean("recursive")) {
       if file != path, Self.kustomizations.contains(Self.name(of: file)) {
@@ -57,7 +79,7 @@ struct ManifestFiles {
         continue
       }
       do throws(Errno) {
-        reader.read(try Files.read(file), file: file)
+        texts.append((try Files.read(file), file))
       } catch {
         throw ObjectFailure("error: \(file): \(error)")
       }

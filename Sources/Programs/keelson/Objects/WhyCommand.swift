@@ -28,7 +28,7 @@ private struct Questioning {
 
   /// Returns 1 where a named object does not exist.
   func run() async throws -> Int32 {
-    let named = values.operands.isEmpty ? [] : try argument(values.operands).objects
+    let named = values.operands.isEmpty ? [] : try await access.argument(values.operands).objects
     guard !named.isEmpty else {
       throw ObjectFailure("error: name an object, as in 'keelson why pod/web' or 'deploy/web'")
     }
@@ -36,7 +36,7 @@ private struct Questioning {
     for wanted in named {
       let namespace = wanted.kind.isNamespaced ? values.text("namespace") : ""
       let key = ObjectKey(wanted.kind, namespace: namespace, name: wanted.name)
-      guard let object = try await access.object(key) else {
+      guard let object = try await access.object(key)?.named(as: key.kind) else {
         complain("Error from server (NotFound): \(Rejection.notFound(key.kind, name: key.name))")
         code = 1
         continue
@@ -62,9 +62,11 @@ private struct Questioning {
     } catch {
       throw ObjectFailure("error: \(error.message)")
     }
-    var view = ClusterView()
-    for (kind, namespace) in Inquiry.reads(for: object) {
-      for found in try await access.list(kind, in: namespace).objects { _ = view.put(found) }
+    var view = object.meta.isBeingDeleted ? try await access.definitions() : ClusterView()
+    for (kind, namespace) in Inquiry.reads(for: object, types: view.types) {
+      for found in try await access.list(kind, in: namespace).objects {
+        _ = view.put(found.named(as: kind))
+      }
     }
     let signs = view.objects(.node).flatMap { node -> [StoreKey] in
       [.heartbeat(node.meta.name), .actualNode(node.meta.name)]
@@ -73,5 +75,12 @@ private struct Questioning {
     return Inquiry(
       view, elected: try await Elections.read(access.client).reconcilers, scheduling: scheduling,
       now: Machine.wallTime())
+  }
+}
+
+extension StoredObject {
+  /// A custom object's key does not tell its kind's name, which explanations say.
+  fileprivate func named(as kind: Kind) -> StoredObject {
+    kind.isCustom ? seen(as: kind, json) : self
   }
 }

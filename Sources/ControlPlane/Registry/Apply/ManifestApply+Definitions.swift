@@ -1,0 +1,65 @@
+import Base
+import JSON
+public import Objects
+
+/// Manifests of custom kinds, whose definitions may be among the same manifests.
+extension ManifestApply {
+  /// Returns the types that there will be once the definitions among these manifests are applied
+  /// to a view of the stored ones. A definition that is refused is left out.
+  public func types(
+    after manifests: [Manifest], in view: ClusterView, context: PlanContext
+  ) -> APITypes {
+    forecast(manifests.filter { $0.kind == .customResourceDefinition }, in: view, context).view
+      .types
+  }
+
+  /// Returns the Txn that grants a definition its names, as an API server does after it has written
+  /// one. It is nil where there is nothing to grant.
+  public static func settlement(
+    of name: String, in view: ClusterView, _ context: PlanContext
+  ) -> ObjectTransaction? {
+    var context = context
+    // No API server is at hand to call webhooks, and the status follows from the spec alone.
+    context.admission.isExempt = true
+    return DefinitionLife.settlement(of: name, in: view, ObjectRegistry(writer: ""), &context)
+  }
+
+  static func settle(
+    _ name: String, in view: inout ClusterView, at revision: Int64, _ context: PlanContext
+  ) {
+    guard let transaction = settlement(of: name, in: view, context) else { return }
+    do throws(ClusterView.Refusal) {
+      try view.apply(transaction, at: revision)
+    } catch {
+      preconditionFailure("a Txn does not fit the view that it was made from")
+    }
+  }
+
+  /// Returns a manifest with its kind as the view defines it now, and the object that it is about
+  /// in the manifest's version.
+  static func resolved(
+    _ manifest: Manifest, in view: ClusterView
+  ) throws(ManifestFailure) -> (Manifest, StoredObject?) {
+    let stored = view[manifest.key]
+    guard manifest.kind.isCustom else { return (manifest, stored) }
+    let (old, name) = (manifest.kind, "\(manifest.kind.plural).\(manifest.kind.group)")
+    let resource = view.types.resource(group: old.group, version: old.version, plural: old.plural)
+    guard let kind = resource?.kind, let custom = kind.custom, kind.isNamespaced == old.isNamespaced
+    else {
+      throw .rejected(
+        .badRequest(
+          "\(old.apiVersion) \(old.name) is not served: see the conditions of crd/\(name)"))
+    }
+    let versions = [custom.storageAPIVersion, stored?.json["apiVersion"]?.string].compactMap { $0 }
+    if let other = versions.first(where: custom.needsWebhook) {
+      throw .rejected(
+        .badRequest(
+          "only the webhook of crd/\(name) converts \(custom.apiVersion) to \(other), and only an "
+            + "API server calls it: use kubectl for this object"))
+    }
+    let resolved = Manifest(
+      kind: kind, served: kind, namespace: manifest.namespace, name: manifest.name,
+      json: manifest.json, source: manifest.source)
+    return (resolved, stored.map { $0.seen(as: kind, custom.shown($0.json)) })
+  }
+}
