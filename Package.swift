@@ -97,28 +97,51 @@ let table = [
   Row("CEL", "ControlPlane", .pure, ["Base", "IP", "JSON", "Regex", "Objects"]),
   Row("AdmissionControl", "ControlPlane", .pure, ["Base", "JSON", "Objects", "CEL"]),
   Row("CustomSchemas", "ControlPlane", .pure, ["Base", "JSON", "Regex", "CEL", "Objects"]),
+  Row("Definitions", "ControlPlane", .pure, ["Base", "JSON", "Objects", "CustomSchemas"]),
+  Row("FieldOwnership", "ControlPlane", .pure, ["Base", "JSON", "Objects", "Definitions"]),
   Row(
-    "Registry", "ControlPlane", .pure,
-    ["Base", "JSON", "NetworkRecords", "Objects", "CustomSchemas", "CEL", "AdmissionControl"],
+    "Tables", "ControlPlane", .pure, ["Base", "JSON", "Objects", "CustomSchemas", "Definitions"]),
+  Row(
+    "Planning", "ControlPlane", .pure,
+    [
+      "Base", "JSON", "NetworkRecords", "Objects", "CEL", "AdmissionControl", "Definitions",
+      "FieldOwnership",
+    ]),
+  Row(
+    "ObjectRules", "ControlPlane", .pure,
+    ["Base", "JSON", "Objects", "AdmissionControl", "CustomSchemas", "Definitions", "Planning"],
     excluded: ["Batch/generate_zones.py"]),
   Row(
+    "Registry", "ControlPlane", .pure,
+    [
+      "Base", "JSON", "Objects", "CustomSchemas", "CEL", "AdmissionControl", "Definitions",
+      "FieldOwnership", "Planning", "ObjectRules",
+    ]),
+  Row(
     "Reconcilers", "ControlPlane", .pure,
-    ["Base", "JSON", "Objects", "Registry", "NetworkRecords", "IP", "AdmissionControl"]),
+    [
+      "Base", "JSON", "Objects", "Definitions", "Tables", "Planning", "ObjectRules", "Registry",
+      "NetworkRecords", "IP", "AdmissionControl",
+    ]),
   Row(
     "Component", "ControlPlane", .pure,
-    ["Base", "JSON", "EtcdAPI", "Informers", "Objects", "Registry"]),
+    [
+      "Base", "JSON", "EtcdAPI", "Informers", "Objects", "Definitions", "FieldOwnership",
+      "Planning", "Registry",
+    ]),
   Row(
     "ReconcilerRuntime", "ControlPlane", .shell,
     [
       "Base", "Linux", "JSON", "HTTP", "EventLoop", "Transport", "StoreClient", "Objects",
-      "Registry", "Component",
+      "Planning", "Registry", "Component",
     ]),
 
   Row(
     "API", "ControlPlane", .pure,
     [
-      "Base", "IP", "JSON", "Protobuf", "HTTP", "EtcdAPI", "Informers", "Objects", "Registry",
-      "Component", "CustomSchemas", "CEL", "AdmissionControl",
+      "Base", "IP", "JSON", "Protobuf", "HTTP", "EtcdAPI", "Informers", "Objects", "Definitions",
+      "FieldOwnership", "Tables", "Planning", "ObjectRules", "Registry", "Component",
+      "CustomSchemas", "CEL", "AdmissionControl",
     ]),
   Row(
     "APIServer", "ControlPlane", .shell,
@@ -169,17 +192,19 @@ let table = [
     "Simulator", "Simulation", .shell,
     [
       "Base", "JSON", "Protobuf", "Raft", "WAL", "EtcdAPI", "Bolt", "KVStore", "Member",
-      "StoreCalls", "Objects", "Registry", "Reconcilers", "Component", "Node",
+      "StoreCalls", "Objects", "Planning", "ObjectRules", "Registry", "Reconcilers", "Component",
+      "Node",
     ]),
 
   Row(
     "keelson", "Programs", .program,
     [
       "Base", "IP", "Netlink", "Linux", "JSON", "DNS", "HTTP", "Crypto", "EventLoop", "Transport",
-      "EtcdAPI", "StoreServer", "StoreCalls", "StoreClient", "StoreCommands", "Objects", "Registry",
-      "Reconcilers", "Component", "ReconcilerRuntime", "API", "APIServer", "Images", "ImageStore",
-      "Node", "NodeAgent", "ClusterDNS", "ServiceTable", "NetworkSource", "ServiceProxy",
-      "NetworkRecords", "PKI", "Hosts", "Simulator",
+      "EtcdAPI", "StoreServer", "StoreCalls", "StoreClient", "StoreCommands", "Objects",
+      "Definitions", "Tables", "Planning", "ObjectRules", "Registry", "Reconcilers", "Component",
+      "ReconcilerRuntime", "API", "APIServer", "Images", "ImageStore", "Node", "NodeAgent",
+      "ClusterDNS", "ServiceTable", "NetworkSource", "ServiceProxy", "NetworkRecords", "PKI",
+      "Hosts", "Simulator",
     ],
     excluded: ["Manual"]),
   Row("simulate", "Programs", .program, ["Base", "Linux", "Simulator"]),
@@ -192,8 +217,8 @@ let table = [
   Row(
     "controlbench", "Programs", .bench,
     [
-      "Base", "Linux", "JSON", "EventLoop", "EtcdAPI", "StoreClient", "Objects", "Registry",
-      "Reconcilers", "Benchmark",
+      "Base", "Linux", "JSON", "EventLoop", "EtcdAPI", "StoreClient", "Objects", "Planning",
+      "Registry", "Reconcilers", "Benchmark",
     ]),
   Row("httpbench", "Programs", .bench, ["Base", "Linux", "HTTP", "Benchmark"]),
   Row(
@@ -206,7 +231,10 @@ let table = [
     "podbench", "Programs", .bench, ["Base", "Linux", "JSON", "Crypto", "EventLoop", "Benchmark"]),
   Row(
     "registrybench", "Programs", .bench,
-    ["Base", "Linux", "JSON", "EtcdAPI", "Objects", "Registry", "Component", "Benchmark"]),
+    [
+      "Base", "Linux", "JSON", "EtcdAPI", "Objects", "FieldOwnership", "Planning", "Registry",
+      "Component", "Benchmark",
+    ]),
   Row(
     "storebench", "Programs", .bench,
     ["Base", "Linux", "Protobuf", "HTTP", "EventLoop", "EtcdAPI", "Benchmark"]),
@@ -224,8 +252,8 @@ let tests: [(name: String, imports: [String])] = [
   (
     "APITests",
     [
-      "Base", "JSON", "Protobuf", "HTTP", "EtcdAPI", "KVStore", "Objects", "Registry",
-      "Component", "API", "CustomSchemas",
+      "Base", "JSON", "Protobuf", "HTTP", "EtcdAPI", "KVStore", "Objects", "Definitions",
+      "FieldOwnership", "Planning", "ObjectRules", "Registry", "Component", "API", "CustomSchemas",
     ]
   ),
   ("BaseTests", ["Base"]),
@@ -234,7 +262,10 @@ let tests: [(name: String, imports: [String])] = [
   ("ClusterNamesTests", ["Base", "IP", "DNS", "NetworkRecords", "ClusterNames"]),
   (
     "ComponentTests",
-    ["Base", "JSON", "EtcdAPI", "Informers", "Objects", "Registry", "Reconcilers", "Component"]
+    [
+      "Base", "JSON", "EtcdAPI", "Informers", "Objects", "Planning", "Registry", "Reconcilers",
+      "Component",
+    ]
   ),
   (
     "ConformanceTests",
@@ -269,13 +300,19 @@ let tests: [(name: String, imports: [String])] = [
   ("RaftTests", ["Base", "Raft"]),
   (
     "ReconcilersTests",
-    ["Base", "JSON", "Objects", "Registry", "Reconcilers", "NetworkRecords", "IP"]
+    [
+      "Base", "JSON", "Objects", "Planning", "ObjectRules", "Registry", "Reconcilers",
+      "NetworkRecords", "IP",
+    ]
   ),
   ("RegexTests", ["Base", "JSON", "Regex"]),
-  ("RegistryTests", ["Base", "JSON", "Objects", "Registry", "CustomSchemas"]),
+  (
+    "RegistryTests",
+    ["Base", "JSON", "Objects", "FieldOwnership", "Tables", "Planning", "ObjectRules", "Registry"]
+  ),
   ("SPDYTests", ["Base", "Deflate", "HTTP", "SPDY"]),
   ("ServiceTableTests", ["Base", "IP", "EtcdAPI", "Netlink", "NetworkRecords", "ServiceTable"]),
-  ("SimulationTests", ["Base", "EtcdAPI", "JSON", "Objects", "Raft", "Registry", "Simulator"]),
+  ("SimulationTests", ["Base", "EtcdAPI", "JSON", "Objects", "Raft", "Planning", "Simulator"]),
   ("StoreCallsTests", ["Base", "Protobuf", "EtcdAPI", "StoreCalls"]),
   (
     "StoreClientTests",

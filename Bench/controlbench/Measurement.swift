@@ -5,7 +5,7 @@ import EventLoop
 import JSON
 import Linux
 import Objects
-import Registry
+import Planning
 import StoreClient
 
 /// One run: waits until the nodes are ready, applies, waits by watch, reads back, prints.

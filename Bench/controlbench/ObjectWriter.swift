@@ -5,6 +5,7 @@ import EventLoop
 import JSON
 import Linux
 import Objects
+import Planning
 import Registry
 import StoreClient
 

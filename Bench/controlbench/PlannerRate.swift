@@ -3,8 +3,8 @@ import Benchmark
 import JSON
 import Linux
 import Objects
+import Planning
 import Reconcilers
-import Registry
 
 /// Times the scheduler's pure part: its index follows new pods, plans them, and follows the binds.
 struct PlannerRate {

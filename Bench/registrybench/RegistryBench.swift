@@ -2,9 +2,11 @@ import Base
 import Benchmark
 import Component
 import EtcdAPI
+import FieldOwnership
 import JSON
 import Linux
 import Objects
+import Planning
 import Registry
 
 // Usage: swift run -c release registrybench

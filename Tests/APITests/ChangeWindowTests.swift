@@ -1,7 +1,6 @@
 import Base
 import JSON
 import Objects
-import Registry
 import Testing
 
 @testable import API

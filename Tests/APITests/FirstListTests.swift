@@ -2,7 +2,7 @@ import Base
 import Component
 import EtcdAPI
 import Objects
-import Registry
+import Planning
 import Testing
 
 @testable import API

@@ -1,7 +1,7 @@
 import Base
 import HTTP
 import JSON
-import Registry
+import Objects
 import Testing
 
 @testable import API

@@ -3,7 +3,7 @@ import Component
 import EtcdAPI
 import JSON
 import Objects
-import Registry
+import Planning
 import Testing
 
 /// Plans what a test says, for one key, and counts how often it is asked.

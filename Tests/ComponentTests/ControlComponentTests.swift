@@ -3,7 +3,6 @@ import Component
 import EtcdAPI
 import JSON
 import Objects
-import Registry
 import Testing
 
 @Suite struct `A component` {

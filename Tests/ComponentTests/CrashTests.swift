@@ -2,7 +2,7 @@ import Base
 import Component
 import EtcdAPI
 import Objects
-import Registry
+import Planning
 import Testing
 
 /// The smallest real cluster under faults: everything that is made has a new name, so that each

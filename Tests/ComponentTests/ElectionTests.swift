@@ -2,6 +2,7 @@ import Base
 import Component
 import EtcdAPI
 import Objects
+import Planning
 import Registry
 import Testing
 

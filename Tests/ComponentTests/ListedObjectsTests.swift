@@ -3,7 +3,6 @@ import EtcdAPI
 import Informers
 import JSON
 import Objects
-import Registry
 import Testing
 
 @testable import Component

@@ -3,6 +3,7 @@ import Component
 import EtcdAPI
 import JSON
 import Objects
+import Planning
 import Registry
 
 /// Keeps as many desired pods on each node as the node's report wants: the smallest reconciler

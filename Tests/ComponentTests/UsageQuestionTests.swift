@@ -3,7 +3,7 @@ import Component
 import EtcdAPI
 import JSON
 import Objects
-import Registry
+import Planning
 import Testing
 
 /// Asks for usage whenever it is planned without an answer. With one, it writes a key that is named

@@ -1,6 +1,6 @@
 import Base
 import Objects
-import Registry
+import Planning
 import Testing
 
 @testable import Component

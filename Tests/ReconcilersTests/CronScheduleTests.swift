@@ -1,6 +1,7 @@
 import Base
 import Foundation
-import Registry
+import ObjectRules
+import Objects
 import Testing
 
 @Suite struct `Cron schedules` {

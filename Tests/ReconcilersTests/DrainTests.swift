@@ -2,7 +2,7 @@ import Base
 import JSON
 import NetworkRecords
 import Objects
-import Registry
+import Planning
 import Testing
 
 @testable import Reconcilers

@@ -2,7 +2,6 @@ import Base
 import Foundation
 import JSON
 import Objects
-import Registry
 import Testing
 
 /// What a fresh control plane of Kubernetes holds, by `Fixtures/kube-bootstrap`.

@@ -1,5 +1,5 @@
 import Base
-import Registry
+import ObjectRules
 import Testing
 
 @Suite struct `Indexes of a Job` {

@@ -1,6 +1,5 @@
 import JSON
 import Objects
-import Registry
 import Testing
 
 @testable import Reconcilers

@@ -3,7 +3,7 @@ import IP
 import JSON
 import NetworkRecords
 import Objects
-import Registry
+import Planning
 import Testing
 
 @testable import Reconcilers

@@ -1,6 +1,8 @@
 import Base
 import JSON
+import ObjectRules
 import Objects
+import Planning
 import Registry
 import Testing
 

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Registry
+import Planning
 import Testing
 
 @testable import Reconcilers

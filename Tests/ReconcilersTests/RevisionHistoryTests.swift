@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Registry
+import Planning
 import Testing
 
 @testable import Reconcilers

@@ -1,6 +1,6 @@
 import Base
 import JSON
-import Registry
+import ObjectRules
 
 /// Each was made by `openssl req -new -newkey ed25519` with the arguments above it.
 enum SampleRequests {

@@ -3,7 +3,8 @@ import JSON
 import Objects
 import Testing
 
-@testable import Registry
+@testable import ObjectRules
+@testable import Planning
 
 /// Go's netutils.ParseIPSloppy, and what apimachinery's util/validation/ip.go of 1.33 adds.
 @Suite struct `Addresses` {
@@ -16,7 +17,7 @@ import Testing
     ("fe80::42:1dff:fe84:f9e2", "fe80::42:1dff:fe84:f9e2"), ("00001::", "1::"),
   ])
   func `what old fields take has one canonical text`(text: String, canonical: String) {
-    #expect(IPAddress(text)?.text == canonical)
+    #expect(AddressLiteral(text)?.text == canonical)
   }
 
   @Test(arguments: [
@@ -24,7 +25,7 @@ import Testing
     "::ffff:1.2.3", "1:2:3:4:5:6:7:1.2.3.4", "1.2.3.4::", ":::", "1::2:",
   ])
   func `zones and other additions make no address`(text: String) {
-    #expect(IPAddress(text) == nil)
+    #expect(AddressLiteral(text) == nil)
   }
 
   private func rejection(_ kind: Kind, _ json: JSONValue) -> [FieldError] {
@@ -40,7 +41,7 @@ import Testing
     ("::ffff:10.9.8.7", "must not be an IPv4-mapped IPv6 address"),
     ("2001:DB8::1", "must be in canonical form (\"2001:db8::1\")"), ("fe80::1%eth0", wanted),
   ])
-  func `an IPAddress is named by the canonical text`(name: String, complaint: String?) throws {
+  func `an AddressLiteral is named by the canonical text`(name: String, complaint: String?) throws {
     let kind = try #require(Kind.kept(plural: "ipaddresses"))
     let parent: JSONValue = ["resource": "services", "name": "s", "namespace": "default"]
     let errors = rejection(

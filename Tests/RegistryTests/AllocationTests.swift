@@ -1,6 +1,7 @@
 import Base
 import JSON
 import Objects
+import Planning
 import Registry
 import Testing
 

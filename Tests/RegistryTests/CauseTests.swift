@@ -1,9 +1,8 @@
 import Base
 import JSON
 import Objects
+import Planning
 import Testing
-
-@testable import Registry
 
 /// Causes of kube-apiserver 1.33 for objects that are wrong in one place or in several, all at
 /// once.

@@ -2,6 +2,7 @@ import Base
 import Foundation
 import JSON
 import Objects
+import Planning
 import Registry
 import Testing
 

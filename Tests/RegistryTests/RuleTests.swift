@@ -3,7 +3,8 @@ import JSON
 import Objects
 import Testing
 
-@testable import Registry
+@testable import ObjectRules
+@testable import Planning
 
 @Suite struct `Rules` {
   // Go net.ParseIP and net.ParseCIDR; RFC 4291 section 2.2.

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Registry
+import Planning
 import Testing
 
 @Suite struct `Deployments and what they leave` {

@@ -1,5 +1,5 @@
 import Foundation
-import Registry
+import Planning
 import Testing
 
 @testable import Simulator

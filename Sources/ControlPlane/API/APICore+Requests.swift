@@ -3,7 +3,7 @@ import Component
 import EtcdAPI
 import HTTP
 import Objects
-import Registry
+import Planning
 
 /// The way of a request: who asks, may they, what is done about it.
 extension APICore {

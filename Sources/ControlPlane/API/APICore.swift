@@ -3,7 +3,6 @@ import Component
 public import EtcdAPI
 public import HTTP
 import Objects
-import Registry
 
 /// One API server minus its sockets: a value that takes requests and the store's events, and
 /// answers with effects.

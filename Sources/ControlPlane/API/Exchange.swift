@@ -2,7 +2,7 @@ public import Base
 public import EtcdAPI
 public import HTTP
 public import Objects
-public import Registry
+public import Planning
 
 /// One request from its arrival to its answer, and what has been learned for it meanwhile.
 ///

@@ -1,6 +1,7 @@
 public import Base
 import HTTP
 import Objects
+import Planning
 import Registry
 
 /// What a handler may read to decide.

@@ -2,6 +2,7 @@ import Base
 import EtcdAPI
 import Informers
 import Objects
+import Planning
 import Registry
 
 /// A Txn under way.

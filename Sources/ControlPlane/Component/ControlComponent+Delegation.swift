@@ -1,3 +1,4 @@
+import Planning
 import Registry
 
 /// Names a step that an API server has been asked to admit.

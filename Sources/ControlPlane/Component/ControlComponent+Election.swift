@@ -2,7 +2,7 @@ import Base
 import EtcdAPI
 import Informers
 import Objects
-import Registry
+import Planning
 
 /// The lease of the process and the candidates under it.
 extension ControlComponent {

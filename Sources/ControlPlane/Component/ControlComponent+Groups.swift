@@ -1,8 +1,9 @@
 import Base
+import Definitions
 import EtcdAPI
 import Informers
 import Objects
-import Registry
+import Planning
 
 /// Informers that come and go with the groups of custom resources.
 ///

@@ -2,7 +2,7 @@ import Base
 import EtcdAPI
 import Informers
 import Objects
-import Registry
+import Planning
 
 /// Lists, watches, and the keys that follow from what they bring.
 extension ControlComponent {

@@ -1,5 +1,5 @@
 import Base
-import Registry
+import Planning
 
 /// Names a question for usage that is under way.
 public struct UsageTicket: Hashable, Sendable {

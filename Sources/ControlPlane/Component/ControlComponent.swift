@@ -3,6 +3,7 @@ public import EtcdAPI
 import Informers
 import JSON
 import Objects
+public import Planning
 public import Registry
 
 /// One component minus its sockets: informers, work queues, elections, the fence and the commits of

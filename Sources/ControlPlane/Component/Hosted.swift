@@ -1,3 +1,5 @@
+import FieldOwnership
+import Planning
 import Registry
 
 /// One reconciler of a component, with its queue and what it has under way.

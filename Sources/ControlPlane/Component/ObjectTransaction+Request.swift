@@ -1,6 +1,6 @@
 public import EtcdAPI
 import Objects
-public import Registry
+public import Planning
 
 extension ObjectTransaction {
   /// The Txn as the store takes it, without a fence. Events go with `eventLease`; 0: with none.

@@ -1,6 +1,6 @@
 import Base
 import EtcdAPI
-import Registry
+import Planning
 
 /// A plan on its way into the store.
 struct PlanRun: Sendable {

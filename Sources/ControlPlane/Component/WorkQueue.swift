@@ -1,5 +1,5 @@
 import Base
-import Registry
+import Planning
 
 /// The keys of one reconciler, first come first served.
 ///

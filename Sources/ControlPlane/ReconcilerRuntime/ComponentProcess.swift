@@ -3,6 +3,7 @@ public import Component
 public import EventLoop
 import Linux
 import Objects
+import Planning
 import Registry
 public import StoreClient
 

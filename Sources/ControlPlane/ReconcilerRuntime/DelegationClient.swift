@@ -1,6 +1,7 @@
 import Base
 public import EventLoop
 import HTTP
+import Planning
 public import Registry
 public import Transport
 

@@ -1,5 +1,5 @@
 public import Objects
-public import Registry
+public import Planning
 
 /// Every reconciler by its name: what `--only` names and what a simulation starts.
 public enum ReconcilerTable {

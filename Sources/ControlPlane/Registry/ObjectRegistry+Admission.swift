@@ -2,6 +2,7 @@ import AdmissionControl
 import Base
 public import JSON
 import Objects
+public import Planning
 
 /// Shows the registry's writes to webhooks and policies.
 extension ObjectRegistry {

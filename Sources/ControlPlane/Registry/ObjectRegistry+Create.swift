@@ -1,7 +1,10 @@
 import AdmissionControl
 import Base
+import FieldOwnership
 import JSON
+import ObjectRules
 import Objects
+import Planning
 
 extension ObjectRegistry {
   /// Makes a new object in Kubernetes' steps: system fields, defaults, mutating admission,
@@ -10,7 +13,7 @@ extension ObjectRegistry {
     _ kind: Kind, _ json: JSONObject, in view: ClusterView, context: inout PlanContext,
     into transaction: inout ObjectTransaction
   ) throws(Rejection) {
-    let rules = view.rules(for: kind)
+    let rules = KindRules[kind]
     let attempt = Attempt(operation: .create, kind: kind)
     let admission = context.admission
     var object = try Self.withSystemFields(json, of: kind, rules, in: view, &context)

@@ -1,6 +1,8 @@
-public import Base
+import Base
 import JSON
+import ObjectRules
 import Objects
+import Planning
 
 extension ObjectRegistry {
   /// A user's DELETE (apiserver rest.BeforeDelete and registry.Store.Delete): the object goes, or
@@ -111,15 +113,5 @@ extension ObjectRegistry {
     case .foreground: return others + [foreground]
     case .orphan: return others + [orphan]
     }
-  }
-}
-
-extension WallTime {
-  /// Clamped to 64 bits.
-  public func adding(seconds: Int64) -> WallTime {
-    let (product, overflow) = seconds.multipliedReportingOverflow(by: 1000)
-    let (sum, sumOverflow) = milliseconds.addingReportingOverflow(product)
-    if overflow || sumOverflow { return WallTime(milliseconds: seconds < 0 ? .min : .max) }
-    return WallTime(milliseconds: sum)
   }
 }

@@ -1,6 +1,8 @@
 import Base
+import Definitions
 import JSON
 import Objects
+public import Planning
 
 extension ObjectRegistry {
   /// Bytes of an event's message, as Kubernetes' recorder cuts it.

@@ -1,7 +1,10 @@
 import AdmissionControl
 import Base
+import FieldOwnership
 import JSON
+import ObjectRules
 import Objects
+import Planning
 
 extension ObjectRegistry {
   /// Only what the subresource is about; everything else stays as it is. Who finalizes or approves
@@ -34,7 +37,7 @@ extension ObjectRegistry {
       object.edit("metadata") { $0["generation"] = .number(next) }
     }
     let errors = Validation.errors(
-      in: object, replacing: current, of: key.kind, view.rules(for: key.kind), through: subresource)
+      in: object, replacing: current, of: key.kind, KindRules[key.kind], through: subresource)
     guard errors.isEmpty else { throw .invalid(key.kind, name: key.name, errors) }
     try judge(object, attempt, in: view, admission, notes: &transaction.notes)
     transaction.expect(old.key, modRevision: old.modRevision)

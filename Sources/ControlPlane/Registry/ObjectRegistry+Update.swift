@@ -1,7 +1,11 @@
 import AdmissionControl
 import Base
+import Definitions
+import FieldOwnership
 import JSON
+import ObjectRules
 import Objects
+import Planning
 
 extension ObjectRegistry {
   /// Everything but the status (apiserver rest.BeforeUpdate). The last finalizer of an object on
@@ -15,7 +19,7 @@ extension ObjectRegistry {
     try TypeCheck.check(
       key.kind.hasStatus ? json.without("status") : json, replacing: current, of: key.kind)
     try Self.checkIdentity(of: json, replacing: old, key)
-    let rules = view.rules(for: key.kind)
+    let rules = KindRules[key.kind]
     let attempt = Attempt(operation: .update, kind: key.kind, old: old)
     let admission = context.admission
     // What was written before a default came has it from now on, and loses empty fields that were
@@ -103,7 +107,7 @@ extension ObjectRegistry {
   ) throws(Rejection) {
     let key = Self.objectKey(of: old)
     precondition(key.kind.hasStatus, "\(key.kind.name) has no status")
-    let rules = view.rules(for: key.kind)
+    let rules = KindRules[key.kind]
     let attempt = Attempt(operation: .update, kind: key.kind, old: old, subresource: "status")
     let admission = context.admission
     let current = old.json.inWrittenForm(of: key.kind)
@@ -152,7 +156,7 @@ extension ObjectRegistry {
     SubresourceMetadata.take(
       from: json, into: &object, keeping: SubresourceMetadata.keptByStatus(of: kind))
     if kind == .namespace { Defaults.namespaceLabel(&object) }
-    kind.custom?.rules.defaults(&object)
+    if let custom = kind.custom { object = custom.version.normalized(object) }
     return object.inWrittenForm(of: kind, changed: ["metadata", "status"])
   }
 

@@ -2,6 +2,7 @@ import AdmissionControl
 import Base
 import JSON
 public import Objects
+public import Planning
 
 /// Turns intents into values: defaults, admission, validation, uid and generation, owner
 /// references, finalizers, unknown fields kept. The same code serves the reconcilers, the

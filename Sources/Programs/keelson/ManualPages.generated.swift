@@ -1875,7 +1875,7 @@ The kind is served when the first `apply` returns: there is nothing to wait for.
 | `selectableFields` | `--field-selector spec.color=red` takes them. |
 
 Custom objects go with their owner and with their namespace, and may own any other object. A quota counts them as
-`count/widgets.shop.example`. `keelson apply`, `get` and `delete` do not know custom objects: use kubectl.
+`count/widgets.shop.example`. `keelson apply`, `get`, `delete` and `why` know custom kinds too.
 
 ## Versions
 
@@ -3394,7 +3394,7 @@ upward and impure edges; `Tests/TidyTests` refuse what it cannot see.
 | Protocols | `JSON`, `Protobuf`, `Deflate`, `HTTP` (HTTP/1.1, HTTP/2, HPACK, gRPC), `WebSocket`, `SPDY`, `DNS`, `Regex` (RE2's syntax); `Crypto` (TLS, X.509) |
 | Runtime | `EventLoop` epoll loop, disk thread, workers, logs, metrics; `Transport` servers and clients |
 | Store | `Raft`, `WAL`, `EtcdAPI`, `Bolt` the file format of backups, `KVStore`, `Member`, `StoreCalls` the store's client as a value (pure); `StoreServer` and `StoreClient` their shells; `StoreCommands` the command line |
-| ControlPlane | `NetworkRecords` the values under `/network/`; `Objects` kinds, schema, quantities, patches; `CEL` Kubernetes' expressions; `CustomSchemas` the schemas of custom kinds; `AdmissionControl` webhooks and policies, compiled; `Registry` intents to transactions; `Reconcilers`; `Informers` local copies of key ranges; `Component` queues, elections, the fence; `API` an API server as a value; `PKI` the times of renewals and rollovers; `Hosts` who may join, the API's address, a fleet's changes (all pure); `ReconcilerRuntime` and `APIServer` their shells |
+| ControlPlane | `NetworkRecords` the values under `/network/`; `Objects` kinds, schema, quantities, patches; `CEL` Kubernetes' expressions; `CustomSchemas` the schemas of custom kinds; `AdmissionControl` webhooks and policies, compiled; `Definitions` the API's types, as custom kinds change them; `FieldOwnership` managed fields; `Tables` what `get` prints; `Planning` the reconciler's contract: view, intents, plan; `ObjectRules` each kind's defaults and validation; `Registry` intents to transactions; `Reconcilers`; `Informers` local copies of key ranges; `Component` queues, elections, the fence; `API` an API server as a value; `PKI` the times of renewals and rollovers; `Hosts` who may join, the API's address, a fleet's changes (all pure); `ReconcilerRuntime` and `APIServer` their shells |
 | DataPlane | `Node` the cores of agent and pod supervisor, `Images` names, manifests and pulls, `PodStreams` exec, attach and port-forward, `ServiceTable` the proxy's table and plans, `ClusterNames` the name server (all pure); `NodeAgent`, `ImageStore`, `ServiceProxy`, `ClusterDNS` and `NetworkSource` their shells |
 | Simulation | `Simulator` |
 | Programs | `keelson`; `simulate`, the simulator alone |
@@ -3496,8 +3496,8 @@ is whole. The changes that led there are read afterwards, for watches that resum
    and run `python3 Sources/ControlPlane/Objects/schema/generate.py`. Every type of Kubernetes 1.33 is in `types.txt`
    beside it. From here on the kind has its keys (`/registry/<plural>/...`) and roles; `apply`, `get` and `delete` know it
    by all its names, hold it against its type, and merge its lists as kubectl does.
-2. If it has defaults or rules of its own, give it a row in `Sources/ControlPlane/Registry/KindRules.swift`. Without one
-   its metadata and types are checked.
+2. If it has defaults or rules of its own, give it a row in `Sources/ControlPlane/ObjectRules/KindRules.swift`. Without
+   one its metadata and types are checked.
 3. If code must name it, add a line to `Kind.swift`. What acts on it is a `Reconciler`: a folder under
    `Sources/ControlPlane/Reconcilers` and a row in `ReconcilerTable.swift`.
 

@@ -2,7 +2,6 @@ import Base
 import HTTP
 import JSON
 import Objects
-import Registry
 import Testing
 
 @testable import API

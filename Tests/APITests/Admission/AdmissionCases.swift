@@ -1,5 +1,5 @@
 import JSON
-import Registry
+import Objects
 import Testing
 
 /// An object, the cluster that it comes into, and what Kubernetes answers.

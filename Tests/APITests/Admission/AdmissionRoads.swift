@@ -3,7 +3,9 @@ import Component
 import EtcdAPI
 import HTTP
 import JSON
+import ObjectRules
 import Objects
+import Planning
 import Registry
 import Testing
 

@@ -1,7 +1,9 @@
 import Base
+import Definitions
 import HTTP
 import JSON
 import Objects
+import Planning
 import Registry
 import Testing
 

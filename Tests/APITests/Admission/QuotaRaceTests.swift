@@ -3,7 +3,7 @@ import Component
 import EtcdAPI
 import JSON
 import Objects
-import Registry
+import Planning
 import Testing
 
 @testable import API

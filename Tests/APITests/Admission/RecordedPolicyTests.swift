@@ -2,7 +2,7 @@ import Base
 import Foundation
 import HTTP
 import JSON
-import Registry
+import Objects
 import Testing
 
 @testable import API

@@ -6,7 +6,6 @@ import Objects
 import Testing
 
 @testable import API
-@testable import Registry
 
 /// Whatever clients send: every request is answered, and what is in the store afterwards is such
 /// that the registry would take it again.

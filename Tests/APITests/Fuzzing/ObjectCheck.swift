@@ -5,7 +5,8 @@ import Objects
 import Testing
 
 @testable import API
-@testable import Registry
+@testable import FieldOwnership
+@testable import ObjectRules
 
 /// What every object in the store is to be like.
 enum ObjectCheck {

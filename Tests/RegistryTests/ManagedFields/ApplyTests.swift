@@ -3,7 +3,8 @@ import JSON
 import Objects
 import Testing
 
-@testable import Registry
+@testable import FieldOwnership
+@testable import Planning
 
 /// A literal as text: `JSONValue("...")` would be a string.
 private func parsed(_ text: String) throws -> JSONValue { try JSONValue(text) }

@@ -1,8 +1,10 @@
 import AdmissionControl
 import Base
 import CEL
+import Definitions
 import JSON
 import Objects
+import Planning
 import Registry
 
 /// Holds the answers that webhooks have given to one request, between its waits for them.

@@ -1,7 +1,6 @@
 import HTTP
 import JSON
 import Objects
-import Registry
 
 /// Translates between the target of a connection and the document that admission sees of it, such
 /// as a PodExecOptions.

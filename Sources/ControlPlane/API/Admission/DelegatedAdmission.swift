@@ -3,6 +3,7 @@ import Base
 import HTTP
 import JSON
 import Objects
+import Planning
 import Registry
 
 /// Answers a component or `keelson apply` with the Txn for a step, after webhooks and policies have

@@ -3,6 +3,7 @@ import Base
 import HTTP
 import JSON
 import Objects
+import Planning
 import Registry
 
 /// Shows webhooks and policies the requests whose documents are not stored: reviews, tokens,

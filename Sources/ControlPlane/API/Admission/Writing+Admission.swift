@@ -2,6 +2,7 @@ import AdmissionControl
 import Base
 import JSON
 import Objects
+import Planning
 import Registry
 
 /// Tells the registry what webhooks and policies need to know of a client's write.

@@ -1,7 +1,6 @@
 import Base
 import HTTP
 import Objects
-import Registry
 
 /// The core checks the extension APIs, and writes what it finds into their APIServices.
 extension APICore {

@@ -2,7 +2,7 @@ import Base
 import HTTP
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// The availability of an extension API is the condition `Available` of its APIService. Its reasons
 /// and messages are kube-apiserver's.

@@ -2,7 +2,7 @@ import Base
 import HTTP
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// An extension API is one version of a group that another server serves, as an APIService with a
 /// Service says (apiregistration.k8s.io/v1).

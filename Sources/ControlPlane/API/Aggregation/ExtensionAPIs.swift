@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// These are the cluster's extension APIs, with what this API server has found of each.
 ///

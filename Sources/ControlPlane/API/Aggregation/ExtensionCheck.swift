@@ -1,7 +1,8 @@
 import Base
 import HTTP
 import JSON
-import Registry
+import Objects
+import Planning
 
 /// A check asks an extension API's server what it serves. The API is available if one of a few
 /// endpoints answers.

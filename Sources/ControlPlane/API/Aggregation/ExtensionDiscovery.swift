@@ -1,7 +1,7 @@
 import Base
 import HTTP
 import JSON
-import Registry
+import Objects
 
 /// Adds the extension APIs to the documents that list groups: `/apis`, `/apis/GROUP` and
 /// `/openapi/v3`. It goes by what the last checks found, so that no server is waited for.

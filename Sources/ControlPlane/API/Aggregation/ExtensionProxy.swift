@@ -1,6 +1,5 @@
 public import Base
 public import HTTP
-import Registry
 
 /// Passes the requests for an extension API on to its server, in the name of their user.
 enum ExtensionProxy {

@@ -1,6 +1,6 @@
 import Base
 import HTTP
-import Registry
+import Planning
 
 /// The trail follows each request from its arrival to its end, and makes the events that the policy
 /// asks for.

@@ -1,7 +1,6 @@
 import Base
 import HTTP
 import Objects
-import Registry
 
 /// Who asks: a client certificate, else a bearer token, else nobody; then, whom they speak for.
 enum Authentication {

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// A bootstrap token is `ID.SECRET`, and is good while the Secret `bootstrap-token-ID` in
 /// `kube-system` says so.

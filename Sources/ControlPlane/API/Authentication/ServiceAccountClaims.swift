@@ -1,7 +1,6 @@
 import Base
 import JSON
 import Objects
-import Registry
 
 /// What a service account's token says (RFC 7519; Kubernetes' private claims under
 /// `kubernetes.io`).

@@ -1,6 +1,6 @@
 import Base
 import Objects
-import Registry
+import Planning
 
 /// Whom a bearer token speaks for. The shell knows whether its signature is good; everything else
 /// is judged here, at each request.

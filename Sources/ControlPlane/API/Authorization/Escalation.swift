@@ -1,6 +1,7 @@
 import Base
 import JSON
 import Objects
+import Planning
 import Registry
 
 /// Nobody gives himself or others what he does not hold: what a user writes of roles and bindings

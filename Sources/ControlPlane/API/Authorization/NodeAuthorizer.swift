@@ -1,5 +1,6 @@
 import JSON
 import Objects
+import Planning
 import Registry
 
 /// Decides what a node's user may do (kube-apiserver's Node authorizer): read what the pods that

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// Limits what a node may change in the objects that it may write (kube-apiserver's NodeRestriction
 /// admission plugin), so that a stolen node certificate changes nothing of other nodes, and draws

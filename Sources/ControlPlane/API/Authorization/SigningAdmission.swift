@@ -1,6 +1,8 @@
 import Base
 import JSON
+import ObjectRules
 import Objects
+import Planning
 import Registry
 
 /// Judges a write to a CertificateSigningRequest by its signer and its subject, which RBAC on the

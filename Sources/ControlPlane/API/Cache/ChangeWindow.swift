@@ -1,6 +1,5 @@
 import Base
 import Objects
-import Registry
 
 /// One object's step from one revision to the next, as watches tell it later. An object of its own:
 /// a window that grows to twice its size then holds empty places of one word.

@@ -3,7 +3,7 @@ import Component
 import EtcdAPI
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// The view of an API server that starts. Other threads make objects of each page, while the store
 /// makes the next one.

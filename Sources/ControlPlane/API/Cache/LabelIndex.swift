@@ -1,6 +1,6 @@
 import Base
 import Objects
-import Registry
+import Planning
 
 /// The index finds the objects of a kind that have a label with a certain value.
 ///

@@ -4,7 +4,7 @@ import EtcdAPI
 import Informers
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// One object's step from one revision to the next.
 struct ObjectChange: Sendable {

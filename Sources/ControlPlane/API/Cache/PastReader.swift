@@ -4,7 +4,7 @@ import EtcdAPI
 import Informers
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// Reads, behind a view that is listed already, the changes that led to it: clients of an API
 /// server that ended go on here without a gap, and the others need not wait for that.

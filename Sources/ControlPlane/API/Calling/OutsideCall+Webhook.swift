@@ -2,7 +2,7 @@ import Base
 import HTTP
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// A webhook cannot be called at all.
 struct UnreachableWebhook: Error, Hashable {

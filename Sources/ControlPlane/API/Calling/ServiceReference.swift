@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// A port of a Service that the API server calls: that of a webhook or of an aggregated API.
 struct ServiceReference: Hashable, Sendable {

@@ -1,7 +1,9 @@
 import Base
+import Definitions
 import JSON
+import ObjectRules
 import Objects
-import Registry
+import Planning
 
 /// One call to a definition's webhook, which turns objects into another version
 /// (apiextensions.k8s.io ConversionReview).

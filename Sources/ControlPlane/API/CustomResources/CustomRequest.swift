@@ -1,7 +1,8 @@
 import Base
+import Definitions
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// Leads a request for a custom resource to the handlers that serve every kind.
 enum CustomRequest {

@@ -1,7 +1,7 @@
 import Base
+import Definitions
 import JSON
 import Objects
-import Registry
 
 /// Custom objects in answers. The registry stores their members in the order of their names, as
 /// Kubernetes answers them, so that most are copied as they are.

@@ -1,7 +1,7 @@
 import Base
+import Definitions
 import JSON
 import Objects
-import Registry
 
 /// A get or a list that has its objects, and waits until a webhook has converted them.
 struct PendingRead: Sendable {

@@ -1,6 +1,7 @@
 import Base
+import Definitions
 import Objects
-import Registry
+import Planning
 
 /// Holds what a webhook has converted for one watch: the objects that it is about to be told.
 struct WatchConversions: Sendable {

@@ -1,7 +1,8 @@
 import Base
+import Definitions
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// A custom object is changed in the version that the path names, whichever it is stored in.
 ///

@@ -1,5 +1,6 @@
 import Base
 import Objects
+import Planning
 import Registry
 
 /// A write of a CustomResourceDefinition is answered once the definition is settled: its names are

@@ -1,8 +1,8 @@
 import Base
+import Definitions
 import HTTP
 import JSON
 import Objects
-import Registry
 
 /// What the API serves, as clients find it out: aggregated (apidiscovery.k8s.io/v2 and v2beta1) and
 /// plain (meta/v1 APIVersions, APIGroupList, APIGroup, APIResourceList).

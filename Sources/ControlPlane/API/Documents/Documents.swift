@@ -1,7 +1,7 @@
 import Base
 import HTTP
 import JSON
-import Registry
+import Planning
 
 /// What is served under paths that name no resource: health, version, discovery, OpenAPI.
 enum Documents {

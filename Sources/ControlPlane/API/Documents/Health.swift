@@ -2,7 +2,7 @@ import Base
 import EtcdAPI
 import HTTP
 import Objects
-import Registry
+import Planning
 
 /// `/livez`, `/readyz` and the older `/healthz`, and each check by itself: `/readyz/etcd`.
 ///

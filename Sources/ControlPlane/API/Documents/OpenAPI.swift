@@ -1,8 +1,8 @@
 import Base
+import Definitions
 import HTTP
 import JSON
 import Objects
-import Registry
 
 /// OpenAPI 3 by group and version, generated from the schema and the table of resources.
 enum OpenAPI {

@@ -1,8 +1,8 @@
 import Base
+import Definitions
 import HTTP
 import JSON
 import Objects
-import Registry
 
 /// OpenAPI 2: one document of everything, as JSON and as gnostic's protobuf, which is the only form
 /// that kubectl takes. It is asked for by kubectl up to 1.28, and by newer ones for explain's older

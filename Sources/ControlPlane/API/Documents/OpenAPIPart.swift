@@ -1,7 +1,7 @@
 import Base
+import Definitions
 import JSON
 import Objects
-import Registry
 
 /// A part is what some resources add to a document of OpenAPI. Documents are joined from parts when
 /// they are asked for, so a changed definition costs only the making of its own part.
@@ -73,7 +73,7 @@ extension CustomResource {
 
   /// The part is made at its first use, and kept for as long as the definition stays as it is.
   func part(_ form: OpenAPIPart.Form) -> OpenAPIPart {
-    derived { Parts() }.made.with { made in
+    derivations.value { Parts() }.made.with { made in
       let part = made[form] ?? makePart(form)
       made[form] = part
       return part

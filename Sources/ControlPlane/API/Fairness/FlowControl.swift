@@ -2,7 +2,7 @@ import Base
 import HTTP
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// Flow control bounds the requests that the server works on, and shares them among flows by the
 /// cluster's FlowSchemas and PriorityLevelConfigurations.

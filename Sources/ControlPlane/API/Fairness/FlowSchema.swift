@@ -2,7 +2,6 @@ import Base
 import HTTP
 import JSON
 import Objects
-import Registry
 
 /// A flow schema says which requests belong to which priority level, and how they part into flows
 /// (flowcontrol.apiserver.k8s.io/v1 FlowSchema).

@@ -2,7 +2,7 @@ import Base
 import IP
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// The port of a pod that a request to `proxy` goes to. Its path names a pod or a Service as
 /// `NAME`, `NAME:PORT` or `SCHEME:NAME:PORT` (registry/core ResourceLocation).

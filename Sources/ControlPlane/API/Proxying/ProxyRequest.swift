@@ -1,6 +1,5 @@
 public import Base
 public import HTTP
-import Registry
 
 /// A request to the subresource `proxy` of a pod or a Service, as it is passed on to the pod.
 public struct ProxyRequest: Hashable, Sendable {

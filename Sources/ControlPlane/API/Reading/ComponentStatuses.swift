@@ -3,7 +3,7 @@ import EtcdAPI
 import HTTP
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// `componentstatuses`: how the parts of the control plane are. They are kept nowhere, but found
 /// out when somebody asks.

@@ -1,6 +1,6 @@
 import Base
 import JSON
-import Registry
+import Objects
 
 /// Where a list that is read in chunks goes on: opaque to clients.
 struct ContinueToken: Hashable, Sendable {

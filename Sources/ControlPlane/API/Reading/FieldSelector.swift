@@ -1,6 +1,6 @@
+import Definitions
 import JSON
 import Objects
-import Registry
 
 /// Which fields an object must have (apimachinery fields.ParseSelector): `a=b,c!=d`.
 struct FieldSelector: Hashable, Sendable {

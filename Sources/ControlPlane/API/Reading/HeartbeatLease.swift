@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// Fills in when a node was heard last, in the Leases of nodes that keep a heartbeat in the store
 /// rather than write a time every few seconds.

@@ -1,6 +1,5 @@
 import JSON
 import Objects
-import Registry
 
 /// What the query of a list or a watch says (meta/v1 ListOptions).
 struct ListOptions: Hashable, Sendable {

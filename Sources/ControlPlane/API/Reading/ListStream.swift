@@ -1,9 +1,9 @@
 import Base
+import Definitions
 import HTTP
 import JSON
 import Objects
 import Protobuf
-import Registry
 
 /// What a list tells, in the order of the keys.
 enum ListItems: Sendable {

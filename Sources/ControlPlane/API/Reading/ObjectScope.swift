@@ -1,6 +1,6 @@
 import Base
 import Objects
-import Registry
+import Planning
 
 /// The objects that a list or a watch is about: a kind's, all or one namespace's, those selected.
 struct ObjectScope: Hashable, Sendable {

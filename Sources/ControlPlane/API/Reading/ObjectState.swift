@@ -1,9 +1,9 @@
 import Base
 import Component
+import Definitions
 import EtcdAPI
 import JSON
 import Objects
-import Registry
 
 /// One object at one of its revisions, as the store wrote it.
 struct ObjectState: Sendable {

@@ -1,8 +1,8 @@
 import Base
+import Definitions
 import EtcdAPI
 import HTTP
 import Objects
-import Registry
 
 /// What a list has read of an old revision so far, page by page.
 struct ListProgress: Sendable {

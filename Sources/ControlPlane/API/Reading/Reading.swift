@@ -1,10 +1,11 @@
 import Base
 import Component
+import Definitions
 import EtcdAPI
 import HTTP
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// GET: one object, a list, a watch.
 enum Reading {

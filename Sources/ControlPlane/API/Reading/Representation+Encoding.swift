@@ -1,8 +1,9 @@
 import Base
+import Definitions
 import HTTP
 import JSON
 import Objects
-import Registry
+import Tables
 
 /// Objects and documents as a client accepts them.
 extension Representation {

@@ -2,7 +2,7 @@ import Base
 import HTTP
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// How a client wants what it asked for: its Accept field and query say.
 struct Representation: Hashable, Sendable {

@@ -3,7 +3,7 @@ import Base
 import HTTP
 public import JSON
 import Objects
-public import Registry
+public import Planning
 
 /// What went wrong, as clients read it (meta/v1 Status).
 public struct APIStatus: Error, Hashable, Sendable {

@@ -2,7 +2,7 @@ import Base
 import HTTP
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// Serves `metrics.k8s.io`, for which Kubernetes needs a metrics-server: how much nodes and pods
 /// use. Nothing is stored; the agents that a request concerns are asked when it comes.

@@ -2,7 +2,7 @@ import Base
 import HTTP
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// Objects that are asked and never kept: who one is, what one may do, a token.
 ///

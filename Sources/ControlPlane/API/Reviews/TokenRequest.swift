@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// A token for a service account (authentication/v1 TokenRequest, `serviceaccounts/token`): asked
 /// twice, before and after the shell has signed it.

@@ -1,7 +1,6 @@
 import Base
 import JSON
 import Objects
-import Registry
 
 /// Why a container has no log, by its pod's status, in the kubelet's words
 /// (validateContainerLogStatus).

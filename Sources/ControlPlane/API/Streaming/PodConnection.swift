@@ -1,5 +1,6 @@
 import HTTP
 import Objects
+import Planning
 import Registry
 
 /// The subresources by which a client connects to a pod. An API server decides who may and which

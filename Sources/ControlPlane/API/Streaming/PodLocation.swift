@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// Finds the container and the agent that a request for a log or for streams is meant for.
 enum PodLocation {

@@ -1,7 +1,7 @@
 import Base
 import HTTP
 import Objects
-import Registry
+import Planning
 
 /// `GET .../pods/<pod>/log`: who has the log, and what of it is asked for (registry/core/pod
 /// LogLocation).

@@ -1,9 +1,9 @@
 import Base
+import Definitions
 import HTTP
 import JSON
 import Objects
 import Protobuf
-import Registry
 
 /// What a watch says of an object.
 enum WatchEventType: UInt8, Hashable, Sendable {

@@ -1,7 +1,7 @@
 import Base
+import Definitions
 import HTTP
 import Objects
-import Registry
 
 /// Every open watch, and how far each has been told.
 ///

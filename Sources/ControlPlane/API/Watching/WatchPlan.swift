@@ -1,6 +1,5 @@
 import Base
 import Objects
-import Registry
 
 /// What a watch delivers.
 public struct WatchPlan: Sendable {

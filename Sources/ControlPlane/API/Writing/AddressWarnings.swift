@@ -1,6 +1,6 @@
 import JSON
+import ObjectRules
 import Objects
-import Registry
 
 /// Of addresses that are taken as they always were, and not written as they should be
 /// (api/service/warnings.go, api/pod/warnings.go, api/networkpolicy/warnings.go).

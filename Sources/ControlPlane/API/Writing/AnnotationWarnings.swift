@@ -1,5 +1,6 @@
 import JSON
 import Objects
+import Planning
 import Registry
 
 /// Warns of annotations for rollouts that will have no effect. Without a word, a user would rely on

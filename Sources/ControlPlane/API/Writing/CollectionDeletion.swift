@@ -1,8 +1,9 @@
 import Base
+import Definitions
 import HTTP
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// Where a deletion of many objects stands: each goes in a Txn of its own, so that no revision
 /// changes two objects of a collection.

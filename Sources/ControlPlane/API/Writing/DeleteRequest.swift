@@ -2,7 +2,7 @@ import Base
 import HTTP
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// The DeleteOptions of a request, from its body or else its query.
 struct DeleteRequest: Hashable, Sendable {

@@ -1,8 +1,9 @@
 import Base
 import CustomSchemas
+import Definitions
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// An object as a typed decoder takes it: only fields that its type has, nulls gone as if nobody
 /// had written them, bytes and times in their one spelling.

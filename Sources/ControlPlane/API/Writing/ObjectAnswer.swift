@@ -2,7 +2,7 @@ import Base
 import HTTP
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// How the object of a write is answered: decided before anything is written, so that nothing is
 /// written for a client that accepts no answer.

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// What a path shows of an object, and what a write through it changes: all else stays as it is.
 enum ObjectAspect: String, Hashable, Sendable {

@@ -2,7 +2,6 @@ import Base
 import HTTP
 import JSON
 import Objects
-import Registry
 
 /// One of the patches that change what an object has, read from its body.
 enum PatchBody: Hashable, Sendable {

@@ -2,6 +2,7 @@ import Base
 import HTTP
 import JSON
 import Objects
+import Planning
 import Registry
 
 /// POST below a pod: what is done with it, rather than what it is to be.

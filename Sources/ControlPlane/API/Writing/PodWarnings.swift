@@ -1,7 +1,6 @@
 import Base
 import JSON
 import Objects
-import Registry
 
 /// Kubernetes' warnings about a pod or a pod template, without those about its containers
 /// (pkg/api/pod warnings.go): deprecated labels, annotations and volumes, selectors that match

@@ -1,6 +1,5 @@
 import Base
 import JSON
-import Registry
 
 /// Keys that come twice in a YAML body, in the words of Go's decoder (sigs.k8s.io/yaml).
 struct RepeatedKeys {

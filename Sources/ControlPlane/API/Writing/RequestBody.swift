@@ -1,9 +1,9 @@
 import Base
 import CustomSchemas
+import Definitions
 import HTTP
 import JSON
 import Objects
-import Registry
 
 /// Reads the object of a request's body, as Kubernetes' decoders do: what they cannot read is 400
 /// with Go's texts, fields that the kind does not have are dropped, named in warnings or refused.

@@ -1,6 +1,7 @@
+import Definitions
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// An object's number of replicas (autoscaling/v1 Scale).
 enum Scale {

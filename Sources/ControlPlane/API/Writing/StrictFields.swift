@@ -1,7 +1,6 @@
 import Base
 import JSON
 import Objects
-import Registry
 
 /// What strict decoding complains of, in the order and the words of Kubernetes (sigs.k8s.io/json):
 /// fields that a type does not have, and members that come twice.

@@ -1,7 +1,7 @@
 import Base
 import HTTP
 import Objects
-import Registry
+import Planning
 
 /// What the query of a write says beside its object (meta/v1 CreateOptions, UpdateOptions,
 /// PatchOptions). Parameters that no option has are nobody's business.

@@ -1,6 +1,5 @@
 import JSON
 import Objects
-import Registry
 
 /// What a write is about: a collection, and mostly one object in it.
 struct WriteTarget: Hashable, Sendable {

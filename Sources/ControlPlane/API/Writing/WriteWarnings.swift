@@ -1,7 +1,7 @@
 import Base
 import JSON
 public import Objects
-public import Registry
+public import Planning
 
 /// What Kubernetes warns of although it takes it: versions that will go, and pods that are hardly
 /// meant so (api/pod/warnings.go).

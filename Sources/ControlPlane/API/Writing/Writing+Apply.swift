@@ -1,8 +1,10 @@
 import Base
+import Definitions
+import FieldOwnership
 import HTTP
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// Server-side apply: a PATCH that says what a manager wants of an object, and makes it where it is
 /// not there.

@@ -2,6 +2,7 @@ import Base
 import HTTP
 import JSON
 import Objects
+import Planning
 import Registry
 
 /// Whole objects: POST and PUT.

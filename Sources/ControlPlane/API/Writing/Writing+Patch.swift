@@ -1,9 +1,10 @@
 import Base
 import CustomSchemas
+import Definitions
 import HTTP
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// PATCH: the object as the view has it, changed by a patch, is written as by a PUT. Only what the
 /// patch itself says is a precondition.

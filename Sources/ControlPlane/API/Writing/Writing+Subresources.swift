@@ -2,7 +2,6 @@ import Base
 import HTTP
 import JSON
 import Objects
-import Registry
 
 /// Paths below an object.
 extension WriteRequest {

@@ -1,8 +1,10 @@
 import AdmissionControl
 import Base
+import FieldOwnership
 import HTTP
 import JSON
 import Objects
+import Planning
 import Registry
 
 /// POST, PUT, PATCH, DELETE.

@@ -1,6 +1,7 @@
 import JSON
 public import Objects
-public import Registry
+public import Planning
+import Registry
 
 /// Makes the roles and bindings that every cluster begins with, and gives back to them what they
 /// lack, each time that it begins to act (kube-apiserver does so each time that it starts).

@@ -1,7 +1,7 @@
 import AdmissionControl
 import JSON
 public import Objects
-public import Registry
+public import Planning
 
 /// Checks the expressions of each ValidatingAdmissionPolicy against the types of the kinds that it
 /// names, and writes what it finds into the policy's status.

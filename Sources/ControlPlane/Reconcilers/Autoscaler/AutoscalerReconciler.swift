@@ -1,7 +1,7 @@
 import Base
 import JSON
 public import Objects
-public import Registry
+public import Planning
 
 /// Sets the replicas of each HorizontalPodAutoscaler's target by how much its pods use.
 ///

@@ -1,6 +1,5 @@
 import JSON
 import Objects
-import Registry
 
 /// Says why an autoscaler cannot do its work, as the reason and the text of an event.
 struct AutoscalerFailure: Error, Hashable {

@@ -1,6 +1,7 @@
+import Definitions
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// The workload whose replicas an autoscaler sets.
 struct ScaleTarget {

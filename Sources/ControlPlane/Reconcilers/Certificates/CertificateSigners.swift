@@ -1,5 +1,5 @@
 public import Base
-public import Registry
+public import ObjectRules
 
 /// The authorities that a process signs with. They are handed to the reconciler as functions, so
 /// that it holds no key.

@@ -1,6 +1,8 @@
 import JSON
+import ObjectRules
 public import Objects
-public import Registry
+public import Planning
+import Registry
 
 /// Approves requests for nodes' client certificates where RBAC lets the requester create
 /// `certificatesigningrequests/nodeclient`, or `selfnodeclient` for a renewal of its own name.

@@ -1,6 +1,7 @@
 import Base
+import ObjectRules
 import Objects
-import Registry
+import Planning
 
 /// Says what each of Kubernetes' signers never certifies, whoever has approved it.
 enum SignerPolicy {

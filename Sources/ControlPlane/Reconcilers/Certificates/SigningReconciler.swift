@@ -1,7 +1,8 @@
 import Base
 import JSON
+import ObjectRules
 public import Objects
-public import Registry
+public import Planning
 
 /// Issues the certificate of each approved CertificateSigningRequest, or says why it never will.
 public struct SigningReconciler: Reconciler {

@@ -1,6 +1,7 @@
 import JSON
+import ObjectRules
 import Objects
-import Registry
+import Planning
 
 extension SigningRequest.Decision {
   /// Returns the request with this decision as its last condition. The registry adds the times.

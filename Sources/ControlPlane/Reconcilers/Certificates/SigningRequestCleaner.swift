@@ -1,7 +1,8 @@
 import Base
 import JSON
+import ObjectRules
 public import Objects
-public import Registry
+public import Planning
 
 /// Removes a CertificateSigningRequest an hour after it was settled, or after a day in which
 /// nothing was decided about it.

@@ -1,6 +1,5 @@
 import JSON
 import Objects
-import Registry
 
 /// One pod template in the history of a StatefulSet or a DaemonSet (apps/v1 ControllerRevision).
 struct ControllerRevision {

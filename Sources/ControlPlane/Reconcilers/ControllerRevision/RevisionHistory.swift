@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// The templates that a StatefulSet or a DaemonSet has had.
 struct RevisionHistory {

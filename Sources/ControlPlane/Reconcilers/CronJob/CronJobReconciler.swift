@@ -1,7 +1,8 @@
 import Base
 import JSON
+import ObjectRules
 public import Objects
-public import Registry
+public import Planning
 
 /// Starts a CronJob's Jobs when they are due, and removes old ones (kube-controller-manager's
 /// cronjob controller).

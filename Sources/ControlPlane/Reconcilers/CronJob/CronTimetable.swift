@@ -1,7 +1,7 @@
 import Base
 import JSON
+import ObjectRules
 import Objects
-import Registry
 
 /// The start of a CronJob that is due now, and the one after it.
 struct CronTimetable {

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// The pods of a DaemonSet, node by node.
 struct DaemonCensus {

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// Decides which pods of a DaemonSet come and go next.
 ///

@@ -1,6 +1,5 @@
 import JSON
 import Objects
-import Registry
 
 /// The template of a DaemonSet, with the tolerations that every daemon gets.
 struct DaemonTemplate {

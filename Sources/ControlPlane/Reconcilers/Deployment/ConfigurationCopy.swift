@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// An immutable copy of a ConfigMap or Secret, which a Deployment owns and its pods read.
 struct ConfigurationCopy {

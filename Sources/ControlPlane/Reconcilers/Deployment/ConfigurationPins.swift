@@ -1,6 +1,5 @@
 import JSON
 import Objects
-import Registry
 
 /// Names the copy of each ConfigMap and Secret that a template's pods read in its place.
 ///

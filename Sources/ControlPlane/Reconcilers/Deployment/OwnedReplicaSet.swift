@@ -1,7 +1,6 @@
 import Base
 import JSON
 import Objects
-import Registry
 
 /// A ReplicaSet of a Deployment, with what a rollout asks of it.
 struct OwnedReplicaSet {

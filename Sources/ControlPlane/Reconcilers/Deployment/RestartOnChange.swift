@@ -1,7 +1,7 @@
-public import Objects
-public import Registry
-
 import JSON
+public import Objects
+public import Planning
+import Registry
 
 /// Rolls a Deployment out anew when a ConfigMap or Secret changes that its variables come from,
 /// since a container keeps the variables of its start. A Deployment asks for this by an annotation.

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// Makes a change of configuration a revision, for a Deployment that asks for it.
 ///

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// The ReplicaSet of the Deployment's present template.
 extension Rollout {

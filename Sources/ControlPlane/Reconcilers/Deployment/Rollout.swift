@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// A Deployment and its ReplicaSets as one view shows them.
 struct Rollout {

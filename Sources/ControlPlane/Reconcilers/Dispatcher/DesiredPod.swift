@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// The value that tells a node of a pod. Beside the pod's metadata and spec it holds what the node
 /// needs of objects that it may not read:

@@ -1,6 +1,7 @@
+import Definitions
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// Works out how many pods a disruption budget expects, and how many of them must stay healthy.
 struct BudgetDemand {

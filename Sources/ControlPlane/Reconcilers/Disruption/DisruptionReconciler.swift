@@ -1,7 +1,8 @@
 import Base
 import JSON
 public import Objects
-public import Registry
+public import Planning
+import Registry
 
 /// Keeps the status of each PodDisruptionBudget, which `VoluntaryEviction` spends.
 public struct DisruptionReconciler: Reconciler {

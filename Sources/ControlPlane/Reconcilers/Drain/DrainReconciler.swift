@@ -2,7 +2,7 @@ import Base
 import JSON
 import NetworkRecords
 public import Objects
-public import Registry
+public import Planning
 
 /// Lets a deleted pod stop as soon as no proxy chooses it for new connections any more.
 ///

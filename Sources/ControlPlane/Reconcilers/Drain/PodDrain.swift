@@ -1,7 +1,7 @@
 import JSON
 import NetworkRecords
 import Objects
-import Registry
+import Planning
 
 /// Tells whether an ending pod must wait for the proxies, and how far it has left its Services.
 struct PodDrain {

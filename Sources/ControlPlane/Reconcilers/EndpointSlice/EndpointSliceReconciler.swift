@@ -1,7 +1,7 @@
 import JSON
 import NetworkRecords
 public import Objects
-public import Registry
+public import Planning
 
 /// Keeps the EndpointSlices of Services that select pods (kube-controller-manager's
 /// endpointslice controller). Slices that others made are left alone; what a Service leaves behind

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// A Service that selects pods, and what of them stands behind it. Both reconcilers of endpoints
 /// read pods through this.

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// Puts the wanted endpoints of one address family into slices with few writes: slices that must
 /// change anyway are filled first, then one that has room, then new ones (KEP-752; k8s.io/

@@ -1,6 +1,7 @@
+import Definitions
 import JSON
 public import Objects
-public import Registry
+public import Planning
 
 /// Removes what has lost its owners (kube-controller-manager's garbage collector):
 ///

@@ -1,6 +1,7 @@
+import Definitions
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// An object's owners, sorted by what has become of them, and what follows for the object
 /// (garbagecollector.attemptToDeleteItem).

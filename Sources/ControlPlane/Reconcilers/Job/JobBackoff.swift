@@ -1,5 +1,5 @@
 import Base
-import Registry
+import Objects
 
 /// A Job's failures since its last success, which delay its next pod.
 ///

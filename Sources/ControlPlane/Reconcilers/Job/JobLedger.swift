@@ -1,5 +1,6 @@
 import JSON
-import Registry
+import ObjectRules
+import Objects
 
 /// The part of a Job's status that counts each ended pod exactly once.
 ///

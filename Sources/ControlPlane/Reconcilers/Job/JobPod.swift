@@ -1,7 +1,6 @@
 import Base
 import JSON
 import Objects
-import Registry
 
 /// A pod as its Job sees it.
 struct JobPod {

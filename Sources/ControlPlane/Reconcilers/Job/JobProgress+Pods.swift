@@ -1,7 +1,8 @@
 import Base
 import JSON
+import ObjectRules
 import Objects
-import Registry
+import Planning
 
 /// Decides which pods come and go. Every step compares the Job.
 extension JobProgress {

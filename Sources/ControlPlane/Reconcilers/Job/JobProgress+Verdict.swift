@@ -1,7 +1,8 @@
 import Base
 import JSON
+import ObjectRules
 import Objects
-import Registry
+import Planning
 
 /// Decides whether a Job has failed or succeeded. Where several reasons hold, the order is
 /// Kubernetes': any failure comes before any success.

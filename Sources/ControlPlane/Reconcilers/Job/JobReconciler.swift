@@ -1,6 +1,7 @@
 import Base
 public import Objects
-public import Registry
+public import Planning
+import Registry
 
 /// Runs the pods of a Job until enough have succeeded or too many have failed
 /// (kube-controller-manager's job controller).

@@ -1,6 +1,7 @@
+import Definitions
 import JSON
 public import Objects
-public import Registry
+public import Planning
 
 /// Makes the namespaces that every cluster has, and empties those on their way out
 /// (kube-controller-manager's namespace controller).

@@ -1,7 +1,7 @@
 import Base
 import NetworkRecords
 public import Objects
-public import Registry
+public import Planning
 
 /// Keeps one record under `/network/` for each Service, EndpointSlice and Node.
 ///

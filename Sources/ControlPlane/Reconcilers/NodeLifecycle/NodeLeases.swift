@@ -1,6 +1,6 @@
 import JSON
 public import Objects
-public import Registry
+public import Planning
 
 /// Keeps a Lease in `kube-node-lease` for every node that one of Keelson's agents speaks for, where
 /// `kubectl describe node` and monitoring look for it.

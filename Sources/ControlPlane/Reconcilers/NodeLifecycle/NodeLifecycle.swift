@@ -1,8 +1,7 @@
-public import Objects
-public import Registry
-
 import Base
 import JSON
+public import Objects
+public import Planning
 
 /// Keeps Node objects as their agents report them, says which nodes are silent, and moves pods away
 /// from those that stay so.

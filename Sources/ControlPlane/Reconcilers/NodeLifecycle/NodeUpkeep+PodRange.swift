@@ -2,7 +2,7 @@ import IP
 import JSON
 import NetworkRecords
 import Objects
-import Registry
+import Planning
 
 extension NodeUpkeep {
   /// Returns the spec of a Node whose agent has sent this report.

@@ -2,7 +2,7 @@ import Base
 import JSON
 import NetworkRecords
 import Objects
-import Registry
+import Planning
 
 /// Turns the report of a node's proxy into the Node's condition `ServiceProxyReady`, and its news
 /// into Events. A node that has never had a proxy has no such condition.

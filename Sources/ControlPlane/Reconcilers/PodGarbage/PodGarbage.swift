@@ -1,8 +1,7 @@
-public import Objects
-public import Registry
-
 import Base
 import JSON
+public import Objects
+public import Planning
 
 /// Removes pods that nobody else can: those of a node that no longer exists, deleted ones that have
 /// no node or one that is out of service, and the oldest ended ones when there are too many

@@ -1,8 +1,7 @@
-public import Objects
-public import Registry
-
 import Base
 import JSON
+public import Objects
+public import Planning
 
 /// Keeps a mirror in the API for each static pod that a node reports, with the pod's status. A
 /// mirror only shows the pod: one that is deleted comes back, and the pod notices nothing.

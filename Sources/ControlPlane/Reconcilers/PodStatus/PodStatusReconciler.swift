@@ -1,8 +1,7 @@
-public import Objects
-public import Registry
-
 import Base
 import JSON
+public import Objects
+public import Planning
 
 /// Merges what a node reports of a pod into the pod's status, and removes a deleted pod once its
 /// node has stopped it.

@@ -1,6 +1,5 @@
 import Base
 import Objects
-import Registry
 
 /// Spaces out the pods of a ReplicaSet that fail as soon as they are made, such as those that name
 /// a node under pressure. Without it they would fill the store as fast as the node rejects them.

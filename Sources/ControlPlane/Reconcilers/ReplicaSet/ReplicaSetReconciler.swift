@@ -1,7 +1,7 @@
 import Base
 import JSON
 public import Objects
-public import Registry
+public import Planning
 
 /// Keeps as many pods of a template as a ReplicaSet asks for (kube-controller-manager's replicaset
 /// controller).

@@ -1,6 +1,7 @@
 import JSON
+import ObjectRules
 public import Objects
-public import Registry
+public import Planning
 
 /// Counts what a namespace's objects use of its quotas (kube-controller-manager's resourcequota
 /// controller).

@@ -1,7 +1,6 @@
-public import Objects
-public import Registry
-
 import JSON
+public import Objects
+public import Planning
 
 /// Makes the RuntimeClass `process`, by which a pod asks to run as processes of its host: at the
 /// start, and whenever it is gone.

@@ -1,5 +1,5 @@
 public import Objects
-public import Registry
+public import Planning
 
 /// Finds a node for each pod that has none.
 ///

@@ -1,5 +1,5 @@
 import Objects
-import Registry
+import Planning
 
 /// Pods that start together or not at all.
 extension SchedulingRound {

@@ -1,6 +1,5 @@
 import JSON
 import Objects
-import Registry
 
 /// The priority levels and flow schemas that every cluster begins with, read from
 /// `flowControlText`.

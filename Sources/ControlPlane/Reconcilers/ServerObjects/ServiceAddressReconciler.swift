@@ -1,5 +1,6 @@
 import JSON
 public import Objects
+public import Planning
 public import Registry
 
 /// Shows where Services' addresses come from and who has which: the ServiceCIDR `kubernetes`, and

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// Makes the claims of a StatefulSet and applies its `persistentVolumeClaimRetentionPolicy`.
 ///

@@ -1,7 +1,6 @@
 import Base
 import JSON
 import Objects
-import Registry
 
 /// The pods of a StatefulSet by their ordinals, beside the ordinals and revisions that it wants.
 struct StatefulMembers {

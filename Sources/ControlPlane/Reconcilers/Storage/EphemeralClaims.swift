@@ -1,7 +1,6 @@
-public import Objects
-public import Registry
-
 import JSON
+public import Objects
+public import Planning
 
 /// Makes a claim for each `ephemeral` volume of a pod. The pod owns it, and so takes it along.
 public struct EphemeralClaims: Reconciler {

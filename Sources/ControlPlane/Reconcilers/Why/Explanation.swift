@@ -1,4 +1,4 @@
-import Registry
+import Tables
 
 /// A chain of causes from what was wanted of an object to what blocks it.
 public struct Explanation: Hashable, Sendable {

@@ -1,6 +1,8 @@
 import Base
+import Definitions
 import JSON
 import Objects
+import Planning
 import Registry
 
 /// Explains objects that were deleted and are still there.

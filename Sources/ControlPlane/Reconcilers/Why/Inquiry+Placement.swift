@@ -1,5 +1,6 @@
 import JSON
 import Objects
+import Planning
 import Registry
 
 /// Explains pods that have no node.

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// Explains pods that have a node.
 extension Inquiry {

@@ -1,7 +1,9 @@
 public import Base
+public import Definitions
 import JSON
 public import Objects
-public import Registry
+public import Planning
+import Tables
 
 /// Finds out why an object is not as it is wanted.
 ///

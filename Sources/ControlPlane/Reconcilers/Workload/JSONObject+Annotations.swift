@@ -1,5 +1,5 @@
 import JSON
-import Registry
+import Objects
 
 extension JSONObject {
   /// Sets an annotation of an object or a template; nil removes it.

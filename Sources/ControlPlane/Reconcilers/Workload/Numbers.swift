@@ -1,5 +1,5 @@
 import JSON
-import Registry
+import Objects
 
 /// Numbers of a spec or a status: stored objects are untrusted, so that nonsense counts as absent
 /// and every count fits 32 bits.

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// The steps by which a workload makes and deletes pods, with Kubernetes' events.
 ///

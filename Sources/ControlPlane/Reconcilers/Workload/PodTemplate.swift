@@ -1,6 +1,5 @@
 import JSON
 import Objects
-import Registry
 
 /// The pattern from which a workload makes its pods (core/v1 PodTemplateSpec).
 struct PodTemplate {

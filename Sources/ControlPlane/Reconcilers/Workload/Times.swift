@@ -1,6 +1,7 @@
 import Base
 import JSON
-import Registry
+import Objects
+import Planning
 
 extension JSONValue {
   /// Reads a member that is a time; nil for an absent one and for nonsense.

@@ -1,4 +1,5 @@
 public import JSON
+import Objects
 
 /// What a Role allows (rbac/v1 PolicyRule). Every list that is not empty must match; `*` matches
 /// all.

@@ -1,6 +1,8 @@
 import AdmissionControl
+import Definitions
 import JSON
 import Objects
+import Planning
 
 extension AdmissionChain {
   /// Says why a binding's params cannot be had.

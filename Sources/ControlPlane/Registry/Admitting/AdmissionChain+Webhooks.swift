@@ -2,6 +2,7 @@ import AdmissionControl
 import Base
 import JSON
 import Objects
+import Planning
 
 extension AdmissionChain {
   typealias Edit = (inout JSONObject) throws(Rejection) -> Void

@@ -1,7 +1,9 @@
 public import AdmissionControl
 import CEL
+import Definitions
 public import JSON
 import Objects
+public import Planning
 
 /// Leads one request past the cluster's webhooks and policies.
 ///

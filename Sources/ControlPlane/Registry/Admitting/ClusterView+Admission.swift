@@ -1,12 +1,11 @@
 import AdmissionControl
+import Definitions
 public import JSON
 public import Objects
+public import Planning
 
 /// What admission asks about kinds and their versions.
 extension ClusterView {
-  /// Returns what the registry does for a kind beside what it does for all. A write asks once.
-  func rules(for kind: Kind) -> KindRules { KindRules[kind] }
-
   /// Returns all versions in which a resource is served. `matchPolicy: Equivalent` chooses among
   /// them.
   func versions(of resource: Kind) -> [Kind] {

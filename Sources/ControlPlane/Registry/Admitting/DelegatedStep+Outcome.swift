@@ -2,6 +2,7 @@ import AdmissionControl
 public import Base
 import JSON
 import Objects
+public import Planning
 
 extension DelegatedStep {
   /// What an API server has made of a step.

@@ -1,6 +1,9 @@
 public import Base
+import Definitions
+public import FieldOwnership
 import JSON
 import Objects
+public import Planning
 
 /// A step that its writer cannot turn into a Txn by itself, because a webhook or a policy has to be
 /// asked that only an API server can ask.

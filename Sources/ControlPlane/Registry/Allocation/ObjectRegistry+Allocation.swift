@@ -1,6 +1,8 @@
 import Base
 import JSON
+import ObjectRules
 import Objects
+import Planning
 
 extension ObjectRegistry {
   /// Gives a new or changed Service its families, address and ports, each taken by a key of its own
@@ -66,7 +68,7 @@ struct ServiceHoldings {
     if spec.needsAddress, !spec.isHeadless {
       for text in spec.addresses {
         // However it is written, an address is given once.
-        let address = IPAddress(text)?.text ?? text
+        let address = AddressLiteral(text)?.text ?? text
         if !addresses.contains(address) { addresses.append(address) }
       }
     }
@@ -191,10 +193,10 @@ struct ServiceAllocation {
     guard read.needsAddress, !read.isHeadless else { return [] }
     var errors: [FieldError] = []
     for text in read.addresses {
-      let address = IPAddress(text)?.text ?? text
+      let address = AddressLiteral(text)?.text ?? text
       if held.addresses.contains(address) { continue }
       var reason: String?
-      if IPAddress(text).map(ranges.contains) != true {
+      if AddressLiteral(text).map(ranges.contains) != true {
         reason =
           "the provided IP (\(text)) is not in the valid range. "
           + "The range of valid IPs is \(ranges.network)"
@@ -205,7 +207,7 @@ struct ServiceAllocation {
       guard let reason else { continue }
       errors.append(
         Self.error(
-          "spec.clusterIPs", Validator.goList(read.addresses),
+          "spec.clusterIPs", GoText.list(read.addresses),
           "failed to allocate IP \(text): \(reason)"))
     }
     guard read.addresses.isEmpty else { return errors }

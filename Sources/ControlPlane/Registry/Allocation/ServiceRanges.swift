@@ -1,4 +1,5 @@
 import Base
+import ObjectRules
 
 /// Where the addresses and node ports of Services come from (kube-apiserver's
 /// `--service-cluster-ip-range` and `--service-node-port-range`), and how free ones are drawn.
@@ -13,7 +14,7 @@ public struct ServiceRanges: Hashable, Sendable {
   /// A network of another form, one of less than four addresses, or ports beyond 1...65535 are
   /// programmer errors: flags are checked where they are read.
   public init(network: String = "10.96.0.0/16", nodePorts: ClosedRange<Int64> = 30000...32767) {
-    guard let parsed = IPNetwork(network), parsed.base.isIPv4, parsed.length <= 30 else {
+    guard let parsed = NetworkLiteral(network), parsed.base.isIPv4, parsed.length <= 30 else {
       preconditionFailure("an IPv4 network of at least four addresses")
     }
     precondition(nodePorts.lowerBound > 0 && nodePorts.upperBound <= 65535, "ports")
@@ -32,7 +33,7 @@ public struct ServiceRanges: Hashable, Sendable {
   /// The tenth address is the name server's (Service `kube-dns`).
   public var nameServerAddress: String { text(base &+ 10) }
 
-  func contains(_ address: IPAddress) -> Bool {
+  func contains(_ address: AddressLiteral) -> Bool {
     guard address.isIPv4, address.number > base else { return false }
     return Int(address.number - base) <= addressCount
   }
@@ -76,7 +77,7 @@ public struct ServiceRanges: Hashable, Sendable {
   }
 }
 
-extension IPAddress {
+extension AddressLiteral {
   /// Of an IPv4 address.
   fileprivate var number: UInt32 { bytes.prefix(4).reduce(0) { $0 << 8 | UInt32($1) } }
 }

@@ -1,6 +1,8 @@
 import Base
+public import Definitions
 import JSON
-public import Objects
+import Objects
+public import Planning
 
 /// Manifests of custom kinds, whose definitions may be among the same manifests.
 extension ManifestApply {

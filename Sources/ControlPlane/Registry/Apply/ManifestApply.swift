@@ -1,6 +1,9 @@
 public import Base
+import Definitions
+public import FieldOwnership
 import JSON
 public import Objects
+public import Planning
 
 /// Makes objects as manifests want them, as kubectl does it.
 ///

@@ -1,5 +1,6 @@
 public import Base
 import CustomSchemas
+public import Definitions
 import JSON
 import Objects
 

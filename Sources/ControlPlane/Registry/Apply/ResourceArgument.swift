@@ -1,3 +1,4 @@
+public import Definitions
 public import Objects
 
 /// Objects as a command line names them: `pods`, `deploy/web`, `deploy web db`, `pods,rs`.

@@ -1,6 +1,9 @@
 public import Base
+import Definitions
+import FieldOwnership
 import JSON
 import Objects
+public import Planning
 
 /// The life of a CustomResourceDefinition (apiextensions' naming, establishing, approval and
 /// finalizing controllers).

@@ -1,4 +1,5 @@
 import Base
+import Definitions
 import Objects
 
 /// Decides which of its names a definition gets, among those of its group (apiextensions

@@ -1,7 +1,9 @@
 import AdmissionControl
 import CustomSchemas
+import Definitions
 import JSON
 import Objects
+import Planning
 
 /// What the registry does for custom objects beside what it does for all.
 extension ObjectRegistry {
@@ -47,41 +49,5 @@ extension ObjectRegistry {
     guard !isCurrent || custom.read(stored) != stored else { return }
     transaction.expect(old.key, modRevision: old.modRevision)
     transaction.put(key, custom.version.normalized(old.json))
-  }
-}
-
-extension APITypes {
-  /// Returns a custom object of a view with the kind of its own version. Any other object, and one
-  /// whose definition is gone, is returned as it is.
-  func typed(_ object: StoredObject) -> StoredObject {
-    guard let kind = object.objectKey?.kind, kind.isCustom, kind.custom == nil,
-      let own = self[kind]?.kind(of: object.json), own.isNamespaced == kind.isNamespaced
-    else { return object }
-    var json = object.json
-    json["apiVersion"] = .string(own.apiVersion)
-    return object.seen(as: own, json)
-  }
-}
-
-extension CustomDefinition {
-  public static let refusalWhileTerminating =
-    "create not allowed while custom resource definition is terminating"
-}
-
-extension CustomVersion {
-  /// Returns what the schema and the scale subresource refuse of a changed object. A rule that is
-  /// broken by what the update has left alone is only warned of.
-  func errors(
-    in object: JSONObject, replacing old: JSONObject, statusOnly: Bool = false,
-    _ notes: inout AdmissionNotes
-  ) -> [FieldError] {
-    guard object.without("metadata") != old.without("metadata") else { return [] }
-    let (errors, warnings) = version.schema.check(object, replacing: old, statusOnly: statusOnly)
-    notes.warnings += warnings
-    return errors + (version.scale?.errors(in: object) ?? [])
-  }
-
-  func errors(inNew object: JSONObject) -> [FieldError] {
-    version.schema.check(object, replacing: nil).errors + (version.scale?.errors(in: object) ?? [])
   }
 }

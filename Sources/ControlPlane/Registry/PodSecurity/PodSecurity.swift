@@ -1,6 +1,7 @@
 import AdmissionControl
 import JSON
 import Objects
+import Planning
 
 /// Holds pods and the templates of workloads to the standards that their namespace's labels choose,
 /// as Kubernetes' PodSecurity admission does.

@@ -2,7 +2,7 @@ import Base
 import Crypto
 import Hosts
 import PKI
-import Registry
+import Tables
 
 /// The table of `keelson certs`: which certificate ends when, and what happens to it next.
 struct CertificateTable {

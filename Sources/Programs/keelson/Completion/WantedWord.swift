@@ -1,6 +1,5 @@
 import Base
 import Objects
-import Registry
 
 /// Says what may stand in the place of the word that a user is typing.
 enum WantedWord {

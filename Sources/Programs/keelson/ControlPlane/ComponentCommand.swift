@@ -3,9 +3,9 @@ import Component
 import Crypto
 import EventLoop
 import Linux
+import Planning
 import ReconcilerRuntime
 import Reconcilers
-import Registry
 import Transport
 
 /// A subcommand that runs reconcilers until it is told to end.

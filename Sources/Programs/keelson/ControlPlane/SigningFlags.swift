@@ -1,8 +1,8 @@
 import Base
 import Crypto
 import Linux
+import ObjectRules
 import Reconcilers
-import Registry
 
 /// The `--cluster-signing-*` flags of the controller manager, named as Kubernetes names them.
 enum SigningFlags {

@@ -5,7 +5,7 @@ import IP
 import JSON
 import Linux
 import PKI
-import Registry
+import Tables
 
 extension Command {
   static let hosts = Command(

@@ -3,7 +3,7 @@ import ImageStore
 import Images
 import Linux
 import NodeAgent
-import Registry
+import Tables
 
 extension Command {
   static let image = Command(

@@ -3,6 +3,7 @@ import Base
 import EtcdAPI
 import JSON
 import Objects
+import Planning
 import Registry
 import StoreClient
 

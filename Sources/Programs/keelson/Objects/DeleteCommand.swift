@@ -1,7 +1,9 @@
 import Base
+import Definitions
 import EtcdAPI
 import EventLoop
 import Objects
+import Planning
 import Registry
 import StoreClient
 

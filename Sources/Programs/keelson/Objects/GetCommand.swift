@@ -1,10 +1,13 @@
 import Base
+import Definitions
 import EtcdAPI
 import JSON
 import Linux
 import Objects
+import Planning
 import Registry
 import StoreClient
+import Tables
 
 extension Command {
   static let get = Command(

@@ -1,4 +1,5 @@
 import Base
+import Definitions
 import EventLoop
 import Linux
 import Registry

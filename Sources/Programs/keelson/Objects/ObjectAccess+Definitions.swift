@@ -1,4 +1,5 @@
 import Objects
+import Planning
 import Registry
 
 /// Definitions may be megabytes long, so a command reads them only when it meets a kind that is not

@@ -3,7 +3,7 @@ import EtcdAPI
 import EventLoop
 import Linux
 import Objects
-import Registry
+import Planning
 import StoreCalls
 import StoreClient
 import StoreCommands

@@ -1,6 +1,8 @@
 import Base
+import Definitions
 import Linux
 import Objects
+import Planning
 import Reconcilers
 import Registry
 

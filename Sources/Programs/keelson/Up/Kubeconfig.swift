@@ -3,7 +3,7 @@ import Hosts
 import IP
 import JSON
 import Linux
-import Registry
+import Objects
 
 /// What kubectl reads to find a cluster and to prove who asks (client-go clientcmd/api/v1 Config).
 struct Kubeconfig {

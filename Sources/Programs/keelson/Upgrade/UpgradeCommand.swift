@@ -1,5 +1,5 @@
 import Base
-import Registry
+import Tables
 
 extension Command {
   static let upgrade = Command(

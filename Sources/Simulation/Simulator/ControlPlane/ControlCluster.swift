@@ -2,9 +2,9 @@ import Base
 import Component
 import EtcdAPI
 import JSON
-import Reconcilers
 import Objects
-import Registry
+import Planning
+import Reconcilers
 
 /// A whole control plane on the world's store: processes with real components and reconcilers,
 /// hollow nodes with the real agent, a user, and an observer who shows every revision to the

@@ -1,6 +1,5 @@
 import Base
 import JSON
-import Registry
 
 /// How rough one control plane history is: who runs, what befalls them, how long.
 struct ControlPlan {

@@ -1,5 +1,5 @@
 import Base
-import Registry
+import Planning
 
 #if PLANTED_BUGS
   import Registry

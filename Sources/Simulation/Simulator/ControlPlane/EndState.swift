@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// What stands at the end, in words that hold no random names, so that two can be compared.
 ///

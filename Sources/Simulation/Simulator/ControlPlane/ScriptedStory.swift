@@ -1,8 +1,8 @@
 import Base
 import JSON
 import Objects
+import Planning
 import Reconcilers
-import Registry
 
 /// The story of the scenario `control-plane`: a seeded script of Deployments, ReplicaSets,
 /// namespaces and finalizers.

@@ -2,7 +2,7 @@ import Base
 import Component
 import EtcdAPI
 import Objects
-import Registry
+import Planning
 
 /// A process that runs one `ControlComponent`: started, killed behind any effect, stopped and
 /// resumed, ended in order.

@@ -1,6 +1,5 @@
 import Base
 import Objects
-import Registry
 
 /// Finds a node on which a pod would fit if some pods of lower priority went.
 ///

@@ -1,6 +1,6 @@
 import Base
 import Objects
-import Registry
+import Planning
 
 /// The pods that wait for a node, in lines of pods that are alike.
 ///

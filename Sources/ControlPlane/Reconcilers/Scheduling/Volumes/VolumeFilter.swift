@@ -1,5 +1,5 @@
 import Objects
-import Registry
+import Planning
 
 /// Tells on which nodes one pod can have the volumes of its claims.
 struct VolumeFilter {

@@ -1,5 +1,5 @@
 public import Objects
-public import Registry
+public import Planning
 
 /// Binds claims to volumes and keeps the phases of both.
 ///

@@ -1,7 +1,7 @@
-public import Objects
-public import Registry
-
 import JSON
+import ObjectRules
+public import Objects
+public import Planning
 
 /// Makes the StorageClass `local-path` at the start, and whenever it is gone. Users' changes to it
 /// stay.

@@ -1,5 +1,6 @@
+import ObjectRules
 public import Objects
-public import Registry
+public import Planning
 
 /// Has nodes make, grow and delete volumes on their own disks. A volume's `VolumeOrder` also
 /// records how far its life has come:

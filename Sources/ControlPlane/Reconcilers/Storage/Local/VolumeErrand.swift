@@ -1,5 +1,5 @@
 import Objects
-import Registry
+import Planning
 
 /// The order that stands for a local volume, and its node's answer to it.
 struct VolumeErrand {

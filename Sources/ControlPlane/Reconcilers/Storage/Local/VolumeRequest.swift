@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// A claim's wish for a new local volume.
 struct VolumeRequest {

@@ -1,5 +1,5 @@
 import Objects
-import Registry
+import Planning
 
 /// One pod, put through the filters and scores of every node as the scheduler would do it now.
 struct PlacementTrial {

@@ -4,6 +4,7 @@ import Hosts
 import JSON
 import Linux
 import Objects
+import Planning
 import Registry
 import StoreClient
 

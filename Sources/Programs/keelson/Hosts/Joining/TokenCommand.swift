@@ -4,7 +4,7 @@ import EventLoop
 import Hosts
 import IP
 import Linux
-import Registry
+import Tables
 
 extension Command {
   static let token = Command(

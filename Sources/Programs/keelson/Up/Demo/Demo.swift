@@ -7,8 +7,10 @@ import Linux
 import Node
 import NodeAgent
 import Objects
+import Planning
 import Registry
 import StoreClient
+import Tables
 
 /// Shows on a running cluster what it does: a Deployment becomes pods on several nodes, is scaled
 /// and rolled to a new version, and goes on when a pod, the active scheduler and the store's leader

@@ -1,7 +1,7 @@
 import Base
 import JSON
+import ObjectRules
 import Objects
-import Registry
 
 /// Whether a revision changes at most one object of each API collection: a client that resumes a
 /// watch at a resourceVersion would miss the second one. Events end together with their lease, and

@@ -1,7 +1,6 @@
 import Base
 import JSON
 import Objects
-import Registry
 
 /// Whether pods are taken from a node only when it lost its heartbeat for as long as they tolerate:
 /// a node that is slow, or back in time, keeps its pods.

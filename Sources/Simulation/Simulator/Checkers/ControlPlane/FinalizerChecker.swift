@@ -1,5 +1,4 @@
 import Objects
-import Registry
 
 /// Whether an object with a finalizer of the user's stays until the user takes it off.
 struct FinalizerChecker: HistoryChecker {

@@ -2,7 +2,6 @@ import Base
 import EtcdAPI
 import JSON
 import Objects
-import Registry
 
 /// Whether every write of a reconciler that elects a leader came from the one that led when the
 /// store applied it: the oldest candidate of the history. The writer is known from the calls that

@@ -1,7 +1,7 @@
 import Base
 import Objects
+import Planning
 import Reconcilers
-import Registry
 
 /// The scenario `workloads`: each seed tells the story of one controller, on the cluster and under
 /// the faults of `ControlSimulation`.

@@ -1,6 +1,5 @@
 import Base
 import JSON
-import Registry
 
 /// A story about one controller, for the scenario `workloads`. It is a row of
 /// `WorkloadSimulation.stories`.

@@ -2,8 +2,8 @@ import Base
 import JSON
 import Node
 import Objects
+import Planning
 import Reconcilers
-import Registry
 
 /// The pods of a workload are overloaded until its autoscaler has reached the maximum, and then
 /// idle until it is back at the minimum.

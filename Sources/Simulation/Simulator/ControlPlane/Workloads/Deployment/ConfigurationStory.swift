@@ -1,8 +1,8 @@
 import Base
 import JSON
 import Objects
+import Planning
 import Reconcilers
-import Registry
 
 /// A Deployment rolls changes of its ConfigMap out. Then a template that fits no node comes
 /// together with one more change, and both are reverted.

@@ -1,8 +1,8 @@
 import Base
 import JSON
 import Objects
+import Planning
 import Reconcilers
-import Registry
 
 /// Two CronJobs that have missed years of starts run every minute. The Jobs of one take longer than
 /// that, and are waited for or replaced. Those of the other are brief, and few are kept.

@@ -1,8 +1,8 @@
 import Base
 import JSON
 import Objects
+import Planning
 import Reconcilers
-import Registry
 
 /// Two Jobs finish and expire with their pods. The user extends the time to live of one at about
 /// the moment at which it runs out.

@@ -1,8 +1,8 @@
 import Base
 import JSON
 import Objects
+import Planning
 import Reconcilers
-import Registry
 
 /// A plain and an Indexed Job must complete, although the user deletes their pods, suspends and
 /// resizes them. A third Job fails, or is deleted while it runs.

@@ -1,8 +1,8 @@
 import Base
 import JSON
 import Objects
+import Planning
 import Reconcilers
-import Registry
 
 /// A cluster that is full of pods of low priority, two of them under a budget. A special pod comes,
 /// and then more urgent pods than there is room for. Meanwhile schedulers take turns.

@@ -1,8 +1,8 @@
 import Base
 import JSON
 import Objects
+import Planning
 import Reconcilers
-import Registry
 
 /// A ReplicationController is scaled, robbed of pods, and deleted and made anew.
 struct ReplicationStory: WorkloadStory {

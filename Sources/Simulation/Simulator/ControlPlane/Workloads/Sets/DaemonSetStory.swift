@@ -1,8 +1,8 @@
 import Base
 import JSON
 import Objects
+import Planning
 import Reconcilers
-import Registry
 
 /// A DaemonSet is updated with or without a surge and recovers from a broken template. At the end
 /// a node is closed to it.

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Registry
+import Planning
 
 /// Checks that the pods of a StatefulSet come and go in their turn, and that an ordinal is free
 /// only once its node has reported the pod's end. `IdentityChecker` sees to it, on the nodes

@@ -1,8 +1,8 @@
 import Base
 import JSON
 import Objects
+import Planning
 import Reconcilers
-import Registry
 
 /// A StatefulSet grows, is updated behind a partition, recovers from a broken template and shrinks.
 struct StatefulSetStory: SetStory {

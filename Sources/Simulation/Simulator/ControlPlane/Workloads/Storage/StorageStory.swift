@@ -1,8 +1,8 @@
 import Base
 import JSON
 import Objects
+import Planning
 import Reconcilers
-import Registry
 
 /// Three claims compete for two volumes of the user's. Beside them local volumes are made: one
 /// stays and grows, one is deleted while in use, and ephemeral ones come and go with their pods.

@@ -1,0 +1,76 @@
+public import JSON
+public import Objects
+
+/// What a stored CustomResourceDefinition says, without its schemas, which are read at their first
+/// use. A field of another type than its own counts as absent.
+public final class CustomDefinition: Sendable {
+  public let object: StoredObject
+  public let group: String
+  public let plural: String
+  public let isNamespaced: Bool
+  /// The spec asks for these names.
+  public let wanted: DefinedNames
+  /// The status grants these names, and the kind is served by them.
+  public let accepted: DefinedNames
+  public let isEstablished: Bool
+  /// They are in the order of discovery, the preferred one first.
+  public let versions: [DefinedVersion]
+  public let storage: DefinedVersion?
+  /// This is `spec.conversion.webhook`. Without one, versions differ only in their `apiVersion`.
+  public let webhook: JSONObject?
+
+  /// A create is refused in these words once the definition is being deleted.
+  public static let refusalWhileTerminating =
+    "create not allowed while custom resource definition is terminating"
+
+  init(_ object: StoredObject) {
+    self.object = object
+    let json = object.json
+    let (spec, status) = (json["spec"], json["status"])
+    let name = object.objectKey?.name ?? ""
+    group = APITypes.group(ofDefinition: name) ?? ""
+    plural = String(name.prefix { $0 != "." })
+    isNamespaced = spec?["scope"] != "Cluster"
+    wanted = DefinedNames(spec?["names"])
+    accepted = DefinedNames(status?["acceptedNames"])
+    versions = (spec?["versions"]?.array ?? []).enumerated()
+      .map { DefinedVersion($1, at: $0, of: object) }
+      .sorted { VersionOrder.isBefore($0.name, $1.name) }
+    storage = versions.first(where: \.isStored)
+    let isSaidToBe = (status?["conditions"]?.array ?? []).contains {
+      $0["type"] == "Established" && $0["status"] == "True"
+    }
+    isEstablished = isSaidToBe && storage != nil && !accepted.kind.isEmpty
+    let conversion = spec?["conversion"]
+    webhook = conversion?["strategy"] == "Webhook" ? conversion?["webhook"]?.object : nil
+  }
+}
+
+/// The names of a custom kind (apiextensions CustomResourceDefinitionNames).
+public struct DefinedNames: Hashable, Sendable {
+  public var plural = ""
+  public var kind = ""
+  public var listKind = ""
+  public var aliases = Resource.Aliases()
+
+  public init(_ json: JSONValue?) {
+    func texts(_ name: String) -> [String] { (json?[name]?.array ?? []).compactMap(\.string) }
+    plural = json?["plural"]?.string ?? ""
+    kind = json?["kind"]?.string ?? ""
+    listKind = json?["listKind"]?.string ?? ""
+    aliases.singular = json?["singular"]?.string ?? ""
+    aliases.shortNames = texts("shortNames")
+    aliases.categories = texts("categories")
+  }
+
+  public var json: JSONValue {
+    var json = JSONObject()
+    json["plural"] = .string(plural)
+    if !aliases.singular.isEmpty { json["singular"] = .string(aliases.singular) }
+    if !aliases.shortNames.isEmpty { json["shortNames"] = .strings(aliases.shortNames) }
+    json["kind"] = .string(kind)
+    if !listKind.isEmpty { json["listKind"] = .string(listKind) }
+    if !aliases.categories.isEmpty { json["categories"] = .strings(aliases.categories) }
+    return .object(json)
+  }
+}

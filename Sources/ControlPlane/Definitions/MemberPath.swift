@@ -1,0 +1,34 @@
+public import JSON
+import Objects
+
+/// Names one field by the members that lead to it, such as `.spec.replicas`.
+public struct MemberPath: Hashable, Sendable {
+  public let text: String
+  private let names: [String]
+
+  /// The first dot may be left out.
+  public init(_ text: String) {
+    self.text = text
+    names = text.split(separator: ".").map(String.init)
+  }
+
+  public func value(in object: JSONObject) -> JSONValue? {
+    names.reduce(JSONValue?.some(.object(object))) { $0?[$1] }
+  }
+
+  /// Sets the field, and makes the objects that lead to it.
+  public func set(_ value: JSONValue, in object: inout JSONObject) {
+    Self.set(value, at: names.prefix(Self.depthMax), in: &object)
+  }
+
+  /// No object that a parser takes is deeper.
+  private static let depthMax = 256
+
+  private static func set(
+    _ value: JSONValue, at names: ArraySlice<String>, in object: inout JSONObject
+  ) {
+    guard let first = names.first else { return }
+    guard names.count > 1 else { return object[first] = value }
+    object.edit(first) { set(value, at: names.dropFirst(), in: &$0) }
+  }
+}

@@ -1,0 +1,38 @@
+public import JSON
+public import Objects
+
+/// Says where a custom object keeps what its scale subresource shows.
+public struct ScalePaths: Sendable {
+  public let wanted: MemberPath
+  public let actual: MemberPath
+  public let selector: MemberPath?
+
+  init(_ json: JSONObject) {
+    wanted = MemberPath(json["specReplicasPath"]?.string ?? "")
+    actual = MemberPath(json["statusReplicasPath"]?.string ?? "")
+    selector = json["labelSelectorPath"]?.string.map(MemberPath.init)
+  }
+
+  /// Returns what keeps an object from being shown as a Scale (apiextensions
+  /// customResourceValidator).
+  public func errors(in object: JSONObject) -> [FieldError] {
+    var errors = [wanted, actual].compactMap { path -> FieldError? in
+      guard let value = path.value(in: object) else { return nil }
+      let detail: String
+      switch value.int64 {
+      case nil: detail = "should be an integer"
+      case let number? where number < 0: detail = "should be a non-negative integer"
+      case let number? where number > Int32.max:
+        detail = "should be less than or equal to \(Int32.max)"
+      case _?: return nil
+      }
+      return FieldError(path: path.text, type: .invalid, value: value.text(), detail: detail)
+    }
+    if let selector, let value = selector.value(in: object), value.string == nil {
+      errors.append(
+        FieldError(
+          path: selector.text, type: .invalid, value: value.text(), detail: "should be a string"))
+    }
+    return errors
+  }
+}

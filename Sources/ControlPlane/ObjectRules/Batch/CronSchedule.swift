@@ -1,0 +1,108 @@
+public import Base
+import Objects
+
+/// The times at which a CronJob starts a Job.
+///
+/// A start is every minute at which the zone's clocks show a time that matches. So, as in
+/// Kubernetes, a time that daylight saving skips has no start and one that it repeats has two.
+public struct CronSchedule: Sendable {
+  let rule: Rule
+  public let zone: ZoneRules
+
+  enum Rule {
+    case calendar(Fields)
+    /// Each start comes so many seconds, one or more, after the one before.
+    case every(Int64)
+  }
+
+  struct Fields {
+    let minutes, hours, days, months, weekdays: Field
+
+    /// Where both the day of the month and the weekday are restricted, either is enough.
+    func includes(_ day: CalendarDay) -> Bool {
+      let date = day.date
+      guard months.contains(date.month) else { return false }
+      let (byDate, byWeekday) = (days.contains(date.day), weekdays.contains(day.weekday))
+      return days.isWildcard || weekdays.isWildcard ? byDate && byWeekday : byDate || byWeekday
+    }
+  }
+
+  struct Field {
+    /// Bit n is set where n matches.
+    var bits: UInt64 = 0
+    var isWildcard = false
+
+    func contains(_ number: some BinaryInteger) -> Bool { bits >> number & 1 == 1 }
+  }
+
+  /// Says why a text is no schedule, in Kubernetes' words.
+  public struct Problem: Error, Hashable {
+    public let text: String
+  }
+
+  /// The rarest day, 29 February, comes within eight years. What is not found by then never comes.
+  private static let horizonSeconds = 8 * 366 * CalendarDay.seconds
+
+  /// Gives the first start after a time; nil for a day that never comes, such as 30 February.
+  public func next(after time: WallTime) -> WallTime? {
+    switch rule {
+    case .every(let seconds): return Self.time(Self.seconds(time) + seconds)
+    case .calendar(let fields):
+      let first = Self.seconds(time) / 60 * 60 + 60
+      return search(fields, from: first, within: first...first + Self.horizonSeconds) {
+        $0.upperBound
+      }
+    }
+  }
+
+  /// Gives the last start after `previous` that is due by `now`. It is sought backwards from `now`,
+  /// so the cost does not depend on how many starts were missed.
+  public func latest(after previous: WallTime, by now: WallTime) -> WallTime? {
+    let (previous, now) = (Self.seconds(previous), Self.seconds(now))
+    guard previous < now else { return nil }
+    switch rule {
+    case .every(let seconds):
+      return now - previous < seconds ? nil : Self.time(now - (now - previous) % seconds)
+    case .calendar(let fields):
+      let earliest = max(previous + 1, now - Self.horizonSeconds)
+      return search(fields, from: now / 60 * 60, within: earliest...now) { $0.lowerBound - 60 }
+    }
+  }
+
+  /// Leaps over each day, hour or minute that does not match, but never over a change of the
+  /// clocks. `leave` gives the minute at which to go on beyond such a stretch.
+  private func search(
+    _ fields: Fields, from start: Int64, within bounds: ClosedRange<Int64>,
+    leave: (Range<Int64>) -> Int64
+  ) -> WallTime? {
+    // A field of nothing but commas is legal, and would be searched minute by minute.
+    guard fields.minutes.bits != 0, fields.hours.bits != 0 else { return nil }
+    var time = start
+    var period = zone.period(around: time)
+    while bounds.contains(time) {
+      if !period.times.contains(time) { period = zone.period(around: time) }
+      let day = CalendarDay(containing: time + period.offset)
+      let second = time + period.offset - day.number * CalendarDay.seconds
+      let length: Int64
+      if !fields.includes(day) {
+        length = CalendarDay.seconds
+      } else if !fields.hours.contains(second / 3600) {
+        length = 3600
+      } else if !fields.minutes.contains(second / 60 % 60) {
+        length = 60
+      } else {
+        return Self.time(time)
+      }
+      let begin = time - second % length
+      time = leave((begin..<begin + length).clamped(to: period.times))
+    }
+    return nil
+  }
+
+  /// Nothing was scheduled before 1970.
+  private static func seconds(_ time: WallTime) -> Int64 { max(0, time.milliseconds / 1000) }
+
+  private static func time(_ seconds: Int64) -> WallTime {
+    WallTime(milliseconds: 0).adding(seconds: seconds)
+  }
+}

@@ -1,0 +1,80 @@
+public import Base
+import Objects
+
+/// The rules by which the clocks of a time zone differ from UTC, from 2025 on.
+///
+/// They are part of the program, so that all servers agree whatever files their hosts have. Times
+/// are seconds since 1970 and offsets are seconds east of UTC; both are whole minutes.
+public struct ZoneRules: Sendable {
+  /// The offset before the first change.
+  let offset: Int64
+  /// Changes that follow no yearly rule, in their order.
+  var changes: [Change] = []
+  /// These repeat after the last of `changes`, in the order of their months.
+  var yearly: [Yearly] = []
+
+  struct Change {
+    let at: Int64
+    let offset: Int64
+  }
+
+  /// A change on a day such as the last Sunday of March (POSIX `TZ`, `Mm.w.d`).
+  struct Yearly {
+    let month: Int64
+    /// 1...4, or 5 for the month's last such weekday.
+    let week: Int64
+    /// 0 is Sunday.
+    let weekday: Int64
+    /// Counted from that day's midnight in UTC. It may lie outside the day.
+    let second: Int64
+    let offset: Int64
+
+    func change(in year: Int64) -> Change {
+      let weekStart =
+        week == 5
+        ? CalendarDay.first(ofMonth: month + 1, year).number - 7
+        : CalendarDay.first(ofMonth: month, year).number + 7 * (week - 1)
+      let day = weekStart + (weekday + 7 - CalendarDay(number: weekStart).weekday) % 7
+      return Change(at: day * CalendarDay.seconds + second, offset: offset)
+    }
+  }
+
+  public static let utc = ZoneRules(offset: 0)
+
+  private static let byName = {
+    var zones: [Substring: ZoneRules] = [:]
+    database { rules, names in
+      for name in names.split(whereSeparator: \.isWhitespace) { zones[name] = rules }
+    }
+    return zones
+  }()
+
+  /// Finds a zone by its name in the IANA database, such as `Europe/Berlin`.
+  public static func named(_ name: String) -> ZoneRules? { byName[name[...]] }
+
+  /// Says in the words of Go's time.LoadLocation why there is no such zone; nil where there is.
+  static func complaint(_ name: String) -> String? {
+    if name == "Local" || named(name) != nil { return nil }
+    let isPath = name.hasPrefix("/") || name.hasPrefix("\\") || name.contains("..")
+    return isPath ? "time: invalid location name" : "unknown time zone \(name)"
+  }
+
+  /// Writes a time as the zone's clocks show it: `2026-07-01T12:00:00+02:00`.
+  public func rfc3339(_ time: WallTime) -> String {
+    let offset = period(around: time.milliseconds / 1000).offset
+    let text = time.adding(seconds: offset).rfc3339
+    if offset == 0 { return text }
+    let digits = [abs(offset) / 3600, abs(offset) / 60 % 60].map { $0 < 10 ? "0\($0)" : "\($0)" }
+    return text.dropLast() + (offset < 0 ? "-" : "+") + digits.joined(separator: ":")
+  }
+
+  /// Gives the offset at a time, and the stretch around that time in which it does not change.
+  func period(around time: Int64) -> (times: Range<Int64>, offset: Int64) {
+    let year = CalendarDay(containing: time).date.year
+    let repeated = (year - 1...year + 1).flatMap { year in yearly.map { $0.change(in: year) } }
+    let all = changes + repeated.filter { $0.at > changes.last?.at ?? .min }
+    let previous = all.last { $0.at <= time } ?? Change(at: .min, offset: offset)
+    let next = all.first { $0.at > time }
+    return (previous.at..<(next?.at ?? .max), previous.offset)
+  }
+}

@@ -1,0 +1,207 @@
+/// An address as numbers, read as Go's netutils.ParseIPSloppy reads it.
+public struct AddressLiteral: Sendable {
+  /// 4 or 16 bytes. IPv4 within IPv6 (`::ffff:10.9.8.7`) counts as IPv4, as in Go.
+  public let bytes: [UInt8]
+  /// Written as IPv4 within IPv6.
+  let isMapped: Bool
+
+  private static let mappedPrefix: [UInt8] = Array(repeating: 0, count: 10) + [0xFF, 0xFF]
+
+  /// Nil for a text that is no address.
+  public init?(_ text: String) {
+    if let bytes = Self.bytesV4(text.utf8[...]) {
+      self.init(ipv4: bytes)
+    } else if let bytes = Self.bytesV6(text.utf8[...]) {
+      self.init(ipv6: bytes)
+    } else {
+      return nil
+    }
+  }
+
+  public init(ipv6 bytes: [UInt8]) {
+    isMapped = bytes.starts(with: Self.mappedPrefix)
+    self.bytes = isMapped ? Array(bytes.suffix(4)) : bytes
+  }
+
+  public init(ipv4 bytes: [UInt8]) {
+    self.bytes = bytes
+    isMapped = false
+  }
+
+  public var isIPv4: Bool { bytes.count == 4 }
+  var isUnspecified: Bool { bytes.allSatisfy { $0 == 0 } }
+  var isLoopback: Bool {
+    isIPv4 ? bytes[0] == 127 : bytes.dropLast().allSatisfy { $0 == 0 } && bytes[15] == 1
+  }
+  var isLinkLocal: Bool {
+    isIPv4
+      ? bytes[0] == 169 && bytes[1] == 254 : bytes[0] == 0xFE && bytes[1] & 0xC0 == 0x80
+  }
+  var isLinkLocalMulticast: Bool {
+    isIPv4
+      ? bytes[0] == 224 && bytes[1] == 0 && bytes[2] == 0
+      : bytes[0] == 0xFF && bytes[1] & 0x0F == 0x02
+  }
+
+  // MARK: - Text
+
+  /// The one text that says it best (RFC 5952): `10.9.8.7`, `2001:db8::1`.
+  public var text: String {
+    if isIPv4 { return bytes.map(String.init).joined(separator: ".") }
+    let groups = stride(from: 0, to: 16, by: 2).map { place in
+      String(UInt16(bytes[place]) << 8 | UInt16(bytes[place + 1]), radix: 16)
+    }
+    var longest = 0..<0
+    var start = 0
+    while start < groups.count {
+      let length = groups[start...].prefix { $0 == "0" }.count
+      if length > max(longest.count, 1) { longest = start..<start + length }
+      start += max(length, 1)
+    }
+    guard !longest.isEmpty else { return groups.joined(separator: ":") }
+    return groups[..<longest.lowerBound].joined(separator: ":") + "::"
+      + groups[longest.upperBound...].joined(separator: ":")
+  }
+
+  /// A number in the text has zeros before it that Go's stricter parser (netip) refuses: any in
+  /// IPv4, more than four digits in IPv6.
+  static func hasSpareZeros(_ text: String) -> Bool {
+    text.split(separator: ":").contains { part in
+      let numbers = part.split(separator: ".")
+      return numbers.count > 1
+        ? numbers.contains { $0.utf8.count > 1 && $0.hasPrefix("0") } : part.utf8.count > 4
+    }
+  }
+
+  // MARK: - Parsing
+
+  static func bytesV4(_ text: Substring.UTF8View) -> [UInt8]? {
+    let parts = text.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
+    let bytes = parts.compactMap { number($0, max: 255).map(UInt8.init) }
+    return parts.count == 4 && bytes.count == 4 ? bytes : nil
+  }
+
+  /// A decimal number without a sign, with any zeros before it.
+  static func number(_ text: Substring.UTF8View, max: Int) -> Int? {
+    guard !text.isEmpty else { return nil }
+    var value = 0
+    for byte in text {
+      guard (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte) else { return nil }
+      value = value * 10 + Int(byte - UInt8(ascii: "0"))
+      if value > max { return nil }
+    }
+    return value
+  }
+
+  /// RFC 4291 section 2.2.
+  static func bytesV6(_ text: Substring.UTF8View) -> [UInt8]? {
+    let colon = UInt8(ascii: ":")
+    var bytes: [UInt8] = []
+    var gap: Int?
+    var rest = text
+    if rest.starts(with: "::".utf8) {
+      gap = 0
+      rest = rest.dropFirst(2)
+    }
+    while bytes.count < 16, !rest.isEmpty {
+      let digits = rest.prefix { $0 != colon }
+      if digits.contains(UInt8(ascii: ".")) {
+        guard bytes.count == 12 || gap != nil && bytes.count < 12, digits.endIndex == rest.endIndex,
+          let last = bytesV4(digits)
+        else { return nil }
+        bytes += last
+        rest = rest[rest.endIndex...]
+        break
+      }
+      guard let group = group(digits) else { return nil }
+      bytes += [UInt8(group >> 8), UInt8(truncatingIfNeeded: group)]
+      rest = rest[digits.endIndex...]
+      if rest.isEmpty { break }
+      rest = rest.dropFirst()
+      if rest.first == colon {
+        guard gap == nil else { return nil }
+        gap = bytes.count
+        rest = rest.dropFirst()
+      } else if rest.isEmpty {
+        return nil
+      }
+    }
+    guard rest.isEmpty else { return nil }
+    guard let gap else { return bytes.count == 16 ? bytes : nil }
+    guard bytes.count < 16 else { return nil }
+    let zeros = [UInt8](repeating: 0, count: 16 - bytes.count)
+    return Array(bytes[..<gap]) + zeros + Array(bytes[gap...])
+  }
+
+  private static func group(_ digits: Substring.UTF8View) -> Int? {
+    guard !digits.isEmpty else { return nil }
+    var value = 0
+    for byte in digits {
+      let letter = byte | 0x20
+      switch byte {
+      case UInt8(ascii: "0")...UInt8(ascii: "9"): value = value << 4 + Int(byte - 0x30)
+      case _ where (UInt8(ascii: "a")...UInt8(ascii: "f")).contains(letter):
+        value = value << 4 + Int(letter - 0x57)
+      default: return nil
+      }
+      if value > 0xFFFF { return nil }
+    }
+    return value
+  }
+}
+
+extension AddressLiteral: Equatable {
+  public static func == (left: AddressLiteral, right: AddressLiteral) -> Bool {
+    left.bytes == right.bytes
+  }
+}
+
+/// A network: `10.9.8.0/24`, read as Go's netutils.ParseCIDRSloppy reads it.
+public struct NetworkLiteral: Sendable {
+  /// As it is written, with whatever bits lie behind the prefix.
+  public let base: AddressLiteral
+  /// Bits of the prefix.
+  public let length: Int
+  let hasSpareZeros: Bool
+
+  /// Nil for a text that is no network.
+  public init?(_ text: String) {
+    let parts = text.utf8.split(
+      separator: UInt8(ascii: "/"), maxSplits: 1, omittingEmptySubsequences: false)
+    guard parts.count == 2 else { return nil }
+    hasSpareZeros =
+      AddressLiteral.hasSpareZeros(String(Substring(parts[0])))
+      || parts[1].count > 1 && parts[1].first == UInt8(ascii: "0")
+    if let bytes = AddressLiteral.bytesV4(parts[0]) {
+      guard let length = AddressLiteral.number(parts[1], max: 32) else { return nil }
+      (base, self.length) = (AddressLiteral(ipv4: bytes), length)
+    } else if let bytes = AddressLiteral.bytesV6(parts[0]) {
+      guard let length = AddressLiteral.number(parts[1], max: 128) else { return nil }
+      base = AddressLiteral(ipv6: bytes)
+      self.length = base.isMapped ? max(length - 96, 0) : length
+    } else {
+      return nil
+    }
+  }
+
+  /// The first address of the network.
+  public var first: AddressLiteral {
+    let bytes = base.bytes.enumerated().map { place, byte in
+      let bits = min(max(length - place * 8, 0), 8)
+      return byte & UInt8(truncatingIfNeeded: 0xFF00 >> bits)
+    }
+    return base.isIPv4 ? AddressLiteral(ipv4: bytes) : AddressLiteral(ipv6: bytes)
+  }
+
+  public var text: String { "\(first.text)/\(length)" }
+
+  public func contains(_ address: AddressLiteral) -> Bool {
+    guard address.bytes.count == base.bytes.count else { return false }
+    for (place, pair) in zip(address.bytes, base.bytes).enumerated() {
+      let bits = min(max(length - place * 8, 0), 8)
+      let mask = UInt8(truncatingIfNeeded: 0xFF00 >> bits)
+      if pair.0 & mask != pair.1 & mask { return false }
+    }
+    return true
+  }
+}

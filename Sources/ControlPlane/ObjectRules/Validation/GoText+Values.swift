@@ -1,0 +1,38 @@
+public import Base
+import JSON
+import Objects
+
+/// Kubernetes' messages show values as Go's `%#v` prints them.
+extension GoText {
+  /// `map[string]string{"a":"b"}`, by key.
+  static func map(_ value: JSONValue?) -> String {
+    guard let members = value?.object?.members else { return "map[string]string(nil)" }
+    let entries = members.compactMap { member in
+      member.value.string.map { (member.name, $0) }
+    }
+    let texts = entries.sorted { $0.0 < $1.0 }.map { "\(quoted($0.0)):\(quoted($0.1))" }
+    return "map[string]string{\(texts.joined(separator: ", "))}"
+  }
+
+  static func intOrString(_ value: IntOrString) -> String {
+    switch value {
+    case .int(let number): "intstr.IntOrString{Type:0, IntVal:\(number), StrVal:\"\"}"
+    case .string(let text): "intstr.IntOrString{Type:1, IntVal:0, StrVal:\(quoted(text))}"
+    }
+  }
+
+  /// Go prints a number beside the text; nobody may rely on it.
+  static func quantity(_ quantity: Quantity) -> String {
+    "resource.Quantity{s:\(quoted(quantity.description))}"
+  }
+
+  /// Go prints a struct's fields; ours are its JSON. Nobody may rely on either.
+  static func structure(_ name: String, _ value: JSONValue?) -> String {
+    name + JSONValue.object(value?.object ?? JSONObject()).text()
+  }
+
+  /// Writes texts as `[]string{"a", "b"}`.
+  public static func list(_ texts: [String]) -> String {
+    "[]string{\(texts.map(quoted).joined(separator: ", "))}"
+  }
+}

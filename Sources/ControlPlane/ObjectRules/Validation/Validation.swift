@@ -1,0 +1,82 @@
+import Definitions
+public import JSON
+public import Objects
+public import Planning
+
+/// What is wrong with an object, with Kubernetes' paths and texts: empty for a good one.
+public enum Validation {
+  /// `apiVersion` is the version that its writer speaks; nil for the one that is kept.
+  public static func errors(
+    inNew object: JSONObject, of kind: Kind, _ rules: KindRules, sentAs apiVersion: String?
+  ) -> [FieldError] {
+    var validator = Validator()
+    validator.apiVersion = apiVersion ?? kind.apiVersion
+    validator.metadata(of: object, kind: kind, rules)
+    rules.content(&validator, object)
+    rules.newContent(&validator, object)
+    return validator.errors + (kind.custom?.errors(inNew: object) ?? [])
+  }
+
+  /// `old` has its defaults, so that a default that came later counts as no change.
+  public static func errors(
+    in object: JSONObject, replacing old: JSONObject, of kind: Kind, _ rules: KindRules
+  ) -> [FieldError] {
+    var validator = Validator()
+    validator.old = old
+    validator.metadata(of: object, kind: kind, rules)
+    validator.metadataUpdate(object, replacing: old)
+    // What has not changed was good when it was written: writers of metadata pay for metadata.
+    if object.without("metadata") != old.without("metadata") {
+      let known = validator.errors.count
+      rules.content(&validator, object)
+      if validator.errors.count > known {
+        // A rule may be younger than the object: who changes something else is not held up by it.
+        var former = Validator()
+        former.old = old
+        rules.content(&former, old)
+        validator.forgive(former.errors, from: known)
+      }
+    }
+    rules.update(&validator, object, old)
+    return validator.errors
+  }
+
+  /// Only what the subresource is about has changed, and perhaps the metadata.
+  public static func errors(
+    in object: JSONObject, replacing old: JSONObject, of kind: Kind, _ rules: KindRules,
+    through subresource: Intent.Subresource
+  ) -> [FieldError] {
+    var validator = Validator()
+    validator.changedMetadata(of: object, replacing: old, kind, rules)
+    switch subresource {
+    case .finalize: validator.namespaceFinalizers(object)
+    case .ephemeralContainers: validator.ephemeralContainers(object, replacing: old)
+    case .resize: validator.resize(object, replacing: old)
+    case .approval: return errors(inStatusOf: object, replacing: old, of: kind, rules)
+    }
+    return validator.errors
+  }
+
+  /// Only the status has changed, and perhaps the metadata.
+  public static func errors(
+    inStatusOf object: JSONObject, replacing old: JSONObject, of kind: Kind, _ rules: KindRules
+  ) -> [FieldError] {
+    var validator = Validator()
+    validator.old = old
+    validator.changedMetadata(of: object, replacing: old, kind, rules)
+    validator.within("status") {
+      rules.status(&$0, object["status"]?.object ?? JSONObject())
+    }
+    return validator.errors
+  }
+}
+
+extension Validator {
+  fileprivate mutating func changedMetadata(
+    of object: JSONObject, replacing old: JSONObject, _ kind: Kind, _ rules: KindRules
+  ) {
+    guard object["metadata"] != old["metadata"] else { return }
+    metadata(of: object, kind: kind, rules)
+    metadataUpdate(object, replacing: old)
+  }
+}

@@ -1,0 +1,112 @@
+import Base
+public import JSON
+import Objects
+
+/// What a Service says of its cluster addresses and families
+/// (ValidateServiceClusterIPsRelatedFields).
+extension Validator {
+  mutating func clusterAddresses(_ spec: ServiceSpec) {
+    guard spec.type != "ExternalName" else { return }
+    let address = spec.json["clusterIP"]?.string ?? ""
+    let value = GoText.list(spec.addresses)
+    if address.isEmpty {
+      if !spec.addresses.isEmpty {
+        report(
+          .invalid, "clusterIPs", value: value,
+          "must be empty when `clusterIP` is not specified")
+      }
+    } else if spec.addresses.isEmpty {
+      required("clusterIPs")
+    } else if spec.addresses[0] != address {
+      report(.invalid, "clusterIPs", value: value, "first value must match `clusterIP`")
+    }
+    families(spec)
+    oneOf(
+      ["PreferDualStack", "RequireDualStack", "SingleStack"], "ipFamilyPolicy", of: spec.json)
+    guard addressTexts(spec, value) else { return }
+    let parsed = spec.addresses.compactMap(AddressLiteral.init)
+    if spec.addresses.count == 2, parsed.count == 2, parsed[0].isIPv4 == parsed[1].isIPv4 {
+      report(
+        .invalid, "clusterIPs", value: value,
+        "may specify no more than one IP for each IP family")
+    }
+    guard !spec.isHeadless else { return }
+    for (place, pair) in zip(parsed, spec.families).enumerated()
+    where pair.0.isIPv4 != (pair.1 == "IPv4") {
+      invalid(
+        "clusterIPs[\(place)]", spec.addresses[place],
+        "expected an \(pair.1) value as indicated by `ipFamilies[\(place)]`")
+    }
+  }
+
+  private mutating func families(_ spec: ServiceSpec) {
+    var seen: Set<String> = []
+    eachText("ipFamilies", of: spec.json) { validator, family in
+      if family != "IPv4", family != "IPv6" {
+        validator.unsupported(nil, family, ["IPv4", "IPv6"])
+      }
+      if !seen.insert(family).inserted { validator.duplicate(nil, family) }
+    }
+  }
+
+  /// False where one is no address: then nothing more is said of them.
+  private mutating func addressTexts(_ spec: ServiceSpec, _ value: String) -> Bool {
+    var areGood = true
+    for (place, address) in spec.addresses.enumerated() {
+      if place == 0, address == "None" {
+        if spec.addresses.count > 1 {
+          areGood = false
+          report(
+            .invalid, "clusterIPs", value: value, "'None' must be the first and only value")
+        }
+      } else if !AddressSyntax.isAddress(address) {
+        areGood = false
+        badAddress(address, "clusterIPs[\(place)]")
+      }
+    }
+    if spec.addresses.count > 2 {
+      areGood = false
+      report(.invalid, "clusterIPs", value: value, "may only hold up to 2 values")
+    }
+    return areGood
+  }
+}
+
+/// What a Service's spec says, as its rules ask again and again.
+public struct ServiceSpec {
+  let json: JSONObject
+
+  public init(_ json: JSONObject) { self.json = json }
+
+  public var type: String { json["type"]?.string ?? "" }
+  public var ports: [JSONValue] { json["ports"]?.array ?? [] }
+  /// `clusterIPs`
+  public var addresses: [String] { (json["clusterIPs"]?.array ?? []).compactMap(\.string) }
+  public var families: [String] { (json["ipFamilies"]?.array ?? []).compactMap(\.string) }
+
+  /// Names its pods and has no address of its own.
+  public var isHeadless: Bool { addresses == ["None"] }
+
+  public var needsAddress: Bool { type != "ExternalName" }
+  public var needsNodePorts: Bool {
+    type == "NodePort"
+      || type == "LoadBalancer" && json["allocateLoadBalancerNodePorts"]?.bool != false
+  }
+  public var needsHealthPort: Bool {
+    type == "LoadBalancer" && json["externalTrafficPolicy"] == "Local"
+  }
+  var isReachedFromOutside: Bool {
+    type == "NodePort" || type == "LoadBalancer"
+      || type == "ClusterIP" && !(json["externalIPs"]?.array ?? []).isEmpty
+  }
+}
+
+extension String {
+  /// Without spaces at either end.
+  var trimmingSpaces: String {
+    guard let first = firstIndex(where: { $0 != " " }),
+      let last = lastIndex(where: { $0 != " " })
+    else { return "" }
+    return String(self[first...last])
+  }
+}

@@ -1,0 +1,167 @@
+import Base
+import JSON
+import Objects
+
+/// These are the rules of apiextensions.k8s.io/v1 CustomResourceDefinition. The paths of errors are
+/// those of Kubernetes' internal form of the kind, such as `spec.validation`.
+extension Validator {
+  mutating func customResource(_ object: JSONObject) {
+    let spec = object["spec"]?.object ?? JSONObject()
+    let names = spec["names"]?.object ?? JSONObject()
+    let group = spec["group"]?.string ?? ""
+    let name = object["metadata"]?["name"]?.string ?? ""
+    if old == nil, name != "\(names["plural"]?.string ?? "").\(group)" {
+      invalid("metadata.name", name, "must be spec.names.plural+\".\"+spec.group")
+    }
+    let versions = (spec["versions"]?.array ?? []).map { $0.object ?? JSONObject() }
+    within("spec") { validator in
+      validator.definitionGroup(group)
+      validator.requiredOneOf(["Cluster", "Namespaced"], "scope", of: spec)
+      validator.definitionVersions(versions)
+      validator.within("names") { validator in
+        for field in ["plural", "singular", "kind", "listKind"]
+        where (names[field]?.string ?? "").isEmpty {
+          validator.required(field)
+        }
+        validator.definitionNames(names)
+      }
+      validator.sharedParts(of: versions)
+      validator.ifObject("conversion", of: spec) { $0.conversion($1) }
+    }
+    storedVersions(of: object, versions)
+    if spec["preserveUnknownFields"] == true {
+      report(
+        .invalid, "spec.preserveUnknownFields", value: "true",
+        "cannot set to true, set x-kubernetes-preserve-unknown-fields to true in "
+          + "spec.versions[*].schema instead")
+    }
+  }
+
+  private mutating func definitionGroup(_ group: String) {
+    let complaints = NameSyntax.subdomainComplaints(group)
+    if group.isEmpty {
+      required("group")
+    } else if !complaints.isEmpty {
+      invalid("group", group, complaints.joined(separator: ","))
+    } else if !group.contains(".") {
+      invalid("group", group, "should be a domain with at least one dot")
+    }
+  }
+
+  /// Checks `spec.names` or `status.acceptedNames`. A name that is absent is no error here.
+  mutating func definitionNames(_ names: JSONObject) {
+    for field in ["plural", "singular", "kind", "listKind"] {
+      guard let name = names[field]?.string, !name.isEmpty else { continue }
+      let isKind = field == "kind" || field == "listKind"
+      let complaints = NameSyntax.serviceNameComplaints(isKind ? name.lowercased() : name)
+      guard !complaints.isEmpty else { continue }
+      let lead = isKind ? "may have mixed case, but should otherwise match: " : ""
+      invalid(field, name, lead + complaints.joined(separator: ","))
+    }
+    for field in ["shortNames", "categories"] {
+      eachText(field, of: names) { $0.invalid(nil, $1, NameSyntax.serviceNameComplaints($1)) }
+    }
+    if let kind = names["kind"]?.string, !kind.isEmpty, names["listKind"] == names["kind"] {
+      invalid("listKind", kind, "kind and listKind may not be the same")
+    }
+  }
+
+  /// Groups of the Kubernetes project need an annotation that says who approved the definition.
+  mutating func apiApproval(of object: JSONObject, replacing old: JSONObject?) {
+    let group = object["spec"]?["group"]?.string ?? ""
+    let key = "api-approved.kubernetes.io"
+    let text = object["metadata"]?["annotations"]?[key]?.string ?? ""
+    guard ["k8s.io", "kubernetes.io"].contains(where: { ".\(group)".hasSuffix(".\($0)") }),
+      old.map({ $0["metadata"]?["annotations"]?[key]?.string ?? "" }) != text
+    else { return }
+    let lead = "protected groups must have approval annotation \"\(key)\""
+    let source = "see https://github.com/kubernetes/enhancements/pull/1111"
+    let parts = text.split(separator: "://", maxSplits: 1)
+    if text.isEmpty {
+      required("metadata.annotations[\(key)]", "\(lead), \(source)")
+    } else if !text.hasPrefix("unapproved"), parts.count < 2 || parts[0].contains(" ") {
+      invalid(
+        "metadata.annotations[\(key)]", text,
+        "\(lead) with either a URL or a reason starting with \"unapproved\", \(source)")
+    }
+  }
+
+  private mutating func conversion(_ conversion: JSONObject) {
+    requiredOneOf(["None", "Webhook"], "strategy", of: conversion)
+    let webhook = conversion["webhook"]?.object ?? JSONObject()
+    let client = webhook["clientConfig"]
+    let versions = (webhook["conversionReviewVersions"]?.array ?? []).compactMap(\.string)
+    guard conversion["strategy"] == "Webhook" else {
+      let detail = "should not be set when strategy is not set to Webhook"
+      if client != nil { forbidden("webhookClientConfig", detail) }
+      if !versions.isEmpty { forbidden("conversionReviewVersions", detail) }
+      return
+    }
+    if let client {
+      var hook = JSONObject()
+      hook["webhookClientConfig"] = client
+      clientConfiguration(of: hook, field: "webhookClientConfig")
+    } else {
+      required("webhookClientConfig", "required when strategy is set to Webhook")
+    }
+    var seen: Set<String> = []
+    eachText("conversionReviewVersions", of: webhook) { validator, version in
+      let isNew = seen.insert(version).inserted
+      validator.invalid(
+        nil, version, isNew ? NameSyntax.serviceNameComplaints(version) : ["duplicate version"])
+    }
+    if versions.isEmpty {
+      required("conversionReviewVersions")
+    } else if seen.isDisjoint(with: ["v1", "v1beta1"]) {
+      report(
+        .invalid, "conversionReviewVersions", value: GoText.list(versions),
+        "must include at least one of v1, v1beta1")
+    }
+  }
+
+  /// Objects may still be stored in each of these versions, so the definition has to keep them all.
+  private mutating func storedVersions(of object: JSONObject, _ versions: [JSONObject]) {
+    let status = object["status"]?.object ?? JSONObject()
+    let stored = (status["storedVersions"]?.array ?? []).compactMap(\.string)
+    let field = "status.storedVersions"
+    guard !stored.isEmpty else {
+      return report(
+        .invalid, field, value: "[]string(nil)", "must have at least one stored version")
+    }
+    let storage = versions.filter { $0["storage"] == true }.map { $0["name"]?.string ?? "" }
+    for name in storage where !stored.contains(name) {
+      report(.invalid, field, value: GoText.list(stored), "must have the storage version \(name)")
+    }
+    let names = Set(versions.map { $0["name"]?.string ?? "" })
+    for (index, name) in stored.enumerated() where !names.contains(name) {
+      invalid(
+        "\(field)[\(index)]", name,
+        "missing from spec.versions; \(name) was previously a storage version, and must remain in "
+          + "spec.versions until a storage migration ensures no data remains persisted in \(name) "
+          + "and removes \(name) from status.storedVersions")
+    }
+  }
+
+  // MARK: - Updates
+
+  mutating func customResourceUpdate(_ object: JSONObject, replacing old: JSONObject) {
+    let isEstablished = (old["status"]?["conditions"]?.array ?? []).contains {
+      $0["type"] == "Established" && $0["status"] == "True"
+    }
+    let spec = object["spec"]?.object ?? JSONObject()
+    let before = old["spec"]?.object ?? JSONObject()
+    within("spec") { validator in
+      validator.immutable("group", of: spec, replacing: before)
+      if isEstablished { validator.immutable("scope", of: spec, replacing: before) }
+      validator.within("names") { validator in
+        let names = spec["names"]?.object ?? JSONObject()
+        let namesBefore = before["names"]?.object ?? JSONObject()
+        if isEstablished {
+          validator.immutable("kind", of: names, replacing: namesBefore)
+        }
+        validator.immutable("plural", of: names, replacing: namesBefore)
+      }
+    }
+    apiApproval(of: object, replacing: old)
+  }
+}
