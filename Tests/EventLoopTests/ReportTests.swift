@@ -70,6 +70,16 @@ import Testing
         """)
   }
 
+  @Test func `a metric that is asked for twice is one`() {
+    let registry = MetricsRegistry()
+    for _ in 1...2 {
+      registry.counter("c", help: "C.", labels: ["verb": "POST"]).increment()
+      registry.histogram("h", help: "H.", bounds: []).observe(1.0)
+    }
+    let lines = registry.render().split(separator: "\n")
+    #expect(lines.contains("c{verb=\"POST\"} 2") && lines.contains("h_count 2"))
+  }
+
   @Test func `a histogram's buckets add up`() {
     let registry = MetricsRegistry()
     let seconds = registry.histogram("h_seconds", help: "H.", bounds: [0.1, 1])

@@ -66,6 +66,7 @@ public final class APIServer {
     }
     let host = CoreHost(APICore(configuration.coreWithKeys), on: loop)
     self.host = host
+    metrics.requests.customResource = { host.core.resource(for: $0) }
     usage = AgentUsage(
       settings: configuration.agents.map { ChannelSettings(tls: $0, workers: workers) }, loop: loop,
       logger: logger

@@ -3,6 +3,7 @@ import Base
 import EventLoop
 import HTTP
 import Linux
+import Objects
 
 /// What an API server counts of its requests, under kube-apiserver's names
 /// (apiserver/pkg/endpoints/metrics).
@@ -15,6 +16,8 @@ final class RequestMetrics {
   private var inFlightCounts = [0, 0]
   private let longRunning: Gauge
   private var longRunningCount = 0
+  /// Returns the custom resource that a request names, if it is served now.
+  var customResource: (RequestInfo.ResourceRequest) -> Resource? = { _ in nil }
 
   /// Of one request, as it is when its answer ends.
   struct Facts {
@@ -29,9 +32,15 @@ final class RequestMetrics {
   /// clients make up must not fill the memory.
   private struct Key: Hashable {
     let verb: RequestInfo.Verb?
-    /// One of the API's table, which lives as long as the process.
-    let resource: ObjectIdentifier?
+    /// It is nil for a path without a resource, and for a resource that is not served.
+    let resource: ResourceName?
     let subresource: String
+  }
+
+  private enum ResourceName: Hashable {
+    /// A resource that is built in lives as long as the process, and this is cheaper to hash.
+    case builtIn(ObjectIdentifier)
+    case custom(group: String, version: String, plural: String)
   }
 
   /// What is counted under the same labels, made when it is first needed.
@@ -107,22 +116,22 @@ final class RequestMetrics {
 
   private func series(_ facts: Facts) -> Series {
     let request = facts.info?.resource
+    let resource = request.flatMap(name)
+    let subresource = resource == nil ? "" : request?.subresource ?? ""
     let key = Key(
-      verb: facts.info?.verb, resource: request?.resource.map(ObjectIdentifier.init),
-      subresource: Self.subresource(request))
+      verb: facts.info?.verb, resource: resource,
+      subresource: subresource.isEmpty || Self.subresources.contains(subresource) ? subresource : ""
+    )
     if let known = series[key] { return known }
     let made = Series(key, request)
     series[key] = made
     return made
   }
 
-  private static func subresource(_ request: RequestInfo.ResourceRequest?) -> String {
-    guard let request, request.resource != nil, !request.subresource.isEmpty,
-      subresources.contains(request.subresource)
-    else {
-      return ""
-    }
-    return request.subresource
+  private func name(of request: RequestInfo.ResourceRequest) -> ResourceName? {
+    if let resource = request.resource { return .builtIn(ObjectIdentifier(resource)) }
+    guard customResource(request) != nil else { return nil }
+    return .custom(group: request.group, version: request.version, plural: request.plural)
   }
 
   private func counter(_ series: Series, _ code: UInt16) -> Counter {

@@ -71,7 +71,9 @@ public final class Histogram: Sendable {
   var snapshot: State { state.withLock { $0 } }
 }
 
-/// The metrics of one process, as text for Prometheus. Register at start; render on any thread.
+/// The metrics of one process, as text for Prometheus. Any thread may register and render.
+///
+/// A name with the same labels is one metric, however often it is asked for.
 public final class MetricsRegistry: Sendable {
   public typealias Labels = KeyValuePairs<String, String>
 
@@ -103,22 +105,26 @@ public final class MetricsRegistry: Sendable {
   public init() {}
 
   public func counter(_ name: String, help: String, labels: Labels = [:]) -> Counter {
-    let counter = Counter()
-    add(name, help, labels, .counter(counter))
+    guard case .counter(let counter) = add(name, help, labels, .counter(Counter())) else {
+      preconditionFailure("\(name) is computed")
+    }
     return counter
   }
 
   public func gauge(_ name: String, help: String, labels: Labels = [:]) -> Gauge {
-    let gauge = Gauge()
-    add(name, help, labels, .gauge(gauge))
+    guard case .gauge(let gauge) = add(name, help, labels, .gauge(Gauge())) else {
+      preconditionFailure("\(name) is computed")
+    }
     return gauge
   }
 
   public func histogram(
     _ name: String, help: String, labels: Labels = [:], bounds: [Double] = Histogram.secondsBounds
   ) -> Histogram {
-    let histogram = Histogram(bounds: bounds)
-    add(name, help, labels, .histogram(histogram))
+    let value = add(name, help, labels, .histogram(Histogram(bounds: bounds)))
+    guard case .histogram(let histogram) = value else {
+      preconditionFailure("\(name) has one type")
+    }
     return histogram
   }
 
@@ -168,15 +174,18 @@ public final class MetricsRegistry: Sendable {
     ) { start }
   }
 
-  private func add(_ name: String, _ help: String, _ labels: Labels, _ value: Value) {
+  /// Returns the metric of this name and these labels, which is `value` unless there was one.
+  @discardableResult
+  private func add(_ name: String, _ help: String, _ labels: Labels, _ value: Value) -> Value {
     let text = labels.map { "\($0.key)=\"\(MetricsRegistry.escape($0.value))\"" }
       .joined(separator: ",")
-    families.withLock { families in
+    return families.withLock { families in
       var family = families[name] ?? Family(help: help, type: value.type)
       precondition(family.type == value.type, "\(name) has one type")
-      precondition(!family.samples.contains { $0.labels == text }, "\(name){\(text)} is one metric")
+      if let known = family.samples.first(where: { $0.labels == text }) { return known.value }
       family.samples.append((text, value))
       families[name] = family
+      return value
     }
   }
 

@@ -1,7 +1,7 @@
 import Base
 import Definitions
 import JSON
-import Objects
+public import Objects
 import Planning
 
 /// Leads a request for a custom resource to the handlers that serve every kind.
@@ -64,6 +64,13 @@ struct CustomProgress: Sendable {
   var definition: (name: String, answer: @Sendable (Int64) -> APIResponse)?
   /// A definition has been written, and this is the answer once it is settled.
   var settling: (name: String, response: APIResponse)?
+}
+
+extension APICore {
+  /// Returns the resource that a request names, whether it is built in or custom.
+  public func resource(for asked: RequestInfo.ResourceRequest) -> Resource? {
+    cache.view.types.resource(group: asked.group, version: asked.version, plural: asked.plural)
+  }
 }
 
 extension Exchange {
