@@ -1,3 +1,4 @@
+import CustomSchemas
 public import JSON
 public import Objects
 
@@ -57,6 +58,9 @@ public final class CustomVersion: KindDefinition {
     if let storage = definition.storage, storage !== version, definition.webhook == nil {
       object["apiVersion"] = .string(storageAPIVersion)
       object = storage.normalized(object)
+    } else if version.hasStatus, object["status"] == nil {
+      // A new object has lost its status, and is read without being given defaults again.
+      object["status"] = version.schema.defaulted(JSONObject())["status"]
     }
     return JSONValue.object(object).sorted.object ?? object
   }
