@@ -50,7 +50,7 @@ extension KindRules {
     update: { $0.controllerRevisionUpdate($1, replacing: $2) })
 
   private static let job = KindRules(
-    countsGenerations: true, defaults: Defaults.job, admission: Admission.newJob,
+    countsGenerations: true, defaults: Defaults.job, completion: Admission.newJob,
     newStatus: { $0["status"] = .object(JSONObject()) },
     content: { $0.job($1) }, newContent: { $0.newJob($1) },
     update: { $0.jobUpdate($1, replacing: $2) },

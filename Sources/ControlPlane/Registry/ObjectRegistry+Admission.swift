@@ -24,14 +24,16 @@ extension ObjectRegistry {
     _ context: AdmissionContext, notes: inout AdmissionNotes, settle: AdmissionChain.Edit,
     readmit: AdmissionChain.Edit = { _ in }
   ) throws(Rejection) -> Bool {
-    guard !view.admission.mutating.isEmpty, var chain = chain(attempt, object, in: view, context)
+    // Patches rely on the members that Go always writes, such as an empty `status`.
+    guard !view.admission.mutating.isEmpty,
+      var chain = chain(attempt, object.inWrittenForm(of: attempt.kind), in: view, context)
     else { return false }
     let before = chain.request.object
     let mutated = try chain.mutate(
       notes: &notes,
       settle: { patched throws(Rejection) in
         try settle(&patched)
-        patched = patched.atVersion(of: attempt.old)
+        patched = patched.inWrittenForm(of: attempt.kind).atVersion(of: attempt.old)
       }, readmit: readmit)
     guard let mutated, mutated != before else { return false }
     object = mutated.atVersion(of: nil)

@@ -29,6 +29,10 @@ extension ObjectRegistry {
     } readmit: { patched throws(Rejection) in
       try admit(new: &patched, kind, rules, in: view, &context.random)
     }
+    if (json["metadata"]?["name"]?.string ?? "").isEmpty {
+      Self.followPrefix(in: &object, since: sent, kind, in: view, &context.random)
+    }
+    rules.completion(&object)
     rules.newStatus(&object)
     object = object.inWrittenForm(of: kind)
     let key = try Self.checkedKey(of: kind, object, rules, sentAs: context.manager?.apiVersion)
@@ -90,6 +94,19 @@ extension ObjectRegistry {
         meta[name] = before?[name]
       }
     }
+  }
+
+  /// Draws the generated name anew if a webhook has changed `generateName` and not the name.
+  private static func followPrefix(
+    in object: inout JSONObject, since sent: JSONObject, _ kind: Kind, in view: ClusterView,
+    _ random: inout PRNG
+  ) {
+    guard let meta = object["metadata"]?.object, let base = meta["generateName"]?.string,
+      !base.isEmpty, base != sent["metadata"]?["generateName"]?.string,
+      meta["name"] == sent["metadata"]?["name"]
+    else { return }
+    let name = freeName(kind, base, of: meta, in: view, &random)
+    object.edit("metadata") { $0["name"] = .string(name) }
   }
 
   private static func setDefaults(ofNew object: inout JSONObject, _ kind: Kind, _ rules: KindRules)

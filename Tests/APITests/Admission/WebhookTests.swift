@@ -41,6 +41,43 @@ import Testing
           ? #"{"configuration":"first","webhook":"a.e.example","mutated":false}"# : nil))
   }
 
+  // A kube-apiserver 1.33 gave the answers of the next three tests.
+  @Test func `may patch the empty members that Go always writes`() {
+    let pods: JSONValue = ["rules": Story.rules("pods")]
+    story.mutating(Self.named("a", pods), Self.named("b", pods))
+    story.respond = { path, _ in
+      path == "/a"
+        ? Story.patching(
+          ["op": "remove", "path": "/status"],
+          ["op": "add", "path": "/metadata/labels", "value": ["a": "b"]])
+        : Story.patching(
+          ["op": "add", "path": "/status/phase", "value": "Running"],
+          ["op": "add", "path": "/spec/containers/0/resources/limits", "value": ["cpu": "1"]])
+    }
+    let pod = story.send("POST", Story.pods, Story.pod).json
+    #expect(pod["status"]?["phase"] == "Pending", "\(pod)")
+    #expect(pod["spec"]?["containers"]?[0]?["resources"]?["limits"] == ["cpu": "1"])
+  }
+
+  @Test func `may change the prefix of a generated name`() {
+    story.mutating(Self.named("a"))
+    story.respond = { _, _ in Self.adding("/metadata/generateName", "team-") }
+    let made = story.send("POST", Story.maps, ["metadata": ["generateName": "m-"]]).json
+    #expect(made["metadata"]?["name"]?.string?.dropLast(5) == "team-")
+    #expect(story.createMap().json["metadata"]?["name"] == "c")
+  }
+
+  @Test func `may rename a job, whose pods then bear the new name`() {
+    story.mutating(Self.named("a", ["rules": Story.rules("jobs")]))
+    story.respond = { _, _ in Self.adding("/metadata/name", "team-j") }
+    let spec = Story.merged(Story.pod["spec"] ?? .null, ["restartPolicy": "Never"])
+    let job = story.send(
+      "POST", "/apis/batch/v1/namespaces/default/jobs",
+      ["metadata": ["name": "j"], "spec": ["template": ["spec": spec]]]
+    ).json
+    #expect(job["spec"]?["template"]?["metadata"]?["labels"]?["job-name"] == "team-j")
+  }
+
   @Test func `validate side by side, and the first refusal counts`() {
     story.validating(Self.named("a"), Self.named("b"), Self.named("c"))
     story.respond = { path, _ in ["allowed": .bool(path == "/a"), "warnings": [.string(path)]] }

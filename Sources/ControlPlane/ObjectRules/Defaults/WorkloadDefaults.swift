@@ -258,7 +258,7 @@ extension Admission {
   }
 
   /// Of a new job: it selects its pods by its uid, unless its writer takes care of it.
-  static func newJob(_ job: inout JSONObject) -> Rejection? {
+  static func newJob(_ job: inout JSONObject) {
     let uid = job["metadata"]?["uid"] ?? ""
     let name = job["metadata"]?["name"] ?? ""
     let isManual = job["spec"]?["manualSelector"]?.bool == true
@@ -285,6 +285,5 @@ extension Admission {
     {
       job.edit("metadata") { $0["labels"] = labels }
     }
-    return nil
   }
 }
