@@ -59,6 +59,8 @@ class Issuer(Server):
 
 
 class IssuerHandler(Handler):
+    is_plain = True
+
     def do_GET(self):
         url = self.server.url
         documents = {

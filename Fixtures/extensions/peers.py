@@ -30,13 +30,16 @@ def self_signed(path, name):
 class Handler(http.server.BaseHTTPRequestHandler):
     """Ends each connection behind its answer, so that a server that is stopped is gone at once."""
 
+    # The simplest servers name no length, and close without a word of TLS.
+    is_plain = False
+
     def answer(self, code, body):
-        data = json.dumps(body).encode()
         self.send_response(code)
         self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", str(len(data)))
+        if not self.is_plain:
+            self.send_header("Content-Length", str(len(json.dumps(body))))
         self.end_headers()
-        self.wfile.write(data)
+        self.wfile.write(json.dumps(body).encode())
 
     def log_message(self, *_):
         pass

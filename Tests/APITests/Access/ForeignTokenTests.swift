@@ -1,6 +1,7 @@
 import Base
 import HTTP
 import JSON
+import Objects
 import Testing
 
 @testable import API
@@ -92,6 +93,7 @@ extension TokenStory {
   private var keys: JSONValue = [["kid": "one", "n": "first"]]
   private var namedIssuer: JSONValue = "https://id.example/realm"
   private var isDown = false
+  private var redirects: [String: Bytes] = [:]
   private var (fetches, checks) = (0, 0)
   private var harness: APIHarness { tokens.harness }
 
@@ -99,6 +101,9 @@ extension TokenStory {
     tokens.letAsk()
     harness.outside = { [unowned self] call in
       guard !isDown else { return .failed("connection refused") }
+      if let place = redirects[call.target] {
+        return .answered(APIResponse(StatusCode(rawValue: 302), ["location": place]))
+      }
       var body: JSONValue = ["issuer": namedIssuer, "jwks_uri": "https://keys.example/set"]
       if call.host == "keys.example" {
         fetches += 1
@@ -158,6 +163,26 @@ extension TokenStory {
     #expect(tokens.review(token(), at: server)?["user"] == user)
     #expect(checks == 1)
     #expect(tokens.user(tokens.token(), of: server)?["username"] == "system:serviceaccount:w:robot")
+  }
+
+  @Test func `pass if the keys lie behind redirects`() {
+    redirects = ["/set": "/moved", "/moved": "https://keys.example/here"]
+    #expect(code(token(), at: start()) == 201)
+  }
+
+  @Test(arguments: [("/set", "more than 10 times"), ("http://keys.example/", "is no https URL")])
+  func `are refused with the reason if a redirect is of no use`(place: String, reason: String) {
+    redirects = ["/set": Bytes(place)]
+    let server = start()
+    harness.pass(IssuerKeys.pause)
+    #expect(tokens.review(token(), at: server)?["error"]?.string?.contains(reason) == true)
+  }
+
+  @Test func `may name thousands of groups`() {
+    settings.groupsClaim = "groups"
+    let groups = (0..<3000).map { "00000000-0000-0000-0000-00000000\($0)" }
+    let user = tokens.user(token(["groups": .strings(groups)]), of: start())
+    #expect(user?["groups"]?.array?.count == 3001)
   }
 
   @Test func `give the names and groups that the flags ask for`() {

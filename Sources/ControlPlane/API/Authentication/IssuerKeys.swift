@@ -15,13 +15,18 @@ struct IssuerKeys: Sendable {
   static let waitingCountMax = 1024
   private static let keyCountMax = 100
   private static let tokenCountMax = 4096
+  private static let redirectCountMax = 10
 
   let settings: OIDCSettings
   /// Each key is the text of a JWK (RFC 7517).
   private(set) var keys: [Bytes] = []
   /// The last fetch that has ended, well or not, began at this time.
   private(set) var triedAt: Instant?
+  /// The last fetch has failed for this reason.
+  private(set) var failure: String?
   private var state = State.resting
+  /// The fetch that is under way has asked for these, the present one last.
+  private var asked: [URL] = []
   /// These requests go on after the next fetch.
   private var waiting: [RequestID] = []
   private var claims: [String: JSONValue] = [:]
@@ -93,6 +98,7 @@ struct IssuerKeys: Sendable {
     case .resting: preconditionFailure("nothing was asked")
     case .discovering(let since):
       do throws(Failure) {
+        if let question = try redirection(answer) { return .ask(question) }
         let question = try discovered(try Self.document(answer))
         state = .fetching(since: since)
         return .ask(question)
@@ -101,6 +107,7 @@ struct IssuerKeys: Sendable {
       }
     case .fetching(let since):
       do throws(Failure) {
+        if let question = try redirection(answer) { return .ask(question) }
         try replaceKeys(by: try Self.document(answer))
         return rest(since, nil)
       } catch {
@@ -110,12 +117,13 @@ struct IssuerKeys: Sendable {
   }
 
   private mutating func rest(_ since: Instant, _ failure: String?) -> Next {
-    defer { (state, triedAt, waiting) = (.resting, since, []) }
+    defer { (state, triedAt, waiting, asked) = (.resting, since, [], []) }
+    self.failure = failure
     return .done(waiting: waiting, failure: failure)
   }
 
   /// OpenID Connect Discovery 1.0 §4.3 demands that the document names the very same issuer.
-  private func discovered(_ document: JSONValue) throws(Failure) -> ShellQuestion {
+  private mutating func discovered(_ document: JSONValue) throws(Failure) -> ShellQuestion {
     let named = document["issuer"]?.string ?? ""
     guard named == settings.issuer else {
       throw Failure(text: "it calls itself \(GoText.quoted(named)): give that as --oidc-issuer-url")
@@ -132,11 +140,25 @@ struct IssuerKeys: Sendable {
     keys = new
   }
 
-  private func get(_ text: String) throws(Failure) -> ShellQuestion {
+  /// Returns nil for an answer that leads nowhere else (RFC 9110 §15.4).
+  private mutating func redirection(_ answer: ShellAnswer) throws(Failure) -> ShellQuestion? {
+    guard case .answered(let response) = answer.outcomes.first, let last = asked.last,
+      [301, 302, 303, 307, 308].contains(response.status.rawValue),
+      let place = response.fields["location"]?.text
+    else { return nil }
+    guard asked.count <= Self.redirectCountMax else {
+      throw Failure(text: "it redirects more than \(Self.redirectCountMax) times")
+    }
+    let isPath = place.hasPrefix("/") && !place.hasPrefix("//")
+    return try get(isPath ? "https://\(last.authority)\(place)" : place)
+  }
+
+  private mutating func get(_ text: String) throws(Failure) -> ShellQuestion {
     let failure = Failure(text: "\(GoText.quoted(text)) is no https URL")
     let url: URL
     do throws(URLError) { url = try URL(text) } catch { throw failure }
     guard url.scheme == "https" else { throw failure }
+    asked.append(url)
     var call = OutsideCall(host: url.host, port: Int(url.port ?? 443), target: url.target)
     call.method = "GET"
     call.fields = ["accept": "application/json"]

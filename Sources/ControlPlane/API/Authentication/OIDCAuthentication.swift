@@ -4,8 +4,8 @@ import JSON
 /// Decides whom an ID token of the OIDC issuer speaks for. The shell checks its signature once, and
 /// its claims are judged at each request.
 enum OIDCAuthentication {
-  /// A longer token is not looked at. Tokens with hundreds of groups stay below this.
-  private static let tokenBytesMax = 64 << 10
+  /// A longer token is not looked at. Tokens with thousands of groups stay below this.
+  private static let tokenBytesMax = 256 << 10
 
   /// Returns nil for a token that does not say that it is this issuer's.
   static func outcome(
@@ -36,6 +36,7 @@ enum OIDCAuthentication {
     // The issuer may have a new key, also under an old id.
     let hasAsked = issuer.triedAt.map { $0 >= exchange.arrived.instant } ?? false
     guard hasAsked || !issuer.hasRoomToWait else { return .verdict(.awaitKeys) }
-    return .refused(reason: "oidc: no key of the issuer has signed the token")
+    let cause = issuer.failure.map { "; its keys cannot be fetched: \($0)" } ?? ""
+    return .refused(reason: "oidc: no key of the issuer has signed the token" + cause)
   }
 }

@@ -1,3 +1,5 @@
+import Crypto
+
 internal import Base
 internal import EventLoop
 internal import HTTP
@@ -70,6 +72,8 @@ final class KeptConnection: ChannelDelegate {
   func congestionChanged(_ channel: Channel) {}
 
   func closed(_ channel: Channel, because reason: ChannelCloseReason) {
+    // Simple servers end an answer without a length by closing, with no word of TLS. Go takes that.
+    if case .tls(.truncated) = reason { return peerClosed(channel) }
     fail(.cutShort(reason))
   }
 
