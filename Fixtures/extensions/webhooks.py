@@ -76,10 +76,10 @@ def create_map(labels={"hook": "x"}):
     return ask("POST", MAPS, {"metadata": {"generateName": "m-", "labels": labels}})
 
 
-def replica_set(name, replicas):
+def replica_set(name, replicas, path=SETS):
     labels = {"hook": "x", "set": name}
     spec = {"containers": [{"name": "main", "image": "none", "command": ["sleep", "600"]}]}
-    cluster.write(SETS, {"metadata": {"name": name}, "spec": {
+    cluster.write(path, {"metadata": {"name": name}, "spec": {
         "replicas": replicas, "selector": {"matchLabels": labels},
         "template": {"metadata": {"labels": labels}, "spec": spec}}})
 
@@ -197,6 +197,28 @@ def a_refusal_shows_at_the_replica_set():
     until(lambda: pods("refused") and not failure("refused"), "the ReplicaSet does not recover")
 
 
+def why_tells_of_a_dead_webhook():
+    with webhooks("validating", hook(at("/", port=dead.getsockname()[1]), rules=rules("pods"))):
+        replica_set("stuck", 1, SETS.replace("replicasets", "deployments"))
+        until(lambda: 'failed calling webhook "h0.e.example"' in keelson("why", "deploy/stuck").stdout,
+              "why does not name the webhook")
+
+
+def custom_objects_are_counted_beside_the_writes_of_reconcilers():
+    version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}
+    cluster.write("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {
+        "metadata": {"name": "toys.e.example"},
+        "spec": {"group": "e.example", "scope": "Cluster", "names": {"plural": "toys", "kind": "Toy"},
+                 "versions": [version]}})
+    toy = {"apiVersion": "e.example/v1", "kind": "Toy", "metadata": {"name": "a"}}
+    assert [ask("POST", f"/apis/e.example/v1/{plural}", toy)[0] for plural in ("toys", "none")] == [201, 404]
+    connection = http.client.HTTPSConnection(*cluster.servers[0], context=cluster.context)
+    connection.request("GET", "/metrics")
+    page = connection.getresponse().read().decode()
+    assert 'code="201",group="e.example",resource="toys",subresource="",verb="POST",version="v1"} 1' in page
+    assert 'resource="none"' not in page
+
+
 def a_policy_with_params_holds_for_reconcilers():
     cluster.write(MAPS, {"metadata": {"name": "limits"}, "data": {"image": "approved"}})
     policy = {"matchConstraints": {"resourceRules": rules("pods")},
@@ -233,7 +255,8 @@ for part in [
     each_attempt_is_seen_once, validating_webhooks_run_at_the_same_time,
     a_failing_webhook_blocks_what_its_policy_says, a_dead_webhook_for_everything_can_be_removed,
     a_service_is_called_under_its_own_name, the_pods_of_a_replica_set_get_their_sidecar,
-    a_refusal_shows_at_the_replica_set, a_policy_with_params_holds_for_reconcilers,
+    a_refusal_shows_at_the_replica_set, why_tells_of_a_dead_webhook,
+    custom_objects_are_counted_beside_the_writes_of_reconcilers, a_policy_with_params_holds_for_reconcilers,
     the_commands_of_keelson_are_seen,
 ]:
     part()

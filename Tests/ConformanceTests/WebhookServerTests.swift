@@ -15,7 +15,7 @@ extension Conformance {
             try Program.keelson.get().path, cluster.scratch.path,
           ], within: .seconds(120))
         #expect(outcome.status == 0, "\(outcome)")
-        #expect(outcome.output.split(separator: "\n").count { $0.hasPrefix("ok ") } == 9)
+        #expect(outcome.output.split(separator: "\n").count { $0.hasPrefix("ok ") } == 11)
       }
     }
   }

@@ -54,6 +54,10 @@ extension Inquiry {
       return Explanation("it is paused", remedy: "run '\(command)'")
     }
     if let refusal = refusal(ofPodOf: workload, missing: missing) { return refusal }
+    // Only a real attempt tells what a webhook says.
+    if let failure = Conditions(json["status"])["ReplicaFailure"]?["message"]?.string {
+      return Explanation("its pods are refused", clause(of: failure))
+    }
     if let leaving = pods.first(where: \.meta.isBeingDeleted) {
       return explainDeletion(of: leaving)
     }
