@@ -27,6 +27,18 @@ func yaml(_ text: String) throws -> JSONObject {
     #expect(schema.defaulted(try schema.pruned(object).object) == object)
   }
 
+  /// Gateway API's addresses are written so, and kube-apiserver 1.33 names the format.
+  @Test func `tells what is wrong in the branch that the value comes nearest to`() throws {
+    let schema = try schema(
+      """
+      {a: {type: object, properties: {type: {type: string}, value: {type: string}}, oneOf: [
+        {properties: {type: {enum: [IP]}, value: {anyOf: [{format: ipv4}, {format: ipv6}]}}},
+        {properties: {type: {not: {enum: [IP]}}}}]}}
+      """)
+    let errors = try check(schema, "{a: {type: IP, value: nonsense}}")
+    #expect(errors.last?.contains("must be of type ipv4") == true, "\(errors)")
+  }
+
   // The notes of section 3 of Fixtures/registry/extensions.md tell of these cases.
   @Test func `lets an update keep a wrong value, by key in maps and map lists`() throws {
     let schema = try schema(

@@ -189,8 +189,14 @@ struct ValueCheck {
     return findings.errors
   }
 
+  /// Returns the errors of the branch that comes nearest. As in Kubernetes, a branch that fails
+  /// only within a choice of its own, such as between two formats, is nearer than one that is ruled
+  /// out.
   private func closest(_ outcomes: [[FieldError]]) -> [FieldError] {
-    outcomes.min { $0.count < $1.count } ?? []
+    func distance(_ errors: [FieldError]) -> Int {
+      errors.firstIndex { $0.path.isEmpty }.map { $0 + 1 } ?? errors.count
+    }
+    return outcomes.min { distance($0) < distance($1) } ?? []
   }
 
   /// Kubernetes names the place of such an error in its message, and not as its field.
