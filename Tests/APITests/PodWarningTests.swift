@@ -72,6 +72,14 @@ import Testing
     #expect(try warnings(profile, annotations: annotations).count == 2)
   }
 
+  @Test func `name AppArmor's annotation, as kube-apiserver 1.33 does`() throws {
+    let name = "container.apparmor.security.beta.kubernetes.io/c"
+    #expect(
+      try warnings(#""hostNetwork":false"#, annotations: #"{"\#(name)":"runtime/default"}"#) == [
+        #"metadata.annotations[\#(name)]: deprecated since v1.30; use the "appArmorProfile" field instead"#
+      ])
+  }
+
   /// In a pod it is 1 by then, and kube-apiserver says nothing (Fixtures/registry/validation.md).
   @Test func `name a negative grace period in templates only`() throws {
     let spec = #"{"terminationGracePeriodSeconds":-1}"#

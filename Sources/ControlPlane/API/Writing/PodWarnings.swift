@@ -132,11 +132,24 @@ struct PodWarnings {
     return [oldAnnotation(name, since: "v1.27+", field: "seccompProfile")].compactMap { $0 }
   }
 
-  func profile(of container: JSONValue) -> [String] {
-    guard container["securityContext"]?["seccompProfile"]?.object == nil else { return [] }
-    let name =
-      "container.seccomp.security.alpha.kubernetes.io/\(container["name"]?.string ?? "")"
-    return [oldAnnotation(name, since: "v1.27+", field: "seccompProfile")].compactMap { $0 }
+  func profiles(of container: JSONValue) -> [String] {
+    let (name, context) = (container["name"]?.string ?? "", container["securityContext"])
+    var warnings: [String] = []
+    if context?["seccompProfile"]?.object == nil {
+      let seccomp = "container.seccomp.security.alpha.kubernetes.io/\(name)"
+      warnings += [oldAnnotation(seccomp, since: "v1.27+", field: "seccompProfile")].compactMap {
+        $0
+      }
+    }
+    let appArmor = "container.apparmor.security.beta.kubernetes.io/\(name)"
+    if annotations[appArmor] != nil, context?["appArmorProfile"]?.object == nil,
+      spec["securityContext"]?["appArmorProfile"]?.object == nil
+    {
+      warnings.append(
+        "\(metadata).annotations[\(appArmor)]: deprecated since v1.30; "
+          + "use the \"appArmorProfile\" field instead")
+    }
+    return warnings
   }
 
   private static let oldVolumes = [

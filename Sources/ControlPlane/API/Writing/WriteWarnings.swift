@@ -74,7 +74,7 @@ public enum WriteWarnings {
     let pod = PodWarnings(template, spec: spec, at: path)
     let containers = ["initContainers", "containers"].flatMap { list in
       (spec[list]?.array ?? []).enumerated().flatMap { index, container in
-        pod.profile(of: container) + warnings(of: container, at: "\(place).\(list)[\(index)]")
+        pod.profiles(of: container) + warnings(of: container, at: "\(place).\(list)[\(index)]")
       }
     }
     return pod.before + AddressWarnings.pod(spec, at: place) + containers + pod.behind
