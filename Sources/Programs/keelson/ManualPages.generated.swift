@@ -1902,6 +1902,7 @@ This deletes all of its objects. The definition stays, and refuses new ones, unt
 ## Where Keelson differs from Kubernetes 1.33
 
 - A definition that waits for a name holds no names itself, so two cannot block each other.
+- A definition whose conversion webhook has a placeholder for its `caBundle` is established. Only conversions fail.
 - An object that is left in a version that was dropped can still be listed and deleted. It is read as the stored version.
 - A server-side apply that does not fit the schema gets 400, not 500. A body in protobuf gets 415.
 - Server-side apply compares the fields of all managers by their paths. If a webhook moves a field between versions, its
@@ -2581,8 +2582,8 @@ keelson up --apiserver-flag oidc-issuer-url=https://id.example.com --apiserver-f
   --apiserver-flag oidc-username-claim=email --apiserver-flag oidc-groups-claim=groups \
   --apiserver-flag oidc-groups-prefix=oidc:
 kubectl create clusterrolebinding readers --clusterrole=view --group=oidc:staff
-kubectl --kubeconfig=/dev/null --server=https://127.0.0.1:6443 --certificate-authority=api-ca.crt \
-  --token="$ID_TOKEN" auth whoami
+kubectl --kubeconfig=/dev/null --server=https://127.0.0.1:6443 --token="$ID_TOKEN" \
+  --certificate-authority=/var/lib/keelson/pki/api-ca.crt auth whoami
 ```
 
 | flag | meaning | default |
@@ -2603,7 +2604,8 @@ The keys are read at the start, every minute, and when a token comes that none o
 2 s. So a new key counts at once, and a key that is gone counts for a minute at most. While the issuer does not
 answer, its last keys go on counting and the API server logs why. A TokenReview tells why a token is refused.
 
-There is one issuer. `--authentication-config`, distributed claims and RSA keys under 2,048 bits are not supported.
+There is one issuer, and a token has at most 256 KiB. Redirects are followed to https only.
+`--authentication-config`, distributed claims and RSA keys under 2,048 bits are not supported.
 
 ## Bootstrap tokens
 
@@ -2772,7 +2774,7 @@ spec:
 
 A request goes to a ready endpoint of the Service, or to its external name. The server's certificate must name
 `sea.kube-system.svc` and lead to `caBundle`, or without one to a CA of the system. Only `insecureSkipTLSVerify: true`
-turns that check off. `Fixtures/extensions/fish_server.py` is a whole server.
+turns that check off. In Keelson's sources, `Fixtures/extensions/fish_server.py` is a whole server.
 
 ## Who asks
 
@@ -2807,6 +2809,7 @@ for it. An available one is in both forms of discovery and in `/openapi/v3`.
 
 - `v1beta1.metrics.k8s.io` with a Service, as metrics-server brings it, takes the place of the built-in metrics. For
   every other built-in group a Service is ignored.
+- Autoscalers do not ask an extension for custom or external metrics: `keelson help autoscaling`.
 - `/openapi/v2` has no extensions.
 - An extension's objects are its own: they do not go with their namespace or their owner.
 
@@ -2831,6 +2834,15 @@ webhooks:
   namespaceSelector: {matchLabels: {inject: "yes"}}
   sideEffects: None
   admissionReviewVersions: [v1]
+```
+
+A certificate for that server, and its `caBundle`:
+
+```sh
+openssl req -x509 -newkey rsa:2048 -nodes -days 365 -keyout tls.key -out tls.crt -subj /CN=injector \
+  -addext subjectAltName=DNS:injector.tools.svc
+kubectl -n tools create secret tls injector --cert=tls.crt --key=tls.key
+base64 -w0 tls.crt
 ```
 
 ## The order of a write
@@ -2896,6 +2908,8 @@ and all others go on.
 
 ## Limits
 
+- A mutating webhook sees the uid and the generated name, which Kubernetes gives later. It may still set another `name` or
+  `generateName`.
 - The events that reconcilers record are not shown to webhooks. Those that clients and nodes write are.
 - `keelson apply` checks all manifests before it writes one, but it calls webhooks only as it writes. A refusal can
   therefore come after earlier manifests are applied.
@@ -2930,6 +2944,9 @@ spec:
   validationActions: [Deny]
   matchResources: {namespaceSelector: {matchLabels: {stage: test}}}
 ```
+
+After `kubectl label namespace default stage=test`, a Deployment of six replicas is refused there. `kubectl scale` writes
+`deployments/scale`, which a policy sees only if its rules name that too.
 
 Policies judge an object after mutating webhooks and validation, and they match requests as webhooks do:
 `keelson help webhooks`. They never judge policies, bindings, webhook configurations, or reviews of access and tokens.
