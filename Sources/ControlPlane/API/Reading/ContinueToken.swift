@@ -19,9 +19,7 @@ struct ContinueToken: Hashable, Sendable {
 
   /// Nil for what is no token of ours.
   init?(_ text: String) {
-    guard text.utf8.count <= Self.bytesMax, let bytes = Base64.decode(Self.padded(text)) else {
-      return nil
-    }
+    guard let bytes = Self.decoded(text) else { return nil }
     let json: JSONValue
     do throws(JSONError) {
       json = try JSONValue(parsing: bytes)
@@ -34,6 +32,15 @@ struct ContinueToken: Hashable, Sendable {
     else { return nil }
     self.revision = revision > 0 ? revision : nil
     self.last = last
+  }
+
+  /// Says in Go's words why a text in Base64 holds no JSON. Returns nil for any other text.
+  static func syntaxError(in text: String) -> String? {
+    decoded(text).flatMap(GoSyntaxError.text)
+  }
+
+  private static func decoded(_ text: String) -> Bytes? {
+    text.utf8.count <= bytesMax ? Base64.decode(padded(text)) : nil
   }
 
   /// One or two parts as names are: nothing that leads out of the list's prefix.

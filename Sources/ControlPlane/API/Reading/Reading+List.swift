@@ -59,7 +59,8 @@ extension Reading {
       throw .badRequest("specifying resource version is not allowed when using continue")
     }
     guard let token = ContinueToken(options.continueText) else {
-      throw .badRequest("invalid continue token: continue key is not valid")
+      let detail = ContinueToken.syntaxError(in: options.continueText).map { ": \($0)" } ?? ""
+      throw .badRequest("invalid continue token: continue key is not valid\(detail)")
     }
     guard let revision = token.revision else {
       guard exchange.isFresh else { return .refresh }
