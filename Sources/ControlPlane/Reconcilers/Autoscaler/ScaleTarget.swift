@@ -31,8 +31,11 @@ struct ScaleTarget {
       let resource = kind.plural + (group.isEmpty ? "" : ".\(group)")
       throw AutoscalerFailure("FailedGetScale", "\(resource) \"\(name)\" not found")
     }
-    guard let scale = WorkloadScale(of: object, in: view) else {
-      throw AutoscalerFailure("FailedGetScale", "\(kindName) \"\(name)\" has no scale subresource")
+    let scale: WorkloadScale
+    do {
+      scale = try WorkloadScale(of: object, in: view)
+    } catch {
+      throw AutoscalerFailure("FailedGetScale", error.message)
     }
     guard let selector = scale.selector else {
       throw AutoscalerFailure("FailedGetScale", "\(kindName) \"\(name)\" has no valid selector")

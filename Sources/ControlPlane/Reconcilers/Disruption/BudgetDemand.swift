@@ -49,8 +49,12 @@ struct BudgetDemand {
         owner = try Self.controller(of: owner, for: pod, in: view) ?? owner
       }
       guard counted.insert(owner.key).inserted else { continue }
-      expected = min(
-        expected + (WorkloadScale(of: owner, in: view)?.replicas ?? 0), Int64(Int32.max))
+      do {
+        expected = min(
+          expected + (try WorkloadScale(of: owner, in: view).replicas), Int64(Int32.max))
+      } catch {
+        throw UnknownScale(message: error.message, revision: 0)
+      }
     }
   }
 

@@ -25,6 +25,13 @@ public struct DisruptionReconciler: Reconciler {
   public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
     guard let key = (new ?? old)?.objectKey else { return [] }
     if key.kind == .podDisruptionBudget { return [.object(key)] }
+    if key.kind == .customResourceDefinition {
+      // Its scale subresource may have come, gone or got other paths.
+      guard old?.meta.generation != new?.meta.generation,
+        let kind = view.types[definition: key.name]?.kept
+      else { return [] }
+      return view.objects(kind).flatMap { keys(old: nil, new: $0, in: view) }
+    }
     guard !view.objects(.podDisruptionBudget, in: key.namespace).isEmpty else { return [] }
     let isSame = old?.meta.uid == new?.meta.uid && old?.meta.controller == new?.meta.controller
     var pods: [StoredObject] = []
@@ -44,7 +51,8 @@ public struct DisruptionReconciler: Reconciler {
   }
 
   private func replicas(of workload: StoredObject?, in view: ClusterView) -> Int64? {
-    workload.flatMap { WorkloadScale(of: $0, in: view) }?.replicas
+    guard let workload else { return nil }
+    do { return try WorkloadScale(of: workload, in: view).replicas } catch { return nil }
   }
 
   // MARK: - Planning

@@ -13,8 +13,13 @@ struct WorkloadScale {
 
   private static let usualPath = MemberPath(".spec.replicas")
 
-  /// Returns nil for a custom object whose version has no scale subresource.
-  init?(of object: StoredObject, in view: ClusterView) {
+  /// Says why a custom object has no scale. The message is meant for users.
+  struct Missing: Error {
+    let message: String
+  }
+
+  /// Throws where a GET of the object's scale subresource would fail.
+  init(of object: StoredObject, in view: ClusterView) throws(Missing) {
     guard let kind = object.objectKey?.kind, kind.isCustom else {
       (path, selector) = (Self.usualPath, LabelSelector(ofWorkload: object))
       replicas = object.json["spec"]?.count("replicas") ?? 1
@@ -22,10 +27,15 @@ struct WorkloadScale {
     }
     guard let custom = view.types[kind]?.kind(of: object.json)?.custom,
       let paths = custom.version.scale
-    else { return nil }
+    else {
+      throw Missing(message: "\(kind.name) \"\(object.meta.name)\" has no scale subresource")
+    }
     let json = custom.read(object.json)
     path = paths.wanted
-    replicas = min(max(path.value(in: json)?.int64 ?? 0, 0), Int64(Int32.max))
+    guard let wanted = path.value(in: json) else {
+      throw Missing(message: "the spec replicas field \"\(path.text)\" does not exist")
+    }
+    replicas = min(max(wanted.int64 ?? 0, 0), Int64(Int32.max))
     selector = paths.selector?.value(in: json)?.string.flatMap { text in
       do throws(LabelSelectorError) {
         return text.isEmpty ? nil : try LabelSelector(parsing: text)
