@@ -254,6 +254,7 @@ let tests: [(name: String, imports: [String])] = [
     [
       "Base", "JSON", "Protobuf", "HTTP", "EtcdAPI", "KVStore", "Objects", "Definitions",
       "FieldOwnership", "Planning", "ObjectRules", "Registry", "Component", "API", "CustomSchemas",
+      "Reconcilers",
     ]
   ),
   ("BaseTests", ["Base"]),

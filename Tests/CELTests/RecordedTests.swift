@@ -16,63 +16,8 @@ func evaluate(_ expression: CEL.Expression, _ values: [String: Value] = [:]) thr
   return try expression.evaluate(values, budget: &budget)
 }
 
+/// What Kubernetes made of expressions is replayed through a policy, in APITests.
 @Suite struct `Expressions as they were recorded` {
-  /// These need what an API server hands in, or the rules of time zones that it has.
-  private static let leftOut = [
-    "request.", "namespaceObject.", "'Europe/Berlin'", "creationTimestamp",
-    "metadata.uid",
-  ]
-
-  private static let object: JSONValue = [
-    "kind": "ConfigMap", "data": ["k": "v"],
-    "metadata": ["name": "cm1", "namespace": "default", "labels": ["run": "x"]],
-  ]
-
-  private func answer(to text: String) -> String {
-    let lead = "'%s'.format(["
-    do {
-      let expression = try CEL.Expression(
-        lead + text + "])", variables: ["object": .dyn, "oldObject": .dyn])
-      let shown = try evaluate(
-        expression, ["object": Value(json: Self.object), "oldObject": .null]
-      ).plainText
-      return shown.isEmpty ? "\"\" (empty)" : shown
-    } catch let error as CompileError {
-      return
-        "does not compile: `1:\(error.faults[0].offset + 1 - lead.count): \(error.faults[0].message)`"
-    } catch {
-      return "error: \(error)"
-    }
-  }
-
-  @Test func `from Kubernetes`() throws {
-    var (asserted, skipped) = (0, 0)
-    let named = try String(contentsOf: fixture("../registry/validation.md"), encoding: .utf8)
-      .matches(of: /\| («\w+») \| (.*) \|/)
-    for line in try String(contentsOf: fixture("kubernetes.md"), encoding: .utf8).split(
-      separator: "\n") where line.hasPrefix("| `")
-    {
-      let cells = named.reduce(String(line)) {
-        $0.replacing($1.1, with: $1.2.replacing("\\", with: "\\\\"))
-      }
-      .dropFirst(3).dropLast(2).components(separatedBy: "` | ")
-      let text = cells[0].replacing("\\|", with: "|")
-      guard !Self.leftOut.contains(where: text.contains) else {
-        skipped += 1
-        continue
-      }
-      asserted += 1
-      // Kubernetes gives no place for a constant that cannot be converted.
-      if let reason = cells[1].firstMatch(of: /instantiation failed: ([^`]*)/)?.1 {
-        #expect(answer(to: text) == "does not compile: `1:5: \(reason)`", "\(text)")
-      } else {
-        #expect(answer(to: text) == cells[1], "\(text)")
-      }
-    }
-    print("kubernetes.md: \(asserted) asserted, \(skipped) left out")
-    #expect(asserted > 200)
-  }
-
   private func plain(_ value: Value) -> JSONValue {
     switch value {
     case .map(let map):

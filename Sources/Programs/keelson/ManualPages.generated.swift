@@ -1108,7 +1108,8 @@ A pod is *healthy* if it is Ready and not being deleted. Percentages are rounded
 | `maxUnavailable: 1` or `25%` | the expected pods, less so many |
 
 The *expected* pods are the `spec.replicas` of the selected pods' Deployments, ReplicaSets, StatefulSets and
-ReplicationControllers, added up.
+ReplicationControllers, added up. A custom resource counts by its scale subresource. While it has none, or no value at
+its `specReplicasPath`, the budget allows nothing and its condition says why.
 
 ## Evictions
 
@@ -2964,6 +2965,7 @@ Policies judge an object after mutating webhooks and validation, and they match 
 
 `matchConditions` cannot read `variables`, and a `messageExpression` cannot read `authorizer`. An expression may cost
 1,000,000 of CEL's units, and those of one binding 10,000,000 together. A check by `authorizer` costs 350,000.
+A time zone, as in `getHours('+02:00')`, is `UTC` or an offset. Unlike in Kubernetes, a name such as `Europe/Berlin` fails.
 
 ## What a failure leads to
 
@@ -3561,8 +3563,8 @@ hundred kills, the package, thousands of seeds and optimized tests, which takes 
 
 ## What Keelson is held against
 
-- What Kubernetes 1.33 was recorded to answer: bad input, defaults, tables. Each row is asserted; a count says which are
-  left out and why.
+- What Kubernetes 1.33 was recorded to answer: bad input, defaults, tables, custom resources, CEL and admission. Each
+  row is asserted; a count says which are left out and why.
 - Every kubectl from 1.27 on that is at hand runs the scripts of `Fixtures/kubectl/`. Python's `kubernetes`,
   `kubernetes_asyncio`, `lightkube`, `pykube` and `kr8s` list and watch every kind, also while API servers are killed.
 - runc, docker-registry, CNI plugins and nft, with images made of Debian packages. These tests need root, and run in

@@ -165,7 +165,7 @@ extension RecordedTable {
   /// Returns the rows of a section of `extensions.md` that tell an answer: its code, its reason,
   /// its fields and its message.
   static func answers(inSection number: Int) throws -> [Row] {
-    try RecordedTable("extensions.md").rows.filter {
+    try extensions.get().rows.filter {
       $0.section.hasPrefix("\(number). ") && $0.cells.count == 4
     }
   }
@@ -174,6 +174,7 @@ extension RecordedTable {
 extension RecordedTable.Row {
   /// Compares an answer's code and reason, and for one of success its warnings.
   func expectHead(of answer: APIResponse) {
+    place.noteCompared()
     #expect(String(answer.code) == cells[0], "\(idea): \(answer.body)")
     guard cells[1] == "(accepted)" else {
       #expect(answer.json["reason"]?.string ?? "(none)" == cells[1], "\(idea)")

@@ -153,7 +153,8 @@ import Testing
     ]
   }
 
-  @Test func `every row is answered as Kubernetes answered it`() throws {
+  /// The test of `extensions.md` as a whole runs this.
+  func replayRows() throws {
     let rows = try RecordedTable.answers(inSection: 10)
     let cases = Self.evaluations + Self.params + Self.refusals
     #expect(rows.count == cases.count)

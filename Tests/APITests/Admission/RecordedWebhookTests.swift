@@ -100,7 +100,8 @@ import Testing
     ]
   }
 
-  @Test func `every row is answered as Kubernetes answered it`() throws {
+  /// The test of `extensions.md` as a whole runs this.
+  func replayRows() throws {
     let rows = try RecordedTable.answers(inSection: 11)
     let cases = Self.responses + Self.failures
     #expect(rows.count == cases.count)

@@ -33,6 +33,18 @@ import Testing
     return story.calls.first?.request ?? .null
   }
 
+  /// Expects the members that a row of the table of differences quotes, in the review or else in
+  /// its object. The caller expects what the row says in words.
+  private func expectQuotes(of idea: String, in request: JSONValue?) throws {
+    for quote in try RecordedTable.take(idea, inSection: 11).quotes(0) where quote.hasPrefix("\"") {
+      let text = quote.replacing("…", with: #""apiVersion":"meta.k8s.io/v1""#)
+      for member in try JSONValue(parsing: Bytes("{\(text)}")).object?.members ?? [] {
+        let found = request?[member.name] ?? request?["object"]?[member.name]
+        #expect(found == .some(member.value), "\(idea): \(member.name)")
+      }
+    }
+  }
+
   /// Leaves out what the recording has trimmed, and what differs from run to run.
   static func trimmed(_ request: JSONValue) -> JSONValue {
     var json = Story.merged(request, ["uid": .null, "userInfo": .null]).object ?? JSONObject()
@@ -67,15 +79,23 @@ import Testing
         review("PATCH", Self.deployments + "/d/scale", ["spec": ["replicas": 0]]),
     ]
     for (title, request) in reviews { #expect(try Self.trimmed(request) == Self.recorded(title)) }
+    for idea in ["create, dryRun=All", "PUT"] { try expectQuotes(of: idea, in: reviews[idea]) }
+    try expectQuotes(of: "/scale", in: reviews["patch of deployments/d/scale to 0"])
+    for field in ["uid", "resourceVersion"] {
+      let values = ["object", "oldObject"].map { reviews["PUT"]?[$0]?["metadata"]?[field] }
+      #expect(values[0] != nil && values[0] == values[1])
+    }
     story.send("PUT", Story.maps + "/c", Story.map(data: ["k": "z"]))
     let deletion = review("DELETE", Story.maps + "/c", ["propagationPolicy": "Background"])
     #expect(try Self.trimmed(deletion) == Self.recorded("delete"))
+    try expectQuotes(of: "delete", in: deletion)
   }
 
   @Test func `are posted with Kubernetes' fields, and show the object as it is then stored`() throws
   {
     let made = story.send("POST", Story.maps, ["metadata": ["generateName": "g-"]]).json
     let (call, request) = try #require(story.calls.first)
+    try expectQuotes(of: "create with generateName", in: request)
     #expect(call.method == "POST" && call.url == "https://127.0.0.1:9443/allow?timeout=2s")
     #expect(
       call.fields == [
@@ -93,45 +113,45 @@ import Testing
     #expect(request["options"] == ["kind": "CreateOptions", "apiVersion": "meta.k8s.io/v1"])
   }
 
-  @Test func `tell of a patch as of an update, also if it changes nothing`() {
+  @Test func `tell of a patch as of an update, also if it changes nothing`() throws {
     story.createMap()
     let request = review("PATCH", Story.maps + "/c", [:])
     #expect(request["operation"] == "UPDATE" && request["options"]?["kind"] == "UpdateOptions")
     #expect(request["object"] == request["oldObject"])
+    try expectQuotes(of: "any patch", in: request)
   }
 
-  @Test func `tell of an apply that creates as of a creation`() {
+  @Test func `tell of an apply that creates as of a creation`() throws {
     story.send(
       "PATCH", Story.maps + "/c?fieldManager=m",
       Story.merged(Story.map(), ["apiVersion": "v1", "kind": "ConfigMap"]),
       fields: ["content-type": "application/apply-patch+yaml"])
     #expect(story.calls.map { $0.request["operation"] } == ["CREATE"])
-    let options: JSONValue = [
-      "kind": "CreateOptions", "apiVersion": "meta.k8s.io/v1", "fieldManager": "m",
-    ]
-    #expect(story.calls.first?.request["options"] == options)
+    try expectQuotes(of: "server-side apply that creates", in: story.calls.first?.request)
   }
 
   @Test(arguments: ["", "?dryRun=All"])
-  func `tell once of each object of a deleted collection, without its name`(query: String) {
+  func `tell once of each object of a deleted collection, without its name`(query: String) throws {
     story.make(Story.maps, ["metadata": ["name": "a", "finalizers": ["e.example/hold"]]])
     story.createMap()
     #expect(story.send("DELETE", Story.maps + query).code == 200)
     #expect(story.calls.map { $0.request["oldObject"]?["metadata"]?["name"] } == ["a", "c"])
     #expect(
       story.calls.allSatisfy { $0.request["name"] == nil && $0.request["operation"] == "DELETE" })
+    try expectQuotes(of: "deletecollection", in: story.calls.first?.request)
   }
 
-  @Test func `show a status with the spec that is stored`() {
+  @Test func `show a status with the spec that is stored`() throws {
     let patch: JSONValue = ["spec": ["replicas": 7], "status": ["replicas": 2]]
     let request = review("PATCH", Self.deployments + "/d/status", patch)
-    #expect(request["subResource"] == "status" && request["kind"]?["kind"] == "Deployment")
+    try expectQuotes(of: "/status", in: request)
+    #expect(request["kind"]?["kind"] == "Deployment")
     #expect(
       request["object"]?["spec"]?["replicas"] == 1 && request["object"]?["status"]?["replicas"] == 2
     )
   }
 
-  @Test func `show bindings, evictions and tokens as what is posted`() {
+  @Test func `show bindings, evictions and tokens as what is posted`() throws {
     story.make("/api/v1/namespaces/default/serviceaccounts", ["metadata": ["name": "p"]])
     let named: JSONValue = ["metadata": ["name": "p"]]
     let posts: [(String, JSONValue, group: JSONValue, kind: JSONValue)] = [
@@ -144,22 +164,21 @@ import Testing
       #expect(request["kind"] == ["group": group, "version": "v1", "kind": kind])
       #expect(request["operation"] == "CREATE" && request["name"] == "p")
       #expect(request["subResource"]?.string == path.split(separator: "/").last.map(String.init))
+      try expectQuotes(of: path.replacing("/p/", with: "/"), in: request)
     }
     #expect(story.calls.first?.request["object"]?["spec"]?["expirationSeconds"] == 3600)
   }
 
-  @Test func `show a connection by its options`() {
+  @Test func `show a connection by its options`() throws {
     let request = review("POST", Story.pods + "/p/exec?command=ls&stdout=true")
-    let options: JSONValue = [
-      "kind": "PodExecOptions", "apiVersion": "v1", "stdout": true, "command": ["ls"],
-    ]
-    #expect(request["operation"] == "CONNECT" && request["object"] == options)
+    try expectQuotes(of: "pods/exec", in: request)
     #expect(request["kind"] == ["group": "", "version": "v1", "kind": "PodExecOptions"])
-    #expect(request["oldObject"] == .some(.null) && request["options"] == .some(.null))
   }
 
-  @Test func `put a namespace into itself`() {
-    #expect(review("POST", "/api/v1/namespaces", ["metadata": ["name": "n"]])["namespace"] == "n")
+  @Test func `put a namespace into itself`() throws {
+    let request = review("POST", "/api/v1/namespaces", ["metadata": ["name": "n"]])
+    #expect(request["namespace"] == "n")
+    try expectQuotes(of: "namespace", in: request)
   }
 
   @Test func `are in the version that the rules name, and a patch is converted back`() throws {
@@ -185,6 +204,7 @@ import Testing
     ).json
     #expect(story.paths == ["/v1", "/allow"])
     let request = try #require(story.calls.first?.request)
+    try expectQuotes(of: "autoscaling/v2 object, rule for v1, matchPolicy Equivalent", in: request)
     let versions = ["kind", "resource", "requestKind", "requestResource"].map {
       request[$0]?["version"]
     }

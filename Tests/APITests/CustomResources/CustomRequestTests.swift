@@ -64,7 +64,7 @@ import Testing
     try rows.check("field selector", cluster.get(objs + "?fieldSelector=spec.i%3D1"))
     try rows.check(
       "Accept only", cluster.get(big, accept: "application/vnd.kubernetes.protobuf"),
-      masks: [" (the Status itself comes as protobuf)"])
+      departure: .init(omitted: " (the Status itself comes as protobuf)"))
     let yaml = "apiVersion: e.example/v1\nkind: Obj\nmetadata: {name: yaml}\n"
     try rows.check("YAML body", cluster.post(objs, text: yaml, type: "application/yaml"))
     try rows.check("text/plain", cluster.post(objs, text: yaml, type: "text/plain"))
@@ -73,8 +73,7 @@ import Testing
     harness.pass(.seconds(4))
     try rows.check("GET with", #require(harness.server.answers[future]), masks: ["775"])
     try rows.check(
-      "list limit", cluster.get(objs + "?limit=1&continue=abc"),
-      masks: [": invalid character 'i' looking for beginning of value"])
+      "list limit", cluster.get(objs + "?limit=1&continue=abc"))
     try rows.check("watch with", cluster.get(objs + "?watch=true&resourceVersion=abc"))
     try checkScopesAndDeletion(&rows)
     rows.finish()
@@ -156,7 +155,8 @@ import Testing
       ("wrong type", ["i": "x"]), ("scalar for", ["o": "x"]),
     ]
     for (idea, spec) in unfit {
-      try rows.check("apply: " + idea, apply("m3", spec), code: 400, reason: "BadRequest")
+      try rows.check(
+        "apply: " + idea, apply("m3", spec), departure: .init(code: 400, reason: "BadRequest"))
     }
     try rows.check("apply without", apply("", [:]))
     let managed = Cluster.object(
@@ -214,28 +214,43 @@ import Testing
   @Test func `have the cells that were recorded`() throws {
     let fraction = try JSONValue(parsing: "1.5")
     let table: Bytes = "application/json;as=Table;g=meta.k8s.io;v=v1"
-    let cases: [(type: String, path: String, cell: JSONValue)] = [
-      ("string", ".spec.color", "red"), ("string", ".spec.size", "4"),
-      ("string", ".spec.l", #"["x","y"]"#), ("string", ".spec.o", #"{"x":"1"}"#),
-      ("string", ".spec.l[*]", "x"), ("string", ".spec.l[0]", "x"),
-      ("string", #".metadata.labels.a\.b/c"#, "v"),
-      ("string", #".status.conditions[?(@.type=="Ready")].status"#, nil),
-      ("integer", ".spec.size", 4), ("number", ".spec.f", fraction), ("boolean", ".spec.b", true),
-      ("integer", ".spec.color", nil), ("date", ".spec.t", "4y2d"), ("date", ".spec.none", nil),
+    // Each entry has the beginning of a row, and the columns of which that row tells.
+    let rows: [(start: String, columns: [(type: String, path: String)])] = [
+      ("string", ["color", "size", "l", "o"].map { ("string", ".spec." + $0) }),
+      ("string, path `.spec.l", [("string", ".spec.l[*]"), ("string", ".spec.l[0]")]),
+      ("string, path `.metadata", [("string", #".metadata.labels.a\.b/c"#)]),
+      ("string, path `.status", [("string", #".status.conditions[?(@.type=="Ready")].status"#)]),
+      ("integer, ", [("integer", ".spec.size"), ("number", ".spec.f"), ("boolean", ".spec.b")]),
+      ("integer", [("integer", ".spec.color")]), ("date", [("date", ".spec.t")]),
+      ("any", ["string", "integer", "number", "boolean", "date"].map { ($0, ".spec.none") }),
     ]
+    let recorded = try RecordedTable.extensions.get().rows.filter {
+      $0.section.hasPrefix("5. ") && $0.cells.count == 2 && $0.idea != "column type"
+    }
+    try #require(recorded.count == rows.count)
+    var cells: [JSONValue] = []
+    for (row, (start, columns)) in zip(recorded, rows) {
+      #expect(row.idea.hasPrefix(start))
+      row.place.noteCompared()
+      let texts = row.cells[1] == "its value" ? [#""v""#] : row.quotes(1)
+      cells += try columns.indices.map { try JSONValue(parsing: Bytes(texts[$0 % texts.count])) }
+    }
+    let cases = rows.flatMap(\.columns)
     let columns = cases.map { column -> JSONValue in
       ["name": "C", "type": .string(column.type), "jsonPath": .string(column.path)]
     }
     cluster.define(
       "Col", versions: [Cluster.version("v1", ["additionalPrinterColumns": .array(columns)])])
+    // This many seconds passed from the row's date to the day of the recording.
+    let recordedAge: Int64 = 2543 * 86_400
     let spec: JSONValue = [
       "color": "red", "size": 4, "l": ["x", "y"], "o": ["x": "1"], "f": fraction, "b": true,
-      "t": "2020-01-01T00:00:00Z",
+      "t": .string(harness.moment.wall.adding(seconds: -recordedAge).rfc3339),
     ]
     cluster.create(
       "Col", "a", ["metadata": ["name": "a", "labels": ["a.b/c": "v"]], "spec": spec])
     let shown = cluster.get(Cluster.path("Col"), accept: table).json
-    #expect(shown["rows"]?[0]?["cells"] == .array(["a"] + cases.map(\.cell)))
+    #expect(shown["rows"]?[0]?["cells"] == .array(["a"] + cells))
     #expect(
       shown["columnDefinitions"]?[2]?["description"]
         == "Custom resource definition column (in JSONPath format): .spec.size")

@@ -54,8 +54,10 @@ struct DefinedCluster {
   func definition(_ name: String) -> JSONValue { get("\(Self.definitions)/\(name)").json }
 
   /// Returns a definition's conditions as `Type Status Reason message`.
-  func conditions(_ name: String) -> [String] {
-    (definition(name)["status"]?["conditions"]?.array ?? []).map { condition in
+  func conditions(_ name: String) -> [String] { Self.conditions(of: definition(name)) }
+
+  static func conditions(of object: JSONValue) -> [String] {
+    (object["status"]?["conditions"]?.array ?? []).map { condition in
       ["type", "status", "reason", "message"].compactMap { condition[$0]?.string }
         .joined(separator: " ")
     }
@@ -117,26 +119,38 @@ struct RecordedAnswers {
 
   /// Rows ahead of the one whose idea is `first` are another test's.
   init(section: Int, from first: String? = nil) throws {
-    let all = try RecordedTable("extensions.md").rows.filter {
+    let all = try RecordedTable.extensions.get().rows.filter {
       $0.section.hasPrefix("\(section). ") && $0.cells.count == 4 && Int($0.cells[0]) != nil
     }
     rows = Array(all.drop { first != nil && $0.idea != first })
     try #require(!rows.isEmpty)
   }
 
+  /// Says how Keelson's answer differs on purpose from the recorded one.
+  struct Departure {
+    var code: Int?
+    var reason: String?
+    /// This part of the row's text does not hold.
+    var omitted = ""
+  }
+
   var ideas: [String] { rows.map(\.idea) }
 
-  /// Holds an answer against the first row whose idea begins so. `code` and `reason` replace the
-  /// row's where section 13 says that those are not to be copied.
+  /// Holds an answer against the first row whose idea begins so. `masks` are parts of its text that
+  /// differ from run to run. A row with a `departure` does not count as asserted.
   mutating func check(
-    _ idea: String, _ answer: APIResponse, code: Int? = nil, reason: String? = nil,
-    masks: [String] = [], source: SourceLocation = #_sourceLocation
+    _ idea: String, _ answer: APIResponse, masks: [String] = [], departure: Departure? = nil,
+    source: SourceLocation = #_sourceLocation
   ) throws {
     let place = try #require(rows.firstIndex { $0.idea.hasPrefix(idea) }, sourceLocation: source)
     let row = rows.remove(at: place)
     let note: Comment = "\(row.idea): \(answer.body)"
-    #expect(answer.code == code ?? Int(row.cells[0]), note, sourceLocation: source)
-    guard row.cells[1] != "(accepted)" else { return }
+    if departure == nil { row.place.noteCompared() }
+    #expect(answer.code == departure?.code ?? Int(row.cells[0]), note, sourceLocation: source)
+    guard row.cells[1] != "(accepted)" else {
+      #expect(answer.warningFields.joined() == row.cells[3], note, sourceLocation: source)
+      return
+    }
     guard row.cells[1] != "(text/plain)" else {
       #expect(answer.body.text == row.cells[3], note, sourceLocation: source)
       let fields = ["content-type", "x-content-type-options"].map { answer.fields[Bytes($0)]?.text }
@@ -144,7 +158,7 @@ struct RecordedAnswers {
       return
     }
     let status = answer.json
-    let wanted = reason ?? row.cells[1]
+    let wanted = departure?.reason ?? row.cells[1]
     #expect(status["reason"]?.string ?? "(none)" == wanted, note, sourceLocation: source)
     let causes = status["details"]?["causes"]?.array ?? []
     var told = [status["message"]?.string ?? ""]
@@ -154,7 +168,8 @@ struct RecordedAnswers {
         told = causes.map { "\($0["reason"]?.string ?? ""): \($0["message"]?.string ?? "")" }
       }
     }
-    let text = RecordedText(row.cells[3].replacing("«MODIFIED»", with: Self.modified), masks: masks)
+    let whole = row.cells[3].replacing("«MODIFIED»", with: Self.modified)
+    let text = RecordedText(whole.replacing(departure?.omitted ?? "", with: ""), masks: masks)
     #expect(text.matches(told.joined(separator: "<br>")), note, sourceLocation: source)
   }
 

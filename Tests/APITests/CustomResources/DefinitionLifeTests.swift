@@ -4,7 +4,7 @@ import Testing
 
 @testable import API
 
-/// Section 1 of `extensions.md`, and the documents of section 7.
+/// The notes of section 1 of `extensions.md`, and the documents of section 7.
 @Suite struct `A definition` {
   private typealias Cluster = DefinedCluster
   private let cluster = DefinedCluster()
@@ -59,30 +59,6 @@ import Testing
     other.holdsDeliveries = false
     cluster.harness.settle()
     #expect(other.answers[id]?.code == 422)
-  }
-
-  @Test(
-    arguments: [
-      (["plural": "others", "singular": "other", "kind": "Thing"], #"KindConflict "Thing""#),
-      (["listKind": "LifeList"], #"ListKindConflict "LifeList""#),
-      (["plural": "more", "singular": "others"], #"SingularConflict "others""#),
-      (["plural": "things"], #"PluralConflict "things""#),
-      (["shortNames": ["lf"]], #"ShortNamesConflict "lf""#),
-    ] as [(JSONValue, String)])
-  func `with a name in use is stored but not served`(names: JSONValue, conflict: String) {
-    cluster.define(
-      "Thing",
-      names: [
-        "plural": "holders", "listKind": "LifeList", "shortNames": ["lf", "things", "others"],
-      ])
-    let name = cluster.define("Second", names: names)["metadata"]?["name"]?.string ?? ""
-    #expect(
-      cluster.conditions(name) == [
-        "NamesAccepted False \(conflict) is already in use",
-        "Established False NotAccepted not all names are accepted",
-      ])
-    let plural = name.prefix { $0 != "." }
-    #expect(cluster.get("/apis/e.example/v1/\(plural)").body == "404 page not found\n")
   }
 
   @Test func `that waits holds no name against a later one`() {

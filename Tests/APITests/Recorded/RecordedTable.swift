@@ -6,6 +6,7 @@ import Testing
 /// `Fixtures/registry/validation.md` and `defaults.md`, where the notation is explained.
 struct RecordedTable: Sendable {
   struct Row: Sendable {
+    let place: RowPlace
     let section: String
     /// What the row is about; no two rows of a table say the same.
     let idea: String
@@ -19,7 +20,8 @@ struct RecordedTable: Sendable {
     let text = try String(decoding: Self.data(name), as: UTF8.self)
     var section: String?
     var texts: [(name: String, text: String)] = []
-    for line in text.split(separator: "\n") {
+    for (index, line) in text.split(separator: "\n", omittingEmptySubsequences: false).enumerated()
+    {
       if line.hasPrefix("## ") { section = String(line.dropFirst(3)) }
       guard line.hasPrefix("| ") else { continue }
       let cells = Self.cells(of: line)
@@ -29,9 +31,25 @@ struct RecordedTable: Sendable {
         texts.reduce(cell) { $0.replacing($1.name, with: $1.text) }
       }
       rows.append(
-        Row(section: section, idea: cells[0], cells: named.map(Self.expanded)))
+        Row(
+          place: RowPlace(file: name, line: index + 1), section: section, idea: cells[0],
+          cells: named.map(Self.expanded)))
     }
   }
+
+  /// Returns the one row of a section of `extensions.md` whose first cell is `idea`, and notes it
+  /// as compared: the caller holds an answer against it.
+  static func take(_ idea: String, inSection number: Int) throws -> Row {
+    let rows = try extensions.get().rows.filter {
+      $0.section.hasPrefix("\(number). ") && $0.idea == idea
+    }
+    try #require(rows.count == 1, "\(idea)")
+    rows[0].place.noteCompared()
+    return rows[0]
+  }
+
+  /// This is `extensions.md`, which is read once.
+  static let extensions = Result { try RecordedTable("extensions.md") }
 
   /// A file of `Fixtures/registry`.
   static func data(_ name: String) throws -> Data {
@@ -60,6 +78,9 @@ struct RecordedTable: Sendable {
 }
 
 extension RecordedTable.Row {
+  /// Returns the texts that stand between backticks in a cell.
+  func quotes(_ cell: Int) -> [String] { cells[cell].matches(of: /`([^`]*)`/).map { String($0.1) } }
+
   /// The parts of a cell.
   func lines(_ cell: Int) -> [String] {
     cells[cell].components(separatedBy: "<br>").filter { !$0.isEmpty }

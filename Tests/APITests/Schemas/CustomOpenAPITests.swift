@@ -47,12 +47,18 @@ import Testing
       uniqueKeysWithValues: (document["paths"]?.object?.members ?? []).map {
         ($0.name, names($0.value).filter { $0 != "parameters" })
       })
-    #expect(
-      methods == [
-        base: ["delete", "get", "post"], "\(base)/{name}": ["delete", "get", "patch", "put"],
-        "\(base)/{name}/status": ["get", "patch", "put"],
-        "\(base)/{name}/scale": ["get", "patch", "put"], "/apis/e.example/v1/foos": ["get"],
-      ])
+    let rows: [(idea: String, paths: [String])] = [
+      ("/apis/e.example/v1/namespaces/{namespace}/subs", [base]),
+      ("…/subs/{name}", ["\(base)/{name}"]),
+      ("…/subs/{name}/status, …/scale", ["\(base)/{name}/status", "\(base)/{name}/scale"]),
+      ("/apis/e.example/v1/subs", ["/apis/e.example/v1/foos"]),
+    ]
+    #expect(methods.keys.sorted() == rows.flatMap(\.paths).sorted())
+    for (idea, paths) in rows {
+      let recorded = try RecordedTable.take(idea, inSection: 7).cells[0].split(separator: ", ")
+        .map { String($0.prefix { $0 != " " }) }
+      for path in paths { #expect(methods[path] == recorded.sorted(), "\(path)") }
+    }
     let post = try #require(document["paths"]?[base]?["post"])
     #expect(post["tags"] == ["eExample_v1"] && post["description"] == "create a Foo")
     #expect(post["operationId"] == "createEExampleV1NamespacedFoo")

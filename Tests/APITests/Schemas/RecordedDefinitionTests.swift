@@ -30,13 +30,19 @@ import Testing
     #expect(Self.inputs.object?.members.map(\.name) == Self.rows.map(\.idea))
   }
 
-  @Test(arguments: rows.filter { $0.idea != manyLists })
-  func `as it was recorded`(row: SchemaRow) throws { row.expect(try answer(to: row.idea)) }
+  /// The test of `extensions.md` as a whole runs this.
+  func replayRows() throws {
+    for row in Self.rows {
+      let answer = try answer(to: row.idea)
+      if row.idea == Self.manyLists { expectSum(row, in: answer) } else { row.expect(answer) }
+    }
+  }
 
-  @Test func `by the sum of its rules' costs`() throws {
-    let row = try #require(Self.rows.first { $0.idea == Self.manyLists })
+  private func expectSum(_ row: SchemaRow, in answer: APIResponse) {
+    row.place.noteCompared()
+    #expect(["\(answer.code)", answer.json["reason"]?.string ?? ""] == row.cells.prefix(2))
     let wanted = row.cells[3].split(separator: "<br>").map(String.init)
-    let causes = SchemaRow.causes(of: try answer(to: row.idea))
+    let causes = SchemaRow.causes(of: answer)
     #expect(causes.contains { $0.text == wanted.first && $0.field.hasSuffix("[0].rule") })
     #expect(causes.last?.text == wanted.last)
     #expect(causes.last?.field == "spec.validation.openAPIV3Schema")

@@ -61,7 +61,8 @@ private struct ObjectStage {
   }
 }
 
-@Suite struct `A custom object` {
+/// The rows of sections 3 and 8 of `extensions.md` that tell what becomes of a custom object.
+struct RecordedObjects {
   private static let stored = SchemaRow.rows(from: "What is stored (metadata", to: "Refused:")
   private static let refused = SchemaRow.rows(
     from: "| null in a list: ", to: "| update without resourceVersion")
@@ -84,16 +85,19 @@ private struct ObjectStage {
     return (try? JSONValue(parsing: Bytes(text))) ?? "no JSON"
   }
 
-  @Test func `has as many recorded rows as the table`() {
-    #expect([Self.stored, Self.refused, Self.ruled].map(\.count) == [31, 55, 37])
+  func replayValues() throws {
+    for row in Self.stored { try expectStored(row) }
+    for row in Self.refused { try expectRefused(row) }
   }
 
-  @Test(arguments: stored)
-  func `is stored as it was recorded`(row: SchemaRow) throws {
+  func replayRules() throws { for row in Self.ruled { try expectRuled(row) } }
+
+  private func expectStored(_ row: SchemaRow) throws {
+    row.place.noteCompared()
     let stage = ObjectStage(Self.properties)
     let answer = stage.create(Self.json(row.cells[0]))
-    #expect(answer.code == 201, "\(answer.body)")
-    SchemaRow.expect(warnings: row.cells[1], in: answer)
+    #expect(answer.code == 201, "\(row.idea): \(answer.body)")
+    row.expect(warnings: row.cells[1], in: answer)
     var wanted = try #require(Self.json(row.cells[1]).object)
     if var spec = wanted["spec"]?.object {
       // The table leaves out the defaults that every spec gets.
@@ -111,12 +115,11 @@ private struct ObjectStage {
       var shown = try #require(found.object)
       for name in ["apiVersion", "kind", "metadata"] { shown[name] = .none }
       if !metadata.isEmpty { shown["metadata"] = .object(JSONObject(metadata)) }
-      #expect(shown == wanted, "\(found.text())")
+      #expect(shown == wanted, "\(row.idea): \(found.text())")
     }
   }
 
-  @Test(arguments: refused)
-  func `is refused as it was recorded`(row: SchemaRow) throws {
+  private func expectRefused(_ row: SchemaRow) throws {
     let answer = ObjectStage(Self.properties).create(
       try #require(row.input),
       name: row.idea.hasPrefix("no name") ? nil : row.idea.hasPrefix("name `A`") ? "A" : "o",
@@ -125,8 +128,7 @@ private struct ObjectStage {
     row.expect(answer)
   }
 
-  @Test(arguments: ruled)
-  func `meets its rules as it was recorded`(row: SchemaRow) throws {
+  private func expectRuled(_ row: SchemaRow) throws {
     let stage = ObjectStage(Self.rules["properties"] ?? [:], rootRules: Self.rules["rootRules"])
     let input = Self.rules["inputs"]?[row.idea]
     let lists = input?["lists"]?.object?.members.map { list in

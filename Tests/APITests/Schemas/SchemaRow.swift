@@ -6,17 +6,16 @@ import Testing
 @testable import API
 
 /// A row of the sections of `extensions.md` on schemas and rules.
-struct SchemaRow: Sendable, CustomTestStringConvertible {
+struct SchemaRow: Sendable {
+  let place: RowPlace
   let idea: String
   /// These are the other cells, with the texts that they name spelled out.
   let cells: [String]
 
-  var testDescription: String { idea }
-
   static func lines(of name: String) -> [String] {
     do {
       return try String(decoding: RecordedTable.data(name), as: UTF8.self)
-        .split(separator: "\n").map(String.init)
+        .split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
     } catch {
       preconditionFailure("\(name) cannot be read: \(error)")
     }
@@ -41,13 +40,15 @@ struct SchemaRow: Sendable, CustomTestStringConvertible {
         ["«RULE»", "Invalid value: apiextensions.ValidationRule{…Go dump…}:"], ["PLURAL", "foos"],
         ["….validations", ".properties[a].x-kubernetes-validations"], ["<n>", "{…Go dump…}"],
       ] + (all + lines(of: "validation.md")).filter { $0.hasPrefix("| «") }.map(cells)
-    return all.drop { !$0.hasPrefix(first) }.prefix { !$0.hasPrefix(end) }
-      .filter { $0.hasPrefix("| ") && !$0.hasPrefix("| input idea") }
-      .map { line in
+    return all.enumerated().drop { !$1.hasPrefix(first) }.prefix { !$1.hasPrefix(end) }
+      .filter { $1.hasPrefix("| ") && !$1.hasPrefix("| input idea") }
+      .map { index, line in
         let cells = cells(of: line).map { cell in
           RecordedTable.expanded(names.reduce(cell) { $0.replacing($1[0], with: $1[1]) })
         }
-        return SchemaRow(idea: cells[0], cells: Array(cells.dropFirst()))
+        return SchemaRow(
+          place: RowPlace(file: "extensions.md", line: index + 1), idea: cells[0],
+          cells: Array(cells.dropFirst()))
       }
   }
 
@@ -64,17 +65,21 @@ struct SchemaRow: Sendable, CustomTestStringConvertible {
 
   /// Expects the code, the reason, and the message, causes or warnings of the row.
   func expect(_ answer: APIResponse) {
-    #expect("\(answer.code)" == cells[0], "\(answer.body)")
-    guard cells[1] != "(accepted)" else { return Self.expect(warnings: cells[3], in: answer) }
-    #expect(answer.json["reason"]?.string == cells[1])
+    place.noteCompared()
+    let note: Comment = "\(idea): \(answer.body)"
+    #expect("\(answer.code)" == cells[0], note)
+    guard cells[1] != "(accepted)" else { return expect(warnings: cells[3], in: answer) }
+    #expect(answer.json["reason"]?.string == cells[1], note)
     guard !cells[2].isEmpty else {
-      #expect(answer.json["message"]?.string == cells[3])
+      #expect(answer.json["message"]?.string == cells[3], note)
       return
     }
     let causes = Self.causes(of: answer)
-    #expect(causes.map(\.field) == cells[2].split(separator: "<br>").map(String.init), "\(causes)")
-    for (cause, wanted) in zip(causes, cells[3].split(separator: "<br>")) {
-      #expect(RecordedText(String(wanted)).matches(cause.text), "\(cause.text) for \(wanted)")
+    #expect(causes.map(\.field) == cells[2].split(separator: "<br>").map(String.init), note)
+    let texts = cells[3].split(separator: "<br>")
+    #expect(texts.count == causes.count, note)
+    for (cause, wanted) in zip(causes, texts) {
+      #expect(RecordedText(String(wanted)).matches(cause.text), note)
     }
   }
 
@@ -84,9 +89,10 @@ struct SchemaRow: Sendable, CustomTestStringConvertible {
     }
   }
 
-  static func expect(warnings cell: String, in answer: APIResponse) {
+  func expect(warnings cell: String, in answer: APIResponse) {
     let wanted = cell.firstMatch(of: /Warning: `(.*)`$/).map { String($0.1) } ?? ""
-    #expect(answer.fields.values(of: "warning").map(\.text).joined(separator: ", ") == wanted)
+    #expect(
+      answer.fields.values(of: "warning").map(\.text).joined(separator: ", ") == wanted, "\(idea)")
   }
 }
 

@@ -1,0 +1,121 @@
+import Base
+import Testing
+
+/// Replays the tables of sections 1 to 12 of `Fixtures/registry/extensions.md`, and counts their
+/// rows. A row counts as asserted only if a replay has compared it in this very run.
+@Suite struct `The recording of extensions` {
+  /// These rows are not asserted as they stand. Each is named by its section and its first cell.
+  private static let listed: [(section: Int, ideas: [String], reason: String)] = [
+    (
+      1, ["10–30 ms"],
+      "One write accepts the names and establishes the definition, so none is ever Installing."
+    ),
+    (
+      3, ["Accept only `application/vnd.kubernetes.protobuf`"],
+      "Code, reason and text are compared. The Status comes as JSON, as all of Keelson's errors do."
+    ),
+    (
+      4,
+      [
+        "apply: duplicate in a set", "apply: duplicate key in a map list",
+        "apply: map list item without key", "apply: unknown field", "apply: wrong type",
+        "apply: scalar for an object",
+      ],
+      "The text is compared. The code is 400, since section 13 counts the 500 among the faults."
+    ),
+    (
+      9, ["`int('x')`", "`int('x') + 1`"],
+      "The refusal and its cause are compared. Keelson names the place, and no internal error."
+    ),
+    (
+      9, ["`timestamp('2020-01-02T03:04:05Z').getHours('Europe/Berlin')`"],
+      "CEL takes no zone by name: the built-in rules of zones begin in 2025, and would be wrong."
+    ),
+  ]
+
+  private typealias Replay = @Sendable () throws -> Void
+  private typealias Reviews = `The reviews that webhooks get`
+
+  private static let replays: [Replay] = [
+    { try RecordedLife().replayBeginning() }, { try RecordedLife().replayEnd() },
+    { try RecordedLife.replayConflicts() }, { try `A definition is judged`().replayRows() },
+    { try RecordedObjects().replayValues() }, { try RecordedObjects().replayRules() },
+    { try `Custom objects`().`are refused as recorded`() },
+    { try `Custom objects`().`are applied by their sets and list maps as recorded`() },
+    { try `Custom objects`().`scale as recorded`() },
+    { try `Custom objects`().`have the cells that were recorded`() },
+    { try `Versions of a custom kind`().`are ordered, deprecated and missing as recorded`() },
+    { try `Versions of a custom kind`().`fail with their webhook as recorded`() },
+    { try `OpenAPI of a custom kind`().`has the recorded operations`() },
+    { try RecordedExpressions().replayRows() }, { try `Recorded policies`().replayRows() },
+    { try `Recorded answers of webhooks`().replayRows() },
+    { try Reviews().`are the recorded ones`() },
+    {
+      try Reviews().`are posted with Kubernetes' fields, and show the object as it is then stored`()
+    },
+    { try Reviews().`tell of a patch as of an update, also if it changes nothing`() },
+    { try Reviews().`tell of an apply that creates as of a creation`() },
+    {
+      try Reviews().`tell once of each object of a deleted collection, without its name`(query: "")
+    },
+    { try Reviews().`show a status with the spec that is stored`() },
+    { try Reviews().`show bindings, evictions and tokens as what is posted`() },
+    { try Reviews().`show a connection by its options`() },
+    { try Reviews().`put a namespace into itself`() },
+    { try Reviews().`are in the version that the rules name, and a patch is converted back`() },
+  ]
+
+  private struct Row {
+    let place: RowPlace
+    let section: Int
+    let text: String
+
+    func has(_ idea: String) -> Bool { text.hasPrefix("| \(idea) |") }
+  }
+
+  /// Returns every line of a table but its head. It shares no parser with the replays, so that a
+  /// row which they overlook is counted all the same.
+  private static func rows(of file: String, section first: Int) -> [Row] {
+    let lines = SchemaRow.lines(of: file)
+    var section = first
+    return zip(lines, lines.dropFirst() + [""]).enumerated().compactMap { index, pair in
+      let (line, next) = pair
+      section = line.prefixMatch(of: /## (\d+)\./).flatMap { Int($0.1) } ?? section
+      guard (1...12).contains(section), line.hasPrefix("|"), !line.hasPrefix("|--"),
+        !next.hasPrefix("|--")
+      else { return nil }
+      return Row(place: RowPlace(file: file, line: index + 1), section: section, text: line)
+    }
+  }
+
+  @Test func `has each row asserted, but for at most 2 % that are listed`() async throws {
+    let noted = Guarded<Set<RowPlace>>([])
+    try await RowPlace.$compared.withValue(noted) {
+      try await withThrowingTaskGroup(of: Void.self) { group in
+        for replay in Self.replays { group.addTask { try replay() } }
+        try await group.waitForAll()
+      }
+    }
+    let compared = noted.with { $0 }
+    let rows =
+      Self.rows(of: "extensions.md", section: 0)
+      + Self.rows(of: RecordedExpressions.file, section: 9)
+    var excused: Set<RowPlace> = []
+    for (section, ideas, reason) in Self.listed {
+      for idea in ideas {
+        let found = rows.filter { $0.section == section && $0.has(idea) }.map(\.place)
+        #expect(found.count == 1, "\(idea) must name one row")
+        #expect(compared.isDisjoint(with: found), "\(idea) is asserted, and need not be listed")
+        excused.formUnion(found)
+        print("extensions.md, section \(section), listed: \(idea): \(reason)")
+      }
+    }
+    for row in rows where !compared.contains(row.place) && !excused.contains(row.place) {
+      Issue.record("\(row.place.file):\(row.place.line) is not asserted nor listed: \(row.text)")
+    }
+    let asserted = rows.count { compared.contains($0.place) }
+    print("extensions.md: \(rows.count) rows, \(asserted) asserted, \(excused.count) listed")
+    #expect(Set(rows.map(\.section)) == Set(1...12))
+    #expect(excused.count * 100 <= rows.count * 2)
+  }
+}
