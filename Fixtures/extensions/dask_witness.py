@@ -9,8 +9,8 @@ import json
 import os
 import time
 
-import dask_kubernetes.operator.controller  # Importing it registers the operator's handlers.
 import kopf
+from dask_kubernetes.operator.controller import controller  # This registers its handlers.
 
 
 @kopf.on.startup()
@@ -21,9 +21,18 @@ async def hurry(settings, **_):
     settings.queueing.error_delays = [0.5] * 100
 
 
-@kopf.on.field("daskcluster.kubernetes.dask.org", field="spec.worker.replicas")
-async def report_replicas(new, patch, **_):
-    patch.status["replicas"] = new
+def reporting(handler):
+    """Reports the workers as a part of the operator's own handler of their number.
+
+    A handler of its own would lose changes. kopf runs one handler for each event, and then records
+    the spec that the last one saw as handled by all of them, also by those that saw an older one."""
+
+    @functools.wraps(handler)
+    async def run(**arguments):
+        await handler(**arguments)
+        arguments["patch"].status["replicas"] = arguments["new"]
+
+    return run
 
 
 def witnessed(handler):
@@ -41,4 +50,7 @@ def witnessed(handler):
 
 # kopf has no public way to wrap the handlers of others; the test pins its version.
 for registered in kopf.get_default_registry()._changing.get_all_handlers():
-    object.__setattr__(registered, "fn", witnessed(registered.fn))
+    function = registered.fn
+    if function is controller.daskcluster_default_worker_group_replica_update:
+        function = reporting(function)
+    object.__setattr__(registered, "fn", witnessed(function))
