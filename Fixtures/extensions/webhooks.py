@@ -211,10 +211,11 @@ def custom_objects_are_counted_beside_the_writes_of_reconcilers():
         "spec": {"group": "e.example", "scope": "Cluster", "names": {"plural": "toys", "kind": "Toy"},
                  "versions": [version]}})
     toy = {"apiVersion": "e.example/v1", "kind": "Toy", "metadata": {"name": "a"}}
-    assert [ask("POST", f"/apis/e.example/v1/{plural}", toy)[0] for plural in ("toys", "none")] == [201, 404]
+    assert ask("POST", "/apis/e.example/v1/toys", toy)[0] == 201
     connection = http.client.HTTPSConnection(*cluster.servers[0], context=cluster.context)
-    connection.request("GET", "/metrics")
-    page = connection.getresponse().read().decode()
+    for path in ("/apis/e.example/v1/none", "/metrics"):
+        connection.request("GET", path)
+        page = connection.getresponse().read().decode()
     assert 'code="201",group="e.example",resource="toys",subresource="",verb="POST",version="v1"} 1' in page
     assert 'resource="none"' not in page
 

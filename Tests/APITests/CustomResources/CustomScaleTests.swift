@@ -2,8 +2,8 @@ import Base
 import HTTP
 import JSON
 import Objects
+import Planning
 import Reconcilers
-import Registry
 import Testing
 
 @testable import API

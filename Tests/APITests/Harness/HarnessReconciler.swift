@@ -3,6 +3,7 @@ import Component
 import EtcdAPI
 import JSON
 import Objects
+import Planning
 import Registry
 import Testing
 

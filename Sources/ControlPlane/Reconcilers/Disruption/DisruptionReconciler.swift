@@ -1,4 +1,5 @@
 import Base
+import Definitions
 import JSON
 public import Objects
 public import Planning
