@@ -148,6 +148,19 @@ import Testing
     #expect(deleted?.map { $0["spec"] } == [["b": "3"], ["b": "2"]])
   }
 
+  @Test func `are deleted by a field selector only if it selects them in that version`() {
+    let webhook = defineConverted("Cv")
+    let (v1, v2) = (Cluster.path("Cv"), Cluster.path("Cv", "e.example/v2"))
+    for number in 100..<250 {
+      cluster.create("Cv", "\(number)", ["spec": ["a": number % 70 == 0 ? "old" : "new"]])
+    }
+    let deleted = harness.send("DELETE", v2 + "?fieldSelector=spec.b=old").json["items"]?.array
+    #expect(deleted?.map { $0["metadata"]?["name"] } == ["140", "210"])
+    webhook.spoil = { $0.with(["convertedObjects": []]) }
+    #expect(harness.send("DELETE", v2 + "?fieldSelector=spec.b=new").code == 500)
+    #expect(cluster.get(v1).json["items"]?.array?.count == 148)
+  }
+
   @Test func `are converted in batches for lists and watches, in order`() {
     let webhook = defineConverted("Cv")
     let v2 = Cluster.path("Cv", "e.example/v2")

@@ -9,7 +9,11 @@ import Planning
 /// changes two objects of a collection.
 struct CollectionDeletion: Sendable {
   /// As they were when the request came, in the order of their keys.
-  let objects: [StoredObject]
+  var objects: [StoredObject]
+  /// The field selector has still to be held against the custom fields of these.
+  var unscreened: ArraySlice<StoredObject> = []
+  /// A webhook is converting the first of them.
+  var conversion: Conversion?
   /// Everything before it has been dealt with.
   var next = 0
   /// Of the view that they were read from.
@@ -35,8 +39,11 @@ extension WriteRequest {
       }
     } else {
       guard exchange.isFresh else { return .refresh }
-      deletion = CollectionDeletion(
-        objects: try selected(exchange.info.target), revision: serving.revision)
+      deletion = try select(by: exchange.info.target)
+    }
+    if let verdict = try screen(&deletion, &exchange) {
+      exchange.deletion = deletion
+      return verdict
     }
     exchange.warnings += deletion.warnings
     while deletion.next < deletion.objects.count {
@@ -77,12 +84,55 @@ extension WriteRequest {
     return try transaction([.delete(current, request.options(for: current))], manager: nil)
   }
 
-  private func selected(_ target: RequestTarget) throws(APIStatus) -> [StoredObject] {
+  private func select(by target: RequestTarget) throws(APIStatus) -> CollectionDeletion {
     let options = try ListOptions(target, of: self.target.served, isWatch: false)
     let namespace = self.target.namespace
     let scope = ObjectScope(
       self.target.served, namespace: namespace.isEmpty ? nil : namespace, options.selector)
-    return scope.candidates(in: serving.view, serving.labels).filter { scope.selector.matches($0) }
+    let found = scope.candidates(in: serving.view, serving.labels).filter {
+      scope.selector.matches($0)
+    }
+    guard scope.selector.fields.hasCustomFields else {
+      return CollectionDeletion(objects: found, revision: serving.revision)
+    }
+    return CollectionDeletion(objects: [], unscreened: found[...], revision: serving.revision)
+  }
+
+  /// Keeps the objects whose custom fields are selected in the path's version. Returns a verdict
+  /// where a webhook has to be asked for that version, or has failed.
+  private func screen(
+    _ deletion: inout CollectionDeletion, _ exchange: inout Exchange
+  ) throws(APIStatus) -> Verdict? {
+    guard let custom = target.served.custom, !deletion.unscreened.isEmpty else { return nil }
+    let options = try ListOptions(exchange.info.target, of: target.served, isWatch: false)
+    while !deletion.unscreened.isEmpty {
+      let batch = deletion.unscreened.prefix(Conversion.objectsMax)
+      var states = batch.compactMap(ObjectState.init)
+      let places = states.indices.filter { states[$0].needsWebhook(for: custom) }
+      if !places.isEmpty {
+        let asked = places.map { states[$0] }
+        let seed = exchange.id.number &+ UInt64(deletion.unscreened.count)
+        let conversion =
+          if let known = deletion.conversion.take() { known } else {
+            try Conversion(asked, to: custom, in: serving.view, seed: seed)
+          }
+        guard let answer = exchange.answer(to: conversion.question) else {
+          deletion.conversion = conversion
+          return .ask(conversion.question)
+        }
+        do throws(APIStatus) {
+          for (place, state) in zip(places, try conversion.states(asked, in: answer)) {
+            states[place] = state
+          }
+        } catch {
+          return .respond(error.response)
+        }
+      }
+      deletion.objects += zip(batch, states).filter { options.selector.fields.matchesCustom($1) }
+        .map(\.0)
+      deletion.unscreened = deletion.unscreened.dropFirst(batch.count)
+    }
+    return nil
   }
 
   /// What was there, as a list.
