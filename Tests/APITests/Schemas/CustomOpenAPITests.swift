@@ -109,6 +109,14 @@ import Testing
       ])
   }
 
+  /// Kubernetes' conformance suite demands this.
+  @Test func `says nothing in version 2 of a kind that takes any field`() {
+    let cluster = DefinedCluster()
+    cluster.define("Any")
+    let own = cluster.get("/openapi/v2").json["definitions"]?["example.e.v1.Any"]
+    #expect(names(own) == ["type", "x-kubernetes-group-version-kind"])
+  }
+
   @Test func `gets a new address when its definition changes, and none when that goes`() throws {
     let before = try #require(address)
     #expect(harness.send("GET", before).fields["cache-control"] == "public, immutable")

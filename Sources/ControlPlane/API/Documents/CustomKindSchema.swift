@@ -12,7 +12,9 @@ struct CustomKindSchema {
   }
 
   func object(_ kind: Kind, schema: JSONObject, selectableFields: [String]) -> JSONValue {
-    var object = published(schema, isRoot: true)
+    // Version 2 says nothing at all of a kind that takes any field, as in Kubernetes.
+    let isFree = schemas.version == .v2 && schema["x-kubernetes-preserve-unknown-fields"] == true
+    var object = isFree ? JSONObject() : published(schema, isRoot: true)
     object["type"] = "object"
     object["x-kubernetes-group-version-kind"] = [
       OpenAPISchemas.groupVersionKind(kind.group, kind.version, kind.name)
