@@ -22,7 +22,6 @@ struct CustomResources {
   func run(_ table: inout Figures) async throws -> Bool {
     try await client.create("/api/v1/namespaces", #"{"metadata":{"name":"custom"}}"#)
     let isRight = try await objects(&table)
-    let before = try await others("before")
     let memory = try proportionalBytes()
     var bytes = 0
     for number in 1...plan.definitions {
@@ -31,13 +30,11 @@ struct CustomResources {
       try await client.create(Self.definitions, definition)
       try await client.create(Self.path(number), Self.object("a", of: number))
     }
-    let after = try await others("after")
     let grown = (try proportionalBytes() - memory) >> 20
     table.add(
       "\(plan.definitions) definitions of \(bytes / plan.definitions / 1000) kB, each in use",
       "\(grown) MiB", kubernetes: "", isMet: grown < 100, wanted: "100 MiB")
-    compare("a watch with them, and without", after.watch, before.watch, Self.noise, &table)
-    compare("a group's discovery, the same", after.discovery, before.discovery, Self.noise, &table)
+    try await others(&table)
     var found = 0
     for number in 1...plan.definitions { found += try await client.list(Self.path(number)).count }
     say("  read back: \(found) objects of \(plan.definitions) custom kinds")
@@ -58,7 +55,7 @@ struct CustomResources {
         creates[side] += try await cpu(names) { name in
           try await client.create(path, side == 0 ? Self.object(name, of: 0) : Self.map(name))
         }
-        gets[side] += try await cpu(names) { try await get("\(path)/\($0)") }
+        gets[side] += try await cpu(names) { try await Self.get("\(path)/\($0)", by: client) }
       }
     }
     let all = count * Self.rounds
@@ -78,35 +75,66 @@ struct CustomResources {
     return try cluster.serverCPU() - before
   }
 
-  private func get(_ path: String) async throws {
+  private static func get(_ path: String, by client: APIConnection) async throws {
     let status = try await client.send("GET", path).status
     guard status == 200 else { throw BenchError.refused("GET \(path) answers \(status)") }
   }
 
   // MARK: - Everybody else
 
-  /// Returns the medians from a ConfigMap's POST to its event, and of a group's discovery.
-  private func others(_ phase: String) async throws -> (watch: Duration, discovery: Duration) {
-    let path = "/api/v1/namespaces/\(phase)/configmaps"
-    try await client.create("/api/v1/namespaces", #"{"metadata":{"name":"\#(phase)"}}"#)
-    let follower = try cluster.connect(on: loop)
-    let arrivals = Arrivals()
-    await follower.watch("\(path)?watch=true&labelSelector=bench") { [plan] _ in
-      arrivals.note(of: plan.requests)
+  /// Compares watches and discovery, in turns, with those of a cluster without definitions.
+  private func others(_ table: inout Figures) async throws {
+    let plain = try APICluster("apibench-plain", plan.control, members: plan.members)
+    var times = [Times(), Times()]
+    do {
+      try await plain.awaitNodes(on: loop)
+      for round in 0..<Self.rounds {
+        for (side, cluster) in [cluster, plain].enumerated() {
+          try await time(cluster, in: "round\(round)", adding: &times[side])
+        }
+      }
+    } catch {
+      try plain.control.servers.stop(keepingLogs: true)
+      throw error
     }
-    var starts: [Instant] = []
+    try plain.control.servers.stop(keepingLogs: false)
+    let rows = [
+      ("a watch with them, and without", times.map(\.events)),
+      ("a group's discovery, the same", times.map(\.discoveries)),
+    ]
+    for (what, sides) in rows {
+      let medians = sides.map { $0.sorted()[$0.count / 2] }
+      compare(what, medians[0], medians[1], Self.noise, &table)
+    }
+  }
+
+  private struct Times {
+    /// Each lasts from a ConfigMap's POST to its event.
+    var events: [Duration] = []
     var discoveries: [Duration] = []
-    for number in 0..<plan.requests {
+  }
+
+  private func time(_ cluster: APICluster, in namespace: String, adding times: inout Times)
+    async throws
+  {
+    let path = "/api/v1/namespaces/\(namespace)/configmaps"
+    let (client, follower) = (try cluster.connect(on: loop), try cluster.connect(on: loop))
+    try await client.create("/api/v1/namespaces", #"{"metadata":{"name":"\#(namespace)"}}"#)
+    let count = plan.requests / Self.rounds
+    let arrivals = Arrivals()
+    await follower.watch("\(path)?watch=true&labelSelector=bench") { _ in arrivals.note(of: count) }
+    var starts: [Instant] = []
+    for number in 0..<count {
       starts.append(Machine.now())
       try await client.create(path, #"{"metadata":{"name":"c\#(number)","labels":{"bench":""}}}"#)
       let began = Machine.now()
-      try await get("/apis/apps/v1")
-      discoveries.append(Machine.now() - began)
+      try await Self.get("/apis/apps/v1", by: client)
+      times.discoveries.append(Machine.now() - began)
     }
     try await arrivals.all.wait("events have come", cluster)
     await follower.close()
-    let delays = zip(arrivals.times.withLock { $0 }, starts).map { $0 - $1 }
-    return (delays.sorted()[delays.count / 2], discoveries.sorted()[discoveries.count / 2])
+    await client.close()
+    times.events += zip(arrivals.times.withLock { $0 }, starts).map { $0 - $1 }
   }
 
   private final class Arrivals: Sendable {
