@@ -74,15 +74,22 @@ struct NFTExpression {
     return Self("numgen", [1: register(index), 2: bound, 3: randomGenerator, 4: offset])
   }
 
-  static var destinationRouteKind: Self {
-    let (addressType, ofDestination): (UInt32, UInt32) = (3, 2)
-    return Self("fib", [1: first, 2: addressType, 3: ofDestination])
+  enum Side: UInt32 {
+    case source = 1
+    case destination = 2
+  }
+
+  static func routeKind(of side: Side) -> Self {
+    let addressType: UInt32 = 3
+    return Self("fib", [1: first, 2: addressType, 3: side.rawValue])
   }
 
   // MARK: - Matches
 
   enum Relation: UInt32 {
     case equal, unequal
+    case atMost = 3
+    case atLeast = 5
   }
 
   static func mask(_ mask: UInt32) -> Self {
@@ -115,6 +122,7 @@ struct NFTExpression {
     case accept = 1
     case jump = -3
     case goto = -4
+    case `return` = -5
   }
 
   /// The kernel's `NF_NAT_RANGE_` flags.

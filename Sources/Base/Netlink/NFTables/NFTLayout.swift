@@ -21,8 +21,10 @@ public struct NFTLayout: Hashable, Sendable {
 
   /// Lists the changes that lead here from a layout in which equal names are declared alike.
   public func changes(from old: NFTLayout) -> [NFTChange] {
-    changes(
-      fromSets: old.sets.map(\.name), chains: old.chains.map(\.name), isIntact: old.chains.contains)
+    let chains = Dictionary(old.chains.map { ($0.name, $0) }) { first, _ in first }
+    return changes(fromSets: old.sets.map(\.name), chains: old.chains.map(\.name)) {
+      chains[$0.name] == $0
+    }
   }
 
   /// Rules are deleted first and added last, because they refer to sets and to other chains.
@@ -30,11 +32,12 @@ public struct NFTLayout: Hashable, Sendable {
     fromSets oldSets: [String], chains oldChains: [String], isIntact: (NFTChain) -> Bool
   ) -> [NFTChange] {
     let intact = Set(chains.filter(isIntact).map(\.name))
+    let (hadSets, hadChains) = (Set(oldSets), Set(oldChains))
     var changes = oldChains.filter { !intact.contains($0) }.map(NFTChange.deleteRules)
-    changes += Set(oldSets).subtracting(sets.map(\.name)).sorted().map(NFTChange.deleteSet)
-    changes += Set(oldChains).subtracting(chains.map(\.name)).sorted().map(NFTChange.deleteChain)
-    changes += sets.filter { !oldSets.contains($0.name) }.map(NFTChange.addSet)
-    changes += chains.filter { !oldChains.contains($0.name) }.map(NFTChange.addChain)
+    changes += hadSets.subtracting(sets.map(\.name)).sorted().map(NFTChange.deleteSet)
+    changes += hadChains.subtracting(chains.map(\.name)).sorted().map(NFTChange.deleteChain)
+    changes += sets.filter { !hadSets.contains($0.name) }.map(NFTChange.addSet)
+    changes += chains.filter { !hadChains.contains($0.name) }.map(NFTChange.addChain)
     changes += chains.filter { !intact.contains($0.name) }.map(NFTChange.addRules)
     return changes
   }

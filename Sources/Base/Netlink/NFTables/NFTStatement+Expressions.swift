@@ -13,10 +13,15 @@ extension NFTStatement {
       [NFTField.transport.load(), .compare(.equal, transport.rawValue)]
     case .destinationPort(let port):
       [NFTField.destinationPort.load(), .compare(.equal, port.byteSwapped)]
+    case .destinationPorts(let ports):
+      [
+        NFTField.destinationPort.load(), .compare(.atLeast, ports.lowerBound.byteSwapped),
+        .compare(.atMost, ports.upperBound.byteSwapped),
+      ]
     case .connection(let state):
       [.connectionState, .mask(state.rawValue), .compare(.unequal, UInt32(0))]
-    case .destinationIsLocal:
-      [.destinationRouteKind, .compare(.equal, UInt32(NetworkRoute.Kind.local.rawValue))]
+    case .destinationIsLocal: [.routeKind(of: .destination), .isLocalRoute]
+    case .sourceIsLocal: [.routeKind(of: .source), .isLocalRoute]
     case .found(let key, let set): key.loads + [.lookUp(in: set)]
     case .learn(let key, let value, let set, let seconds):
       (key + value).loads + [.change(set, .update, seconds: seconds)]
@@ -35,7 +40,14 @@ extension NFTStatement {
     case .drop: [.verdict(.drop)]
     case .jump(let chain): [.verdict(.jump, chain: chain)]
     case .goto(let chain): [.verdict(.goto, chain: chain)]
+    case .return: [.verdict(.return)]
     }
+  }
+}
+
+extension NFTExpression {
+  fileprivate static var isLocalRoute: Self {
+    .compare(.equal, UInt32(NetworkRoute.Kind.local.rawValue))
   }
 }
 

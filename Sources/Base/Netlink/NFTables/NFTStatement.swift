@@ -28,10 +28,14 @@ public enum NFTStatement: Hashable, Sendable {
   case transport(IPProtocol)
   /// `th dport 53`
   case destinationPort(UInt16)
+  /// `th dport 8000-8080`
+  case destinationPorts(ClosedRange<UInt16>)
   /// `ct state new`
   case connection(ConnectionState)
   /// `fib daddr type local`
   case destinationIsLocal
+  /// `fib saddr type local`
+  case sourceIsLocal
   /// `KEY @set`
   case found([NFTField], in: NFTSet)
 
@@ -60,9 +64,13 @@ public enum NFTStatement: Hashable, Sendable {
   case drop
   case jump(String)
   case goto(String)
+  /// The packet goes on behind the last `jump`.
+  case `return`
 
   public enum ConnectionState: UInt32, Sendable {
     case invalid = 1
+    /// `established,related`
+    case known = 6
     case new = 8
   }
 }

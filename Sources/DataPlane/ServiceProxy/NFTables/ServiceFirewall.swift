@@ -1,3 +1,4 @@
+import Linux
 import ServiceTable
 
 /// Carries an `NFTablesPlan` out. Its calls mean what those of a `ProxyBackend` mean.

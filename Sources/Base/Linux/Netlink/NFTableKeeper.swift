@@ -1,17 +1,16 @@
-import Linux
-import Netlink
+public import Netlink
 
 /// Keeps one nftables table as it should be. Each write is one transaction, so packets never meet
 /// half of a change.
-struct NFTableKeeper: ~Copyable {
-  let name: String
+public struct NFTableKeeper: ~Copyable {
+  public let name: String
   private var kernel: NetlinkSocket
   /// The ruleset's generation, provided that nobody else has written since the table was read.
   private var generation: UInt32?
 
   private static let attemptsMax = 5
 
-  init(table name: String) throws(Errno) {
+  public init(table name: String) throws(Errno) {
     self.name = name
     kernel = try NetlinkSocket(.netfilter)
   }
@@ -20,7 +19,7 @@ struct NFTableKeeper: ~Copyable {
   ///
   /// - Returns: The number of differences.
   /// - Throws: The kernel's reason for refusing even a new table.
-  mutating func synchronize(
+  public mutating func synchronize(
     _ layout: NFTLayout, elements: [String: [NFTElement]]
   ) throws(Errno) -> Int {
     for attempt in 1...Self.attemptsMax {
@@ -46,7 +45,7 @@ struct NFTableKeeper: ~Copyable {
 
   /// Makes all of the changes or none, and returns the number of differences that they stand for.
   @discardableResult
-  mutating func commit(_ changes: [NFTChange]) throws(Errno) -> Int {
+  public mutating func commit(_ changes: [NFTChange]) throws(Errno) -> Int {
     guard !changes.isEmpty else { return 0 }
     try kernel.perform(NFTTransaction(changes, table: name).batch)
     generation? &+= 1
@@ -54,9 +53,11 @@ struct NFTableKeeper: ~Copyable {
   }
 
   /// Tells whether somebody else has written to any table since this one was read.
-  mutating func mayHaveDrifted() throws(Errno) -> Bool { try currentGeneration() != generation }
+  public mutating func mayHaveDrifted() throws(Errno) -> Bool {
+    try currentGeneration() != generation
+  }
 
-  mutating func removeTable() throws(Errno) {
+  public mutating func removeTable() throws(Errno) {
     if try findTable() != nil { try commit([.deleteTable]) }
   }
 
