@@ -229,7 +229,7 @@ private struct Story {
         guard let value = event.kv, let key = StoreKey(value.key) else { continue }
         let isMade = event.type == .put && value.createRevision == value.modRevision
         switch key {
-        case .candidate:
+        case .candidate, .policy, .balancer:
           candidates[value.key] =
             event.type == .delete ? nil : (value.createRevision, value.lease)
         case .desiredPod:
@@ -237,6 +237,7 @@ private struct Story {
           if event.type == .delete { pods -= 1 }
           judge(writer, at: revision)
         case .object, .grant, .actualPod, .actualNode, .heartbeat, .allocation, .actualProxy,
+          .actualBalancer, .desiredIngress, .actualIngress,
           .desiredVolume, .actualVolume,
           .record, .drain:
           break

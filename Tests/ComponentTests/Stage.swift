@@ -20,7 +20,8 @@ struct Filler: Reconciler {
     switch (new ?? old)?.key {
     case .actualNode(let node), .desiredPod(let node, _):
       node.hasPrefix(prefix) ? [.key(.actualNode(node))] : []
-    case .object, .grant, .actualPod, .heartbeat, .candidate, .allocation, .actualProxy,
+    case .object, .grant, .actualPod, .heartbeat, .candidate, .policy, .balancer, .allocation,
+      .actualProxy, .actualBalancer, .desiredIngress, .actualIngress,
       .desiredVolume, .actualVolume, .record,
       .drain, nil:
       []

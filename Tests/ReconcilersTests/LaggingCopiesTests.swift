@@ -117,7 +117,8 @@ import Testing
       let places = truth.view.entries(ofNode: node).compactMap { entry -> String? in
         switch entry.key {
         case .desiredPod(_, let uid), .actualPod(_, let uid): uid
-        case .object, .grant, .actualNode, .heartbeat, .candidate, .allocation, .actualProxy,
+        case .object, .grant, .actualNode, .heartbeat, .candidate, .policy, .balancer, .allocation,
+          .actualProxy, .actualBalancer, .desiredIngress, .actualIngress,
           .desiredVolume, .actualVolume,
           .record, .drain:
           nil
@@ -173,7 +174,8 @@ import Testing
         #expect(pod.meta.isBeingDeleted, "a pod was removed that nobody deleted")
         #expect(report?.pod?.hasEnded == true, "a pod was removed that its node still runs")
         #expect(desired?.meta.isBeingDeleted == true, "a pod's node never heard of its deletion")
-      case .grant, .actualPod, .actualNode, .heartbeat, .candidate, .allocation, .actualProxy,
+      case .grant, .actualPod, .actualNode, .heartbeat, .candidate, .policy, .balancer, .allocation,
+        .actualProxy, .actualBalancer, .desiredIngress, .actualIngress,
         .desiredVolume, .actualVolume,
         .record, .drain:
         return

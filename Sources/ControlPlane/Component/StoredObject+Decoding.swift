@@ -77,8 +77,8 @@ extension StoredObject {
         return JSONObject()
       }
     // The registry writes an object without members as no bytes.
-    case .desiredPod, .actualPod, .actualNode, .actualProxy, .desiredVolume, .actualVolume,
-      .allocation, .drain:
+    case .desiredPod, .actualPod, .actualNode, .actualProxy, .actualBalancer, .desiredIngress,
+      .actualIngress, .desiredVolume, .actualVolume, .allocation, .drain, .policy, .balancer:
       if kv.value.isEmpty { return JSONObject() }
     case .object: break
     }

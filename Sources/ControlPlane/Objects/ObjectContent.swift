@@ -22,7 +22,8 @@ final class ObjectContent: Sendable {
     case .actualNode:
       pod = nil
       node = NodeFacts(json)
-    case .grant, .heartbeat, .candidate, .allocation, .actualProxy, .desiredVolume, .actualVolume,
+    case .grant, .heartbeat, .candidate, .policy, .balancer, .allocation, .actualProxy,
+      .actualBalancer, .desiredIngress, .actualIngress, .desiredVolume, .actualVolume,
       .record, .drain:
       pod = nil
       node = nil

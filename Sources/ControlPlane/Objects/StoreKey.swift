@@ -45,6 +45,16 @@ public enum StoreKey: Hashable, Sendable {
   case record(NetworkKey)
   /// `/network/drains/<uid>`: the deleted pod waits until the proxies have dropped it.
   case drain(uid: String)
+  /// `/network/policy/...`: what nodes must know to enforce network policies.
+  case policy(PolicyKey)
+  /// `/network/balancers/<name>`: what nodes must know to announce a load balancer's address.
+  case balancer(String)
+  /// `/nodes/<node>/actual/balancer`
+  case actualBalancer(String)
+  /// `/nodes/<node>/desired/ingress/<name>`
+  case desiredIngress(node: String, name: String)
+  /// `/nodes/<node>/actual/ingress`
+  case actualIngress(String)
 }
 
 /// What only one object may hold at a time.
@@ -53,6 +63,8 @@ public enum AllocationPool: String, Hashable, Sendable {
   case clusterAddress = "clusterip"
   /// Ports of Services on every node.
   case nodePort = "nodeport"
+  /// Addresses of load balancers.
+  case balancerAddress = "balancer"
 }
 
 extension StoreKey {
@@ -75,6 +87,11 @@ extension StoreKey {
     case .allocation(let pool, let name): Bytes("/allocations/\(pool.rawValue)/\(name)")
     case .record(let key): key.bytes
     case .drain(let uid): Bytes("/network/drains/\(uid)")
+    case .policy(let key): key.bytes
+    case .balancer(let name): Bytes("/network/balancers/\(name)")
+    case .actualBalancer(let node): Bytes("/nodes/\(node)/actual/balancer")
+    case .desiredIngress(let node, let name): Bytes("/nodes/\(node)/desired/ingress/\(name)")
+    case .actualIngress(let node): Bytes("/nodes/\(node)/actual/ingress")
     }
   }
 
@@ -98,6 +115,11 @@ extension StoreKey {
       self = .allocation(pool, name: parts[3])
     case "network" where parts.count == 4 && parts[2] == "drains" && !parts[3].isEmpty:
       self = .drain(uid: parts[3])
+    case "network" where parts.count == 4 && parts[2] == "balancers" && !parts[3].isEmpty:
+      self = .balancer(parts[3])
+    case "network" where parts[2] == "policy":
+      guard let key = PolicyKey(bytes) else { return nil }
+      self = .policy(key)
     case "network":
       guard let key = NetworkKey(bytes) else { return nil }
       self = .record(key)
@@ -133,6 +155,10 @@ extension StoreKey {
       self = .actualVolume(node: node, name: parts[2])
     case "actual" where parts == ["actual", "node"]: self = .actualNode(node)
     case "actual" where parts == ["actual", "proxy"]: self = .actualProxy(node)
+    case "actual" where parts == ["actual", "balancer"]: self = .actualBalancer(node)
+    case "desired" where parts.count == 3 && parts[1] == "ingress" && !parts[2].isEmpty:
+      self = .desiredIngress(node: node, name: parts[2])
+    case "actual" where parts == ["actual", "ingress"]: self = .actualIngress(node)
     case "heartbeat" where parts.count == 1: self = .heartbeat(node)
     case "grants" where parts.count > 1:
       self = .grant(node: node, key: Bytes("/" + parts.dropFirst().joined(separator: "/")))
@@ -188,11 +214,11 @@ extension StoreKey {
     switch self {
     case .object(let key): key.kind.collection
     case .desiredPod, .grant, .actualPod, .actualNode, .actualProxy, .desiredVolume, .actualVolume,
-      .heartbeat:
+      .heartbeat, .actualBalancer, .desiredIngress, .actualIngress:
       .nodes
     case .candidate: .candidates
     case .allocation: .allocations
-    case .record, .drain: .network
+    case .record, .drain, .policy, .balancer: .network
     }
   }
 }

@@ -159,10 +159,11 @@ public struct ClusterView: Sendable {
       admission.follow(key, object)
       if key.kind == .customResourceDefinition { types.follow(key.name, object) }
     case .desiredPod(let node, _), .grant(let node, _), .actualPod(let node, _),
-      .actualNode(let node), .actualProxy(let node), .heartbeat(let node),
+      .actualNode(let node), .actualProxy(let node), .actualBalancer(let node),
+      .desiredIngress(let node, _), .actualIngress(let node), .heartbeat(let node),
       .desiredVolume(let node, _), .actualVolume(let node, _):
       entriesByNode[node, default: SortedObjects()].put(object, bytes)
-    case .candidate, .allocation, .record, .drain: break
+    case .candidate, .policy, .balancer, .allocation, .record, .drain: break
     }
     noteSilence(after: object.key)
     return old
@@ -260,10 +261,11 @@ public struct ClusterView: Sendable {
       if let job = ties.attendingJob { Self.remove(bytes, from: &podsByJob, job) }
       if key.kind == .pod { Self.remove(bytes, from: &podsByNode, ties.node) }
     case .desiredPod(let node, _), .grant(let node, _), .actualPod(let node, _),
-      .actualNode(let node), .actualProxy(let node), .heartbeat(let node),
+      .actualNode(let node), .actualProxy(let node), .actualBalancer(let node),
+      .desiredIngress(let node, _), .actualIngress(let node), .heartbeat(let node),
       .desiredVolume(let node, _), .actualVolume(let node, _):
       Self.remove(bytes, from: &entriesByNode, node)
-    case .candidate, .allocation, .record, .drain: break
+    case .candidate, .policy, .balancer, .allocation, .record, .drain: break
     }
     noteSilence(after: key)
     return old

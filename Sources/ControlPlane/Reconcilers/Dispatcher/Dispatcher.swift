@@ -39,7 +39,8 @@ public struct Dispatcher: Reconciler {
     case .desiredPod(let node, let uid):
       keys = [object.key] + Grants(node: node, view: view).keys(ofDesired: object, uid: uid)
     case .grant: keys = [object.key]
-    case .actualPod, .actualNode, .heartbeat, .candidate, .allocation, .actualProxy, .desiredVolume,
+    case .actualPod, .actualNode, .heartbeat, .candidate, .policy, .balancer, .allocation,
+      .actualProxy, .actualBalancer, .desiredIngress, .actualIngress, .desiredVolume,
       .actualVolume, .record,
       .drain:
       break

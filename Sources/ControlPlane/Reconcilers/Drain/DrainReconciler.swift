@@ -45,8 +45,9 @@ public struct DrainReconciler: Reconciler {
       // The drains' keys sort before those of all records.
       let drains = view.objects(in: .network).prefix { $0.key.bytes.hasPrefix(DrainKey.prefix) }
       return drains.map { .key($0.key) }
-    case .record, .grant, .actualPod, .actualNode, .heartbeat, .candidate, .allocation,
-      .desiredVolume, .actualVolume:
+    case .record, .grant, .actualPod, .actualNode, .heartbeat, .candidate, .policy, .balancer,
+      .allocation,
+      .desiredVolume, .actualVolume, .actualBalancer, .desiredIngress, .actualIngress:
       return []
     }
   }

@@ -28,7 +28,8 @@ public struct NodeLeases: Reconciler {
       [.object(NodeLifecycle.key(of: key.name))]
     case .object(let key) where key.kind == .namespace && key.name == ClusterView.nodeLeases:
       old == nil ? view.objects(.node).map { .key($0.key) } : []
-    case .object, .desiredPod, .grant, .actualPod, .candidate, .allocation, .actualProxy,
+    case .object, .desiredPod, .grant, .actualPod, .candidate, .policy, .balancer, .allocation,
+      .actualProxy, .actualBalancer, .desiredIngress, .actualIngress,
       .desiredVolume, .actualVolume, .record,
       .drain, nil:
       []

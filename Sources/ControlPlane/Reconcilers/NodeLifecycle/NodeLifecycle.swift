@@ -48,8 +48,9 @@ public struct NodeLifecycle: Reconciler {
       // What nodes leave behind goes with them.
       return view[Self.key(of: node)] == nil ? [.object(Self.key(of: node))] : []
     case .actualProxy(let node): return [.object(Self.key(of: node))]
-    case .object, .desiredPod, .grant, .candidate, .allocation, .record, .drain, .desiredVolume,
-      .actualVolume:
+    case .object, .desiredPod, .grant, .candidate, .policy, .balancer, .allocation, .record, .drain,
+      .desiredVolume,
+      .actualVolume, .actualBalancer, .desiredIngress, .actualIngress:
       return []
     }
   }
@@ -135,7 +136,8 @@ public struct NodeLifecycle: Reconciler {
     let steps = view.entries(ofNode: key.name).compactMap { entry -> Step? in
       switch entry.key {
       case .actualNode, .actualPod: Step([.remove(entry)], guards: guards)
-      case .object, .desiredPod, .grant, .heartbeat, .candidate, .allocation, .actualProxy,
+      case .object, .desiredPod, .grant, .heartbeat, .candidate, .policy, .balancer, .allocation,
+        .actualProxy, .actualBalancer, .desiredIngress, .actualIngress,
         .desiredVolume, .actualVolume, .record,
         .drain:
         nil

@@ -48,8 +48,10 @@ public struct PodGarbage: Reconciler {
       return isNews ? Self.podKeys(of: object.name, in: view) : []
     case .actualNode(let node):
       return old == nil || new == nil ? Self.podKeys(of: node, in: view) : []
-    case .object, .desiredPod, .grant, .actualPod, .heartbeat, .candidate, .allocation,
-      .actualProxy, .desiredVolume, .actualVolume, .record, .drain:
+    case .object, .desiredPod, .grant, .actualPod, .heartbeat, .candidate, .policy, .balancer,
+      .allocation,
+      .actualProxy, .actualBalancer, .desiredIngress, .actualIngress, .desiredVolume, .actualVolume,
+      .record, .drain:
       return []
     }
   }

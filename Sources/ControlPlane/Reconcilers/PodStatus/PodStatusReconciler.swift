@@ -33,7 +33,8 @@ public struct PodStatusReconciler: Reconciler {
       return view.entries(ofNode: node).compactMap { entry in
         if case .actualPod = entry.key { .key(entry.key) } else { nil }
       }
-    case .grant, .actualNode, .candidate, .allocation, .actualProxy, .desiredVolume, .actualVolume,
+    case .grant, .actualNode, .candidate, .policy, .balancer, .allocation, .actualProxy,
+      .actualBalancer, .desiredIngress, .actualIngress, .desiredVolume, .actualVolume,
       .record, .drain:
       return []
     }

@@ -32,8 +32,10 @@ public struct ServiceAddressReconciler: Reconciler {
     case .allocation(.clusterAddress, let address):
       [.object(ObjectKey(.ipAddress, name: address))]
     case .object(let key) where key == Self.range || key.kind == .ipAddress: [.object(key)]
-    case .object, .desiredPod, .grant, .actualPod, .actualNode, .heartbeat, .candidate,
-      .allocation, .actualProxy, .desiredVolume, .actualVolume, .record, .drain, nil:
+    case .object, .desiredPod, .grant, .actualPod, .actualNode, .heartbeat, .candidate, .policy,
+      .balancer,
+      .allocation, .actualProxy, .actualBalancer, .desiredIngress, .actualIngress, .desiredVolume,
+      .actualVolume, .record, .drain, nil:
       []
     }
   }

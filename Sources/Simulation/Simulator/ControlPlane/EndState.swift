@@ -113,7 +113,8 @@ enum EndState {
         if view.object(uid: uid)?.pod?.node != node {
           lines.append("a pod reported by \(node) that is not bound to it")
         }
-      case .actualNode, .heartbeat, .grant, .object, .candidate, .allocation, .actualProxy,
+      case .actualNode, .heartbeat, .grant, .object, .candidate, .policy, .balancer, .allocation,
+        .actualProxy, .actualBalancer, .desiredIngress, .actualIngress,
         .desiredVolume, .actualVolume, .record,
         .drain:
         break

@@ -52,7 +52,8 @@ struct Observer {
     switch key {
     case .object, .desiredPod, .actualPod, .actualNode:
       json = try JSONValue(parsing: kv.value).object
-    case .grant, .heartbeat, .candidate, .allocation, .actualProxy, .desiredVolume, .actualVolume,
+    case .grant, .heartbeat, .candidate, .policy, .balancer, .allocation, .actualProxy,
+      .actualBalancer, .desiredIngress, .actualIngress, .desiredVolume, .actualVolume,
       .record, .drain:
       break
     }

@@ -56,7 +56,8 @@ struct BudgetChecker: HistoryChecker {
     case .object(let key) where key.kind == .event:
       return object.json["involvedObject"]?["kind"]?.string == "Pod"
         ? object.json["involvedObject"]?["uid"]?.string : nil
-    case .object, .grant, .actualNode, .heartbeat, .candidate, .allocation, .actualProxy,
+    case .object, .grant, .actualNode, .heartbeat, .candidate, .policy, .balancer, .allocation,
+      .actualProxy, .actualBalancer, .desiredIngress, .actualIngress,
       .desiredVolume, .actualVolume, .record,
       .drain:
       return nil
