@@ -94,6 +94,7 @@ let table = [
   Row(
     "Objects", "ControlPlane", .pure, ["Base", "JSON", "Protobuf", "NetworkRecords"],
     excluded: ["schema"]),
+  Row("NetworkPolicies", "ControlPlane", .pure, ["IP", "JSON", "NetworkRecords", "Objects"]),
   Row("CEL", "ControlPlane", .pure, ["Base", "IP", "JSON", "Regex", "Objects"]),
   Row("AdmissionControl", "ControlPlane", .pure, ["Base", "JSON", "Objects", "CEL"]),
   Row("CustomSchemas", "ControlPlane", .pure, ["Base", "JSON", "Regex", "CEL", "Objects"]),
@@ -121,7 +122,7 @@ let table = [
     "Reconcilers", "ControlPlane", .pure,
     [
       "Base", "JSON", "Objects", "Definitions", "Tables", "Planning", "ObjectRules", "Registry",
-      "NetworkRecords", "IP", "AdmissionControl",
+      "NetworkRecords", "IP", "AdmissionControl", "NetworkPolicies",
     ]),
   Row(
     "Component", "ControlPlane", .pure,
@@ -161,13 +162,16 @@ let table = [
   Row(
     "Node", "DataPlane", .pure,
     ["Base", "IP", "JSON", "DNS", "HTTP", "EtcdAPI", "Informers", "Objects", "Images"]),
+  Row(
+    "PolicyTable", "DataPlane", .pure,
+    ["Base", "IP", "Netlink", "JSON", "EtcdAPI", "Informers", "NetworkRecords", "NetworkPolicies"]),
   Row("PodStreams", "DataPlane", .pure, ["Base", "JSON", "HTTP", "WebSocket", "SPDY", "Node"]),
   Row(
     "NodeAgent", "DataPlane", .shell,
     [
       "Base", "IP", "Netlink", "Linux", "JSON", "DNS", "Protobuf", "HTTP", "Crypto", "EventLoop",
       "Transport",
-      "StoreClient", "Objects", "Images", "ImageStore", "Node", "PodStreams",
+      "StoreClient", "Objects", "Images", "ImageStore", "Node", "PodStreams", "PolicyTable",
     ]),
 
   Row(

@@ -43,6 +43,7 @@ public enum ReconcilerTable {
       MirrorPods(),
       NamespaceReconciler(kinds: kinds),
       NetworkReconciler(),
+      NetworkPolicyReconciler(),
       NodeLeases(),
       NodeLifecycle(),
       PodGarbage(),

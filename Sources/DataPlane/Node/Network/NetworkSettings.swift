@@ -13,6 +13,8 @@ public struct NetworkSettings: Hashable, Sendable {
   /// The address at which other nodes reach this one.
   public var nodeAddress: IPv4Address?
   public var overlay = Overlay.hostRoutes
+  /// It is false where nobody wants network policies, or a CNI plugin enforces them.
+  public var enforcesPolicies = true
   /// The folder whose first CNI configuration connects the pods; nil for Keelson's own routes.
   public var cniConfigurationFolder: String?
   /// The folders in which CNI plugins are looked for, in this order.

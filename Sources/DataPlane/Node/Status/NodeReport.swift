@@ -18,6 +18,7 @@ public struct NodeReport: Hashable, Sendable {
   /// The addresses of the node's pods; nil where nobody is to route them.
   public var podRange: IPv4Range?
   public var images: [Image] = []
+  public var enforcesPolicies = false
 
   struct Transition: Hashable {
     let isTrue: Bool
@@ -112,6 +113,7 @@ public struct NodeReport: Hashable, Sendable {
         "runtime": .string(isolation.runtime), "cgroups": .string(isolation.cgroupMode),
         "keptLimits": .array(isolation.keptLimits.map { .string($0) }),
         "notKeptLimits": .array(isolation.unkeptLimits.map { .string($0) }),
+        "networkPolicies": .bool(enforcesPolicies),
         "shared": .array(hasContainers ? [] : Self.sharedByProcesses.map { .string($0) }),
       ],
     ]

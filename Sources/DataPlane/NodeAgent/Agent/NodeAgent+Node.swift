@@ -22,6 +22,9 @@ extension NodeAgent {
         node: configuration.node, address: configuration.address, facts: facts, isolation: isolation
       )
       report.port = agentPort.map { Int($0.address.port) }
+      report.enforcesPolicies =
+        policies != nil && configuration.runtime == .containers
+        && !supplier.work.network.bridgeFilter.isLacking
       report.podRange = configuration.network.podRange
       report.images = supplier.images.list().map(NodeReport.Image.init)
       host.take(.nodeReport(report))

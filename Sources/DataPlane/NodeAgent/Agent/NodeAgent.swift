@@ -12,6 +12,7 @@ import Node
 ///     ProcessRuntime --+--> AgentCore --+--> ProcessRuntime
 ///     Supplier --------|               |--> Supplier
 ///     Lookout ---------|               |--> Lookout
+///     PolicyEnforcer --|               |--> PolicyEnforcer
 ///     reportNode() ---/                 \--> lease, session mark, log
 ///
 /// Every verb is for the loop's thread.
@@ -23,6 +24,8 @@ public final class NodeAgent {
   private let loop: EventLoop
   private let caller: StoreCaller
   private let lookout: Lookout
+  /// It is nil on a node that enforces no network policies.
+  let policies: PolicyEnforcer?
   private let lock: FileDescriptor
   private var runtime: ProcessRuntime?
   private(set) var agentPort: AgentPort?
@@ -65,6 +68,10 @@ public final class NodeAgent {
     let host = CoreHost(AgentCore(agent), on: loop)
     self.host = host
     caller = StoreCaller(client: client, logger: logger) { host.take(.store($0)) }
+    let policies =
+      configuration.network.enforcesPolicies
+      ? PolicyEnforcer(configuration, client: client, loop: loop, logger: logger) : nil
+    self.policies = policies
     do throws(Errno) {
       try Files.makeFolders(configuration.podsFolder)
       // Else all pods share one block group, where each new file is sought past all that just went.
@@ -72,7 +79,12 @@ public final class NodeAgent {
       lock = try Files.open(configuration.lockPath, [.write, .create], mode: 0o600)
       guard try lock.tryLock() else { throw Errno.wouldBlock }
       supplier = try Supplier(configuration, loop: loop, logger: logger) { uid, event in
-        host.take(.supply(uid: uid, event))
+        guard case .host(.addresses(let addresses)) = event, let policies else {
+          return host.take(.supply(uid: uid, event))
+        }
+        policies.admit(uid, at: addresses) { refusal in
+          host.take(.supply(uid: uid, refusal.map { .host(.failed($0)) } ?? event))
+        }
       }
       lookout = try Lookout(
         configuration, host: host, images: supplier.images, loop: loop, logger: logger)
@@ -103,6 +115,7 @@ public final class NodeAgent {
       throw .folder(error)
     }
     try listen()
+    try startPolicies(for: pods)
     logger.info("agent runs", ["node": configuration.node, "pods": pods.count])
     // First, so that what the node has is known before a pod is taken.
     reportNode()
@@ -120,6 +133,19 @@ public final class NodeAgent {
   public func stop(then body: @escaping () -> Void) {
     onStopped = body
     host.take(.stop)
+  }
+
+  private func startPolicies(for pods: [KeptPod]) throws(Failure) {
+    guard let policies else {
+      var kernel = PolicyKernel(nodeFolder: configuration.folder)
+      do { return try kernel.removeTable() } catch {
+        throw .system("remove the policies' table", error)
+      }
+    }
+    policies.start(
+      with: pods.map { pod in
+        (pod, PodNetwork.addresses(of: PodFolder("\(configuration.podsFolder)/\(pod.uid)")))
+      })
   }
 
   private func followManifests() throws(Failure) {
@@ -160,6 +186,7 @@ public final class NodeAgent {
   // MARK: - Effects
 
   private func perform(_ effect: AgentCore.Effect) {
+    policies?.observe(effect)
     switch effect {
     case .store(let effect): caller.perform(effect)
     case .runtime(let command): runtime?.perform(command)
@@ -183,6 +210,7 @@ public final class NodeAgent {
     caller.close()
     supplier.close()
     lookout.close()
+    policies?.close()
     manifests?.close()
     reports?.cancel()
     agentPort?.close()

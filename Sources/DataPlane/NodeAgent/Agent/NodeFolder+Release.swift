@@ -1,3 +1,4 @@
+import Linux
 public import Node
 
 extension NodeFolder {
@@ -21,6 +22,10 @@ extension NodeFolder {
       for pod in try pods() { release(pod, from: network, noting: &remains) }
       for volume in try volumes() { try volume.unmount() }
       try network.removeAll()
+      try trying(to: "remove the network policies' table") { () throws(Errno) in
+        var policies = PolicyKernel(nodeFolder: path)
+        try policies.removeTable()
+      }
       try ShutdownFiles(self).withdraw()
     } catch {
       remains.failures.append(error)

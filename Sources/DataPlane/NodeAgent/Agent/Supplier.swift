@@ -12,7 +12,7 @@ final class Supplier {
   let apiServer: APIServerClient
   private let configuration: AgentConfiguration
   private let loop: EventLoop
-  private let work: HostWork
+  let work: HostWork
   private let makers: WorkerPool
   /// Removals and measurements wait for the kernel or walk whole trees; no start waits behind them.
   private let cleaners: WorkerPool

@@ -42,16 +42,7 @@ struct CNIPlugins {
     guard let result, !result.addresses.isEmpty else {
       throw HostFailure("the CNI plugins gave the pod's \(PodLink.podEnd) no address")
     }
-    if chain.plugins.contains(where: { $0.type == "bridge" }) { try filterBridgedPackets() }
     return result
-  }
-
-  /// An endpoint answers a client on its own bridge directly. Unless the host's rules see that
-  /// answer, it never gets the Service's address back. The switch needs the module br_netfilter.
-  private func filterBridgedPackets() throws(HostFailure) {
-    let path = "/proc/sys/net/bridge/bridge-nf-call-iptables"
-    guard Files.exists(path) else { return }
-    try trying(to: "write \(path)") { () throws(Errno) in try Files.switchOn(path) }
   }
 
   /// Calls DEL; `result` is nil where ADD never succeeded.

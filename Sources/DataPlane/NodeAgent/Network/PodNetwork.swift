@@ -14,6 +14,7 @@ public final class PodNetwork: Sendable {
   private let settings: NetworkSettings
   private let router: NodeRouter
   private let resolvers: ResolverLinks
+  let bridgeFilter = BridgeFilter()
 
   public init(_ settings: NetworkSettings, nodeFolder: String) {
     self.settings = settings
@@ -43,6 +44,17 @@ public final class PodNetwork: Sendable {
     return addresses
   }
 
+  /// Returns the addresses of a pod that is connected. A damaged record counts as none here, since
+  /// `attach` reports it.
+  static func addresses(of pod: PodFolder) -> [String] {
+    do {
+      let path = PodSandbox(pod).resultPath
+      return try SmallFile.read(at: path, as: NetworkResult.init(decoding:))?.addresses ?? []
+    } catch {
+      return []
+    }
+  }
+
   /// Undoes whatever was done for the pod, by its records alone.
   public func detach(_ pod: PodFolder) throws(HostFailure) {
     let folder = PodSandbox(pod)
@@ -60,7 +72,10 @@ public final class PodNetwork: Sendable {
   }
 
   /// Puts back the tables that somebody has removed. It may run beside any other call.
-  func repair() throws(HostFailure) { try router.repair() }
+  func repair() throws(HostFailure) {
+    try router.repair()
+    try bridgeFilter.repair()
+  }
 
   /// Removes the node's own tables and routes, by its records alone.
   public func removeAll() throws(HostFailure) { try router.removeAll() }
@@ -80,6 +95,7 @@ public final class PodNetwork: Sendable {
     if attachment.chain == nil, let address = result.addresses.first.flatMap(IPv4Address.init(_:)) {
       try router.adopt(PodLink(attachment), podAddress: address)
     }
+    try bridgeFilter.note(attachment.chain)
     return result.addresses
   }
 
@@ -98,6 +114,7 @@ public final class PodNetwork: Sendable {
         try Files.syncFolder(pod.path)
       }
       result = try CNIPlugins(chain: chain, attachment: attachment, namespace: namespace).add()
+      try bridgeFilter.note(chain)
     } else {
       try SmallFile.write(attachment.encoded, at: folder.attachmentPath)
       result = NetworkResult(address: try router.connect(PodLink(attachment), to: namespace))

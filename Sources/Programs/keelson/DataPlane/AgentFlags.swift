@@ -93,6 +93,9 @@ struct AgentFlags {
       "overlay", .text, default: network.overlay.rawValue,
       help: "none or vxlan, as the node's proxy has it; pods' MTU leaves room for it")
     flags.declare(
+      "policy", .text, default: "on", help: "on or off: whether this node enforces network policies"
+    )
+    flags.declare(
       "cni-conf-dir", .text,
       help: "connect pods by the first CNI configuration in this folder, not by routes of our own")
     flags.declare(
@@ -169,6 +172,7 @@ struct AgentFlags {
       throw BadFlag("--overlay: expected none or vxlan")
     }
     network.overlay = overlay
+    network.enforcesPolicies = try values.enforcesPolicies()
     network.cniConfigurationFolder = try path("cni-conf-dir")
     network.cniProgramFolders = try values.list("cni-bin-dir").map(absolutePath)
     network.clusterDNS = values.list("cluster-dns")
@@ -204,5 +208,15 @@ struct AgentFlags {
   /// The path is made absolute, since supervisors and plugins run in other folders.
   private func path(_ name: String) throws(Errno) -> String? {
     values.text(name).isEmpty ? nil : try absolutePath(values.text(name))
+  }
+}
+
+extension FlagValues {
+  /// Reads `--policy`.
+  func enforcesPolicies() throws(BadFlag) -> Bool {
+    guard let isOn = ["on": true, "off": false][text("policy")] else {
+      throw BadFlag("--policy: expected on or off")
+    }
+    return isOn
   }
 }

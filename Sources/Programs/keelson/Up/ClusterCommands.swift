@@ -253,6 +253,7 @@ struct ClusterCommands {
       "--image-dir", folder.images, "--registries", folder.registriesFile,
     ]
     flags += clientFlags(ofNode: node, at: site)
+    if !plan.network.enforcesPolicies { flags += ["--policy", "off"] }
     guard let network else { return flags }
     flags += ["--overlay", plan.network.overlay.rawValue]
     if plan.network.overlay == .hostRoutes {

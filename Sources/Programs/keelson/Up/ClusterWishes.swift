@@ -22,13 +22,13 @@ struct ClusterWishes {
 
   private static let flagsOfWholeCluster = [
     "members", "nodes", "api-servers", "runtime", "cluster-cidr", "node-cidr", "overlay",
-    "certificate-validity", "ca-validity", "demo",
+    "policy", "certificate-validity", "ca-validity", "demo",
   ]
 
   /// Flags of the agent that `up`, `down`, `status` and `image` count on.
   private static let reservedAgentFlags = [
     "node", "dir", "hollow", "runtime", "image-dir", "pod-cidr", "cluster-cidr", "service-cidr",
-    "overlay", "pod-manifest-path",
+    "overlay", "policy", "pod-manifest-path",
   ]
 
   static func declare(in flags: inout FlagSet) {

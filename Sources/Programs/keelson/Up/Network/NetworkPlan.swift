@@ -15,6 +15,7 @@ struct NetworkPlan: Hashable, Sendable {
   /// Nil leaves the choice to each proxy.
   var proxyMode: ProxyMode?
   var scheduler = IPVSScheduler.rr
+  var enforcesPolicies = true
 
   /// Leaves room for `ClusterPlan.nodesMax` nodes.
   static let prefixLengthMax: UInt8 = 25
@@ -35,6 +36,7 @@ struct NetworkPlan: Hashable, Sendable {
     self.overlay = overlay
     proxyMode = json["proxyMode"]?.string.flatMap(ProxyMode.init(rawValue:))
     self.scheduler = scheduler
+    enforcesPolicies = json["policy"] != false
   }
 
   var proxyModeName: String { proxyMode?.rawValue ?? "auto" }
@@ -45,6 +47,7 @@ struct NetworkPlan: Hashable, Sendable {
       "hostNodes": hostNodeCount.map { .number(JSONNumber(Int64($0))) } ?? .null,
       "nodeCIDR": .string("\(nodeRange)"), "overlay": .string(overlay.rawValue),
       "proxyMode": .string(proxyModeName), "ipvsScheduler": .string(scheduler.rawValue),
+      "policy": .bool(enforcesPolicies),
     ]
   }
 }

@@ -9,6 +9,7 @@ struct NetworkWishes {
   /// The inner nil stands for `auto`.
   let proxyMode: ProxyMode??
   let scheduler: IPVSScheduler?
+  let enforcesPolicies: Bool?
 
   static func declare(in flags: inout FlagSet) {
     flags.declare(
@@ -17,6 +18,8 @@ struct NetworkWishes {
       "proxy-mode", .text,
       help: "auto, ipvs or nftables (default auto: IPVS where the kernel has it)")
     flags.declare("ipvs-scheduler", .text, help: "how IPVS picks an endpoint (default rr)")
+    flags.declare(
+      "policy", .text, help: "on or off: whether nodes enforce network policies (default on)")
   }
 
   init(_ values: FlagValues) throws(BadFlag) {
@@ -27,6 +30,7 @@ struct NetworkWishes {
     overlay = values.isGiven("overlay") ? try proxy.overlay() : nil
     proxyMode = values.isGiven("proxy-mode") ? .some(try proxy.mode()) : nil
     scheduler = values.isGiven("ipvs-scheduler") ? try proxy.scheduler() : nil
+    enforcesPolicies = values.isGiven("policy") ? try values.enforcesPolicies() : nil
   }
 
   func apply(to plan: inout NetworkPlan) {
@@ -34,5 +38,6 @@ struct NetworkWishes {
     if let overlay { plan.overlay = overlay }
     if let proxyMode { plan.proxyMode = proxyMode }
     if let scheduler { plan.scheduler = scheduler }
+    if let enforcesPolicies { plan.enforcesPolicies = enforcesPolicies }
   }
 }
