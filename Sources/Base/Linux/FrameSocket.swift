@@ -1,0 +1,44 @@
+public import Base
+internal import CLinux
+public import IP
+
+// Safety: the kernel reads the arrays during the calls, and their lengths are checked before.
+
+/// A non-blocking socket for whole Ethernet frames of one type on one link. No firewall for IP
+/// sees them. Of IPv6 it receives only neighbour solicitations.
+public struct FrameSocket: ~Copyable {
+  private let descriptor: FileDescriptor
+  private let link: Int32
+
+  private static let frameBytesMax = 1518
+
+  public init(link: UInt32, type: UInt16) throws(Errno) {
+    let number = try check(clinux_frame_open(Int32(link), type))
+    descriptor = FileDescriptor(owning: number)
+    self.link = Int32(link)
+  }
+
+  public var rawValue: Int32 { descriptor.rawValue }
+
+  /// Receives the frames for a multicast hardware address too.
+  public func join(_ group: [UInt8]) throws(Errno) {
+    precondition(group.count == 6, "a hardware address has six bytes")
+    _ = try check(unsafe clinux_frame_join(rawValue, link, group))
+  }
+
+  public func send(_ frame: Bytes) throws(Errno) { _ = try descriptor.writeSome(frame) }
+
+  /// Takes the next frame, and throws `wouldBlock` if none waits.
+  public func receive() throws(Errno) -> Bytes { try descriptor.read(Self.frameBytesMax) }
+}
+
+/// Keeps the host in an IPv6 multicast group on one link for as long as it lives. Switches that
+/// listen to MLD send a group's packets only to its members.
+public final class GroupMembership {
+  private let descriptor: FileDescriptor
+
+  public init(_ group: IPv6Address, link: UInt32) throws(Errno) {
+    let number = try check(unsafe clinux_group_open(Int32(link), IPAddress.v6(group).octets))
+    descriptor = FileDescriptor(owning: number)
+  }
+}
