@@ -8,12 +8,12 @@ struct BenchService {
   static let targetPort: UInt16 = 8080
 
   let name: ServiceName
-  let frontend: IPv4Endpoint
+  let frontend: IPEndpoint
   var pods: [IPv4Address]
 
   init(_ number: Int) {
     name = ServiceName(namespace: "team-\(number % 100)", name: "service-\(number)")
-    frontend = IPv4Endpoint(IPv4Address(bits: 0x0A60_0100 + UInt32(number)), port: 80)
+    frontend = IPEndpoint(IPv4Address(bits: 0x0A60_0100 + UInt32(number)), port: 80)
     // Each Service has a block of eight addresses, of which the last three are spare.
     pods = (0..<5).map { IPv4Address(bits: 0x0A80_0100 + UInt32(8 * number + $0)) }
   }
@@ -25,7 +25,7 @@ struct BenchService {
     .service(
       name,
       ServiceRecord(
-        clusterIP: frontend.address, ports: [NamedPort(name: "http", number: frontend.port)]))
+        clusterIPs: [frontend.address], ports: [NamedPort(name: "http", number: frontend.port)]))
   }
 
   var slice: NetworkChange {
@@ -35,7 +35,7 @@ struct BenchService {
     return .endpoints(name, slice: "\(name.name)-x7k2p", record)
   }
 
-  var backends: [IPv4Endpoint] { pods.map { IPv4Endpoint($0, port: Self.targetPort) } }
+  var backends: [IPEndpoint] { pods.map { IPEndpoint($0, port: Self.targetPort) } }
 
   /// The text `FRONTEND BACKEND` for each endpoint, to be compared with what a tool reads back.
   var paths: [String] { backends.map { "\(frontend) \($0)" } }

@@ -133,7 +133,7 @@ struct BenchPlan {
   private static func endpoint(_ text: Substring) throws -> SocketAddress {
     let parts = text.split(separator: ":")
     guard parts.count == 2, let port = UInt16(parts[1]),
-      let host = IPAddress(parts[0] == "localhost" ? "127.0.0.1" : String(parts[0]))
+      let host = SocketHost(parts[0] == "localhost" ? "127.0.0.1" : String(parts[0]))
     else { throw BenchError.usage("--endpoints: an address and a port, not \"\(text)\"") }
     return SocketAddress(host, port: port)
   }

@@ -11,15 +11,15 @@ import Testing
   func change(_ random: inout PRNG) -> NetworkChange {
     func pick<Value>(_ values: Value...) -> Value { values[random.below(values.count)] }
     let service = ServiceName(namespace: pick("x", "y"), name: pick("a", "b"))
-    let record = ServiceRecord(clusterIP: pick(nil, podAddress(1), podAddress(2)))
+    let record = ServiceRecord(clusterIPs: pick([], [podAddress(1)], [podAddress(2)]))
     let endpoints = (0..<pick(0, 1, 3)).map { _ in
-      EndpointsRecord.Endpoint(.v4(podAddress(pick(2, 3))), hostname: pick(nil, "h"))
+      EndpointsRecord.Endpoint(podAddress(pick(2, 3)), hostname: pick(nil, "h"))
     }
     let slice = EndpointsRecord(ports: [], endpoints: endpoints)
     return pick(
       .service(service, pick(nil, record)),
       .endpoints(service, slice: pick("1", "2"), pick(nil, slice)),
-      .node(pick("m", "n"), pick(nil, NodeRecord(address: podAddress(pick(1, 2))))))
+      .node(pick("m", "n"), pick(nil, NodeRecord(addresses: [podAddress(pick(1, 2))]))))
   }
 
   func answers(of index: NetworkIndex) -> [Answer?] {
@@ -52,14 +52,14 @@ import Testing
     var zone = server.core.zone
     for (service, hostname) in [("a", nil), ("b", "db-0")] {
       let service = ServiceName(namespace: "x", name: service)
-      let endpoint = EndpointsRecord.Endpoint(.v4(podAddress(7)), hostname: hostname)
+      let endpoint = EndpointsRecord.Endpoint(podAddress(7), hostname: hostname)
       zone.index.apply([
-        .service(service, ServiceRecord(clusterIP: nil)),
+        .service(service, ServiceRecord()),
         .endpoints(service, slice: "1", EndpointsRecord(ports: [], endpoints: [endpoint])),
       ])
     }
     server.core = NameServer(
-      zone: zone, clientRanges: [IPv4Range(podAddress(0), prefixLength: 16)], seed: 1)
+      zone: zone, clientRanges: [IPRange(podAddress(0), prefixLength: 16)], seed: 1)
     for id: UInt16 in 0..<2 { server.send(Question(name("7.0.244.10.in-addr.arpa"), .ptr), id: id) }
     let names = ["db-0.b", "10-244-0-7.a"].map { name($0 + ".x.svc.cluster.local") }
     #expect(server.answers.map { $0.records.flatMap(\.data.names) } == [names, names])

@@ -5,10 +5,12 @@ import IP
 import NetworkRecords
 
 func name(_ text: String) -> DomainName { DomainName(text) ?? .root }
-func podAddress(_ number: Int) -> IPv4Address { IPv4Address(bits: 0x0AF4_0000 + UInt32(number)) }
+func podAddress(_ number: Int) -> IPAddress { IPAddress(.v4, bits: 0x0AF4_0000 + UInt128(number)) }
 
 func found(_ owner: DomainName, seconds: UInt32 = 60) -> Answer {
-  Answer(.noError, records: [ResourceRecord(owner, ttlSeconds: seconds, .a(podAddress(99)))])
+  Answer(
+    .noError,
+    records: [ResourceRecord(owner, ttlSeconds: seconds, .a(IPv4Address(bits: 0x0AF4_0063)))])
 }
 
 func absent(_ code: ResponseCode, seconds: UInt32 = 60, minimum: UInt32 = 60) -> Answer {
@@ -25,17 +27,17 @@ final class ServerUnderTest {
   var answers: [Answer] = []
 
   init(upstreams: [String] = ["first"]) {
-    let pods = [IPv4Range(podAddress(0), prefixLength: 16)]
+    let pods = [IPRange(podAddress(0), prefixLength: 16)]
     var zone = ClusterZone(
       domain: name("cluster.local"), serverAddress: podAddress(0), ranges: pods)
-    let web = ServiceRecord(clusterIP: podAddress(80))
+    let web = ServiceRecord(clusterIPs: [podAddress(80)])
     zone.index.apply([.service(ServiceName(namespace: "br", name: "web"), web)])
     core = NameServer(zone: zone, clientRanges: pods, seed: 1)
     take(.upstreamsChanged(upstreams))
   }
 
   func send(_ question: Question, from pod: Int = 2, id: UInt16 = 0) {
-    let client = NameClient(IPv4Endpoint(podAddress(pod), port: 1), askedAt: now)
+    let client = NameClient(IPEndpoint(podAddress(pod), port: 1), askedAt: now)
     take(.received(DNSMessage(id: id, flags: [], question: question).encoded(), from: client))
   }
 

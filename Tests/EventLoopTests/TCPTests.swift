@@ -16,7 +16,7 @@ import Testing
 
   /// A connected pair: who connected, and who was accepted.
   private func pair(
-    _ host: IPAddress = .loopbackV4, marks: TCPConnection.Marks = .standard
+    _ host: SocketHost = .loopbackV4, marks: TCPConnection.Marks = .standard
   ) throws -> (client: Peer, server: Peer) {
     let client = Peer()
     let server = Peer()
@@ -36,8 +36,8 @@ import Testing
     return (client, server)
   }
 
-  @Test(arguments: [IPAddress.loopbackV4, .loopbackV6])
-  func `bytes pass both ways, then both ends are told`(_ host: IPAddress) throws {
+  @Test(arguments: [SocketHost.loopbackV4, .loopbackV6])
+  func `bytes pass both ways, then both ends are told`(_ host: SocketHost) throws {
     let (client, server) = try pair(host)
     client.connection?.write("hello ")
     client.connection?.write("world")
@@ -67,14 +67,14 @@ import Testing
   }
 
   /// As Go's servers: `http://0.0.0.0:2379` and `http://[::]:2379` are the same place.
-  @Test(arguments: [IPAddress.anyV4, .anyV6])
-  func `a wildcard address takes clients of both families`(_ host: IPAddress) throws {
+  @Test(arguments: [SocketHost.anyV4, .anyV6])
+  func `a wildcard address takes clients of both families`(_ host: SocketHost) throws {
     var peers: [SocketAddress] = []
     let listener = try TCPListener(on: SocketAddress(host, port: 0), loop: loop) { _, peer in
       peers.append(peer)
     }
     #expect(listener.address.host == host)
-    for own in [IPAddress.loopbackV4, .loopbackV6] {
+    for own in [SocketHost.loopbackV4, .loopbackV6] {
       let client = Peer()
       client.connection = try TCPConnection(
         to: SocketAddress(own, port: listener.address.port), timeout: .seconds(5), loop: loop,
@@ -88,7 +88,7 @@ import Testing
 
   @Test func `a wildcard leaves the other family to who asks for it`() throws {
     let port = try freeAddress().port
-    let all = ["0.0.0.0", "::", "::1"].compactMap { IPAddress($0) }.map {
+    let all = ["0.0.0.0", "::", "::1"].compactMap { SocketHost($0) }.map {
       SocketAddress($0, port: port)
     }
     #expect(all[0].families(beside: [all[0]]) == .both)

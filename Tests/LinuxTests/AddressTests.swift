@@ -13,7 +13,7 @@ import Testing
     ("1:2:3:4:5:6:7::", "1:2:3:4:5:6:7:0"),
   ])
   func `good text is read and written canonically`(_ text: String, _ canonical: String) {
-    #expect(IPAddress(text)?.description == canonical)
+    #expect(SocketHost(text)?.description == canonical)
   }
 
   @Test(arguments: [
@@ -22,12 +22,12 @@ import Testing
     "::1.2.3", "1.2.3.4::", "::1 ", "[::1]", "fe80::1%eth0", "-1::", "::+1", " 1.2.3.4", "１.2.3.4",
   ])
   func `bad text is no address`(_ text: String) {
-    #expect(IPAddress(text) == nil)
+    #expect(SocketHost(text) == nil)
   }
 
   @Test func `octets are in network order`() {
-    #expect(IPAddress("192.0.2.33")?.octets == [192, 0, 2, 33])
-    #expect(IPAddress("::102")?.octets == Array(repeating: 0, count: 14) + [1, 2])
+    #expect(SocketHost("192.0.2.33")?.octets == [192, 0, 2, 33])
+    #expect(SocketHost("::102")?.octets == Array(repeating: 0, count: 14) + [1, 2])
   }
 
   @Test func `a socket's address has brackets around IPv6 only`() {

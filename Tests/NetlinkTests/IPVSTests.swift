@@ -126,6 +126,6 @@ import Testing
   }
 }
 
-private func endpoint(_ bits: UInt32, _ port: UInt16) -> IPv4Endpoint {
-  IPv4Endpoint(IPv4Address(bits: bits), port: port)
+private func endpoint(_ bits: UInt32, _ port: UInt16) -> IPEndpoint {
+  IPEndpoint(IPAddress(.v4, bits: UInt128(bits)), port: port)
 }

@@ -7,7 +7,7 @@ import Testing
 /// Fixtures/containers/test_network.py lets `ip` read back what the other requests make.
 @Suite struct `Netlink messages` {
   private static let sequence: UInt32 = 0x6B2D_BDB7
-  private static let pod = IPv4Address(bits: 0x0AF4_0002)
+  private static let pod = IPAddress(.v4, bits: 0x0AF4_0002)
   /// `ip route get 198.51.100.1` after `ip route add default via 10.244.0.2 mtu 1300`.
   private static let routeAnswer =
     "7400000018000000b7bd2d6b9b4c000002200000fe0000010002000008000f00fe00000008000100c6336401"
@@ -15,7 +15,7 @@ import Testing
     + "0200000000000000000000000000000000000000000000000000000000000000"
 
   @Test func `requests are the bytes that ip sends`() {
-    var unreachable = NetworkRoute(to: IPv4Address(bits: 0x0AF4_0000), prefixLength: 24)
+    var unreachable = NetworkRoute(to: IPAddress(.v4, bits: 0x0AF4_0000), prefixLength: 24)
     (unreachable.kind, unreachable.metric) = (.unreachable, 77)
     let table: [(command: String, request: NetlinkMessage, head: String, payload: String)] = [
       (
@@ -30,7 +30,7 @@ import Testing
       (
         "route add 10.1.0.0/16 via 10.244.0.2 dev v0 proto static",
         NetworkRoute(
-          to: IPv4Address(bits: 0x0A01_0000), prefixLength: 16, via: Self.pod, linkIndex: 7
+          to: IPAddress(.v4, bits: 0x0A01_0000), prefixLength: 16, via: Self.pod, linkIndex: 7
         ).addition,
         "3400000018000506",
         "02100000fe04000100000000080001000a010000080005000af400020800040007000000"

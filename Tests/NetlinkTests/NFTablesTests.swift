@@ -7,7 +7,7 @@ import Testing
 /// here. `Fixtures/network/ruleset.py` holds the bytes against `nft` and the kernel.
 @Suite struct `Reading nftables back` {
   private let map = NFTSet("map", key: [.sourceAddress, .transport], value: [.destinationAddress])
-  private let elements = (0..<UInt32(3)).map(IPv4Address.init(bits:)).map {
+  private let elements = (0..<UInt32(3)).map { IPAddress(.v4, bits: UInt128($0)) }.map {
     NFTElement(NFTTuple().and($0).and(.udp), NFTTuple().and($0))
   }
 
@@ -19,7 +19,7 @@ import Testing
 
   private var dump: Bytes {
     let changes = [.addTable] + layout().creation + [.addElements(elements, to: map.name)]
-    return NFTTransaction(changes, table: "ours").batch.bytes
+    return NFTTransaction(changes, table: "ours", family: .v4).batch.bytes
   }
 
   @Test func `only differences are written`() throws {
@@ -32,7 +32,8 @@ import Testing
       ("theirs", layout(), layout().creation),
     ]
     for (table, wanted, changes) in cases {
-      #expect(try NFTListing(of: table, from: messages).changes(toward: wanted) == changes)
+      #expect(
+        try NFTListing(of: table, family: .v4, from: messages).changes(toward: wanted) == changes)
     }
     #expect(try NFTElement.all(in: messages[messages.count - 2]) == elements)
   }
@@ -52,7 +53,7 @@ import Testing
       bytes[random.below(bytes.count)] = UInt8(random.below(256))
       do {
         let messages = try NetlinkMessage.all(in: Bytes(bytes))
-        _ = try NFTListing(of: "ours", from: messages).changes(toward: layout())
+        _ = try NFTListing(of: "ours", family: .v4, from: messages).changes(toward: layout())
         _ = try messages.suffix(2).map(NFTElement.all)
       } catch {
         refusals += 1

@@ -6,13 +6,13 @@ import Testing
 /// The bytes are the payloads that went between iproute2 6.1 and Linux 6.18; `vx` had the index 3.
 /// Fixtures/network/cluster/test_routes.py lets `ip` and `bridge` read what other requests make.
 @Suite struct `Routes, rules and neighbours` {
-  private static let near = IPv4Address(bits: 0xC000_0201)
-  private static let far = IPv4Address(bits: 0xC000_0203)
+  private static let near = IPAddress(.v4, bits: 0xC000_0201)
+  private static let far = IPAddress(.v4, bits: 0xC000_0203)
   private static let rule = RoutingRule(
-    .from(IPv4Range(IPv4Address(bits: 0x0AF4_0000), prefixLength: 16)), table: 107, priority: 107)
+    .from(IPRange(IPAddress(.v4, bits: 0x0AF4_0000), prefixLength: 16)), table: 107, priority: 107)
 
   private static var local: NetworkRoute {
-    var route = NetworkRoute(to: IPv4Address(bits: 0x0A60_0000), prefixLength: 12, linkIndex: 1)
+    var route = NetworkRoute(to: IPAddress(.v4, bits: 0x0A60_0000), prefixLength: 12, linkIndex: 1)
     (route.kind, route.table, route.source) = (.local, NetworkRoute.localTable, near)
     (route.origin, route.metric) = (107, 107)
     return route

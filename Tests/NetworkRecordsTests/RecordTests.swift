@@ -42,12 +42,12 @@ import Testing
 
   @Test func `objects become records, with the API's defaults`() throws {
     var service = ServiceRecord(
-      clusterIP: IPv4Address("10.96.0.5"),
+      clusterIPs: [try #require(IPAddress("10.96.0.5"))],
       ports: [
         NamedPort(name: "a", number: 80, nodePort: 30080),
         NamedPort(name: "b", transport: .sctp, number: 9),
       ])
-    service.externalAddresses = ["192.0.2.7", "192.0.2.8"].compactMap { IPv4Address($0) }
+    service.externalAddresses = ["192.0.2.7", "192.0.2.8"].compactMap { IPAddress($0) }
     service.affinitySeconds = 10_800
     service.externalPolicy = .local
     service.distribution = .sameZone
@@ -55,12 +55,13 @@ import Testing
     let endpoints = EndpointsRecord(
       ports: [NamedPort(number: 8080)],
       endpoints: [
-        .init(.v4(IPv4Address(bits: 0x0A00_0001)), node: "n1", zone: "east", hostname: "h"),
-        .init(.v4(IPv4Address(bits: 0x0A00_0003)), state: .terminating),
+        .init(IPAddress(.v4, bits: 0x0A00_0001), node: "n1", zone: "east", hostname: "h"),
+        .init(IPAddress(.v4, bits: 0x0A00_0003), state: .terminating),
         .init(.v6(IPv6Address(high: 1 << 48, low: 5))),
       ])
     let node = NodeRecord(
-      address: IPv4Address("192.0.2.1"), podRange: IPv4Range("10.244.1.0/24"), zone: "east")
+      addresses: [try #require(IPAddress("192.0.2.1"))],
+      podRanges: [try #require(IPRange("10.244.1.0/24"))], zone: "east")
     let expected: [NetworkChange] = [
       .service(web, service), .endpoints(web, slice: "web-1", endpoints), .node("n1", node),
       .service(ServiceName(namespace: "a", name: "web"), ServiceRecord()),
@@ -72,11 +73,11 @@ import Testing
   /// Stores hold these bytes, so they must stay. They are written by hand from the format's rules.
   @Test func `keys and values have their documented form`() throws {
     let port = NamedPort(name: "p", transport: .udp, number: 300)
-    let address = IPv4Address(bits: 9)
-    var service = ServiceRecord(clusterIP: address, ports: [port])
+    let address = IPAddress(.v4, bits: 9)
+    var service = ServiceRecord(clusterIPs: [address], ports: [port])
     (service.internalPolicy, service.distribution, service.creationSeconds) = (.local, .sameNode, 7)
-    let slice = EndpointsRecord(ports: [], endpoints: [.init(.v4(address), node: "n")])
-    let node = NodeRecord(podRange: IPv4Range(address, prefixLength: 32), zone: "z")
+    let slice = EndpointsRecord(ports: [], endpoints: [.init(address, node: "n")])
+    let node = NodeRecord(podRanges: [IPRange(only: address)], zone: "z")
     let cases: [(NetworkChange, Bytes, [UInt8])] = [
       (
         .service(web, service), "/network/services/default/web",

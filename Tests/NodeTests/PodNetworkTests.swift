@@ -36,7 +36,7 @@ import Testing
   }
 
   @Test func `addresses go round, so that the last one given comes last`() {
-    let table: [(range: String, last: String, ends: [UInt32])] = [
+    let table: [(range: String, last: String, ends: [UInt128])] = [
       ("10.0.0.8/29", "", [10, 11, 12, 13, 14]),
       ("10.0.0.8/29", "10.0.0.11", [12, 13, 14, 10, 11]),
       ("10.0.0.8/29", "10.0.0.14", [10, 11, 12, 13, 14]),
@@ -44,7 +44,7 @@ import Testing
       ("255.255.255.252/30", "255.255.255.255", [254]), ("10.0.0.8/32", "10.0.0.8", []),
     ]
     for row in table {
-      let addresses = IPv4Range(row.range)?.podAddresses(after: IPv4Address(row.last))
+      let addresses = IPRange(row.range)?.podAddresses(after: IPAddress(row.last))
       let ends = addresses?.map { $0.bits & 255 }
       #expect(ends == row.ends)
     }
@@ -53,8 +53,7 @@ import Testing
   @Test func `a hostIP that is no address never becomes part of a rule`() throws {
     let attachment = PodAttachment(try spec(hostIP: "192.0.2.1 accept"), sandboxID: "1", chain: nil)
     #expect(throws: HostFailure.self) {
-      try PodLink(attachment).portRules(
-        podAddress: IPv4Address(bits: 2), serviceRange: NetworkSettings().serviceRange)
+      try PodLink(attachment).checkPorts(for: IPFamily.allCases)
     }
   }
 
@@ -109,13 +108,13 @@ import Testing
 
   @Test func `no damaged text traps its reader`() throws {
     let attachment = PodAttachment(try spec(), sandboxID: "1", chain: try chain(Self.list))
-    let routing = NodeRouting(range: NetworkSettings().podRange, nodeFolder: "/n")
+    let routing = NodeRouting(range: IPRange(NetworkSettings().podRange), nodeFolder: "/n")
     let readers: [(Bytes, (Bytes) throws -> Void)] = [
       (Bytes(Self.list), { _ = try chain($0.text) }),
       (Bytes(Self.result), { _ = try NetworkResult(decoding: $0).addresses }),
       (attachment.encoded, { _ = try PodAttachment(decoding: $0) }),
       (routing.encoded, { _ = try NodeRouting(decoding: $0) }),
-      ("255.255.255.250/29", { _ = IPv4Range($0.text)?.podAddresses(after: nil).first }),
+      ("255.255.255.250/29", { _ = IPRange($0.text)?.podAddresses(after: nil).first }),
       ("search a. b\nnameserver ::1\n", { _ = ResolverConfiguration(parsing: $0.text).text }),
     ]
     let alphabet = Array("0139-./:\" #\n".utf8) + [0xFF]

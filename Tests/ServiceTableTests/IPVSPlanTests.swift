@@ -6,17 +6,17 @@ import Testing
 
 @Suite struct `The plan for IPVS` {
   private static let network = NodeNetwork(
-    nodeAddress: IPv4Address(bits: 0xC000_0201),
-    clusterRange: IPv4Range(IPv4Address(bits: 0x0AF4_0000), prefixLength: 16),
-    serviceRange: IPv4Range(IPv4Address(bits: 0x0A60_0000), prefixLength: 12))
+    nodeAddress: IPAddress(.v4, bits: 0xC000_0201),
+    clusterRange: IPRange(IPAddress(.v4, bits: 0x0AF4_0000), prefixLength: 16),
+    serviceRange: IPRange(IPAddress(.v4, bits: 0x0A60_0000), prefixLength: 12))
   private static let pods = (2...5).map { port80(0x0AF4_0000 + $0) }
   private static let frontends = [0x0A60_0007, 0xC000_0201].flatMap { bits in
     IPProtocol.allCases.map { Frontend(port80(bits), $0) }
   }
   private static let start = Instant(nanoseconds: 0)
 
-  private static func port80(_ bits: UInt32) -> IPv4Endpoint {
-    IPv4Endpoint(IPv4Address(bits: bits), port: 80)
+  private static func port80(_ bits: UInt32) -> IPEndpoint {
+    IPEndpoint(IPAddress(.v4, bits: UInt128(bits)), port: 80)
   }
 
   /// Refuses what the kernel refuses, and also a command that changes nothing.
@@ -53,8 +53,7 @@ import Testing
 
     /// Returns the former weight.
     @discardableResult
-    mutating func replace(_ pod: IPv4Endpoint, of key: IPVSService.Key, weight: UInt32?) -> UInt32?
-    {
+    mutating func replace(_ pod: IPEndpoint, of key: IPVSService.Key, weight: UInt32?) -> UInt32? {
       let old = destinations[key]?.first { $0.endpoint == pod }
       destinations[key]?.removeAll { $0.endpoint == pod }
       if let weight { destinations[key]?.append(IPVSDestination(pod, weight: weight)) }
@@ -75,8 +74,8 @@ import Testing
     var (plan, kernel) = (IPVSPlan(Self.network, scheduler: .rr), Kernel())
     let (frontend, broadcast) = (Self.frontends[0], Self.port80(0xC000_02FF))
     // A network of two addresses has no broadcast address (RFC 3021).
-    let pair = IPv4Range(Self.pods[0].address, prefixLength: 31)
-    plan.avoidBroadcasts(of: [IPv4Range(Self.network.nodeAddress, prefixLength: 24), pair])
+    let pair = IPRange(Self.pods[0].address, prefixLength: 31)
+    plan.avoidBroadcasts(of: [IPRange(Self.network.nodeAddress, prefixLength: 24), pair])
     let sound = VirtualService(.clusterIP, backends: Self.pods)
     let odd = VirtualService(.clusterIP, backends: Self.pods + [broadcast])
     try kernel.perform(plan.synchronize([], [:], with: [frontend: odd], now: Self.start))

@@ -40,18 +40,19 @@ import Testing
   }
 
   private static let network = NodeNetwork(
-    nodeAddress: IPv4Address(bits: 0xC000_0201),
-    clusterRange: IPv4Range(IPv4Address(bits: 0x0AF4_0000), prefixLength: 16),
-    serviceRange: IPv4Range(IPv4Address(bits: 0x0A60_0000), prefixLength: 12))
+    nodeAddress: IPAddress(.v4, bits: 0xC000_0201),
+    clusterRange: IPRange(IPAddress(.v4, bits: 0x0AF4_0000), prefixLength: 16),
+    serviceRange: IPRange(IPAddress(.v4, bits: 0x0A60_0000), prefixLength: 12))
 
   private func frontend(_ number: Int) -> Frontend {
-    let address = IPv4Address(bits: 0x0A60_0100 + UInt32(number / 3))
-    return Frontend(IPv4Endpoint(address, port: 80), IPProtocol.allCases[number % 3])
+    let address = IPAddress(.v4, bits: 0x0A60_0100 + UInt128(number / 3))
+    return Frontend(IPEndpoint(address, port: 80), IPProtocol.allCases[number % 3])
   }
 
   /// Two backends in a row share their address.
-  private func backend(_ number: Int) -> IPv4Endpoint {
-    IPv4Endpoint(IPv4Address(bits: 0x0AF4_0002 + UInt32(number / 2)), port: UInt16(80 + number % 2))
+  private func backend(_ number: Int) -> IPEndpoint {
+    IPEndpoint(
+      IPAddress(.v4, bits: 0x0AF4_0002 + UInt128(number / 2)), port: UInt16(80 + number % 2))
   }
 
   private func anyService(_ random: inout PRNG) -> VirtualService? {

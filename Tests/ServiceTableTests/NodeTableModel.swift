@@ -7,18 +7,18 @@ import ServiceTable
 /// addresses and ports are few, so that Services often contest a frontend.
 struct NodeTableModel {
   static let network = NodeNetwork(
-    nodeAddress: hosts[0], clusterRange: IPv4Range(pods[0], prefixLength: 16),
-    serviceRange: IPv4Range(clusterIPs[0], prefixLength: 16))
+    nodeAddress: hosts[0], clusterRange: IPRange(pods[0], prefixLength: 16),
+    serviceRange: IPRange(clusterIPs[0], prefixLength: 16))
 
-  private static let hosts = (1...3).compactMap { IPv4Address("192.0.2.\($0)") }
-  private static let pods = (1...6).compactMap { IPv4Address("10.244.0.\($0)") }
-  private static let clusterIPs = (1...4).compactMap { IPv4Address("10.96.0.\($0)") }
+  private static let hosts = (1...3).compactMap { IPAddress("192.0.2.\($0)") }
+  private static let pods = (1...6).compactMap { IPAddress("10.244.0.\($0)") }
+  private static let clusterIPs = (1...4).compactMap { IPAddress("10.96.0.\($0)") }
 
   private var random: PRNG
   private var services: [ServiceName: ServiceRecord] = [:]
   private var slices: [ServiceName: [String: EndpointsRecord]] = [:]
   private var nodes: [String: NodeRecord] = [:]
-  private var hostAddresses: Set<IPv4Address> = []
+  private var hostAddresses: Set<IPAddress> = []
 
   init(seed: UInt64) { random = PRNG(seed: seed) }
 
@@ -31,7 +31,7 @@ struct NodeTableModel {
     }
     for kind in [VirtualService.Kind.clusterIP, .nodePort, .externalIP] {
       for (name, service) in byAge where service.isProxied {
-        guard let clusterIP = service.clusterIP else { continue }
+        guard let clusterIP = service.clusterIPs.first else { continue }
         let (addresses, policy) =
           switch kind {
           case .clusterIP: ([clusterIP], service.internalPolicy)
@@ -44,7 +44,7 @@ struct NodeTableModel {
             kind, backends: backends(name, port, policy), affinitySeconds: service.affinitySeconds,
             keepsClientAddress: kind != .clusterIP && policy == .local)
           for address in addresses {
-            let frontend = Frontend(IPv4Endpoint(address, port: number), port.transport)
+            let frontend = Frontend(IPEndpoint(address, port: number), port.transport)
             rows[frontend] = rows[frontend] ?? row
           }
         }
@@ -55,21 +55,22 @@ struct NodeTableModel {
 
   private func backends(
     _ name: ServiceName, _ port: NamedPort, _ policy: ServiceRecord.TrafficPolicy
-  ) -> [IPv4Endpoint] {
-    func all(where matches: (EndpointsRecord.Endpoint) -> Bool) -> Set<IPv4Endpoint> {
-      var found: Set<IPv4Endpoint> = []
+  ) -> [IPEndpoint] {
+    func all(where matches: (EndpointsRecord.Endpoint) -> Bool) -> Set<IPEndpoint> {
+      var found: Set<IPEndpoint> = []
       for slice in slices[name, default: [:]].values {
         for target in slice.ports
         where target.name == port.name && target.transport == port.transport {
-          for case .v4(let address) in slice.endpoints.filter(matches).map(\.address) {
-            found.insert(IPv4Endpoint(address, port: target.number))
+          for address in slice.endpoints.filter(matches).map(\.address) {
+            found.insert(IPEndpoint(address, port: target.number))
           }
         }
       }
       return found
     }
     func isLocal(_ endpoint: EndpointsRecord.Endpoint) -> Bool {
-      endpoint.node == "n1" || nodes[endpoint.node ?? ""]?.address == Self.network.nodeAddress
+      endpoint.node == "n1"
+        || nodes[endpoint.node ?? ""]?.addresses.first == Self.network.nodeAddress
     }
     let onNode = all { $0.state == .ready && isLocal($0) }
     let inZone = all { $0.state == .ready && $0.zone == nodes["n1"]?.zone }
@@ -82,7 +83,7 @@ struct NodeTableModel {
 
   // MARK: - Drawing
 
-  mutating func drawHostAddresses() -> Set<IPv4Address> {
+  mutating func drawHostAddresses() -> Set<IPAddress> {
     hostAddresses = Set(several(of: Self.hosts))
     return hostAddresses
   }
@@ -95,7 +96,7 @@ struct NodeTableModel {
       case 0:
         let node = one(of: ["n1", "n2"])
         nodes[node] =
-          isRemoval ? nil : NodeRecord(address: one(of: Self.hosts), zone: one(of: ["e", "w"]))
+          isRemoval ? nil : NodeRecord(addresses: [one(of: Self.hosts)], zone: one(of: ["e", "w"]))
         return .node(node, nodes[node])
       case 1, 2:
         services[name] = isRemoval ? nil : drawService()
@@ -109,7 +110,8 @@ struct NodeTableModel {
   }
 
   private mutating func drawService() -> ServiceRecord {
-    var service = ServiceRecord(clusterIP: one(of: Self.clusterIPs + [nil]), ports: drawPorts())
+    var service = ServiceRecord(
+      clusterIPs: one(of: Self.clusterIPs.map { [$0] } + [[]]), ports: drawPorts())
     service.externalAddresses = several(of: Self.hosts)
     service.affinitySeconds = one(of: [nil, 60])
     service.internalPolicy = one(of: [.cluster, .local])
@@ -123,7 +125,7 @@ struct NodeTableModel {
   private mutating func drawSlice() -> EndpointsRecord {
     let endpoints = several(of: Self.pods).map {
       EndpointsRecord.Endpoint(
-        .v4($0), state: one(of: [.ready, .terminating]), node: one(of: ["n1", "n2", "n3"]),
+        $0, state: one(of: [.ready, .terminating]), node: one(of: ["n1", "n2", "n3"]),
         zone: one(of: ["e", "w"]))
     }
     return EndpointsRecord(ports: drawPorts(), endpoints: endpoints)

@@ -15,7 +15,7 @@ import Testing
       "{kind: Node, metadata: {name: twin}, "
         + "status: {addresses: [{type: InternalIP, address: 192.0.2.1}]}}",
     ]
-    var table = NodeTable(node: "n1", network: network)
+    var table = NodeTable(node: "n1", networks: [network])
     _ = table.setHostAddresses([network.nodeAddress])
     let text = (objects + nodes).joined(separator: "\n---\n")
     _ = table.apply(try TableFile.records(in: Bytes(text)))
@@ -114,7 +114,7 @@ import Testing
   @Test func `its changes add up to the table that a model makes from scratch`() throws {
     for seed in 1...30 as ClosedRange<UInt64> {
       var model = NodeTableModel(seed: seed)
-      var table = NodeTable(node: "n1", network: network)
+      var table = NodeTable(node: "n1", networks: [network])
       var kernel: [Frontend: VirtualService] = [:]
       for step in 0..<100 {
         let changes =

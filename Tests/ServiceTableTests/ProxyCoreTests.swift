@@ -26,23 +26,23 @@ import Testing
   init() {
     let network = NodeNetwork(
       nodeAddress: Self.address("192.0.2.1"),
-      clusterRange: IPv4Range(Self.address("10.244.0.0"), prefixLength: 16),
-      serviceRange: IPv4Range(Self.address("10.96.0.0"), prefixLength: 16))
+      clusterRange: IPRange(Self.address("10.244.0.0"), prefixLength: 16),
+      serviceRange: IPRange(Self.address("10.96.0.0"), prefixLength: 16))
     core = ProxyCore(
-      .init(node: "n1", network: network, mode: .ipvs, syncPeriod: .seconds(10), hasStore: true),
+      .init(node: "n1", networks: [network], mode: .ipvs, syncPeriod: .seconds(10), hasStore: true),
       entropy: 1)
   }
 
-  private static func address(_ text: String) -> IPv4Address {
-    guard let address = IPv4Address(text) else { preconditionFailure(text) }
+  private static func address(_ text: String) -> IPAddress {
+    guard let address = IPAddress(text) else { preconditionFailure(text) }
     return address
   }
 
-  private static func endpoint(_ text: String, _ port: UInt16) -> IPv4Endpoint {
-    IPv4Endpoint(address(text), port: port)
+  private static func endpoint(_ text: String, _ port: UInt16) -> IPEndpoint {
+    IPEndpoint(address(text), port: port)
   }
 
-  private func pod(_ number: Int) -> IPv4Endpoint { Self.endpoint("10.244.0.\(number)", 53) }
+  private func pod(_ number: Int) -> IPEndpoint { Self.endpoint("10.244.0.\(number)", 53) }
 
   private func row(_ pods: Int...) -> VirtualService {
     VirtualService(.clusterIP, backends: pods.map(pod))
@@ -51,9 +51,9 @@ import Testing
   private func batch(_ pods: Int..., at revision: Int64, drains: Bool = false) -> ProxyCore.Event {
     let name = ServiceName(namespace: "default", name: "names")
     let ports = [NamedPort(transport: .udp, number: 53)]
-    let endpoints = pods.map { EndpointsRecord.Endpoint(.v4(pod($0).address)) }
+    let endpoints = pods.map { EndpointsRecord.Endpoint(pod($0).address) }
     let changes: [NetworkChange] = [
-      .service(name, ServiceRecord(clusterIP: frontend.endpoint.address, ports: ports)),
+      .service(name, ServiceRecord(clusterIPs: [frontend.endpoint.address], ports: ports)),
       .endpoints(name, slice: "a", EndpointsRecord(ports: ports, endpoints: endpoints)),
     ]
     return .batch(NetworkBatch(changes, revision: revision, wantsAcknowledgement: drains))
@@ -145,7 +145,7 @@ import Testing
   @Test mutating func `finds the stale flows of an earlier proxy, and spares all others`() throws {
     let stale = try #require(step(batch(2, at: 1)).order?.staleFlows)
     let nameServer = Self.endpoint("10.96.0.10", 53)
-    let flows: [(String, IPv4Endpoint, IPv4Endpoint, Bool)] = [
+    let flows: [(String, IPEndpoint, IPEndpoint, Bool)] = [
       ("to a present endpoint", frontend.endpoint, pod(2), false),
       ("to a removed endpoint", frontend.endpoint, pod(3), true),
       ("never translated", frontend.endpoint, frontend.endpoint, true),

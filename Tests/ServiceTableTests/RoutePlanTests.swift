@@ -5,9 +5,9 @@ import Testing
 
 @Suite struct `A node's routes` {
   private let network = NodeNetwork(
-    nodeAddress: IPv4Address(bits: 0xC000_0201),
-    clusterRange: IPv4Range(IPv4Address(bits: 0x0AF4_0000), prefixLength: 16),
-    serviceRange: IPv4Range(IPv4Address(bits: 0x0A60_0000), prefixLength: 16))
+    nodeAddress: IPAddress(.v4, bits: 0xC000_0201),
+    clusterRange: IPRange(IPAddress(.v4, bits: 0x0AF4_0000), prefixLength: 16),
+    serviceRange: IPRange(IPAddress(.v4, bits: 0x0A60_0000), prefixLength: 16))
   private let pair = ["n1": "192.0.2.1 10.244.0.0/24", "n2": "192.0.2.2 10.244.2.0/24"]
 
   /// Each node is given by its address and its range.
@@ -16,7 +16,8 @@ import Testing
   ) -> RoutePlan {
     let records = nodes.mapValues { text in
       let words = text.split(separator: " ").map(String.init)
-      return NodeRecord(address: IPv4Address(words[0]), podRange: IPv4Range(words[1]))
+      return NodeRecord(
+        addresses: words.compactMap { IPAddress($0) }, podRanges: words.compactMap { IPRange($0) })
     }
     let host = RoutePlan.Host(
       entries: first?.additions.map(\.entry) ?? [], addresses: [network.nodeAddress],
@@ -64,8 +65,8 @@ import Testing
     ]
     for row in table {
       let ranges = RangePlan(
-        pods: network.clusterRange, services: network.serviceRange, nodes: IPv4Range(row.nodes))
-      let objection = ranges.objection(hostNetworks: [row.host].compactMap { IPv4Range($0) })
+        pods: network.clusterRange, services: network.serviceRange, nodes: IPRange(row.nodes))
+      let objection = ranges.objection(hostNetworks: [row.host].compactMap { IPRange($0) })
       #expect(objection == row.objection)
     }
   }

@@ -1,5 +1,5 @@
 /// An IPv6 address: sixteen octets as two big-endian halves.
-public struct IPv6Address: Hashable, Sendable, LosslessStringConvertible {
+public struct IPv6Address: Hashable, Comparable, Sendable, LosslessStringConvertible {
   public let high: UInt64
   public let low: UInt64
 
@@ -25,6 +25,10 @@ public struct IPv6Address: Hashable, Sendable, LosslessStringConvertible {
     }
     let half = { (part: ArraySlice<UInt16>) in part.reduce(UInt64(0)) { $0 << 16 | UInt64($1) } }
     self.init(high: half(groups[..<4]), low: half(groups[4...]))
+  }
+
+  public static func < (left: Self, right: Self) -> Bool {
+    (left.high, left.low) < (right.high, right.low)
   }
 
   /// Finds the only `::`; the outer nil means that there are two.

@@ -1,10 +1,10 @@
 /// The three networks of a cluster: its pods, its Services and its nodes.
 public struct RangePlan: Hashable, Sendable {
-  private let pods: IPv4Range
-  private let services: IPv4Range
-  private let nodes: IPv4Range?
+  private let pods: IPRange
+  private let services: IPRange
+  private let nodes: IPRange?
 
-  public init(pods: IPv4Range, services: IPv4Range, nodes: IPv4Range?) {
+  public init(pods: IPRange, services: IPRange, nodes: IPRange?) {
     self.pods = pods
     self.services = services
     self.nodes = nodes
@@ -12,7 +12,7 @@ public struct RangePlan: Hashable, Sendable {
 
   /// Says which of the ranges overlap each other, or would cut the host off from one of its
   /// networks; nil where none does.
-  public func objection(hostNetworks: [IPv4Range]) -> String? {
+  public func objection(hostNetworks: [IPRange]) -> String? {
     var own = [(name: "the pod range", range: pods), (name: "the service range", range: services)]
     if let nodes { own.append(("the node range", nodes)) }
     let all = own + hostNetworks.map { (name: "the host's network", range: $0) }

@@ -43,6 +43,8 @@ public struct Errno: Error, Hashable, Sendable {
   public static let addressInUse = Errno(rawValue: 98)
   public static let addressUnavailable = Errno(rawValue: 99)
   public static let notSupported = Errno(rawValue: 95)
+  public static let familyUnsupported = Errno(rawValue: 97)
+  public static let hostUnreachable = Errno(rawValue: 113)
   public static let networkUnreachable = Errno(rawValue: 101)
   public static let connectionReset = Errno(rawValue: 104)
   public static let noBufferSpace = Errno(rawValue: 105)

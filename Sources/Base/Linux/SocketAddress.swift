@@ -1,17 +1,17 @@
 internal import CLinux
-import IP
+public import IP
 
-/// An IPv4 or IPv6 address.
-public enum IPAddress: Hashable, Sendable {
+/// An IP address as sockets take it. Unlike an `IPAddress`, it may name a link.
+public enum SocketHost: Hashable, Sendable {
   /// Four octets, the first one the most significant.
   case v4(UInt32)
   /// Sixteen octets as two big-endian halves, and the interface's index for link-local ones.
   case v6(high: UInt64, low: UInt64, scope: UInt32 = 0)
 
-  public static let loopbackV4 = IPAddress.v4(0x7F00_0001)
-  public static let loopbackV6 = IPAddress.v6(high: 0, low: 1)
-  public static let anyV4 = IPAddress.v4(0)
-  public static let anyV6 = IPAddress.v6(high: 0, low: 0)
+  public static let loopbackV4 = SocketHost.v4(0x7F00_0001)
+  public static let loopbackV6 = SocketHost.v6(high: 0, low: 1)
+  public static let anyV4 = SocketHost.v4(0)
+  public static let anyV6 = SocketHost.v6(high: 0, low: 0)
 
   /// Reads `192.0.2.1`, `2001:db8::1` or `::ffff:192.0.2.1` (RFC 4291 section 2.2); no brackets, no
   /// zone. Nil where the text is none of these.
@@ -24,52 +24,51 @@ public enum IPAddress: Hashable, Sendable {
     self = .v6(high: address.high, low: address.low)
   }
 
-  public var isLoopback: Bool {
-    switch self {
-    case .v4(let octets): octets >> 24 == 127
-    case .v6(let high, let low, _): high == 0 && low == 1
+  public init(_ address: IPAddress) {
+    switch address {
+    case .v4(let address): self = .v4(address.bits)
+    case .v6(let address): self = .v6(high: address.high, low: address.low)
     }
   }
+
+  public var address: IPAddress {
+    switch self {
+    case .v4(let bits): .v4(IPv4Address(bits: bits))
+    case .v6(let high, let low, _): .v6(IPv6Address(high: high, low: low))
+    }
+  }
+
+  public var isLoopback: Bool { address.isLoopback }
 
   /// `0.0.0.0` or `::`.
   public var isWildcard: Bool { self == .anyV4 || self == .anyV6 }
 
-  var isV4: Bool {
-    if case .v4 = self { return true }
-    return false
-  }
+  var isV4: Bool { address.family == .v4 }
 
   /// 4 or 16 octets in network order.
-  public var octets: [UInt8] {
-    switch self {
-    case .v4(let word): (0..<4).map { UInt8(truncatingIfNeeded: word >> (24 - 8 * $0)) }
-    case .v6(let high, let low, _):
-      [high, low].flatMap { half in
-        (0..<8).map { UInt8(truncatingIfNeeded: half >> (56 - 8 * UInt64($0))) }
-      }
-    }
-  }
+  public var octets: [UInt8] { address.octets }
 }
 
-extension IPAddress: CustomStringConvertible {
+extension SocketHost: CustomStringConvertible {
   /// Canonical text (RFC 5952): lower case, the longest run of zero groups as `::`.
-  public var description: String {
-    switch self {
-    case .v4: octets.map(String.init).joined(separator: ".")
-    case .v6(let high, let low, _): IPv6Address(high: high, low: low).description
-    }
-  }
+  public var description: String { address.description }
 }
 
 /// Where a socket listens or connects to.
 public struct SocketAddress: Hashable, Sendable {
-  public var host: IPAddress
+  public var host: SocketHost
   public var port: UInt16
 
-  public init(_ host: IPAddress, port: UInt16) {
+  public init(_ host: SocketHost, port: UInt16) {
     self.host = host
     self.port = port
   }
+
+  public init(_ endpoint: IPEndpoint) {
+    self.init(SocketHost(endpoint.address), port: endpoint.port)
+  }
+
+  public var endpoint: IPEndpoint { IPEndpoint(host.address, port: port) }
 
   init(_ system: clinux_address) {
     // Safety: reads the sixteen bytes of a local structure.
@@ -114,12 +113,7 @@ public struct SocketAddress: Hashable, Sendable {
 
 extension SocketAddress: CustomStringConvertible {
   /// `127.0.0.1:2379` or `[::1]:2379`.
-  public var description: String {
-    switch host {
-    case .v4: "\(host):\(port)"
-    case .v6: "[\(host)]:\(port)"
-    }
-  }
+  public var description: String { endpoint.description }
 }
 
 /// Why a host name has no address.
@@ -135,7 +129,7 @@ public enum Resolver {
   public static func resolve(
     _ host: String, port: UInt16
   ) throws(ResolveError) -> [SocketAddress] {
-    if let address = IPAddress(host) { return [SocketAddress(address, port: port)] }
+    if let address = SocketHost(host) { return [SocketAddress(address, port: port)] }
     if host == "localhost" {
       return [SocketAddress(.loopbackV4, port: port), SocketAddress(.loopbackV6, port: port)]
     }

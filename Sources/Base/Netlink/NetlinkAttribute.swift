@@ -27,8 +27,8 @@ public struct NetlinkAttribute: Hashable, Sendable {
     self.init(type, bytes: Bytes(text + "\0"))
   }
 
-  public init(_ type: UInt16, address: IPv4Address) {
-    self.init(type, number: address.bits.byteSwapped)
+  public init(_ type: UInt16, address: IPAddress) {
+    self.init(type, bytes: Bytes(address.octets))
   }
 
   public init(_ type: UInt16, nesting attributes: [NetlinkAttribute]) {
@@ -55,9 +55,9 @@ public struct NetlinkAttribute: Hashable, Sendable {
     try value.number()
   }
 
-  public func address() throws(NetlinkError) -> IPv4Address {
-    guard value.count == 4 else { throw .malformed }
-    return IPv4Address(bits: UInt32(bigEndian: try value.number()))
+  public func address() throws(NetlinkError) -> IPAddress {
+    guard let address = IPAddress(octets: value.array) else { throw .malformed }
+    return address
   }
 
   /// The value as a text, which ends before its first zero byte.
@@ -98,7 +98,12 @@ extension Bytes {
   }
 }
 
-extension IPv4Address {
-  /// The kernel's `AF_INET`.
-  static let family: UInt8 = 2
+extension IPFamily {
+  /// The kernel's `AF_INET` or `AF_INET6`.
+  var number: UInt8 { self == .v4 ? 2 : 10 }
+
+  init?(number: some BinaryInteger) {
+    guard let family = Self.allCases.first(where: { $0.number == number }) else { return nil }
+    self = family
+  }
 }

@@ -29,8 +29,11 @@ public struct NetlinkWriter: Sendable {
     attribute(type, number: number.byteSwapped)
   }
 
-  mutating func attribute(_ type: UInt16, address: IPv4Address) {
-    attribute(type, bigEndian: address.bits)
+  mutating func attribute(_ type: UInt16, address: IPAddress) {
+    switch address {
+    case .v4(let address): attribute(type, bigEndian: address.bits)
+    case .v6: attribute(type, bigEndian: address.bits)
+    }
   }
 
   mutating func attribute(_ type: UInt16, text: String) {

@@ -100,7 +100,7 @@ public final class APIServer {
 
   /// Takes the predecessor's sockets now, so that a wrong pid is an error of the start.
   private func succeed(
-    _ predecessor: Predecessor, at hosts: [IPAddress], _ settings: ChannelSettings
+    _ predecessor: Predecessor, at hosts: [SocketHost], _ settings: ChannelSettings
   ) throws(Errno) {
     var isInherited = false
     var sockets: [WaitingSocket] = []

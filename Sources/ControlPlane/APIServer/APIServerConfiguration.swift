@@ -9,7 +9,7 @@ public struct APIServerConfiguration: Sendable {
   /// Where it listens; port 0 takes a free one.
   public var address: SocketAddress
   /// It listens at the same port of these too.
-  public var furtherHosts: [IPAddress] = []
+  public var furtherHosts: [SocketHost] = []
   /// The pid of an API server on this host whose listening sockets this one takes over.
   public var predecessor: Int32?
   /// The server's certificate, and the authority that vouches for clients.

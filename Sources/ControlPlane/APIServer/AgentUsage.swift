@@ -48,7 +48,7 @@ final class AgentUsage {
   private func fetch(_ agent: AgentRequest) {
     let node = agent.node
     guard let settings else { return fail(node, "this API server has no certificate for agents") }
-    guard IPAddress(agent.address) != nil, let port = UInt16(exactly: agent.port) else {
+    guard SocketHost(agent.address) != nil, let port = UInt16(exactly: agent.port) else {
       return fail(node, "the node has no IP address")
     }
     if links[node]?.agent != agent {

@@ -26,9 +26,9 @@ final class Predecessor {
 /// A listening socket from which nothing is accepted yet.
 final class WaitingSocket {
   var socket: Socket?
-  let host: IPAddress
+  let host: SocketHost
 
-  init(_ socket: consuming Socket, host: IPAddress) {
+  init(_ socket: consuming Socket, host: SocketHost) {
     self.socket = consume socket
     self.host = host
   }

@@ -70,7 +70,7 @@ final class RequestDesk {
   }
 
   func accept(
-    from socket: consuming Socket, at host: IPAddress, _ settings: ChannelSettings
+    from socket: consuming Socket, at host: SocketHost, _ settings: ChannelSettings
   ) throws(Errno) {
     guard let server else { preconditionFailure("the desk is closed") }
     try server.accept(from: socket, at: host, settings: settings)

@@ -116,7 +116,7 @@ final class Upstreams {
   }
 
   private static func address(_ host: String, _ port: Int) -> SocketAddress? {
-    guard let host = IPAddress(host), let port = UInt16(exactly: port) else { return nil }
+    guard let host = SocketHost(host), let port = UInt16(exactly: port) else { return nil }
     return SocketAddress(host, port: port)
   }
 

@@ -11,14 +11,14 @@ public struct EndpointsRecord: Hashable, Sendable {
   public static let serviceLabel = "kubernetes.io/service-name"
 
   public struct Endpoint: Hashable, Sendable {
-    public var address: Address
+    public var address: IPAddress
     public var state: State
     public var node: String?
     public var zone: String?
     public var hostname: String?
 
     public init(
-      _ address: Address, state: State = .ready, node: String? = nil, zone: String? = nil,
+      _ address: IPAddress, state: State = .ready, node: String? = nil, zone: String? = nil,
       hostname: String? = nil
     ) {
       self.address = address
@@ -27,11 +27,6 @@ public struct EndpointsRecord: Hashable, Sendable {
       self.zone = zone
       self.hostname = hostname
     }
-  }
-
-  public enum Address: Hashable, Sendable {
-    case v4(IPv4Address)
-    case v6(IPv6Address)
   }
 
   /// An endpoint that is in neither state gets no traffic and no name, so no record lists it.
@@ -66,20 +61,11 @@ extension EndpointsRecord.Endpoint {
     let isReady = conditions?["ready"] != false
     guard isReady || conditions?["serving"] != false && conditions?["terminating"] == true,
       // The API gives no meaning to further addresses.
-      let address = json["addresses"]?[0]?.string.flatMap(EndpointsRecord.Address.init)
+      let address = json["addresses"]?[0]?.address
     else { return nil }
     self.init(
       address, state: isReady ? .ready : .terminating, node: json["nodeName"]?.nonEmptyString,
       zone: json["zone"]?.nonEmptyString, hostname: json["hostname"]?.nonEmptyString)
-  }
-}
-
-extension EndpointsRecord.Address {
-  public init?(_ text: String) {
-    guard let address = IPv4Address(text).map(Self.v4) ?? IPv6Address(text).map(Self.v6) else {
-      return nil
-    }
-    self = address
   }
 }
 
@@ -99,8 +85,7 @@ extension EndpointsRecord: RecordField {
 
 extension EndpointsRecord.Endpoint: RecordField {
   init(from reader: inout RecordReader) throws(RecordError) {
-    let isIPv6: Bool = try reader.read()
-    address = try isIPv6 ? .v6(reader.read()) : .v4(reader.read())
+    address = try reader.read()
     state = try reader.read()
     node = try reader.read()
     zone = try reader.read()
@@ -108,14 +93,7 @@ extension EndpointsRecord.Endpoint: RecordField {
   }
 
   func write(to writer: inout RecordWriter) {
-    switch address {
-    case .v4(let address):
-      writer.write(false)
-      writer.write(address)
-    case .v6(let address):
-      writer.write(true)
-      writer.write(address)
-    }
+    writer.write(address)
     writer.write(state)
     writer.write(node)
     writer.write(zone)

@@ -48,6 +48,9 @@ struct RecordReader {
 
   mutating func read<Field: RecordField>() throws(RecordError) -> Field { try Field(from: &self) }
 
+  /// Tells whether fields follow. An earlier release has written fewer.
+  var hasMore: Bool { source.remaining > 0 }
+
   fileprivate var malformed: RecordError { .malformed(offset: source.offset) }
 
   fileprivate mutating func readVarint() throws(RecordError) -> UInt64 {
@@ -144,6 +147,35 @@ extension IPv4Range: RecordField {
     let first: IPv4Address = try reader.read()
     let length: UInt8 = try reader.read()
     guard length <= 32 else { throw reader.malformed }
+    self.init(first, prefixLength: length)
+  }
+
+  func write(to writer: inout RecordWriter) {
+    writer.write(first)
+    writer.write(prefixLength)
+  }
+}
+
+extension IPAddress: RecordField {
+  init(from reader: inout RecordReader) throws(RecordError) {
+    let isIPv6: Bool = try reader.read()
+    self = try isIPv6 ? .v6(reader.read()) : .v4(reader.read())
+  }
+
+  func write(to writer: inout RecordWriter) {
+    writer.write(family == .v6)
+    switch self {
+    case .v4(let address): writer.write(address)
+    case .v6(let address): writer.write(address)
+    }
+  }
+}
+
+extension IPRange: RecordField {
+  init(from reader: inout RecordReader) throws(RecordError) {
+    let first: IPAddress = try reader.read()
+    let length: UInt8 = try reader.read()
+    guard length <= first.family.addressBits else { throw reader.malformed }
     self.init(first, prefixLength: length)
   }
 

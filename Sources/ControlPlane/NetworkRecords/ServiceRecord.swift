@@ -4,13 +4,19 @@ public import JSON
 
 /// All that proxies and name servers need to know of a Service.
 public struct ServiceRecord: Hashable, Sendable {
-  /// Headless and ExternalName Services have no address.
-  public var clusterIP: IPv4Address?
+  /// At most one of each family, IPv4 first. Headless and ExternalName Services have none.
+  public var clusterIPs: [IPAddress]
   /// The name for which a Service of type ExternalName is an alias.
   public var externalName: String?
   public var ports: [NamedPort]
   /// The `externalIPs`, and the addresses of a load balancer that sends packets on unchanged.
-  public var externalAddresses: [IPv4Address] = []
+  /// Those of IPv4 come first.
+  public var externalAddresses: [IPAddress] = []
+  /// The addresses of a load balancer that only clients within `sourceRanges` may use.
+  public var restrictedAddresses: [IPAddress] = []
+  public var sourceRanges: [IPRange] = []
+  /// The port at which each node tells a load balancer whether it has an endpoint of its own.
+  public var healthCheckPort: UInt16?
   /// The time for which a client stays with its endpoint; nil without session affinity.
   public var affinitySeconds: UInt32?
   public var internalPolicy = TrafficPolicy.cluster
@@ -35,14 +41,14 @@ public struct ServiceRecord: Hashable, Sendable {
     case sameNode = 2
   }
 
-  public init(clusterIP: IPv4Address? = nil, externalName: String? = nil, ports: [NamedPort] = []) {
-    self.clusterIP = clusterIP
+  public init(clusterIPs: [IPAddress] = [], externalName: String? = nil, ports: [NamedPort] = []) {
+    self.clusterIPs = clusterIPs
     self.externalName = externalName
     self.ports = ports
   }
 
   /// Tells whether the Service's name resolves to its endpoints.
-  public var isHeadless: Bool { clusterIP == nil && externalName == nil }
+  public var isHeadless: Bool { clusterIPs.isEmpty && externalName == nil }
 }
 
 // MARK: - From the API's object
@@ -56,9 +62,11 @@ extension ServiceRecord {
       externalName = spec["externalName"]?.string
       return
     }
-    clusterIP = (spec["clusterIP"] ?? spec["clusterIPs"]?[0])?.ipv4Address
-    externalAddresses =
-      spec.list("externalIPs").compactMap(\.ipv4Address) + Self.balancerAddresses(of: service)
+    let given = ([spec["clusterIP"] ?? .null] + spec.list("clusterIPs")).compactMap(\.address)
+    clusterIPs = IPFamily.allCases.compactMap { given.first(of: $0) }
+    externalAddresses = spec.list("externalIPs").compactMap(\.address)
+    if spec["type"] == "LoadBalancer" { takeBalancer(of: service) }
+    externalAddresses.sort { $0.family < $1.family }
     if spec["sessionAffinity"] == "ClientIP" {
       let seconds = spec["sessionAffinityConfig"]?["clientIP"]?["timeoutSeconds"]?.int64
       affinitySeconds = UInt32(min(max(seconds ?? 10_800, 1), 86_400))
@@ -77,43 +85,73 @@ extension ServiceRecord {
     }
   }
 
-  private static func balancerAddresses(of service: JSONObject) -> [IPv4Address] {
-    guard let spec = service["spec"], spec["type"] == "LoadBalancer" else { return [] }
-    // No proxy filters by source, so an address that is meant for some clients stays closed to all.
-    let sources = spec.list("loadBalancerSourceRanges")
-    guard sources.isEmpty || sources.contains("0.0.0.0/0") else { return [] }
+  private mutating func takeBalancer(of service: JSONObject) {
+    let spec = service["spec"] ?? .null
+    healthCheckPort = spec["healthCheckNodePort"]?.portNumber
+    var sources = spec.list("loadBalancerSourceRanges")
+    let annotation = "service.beta.kubernetes.io/load-balancer-source-ranges"
+    if sources.isEmpty, let text = service["metadata"]?["annotations"]?[annotation], text != "" {
+      sources = [text]
+    }
+    sourceRanges = Set(sources.flatMap(\.ranges)).sorted()
     let ingress = service["status"]?["loadBalancer"]?.list("ingress") ?? []
-    return ingress.filter { $0["ipMode"] != "Proxy" }.compactMap { $0["ip"]?.ipv4Address }
+    for entry in ingress where entry["ipMode"] != "Proxy" {
+      guard let address = entry["ip"]?.address else { continue }
+      if sources.isEmpty || sourceRanges.contains(IPRange(all: address.family)) {
+        externalAddresses.append(address)
+      } else {
+        restrictedAddresses.append(address)
+        externalAddresses.removeAll { $0 == address }
+      }
+    }
   }
 }
 
 // MARK: - In the store
 
+/// IPv6 and load balancers stand behind the fields that every release reads. So a proxy that cannot
+/// filter by source never learns of a restricted address.
 extension ServiceRecord: RecordField {
   init(from reader: inout RecordReader) throws(RecordError) {
-    clusterIP = try reader.read()
+    clusterIPs = try (reader.read() as IPv4Address?).map { [.v4($0)] } ?? []
     externalName = try reader.read()
     ports = try reader.read()
-    externalAddresses = try reader.read()
+    externalAddresses = try (reader.read() as [IPv4Address]).map(IPAddress.v4)
     affinitySeconds = try reader.read()
     internalPolicy = try reader.read()
     externalPolicy = try reader.read()
     distribution = try reader.read()
     isProxied = try reader.read()
     creationSeconds = try reader.read()
+    guard reader.hasMore else { return }
+    if let address = try reader.read() as IPv6Address? { clusterIPs.append(.v6(address)) }
+    externalAddresses += try (reader.read() as [IPv6Address]).map(IPAddress.v6)
+    restrictedAddresses = try reader.read()
+    sourceRanges = try reader.read()
+    healthCheckPort = try reader.read()
   }
 
   func write(to writer: inout RecordWriter) {
-    writer.write(clusterIP)
+    writer.write(clusterIPs.first(of: .v4)?.ipv4)
     writer.write(externalName)
     writer.write(ports)
-    writer.write(externalAddresses)
+    writer.write(externalAddresses.compactMap(\.ipv4))
     writer.write(affinitySeconds)
     writer.write(internalPolicy)
     writer.write(externalPolicy)
     writer.write(distribution)
     writer.write(isProxied)
     writer.write(creationSeconds)
+    // Most records end here, so an upgrade does not rewrite them.
+    guard
+      (clusterIPs + externalAddresses).first(of: .v6) != nil || !restrictedAddresses.isEmpty
+        || !sourceRanges.isEmpty || healthCheckPort != nil
+    else { return }
+    writer.write(clusterIPs.first(of: .v6)?.ipv6)
+    writer.write(externalAddresses.compactMap(\.ipv6))
+    writer.write(restrictedAddresses)
+    writer.write(sourceRanges)
+    writer.write(healthCheckPort)
   }
 }
 

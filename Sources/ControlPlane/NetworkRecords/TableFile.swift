@@ -1,4 +1,5 @@
 public import Base
+import IP
 import JSON
 
 /// The file of `--table`, which stands in for the store: Services, EndpointSlices and Nodes in YAML
@@ -47,7 +48,7 @@ public enum TableFile {
   private static func problem(of json: JSONValue, readAs record: NetworkChange) -> String? {
     let spec = json["spec"] ?? .null
     if case .service(_, let service?) = record, service.isHeadless, spec["clusterIP"] != "None" {
-      return "spec.clusterIP must be an IPv4 address or None"
+      return "spec.clusterIP must be an IP address or None"
     }
     let ports = spec.list("ports") + json.list("ports").filter { $0["port"]?.isNull == false }
     if let port = ports.first(where: { NamedPort($0) == nil }) {
@@ -55,7 +56,7 @@ public enum TableFile {
     }
     guard json["addressType"] != "FQDN" else { return nil }
     return (spec.list("externalIPs") + json.list("endpoints").flatMap { $0.list("addresses") })
-      .first { $0.string.flatMap(EndpointsRecord.Address.init) == nil }
+      .first { $0.address == nil }
       .map { "\($0.text()) is no IP address" }
   }
 }

@@ -7,11 +7,11 @@ import Linux
 /// The address at which clients ask, by UDP and by TCP.
 final class DNSPort {
   private let loop: EventLoop
-  private let serves: (IPv4Address) -> Bool
+  private let serves: (IPAddress) -> Bool
   private let receive: (Bytes, NameClient) -> Void
   private var datagrams: UDPPort?
   private var listener: TCPListener?
-  private var streams: [UInt64: (client: IPv4Address, stream: ClientStream)] = [:]
+  private var streams: [UInt64: (client: IPAddress, stream: ClientStream)] = [:]
   private var acceptedCount: UInt64 = 0
 
   private static let streamsMax = 1000
@@ -19,7 +19,7 @@ final class DNSPort {
 
   /// Only clients that `serves` approves may hold a connection.
   init(
-    on endpoint: IPv4Endpoint, loop: EventLoop, serves: @escaping (IPv4Address) -> Bool,
+    on endpoint: IPEndpoint, loop: EventLoop, serves: @escaping (IPAddress) -> Bool,
     receive: @escaping (Bytes, NameClient) -> Void
   ) throws(Errno) {
     self.loop = loop
@@ -36,8 +36,8 @@ final class DNSPort {
       // dnsmasq listens on all addresses, and Linux lets only UDP share a port with that.
     }
     datagrams = try UDPPort(socket, loop: loop) { arrival in
-      guard case .success(let (bytes, peer)) = arrival, let sender = peer.endpoint else { return }
-      receive(bytes, NameClient(sender, askedAt: loop.now))
+      guard case .success(let (bytes, peer)) = arrival else { return }
+      receive(bytes, NameClient(peer.endpoint, askedAt: loop.now))
     }
   }
 
@@ -58,7 +58,8 @@ final class DNSPort {
   }
 
   private func accept(_ socket: consuming Socket, from peer: SocketAddress) {
-    guard let sender = peer.endpoint, serves(sender.address), streams.count < Self.streamsMax,
+    let sender = peer.endpoint
+    guard serves(sender.address), streams.count < Self.streamsMax,
       streams.values.count(where: { $0.client == sender.address }) < Self.streamsOfOneClientMax
     else { return }
     acceptedCount += 1
@@ -73,16 +74,5 @@ final class DNSPort {
     } catch {
       // The kernel has no room for it. The client sees its connection end, and asks again.
     }
-  }
-}
-
-extension SocketAddress {
-  init(_ endpoint: IPv4Endpoint) {
-    self.init(.v4(endpoint.address.bits), port: endpoint.port)
-  }
-
-  fileprivate var endpoint: IPv4Endpoint? {
-    guard case .v4(let bits) = host else { return nil }
-    return IPv4Endpoint(IPv4Address(bits: bits), port: port)
   }
 }

@@ -14,14 +14,14 @@ extension DNSSettings {
       switch upstreams {
       case .fixed(let addresses): addresses
       case .listed(let path):
-        (Self.resolver(at: path)?.servers ?? []).compactMap { IPAddress($0) }
+        (Self.resolver(at: path)?.servers ?? []).compactMap { SocketHost($0) }
           .map { SocketAddress($0, port: 53) }
       }
     return all.filter { $0 != SocketAddress(address) }
   }
 
   /// Reads the file anew each time, since addresses pass from pod to pod.
-  func readResolver(ofPodAt address: IPv4Address) -> ResolverConfiguration? {
+  func readResolver(ofPodAt address: IPAddress) -> ResolverConfiguration? {
     resolverFolders.compactMap { Self.resolver(at: "\($0)/\(address)") }.first
   }
 

@@ -4,12 +4,12 @@ public import Linux
 
 /// The settings of a node's name server.
 public struct DNSSettings: Sendable {
-  public var address: IPv4Endpoint
+  public var address: IPEndpoint
   public var domain: DomainName
   /// The ranges of pods and of Services.
-  public var clusterRanges: [IPv4Range] = []
+  public var clusterRanges: [IPRange] = []
   /// The clients that are served beside the cluster's pods and nodes, and the host itself.
-  public var furtherClients: [IPv4Range] = []
+  public var furtherClients: [IPRange] = []
   public var upstreams = Upstreams.fixed([])
   /// The file of the network namespace from which upstreams are asked; nil for the process' own.
   public var upstreamNetwork: String?
@@ -24,22 +24,22 @@ public struct DNSSettings: Sendable {
     case listed(path: String)
   }
 
-  public init(address: IPv4Endpoint, domain: DomainName) {
+  public init(address: IPEndpoint, domain: DomainName) {
     self.address = address
     self.domain = domain
   }
 
-  var clientRanges: [IPv4Range] {
-    let loopback = IPv4Range(IPv4Address(bits: 127 << 24), prefixLength: 8)
+  var clientRanges: [IPRange] {
+    let loopback = IPRange(IPAddress(.v4, bits: 127 << 24), prefixLength: 8)
     return clusterRanges + furtherClients + [
-      loopback, IPv4Range(address.address, prefixLength: 32),
+      loopback, IPRange(address.address, prefixLength: 32),
     ]
   }
 }
 
 /// The reasons for which a name server does not start.
 public enum DNSStartError: Error, Hashable, CustomStringConvertible {
-  case listening(IPv4Endpoint, Errno)
+  case listening(IPEndpoint, Errno)
   case upstreamNetwork(path: String, Errno)
 
   public var description: String {

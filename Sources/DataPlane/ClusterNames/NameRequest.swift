@@ -4,12 +4,12 @@ public import IP
 
 /// The sender of a query, and the way back to it.
 public struct NameClient: Hashable, Sendable {
-  public let endpoint: IPv4Endpoint
+  public let endpoint: IPEndpoint
   /// The number of the TCP connection; nil for UDP.
   public let connection: UInt64?
   public let askedAt: Instant
 
-  public init(_ endpoint: IPv4Endpoint, connection: UInt64? = nil, askedAt: Instant) {
+  public init(_ endpoint: IPEndpoint, connection: UInt64? = nil, askedAt: Instant) {
     self.endpoint = endpoint
     self.connection = connection
     self.askedAt = askedAt

@@ -9,7 +9,7 @@ public import IP
 ///                               +--> cache --> upstreams -------+
 public struct NameServer {
   public var zone: ClusterZone
-  private let clientRanges: [IPv4Range]
+  private let clientRanges: [IPRange]
   private var cache = AnswerCache()
   private var forwarder: Forwarder
   private var expansion: SearchExpansion
@@ -38,7 +38,7 @@ public struct NameServer {
   }
 
   /// The server answers clients in `clientRanges` and the cluster's nodes.
-  public init(zone: ClusterZone, clientRanges: [IPv4Range], seed: UInt64) {
+  public init(zone: ClusterZone, clientRanges: [IPRange], seed: UInt64) {
     self.zone = zone
     self.clientRanges = clientRanges
     forwarder = Forwarder(seed: seed)
@@ -47,7 +47,7 @@ public struct NameServer {
 
   public var cachedCount: Int { cache.count }
 
-  public func serves(_ address: IPv4Address) -> Bool {
+  public func serves(_ address: IPAddress) -> Bool {
     clientRanges.contains { $0.contains(address) } || zone.index.hasNode(at: address)
   }
 

@@ -18,7 +18,7 @@ struct SearchExpansion {
   private var laterSteps = ExpiringMap<Step, Void>(weightMax: stepsMax)
 
   private struct Step: Hashable {
-    let client: IPv4Address
+    let client: IPAddress
     let name: DomainName
   }
 
@@ -40,7 +40,7 @@ struct SearchExpansion {
 
   /// Lists the names that the client would try after `name`; none if that is not certain.
   mutating func steps(
-    after name: DomainName, of client: IPv4Address, resolver: ResolverConfiguration, at now: Instant
+    after name: DomainName, of client: IPAddress, resolver: ResolverConfiguration, at now: Instant
   ) -> [DomainName] {
     guard let first = resolver.searches.first.flatMap({ DomainName($0) }),
       first.stem(in: domain)?.labels.count == 2, let stem = name.stem(in: first)

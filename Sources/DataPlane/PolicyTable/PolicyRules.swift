@@ -65,11 +65,11 @@ struct PolicyRules: Sendable {
         let set = NFTSet(name, key: [.sourceAddress])
         self.peers.append((set, group))
         return [.found([field], in: set), action]
-      case .block(let range, []): return [.within(field, range), action]
+      case .block(let range, []): return [.within(field, IPRange(range)), action]
       case .block(let range, let except):
         chains.append(
-          NFTChain(name, rules: except.map { [.within(field, $0), .return] } + [[action]]))
-        return [.within(field, range), .jump(name)]
+          NFTChain(name, rules: except.map { [.within(field, IPRange($0)), .return] } + [[action]]))
+        return [.within(field, IPRange(range)), .jump(name)]
       }
     }
   }

@@ -144,6 +144,6 @@ public struct PolicyTable: Sendable {
 }
 
 extension PolicyPod {
-  fileprivate var element: NFTElement { NFTElement(NFTTuple().and(address)) }
-  fileprivate var twice: NFTElement { NFTElement(NFTTuple().and(address).and(address)) }
+  fileprivate var element: NFTElement { NFTElement(NFTTuple().and(.v4(address))) }
+  fileprivate var twice: NFTElement { NFTElement(NFTTuple().and(.v4(address)).and(.v4(address))) }
 }

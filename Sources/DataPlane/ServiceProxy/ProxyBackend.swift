@@ -1,7 +1,7 @@
 import Base
 import ServiceTable
 
-/// A part of the kernel that carries traffic to Services: IPVS or nftables.
+/// A part of the kernel that carries traffic to Services: IPVS or nftables, for one family.
 ///
 /// Calls block until the kernel has answered. After an error the kernel may hold any part of what
 /// was asked, and the next call must be `synchronize`.

@@ -32,7 +32,7 @@ public final class TCPListener: EventSource {
   /// Accepts from a socket that listens already. `host` is its address as it was asked for, since a
   /// wildcard of one family stands for both.
   public init(
-    _ socket: consuming Socket, at host: IPAddress, loop: EventLoop,
+    _ socket: consuming Socket, at host: SocketHost, loop: EventLoop,
     accept: @escaping (consuming Socket, SocketAddress) -> Void
   ) throws(Errno) {
     self.loop = loop

@@ -67,7 +67,7 @@ final class Dialer {
   }
 
   private func resolve() {
-    let isLiteral = endpoint.host == "localhost" || IPAddress(endpoint.host) != nil
+    let isLiteral = endpoint.host == "localhost" || SocketHost(endpoint.host) != nil
     guard let workers = settings.workers, !isLiteral else {
       // From the loop, so that the caller has the dialer before it hears of it.
       return loop.submitLocally { [self] in resolved(Dialer.lookUp(endpoint)) }

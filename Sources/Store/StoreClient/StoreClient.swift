@@ -41,7 +41,7 @@ public final class StoreClient: Sendable {
   /// Clients that start together spread over the members. Those on this host come first, since only
   /// another host can vanish without a word.
   private static func first(of endpoints: [StoreEndpoint]) -> Int {
-    let local = endpoints.indices.filter { IPAddress(endpoints[$0].host)?.isLoopback == true }
+    let local = endpoints.indices.filter { SocketHost(endpoints[$0].host)?.isLoopback == true }
     return local.randomElement() ?? Int.random(in: endpoints.indices)
   }
 

@@ -1,17 +1,20 @@
+public import IP
 public import Netlink
 
 /// Keeps one nftables table as it should be. Each write is one transaction, so packets never meet
 /// half of a change.
 public struct NFTableKeeper: ~Copyable {
   public let name: String
+  private let family: IPFamily
   private var kernel: NetlinkSocket
   /// The ruleset's generation, provided that nobody else has written since the table was read.
   private var generation: UInt32?
 
   private static let attemptsMax = 5
 
-  public init(table name: String) throws(Errno) {
+  public init(table name: String, family: IPFamily) throws(Errno) {
     self.name = name
+    self.family = family
     kernel = try NetlinkSocket(.netfilter)
   }
 
@@ -47,7 +50,7 @@ public struct NFTableKeeper: ~Copyable {
   @discardableResult
   public mutating func commit(_ changes: [NFTChange]) throws(Errno) -> Int {
     guard !changes.isEmpty else { return 0 }
-    try kernel.perform(NFTTransaction(changes, table: name).batch)
+    try kernel.perform(NFTTransaction(changes, table: name, family: family).batch)
     generation? &+= 1
     return changes.reduce(0) { $0 + $1.differenceCount }
   }
@@ -67,10 +70,12 @@ public struct NFTableKeeper: ~Copyable {
   ) throws(Errno) -> [NFTChange]? {
     guard let table = try findTable() else { return nil }
     var answers = [table]
-    for request in NFTQuery.layout(of: name) { answers += try kernel.dump(request) { $0 } }
+    for request in NFTQuery.layout(of: name, family: family) {
+      answers += try kernel.dump(request) { $0 }
+    }
     let repairs: [NFTChange]?
     do {
-      repairs = try NFTListing(of: name, from: answers).changes(toward: layout)
+      repairs = try NFTListing(of: name, family: family, from: answers).changes(toward: layout)
     } catch {
       throw .badMessage
     }
@@ -85,13 +90,13 @@ public struct NFTableKeeper: ~Copyable {
   /// The kernel calls a dump interrupted after a write to any table, so on a busy host a long one
   /// would never succeed. A write to this set shows in the generation, and is found the next time.
   private mutating func read(_ set: NFTSet) throws(Errno) -> [NFTElement] {
-    let request = NFTQuery.elements(of: set.name, in: name)
+    let request = NFTQuery.elements(of: set.name, in: name, family: family)
     return Array(try kernel.dump(request, despiteChanges: true, NFTElement.all).joined())
   }
 
   private mutating func findTable() throws(Errno) -> NetlinkMessage? {
     do {
-      return try kernel.answer(to: NFTQuery.table(named: name))
+      return try kernel.answer(to: NFTQuery.table(named: name, family: family))
     } catch .notFound {
       return nil
     }

@@ -4,7 +4,7 @@ public import Netlink
 /// Questions about links, addresses and routes, for a socket of the family `.route`.
 extension NetlinkSocket {
   /// 198.51.100.1 is nobody's (RFC 5737), so the way to it is the host's way out.
-  private static let faraway = IPv4Address(bits: 0xC633_6401)
+  private static let faraway = IPAddress(.v4, bits: 0xC633_6401)
   private static let ethernetMTU: UInt32 = 1500
   private static let packetBytesMax: UInt32 = 65535
 
@@ -16,22 +16,31 @@ extension NetlinkSocket {
     }
   }
 
-  public mutating func addresses() throws(Errno) -> [LinkAddress] {
-    try dump(LinkAddress.list, LinkAddress.init)
+  public mutating func addresses(_ family: IPFamily) throws(Errno) -> [LinkAddress] {
+    try dump(LinkAddress.list(family), LinkAddress.init)
   }
 
   /// Lists the routes of all tables.
-  public mutating func routes() throws(Errno) -> [NetworkRoute] {
-    try dump(NetworkRoute.listIPv4, NetworkRoute.init)
+  public mutating func routes(_ family: IPFamily) throws(Errno) -> [NetworkRoute] {
+    try dump(NetworkRoute.list(family), NetworkRoute.init)
+  }
+
+  public mutating func rules(_ family: IPFamily) throws(Errno) -> [RoutingRule] {
+    do {
+      return try dump(RoutingRule.list(family), RoutingRule.init)
+    } catch .familyUnsupported {
+      // The kernel was built with a single table for this family.
+      return []
+    }
   }
 
   /// Lists the networks in which the host has an address.
-  public mutating func attachedNetworks() throws(Errno) -> [IPv4Range] {
-    try routes().filter(\.isAutomatic).map(\.range)
+  public mutating func attachedNetworks(_ family: IPFamily) throws(Errno) -> [IPRange] {
+    try routes(family).filter(\.isAutomatic).map(\.range)
   }
 
   /// Finds the route that a packet would take; nil where there is no way.
-  public mutating func route(to address: IPv4Address) -> NetworkRoute? {
+  public mutating func route(to address: IPAddress) -> NetworkRoute? {
     do {
       return try answer(to: NetworkRoute.find(to: address), NetworkRoute.init)
     } catch {
@@ -41,7 +50,7 @@ extension NetlinkSocket {
   }
 
   /// Returns the address under which the host sends to the outside; nil where it has no way out.
-  public mutating func outwardAddress() -> IPv4Address? { route(to: Self.faraway)?.source }
+  public mutating func outwardAddress() -> IPv4Address? { route(to: Self.faraway)?.source?.ipv4 }
 
   /// Returns the MTU of the host's way out, or Ethernet's where it has none.
   public mutating func outwardMTU() throws(Errno) -> UInt32 {
@@ -53,8 +62,9 @@ extension NetlinkSocket {
 
   /// Returns the MTU of the device that carries one of the host's addresses. For an address on
   /// `lo`, or on no device, it is that of the way out.
-  public mutating func mtu(at address: IPv4Address) throws(Errno) -> UInt32 {
-    guard let index = try addresses().first(where: { $0.address == address })?.linkIndex,
+  public mutating func mtu(at address: IPAddress) throws(Errno) -> UInt32 {
+    guard
+      let index = try addresses(address.family).first(where: { $0.address == address })?.linkIndex,
       index != NetworkLink.loopbackIndex
     else { return try outwardMTU() }
     return try mtu(ofLink: index)

@@ -9,7 +9,7 @@ extension NetworkLink {
   /// RFC 5227 section 2.3. A device that is no Ethernet has nobody to tell.
   public func announce(_ address: IPv4Address) throws(Errno) {
     guard hardwareAddress.count == 6 else { return }
-    let octets = IPAddress.v4(address.bits).octets
+    let octets = SocketHost.v4(address.bits).octets
     let requestForIPv4OverEthernet: [UInt8] = [0, 1, 8, 0, 6, 4, 0, 1]
     let nobody = [UInt8](repeating: 0, count: 6)
     let packet = requestForIPv4OverEthernet + hardwareAddress + octets + nobody + octets

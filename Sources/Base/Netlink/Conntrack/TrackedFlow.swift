@@ -6,9 +6,9 @@ public struct TrackedFlow: Hashable, Sendable {
   /// The number of its IP protocol, such as 17 for UDP.
   public let transport: UInt8
   /// The destination of its first packet, before any translation.
-  public let destination: IPv4Endpoint
+  public let destination: IPEndpoint
   /// The source that its answers have: the destination after translation.
-  public let responder: IPv4Endpoint
+  public let responder: IPEndpoint
   private let key: [NetlinkAttribute]
 
   private enum Request {
@@ -27,6 +27,8 @@ public struct TrackedFlow: Hashable, Sendable {
     static let tupleTransport: UInt16 = 2
     static let sourceAddress: UInt16 = 1
     static let destinationAddress: UInt16 = 2
+    static let ipv6Source: UInt16 = 3
+    static let ipv6Destination: UInt16 = 4
     static let transportNumber: UInt16 = 1
     static let sourcePort: UInt16 = 2
     static let destinationPort: UInt16 = 3
@@ -35,22 +37,23 @@ public struct TrackedFlow: Hashable, Sendable {
   /// One direction of a flow.
   private struct Tuple {
     let transport: UInt8
-    let source: IPv4Endpoint
-    let destination: IPv4Endpoint
+    let source: IPEndpoint
+    let destination: IPEndpoint
 
     init?(_ tuple: NetlinkAttribute) throws(NetlinkError) {
       let parts = try tuple.nested()
       guard let addresses = try parts[type: Field.tupleAddresses]?.nested(),
         let ports = try parts[type: Field.tupleTransport]?.nested(),
         let number = try ports[type: Field.transportNumber]?.number(UInt8.self),
-        let sourceAddress = try addresses[type: Field.sourceAddress]?.address(),
+        let sender = addresses[type: Field.sourceAddress] ?? addresses[type: Field.ipv6Source],
         let sourcePort = try ports[type: Field.sourcePort]?.number(UInt16.self),
-        let address = try addresses[type: Field.destinationAddress]?.address(),
+        let receiver = addresses[type: Field.destinationAddress]
+          ?? addresses[type: Field.ipv6Destination],
         let port = try ports[type: Field.destinationPort]?.number(UInt16.self)
       else { return nil }
       transport = number
-      source = IPv4Endpoint(sourceAddress, port: UInt16(bigEndian: sourcePort))
-      destination = IPv4Endpoint(address, port: UInt16(bigEndian: port))
+      source = IPEndpoint(try sender.address(), port: UInt16(bigEndian: sourcePort))
+      destination = IPEndpoint(try receiver.address(), port: UInt16(bigEndian: port))
     }
   }
 
@@ -59,7 +62,7 @@ public struct TrackedFlow: Hashable, Sendable {
 
   /// Reads an answer to `list`; nil for a flow without ports.
   public init?(_ message: NetlinkMessage) throws(NetlinkError) {
-    let fields = try message.attributes(after: Netfilter.header.count)
+    let fields = try message.attributes(after: Netfilter.headerBytes)
     guard let original = fields[type: Field.originalTuple],
       let reply = fields[type: Field.replyTuple]
     else { throw .malformed }
@@ -71,11 +74,11 @@ public struct TrackedFlow: Hashable, Sendable {
   }
 
   /// Asks for the flows of one protocol. A kernel before 5.8 answers with all.
-  public static func list(of transport: IPProtocol) -> NetlinkMessage {
+  public static func list(of transport: IPProtocol, family: IPFamily) -> NetlinkMessage {
     let number = NetlinkAttribute(Field.transportNumber, number: transport.rawValue)
     let flags = NetlinkAttribute(Field.filterOriginalFlags, number: comparesTransport)
     return NetlinkMessage(
-      type: Request.get, flags: .dump, header: Netfilter.header,
+      type: Request.get, flags: .dump, header: Netfilter.header(family),
       [
         .init(Field.originalTuple, nesting: [.init(Field.tupleTransport, nesting: [number])]),
         .init(Field.filter, nesting: [flags]),
@@ -83,11 +86,11 @@ public struct TrackedFlow: Hashable, Sendable {
   }
 
   public static var list: NetlinkMessage {
-    NetlinkMessage(type: Request.get, flags: .dump, header: Netfilter.header)
+    NetlinkMessage(type: Request.get, flags: .dump, header: Netfilter.header(nil))
   }
 
   /// Fails with `Errno.notFound` where the flow has ended meanwhile.
   public var deletion: NetlinkMessage {
-    NetlinkMessage(type: Request.delete, header: Netfilter.header, key)
+    NetlinkMessage(type: Request.delete, header: Netfilter.header(destination.address.family), key)
   }
 }

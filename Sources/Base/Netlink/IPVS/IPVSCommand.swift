@@ -7,10 +7,10 @@ public enum IPVSCommand: Hashable, Sendable {
   case setService(IPVSService)
   /// Deletes the service with its destinations.
   case deleteService(IPVSService.Key)
-  case addDestination(IPVSService.Key, IPv4Endpoint, weight: UInt32)
-  case setDestination(IPVSService.Key, IPv4Endpoint, weight: UInt32)
+  case addDestination(IPVSService.Key, IPEndpoint, weight: UInt32)
+  case setDestination(IPVSService.Key, IPEndpoint, weight: UInt32)
   /// Deletes the destination, which breaks its connections.
-  case deleteDestination(IPVSService.Key, IPv4Endpoint)
+  case deleteDestination(IPVSService.Key, IPEndpoint)
 
   /// The kernel's `IPVS_CMD_` number.
   var number: UInt8 {

@@ -2,7 +2,7 @@ public import IP
 
 /// A real server behind a virtual service of IPVS.
 public struct IPVSDestination: Hashable, Sendable {
-  public var endpoint: IPv4Endpoint
+  public var endpoint: IPEndpoint
   /// A destination of weight 0 keeps its connections and gets no new ones.
   public var weight: UInt32
   /// Tells whether packets reach it by address translation, the only method that is written here.
@@ -20,13 +20,14 @@ public struct IPVSDestination: Hashable, Sendable {
     static let lowerThreshold: UInt16 = 6
     static let activeConnections: UInt16 = 7
     static let inactiveConnections: UInt16 = 8
+    static let family: UInt16 = 11
   }
 
   private static let attribute: UInt16 = 2
   private static let translationMethod: UInt32 = 0
 
   public init(
-    _ endpoint: IPv4Endpoint, weight: UInt32, isTranslated: Bool = true, connections: Int = 0
+    _ endpoint: IPEndpoint, weight: UInt32, isTranslated: Bool = true, connections: Int = 0
   ) {
     self.endpoint = endpoint
     self.weight = weight
@@ -40,14 +41,18 @@ public struct IPVSDestination: Hashable, Sendable {
     func number(_ field: UInt16) throws(NetlinkError) -> UInt32 {
       try fields.required(field).number()
     }
-    endpoint = try fields.endpoint(address: Field.address, port: Field.port)
+    guard let family = IPFamily(number: try fields.required(Field.family).number(UInt16.self))
+    else {
+      throw .malformed
+    }
+    endpoint = try fields.endpoint(family, address: Field.address, port: Field.port)
     weight = try number(Field.weight)
     isTranslated = try number(Field.method) == Self.translationMethod
     connections = try Int(number(Field.activeConnections)) + Int(number(Field.inactiveConnections))
   }
 
   /// Writes a whole destination, or without a weight just enough to find it.
-  static func write(_ endpoint: IPv4Endpoint, weight: UInt32?, into writer: inout NetlinkWriter) {
+  static func write(_ endpoint: IPEndpoint, weight: UInt32?, into writer: inout NetlinkWriter) {
     writer.nest(attribute) { writer in
       writer.attribute(Field.address, address: endpoint.address)
       writer.attribute(Field.port, bigEndian: endpoint.port)

@@ -72,9 +72,13 @@ public struct IPVSFamily: Hashable, Sendable {
 
 extension [NetlinkAttribute] {
   /// Reads an address and a port as IPVS sends them: it pads an IPv4 address to 16 bytes.
-  func endpoint(address: UInt16, port: UInt16) throws(NetlinkError) -> IPv4Endpoint {
-    IPv4Endpoint(
-      IPv4Address(bits: UInt32(bigEndian: try required(address).number())),
-      port: UInt16(bigEndian: try required(port).number()))
+  func endpoint(_ family: IPFamily, address: UInt16, port: UInt16) throws(NetlinkError)
+    -> IPEndpoint
+  {
+    let padded = try required(address).value.array
+    guard let found = IPAddress(octets: padded.prefix(family.addressBytes)) else {
+      throw .malformed
+    }
+    return IPEndpoint(found, port: UInt16(bigEndian: try required(port).number()))
   }
 }

@@ -6,10 +6,11 @@ import IP
 ///
 ///     TCP  0A600007:0050 rr
 ///       -> 0AF40002:1F90      Masq    1      0          0
+///     TCP  [fd00:0010:0096:0000:0000:0000:0000:0007]:0050 rr
 public enum IPVSListing {
   public static let path = "/proc/net/ip_vs"
 
-  /// Passes over the headings, over IPv6, and over services of a packet mark.
+  /// Passes over the headings and over services of a packet mark.
   public static func destinations(
     in text: Bytes
   ) throws(NetlinkError) -> [IPVSService.Key: [IPVSDestination]] {
@@ -36,11 +37,14 @@ public enum IPVSListing {
     return table
   }
 
-  private static func endpoint(_ word: ArraySlice<UInt8>) -> IPv4Endpoint? {
-    guard word.count == 13, let bits = UInt32(string(word.prefix(8)), radix: 16),
-      let port = UInt16(string(word.suffix(4)), radix: 16)
-    else { return nil }
-    return IPv4Endpoint(IPv4Address(bits: bits), port: port)
+  private static func endpoint(_ word: ArraySlice<UInt8>) -> IPEndpoint? {
+    guard let port = UInt16(string(word.suffix(4)), radix: 16) else { return nil }
+    let host = word.dropLast(5)
+    let address =
+      host.count == 8
+      ? UInt32(string(host), radix: 16).map { IPAddress.v4(IPv4Address(bits: $0)) }
+      : IPv6Address(string(host.dropFirst().dropLast())).map(IPAddress.v6)
+    return address.map { IPEndpoint($0, port: port) }
   }
 
   private static func string(_ word: ArraySlice<UInt8>) -> String {

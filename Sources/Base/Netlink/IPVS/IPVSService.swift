@@ -11,10 +11,10 @@ public struct IPVSService: Hashable, Sendable {
 
   /// The address by which the kernel knows a service.
   public struct Key: Hashable, Comparable, Sendable {
-    public var endpoint: IPv4Endpoint
+    public var endpoint: IPEndpoint
     public var transport: IPProtocol
 
-    public init(_ endpoint: IPv4Endpoint, _ transport: IPProtocol) {
+    public init(_ endpoint: IPEndpoint, _ transport: IPProtocol) {
       self.endpoint = endpoint
       self.transport = transport
     }
@@ -24,7 +24,7 @@ public struct IPVSService: Hashable, Sendable {
     }
 
     func write(into writer: inout NetlinkWriter) {
-      writer.attribute(Field.family, number: UInt16(IPv4Address.family))
+      writer.attribute(Field.family, number: UInt16(endpoint.address.family.number))
       writer.attribute(Field.transport, number: UInt16(transport.rawValue))
       writer.attribute(Field.address, address: endpoint.address)
       writer.attribute(Field.port, bigEndian: endpoint.port)
@@ -72,16 +72,16 @@ public struct IPVSService: Hashable, Sendable {
     self.persistenceSeconds = persistenceSeconds
   }
 
-  /// Reads an answer to `IPVSFamily.listServices`; nil for a service of IPv6 or of a packet mark.
+  /// Reads an answer to `IPVSFamily.listServices`; nil for a service of a packet mark.
   public init?(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try IPVSFamily.fields(of: message).required(Self.attribute).nested()
-    guard try fields.required(Field.family).number(UInt16.self) == IPv4Address.family,
+    guard let family = IPFamily(number: try fields.required(Field.family).number(UInt16.self)),
       let number = try fields[type: Field.transport]?.number(UInt16.self),
       let transport = UInt8(exactly: number).flatMap(IPProtocol.init(rawValue:))
     else { return nil }
     let all = Flags(rawValue: try fields.required(Field.flags).number())
     let seconds = try fields.required(Field.timeout).number(UInt32.self)
-    key = Key(try fields.endpoint(address: Field.address, port: Field.port), transport)
+    key = Key(try fields.endpoint(family, address: Field.address, port: Field.port), transport)
     scheduler = try fields.required(Field.scheduler).text
     flags = all.subtracting([.persistent, .listed])
     persistenceSeconds = all.contains(.persistent) ? seconds : nil
@@ -97,6 +97,8 @@ public struct IPVSService: Hashable, Sendable {
       $0.buffer.write(littleEndian: UInt32.max)
     }
     writer.attribute(Field.timeout, number: persistenceSeconds ?? 0)
-    writer.attribute(Field.clientMask, number: UInt32.max)
+    // IPv4 takes a mask here, and IPv6 the length of a prefix.
+    writer.attribute(
+      Field.clientMask, number: key.endpoint.address.family == .v4 ? UInt32.max : 128)
   }
 }

@@ -1,17 +1,23 @@
 import Base
 public import IP
 
-/// Up to four fields in a row, such as `10.96.0.1 . tcp . 443`. It needs no allocation.
+/// Fields in a row, such as `10.96.0.1 . tcp . 443`. It needs no allocation.
 public struct NFTTuple: Hashable, Sendable {
-  /// Each field is padded to four bytes. The lowest byte is the first on the wire.
-  private var bits: UInt128 = 0
+  /// Each field is padded to whole words. A word's lowest byte is the first on the wire.
+  private var words = InlineArray<10, UInt32>(repeating: 0)
   private(set) var count = 0
 
-  static let countMax = 4
+  /// This many words hold two IPv6 addresses, a protocol and a port.
+  static let countMax = 10
 
   public init() {}
 
-  public func and(_ address: IPv4Address) -> Self { and(number: address.bits.byteSwapped) }
+  public func and(_ address: IPAddress) -> Self {
+    let bits = address.bits
+    return (0..<address.family.addressBytes / 4).reversed().reduce(self) {
+      $0.and(number: UInt32(truncatingIfNeeded: bits >> (32 * $1)).byteSwapped)
+    }
+  }
 
   public func and(_ transport: IPProtocol) -> Self { and(number: UInt32(transport.rawValue)) }
 
@@ -20,9 +26,17 @@ public struct NFTTuple: Hashable, Sendable {
   public func and(number: UInt32) -> Self {
     precondition(count < Self.countMax, "too many fields for a tuple")
     var longer = self
-    longer.bits |= UInt128(number) << (32 * count)
+    longer.words[count] = number
     longer.count += 1
     return longer
+  }
+
+  public static func == (left: Self, right: Self) -> Bool {
+    left.count == right.count && (0..<left.count).allSatisfy { left.words[$0] == right.words[$0] }
+  }
+
+  public func hash(into hasher: inout Hasher) {
+    for index in 0..<count { hasher.combine(words[index]) }
   }
 
   fileprivate init(_ attribute: NetlinkAttribute) throws(NetlinkError) {
@@ -37,9 +51,7 @@ public struct NFTTuple: Hashable, Sendable {
 
   fileprivate func write(to writer: inout NetlinkWriter) {
     writer.attribute(NetlinkAttribute.plainData) {
-      let end = $0.buffer.count + 4 * count
-      $0.buffer.write(littleEndian: bits)
-      $0.buffer.truncate(to: end)
+      for index in 0..<count { $0.buffer.write(littleEndian: words[index]) }
     }
   }
 }

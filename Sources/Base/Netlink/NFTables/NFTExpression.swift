@@ -24,13 +24,12 @@ struct NFTExpression {
     UInt32(index.isMultiple(of: 4) ? 1 + index / 4 : 8 + index)
   }
 
-  private static func data(
-    _ type: UInt16, _ value: some FixedWidthInteger, bytesMax: Int = 4
-  ) -> NetlinkAttribute {
-    var buffer = ByteBuffer()
-    buffer.write(littleEndian: value)
-    buffer.truncate(to: min(bytesMax, buffer.count))
-    return .init(type, nesting: [.init(NetlinkAttribute.plainData, bytes: buffer.take())])
+  private static func data(_ type: UInt16, _ bytes: [UInt8]) -> NetlinkAttribute {
+    .init(type, nesting: [.init(NetlinkAttribute.plainData, bytes: Bytes(bytes))])
+  }
+
+  private static func bytes(of number: some FixedWidthInteger) -> [UInt8] {
+    (0..<number.bitWidth / 8).map { UInt8(truncatingIfNeeded: number >> (8 * $0)) }
   }
 
   // MARK: - Loads
@@ -47,12 +46,13 @@ struct NFTExpression {
   enum Tracked: UInt32 {
     case state = 0
     case destinationPort = 12
-    case destinationAddress = 20
+    case ipv4Destination = 20
+    case ipv6Destination = 22
   }
 
   static let randomGenerator: UInt32 = 1
 
-  static func constant(_ value: UInt32) -> Self { Self("immediate", [1: first], [data(2, value)]) }
+  static func constant(_ value: [UInt8]) -> Self { Self("immediate", [1: first], [data(2, value)]) }
 
   static func payload(_ header: Header, offset: UInt32, count: Int, into index: Int) -> Self {
     Self("payload", [1: register(index), 2: header.rawValue, 3: offset, 4: UInt32(count)])
@@ -92,15 +92,20 @@ struct NFTExpression {
     case atLeast = 5
   }
 
-  static func mask(_ mask: UInt32) -> Self {
-    let (length, flippedBits): (UInt32, UInt32) = (4, 0)
-    return Self("bitwise", [1: first, 2: first, 3: length], [data(4, mask), data(5, flippedBits)])
+  static func mask(_ mask: UInt32) -> Self { Self.mask(bytes(of: mask)) }
+
+  static func mask(_ mask: [UInt8]) -> Self {
+    let flippedBits = [UInt8](repeating: 0, count: mask.count)
+    return Self(
+      "bitwise", [1: first, 2: first, 3: UInt32(mask.count)], [data(4, mask), data(5, flippedBits)])
   }
 
-  static func compare(
-    _ relation: Relation, _ value: some FixedWidthInteger, bytesMax: Int = 4
-  ) -> Self {
-    Self("cmp", [1: first, 2: relation.rawValue], [data(3, value, bytesMax: bytesMax)])
+  static func compare(_ relation: Relation, _ value: some FixedWidthInteger) -> Self {
+    compare(relation, bytes(of: value))
+  }
+
+  static func compare(_ relation: Relation, _ value: [UInt8]) -> Self {
+    Self("cmp", [1: first, 2: relation.rawValue], [data(3, value)])
   }
 
   /// In a map, the value that is found takes the key's place.
@@ -133,18 +138,23 @@ struct NFTExpression {
   }
 
   /// A map's value stands in the registers behind the key.
-  static func change(_ set: NFTSet, _ operation: SetOperation, seconds: UInt32) -> Self {
+  static func change(_ set: NFTSet, _ operation: SetOperation, seconds: UInt32, _ family: IPFamily)
+    -> Self
+  {
     let milliseconds = UInt64(seconds) * 1000
-    let value = set.value.isEmpty ? [] : [NetlinkAttribute(5, word: register(set.key.count))]
+    let value =
+      set.value.isEmpty ? [] : [NetlinkAttribute(5, word: register(set.key.words(family)))]
     let timeout = NetlinkAttribute(6, number: milliseconds.byteSwapped)
     return Self(
       "dynset", [3: operation.rawValue, 4: first], [.init(1, text: set.name), timeout] + value)
   }
 
   /// Writes the packet's destination address, and mends the checksums that cover it.
-  static var storeDestination: Self {
-    let (offset, length): (UInt32, UInt32) = (16, 4)
-    let (internetChecksum, checksumOffset, transportToo): (UInt32, UInt32, UInt32) = (1, 10, 1)
+  static func storeDestination(_ family: IPFamily) -> Self {
+    let (offset, length) = (family.offset(of: .destination), UInt32(family.addressBytes))
+    // The header of IPv6 has no checksum of its own.
+    let (internetChecksum, checksumOffset): (UInt32, UInt32) = family == .v4 ? (1, 10) : (0, 0)
+    let transportToo: UInt32 = 1
     return Self(
       "payload",
       [
@@ -153,21 +163,23 @@ struct NFTExpression {
       ])
   }
 
-  /// The port stands in the second register.
-  static var destinationNAT: Self {
-    let (destination, family) = (UInt32(1), UInt32(IPv4Address.family))
+  /// The port stands behind the address.
+  static func destinationNAT(_ family: IPFamily) -> Self {
+    let (destination, port) = (UInt32(1), register(family.addressBytes / 4))
     return Self(
-      "nat", [1: destination, 2: family, 3: first, 5: register(1), 7: NAT.address | NAT.port])
+      "nat",
+      [1: destination, 2: UInt32(family.number), 3: first, 5: port, 7: NAT.address | NAT.port])
   }
 
-  static var destinationAddressNAT: Self {
-    let (destination, family) = (UInt32(1), UInt32(IPv4Address.family))
-    return Self("nat", [1: destination, 2: family, 3: first, 7: NAT.address])
+  static func destinationAddressNAT(_ family: IPFamily) -> Self {
+    let destination: UInt32 = 1
+    return Self("nat", [1: destination, 2: UInt32(family.number), 3: first, 7: NAT.address])
   }
 
-  static var sourceNAT: Self {
-    let (source, family) = (UInt32(0), UInt32(IPv4Address.family))
-    return Self("nat", [1: source, 2: family, 3: first, 7: NAT.address | NAT.randomPort])
+  static func sourceNAT(_ family: IPFamily) -> Self {
+    let source: UInt32 = 0
+    return Self(
+      "nat", [1: source, 2: UInt32(family.number), 3: first, 7: NAT.address | NAT.randomPort])
   }
 
   static var masquerade: Self { Self("masq", [1: NAT.randomPort]) }
@@ -177,8 +189,8 @@ struct NFTExpression {
     return Self("reject", [1: withReset])
   }
 
-  static var portUnreachable: Self {
-    let (withICMP, code): (UInt32, UInt8) = (0, 3)
+  static func portUnreachable(_ family: IPFamily) -> Self {
+    let (withICMP, code): (UInt32, UInt8) = (0, family == .v4 ? 3 : 4)
     return Self("reject", [1: withICMP], [.init(2, number: code)])
   }
 
@@ -188,5 +200,13 @@ struct NFTExpression {
     if let chain { verdict.append(.init(2, text: chain)) }
     return Self(
       "immediate", [1: verdictRegister], [.init(2, nesting: [.init(2, nesting: verdict)])])
+  }
+}
+
+extension IPFamily {
+  /// Returns the place of an address in a packet's header, in bytes.
+  func offset(of side: NFTExpression.Side) -> UInt32 {
+    let source: UInt32 = self == .v4 ? 12 : 8
+    return side == .source ? source : source + UInt32(addressBytes)
   }
 }

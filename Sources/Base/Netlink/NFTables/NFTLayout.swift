@@ -1,4 +1,5 @@
-/// The sets and chains of an nftables table for IPv4: everything but the sets' elements.
+/// The sets and chains of an nftables table: everything but the sets' elements. The table's
+/// family decides how long an address is.
 ///
 /// The numbers in this folder are those of the kernel's `linux/netfilter/nf_tables.h`.
 public struct NFTLayout: Hashable, Sendable {

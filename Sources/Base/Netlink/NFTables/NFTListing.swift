@@ -1,8 +1,11 @@
+public import IP
+
 /// The sets, chains and rules that the kernel lists for a table.
 ///
 /// They stay attributes, because anybody may have put anything there. It is enough to tell whether
 /// they are the wanted ones.
 public struct NFTListing {
+  private let family: IPFamily
   private var hasFlags = false
   private var sets: [String: [NetlinkAttribute]] = [:]
   private var chains: [String: [NetlinkAttribute]] = [:]
@@ -12,7 +15,10 @@ public struct NFTListing {
   private static let tableFlagsField: UInt16 = 2
 
   /// Reads the answers to `NFTQuery.table` and `NFTQuery.layout`, which may cover other tables too.
-  public init(of table: String, from answers: [NetlinkMessage]) throws(NetlinkError) {
+  public init(of table: String, family: IPFamily, from answers: [NetlinkMessage])
+    throws(NetlinkError)
+  {
+    self.family = family
     for answer in answers {
       let fields = try answer.nftFields()
       guard fields[type: NetlinkAttribute.tableName]?.text == table else { continue }
@@ -39,7 +45,7 @@ public struct NFTListing {
   /// - Throws: An error if the kernel's attributes cannot be read.
   public func changes(toward layout: NFTLayout) throws(NetlinkError) -> [NFTChange]? {
     if hasFlags { return nil }
-    for set in layout.sets where try sets[set.name]?.confirm(set.declaration) == false {
+    for set in layout.sets where try sets[set.name]?.confirm(set.declaration(family)) == false {
       return nil
     }
     var intact: Set<String> = []
@@ -58,7 +64,7 @@ public struct NFTListing {
 
   private func hasRules(of chain: NFTChain) throws(NetlinkError) -> Bool {
     let found = rules[chain.name] ?? []
-    let wanted = chain.rules.map { $0.flatMap(\.expressions) }
+    let wanted = chain.rules.map { $0.flatMap { $0.expressions(family) } }
     guard found.map(\.count) == wanted.map(\.count) else { return false }
     for (found, wanted) in zip(found.joined(), wanted.joined()) {
       guard try found.nested().confirm(wanted.attributes) else { return false }

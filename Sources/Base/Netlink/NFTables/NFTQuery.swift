@@ -1,3 +1,5 @@
+public import IP
+
 /// The kernel's `NFT_MSG_` numbers, with nftables' subsystem in the high byte.
 enum NFTMessageType: UInt16 {
   case newTable = 0x0A00
@@ -9,27 +11,30 @@ enum NFTMessageType: UInt16 {
   case newGeneration, getGeneration
 }
 
-/// Questions to nftables about its tables for IPv4.
+/// Questions to nftables about its tables. Tables of two families may have the same name.
 public enum NFTQuery {
   private static let generationField: UInt16 = 1
 
   /// Fails with `Errno.notFound` where there is no such table.
-  public static func table(named name: String) -> NetlinkMessage {
-    request(.getTable, table: name, flags: [])
+  public static func table(named name: String, family: IPFamily) -> NetlinkMessage {
+    request(.getTable, table: name, family, flags: [])
   }
 
   /// Dumps a table's sets, chains and rules, for an `NFTListing`.
-  public static func layout(of table: String) -> [NetlinkMessage] {
-    [.getSet, .getChain, .getRule].map { request($0, table: table, flags: .dump) }
+  public static func layout(of table: String, family: IPFamily) -> [NetlinkMessage] {
+    [.getSet, .getChain, .getRule].map { request($0, table: table, family, flags: .dump) }
   }
 
-  public static func elements(of set: String, in table: String) -> NetlinkMessage {
-    request(.getElements, table: table, flags: .dump, [.init(NFTElement.Field.listSet, text: set)])
+  public static func elements(of set: String, in table: String, family: IPFamily) -> NetlinkMessage
+  {
+    request(
+      .getElements, table: table, family, flags: .dump, [.init(NFTElement.Field.listSet, text: set)]
+    )
   }
 
   /// Asks for the number that grows by one with each transaction on any table of the namespace.
   public static var generation: NetlinkMessage {
-    NetlinkMessage(type: NFTMessageType.getGeneration.rawValue, header: Netfilter.header)
+    NetlinkMessage(type: NFTMessageType.getGeneration.rawValue, header: Netfilter.header(nil))
   }
 
   public static func generation(in answer: NetlinkMessage) throws(NetlinkError) -> UInt32 {
@@ -38,11 +43,11 @@ public enum NFTQuery {
   }
 
   private static func request(
-    _ type: NFTMessageType, table: String, flags: NetlinkMessage.Flags,
+    _ type: NFTMessageType, table: String, _ family: IPFamily, flags: NetlinkMessage.Flags,
     _ fields: [NetlinkAttribute] = []
   ) -> NetlinkMessage {
     NetlinkMessage(
-      type: type.rawValue, flags: flags, header: Netfilter.header,
+      type: type.rawValue, flags: flags, header: Netfilter.header(family),
       [.init(NetlinkAttribute.tableName, text: table)] + fields)
   }
 }

@@ -1,3 +1,5 @@
+import IP
+
 /// The declaration of a set in which rules look packets up. With a `value` it is a map.
 public struct NFTSet: Hashable, Sendable {
   public let name: String
@@ -34,7 +36,8 @@ public struct NFTSet: Hashable, Sendable {
     _ name: String, key: [NFTField], value: [NFTField] = [], capacity: UInt32? = nil,
     isLearned: Bool = false
   ) {
-    precondition(max(key.count, value.count) <= NFTTuple.countMax, "too many fields for a tuple")
+    precondition(
+      max(key.words(.v6), value.words(.v6)) <= NFTTuple.countMax, "too many fields for a tuple")
     self.name = name
     self.key = key
     self.value = value
@@ -42,16 +45,16 @@ public struct NFTSet: Hashable, Sendable {
     self.isLearned = isLearned
   }
 
-  var declaration: [NetlinkAttribute] {
+  func declaration(_ family: IPFamily) -> [NetlinkAttribute] {
     var flags = isLearned ? Flag.dynamic | Flag.timeout : 0
     var fields: [NetlinkAttribute] = [
-      .init(Field.name, text: name), .init(Field.keyType, word: NFTTypeNotes.type(of: key)),
-      .init(Field.keyLength, word: 4 * key.count),
+      .init(Field.name, text: name), .init(Field.keyType, word: NFTTypeNotes.type(of: key, family)),
+      .init(Field.keyLength, word: 4 * key.words(family)),
     ]
     if !value.isEmpty {
       flags |= Flag.map
-      fields.append(.init(Field.valueType, word: NFTTypeNotes.type(of: value)))
-      fields.append(.init(Field.valueLength, word: 4 * value.count))
+      fields.append(.init(Field.valueType, word: NFTTypeNotes.type(of: value, family)))
+      fields.append(.init(Field.valueLength, word: 4 * value.words(family)))
     }
     if let capacity {
       fields.append(

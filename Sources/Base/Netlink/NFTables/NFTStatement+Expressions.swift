@@ -1,41 +1,49 @@
 import IP
 
 extension NFTStatement {
-  /// The instructions that the statement compiles to.
+  /// Compiles the statement to instructions, for a table of one family.
   ///
   /// They are the very ones that `nft` makes of the same statement. So `nft` can print them, and a
   /// ruleset that it has saved and loaded again does not count as changed.
-  var expressions: [NFTExpression] {
+  func expressions(_ family: IPFamily) -> [NFTExpression] {
     switch self {
     case .within(let field, let range): field.comparison(.equal, range)
     case .outside(let field, let range): field.comparison(.unequal, range)
     case .transport(let transport):
-      [NFTField.transport.load(), .compare(.equal, transport.rawValue)]
+      [NFTField.transport.load(family), .compare(.equal, transport.rawValue)]
+    case .icmpType(let type):
+      [
+        NFTField.transport.load(family), .compare(.equal, UInt8(family == .v4 ? 1 : 58)),
+        .payload(.transport, offset: 0, count: 1, into: 0), .compare(.equal, type),
+      ]
     case .destinationPort(let port):
-      [NFTField.destinationPort.load(), .compare(.equal, port.byteSwapped)]
+      [NFTField.destinationPort.load(family), .compare(.equal, port.byteSwapped)]
     case .destinationPorts(let ports):
       [
-        NFTField.destinationPort.load(), .compare(.atLeast, ports.lowerBound.byteSwapped),
+        NFTField.destinationPort.load(family), .compare(.atLeast, ports.lowerBound.byteSwapped),
         .compare(.atMost, ports.upperBound.byteSwapped),
       ]
     case .connection(let state):
       [.connectionState, .mask(state.rawValue), .compare(.unequal, UInt32(0))]
     case .destinationIsLocal: [.routeKind(of: .destination), .isLocalRoute]
     case .sourceIsLocal: [.routeKind(of: .source), .isLocalRoute]
-    case .found(let key, let set): key.loads + [.lookUp(in: set)]
+    case .found(let key, let set): key.loads(family) + [.lookUp(in: set)]
     case .learn(let key, let value, let set, let seconds):
-      (key + value).loads + [.change(set, .update, seconds: seconds)]
+      (key + value).loads(family) + [.change(set, .update, seconds: seconds, family)]
     case .forget(let key, let set):
       // The kernel demands a value for a map, although it does not look at it.
-      (key + set.value).loads + [.change(set, .delete, seconds: 0)]
-    case .rewriteDestination(let key, let map): key.loads + [.lookUp(in: map), .storeDestination]
-    case .restoreDestination: [NFTField.originalAddress.load(), .storeDestination]
-    case .translateDestination(let key, let map): key.loads + [.lookUp(in: map), .destinationNAT]
-    case .keepDestination: [NFTField.destinationAddress.load(), .destinationAddressNAT]
-    case .translateSource(let address): [.constant(address.bits.byteSwapped), .sourceNAT]
+      (key + set.value).loads(family) + [.change(set, .delete, seconds: 0, family)]
+    case .rewriteDestination(let key, let map):
+      key.loads(family) + [.lookUp(in: map), .storeDestination(family)]
+    case .restoreDestination: [NFTField.originalAddress.load(family), .storeDestination(family)]
+    case .translateDestination(let key, let map):
+      key.loads(family) + [.lookUp(in: map), .destinationNAT(family)]
+    case .keepDestination:
+      [NFTField.destinationAddress.load(family), .destinationAddressNAT(family)]
+    case .translateSource(let address): [.constant(address.octets), .sourceNAT(family)]
     case .masquerade: [.masquerade]
     case .reset: [.reset]
-    case .reject: [.portUnreachable]
+    case .reject: [.portUnreachable(family)]
     case .accept: [.verdict(.accept)]
     case .drop: [.verdict(.drop)]
     case .jump(let chain): [.verdict(.jump, chain: chain)]
@@ -52,32 +60,52 @@ extension NFTExpression {
 }
 
 extension NFTField {
-  fileprivate func load(into index: Int = 0, addressBytes: Int = 4) -> NFTExpression {
-    switch self {
-    case .sourceAddress: .payload(.network, offset: 12, count: addressBytes, into: index)
-    case .destinationAddress: .payload(.network, offset: 16, count: addressBytes, into: index)
+  fileprivate func load(_ family: IPFamily, into index: Int = 0, prefixBytes: Int? = nil)
+    -> NFTExpression
+  {
+    func address(_ side: NFTExpression.Side) -> NFTExpression {
+      let count = prefixBytes ?? family.addressBytes
+      return .payload(.network, offset: family.offset(of: side), count: count, into: index)
+    }
+    return switch self {
+    case .sourceAddress: address(.source)
+    case .destinationAddress: address(.destination)
     case .transport: .meta(.transport, into: index)
     case .destinationPort: .payload(.transport, offset: 2, count: 2, into: index)
-    case .originalAddress: .original(.destinationAddress, into: index)
+    case .originalAddress:
+      .original(family == .v4 ? .ipv4Destination : .ipv6Destination, into: index)
     case .originalPort: .original(.destinationPort, into: index)
     case .draw(let bound): .draw(below: bound, into: index)
     }
   }
 
   /// A prefix of whole bytes needs no mask: only these bytes are compared.
-  fileprivate func comparison(
-    _ relation: NFTExpression.Relation, _ range: IPv4Range
-  ) -> [NFTExpression] {
-    let first = range.first.bits.byteSwapped
+  fileprivate func comparison(_ relation: NFTExpression.Relation, _ range: IPRange)
+    -> [NFTExpression]
+  {
+    let first = range.first.octets
     let (bytes, oddBits) = Int(range.prefixLength).quotientAndRemainder(dividingBy: 8)
     if bytes > 0, oddBits == 0 {
-      return [load(addressBytes: bytes), .compare(relation, first, bytesMax: bytes)]
+      return [load(range.family, prefixBytes: bytes), .compare(relation, Array(first[..<bytes]))]
     }
-    let mask = ~(UInt32.max >> range.prefixLength)
-    return [load(), .mask(mask.byteSwapped), .compare(relation, first)]
+    return [load(range.family), .mask(range.mask.octets), .compare(relation, first)]
   }
 }
 
 extension [NFTField] {
-  fileprivate var loads: [NFTExpression] { enumerated().map { $1.load(into: $0) } }
+  fileprivate func loads(_ family: IPFamily) -> [NFTExpression] {
+    enumerated().map { $1.load(family, into: self[..<$0].words(family)) }
+  }
+}
+
+extension Sequence<NFTField> {
+  /// Counts the registers that the fields fill.
+  func words(_ family: IPFamily) -> Int {
+    reduce(0) { count, field in
+      switch field {
+      case .sourceAddress, .destinationAddress, .originalAddress: count + family.addressBytes / 4
+      case .transport, .destinationPort, .originalPort, .draw: count + 1
+      }
+    }
+  }
 }

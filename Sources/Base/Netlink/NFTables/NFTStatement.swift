@@ -18,14 +18,17 @@ public enum NFTField: Hashable, Sendable {
   case draw(below: UInt32)
 }
 
-/// A match or an action within a rule. Each comment shows how `nft` spells it.
+/// A match or an action within a rule. Each comment shows how `nft` spells it. Addresses must be of
+/// the table's family.
 public enum NFTStatement: Hashable, Sendable {
   /// `ip daddr 10.96.0.0/12`
-  case within(NFTField, IPv4Range)
+  case within(NFTField, IPRange)
   /// `ip daddr != 10.96.0.0/12`
-  case outside(NFTField, IPv4Range)
+  case outside(NFTField, IPRange)
   /// `meta l4proto tcp`
   case transport(IPProtocol)
+  /// `icmp type 8`, or `icmpv6 type 135`
+  case icmpType(UInt8)
   /// `th dport 53`
   case destinationPort(UInt16)
   /// `th dport 8000-8080`
@@ -53,7 +56,7 @@ public enum NFTStatement: Hashable, Sendable {
   /// `dnat to ip daddr`, after which no other rule can translate the destination.
   case keepDestination
   /// `snat to 192.0.2.1 fully-random`
-  case translateSource(to: IPv4Address)
+  case translateSource(to: IPAddress)
   /// `masquerade fully-random`
   case masquerade
   /// `reject with tcp reset`

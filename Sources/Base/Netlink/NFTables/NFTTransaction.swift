@@ -1,19 +1,22 @@
 import Base
+public import IP
 
 /// Changes to one table, encoded so that the kernel makes all of them at once, or none.
 public struct NFTTransaction {
   public private(set) var batch = NetlinkBatch()
   private let table: String
+  private let family: IPFamily
 
   private static let beginType: UInt16 = 0x10
   private static let endType: UInt16 = 0x11
   /// A struct nfgenmsg that names nftables as the subsystem.
   private static let boundaryHeader = Bytes([0, 0, 0, 10])
-  /// An element takes up to 52 bytes, and a list of them must stay under 64 KiB.
-  private static let listElementsMax = 1024
+  /// An element takes up to 100 bytes, and a list of them must stay under 64 KiB.
+  private static let listElementsMax = 640
 
-  public init(_ changes: [NFTChange], table: String) {
+  public init(_ changes: [NFTChange], table: String, family: IPFamily) {
     self.table = table
+    self.family = family
     batch.add(NetlinkMessage(type: Self.beginType, header: Self.boundaryHeader))
     for change in changes { write(change) }
     batch.add(NetlinkMessage(type: Self.endType, header: Self.boundaryHeader))
@@ -26,8 +29,10 @@ public struct NFTTransaction {
     case .addSet(let set):
       // The kernel demands an id, although the rules name their sets.
       let id = NetlinkAttribute(NFTSet.Field.id, word: batch.count)
-      let notes = NetlinkAttribute(NFTSet.Field.userData, bytes: NFTTypeNotes.userData(of: set))
-      write(.newSet, [.create, .exclusive]) { $0.write(set.declaration + [id, notes]) }
+      let notes = NetlinkAttribute(
+        NFTSet.Field.userData, bytes: NFTTypeNotes.userData(of: set, family))
+      let fields = set.declaration(family) + [id, notes]
+      write(.newSet, [.create, .exclusive]) { $0.write(fields) }
     case .deleteSet(let name): write(.deleteSet) { $0.attribute(NFTSet.Field.name, text: name) }
     case .addChain(let chain):
       write(.newChain, [.create, .exclusive]) { $0.write(chain.declaration) }
@@ -45,10 +50,11 @@ public struct NFTTransaction {
   }
 
   private mutating func append(_ rule: NFTRule, to chain: String) {
+    let expressions = rule.flatMap { $0.expressions(family) }
     write(.newRule, [.create, .append]) { writer in
       writer.attribute(NFTChain.RuleField.chain, text: chain)
       writer.nest(NFTChain.RuleField.expressions) { list in
-        for expression in rule.flatMap(\.expressions) {
+        for expression in expressions {
           list.nest(NetlinkAttribute.listItem) { $0.write(expression.attributes) }
         }
       }
@@ -74,8 +80,8 @@ public struct NFTTransaction {
     _ type: NFTMessageType, _ flags: NetlinkMessage.Flags = [],
     _ fields: (inout NetlinkWriter) -> Void
   ) {
-    batch.add(type: type.rawValue, flags: flags) { [table] writer in
-      writer.buffer.write(Netfilter.header)
+    batch.add(type: type.rawValue, flags: flags) { [table, family] writer in
+      writer.buffer.write(Netfilter.header(family))
       writer.attribute(NetlinkAttribute.tableName, text: table)
       fields(&writer)
     }

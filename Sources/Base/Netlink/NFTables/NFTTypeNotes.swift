@@ -1,4 +1,5 @@
 import Base
+import IP
 
 /// The notes on a set's types that the kernel keeps, unread, for the program `nft`.
 ///
@@ -7,7 +8,8 @@ import Base
 enum NFTTypeNotes {
   private enum DataType: UInt32 {
     case integer = 4
-    case address = 7
+    case ipv4Address = 7
+    case ipv6Address = 8
     case transport = 12
     case port = 13
   }
@@ -20,38 +22,40 @@ enum NFTTypeNotes {
   }
 
   /// The type of a concatenation has six bits for each of its fields.
-  static func type(of fields: [NFTField]) -> UInt32 {
-    fields.reduce(0) { $0 << 6 | dataType(of: $1).rawValue }
+  static func type(of fields: [NFTField], _ family: IPFamily) -> UInt32 {
+    fields.reduce(0) { $0 << 6 | dataType(of: $1, family).rawValue }
   }
 
   /// A plain integer has no type that `nft` can spell, so a set that holds one is declared by
   /// expressions, with `typeof`.
-  static func userData(of set: NFTSet) -> Bytes {
+  static func userData(of set: NFTSet, _ family: IPFamily) -> Bytes {
     let (valueOrder, keyExpression, valueExpression): (UInt8, UInt8, UInt8) = (1, 3, 4)
     let bigEndian: UInt32 = 2
-    guard (set.key + set.value).map(dataType).contains(.integer) else {
+    guard (set.key + set.value).contains(where: { dataType(of: $0, family) == .integer }) else {
       return Bytes(note(valueOrder, bytes(of: bigEndian)))
     }
-    let value = set.value.isEmpty ? [] : note(valueExpression, expression(for: set.value))
-    return Bytes(note(keyExpression, expression(for: set.key)) + value)
+    let value = set.value.isEmpty ? [] : note(valueExpression, expression(for: set.value, family))
+    return Bytes(note(keyExpression, expression(for: set.key, family)) + value)
   }
 
-  private static func dataType(of field: NFTField) -> DataType {
+  private static func dataType(of field: NFTField, _ family: IPFamily) -> DataType {
     switch field {
-    case .sourceAddress, .destinationAddress, .originalAddress: .address
+    case .sourceAddress, .destinationAddress, .originalAddress:
+      family == .v4 ? .ipv4Address : .ipv6Address
     case .transport: .transport
     case .destinationPort, .originalPort: .port
     case .draw: .integer
     }
   }
 
-  private static func expression(for fields: [NFTField]) -> [UInt8] {
-    let (transportHeader, ipHeader): (UInt32, UInt32) = (11, 12)
+  private static func expression(for fields: [NFTField], _ family: IPFamily) -> [UInt8] {
+    let transportHeader: UInt32 = 11
+    let (ipHeader, source): (UInt32, UInt32) = family == .v4 ? (12, 11) : (13, 8)
     let parts = fields.map { field in
       let (kind, arguments): (Kind, [UInt32]) =
         switch field {
-        case .sourceAddress: (.payload, [ipHeader, 11])
-        case .destinationAddress, .originalAddress: (.payload, [ipHeader, 12])
+        case .sourceAddress: (.payload, [ipHeader, source])
+        case .destinationAddress, .originalAddress: (.payload, [ipHeader, source + 1])
         case .destinationPort, .originalPort: (.payload, [transportHeader, 2])
         case .transport: (.meta, [NFTExpression.Meta.transport.rawValue])
         case .draw(let bound): (.number, [NFTExpression.randomGenerator, bound, 0])

@@ -38,6 +38,6 @@ extension [NetlinkAttribute] {
 
 extension NetlinkMessage {
   func nftFields() throws(NetlinkError) -> [NetlinkAttribute] {
-    try attributes(after: Netfilter.header.count)
+    try attributes(after: Netfilter.headerBytes)
   }
 }

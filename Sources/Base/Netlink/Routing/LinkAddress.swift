@@ -1,34 +1,46 @@
 import Base
 public import IP
 
-/// An IPv4 address that one of the host's devices carries; rtnetlink(7).
+/// An address that one of the host's devices carries; rtnetlink(7).
 public struct LinkAddress: Hashable, Sendable {
-  public let address: IPv4Address
+  public let address: IPAddress
   public let prefixLength: UInt8
   public let linkIndex: UInt32
   /// Tells whether the address means something beyond its link.
   public let isGlobal: Bool
+  /// Tells whether an IPv6 address is deprecated, or made up for privacy (RFC 8981).
+  public let isFleeting: Bool
 
-  /// The group that hears of addresses that come and go, `RTNLGRP_IPV4_IFADDR`.
-  public static let notificationGroup: UInt32 = 5
   static let localField: UInt16 = 2
+  /// IPv6 names the own address here, unless the link has a single peer.
+  private static let addressField: UInt16 = 1
   private static let getRequest: UInt16 = 22
-  /// A struct ifaddrmsg.
-  private static let header = Bytes([IPv4Address.family, 0, 0, 0, 0, 0, 0, 0])
+  private static let headerBytes = 8
+  /// The kernel's `IFA_F_TEMPORARY` and `IFA_F_DEPRECATED`.
+  private static let fleetingFlags: UInt8 = 0x21
 
   /// Reads an answer to `list`.
   public init(_ message: NetlinkMessage) throws(NetlinkError) {
-    let fields = try message.attributes(after: Self.header.count)
-    guard let local = fields[type: Self.localField], message.payload[1] <= 32 else {
+    let fields = try message.attributes(after: Self.headerBytes)
+    guard let own = fields[type: Self.localField] ?? fields[type: Self.addressField] else {
       throw .malformed
     }
-    address = try local.address()
+    address = try own.address()
     prefixLength = message.payload[1]
+    guard prefixLength <= address.family.addressBits else { throw .malformed }
+    isFleeting = address.family == .v6 && message.payload[2] & Self.fleetingFlags != 0
     isGlobal = message.payload[3] < NetworkRoute.Scope.link.rawValue
     linkIndex = try message.payload.number(at: 4)
   }
 
-  public static var list: NetlinkMessage {
-    NetlinkMessage(type: getRequest, flags: .dump, header: header)
+  public var network: IPRange { IPRange(address, prefixLength: prefixLength) }
+
+  /// Returns the group that hears of addresses that come and go, such as `RTNLGRP_IPV4_IFADDR`.
+  public static func notificationGroup(_ family: IPFamily) -> UInt32 { family == .v4 ? 5 : 9 }
+
+  public static func list(_ family: IPFamily) -> NetlinkMessage {
+    // struct ifaddrmsg
+    let header = [family.number] + [UInt8](repeating: 0, count: headerBytes - 1)
+    return NetlinkMessage(type: getRequest, flags: .dump, header: Bytes(header))
   }
 }

@@ -1,17 +1,19 @@
 import Base
 public import IP
 
-/// A permanent pair of an IPv4 address and a hardware address on one device; rtnetlink(7).
+/// A permanent pair of an IP address and a hardware address on one device; rtnetlink(7).
 public struct Neighbour: Hashable, Sendable {
   public let table: Table
-  public let address: IPv4Address
+  public let address: IPAddress
   public let hardwareAddress: [UInt8]
   public let linkIndex: UInt32
 
   /// The raw value is the table's address family.
-  public enum Table: UInt8, CaseIterable, Sendable {
+  public enum Table: UInt8, Sendable {
     /// Finds the hardware address of an IPv4 address; see `ip neighbour`.
     case arp = 2
+    /// Does the same for IPv6.
+    case discovery = 10
     /// Finds the far end of a tunnel for a hardware address; see `bridge fdb`.
     case forwarding = 7
   }
@@ -33,7 +35,7 @@ public struct Neighbour: Hashable, Sendable {
   /// Means the device itself, and not the bridge that it may be a port of.
   private static let selfFlag: UInt8 = 2
 
-  public init(_ table: Table, address: IPv4Address, hardwareAddress: [UInt8], linkIndex: UInt32) {
+  public init(_ table: Table, address: IPAddress, hardwareAddress: [UInt8], linkIndex: UInt32) {
     self.table = table
     self.address = address
     self.hardwareAddress = hardwareAddress
@@ -45,7 +47,7 @@ public struct Neighbour: Hashable, Sendable {
     let fields = try message.attributes(after: Self.headerBytes)
     let header = message.payload
     guard let table = Table(rawValue: header[0]), header[8] & Self.permanentState != 0,
-      let address = fields[type: Field.address], address.value.count == 4,
+      let address = fields[type: Field.address], [4, 16].contains(address.value.count),
       let hardware = fields[type: Field.hardwareAddress]
     else { return nil }
     self.init(

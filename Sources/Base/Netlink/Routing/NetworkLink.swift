@@ -37,6 +37,8 @@ public struct NetworkLink: Hashable, Sendable {
   public static let loopbackIndex: UInt32 = 1
   private static let headerBytes = 16
   private static let upFlag: UInt32 = 1
+  /// Without `IFA_F_NODAD` a new IPv6 address is unusable for a second.
+  private static let noDuplicateCheckFlag: UInt8 = 2
 
   /// Reads the answer to `find`.
   public init(_ message: NetlinkMessage) throws(NetlinkError) {
@@ -112,11 +114,11 @@ public struct NetworkLink: Hashable, Sendable {
   }
 
   public static func addAddress(
-    _ address: IPv4Address, prefixLength: UInt8, scope: NetworkRoute.Scope, index: UInt32
+    _ address: IPAddress, prefixLength: UInt8, scope: NetworkRoute.Scope, index: UInt32
   ) -> NetlinkMessage {
     NetlinkMessage(
       type: Request.newAddress, flags: [.create, .exclusive],
-      header: addressHeader(prefixLength, scope, index),
+      header: addressHeader(address.family, prefixLength, scope, index),
       [.init(LinkAddress.localField, address: address)])
   }
 
@@ -124,16 +126,18 @@ public struct NetworkLink: Hashable, Sendable {
   public static func removeAddress(_ entry: LinkAddress) -> NetlinkMessage {
     NetlinkMessage(
       type: Request.deleteAddress,
-      header: addressHeader(entry.prefixLength, .global, entry.linkIndex),
+      header: addressHeader(entry.address.family, entry.prefixLength, .global, entry.linkIndex),
       [.init(LinkAddress.localField, address: entry.address)])
   }
 
   /// Makes a struct ifaddrmsg.
   private static func addressHeader(
-    _ prefixLength: UInt8, _ scope: NetworkRoute.Scope, _ index: UInt32
+    _ family: IPFamily, _ prefixLength: UInt8, _ scope: NetworkRoute.Scope, _ index: UInt32
   ) -> Bytes {
     var header = ByteBuffer()
-    header.write([IPv4Address.family, prefixLength, 0, scope.rawValue])
+    header.write([
+      family.number, prefixLength, family == .v6 ? noDuplicateCheckFlag : 0, scope.rawValue,
+    ])
     header.write(littleEndian: index)
     return header.take()
   }

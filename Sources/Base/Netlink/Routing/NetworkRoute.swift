@@ -3,15 +3,15 @@ public import IP
 
 /// A route, and the requests about routes; rtnetlink(7).
 public struct NetworkRoute: Hashable, Sendable {
-  public var destination: IPv4Address
+  public var destination: IPAddress
   public var prefixLength: UInt8
   public var kind = Kind.unicast
-  public var gateway: IPv4Address?
+  public var gateway: IPAddress?
   public var linkIndex: UInt32?
   /// Tells the kernel that the gateway is on the link, although no address of the link says so.
   public var isOnLink = false
   /// The sender's address for packets that the host itself sends this way.
-  public var source: IPv4Address?
+  public var source: IPAddress?
   /// The kernel reports all tables beyond 255 as 252.
   public var table = Self.mainTable
   /// The number by which a program knows its own routes. `ip route` calls it `proto`.
@@ -60,7 +60,7 @@ public struct NetworkRoute: Hashable, Sendable {
   private static let staticOrigin: UInt8 = 4
 
   public init(
-    to destination: IPv4Address, prefixLength: UInt8, via gateway: IPv4Address? = nil,
+    to destination: IPAddress, prefixLength: UInt8, via gateway: IPAddress? = nil,
     linkIndex: UInt32? = nil
   ) {
     self.destination = destination
@@ -69,40 +69,47 @@ public struct NetworkRoute: Hashable, Sendable {
     self.linkIndex = linkIndex
   }
 
-  /// Reads an answer to `find` or `listIPv4`; nil for a kind of route that is not named here.
+  public init(to range: IPRange, via gateway: IPAddress? = nil, linkIndex: UInt32? = nil) {
+    self.init(to: range.first, prefixLength: range.prefixLength, via: gateway, linkIndex: linkIndex)
+  }
+
+  /// Reads an answer to `find` or `list`; nil for a kind of route that is not named here.
   public init?(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try message.attributes(after: Self.headerBytes)
     let header = message.payload
-    guard header[1] <= 32 else { throw .malformed }
-    guard let kind = Kind(rawValue: header[7]) else { return nil }
+    guard let family = IPFamily(number: header[0]), let kind = Kind(rawValue: header[7]) else {
+      return nil
+    }
     self.kind = kind
     prefixLength = header[1]
     table = header[4]
     origin = header[5]
     isOnLink = header[8] & Self.onLinkFlag != 0
     source = try fields[type: Field.source]?.address()
-    destination = try fields[type: Field.destination]?.address() ?? IPv4Address(bits: 0)
+    destination = try fields[type: Field.destination]?.address() ?? IPAddress(family, bits: 0)
+    guard prefixLength <= destination.family.addressBits else { throw .malformed }
     gateway = try fields[type: Field.gateway]?.address()
-    linkIndex = try fields[type: Field.link]?.number(UInt32.self)
+    // IPv6 names `lo` as the link of a route that leads nowhere.
+    linkIndex = kind == .unreachable ? nil : try fields[type: Field.link]?.number(UInt32.self)
     metric = try fields[type: Field.priority]?.number(UInt32.self)
     mtu = try fields[type: Field.metrics]?.nested()[type: Field.metricsMTU]?.number(UInt32.self)
   }
 
-  public var range: IPv4Range { IPv4Range(destination, prefixLength: prefixLength) }
+  public var range: IPRange { IPRange(destination, prefixLength: prefixLength) }
 
   /// Tells whether the kernel made the route by itself, for an address of this host.
   public var isAutomatic: Bool { origin == Self.kernelOrigin }
 
   /// Asks which way a packet would take. None is sent.
-  public static func find(to address: IPv4Address) -> NetlinkMessage {
+  public static func find(to address: IPAddress) -> NetlinkMessage {
     NetlinkMessage(
-      type: Request.get, header: header([IPv4Address.family, 32]),
+      type: Request.get, header: header([address.family.number, address.family.addressBits]),
       [.init(Field.destination, address: address)])
   }
 
   /// Dumps the routes of all tables.
-  public static var listIPv4: NetlinkMessage {
-    NetlinkMessage(type: Request.get, flags: .dump, header: header([IPv4Address.family]))
+  public static func list(_ family: IPFamily) -> NetlinkMessage {
+    NetlinkMessage(type: Request.get, flags: .dump, header: header([family.number]))
   }
 
   /// Fails with `Errno.exists` where a route has the same destination and metric.
@@ -129,7 +136,7 @@ public struct NetworkRoute: Hashable, Sendable {
     if let metric { fields.append(.init(Field.priority, number: metric)) }
     if let linkIndex { fields.append(.init(Field.link, number: linkIndex)) }
     let header = Self.header([
-      IPv4Address.family, prefixLength, 0, 0, table, origin, scope.rawValue, kind.rawValue,
+      destination.family.number, prefixLength, 0, 0, table, origin, scope.rawValue, kind.rawValue,
       isOnLink ? Self.onLinkFlag : 0,
     ])
     return NetlinkMessage(type: type, flags: flags, header: header, fields)

@@ -9,8 +9,8 @@ public struct RoutingRule: Hashable, Sendable {
   public let priority: UInt32
 
   public enum Packets: Hashable, Sendable {
-    case from(IPv4Range)
-    case to(IPv4Endpoint, IPProtocol)
+    case from(IPRange)
+    case to(IPEndpoint, IPProtocol)
   }
 
   private enum Request {
@@ -41,15 +41,15 @@ public struct RoutingRule: Hashable, Sendable {
   public init?(_ message: NetlinkMessage) throws(NetlinkError) {
     let fields = try message.attributes(after: Self.headerBytes)
     let header = message.payload
-    guard header[2] <= 32 else { throw .malformed }
-    if let source = fields[type: Field.source] {
-      packets = .from(IPv4Range(try source.address(), prefixLength: header[2]))
+    if let source = try fields[type: Field.source]?.address() {
+      guard header[2] <= source.family.addressBits else { throw .malformed }
+      packets = .from(IPRange(source, prefixLength: header[2]))
     } else if let address = try fields[type: Field.destination]?.address(),
       let port = try fields[type: Field.destinationPorts]?.number(UInt16.self),
       let number = try fields[type: Field.transport]?.number(UInt8.self),
       let transport = IPProtocol(rawValue: number)
     {
-      packets = .to(IPv4Endpoint(address, port: port), transport)
+      packets = .to(IPEndpoint(address, port: port), transport)
     } else {
       return nil
     }
@@ -57,8 +57,8 @@ public struct RoutingRule: Hashable, Sendable {
     priority = try fields[type: Field.priority]?.number(UInt32.self) ?? 0
   }
 
-  public static var list: NetlinkMessage {
-    let header = [IPv4Address.family] + [UInt8](repeating: 0, count: headerBytes - 1)
+  public static func list(_ family: IPFamily) -> NetlinkMessage {
+    let header = [family.number] + [UInt8](repeating: 0, count: headerBytes - 1)
     return NetlinkMessage(type: Request.get, flags: .dump, header: Bytes(header))
   }
 
@@ -66,6 +66,13 @@ public struct RoutingRule: Hashable, Sendable {
 
   /// Fails with `Errno.notFound` where there is no such rule.
   public var deletion: NetlinkMessage { request(Request.delete, []) }
+
+  private var family: IPFamily {
+    switch packets {
+    case .from(let senders): senders.family
+    case .to(let endpoint, _): endpoint.address.family
+    }
+  }
 
   private func request(_ type: UInt16, _ flags: NetlinkMessage.Flags) -> NetlinkMessage {
     let prefixLengths: (destination: UInt8, source: UInt8)
@@ -75,7 +82,7 @@ public struct RoutingRule: Hashable, Sendable {
       prefixLengths = (0, senders.prefixLength)
       fields = [.init(Field.source, address: senders.first)]
     case .to(let endpoint, let transport):
-      prefixLengths = (32, 0)
+      prefixLengths = (family.addressBits, 0)
       fields = [
         .init(Field.destination, address: endpoint.address),
         .init(Field.transport, number: transport.rawValue),
@@ -84,7 +91,7 @@ public struct RoutingRule: Hashable, Sendable {
     }
     // struct fib_rule_hdr
     let header: [UInt8] = [
-      IPv4Address.family, prefixLengths.destination, prefixLengths.source, 0, table, 0, 0,
+      family.number, prefixLengths.destination, prefixLengths.source, 0, table, 0, 0,
       Self.lookUpAction, 0, 0, 0, 0,
     ]
     return NetlinkMessage(

@@ -24,13 +24,13 @@ public struct VXLANSettings: Hashable, Sendable {
 
   init(_ fields: [NetlinkAttribute]) throws(NetlinkError) {
     identifier = try fields[type: Field.identifier]?.number(UInt32.self) ?? 0
-    local = try fields[type: Field.local]?.address() ?? IPv4Address(bits: 0)
+    local = try fields[type: Field.local]?.address().ipv4 ?? IPv4Address(bits: 0)
     port = UInt16(bigEndian: try fields[type: Field.port]?.number(UInt16.self) ?? 0)
   }
 
   var fields: [NetlinkAttribute] {
     [
-      .init(Field.identifier, number: identifier), .init(Field.local, address: local),
+      .init(Field.identifier, number: identifier), .init(Field.local, address: .v4(local)),
       .init(Field.learning, number: UInt8(0)), .init(Field.port, number: port.bigEndian),
     ]
   }

@@ -1,3 +1,4 @@
+import IP
 import JSON
 import NetworkRecords
 import Objects
@@ -46,8 +47,8 @@ struct PodDrain {
     proxies.allSatisfy { ProxyReport($0.json).acknowledged >= revision }
   }
 
-  private var address: EndpointsRecord.Address? {
-    ServicePods.address(of: pod, "IPv4").flatMap(EndpointsRecord.Address.init)
+  private var address: IPAddress? {
+    ServicePods.address(of: pod, "IPv4").flatMap({ IPAddress($0) })
   }
 
   private var proxies: [StoredObject] {
@@ -63,7 +64,7 @@ struct PodDrain {
         !pods.publishesNotReady, !service.meta.isBeingDeleted, !pods.ports(on: pod).isEmpty
       else { return nil }
       let record = ServiceRecord(service.json)
-      guard record.clusterIP != nil, record.isProxied else { return nil }
+      guard !record.clusterIPs.isEmpty, record.isProxied else { return nil }
       return ServiceName(namespace: pods.key.namespace, name: pods.key.name)
     }
   }

@@ -7,7 +7,7 @@ import Planning
 extension NodeUpkeep {
   /// Returns the spec of a Node whose agent has sent this report.
   static func spec(reportedBy report: StoredObject) -> JSONObject {
-    guard let range = NodeRecord(report.json).podRange else { return JSONObject() }
+    guard let range = NodeRecord(report.json).podRanges.first else { return JSONObject() }
     var spec = JSONObject()
     spec["podCIDR"] = .string(range.description)
     spec["podCIDRs"] = [.string(range.description)]
@@ -16,8 +16,8 @@ extension NodeUpkeep {
 
   /// Makes the Node name the range of pods that its agent reports; nil where it does.
   var podRangeStep: Step? {
-    guard let report, let range = NodeRecord(report.json).podRange,
-      range != NodeRecord(node.json).podRange
+    guard let report, let range = NodeRecord(report.json).podRanges.first,
+      range != NodeRecord(node.json).podRanges.first
     else { return nil }
     var changed = node.json
     if node.json["spec"]?["podCIDRs"]?.array?.first == nil {

@@ -9,7 +9,7 @@ struct Forwarder {
 
   private var upstreams: Upstreams
   private var flights: [Lookup: Flight] = [:]
-  private var waitingClients = Tally<IPv4Address>()
+  private var waitingClients = Tally<IPAddress>()
 
   private struct Flight {
     var untried: ArraySlice<String>

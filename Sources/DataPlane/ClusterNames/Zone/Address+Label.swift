@@ -3,7 +3,7 @@ import IP
 import NetworkRecords
 
 /// An address is spelled as one label with dashes: `10-244-0-5` or `2001-db8--1`.
-extension EndpointsRecord.Address {
+extension IPAddress {
   init?(label: String) {
     func text(_ separator: Character) -> String { String(label.map { $0 == "-" ? separator : $0 }) }
     let address =

@@ -16,15 +16,15 @@ import NetworkRecords
 public struct ClusterZone: Sendable {
   public let domain: DomainName
   public var index = NetworkIndex()
-  private let server: (name: DomainName, address: IPv4Address)
-  private let ranges: [IPv4Range]
+  private let server: (name: DomainName, address: IPAddress)
+  private let ranges: [IPRange]
   private let authority: RecordData
 
   /// The default of CoreDNS' kubernetes plugin, for records and for their absence.
   static let ttlSeconds: UInt32 = 5
 
   /// No upstream is asked for the names of the addresses in `ranges`.
-  public init(domain: DomainName, serverAddress: IPv4Address, ranges: [IPv4Range]) {
+  public init(domain: DomainName, serverAddress: IPAddress, ranges: [IPRange]) {
     self.domain = domain
     self.ranges = ranges
     server = (DomainName("ns.dns", in: domain) ?? domain, serverAddress)
@@ -40,12 +40,14 @@ public struct ClusterZone: Sendable {
     }
     if let address = question.name.reversedIPv4 {
       let pointers = pointers(of: .v4(address))
-      guard pointers != nil || ranges.contains(where: { $0.contains(address) }) else { return nil }
+      guard pointers != nil || ranges.contains(where: { $0.contains(.v4(address)) }) else {
+        return nil
+      }
       return answer(question, from: pointers, in: .reverseIPv4)
     }
     if let range = question.name.reversedIPv4Range {
       // An upstream would deny the name, and with it all the names below it.
-      guard ranges.contains(where: { $0.contains(range) }) else { return nil }
+      guard ranges.contains(where: { $0.contains(IPRange(range)) }) else { return nil }
       return answer(question, from: [], in: .reverseIPv4)
     }
     guard let address = question.name.reversedIPv6 else { return nil }
@@ -81,9 +83,9 @@ public struct ClusterZone: Sendable {
     case "svc": return serviceRecords(at: below, for: type)
     case "pod" where below.count < 2: return []
     case "pod" where below.count == 2:
-      return below.first.flatMap(EndpointsRecord.Address.init(label:)).map { [$0.record] }
+      return below.first.flatMap(IPAddress.init(label:)).map { [$0.record] }
     case "dns" where below.isEmpty: return []
-    case "dns" where below == ["ns"]: return [.a(server.address)]
+    case "dns" where below == ["ns"]: return [server.address.record]
     case "dns-version" where below.isEmpty: return [.txt("1.1.0")]
     default: return nil
     }
@@ -97,7 +99,7 @@ public struct ClusterZone: Sendable {
     return names(of: ServiceName(namespace: namespace, name: name))?.records(at: labels, for: type)
   }
 
-  private func pointers(of address: EndpointsRecord.Address) -> [RecordData]? {
+  private func pointers(of address: IPAddress) -> [RecordData]? {
     let targets = index.services(holding: address).flatMap {
       names(of: $0)?.names(of: address) ?? []
     }

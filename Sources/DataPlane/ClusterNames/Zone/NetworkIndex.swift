@@ -4,13 +4,13 @@ public import NetworkRecords
 /// The records under /network/, arranged so that each question finds its own at once. A change
 /// costs the size of its record.
 public struct NetworkIndex: Sendable {
-  typealias Address = EndpointsRecord.Address
+  typealias Address = IPAddress
 
   private(set) var services: [ServiceName: ServiceRecord] = [:]
   private var slices: [ServiceName: [String: EndpointsRecord]] = [:]
   private var nodes: [String: NodeRecord] = [:]
   private var namespaces = Tally<String>()
-  private var nodeAddresses = Tally<IPv4Address>()
+  private var nodeAddresses = Tally<IPAddress>()
   /// Lists a Service once for each time that it or one of its slices has the address.
   private var holders: [Address: [ServiceName]] = [:]
 
@@ -28,7 +28,7 @@ public struct NetworkIndex: Sendable {
       case .service(let name, let record): set(record, of: name)
       case .endpoints(let name, let slice, let record): set(record, of: name, slice: slice)
       case .node(let name, let record):
-        nodeAddresses.replace(nodes[name]?.address, by: record?.address)
+        nodeAddresses.replace(nodes[name]?.addresses.first, by: record?.addresses.first)
         nodes[name] = record
       }
     }
@@ -44,7 +44,7 @@ public struct NetworkIndex: Sendable {
   }
 
   func hasServices(in namespace: String) -> Bool { namespaces.contains(namespace) }
-  func hasNode(at address: IPv4Address) -> Bool { nodeAddresses.contains(address) }
+  func hasNode(at address: IPAddress) -> Bool { nodeAddresses.contains(address) }
   func services(holding address: Address) -> [ServiceName] { Set(holders[address] ?? []).sorted() }
 
   func slices(of service: ServiceName) -> [EndpointsRecord] {
@@ -56,8 +56,8 @@ public struct NetworkIndex: Sendable {
     services[name] = record
     isInformed = isInformed || record != nil
     namespaces.replace(old == nil ? nil : name.namespace, by: record == nil ? nil : name.namespace)
-    if let address = old?.clusterIP { release(.v4(address), from: name) }
-    if let address = record?.clusterIP { holders[.v4(address), default: []].append(name) }
+    for address in old?.clusterIPs ?? [] { release(address, from: name) }
+    for address in record?.clusterIPs ?? [] { holders[address, default: []].append(name) }
   }
 
   private mutating func set(_ record: EndpointsRecord?, of name: ServiceName, slice: String) {

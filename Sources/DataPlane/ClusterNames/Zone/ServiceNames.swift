@@ -33,9 +33,9 @@ struct ServiceNames {
 
   /// Lists the names at which the PTR records of an address point. A name is chosen unless it
   /// merely spells the address.
-  func names(of address: EndpointsRecord.Address) -> [(name: DomainName, isChosen: Bool)] {
+  func names(of address: IPAddress) -> [(name: DomainName, isChosen: Bool)] {
     guard service.externalName == nil, let ownName else { return [] }
-    if service.clusterIP.map({ .v4($0) }) == address { return [(ownName, true)] }
+    if service.clusterIPs.contains(address) { return [(ownName, true)] }
     return endpoints.filter { $0.address == address && (service.isHeadless || $0.hostname != nil) }
       .compactMap { found in
         DomainName(found.label, in: ownName).map { ($0, found.hostname != nil) }
@@ -46,13 +46,14 @@ struct ServiceNames {
   private var endpoints: [EndpointsRecord.Endpoint] { index.slices(of: name).flatMap(\.ready) }
 
   private func ownRecords(for type: RecordType) -> [RecordData]? {
-    let addresses = service.clusterIP.map { [RecordData.a($0)] } ?? endpoints.map(\.address.record)
+    let addresses = (service.isHeadless ? endpoints.map(\.address) : service.clusterIPs).map(
+      \.record)
     if addresses.isEmpty { return nil }
     return type == .srv ? locations { $0.isEmpty ? [0] : $0.map(\.number) } : addresses
   }
 
   private func addresses(ofHost label: String) -> [RecordData]? {
-    let spelled = EndpointsRecord.Address(label: label)
+    let spelled = IPAddress(label: label)
     let found = endpoints.filter { $0.hostname == label || $0.address == spelled }
     return found.isEmpty ? nil : found.map(\.address.record)
   }

@@ -6,7 +6,8 @@ public import IP
 ///     host     keelson0  10.243.0.1/24     ports keelson-n2, keelson-n3, ...
 ///     node 1   eth0      10.243.0.2/24     default via 10.243.0.1
 public struct BridgeLayout: Hashable, Sendable {
-  public let range: IPv4Range
+  /// The nodes' addresses: one range for each family, IPv4 first.
+  public let ranges: [IPRange]
   /// The bridge's hardware address, which also tells whose bridge it is.
   public let hardwareAddress: [UInt8]
 
@@ -16,17 +17,16 @@ public struct BridgeLayout: Hashable, Sendable {
   public static let nodeEnd = "eth0"
 
   /// `owner` is any text that no other cluster of the host has.
-  public init(range: IPv4Range, owner: String) {
-    self.range = range
+  public init(ranges: [IPRange], owner: String) {
+    self.ranges = ranges
     let tag = CRC32C.checksum(Bytes(owner))
     // The first byte marks an address that no maker of hardware has given out.
     hardwareAddress = [2] + [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: tag >> $0) } + [0]
   }
 
-  public var hostAddress: IPv4Address { address(ofNode: 0) }
-
-  public func address(ofNode index: Int) -> IPv4Address {
-    IPv4Address(bits: range.first.bits + UInt32(index + 1))
+  /// Returns a node's address in each of the ranges. The host has those of node 0.
+  public func addresses(ofNode index: Int) -> [IPAddress] {
+    ranges.map { $0.first.advanced(by: UInt128(index + 1)) }
   }
 
   /// Describes the host's end of a node's link.
@@ -38,15 +38,17 @@ public struct BridgeLayout: Hashable, Sendable {
   ///
   /// The cluster's own ranges are spared by address and not by link, because on many hosts even
   /// the packets that only cross the bridge come by here.
-  public func rules(sparing inner: [IPv4Range]) -> String {
-    let spared = ([range] + inner).map(\.description).joined(separator: ", ")
+  public func rules(for range: IPRange, sparing inner: [IPRange]) -> String {
+    let (family, ip) = (range.family, range.family.nftName)
+    let spared = ([range] + inner).filter { $0.family == family }.map(\.description).joined(
+      separator: ", ")
     return NFTScript.replacing(
-      Self.table,
+      Self.table, family,
       with: """
         chain leaving {
           type nat hook postrouting priority srcnat
           oif lo accept
-          ip saddr \(range) ip daddr != { \(spared) } masquerade fully-random
+          \(ip) saddr \(range) \(ip) daddr != { \(spared) } masquerade fully-random
         }
         """)
   }

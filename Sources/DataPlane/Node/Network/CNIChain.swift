@@ -60,7 +60,7 @@ public struct CNIChain: Hashable, Sendable {
     }
     guard list["name"]?.string != nil else { throw HostFailure("\(path) lacks the network's name") }
     var offers = JSONObject()
-    offers["ipRanges"] = [[["subnet": .string(settings.podRange.description)]]]
+    offers["ipRanges"] = .array(settings.families.map { [["subnet": .string("\($0.podRange)")]] })
     if !ports.isEmpty { offers["portMappings"] = .array(ports.map(\.json)) }
     let entries = list["plugins"]?.array ?? [list]
     guard !entries.isEmpty else { throw HostFailure("\(path) names no plugin") }

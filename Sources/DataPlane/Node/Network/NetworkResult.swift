@@ -7,8 +7,9 @@ import JSON
 public struct NetworkResult: Hashable, Sendable {
   let json: JSONValue
 
-  public init(address: IPv4Address) {
-    json = ["cniVersion": "1.0.0", "ips": [["address": .string("\(address)/32")]]]
+  public init(addresses: [IPAddress]) {
+    let entries: [JSONValue] = addresses.map { ["address": .string("\(IPRange(only: $0))")] }
+    json = ["cniVersion": "1.0.0", "ips": .array(entries)]
   }
 
   public init(decoding bytes: Bytes) throws(PodFileError) {

@@ -9,9 +9,11 @@ public struct NetworkSettings: Hashable, Sendable {
   /// The addresses of Services: 10.96.0.0/16 unless the cluster has others.
   public var serviceRange = IPv4Range(IPv4Address(bits: 0x0A60_0000), prefixLength: 16)
   /// Further networks that have routes to the pods, and so may see the pods' own addresses.
-  public var unmasqueradedRanges: [IPv4Range] = []
+  public var unmasqueradedRanges: [IPRange] = []
   /// The address at which other nodes reach this one.
   public var nodeAddress: IPv4Address?
+  /// The same addresses for IPv6; nil unless the node has both families.
+  public var ipv6: FamilyNetwork?
   public var overlay = Overlay.hostRoutes
   /// It is false where nobody wants network policies, or a CNI plugin enforces them.
   public var enforcesPolicies = true
@@ -32,6 +34,14 @@ public struct NetworkSettings: Hashable, Sendable {
     IPv4Address(bits: 0x0AF4_0000), prefixLength: 16)
 
   public init() {}
+
+  /// The addresses of each family that the node has, IPv4 first.
+  public var families: [FamilyNetwork] {
+    let ipv4 = FamilyNetwork(
+      podRange: IPRange(podRange), clusterRange: IPRange(clusterRange),
+      serviceRange: IPRange(serviceRange), nodeAddress: nodeAddress.map(IPAddress.v4))
+    return [ipv4, ipv6].compactMap(\.self)
+  }
 
   /// Says why this node does not admit a pod, in the kubelet's words; nil if it does.
   public func refusal(of spec: SandboxSpec) -> PodFailure? {

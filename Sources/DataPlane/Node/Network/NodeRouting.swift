@@ -6,12 +6,17 @@ import JSON
 ///
 /// Several nodes may share a host and even a range, so both carry a tag that is this node's alone.
 public struct NodeRouting: Hashable, Sendable {
-  public let range: IPv4Range
+  public let range: IPRange
   private let tag: UInt32
 
   private static let format = "keelson.node-routing/1"
+  /// No policy knows a pod by its link-local address, so that serves only to find neighbours.
+  private static let linkLocalGuard = """
+    icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } ip6 saddr fe80::/10 accept
+      ip6 saddr fe80::/10 drop
+    """
 
-  public init(range: IPv4Range, nodeFolder: String) {
+  public init(range: IPRange, nodeFolder: String) {
     self.range = range
     tag = CRC32C.checksum(Bytes("\(range) \(nodeFolder)"))
   }
@@ -32,15 +37,16 @@ public struct NodeRouting: Hashable, Sendable {
     // A packet that a pod has wrapped by itself could bear any sender's address. The 24 bits
     // at bit 96 of a UDP packet name its tunnel.
     let forgery = "udp dport \(Overlay.tunnelPort) @th,96,24 \(Overlay.tunnelIdentifier) drop"
-    let outside = ([settings.clusterRange] + settings.unmasqueradedRanges)
-      .map { "ip daddr != \($0)" }.joined(separator: " ")
+    let (family, ip) = (range.family, range.family.nftName)
+    let outside = (settings.families.map(\.clusterRange) + settings.unmasqueradedRanges)
+      .filter { $0.family == family }.map { "\(ip) daddr != \($0)" }.joined(separator: " ")
     return NFTScript.replacing(
-      table,
+      table, family,
       with: """
         chain guard {
           type filter hook prerouting priority raw
           iifname != \(pods) accept
-          ip daddr 127.0.0.0/8 drop
+          \(family == .v4 ? "ip daddr 127.0.0.0/8 drop" : Self.linkLocalGuard)
           fib saddr . iif oif missing drop
           \(settings.overlay == .vxlan ? forgery : "")
         }
@@ -48,7 +54,7 @@ public struct NodeRouting: Hashable, Sendable {
           type nat hook postrouting priority srcnat
           oifname \(pods) accept
           oifname "\(Overlay.tunnelName)" accept
-          ip saddr \(range) \(outside) masquerade fully-random
+          \(ip) saddr \(range) \(outside) masquerade fully-random
         }
         """)
   }
@@ -63,7 +69,7 @@ public struct NodeRouting: Hashable, Sendable {
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
     let file = try FileReader(bytes, format: Self.format)
-    guard let range = IPv4Range(try file.text("range")) else { throw .invalid(field: "range") }
+    guard let range = IPRange(try file.text("range")) else { throw .invalid(field: "range") }
     guard let tag = UInt32(exactly: try file.number("tag")) else { throw .invalid(field: "tag") }
     (self.range, self.tag) = (range, tag)
   }

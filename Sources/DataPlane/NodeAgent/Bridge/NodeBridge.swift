@@ -27,7 +27,7 @@ public struct NodeBridge {
   }
 
   /// Makes the bridge and the nodes' way out. Of two clusters that try at once, one fails.
-  public func make(sparing inner: [IPv4Range]) throws(HostFailure) {
+  public func make(sparing inner: [IPRange]) throws(HostFailure) {
     try trying(to: "make the bridge \(BridgeLayout.name)") { () throws(Errno) in
       var kernel = try NetlinkSocket(.route)
       let request = NetworkLink.addBridge(
@@ -37,16 +37,17 @@ public struct NodeBridge {
       guard try link(BridgeLayout.name).hardwareAddress == layout.hardwareAddress else {
         throw .exists
       }
-      try bringUp(BridgeLayout.name, address: layout.hostAddress)
+      try bringUp(BridgeLayout.name, addresses: layout.addresses(ofNode: 0))
     }
-    try NFTable(name: BridgeLayout.table).load(layout.rules(sparing: inner))
+    try makeWayOut(sparing: inner)
   }
 
   /// Puts back the nodes' way out if a firewall's reload has flushed it, and tells whether it did.
-  public func restoreWayOut(sparing inner: [IPv4Range]) throws(HostFailure) -> Bool {
-    let table = NFTable(name: BridgeLayout.table)
-    guard try !table.exists(), try owner() == .thisCluster else { return false }
-    try table.load(layout.rules(sparing: inner))
+  public func restoreWayOut(sparing inner: [IPRange]) throws(HostFailure) -> Bool {
+    var isWhole = true
+    for range in layout.ranges where try !Self.table(range.family).exists() { isWhole = false }
+    guard !isWhole, try owner() == .thisCluster else { return false }
+    try makeWayOut(sparing: inner)
     return true
   }
 
@@ -82,9 +83,9 @@ public struct NodeBridge {
         // A node that dials a node port of the host may be led to a pod of its own.
         NetworkLink.allowHairpin(index: portIndex),
       ])
-      try bringUp(port.name, address: nil)
+      try bringUp(port.name, addresses: [])
       try Namespaces.within(network: namespace) { () throws(Errno) in
-        try configureNodeEnd(address: layout.address(ofNode: index))
+        try configureNodeEnd(addresses: layout.addresses(ofNode: index))
       }
     }
   }
@@ -94,27 +95,36 @@ public struct NodeBridge {
   }
 
   public func remove() throws(HostFailure) {
-    try NFTable(name: BridgeLayout.table).remove()
+    for family in IPFamily.allCases { try Self.table(family).remove() }
     try removeLink(BridgeLayout.name)
   }
 
-  private func configureNodeEnd(address: IPv4Address) throws(Errno) {
-    var kernel = try NetlinkSocket(.route)
-    try kernel.perform([NetworkLink.setUp(index: NetworkLink.loopbackIndex)])
-    try bringUp(BridgeLayout.nodeEnd, address: address)
-    let wayOut = NetworkRoute(to: IPv4Address(bits: 0), prefixLength: 0, via: layout.hostAddress)
-    try kernel.perform([wayOut.replacement])
+  private static func table(_ family: IPFamily) -> NFTable {
+    NFTable(name: BridgeLayout.table, family: family)
   }
 
-  private func bringUp(_ name: String, address: IPv4Address?) throws(Errno) {
-    // With IPv6, a pod in a node's network could announce itself as the host's router.
-    try unless(.notFound) { () throws(Errno) in
-      try Files.switchOn("/proc/sys/net/ipv6/conf/\(name)/disable_ipv6")
+  private func makeWayOut(sparing inner: [IPRange]) throws(HostFailure) {
+    for range in layout.ranges {
+      try Self.table(range.family).load(layout.rules(for: range, sparing: inner))
     }
+  }
+
+  private func configureNodeEnd(addresses: [IPAddress]) throws(Errno) {
+    var kernel = try NetlinkSocket(.route)
+    try kernel.perform([NetworkLink.setUp(index: NetworkLink.loopbackIndex)])
+    try bringUp(BridgeLayout.nodeEnd, addresses: addresses)
+    let waysOut = layout.addresses(ofNode: 0).map {
+      NetworkRoute(to: IPRange(all: $0.family), via: $0)
+    }
+    try kernel.perform(waysOut.map(\.replacement))
+  }
+
+  private func bringUp(_ name: String, addresses: [IPAddress]) throws(Errno) {
+    try IPStack.setIPv6(addresses.first(of: .v6) != nil, onLink: name)
     let index = try link(name).index
-    if let address {
+    for (address, range) in zip(addresses, layout.ranges) {
       let request = NetworkLink.addAddress(
-        address, prefixLength: layout.range.prefixLength, scope: .global, index: index)
+        address, prefixLength: range.prefixLength, scope: .global, index: index)
       try NetlinkSocket.change(request, unless: .exists)
     }
     var kernel = try NetlinkSocket(.route)

@@ -7,17 +7,20 @@ import Node
 struct HostPorts {
   let link: PodLink
 
-  private var table: NFTable { NFTable(name: link.table) }
-
-  func open(podAddress: IPv4Address, serviceRange: IPv4Range) throws(HostFailure) {
-    guard !link.ports.isEmpty, try !table.exists() else { return }
-    try table.load(link.portRules(podAddress: podAddress, serviceRange: serviceRange))
-    try forgetFlows()
+  func open(to addresses: [IPAddress], _ settings: NetworkSettings) throws(HostFailure) {
+    guard !link.ports.isEmpty else { return }
+    try link.checkPorts(for: addresses.map(\.family))
+    for network in settings.families {
+      let table = NFTable(name: link.table, family: network.family)
+      guard let address = addresses.first(of: network.family), try !table.exists() else { continue }
+      try table.load(link.portRules(podAddress: address, serviceRange: network.serviceRange))
+      try forgetFlows()
+    }
   }
 
   func close() throws(HostFailure) {
     guard !link.ports.isEmpty else { return }
-    try table.remove()
+    for family in IPFamily.allCases { try NFTable(name: link.table, family: family).remove() }
     try forgetFlows()
   }
 
@@ -42,6 +45,7 @@ struct HostPorts {
 extension TrackedFlow {
   fileprivate func goes(to port: PortMapping) -> Bool {
     transport == port.transport.number && destination.port == port.hostPort
-      && (port.hostAddress.isEmpty || IPv4Address(port.hostAddress) == destination.address)
+      && (["", "::"].contains(port.hostAddress)
+        || IPAddress(port.hostAddress) == destination.address)
   }
 }

@@ -1,4 +1,5 @@
 import Base
+import IP
 import Linux
 import Netlink
 import Node
@@ -6,6 +7,7 @@ import Node
 /// One of our tables in the host's nftables. The program `nft` is started only to change it.
 struct NFTable {
   let name: String
+  let family: IPFamily
 
   private static let patience = Duration.seconds(30)
 
@@ -13,7 +15,7 @@ struct NFTable {
     try trying(to: "look for the nftables table \(name)") { () throws(Errno) in
       var kernel = try NetlinkSocket(.netfilter)
       return try unless(.notFound) { () throws(Errno) in
-        try kernel.answer(to: NFTQuery.table(named: name))
+        try kernel.answer(to: NFTQuery.table(named: name, family: family))
       } != nil
     }
   }
@@ -36,6 +38,6 @@ struct NFTable {
   }
 
   func remove() throws(HostFailure) {
-    if try exists() { try load(NFTScript.removing(name)) }
+    if try exists() { try load(NFTScript.removing(name, family)) }
   }
 }

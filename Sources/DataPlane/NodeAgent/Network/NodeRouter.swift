@@ -4,68 +4,70 @@ import Linux
 import Netlink
 import Node
 
-/// The node's own pod network: it makes the host a router and gives each pod a link and an address.
+/// The node's own pod network: it makes the host a router and gives each pod a link, and an
+/// address of each family.
 ///
 /// The host's routing table says which addresses are taken. A pod claims one by adding its route,
 /// which fails if any pod of any node has it, and the route ends with the pod's link. So no crash
 /// leaks an address or hands it out twice. The node's folder `network` holds only:
 ///
 ///     keelson-node-…   a `NodeRouting` for each range that the node has used
-///     last-address     where the search for a free address goes on
+///     last-address     where the search for a free address goes on; `last-address-v6` for IPv6
 final class NodeRouter: Sendable {
-  private let routing: NodeRouting
+  /// There is one for each family.
+  private let routings: [NodeRouting]
   private let settings: NetworkSettings
   private let folder: String
-  /// Whether this process has prepared the host. Its lock also guards the folder's files.
-  private let isPrepared = Guarded(false)
+  /// This process has prepared the host for these. Its lock also guards the folder's files.
+  private let prepared = Guarded<Set<NodeRouting>>([])
   /// The connected pods by their links' names. Its lock keeps a repair apart from a removal.
-  private let connected = Guarded<[String: (link: PodLink, address: IPv4Address)]>([:])
+  private let connected = Guarded<[String: (link: PodLink, addresses: [IPAddress])]>([:])
 
   private static let lastAddressName = "last-address"
 
   init(_ settings: NetworkSettings, nodeFolder: String) {
-    routing = NodeRouting(range: settings.podRange, nodeFolder: nodeFolder)
+    routings = settings.families.map { NodeRouting(range: $0.podRange, nodeFolder: nodeFolder) }
     self.settings = settings
     folder = nodeFolder + "/network"
   }
 
-  /// Makes the pod's link, which must not exist, and answers the pod's address.
-  func connect(_ link: PodLink, to namespace: String) throws(HostFailure) -> IPv4Address {
-    try prepareHost()
+  /// Makes the pod's link, which must not exist, and answers the pod's addresses.
+  func connect(_ link: PodLink, to namespace: String) throws(HostFailure) -> [IPAddress] {
+    for routing in routings { try prepareHost(for: routing) }
     let pair = try trying(to: "make the veth \(link.name)") { () throws(Errno) in
-      try VethPair(link, mtu: podMTU(), namespace: namespace)
+      try VethPair(
+        link, families: routings.map(\.range.family), mtu: podMTU(), namespace: namespace)
     }
-    let address = try claimAddress(for: pair)
-    try trying(to: "give the pod the address \(address)") { () throws(Errno) in
-      try pair.configurePodEnd(address: address)
+    let addresses = try routings.map { routing throws(HostFailure) in
+      try claimAddress(of: routing.range, for: pair)
     }
-    try HostPorts(link: link).open(podAddress: address, serviceRange: settings.serviceRange)
-    connected.with { $0[link.name] = (link, address) }
-    return address
+    try trying(to: "give the pod the addresses \(addresses)") { () throws(Errno) in
+      try pair.configurePodEnd(addresses: addresses)
+    }
+    try HostPorts(link: link).open(to: addresses, settings)
+    connected.with { $0[link.name] = (link, addresses) }
+    return addresses
   }
 
   /// Takes over a pod that is connected already.
-  func adopt(_ link: PodLink, podAddress: IPv4Address) throws(HostFailure) {
-    try restoreRules(of: link, podAddress: podAddress)
-    connected.with { $0[link.name] = (link, podAddress) }
+  func adopt(_ link: PodLink, addresses: [IPAddress]) throws(HostFailure) {
+    try restoreTables(for: addresses)
+    try HostPorts(link: link).open(to: addresses, settings)
+    connected.with { $0[link.name] = (link, addresses) }
   }
 
   /// Puts back the tables of the node and its pods, which a firewall's reload may have flushed.
   func repair() throws(HostFailure) {
     try connected.with { pods throws(HostFailure) in
-      // One pod stands for all that need only the node's table.
-      let any = pods.values.first { routing.range.contains($0.address) }
-      for pod in pods.values where !pod.link.ports.isEmpty || pod.address == any?.address {
-        try restoreRules(of: pod.link, podAddress: pod.address)
-      }
+      try restoreTables(for: pods.values.flatMap(\.addresses))
+      for pod in pods.values { try HostPorts(link: pod.link).open(to: pod.addresses, settings) }
     }
   }
 
-  private func restoreRules(of link: PodLink, podAddress: IPv4Address) throws(HostFailure) {
-    if routing.range.contains(podAddress), try !NFTable(name: routing.table).exists() {
-      try prepareHost()
+  private func restoreTables(for addresses: [IPAddress]) throws(HostFailure) {
+    for routing in routings where addresses.contains(where: routing.range.contains) {
+      if try !NFTable(routing).exists() { try prepareHost(for: routing) }
     }
-    try HostPorts(link: link).open(podAddress: podAddress, serviceRange: settings.serviceRange)
   }
 
   func disconnect(_ link: PodLink) throws(HostFailure) {
@@ -81,10 +83,10 @@ final class NodeRouter: Sendable {
   func removeAll() throws(HostFailure) {
     guard Files.exists(folder) else { return }
     let names = try trying(to: "list \(folder)") { () throws(Errno) in try Files.list(folder) }
-    for name in names where name != Self.lastAddressName {
+    for name in names where !name.hasPrefix(Self.lastAddressName) {
       let path = folder + "/" + name
       if let routing = try SmallFile.read(at: path, as: NodeRouting.init(decoding:)) {
-        try NFTable(name: routing.table).remove()
+        try NFTable(routing).remove()
         try trying(to: "remove the route to \(routing.range)") { () throws(Errno) in
           try NetlinkSocket.change(routing.unreachable.deletion, unless: .noProcess)
         }
@@ -93,12 +95,13 @@ final class NodeRouter: Sendable {
     }
   }
 
-  private func prepareHost() throws(HostFailure) {
-    try isPrepared.with { isPrepared throws(HostFailure) in
-      let table = NFTable(name: routing.table)
+  private func prepareHost(for routing: NodeRouting) throws(HostFailure) {
+    try prepared.with { prepared throws(HostFailure) in
+      let table = NFTable(routing)
       // Asked first: a kernel without nftables must fail before anything is left to remove.
-      if try table.exists(), isPrepared { return }
-      if let network = try trying(to: "read the host's routes", overlappingNetwork) {
+      if try table.exists(), prepared.contains(routing) { return }
+      // The pods' routes would cut the host off from such a network.
+      if let network = try hostNetworks(routing.range.family).first(where: routing.range.overlaps) {
         throw HostFailure(
           "the pod range \(routing.range) overlaps the host's network \(network): "
             + "choose another with --pod-cidr, or with --cluster-cidr of keelson up")
@@ -107,17 +110,18 @@ final class NodeRouter: Sendable {
       try SmallFile.write(routing.encoded, at: folder + "/" + routing.table)
       try trying(to: "route \(routing.range) on this host") { () throws(Errno) in
         try NetlinkSocket.change(routing.unreachable.addition, unless: .exists)
-        try Files.switchOn("/proc/sys/net/ipv4/ip_forward")
+        try IPStack.forward(routing.range.family)
       }
       try table.load(routing.rules(settings))
-      isPrepared = true
+      prepared.insert(routing)
     }
   }
 
-  /// Finds a network of the host from which the pods' routes would cut it off.
-  private func overlappingNetwork() throws(Errno) -> IPv4Range? {
-    var kernel = try NetlinkSocket(.route)
-    return try kernel.attachedNetworks().first(where: routing.range.overlaps)
+  private func hostNetworks(_ family: IPFamily) throws(HostFailure) -> [IPRange] {
+    try trying(to: "read the host's routes") { () throws(Errno) in
+      var kernel = try NetlinkSocket(.route)
+      return try kernel.attachedNetworks(family)
+    }
   }
 
   /// A pod's packets must fit both the way out and the way to other nodes. Larger ones would depend
@@ -126,19 +130,20 @@ final class NodeRouter: Sendable {
     var kernel = try NetlinkSocket(.route)
     let outward = try kernel.outwardMTU()
     guard let address = settings.nodeAddress else { return outward }
-    return min(outward, settings.overlay.mtu(over: try kernel.mtu(at: address)))
+    return min(outward, settings.overlay.mtu(over: try kernel.mtu(at: .v4(address))))
   }
 
-  private func claimAddress(for pair: VethPair) throws(HostFailure) -> IPv4Address {
-    try isPrepared.with { _ throws(HostFailure) in
-      let lastPath = folder + "/" + Self.lastAddressName
-      let last = try SmallFile.read(at: lastPath).flatMap { IPv4Address($0.text) }
+  private func claimAddress(of range: IPRange, for pair: VethPair) throws(HostFailure) -> IPAddress
+  {
+    try prepared.with { _ throws(HostFailure) in
+      let lastPath = folder + "/" + Self.lastAddressName + (range.family == .v4 ? "" : "-v6")
+      let last = try SmallFile.read(at: lastPath).flatMap { IPAddress($0.text) }
       let address = try trying(to: "add a route to the pod") { () throws(Errno) in
-        try pair.routeFirstFree(of: routing.range.podAddresses(after: last))
+        try pair.routeFirstFree(of: range.podAddresses(after: last))
       }
       guard let address else {
         throw HostFailure(
-          "no address of \(routing.range) is free: delete pods or give the node a larger range")
+          "no address of \(range) is free: delete pods or give the node a larger range")
       }
       try SmallFile.write(Bytes(address.description), at: lastPath)
       return address
@@ -146,10 +151,16 @@ final class NodeRouter: Sendable {
   }
 }
 
+extension NFTable {
+  fileprivate init(_ routing: NodeRouting) {
+    self.init(name: routing.table, family: routing.range.family)
+  }
+}
+
 extension NodeRouting {
   /// Without this route, packets for a pod that is gone would leave by the default gateway.
   fileprivate var unreachable: NetworkRoute {
-    var route = NetworkRoute(to: range.first, prefixLength: range.prefixLength)
+    var route = NetworkRoute(to: range)
     route.kind = .unreachable
     route.metric = metric
     return route

@@ -92,8 +92,9 @@ public final class PodNetwork: Sendable {
     guard let attachment = try folder.attachment(), attachment.sandboxID == sandboxID,
       let result = try SmallFile.read(at: folder.resultPath, as: NetworkResult.init(decoding:))
     else { return nil }
-    if attachment.chain == nil, let address = result.addresses.first.flatMap(IPv4Address.init(_:)) {
-      try router.adopt(PodLink(attachment), podAddress: address)
+    if attachment.chain == nil {
+      try router.adopt(
+        PodLink(attachment), addresses: result.addresses.compactMap { IPAddress($0) })
     }
     try bridgeFilter.note(attachment.chain)
     return result.addresses
@@ -117,7 +118,7 @@ public final class PodNetwork: Sendable {
       try bridgeFilter.note(chain)
     } else {
       try SmallFile.write(attachment.encoded, at: folder.attachmentPath)
-      result = NetworkResult(address: try router.connect(PodLink(attachment), to: namespace))
+      result = NetworkResult(addresses: try router.connect(PodLink(attachment), to: namespace))
     }
     try SmallFile.write(result.encoded, at: folder.resultPath)
     try resolvers.add(folder, addresses: result.addresses)

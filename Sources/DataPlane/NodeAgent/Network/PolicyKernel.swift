@@ -1,4 +1,5 @@
 import Base
+import IP
 import Linux
 import Netlink
 import PolicyTable
@@ -22,7 +23,7 @@ struct PolicyKernel: ~Copyable {
 
   mutating func carryOut(_ order: PolicyCore.Order) -> PolicyCore.Outcome {
     do throws(Errno) {
-      if keeper == nil { keeper = try NFTableKeeper(table: name) }
+      if keeper == nil { keeper = try NFTableKeeper(table: name, family: .v4) }
       switch order {
       case .apply(let changes): try keeper?.commit(changes)
       case .synchronize(let layout, let elements):
@@ -39,7 +40,7 @@ struct PolicyKernel: ~Copyable {
 
   mutating func removeTable() throws(Errno) {
     guard mayHaveTable else { return }
-    if keeper == nil { keeper = try NFTableKeeper(table: name) }
+    if keeper == nil { keeper = try NFTableKeeper(table: name, family: .v4) }
     try keeper?.removeTable()
     try Files.removeTree(markPath)
   }

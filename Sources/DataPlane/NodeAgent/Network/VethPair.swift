@@ -8,10 +8,8 @@ struct VethPair {
   private let hostIndex: UInt32
   private let namespace: String
 
-  private static let gateway = PodLink.gateway
-
   /// Makes the pair and brings the host's end up.
-  init(_ link: PodLink, mtu: UInt32, namespace: String) throws(Errno) {
+  init(_ link: PodLink, families: [IPFamily], mtu: UInt32, namespace: String) throws(Errno) {
     var kernel = try NetlinkSocket(.route)
     let peerNamespace = try Files.open(namespace, .read)
     try kernel.perform([
@@ -22,24 +20,22 @@ struct VethPair {
     try peerNamespace.close()
     self.namespace = namespace
     hostIndex = try kernel.answer(to: NetworkLink.find(named: link.name), NetworkLink.init).index
-    // With IPv6 on this end, a pod could announce itself as the host's router.
-    try unless(.notFound) { () throws(Errno) in
-      try Files.switchOn("/proc/sys/net/ipv6/conf/\(link.name)/disable_ipv6")
-    }
+    try IPStack.setIPv6(families.contains(.v6), onLink: link.name)
     if link.servesLoopback {
       try Files.switchOn("/proc/sys/net/ipv4/conf/\(link.name)/route_localnet")
     }
-    try kernel.perform([
-      NetworkLink.addAddress(Self.gateway, prefixLength: 32, scope: .link, index: hostIndex),
-      NetworkLink.setUp(index: hostIndex),
-    ])
+    let gateways = families.map { [hostIndex] in
+      NetworkLink.addAddress(
+        PodLink.gateway($0), prefixLength: $0 == .v4 ? 32 : 64, scope: .link, index: hostIndex)
+    }
+    try kernel.perform(gateways + [NetworkLink.setUp(index: hostIndex)])
   }
 
   /// Routes to the pod the first of the addresses that has no route yet; nil where all have one.
-  func routeFirstFree(of addresses: some Sequence<IPv4Address>) throws(Errno) -> IPv4Address? {
+  func routeFirstFree(of addresses: some Sequence<IPAddress>) throws(Errno) -> IPAddress? {
     var kernel = try NetlinkSocket(.route)
     for address in addresses {
-      let route = NetworkRoute(to: address, prefixLength: 32, linkIndex: hostIndex)
+      let route = NetworkRoute(to: IPRange(only: address), linkIndex: hostIndex)
       do {
         try kernel.perform([route.addition])
         return address
@@ -50,16 +46,24 @@ struct VethPair {
     return nil
   }
 
-  func configurePodEnd(address: IPv4Address) throws(Errno) {
+  func configurePodEnd(addresses: [IPAddress]) throws(Errno) {
+    if addresses.first(of: .v6) != nil {
+      try Namespaces.within(network: namespace) { () throws(Errno) in
+        try IPStack.setIPv6(true, onLink: PodLink.podEnd)
+      }
+    }
     var kernel = try NetlinkSocket.routes(in: namespace)
     let index = try kernel.answer(to: NetworkLink.find(named: PodLink.podEnd), NetworkLink.init)
       .index
-    try kernel.perform([
-      NetworkLink.addAddress(address, prefixLength: 32, scope: .global, index: index),
-      NetworkLink.setUp(index: index),
-      NetworkRoute(to: Self.gateway, prefixLength: 32, linkIndex: index).addition,
-      NetworkRoute(to: IPv4Address(bits: 0), prefixLength: 0, via: Self.gateway, linkIndex: index)
-        .addition,
-    ])
+    let requests = addresses.flatMap { address in
+      let (family, gateway) = (address.family, PodLink.gateway(address.family))
+      return [
+        NetworkLink.addAddress(
+          address, prefixLength: family.addressBits, scope: .global, index: index),
+        NetworkRoute(to: IPRange(only: gateway), linkIndex: index).addition,
+        NetworkRoute(to: IPRange(all: family), via: gateway, linkIndex: index).addition,
+      ]
+    }
+    try kernel.perform([NetworkLink.setUp(index: index)] + requests)
   }
 }

@@ -116,7 +116,7 @@ final class NetworkProber {
   func connect(_ host: String, _ port: Int, for call: ContainerCall) {
     let host = host.isEmpty ? call.address : host
     let number = UInt16(port)
-    if let address = IPAddress(host) {
+    if let address = SocketHost(host) {
       return connect(to: SocketAddress(address, port: number), for: call)
     }
     let workers: WorkerPool

@@ -38,30 +38,35 @@ final class IPVSBackend: ProxyBackend {
   }
 
   /// Removes all that this back end makes. The settings stay, since others may rely on them.
-  static func remove() throws(ProxyFailure) {
+  static func remove(_ family: IPFamily) throws(ProxyFailure) {
     try trying(to: "remove the Services from IPVS") {
       var routing = try NetlinkSocket(.route)
-      let ports = try ExternalPorts(removingFrom: routing.rules(), routing.routes())
+      let ports = try ExternalPorts(removingFrom: routing.rules(family), routing.routes(family))
       try routing.perform(ports.deletions)
       // Asking by netlink would load a module that nobody has used.
       guard Files.exists(IPVSListing.path) else { return }
       var ipvs = try IPVSSocket()
-      let services = try ipvs.services()
+      let services = try ipvs.services(family)
       try ipvs.perform(IPVSPlan.removal(from: services))
     }
-    try ServiceFirewall.remove(mode: .ipvs)
+    try ServiceFirewall.remove(family, mode: .ipvs)
   }
 
   func synchronize(with table: [Frontend: VirtualService], now: Instant) throws(ProxyFailure) -> Int
   {
     let differences = try mendSettings() + firewall.synchronize(with: table)
     let ports = try trying(to: "read the host's routing rules") {
-      try ExternalPorts(from: routing.rules(), routing.routes(), to: table, network: network)
+      try ExternalPorts(
+        from: routing.rules(network.family), routing.routes(network.family), to: table,
+        network: network)
     }
-    let addresses = try trying(to: "read the host's addresses") { try routing.addresses() }
-    plan.avoidBroadcasts(of: addresses.map { IPv4Range($0.address, prefixLength: $0.prefixLength) })
+    let addresses = try trying(to: "read the host's addresses") {
+      try routing.addresses(network.family)
+    }
+    plan.avoidBroadcasts(of: addresses.map(\.network))
     let commands = try trying(to: "read the IPVS table") {
-      try plan.synchronize(ipvs.services(), ipvs.allDestinations(), with: table, now: now)
+      try plan.synchronize(
+        ipvs.services(network.family), ipvs.allDestinations(), with: table, now: now)
     }
     try write(commands, ports)
     return differences + commands.count + ports.deletions.count + ports.additions.count
@@ -101,11 +106,5 @@ final class IPVSBackend: ProxyBackend {
       throw ProxyFailure("cannot change the IPVS table: \(error)\(advice)")
     }
     try trying(to: "route an external address") { try routing.perform(ports.additions) }
-  }
-}
-
-extension NetlinkSocket {
-  fileprivate mutating func rules() throws(Errno) -> [RoutingRule] {
-    try dump(RoutingRule.list, RoutingRule.init)
   }
 }

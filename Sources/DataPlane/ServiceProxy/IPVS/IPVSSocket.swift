@@ -1,4 +1,5 @@
 import Base
+import IP
 import Linux
 import Netlink
 
@@ -17,8 +18,10 @@ struct IPVSSocket: ~Copyable {
     self.socket = socket
   }
 
-  mutating func services() throws(Errno) -> [IPVSService] {
-    try socket.dump(family.listServices, IPVSService.init)
+  mutating func services(_ wanted: IPFamily) throws(Errno) -> [IPVSService] {
+    try socket.dump(family.listServices, IPVSService.init).filter {
+      $0.key.endpoint.address.family == wanted
+    }
   }
 
   func allDestinations() throws -> [IPVSService.Key: [IPVSDestination]] {

@@ -1,4 +1,5 @@
 import Base
+import IP
 import ServiceTable
 
 /// Carries the traffic to Services by nftables alone.
@@ -9,7 +10,9 @@ final class NFTablesBackend: ProxyBackend {
     firewall = try ServiceFirewall(network, mode: .nftables)
   }
 
-  static func remove() throws(ProxyFailure) { try ServiceFirewall.remove(mode: .nftables) }
+  static func remove(_ family: IPFamily) throws(ProxyFailure) {
+    try ServiceFirewall.remove(family, mode: .nftables)
+  }
 
   func synchronize(
     with table: [Frontend: VirtualService], now: Instant

@@ -1,3 +1,4 @@
+import IP
 import Linux
 import ServiceTable
 
@@ -8,11 +9,11 @@ final class ServiceFirewall {
 
   init(_ network: NodeNetwork, mode: ProxyMode) throws(ProxyFailure) {
     plan = NFTablesPlan(network, mode: mode)
-    keeper = try Self.keeper(for: mode)
+    keeper = try Self.keeper(network.family, for: mode)
   }
 
-  static func remove(mode: ProxyMode) throws(ProxyFailure) {
-    var keeper = try keeper(for: mode)
+  static func remove(_ family: IPFamily, mode: ProxyMode) throws(ProxyFailure) {
+    var keeper = try keeper(family, for: mode)
     try trying(to: "remove the nftables table \(keeper.name)") { try keeper.removeTable() }
   }
 
@@ -33,7 +34,11 @@ final class ServiceFirewall {
     try trying(to: "ask nftables for changes") { try keeper.mayHaveDrifted() }
   }
 
-  private static func keeper(for mode: ProxyMode) throws(ProxyFailure) -> NFTableKeeper {
-    try trying(to: "reach nftables") { try NFTableKeeper(table: NFTablesPlan.tableName(for: mode)) }
+  private static func keeper(_ family: IPFamily, for mode: ProxyMode) throws(ProxyFailure)
+    -> NFTableKeeper
+  {
+    try trying(to: "reach nftables") {
+      try NFTableKeeper(table: NFTablesPlan.tableName(for: mode), family: family)
+    }
   }
 }

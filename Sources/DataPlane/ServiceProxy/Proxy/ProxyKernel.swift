@@ -4,28 +4,56 @@ import Linux
 import Netlink
 import ServiceTable
 
-/// Carries out `KernelOrder`s in this network namespace: routes, one back end and tracked flows.
+/// Carries out `KernelOrder`s in this network namespace: for each family its routes, one back end
+/// and tracked flows.
 ///
 /// Rules are written before routes and removed after them. IPVS needs a route that makes the
 /// service range local, which alone would open the host's ports at every service address.
 public final class ProxyKernel {
   let mode: ProxyMode
   private let lock: NamespaceLock
-  private let routes: ClusterRoutes
-  private let backend: any ProxyBackend
+  /// IPv4 comes first, since it makes the tunnel that both use.
+  private let stacks: [Stack]
   /// It stays open, because closing such a socket waits for nftables to free what was deleted.
   private var conntrack: NetlinkSocket
-  private var mayHoldOtherMode = true
+  private var mayHoldLeftovers = true
+
+  /// The part of the kernel that carries one family.
+  private struct Stack {
+    let family: IPFamily
+    let routes: ClusterRoutes
+    let backend: any ProxyBackend
+
+    init(_ network: NodeNetwork, mode: ProxyMode, _ settings: ProxySettings) throws(ProxyFailure) {
+      family = network.family
+      routes = try ClusterRoutes(
+        network, mode: mode, overlay: settings.overlay, routesPods: settings.routesPods)
+      switch mode {
+      case .ipvs: backend = try IPVSBackend(network, scheduler: settings.scheduler)
+      case .nftables: backend = try NFTablesBackend(network)
+      }
+    }
+
+    /// Writes this family's share, and returns the number of differences that reading has shown.
+    func write(_ services: KernelOrder.Services, now: Instant) throws(ProxyFailure) -> Int {
+      switch services {
+      case .apply(let changes):
+        try backend.apply(changes.filter { $0.frontend.family == family }, now: now)
+        return 0
+      case .check(let table):
+        return try backend.mayHaveDrifted() ? write(.synchronize(table), now: now) : 0
+      case .synchronize(let table):
+        return try backend.synchronize(with: table.filter { $0.key.family == family }, now: now)
+      }
+    }
+  }
 
   init(_ settings: ProxySettings) throws(ProxyFailure) {
     lock = try NamespaceLock()
-    let network = settings.network
-    mode = settings.mode ?? (IPVSBackend.isAvailable ? .ipvs : .nftables)
-    routes = try ClusterRoutes(
-      network, mode: mode, overlay: settings.overlay, routesPods: settings.routesPods)
-    switch mode {
-    case .ipvs: backend = try IPVSBackend(network, scheduler: settings.scheduler)
-    case .nftables: backend = try NFTablesBackend(network)
+    let mode = settings.mode ?? (IPVSBackend.isAvailable ? .ipvs : .nftables)
+    self.mode = mode
+    stacks = try settings.networks.map { network throws(ProxyFailure) in
+      try Stack(network, mode: mode, settings)
     }
     conntrack = try trying(to: "open a netfilter socket") { try NetlinkSocket(.netfilter) }
   }
@@ -35,30 +63,26 @@ public final class ProxyKernel {
   /// Removes all that proxies of either mode have left in this namespace. None may be running.
   public static func remove() throws(ProxyFailure) {
     let lock = try NamespaceLock()
-    try ClusterRoutes.remove()
-    try IPVSBackend.remove()
-    try NFTablesBackend.remove()
+    for family in IPStack.families { try remove(family, sparing: nil) }
     _ = consume lock
   }
 
   func carryOut(_ order: KernelOrder, now: Instant) throws(ProxyFailure) -> KernelOutcome {
     var outcome = KernelOutcome()
-    switch order.services {
-    case .apply(let changes): try backend.apply(changes, now: now)
-    case .synchronize(let table):
-      outcome.differences = try backend.synchronize(with: table, now: now)
-    case .check(let table):
-      if try backend.mayHaveDrifted() {
-        outcome.differences = try backend.synchronize(with: table, now: now)
+    for stack in stacks {
+      outcome.differences += try stack.write(order.services, now: now)
+      if let nodes = order.nodes {
+        outcome.differences += try stack.routes.synchronize(nodes: nodes)
       }
     }
-    if let nodes = order.nodes { outcome.differences += try routes.synchronize(nodes: nodes) }
-    try removeOtherMode()
-    outcome.problems = routes.problems
-    outcome.drainDue = backend.nextDue
+    try removeLeftovers()
+    outcome.problems = stacks.flatMap(\.routes.problems)
+    outcome.drainDue = stacks.compactMap(\.backend.nextDue).min()
     if case .check = order.services, outcome.differences == 0 { return outcome }
     do throws(Errno) {
-      if let staleFlows = order.staleFlows { try delete(staleFlows) }
+      if let staleFlows = order.staleFlows {
+        for stack in stacks { try delete(staleFlows, of: stack.family) }
+      }
     } catch {
       // A kernel without nf_conntrack_netlink still carries all other traffic.
       outcome.problems.append("cannot delete stale UDP flows: \(error)")
@@ -66,17 +90,24 @@ public final class ProxyKernel {
     return outcome
   }
 
-  private func removeOtherMode() throws(ProxyFailure) {
-    guard mayHoldOtherMode else { return }
-    switch mode {
-    case .ipvs: try NFTablesBackend.remove()
-    case .nftables: try IPVSBackend.remove()
+  /// Removes what an earlier proxy has made in another mode, or for another family.
+  private func removeLeftovers() throws(ProxyFailure) {
+    guard mayHoldLeftovers else { return }
+    for family in IPStack.families {
+      try Self.remove(family, sparing: stacks.contains { $0.family == family } ? mode : nil)
     }
-    mayHoldOtherMode = false
+    mayHoldLeftovers = false
   }
 
-  private func delete(_ stale: StaleFlows) throws(Errno) {
-    let flows = try conntrack.dump(TrackedFlow.list(of: .udp)) { message -> TrackedFlow? in
+  private static func remove(_ family: IPFamily, sparing mode: ProxyMode?) throws(ProxyFailure) {
+    if mode == nil { try ClusterRoutes.remove(family) }
+    if mode != .ipvs { try IPVSBackend.remove(family) }
+    if mode != .nftables { try NFTablesBackend.remove(family) }
+  }
+
+  private func delete(_ stale: StaleFlows, of family: IPFamily) throws(Errno) {
+    let flows = try conntrack.dump(TrackedFlow.list(of: .udp, family: family)) {
+      message -> TrackedFlow? in
       guard let flow = try TrackedFlow(message), flow.transport == IPProtocol.udp.rawValue
       else { return nil }
       return stale.contains(flowTo: flow.destination, responder: flow.responder) ? flow : nil

@@ -35,7 +35,7 @@ public final class ProxyProcess {
     metrics = ProxyMetrics(mode: kernel.mode.rawValue)
     let client: StoreClient? = if case .store(let client) = origin { client } else { nil }
     let configuration = ProxyCore.Configuration(
-      node: settings.node, network: settings.network, mode: kernel.mode,
+      node: settings.node, networks: settings.networks, mode: kernel.mode,
       syncPeriod: settings.syncPeriod, hasStore: client != nil)
     let host = CoreHost(ProxyCore(configuration, entropy: Machine.randomWord()), on: loop)
     self.host = host

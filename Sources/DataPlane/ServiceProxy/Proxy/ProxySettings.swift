@@ -4,7 +4,8 @@ public import ServiceTable
 /// The choices that a proxy is started with.
 public struct ProxySettings: Sendable {
   public var node: String
-  public var network: NodeNetwork
+  /// There is one for each family that is carried, IPv4 first.
+  public var networks: [NodeNetwork]
   /// Nil chooses IPVS where the kernel has it, and else nftables.
   public var mode: ProxyMode?
   public var scheduler = IPVSScheduler.rr
@@ -14,8 +15,8 @@ public struct ProxySettings: Sendable {
   /// The time between two checks for drift.
   public var syncPeriod = Duration.seconds(10)
 
-  public init(node: String, network: NodeNetwork) {
+  public init(node: String, networks: [NodeNetwork]) {
     self.node = node
-    self.network = network
+    self.networks = networks
   }
 }

@@ -28,13 +28,16 @@ final class ClusterRoutes {
 
   /// Writes what differs, and returns the number of differences that it has mended.
   func synchronize(nodes: [String: NodeRecord]) throws(ProxyFailure) -> Int {
-    var differences = try trying(to: "switch forwarding on", Self.forward) ? 1 : 0
+    let family = network.family
+    var differences = 0
+    // Even a node without pods passes the traffic of its node ports on.
+    if try trying(to: "switch forwarding on", { try IPStack.forward(family) }) { differences += 1 }
     if try trying(to: "set up the device \(Overlay.tunnelName)", mendTunnel) { differences += 1 }
     let host = try trying(to: "read the host's routes") {
       let tunnel = try kernel.link(named: Overlay.tunnelName)?.index
       return RoutePlan.Host(
-        entries: try kernel.ownEntries(tunnelIndex: tunnel),
-        addresses: Set(try kernel.addresses().map(\.address)), tunnelIndex: tunnel)
+        entries: try kernel.ownEntries(family, tunnelIndex: tunnel),
+        addresses: Set(try kernel.addresses(family).map(\.address)), tunnelIndex: tunnel)
     }
     let plan = RoutePlan(network, mode: mode, nodes: overlay == nil ? nil : nodes, host: host)
     try trying(to: "remove outdated routes") { try kernel.delete(plan.deletions) }
@@ -44,13 +47,13 @@ final class ClusterRoutes {
   }
 
   /// Removes all that any proxy has made here. Forwarding stays on, since others may rely on it.
-  static func remove() throws(ProxyFailure) {
+  static func remove(_ family: IPFamily) throws(ProxyFailure) {
     try trying(to: "remove the cluster's routes") {
       var kernel = try NetlinkSocket(.route)
-      if try kernel.link(named: Overlay.tunnelName) != nil {
+      if family == .v4, try kernel.link(named: Overlay.tunnelName) != nil {
         try kernel.perform([NetworkLink.delete(named: Overlay.tunnelName)])
       }
-      let entries = try kernel.ownEntries(tunnelIndex: nil)
+      let entries = try kernel.ownEntries(family, tunnelIndex: nil)
       try kernel.delete(entries)
     }
   }
@@ -61,27 +64,23 @@ final class ClusterRoutes {
         "--node-ip \(network.nodeAddress): expected an address of this host other than loopback")
     }
     // CNI plugins give the host addresses within the pods' range.
-    let foreign = try trying(to: "read the host's routes") { try kernel.attachedNetworks() }
-      .filter { $0.contains(network.nodeAddress) || !network.clusterRange.contains($0) }
+    let foreign = try trying(to: "read the host's routes") {
+      try kernel.attachedNetworks(network.family)
+    }
+    .filter { $0.contains(network.nodeAddress) || !network.clusterRange.contains($0) }
     let ranges = RangePlan(pods: network.clusterRange, services: network.serviceRange, nodes: nil)
     if let objection = ranges.objection(hostNetworks: foreign) {
       throw ProxyFailure("\(objection): choose another --cluster-cidr or --service-cidr")
     }
   }
 
-  /// Even a node without pods passes the traffic of its node ports on. Returns whether it did not.
-  private static func forward() throws -> Bool {
-    let path = "/proc/sys/net/ipv4/ip_forward"
-    guard try Files.read(path) == "0\n" else { return false }
-    try Files.open(path, .write).write("1")
-    return true
-  }
-
   /// Makes the tunnel's device anew, or removes it. Returns whether there was anything to do.
   private func mendTunnel() throws -> Bool {
-    let (name, address) = (Overlay.tunnelName, network.nodeAddress)
+    guard let address = network.nodeAddress.ipv4 else { return false }
+    let name = Overlay.tunnelName
     let wanted =
-      overlay == .vxlan ? Tunnel(nodeAddress: address, linkMTU: try kernel.mtu(at: address)) : nil
+      overlay == .vxlan
+      ? Tunnel(nodeAddress: address, linkMTU: try kernel.mtu(at: .v4(address))) : nil
     let present = try kernel.link(named: name)
     if let present {
       if wanted?.matches(present) == true { return false }
@@ -104,7 +103,8 @@ final class ClusterRoutes {
     } catch {
       let failure = "cannot add \(addition.entry): \(error)"
       guard let node = addition.node else { throw ProxyFailure(failure) }
-      let advice = error == .networkUnreachable ? "; nodes on two links need --overlay vxlan" : ""
+      let isFar = error == .networkUnreachable || error == .hostUnreachable
+      let advice = isFar ? "; nodes on two links need --overlay vxlan" : ""
       problems.append("no route to the pods of node \(node): \(failure)\(advice)")
       return false
     }
@@ -112,13 +112,15 @@ final class ClusterRoutes {
 }
 
 extension NetlinkSocket {
-  fileprivate mutating func ownEntries(tunnelIndex: UInt32?) throws(Errno) -> [RoutingEntry] {
+  fileprivate mutating func ownEntries(_ family: IPFamily, tunnelIndex: UInt32?) throws(Errno)
+    -> [RoutingEntry]
+  {
     var neighbours: [Neighbour] = []
-    for table in Neighbour.Table.allCases where tunnelIndex != nil {
+    for table in Tunnel.neighbourTables(for: family) where tunnelIndex != nil {
       neighbours += try dump(Neighbour.list(table), Neighbour.init)
     }
     return RoutingEntry.own(
-      routes: try routes(), rules: try dump(RoutingRule.list, RoutingRule.init),
+      routes: try routes(family), rules: try rules(family),
       neighbours: neighbours, tunnelIndex: tunnelIndex)
   }
 

@@ -15,16 +15,19 @@ final class HostAddresses: EventSource {
     self.onChange = onChange
     notifications = try trying(to: "open a netlink socket") { try NetlinkSocket(.route) }
     try trying(to: "watch the host's addresses") {
-      try notifications.join(group: LinkAddress.notificationGroup)
+      for family in IPStack.families {
+        try notifications.join(group: LinkAddress.notificationGroup(family))
+      }
       try loop.register(notifications.rawValue, .readable, self)
     }
   }
 
   /// Lists the addresses, without loopback and without the one that each pod's link has.
-  static func read() throws(ProxyFailure) -> Set<IPv4Address> {
+  static func read() throws(ProxyFailure) -> Set<IPAddress> {
     try trying(to: "read the host's addresses") {
       var kernel = try NetlinkSocket(.route)
-      return Set(try kernel.addresses().filter(\.servesNodePorts).map(\.address))
+      let all = try IPStack.families.flatMap { try kernel.addresses($0) }
+      return Set(all.filter(\.servesNodePorts).map(\.address))
     }
   }
 

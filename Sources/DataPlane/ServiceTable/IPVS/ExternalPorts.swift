@@ -63,11 +63,12 @@ public struct ExternalPorts: Sendable {
   }
 
   private static func route(_ network: NodeNetwork) -> NetworkRoute {
-    var route = NetworkRoute(
-      to: IPv4Address(bits: 0), prefixLength: 0, linkIndex: NetworkLink.loopbackIndex)
+    var route = NetworkRoute(to: IPRange(all: network.family), linkIndex: NetworkLink.loopbackIndex)
     (route.kind, route.table, route.origin) = (.local, mark, mark)
     // The host's own clients would else send from the external address.
     route.source = network.nodeAddress
+    // IPv6 has no route without a metric.
+    if network.family == .v6 { route.metric = UInt32(mark) }
     return route
   }
 }

@@ -13,10 +13,10 @@ public import Netlink
 /// the kernel keeps of a drain: a proxy that starts takes it up, and counts the time anew.
 public struct IPVSPlan: Sendable {
   private let scheduler: IPVSScheduler
-  private let serviceRange: IPv4Range
-  private var broadcasts: Set<IPv4Address> = []
+  private let serviceRange: IPRange
+  private var broadcasts: Set<IPAddress> = []
   /// The time at which each draining endpoint is deleted at the latest.
-  private var drains: [IPVSService.Key: [IPv4Endpoint: Instant]] = [:]
+  private var drains: [IPVSService.Key: [IPEndpoint: Instant]] = [:]
   /// The time at which `endDrains` wants to be called.
   public private(set) var nextDue: Instant?
 
@@ -40,9 +40,9 @@ public struct IPVSPlan: Sendable {
 
   /// Leaves out the endpoints at the broadcast addresses of the host's networks. The API cannot
   /// know these, and IPVS would refuse them at every attempt. The next call must be `synchronize`.
-  public mutating func avoidBroadcasts(of networks: [IPv4Range]) {
-    let wide = networks.filter { $0.prefixLength < 31 }
-    broadcasts = Set(wide.map { IPv4Address(bits: $0.first.bits | UInt32.max >> $0.prefixLength) })
+  public mutating func avoidBroadcasts(of networks: [IPRange]) {
+    let wide = networks.filter { $0.family == .v4 && $0.prefixLength < 31 }
+    broadcasts = Set(wide.map(\.last))
   }
 
   /// Plans the way from what the kernel holds to `table`. Another program's service stays, unless
@@ -113,7 +113,7 @@ public struct IPVSPlan: Sendable {
     return commands
   }
 
-  private func backends(of row: VirtualService?) -> [IPv4Endpoint] {
+  private func backends(of row: VirtualService?) -> [IPEndpoint] {
     row?.backends.filter { !broadcasts.contains($0.address) } ?? []
   }
 
@@ -129,7 +129,7 @@ public struct IPVSPlan: Sendable {
 
   /// Packets pass between two commands, so the new endpoints come before the old ones go.
   private mutating func move(
-    _ key: IPVSService.Key, from present: [IPVSDestination], to backends: [IPv4Endpoint],
+    _ key: IPVSService.Key, from present: [IPVSDestination], to backends: [IPEndpoint],
     now: Instant, _ commands: inout [IPVSCommand]
   ) {
     var unwanted = Dictionary(present.lazy.map { ($0.endpoint, $0) }) { first, _ in first }

@@ -8,17 +8,18 @@ public import Netlink
 public struct NFTablesPlan: Sendable {
   private let network: NodeNetwork
   private let mode: ProxyMode
-  /// The rules depend only on which endpoint counts and which affinities occur.
-  private var endpointCounts = Tally()
-  private var timeouts = Tally()
+  /// The rules depend only on which endpoint counts, affinities and source ranges occur.
+  private var endpointCounts = Tally<UInt32>()
+  private var timeouts = Tally<UInt32>()
+  private var sourceRanges = Tally<[IPRange]>()
 
   /// Counts how many rows have each value.
-  private struct Tally {
-    private var rows: [UInt32: Int] = [:]
+  private struct Tally<Value: Hashable & Sendable> {
+    private var rows: [Value: Int] = [:]
 
-    var values: Set<UInt32> { Set(rows.keys) }
+    var values: Set<Value> { Set(rows.keys) }
 
-    mutating func add(_ count: Int, of value: UInt32) {
+    mutating func add(_ count: Int, of value: Value) {
       let sum = rows[value, default: 0] + count
       rows[value] = sum == 0 ? nil : sum
     }
@@ -39,9 +40,12 @@ public struct NFTablesPlan: Sendable {
   }
 
   public var layout: NFTLayout {
-    let shared =
+    var shared =
       RefusalRules.layout(network, mode: mode) + SourceRules.layout(network)
       + ClaimRules.layout(network)
+    if !sourceRanges.values.isEmpty {
+      shared = shared + ClientRules.layout(ranges: Set(sourceRanges.values.joined()).sorted())
+    }
     guard mode == .nftables else { return shared }
     let timeouts = timeouts.values.sorted()
     let plain =
@@ -72,6 +76,7 @@ public struct NFTablesPlan: Sendable {
     let keepsLayout =
       endpointCounts.values == before.endpointCounts.values
       && timeouts.values == before.timeouts.values
+      && sourceRanges.values == before.sourceRanges.values
     var steps = keepsLayout ? [] : layout.changes(from: before.layout)
     for set in Set(old.keys).union(new.keys).sorted() where !steps.contains(.deleteSet(set)) {
       steps += NFTChange.turning(old[set] ?? [], into: new[set] ?? [], in: set)
@@ -87,6 +92,11 @@ public struct NFTablesPlan: Sendable {
     let key = frontend.tuple
     func enter(_ set: NFTSet) { elements[set.name, default: []].append(NFTElement(key)) }
 
+    if let ranges = service.sourceRanges {
+      sourceRanges.add(sign, of: ranges)
+      enter(ClientRules.restricted)
+      for range in ranges { enter(ClientRules.frontends(openTo: range)) }
+    }
     if service.keepsClientAddress {
       enter(SourceRules.keeping)
     } else if service.kind != .clusterIP {
@@ -98,7 +108,7 @@ public struct NFTablesPlan: Sendable {
     var backends = service.backends
     if let seconds = service.affinitySeconds {
       // Only an endpoint's address is remembered, so one port must stand for each address.
-      var addresses: Set<IPv4Address> = []
+      var addresses: Set<IPAddress> = []
       backends = backends.filter { addresses.insert($0.address).inserted }
       timeouts.add(sign, of: seconds)
       enter(AffinityRules.frontends(seconds: seconds))
@@ -114,6 +124,6 @@ public struct NFTablesPlan: Sendable {
   }
 }
 
-extension IPv4Endpoint {
+extension IPEndpoint {
   fileprivate var tuple: NFTTuple { NFTTuple().and(address).and(port: port) }
 }

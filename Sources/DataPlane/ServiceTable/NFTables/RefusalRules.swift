@@ -21,7 +21,7 @@ enum RefusalRules {
     let untranslated: NFTRule = [
       .within(.destinationAddress, network.serviceRange), .goto(refuse.name),
     ]
-    let nameServer = IPv4Range(network.nameServer, prefixLength: 32)
+    let nameServer = IPRange(only: network.nameServer)
     let questions: [NFTRule] = [IPProtocol.udp, .tcp].map {
       [.within(.destinationAddress, nameServer), .transport($0), .destinationPort(53), .accept]
     }

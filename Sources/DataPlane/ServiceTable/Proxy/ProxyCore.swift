@@ -26,7 +26,7 @@ public struct ProxyCore: Core, Sendable {
 
   public struct Configuration: Sendable {
     let node: String
-    let network: NodeNetwork
+    let networks: [NodeNetwork]
     let mode: ProxyMode
     /// The time between two checks for drift.
     let syncPeriod: Duration
@@ -34,10 +34,10 @@ public struct ProxyCore: Core, Sendable {
     let hasStore: Bool
 
     public init(
-      node: String, network: NodeNetwork, mode: ProxyMode, syncPeriod: Duration, hasStore: Bool
+      node: String, networks: [NodeNetwork], mode: ProxyMode, syncPeriod: Duration, hasStore: Bool
     ) {
       self.node = node
-      self.network = network
+      self.networks = networks
       self.mode = mode
       self.syncPeriod = syncPeriod
       self.hasStore = hasStore
@@ -47,7 +47,7 @@ public struct ProxyCore: Core, Sendable {
   public enum Event: CoreEvent, Sendable {
     case tick
     case batch(NetworkBatch)
-    case hostAddresses(Set<IPv4Address>)
+    case hostAddresses(Set<IPAddress>)
     case written(KernelOutcome)
     case writeFailed(reason: String)
     case store(StoreEvent)
@@ -77,7 +77,7 @@ public struct ProxyCore: Core, Sendable {
 
   public init(_ configuration: Configuration, entropy: UInt64) {
     self.configuration = configuration
-    table = NodeTable(node: configuration.node, network: configuration.network)
+    table = NodeTable(node: configuration.node, networks: configuration.networks)
     reporter = ProxyReporter(node: configuration.node, mode: configuration.mode.rawValue)
     random = PRNG(seed: entropy)
   }
@@ -216,14 +216,14 @@ public struct ProxyCore: Core, Sendable {
     let news = exchange(&backlog, with: Backlog())
     underWay = (news, findsDrift)
     let flows = StaleFlows(
-      rows: table.rows, suspects: news.suspects, network: configuration.network)
+      rows: table.rows, suspects: news.suspects, networks: configuration.networks)
     return KernelOrder(services: work, nodes: nodes, staleFlows: flows)
   }
 
   private mutating func orderChanges() -> KernelOrder {
     let news = exchange(&backlog, with: Backlog())
     underWay = (news, findsDrift: false)
-    let flows = StaleFlows(rows: table.rows, suspects: news.suspects, network: nil)
+    let flows = StaleFlows(rows: table.rows, suspects: news.suspects, networks: [])
     return KernelOrder(
       services: .apply(news.changes.filter { $0.old != $0.new }),
       nodes: news.hasNodeChanges ? nodes : nil,

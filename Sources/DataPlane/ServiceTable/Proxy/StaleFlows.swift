@@ -8,17 +8,20 @@ public struct StaleFlows: Sendable {
   let rows: [Frontend: VirtualService]
   /// The frontends whose changes may have stranded flows. Some may have no row any more.
   let suspects: Set<Frontend>
-  /// This is set where changes may have gone unseen, as after a restart. All flows are judged then.
-  let network: NodeNetwork?
+  /// These are set where changes may have gone unseen, as after a restart. All flows are judged
+  /// then.
+  let networks: [NodeNetwork]
 
   private static let nodePorts: ClosedRange<UInt16> = 30_000...32_767
 
   /// `responder` is the destination after translation.
-  public func contains(flowTo destination: IPv4Endpoint, responder: IPv4Endpoint) -> Bool {
+  public func contains(flowTo destination: IPEndpoint, responder: IPEndpoint) -> Bool {
     let frontend = Frontend(destination, .udp)
     let row = rows[frontend]
     if suspects.contains(frontend) { return row?.backends.contains(responder) != true }
-    guard let network else { return false }
+    guard let network = networks.first(where: { $0.family == frontend.family }) else {
+      return false
+    }
     if let row { return !row.backends.contains(responder) }
     // The Service may have been deleted unseen. Translations by others, such as host ports, stay.
     let wasNodePort =

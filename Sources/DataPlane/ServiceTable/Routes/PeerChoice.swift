@@ -4,8 +4,10 @@ import NetworkRecords
 /// Another node, to whose pods this one routes.
 struct Peer: Hashable, Sendable {
   let name: String
-  let address: IPv4Address
-  let podRange: IPv4Range
+  let address: IPAddress
+  let podRange: IPRange
+  /// A tunnel to the node ends at this address, whichever family it carries.
+  let tunnelEnd: IPv4Address?
 }
 
 /// Decides which nodes get a route. A node that is set up wrongly loses its own route alone.
@@ -14,23 +16,26 @@ struct PeerChoice {
   /// A sentence for each node that was left out.
   private(set) var problems: [String] = []
   private let network: NodeNetwork
-  private var owners: [IPv4Range: Peer] = [:]
+  private var owners: [IPRange: Peer] = [:]
   /// For each range that contains an owned one, one of those owners.
-  private var ownersWithin: [IPv4Range: Peer] = [:]
+  private var ownersWithin: [IPRange: Peer] = [:]
 
   /// Where ranges overlap, a node of this host wins, then one that `isRouted` already, and then the
   /// first by name. So a newcomer never takes the traffic of a node that works.
   init(
-    among nodes: [String: NodeRecord], network: NodeNetwork, hostAddresses: Set<IPv4Address>,
+    among nodes: [String: NodeRecord], network: NodeNetwork, hostAddresses: Set<IPAddress>,
     isRouted: (Peer) -> Bool
   ) {
     self.network = network
     var (routed, new): ([Peer], [Peer]) = ([], [])
     for (name, node) in nodes.sorted(by: { $0.key < $1.key }) {
-      guard let address = node.address, let range = node.podRange, !address.isLoopback else {
+      guard let address = node.addresses.first(of: network.family),
+        let range = node.podRanges.first(of: network.family), !address.isLoopback
+      else {
         continue
       }
-      let peer = Peer(name: name, address: address, podRange: range)
+      let peer = Peer(
+        name: name, address: address, podRange: range, tunnelEnd: node.addresses.first?.ipv4)
       if hostAddresses.contains(address) {
         // Its agent routes each of its pods in this very namespace.
         claimRange(of: peer)
@@ -73,9 +78,9 @@ struct PeerChoice {
   }
 }
 
-extension IPv4Range {
+extension IPRange {
   /// This range and all that contain it.
-  fileprivate var enclosingRanges: [IPv4Range] {
-    (0...prefixLength).map { IPv4Range(first, prefixLength: $0) }
+  fileprivate var enclosingRanges: [IPRange] {
+    (0...prefixLength).map { IPRange(first, prefixLength: $0) }
   }
 }

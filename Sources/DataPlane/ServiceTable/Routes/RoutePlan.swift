@@ -2,7 +2,7 @@ public import IP
 import Netlink
 public import NetworkRecords
 
-/// The differences between the routes that a node has and those that it needs:
+/// The differences between the routes that a node has and those that it needs for one family:
 ///
 ///     unreachable 10.96.0.0/16, 10.244.0.0/16    nothing leaves by the default gateway
 ///     local 10.96.0.0/16 dev lo                  IPVS sees only packets for the host
@@ -30,11 +30,11 @@ public struct RoutePlan: Sendable {
   /// The state of the host, as it was just read.
   public struct Host: Sendable {
     let entries: [RoutingEntry]
-    let addresses: Set<IPv4Address>
+    let addresses: Set<IPAddress>
     let tunnelIndex: UInt32?
 
     /// Without a tunnel, pods are reached by host routes.
-    public init(entries: [RoutingEntry], addresses: Set<IPv4Address>, tunnelIndex: UInt32?) {
+    public init(entries: [RoutingEntry], addresses: Set<IPAddress>, tunnelIndex: UInt32?) {
       self.entries = entries
       self.addresses = addresses
       self.tunnelIndex = tunnelIndex
@@ -55,22 +55,23 @@ public struct RoutePlan: Sendable {
     deletions = host.entries.filter { !wanted.contains($0) }
   }
 
-  private mutating func wantDeadEnd(_ range: IPv4Range) {
+  private mutating func wantDeadEnd(_ range: IPRange) {
     var route = route(to: range, linkIndex: nil)
     (route.kind, route.metric, route.source) = (.unreachable, Self.lastResort, nil)
     want(.route(route))
   }
 
   private mutating func wantServices(_ mode: ProxyMode) {
-    switch mode {
-    case .ipvs: wantLocal(network.serviceRange)
-    case .nftables:
+    // IPv6 takes any other route through `lo` for a dead end.
+    if mode == .ipvs || network.family == .v6 {
+      wantLocal(network.serviceRange)
+    } else {
       want(.route(route(to: network.serviceRange, linkIndex: NetworkLink.loopbackIndex)))
-      wantLocal(IPv4Range(network.nameServer, prefixLength: 32))
+      wantLocal(IPRange(only: network.nameServer))
     }
   }
 
-  private mutating func wantLocal(_ range: IPv4Range) {
+  private mutating func wantLocal(_ range: IPRange) {
     var route = route(to: range, linkIndex: NetworkLink.loopbackIndex)
     (route.kind, route.table) = (.local, NetworkRoute.localTable)
     want(.route(route))
@@ -93,13 +94,16 @@ public struct RoutePlan: Sendable {
   }
 
   private mutating func wantFarEnd(of tunnel: UInt32, at peer: Peer) {
-    let hardwareAddress = Tunnel.hardwareAddress(ofNode: peer.address)
-    for table in Neighbour.Table.allCases {
+    guard let end = peer.tunnelEnd else { return }
+    let (address, hardware) = (
+      Tunnel.gateway(to: end, for: network.family), Tunnel.hardwareAddress(ofNode: end)
+    )
+    for table in Tunnel.neighbourTables(for: network.family) {
       let neighbour = Neighbour(
-        table, address: peer.address, hardwareAddress: hardwareAddress, linkIndex: tunnel)
+        table, address: address, hardwareAddress: hardware, linkIndex: tunnel)
       want(.neighbour(neighbour), for: peer)
     }
-    var route = route(to: IPv4Range(peer.address, prefixLength: 32), via: peer, tunnel: tunnel)
+    var route = route(to: IPRange(only: peer.address), via: peer, tunnel: tunnel)
     route.table = RoutingEntry.mark
     want(.route(route), for: peer)
   }
@@ -109,16 +113,19 @@ public struct RoutePlan: Sendable {
     additions.append(Addition(entry: entry, node: peer?.name))
   }
 
-  private func route(to range: IPv4Range, via peer: Peer, tunnel: UInt32?) -> NetworkRoute {
+  private func route(to range: IPRange, via peer: Peer, tunnel: UInt32?) -> NetworkRoute {
     var route = route(to: range, linkIndex: tunnel)
-    (route.gateway, route.isOnLink) = (peer.address, tunnel != nil)
+    route.gateway = peer.address
+    if tunnel != nil, let end = peer.tunnelEnd {
+      route.gateway = Tunnel.gateway(to: end, for: network.family)
+      route.isOnLink = network.family == .v4
+    }
     return route
   }
 
   /// With a metric of its own, the route stands behind one that the host's owner has added.
-  private func route(to range: IPv4Range, linkIndex: UInt32?) -> NetworkRoute {
-    var route = NetworkRoute(
-      to: range.first, prefixLength: range.prefixLength, linkIndex: linkIndex)
+  private func route(to range: IPRange, linkIndex: UInt32?) -> NetworkRoute {
+    var route = NetworkRoute(to: range, linkIndex: linkIndex)
     route.origin = RoutingEntry.mark
     route.metric = UInt32(RoutingEntry.mark)
     route.source = network.nodeAddress

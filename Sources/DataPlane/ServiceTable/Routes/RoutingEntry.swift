@@ -18,7 +18,7 @@ public enum RoutingEntry: Hashable, Sendable, CustomStringConvertible {
     var entries = rules.filter { $0.table == mark && $0.priority == mark }.map(Self.rule)
     for var route in routes where route.origin == mark {
       // The kernel has found the gateway's link by itself.
-      if route.gateway != nil, !route.isOnLink { route.linkIndex = nil }
+      if route.gateway?.isUnicast == true, !route.isOnLink { route.linkIndex = nil }
       entries.append(.route(route))
     }
     return entries + neighbours.filter { $0.linkIndex == tunnelIndex }.map(Self.neighbour)

@@ -10,7 +10,8 @@ public import NetworkRecords
 public struct NodeTable: Sendable {
   public private(set) var rows: [Frontend: VirtualService] = [:]
 
-  private var viewpoint: Viewpoint
+  /// There is one for each of the node's families.
+  private var viewpoints: [Viewpoint]
   private var services: [ServiceName: Entry] = [:]
   /// Weaker claims are kept too, so that the next one takes over when the strongest goes.
   private var claims: [Frontend: [Claim]] = [:]
@@ -28,8 +29,8 @@ public struct NodeTable: Sendable {
     var isStale = false
   }
 
-  public init(node: String, network: NodeNetwork) {
-    viewpoint = Viewpoint(node: node, network: network)
+  public init(node: String, networks: [NodeNetwork]) {
+    viewpoints = networks.map { Viewpoint(node: node, network: $0) }
   }
 
   /// Takes in changed records, and returns the rows that differ afterwards, each once.
@@ -49,18 +50,19 @@ public struct NodeTable: Sendable {
       case .endpoints(let name, let slice, let record):
         edit(name) { $0.slices[slice] = record }
       case .node(let name, let record):
-        if viewpoint.take(record, ofNode: name) { markStale(servicesByTopology) }
+        for index in viewpoints.indices where viewpoints[index].take(record, ofNode: name) {
+          markStale(servicesByTopology)
+        }
       }
     }
     return refresh()
   }
 
   /// Sets the addresses at which node ports are served, and returns the rows that differ.
-  public mutating func setHostAddresses(_ addresses: Set<IPv4Address>) -> [TableChange] {
-    let sorted = addresses.sorted()
-    guard sorted != viewpoint.hostAddresses else { return [] }
-    viewpoint.hostAddresses = sorted
-    markStale(servicesWithNodePorts)
+  public mutating func setHostAddresses(_ addresses: Set<IPAddress>) -> [TableChange] {
+    for index in viewpoints.indices where viewpoints[index].take(hostAddresses: addresses) {
+      markStale(servicesWithNodePorts)
+    }
     return refresh()
   }
 
@@ -110,7 +112,9 @@ public struct NodeTable: Sendable {
     for frontend in entry.claimed { claims[frontend]?.removeAll { $0.service == name } }
     touched += entry.claimed
 
-    let renewed = entry.record.map { viewpoint.claims(of: name, $0, slices: entry.slices) } ?? []
+    let renewed = viewpoints.flatMap { viewpoint in
+      entry.record.map { viewpoint.claims(of: name, $0, slices: entry.slices) } ?? []
+    }
     for claim in renewed { claims[claim.frontend, default: []].append(claim) }
     entry.claimed = renewed.map(\.frontend)
     touched += entry.claimed

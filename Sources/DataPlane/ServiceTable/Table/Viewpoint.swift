@@ -1,11 +1,12 @@
 import IP
 import NetworkRecords
 
-/// The facts of a node that decide where it serves a Service, and to which endpoints it sends.
+/// The facts of a node that decide where it serves a Service, and to which endpoints it sends. It
+/// sees the addresses of one family.
 ///
 /// The rules are those of "Virtual IPs and Service Proxies" in Kubernetes' reference.
 struct Viewpoint {
-  var hostAddresses: [IPv4Address] = []
+  private var hostAddresses: [IPAddress] = []
   private let node: String
   private let network: NodeNetwork
   private var zone: String?
@@ -20,32 +21,49 @@ struct Viewpoint {
   /// Takes in the record of a node, and tells whether that changes which endpoints are near.
   mutating func take(_ record: NodeRecord?, ofNode name: String) -> Bool {
     if name == node { return exchange(&zone, with: record?.zone) != record?.zone }
-    if record?.address == network.nodeAddress { return housemates.insert(name).inserted }
+    if record?.addresses.contains(network.nodeAddress) == true {
+      return housemates.insert(name).inserted
+    }
     return housemates.remove(name) != nil
+  }
+
+  /// Takes in all addresses of the host, and tells whether that moves the node ports.
+  mutating func take(hostAddresses all: Set<IPAddress>) -> Bool {
+    let own = all.filter { $0.family == network.family }.sorted()
+    return exchange(&hostAddresses, with: own) != own
   }
 
   /// Returns the rows that a Service wants on this node.
   func claims(
     of name: ServiceName, _ service: ServiceRecord, slices: [String: EndpointsRecord]
   ) -> [Claim] {
-    guard service.isProxied, let clusterIP = service.clusterIP else { return [] }
+    guard service.isProxied, let clusterIP = service.clusterIPs.first(of: network.family) else {
+      return []
+    }
     var claims: [Claim] = []
     for port in service.ports {
       let candidates = candidates(for: port, in: slices)
-      func claim(_ kind: VirtualService.Kind, at endpoint: IPv4Endpoint) {
-        let row = row(kind, of: service, among: candidates)
+      func claim(
+        _ kind: VirtualService.Kind, at endpoint: IPEndpoint, from clients: [IPRange]? = nil
+      ) {
+        var row = row(kind, of: service, among: candidates)
+        row.sourceRanges = clients
         let frontend = Frontend(endpoint, port.transport)
         guard mayServe(row, at: frontend) else { return }
         claims.append(
           Claim(
             frontend: frontend, row: row, service: name, creationSeconds: service.creationSeconds))
       }
-      claim(.clusterIP, at: IPv4Endpoint(clusterIP, port: port.number))
+      claim(.clusterIP, at: IPEndpoint(clusterIP, port: port.number))
       if let number = port.nodePort {
-        for address in hostAddresses { claim(.nodePort, at: IPv4Endpoint(address, port: number)) }
+        for address in hostAddresses { claim(.nodePort, at: IPEndpoint(address, port: number)) }
       }
       for address in service.externalAddresses {
-        claim(.externalIP, at: IPv4Endpoint(address, port: port.number))
+        claim(.externalIP, at: IPEndpoint(address, port: port.number))
+      }
+      for address in service.restrictedAddresses {
+        let clients = service.sourceRanges.filter { $0.family == network.family }
+        claim(.externalIP, at: IPEndpoint(address, port: port.number), from: clients)
       }
     }
     return claims
@@ -58,7 +76,7 @@ struct Viewpoint {
     switch row.kind {
     case .clusterIP:
       // The node's own name server answers there, unless a user has put another in its place.
-      let isNameServer = frontend.endpoint == IPv4Endpoint(network.nameServer, port: 53)
+      let isNameServer = frontend.endpoint == IPEndpoint(network.nameServer, port: 53)
       return network.serviceRange.contains(address) && !(isNameServer && row.backends.isEmpty)
     case .nodePort: return isOrdinary(address)
     // Otherwise whoever may make a Service could intercept the traffic to a pod.
@@ -68,8 +86,8 @@ struct Viewpoint {
 
   /// Tells whether an address can be one machine's or one pod's. The API lets some others pass,
   /// such as multicast addresses, which IPVS refuses: they must not hold up the whole table.
-  private func isOrdinary(_ address: IPv4Address) -> Bool {
-    (1..<224).contains(address.bits >> 24) && !address.isLoopback
+  private func isOrdinary(_ address: IPAddress) -> Bool {
+    address.family == network.family && address.isUnicast
       && !network.serviceRange.contains(address)
   }
 
@@ -77,7 +95,7 @@ struct Viewpoint {
 
   /// An endpoint that has the port in question.
   private struct Candidate {
-    let backend: IPv4Endpoint
+    let backend: IPEndpoint
     let isReady: Bool
     /// Each of these is nil if the slice does not say where the endpoint is.
     let isOnNode: Bool?
@@ -93,10 +111,11 @@ struct Viewpoint {
       let target = slice.ports.first { $0.name == port.name && $0.transport == port.transport }
       guard let target else { continue }
       for endpoint in slice.endpoints {
-        guard case .v4(let address) = endpoint.address, isOrdinary(address) else { continue }
+        guard isOrdinary(endpoint.address) else { continue }
         candidates.append(
           Candidate(
-            backend: IPv4Endpoint(address, port: target.number), isReady: endpoint.state == .ready,
+            backend: IPEndpoint(endpoint.address, port: target.number),
+            isReady: endpoint.state == .ready,
             isOnNode: endpoint.node.map { $0 == node || housemates.contains($0) },
             isInZone: endpoint.zone.map { $0 == zone }))
       }
@@ -115,7 +134,7 @@ struct Viewpoint {
       chosen.removeAll { !$0.isReady }
       if policy == .cluster { chosen = Self.nearest(chosen, by: service.distribution) }
     }
-    var backends: [IPv4Endpoint] = []
+    var backends: [IPEndpoint] = []
     backends.reserveCapacity(chosen.count)
     // An endpoint on its way from one slice to another is in both for a moment.
     for candidate in chosen where candidate.backend != backends.last {

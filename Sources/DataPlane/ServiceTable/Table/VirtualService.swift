@@ -2,13 +2,15 @@ public import IP
 
 /// An address, protocol and port to which clients send in order to reach a Service.
 public struct Frontend: Hashable, Comparable, Sendable, CustomStringConvertible {
-  public var endpoint: IPv4Endpoint
+  public var endpoint: IPEndpoint
   public var transport: IPProtocol
 
-  public init(_ endpoint: IPv4Endpoint, _ transport: IPProtocol) {
+  public init(_ endpoint: IPEndpoint, _ transport: IPProtocol) {
     self.endpoint = endpoint
     self.transport = transport
   }
+
+  public var family: IPFamily { endpoint.address.family }
 
   public var description: String { "\(endpoint)/\(transport)" }
 
@@ -34,15 +36,17 @@ public struct VirtualService: Hashable, Sendable {
   public var kind: Kind
   /// The endpoints that get new connections, sorted and each once. Without any, new connections
   /// are refused at once. An endpoint that leaves this list keeps its open TCP connections.
-  public var backends: [IPv4Endpoint]
+  public var backends: [IPEndpoint]
   /// The time for which a client stays with its endpoint, 1...86,400; nil without affinity.
   public var affinitySeconds: UInt32?
   /// Tells whether endpoints see the address of a client outside the cluster, as with
   /// `externalTrafficPolicy: Local`. Otherwise they see the node's.
   public var keepsClientAddress: Bool
+  /// New connections from anywhere else are dropped. Nil lets every client in.
+  public var sourceRanges: [IPRange]?
 
   public init(
-    _ kind: Kind, backends: [IPv4Endpoint], affinitySeconds: UInt32? = nil,
+    _ kind: Kind, backends: [IPEndpoint], affinitySeconds: UInt32? = nil,
     keepsClientAddress: Bool = false
   ) {
     self.kind = kind

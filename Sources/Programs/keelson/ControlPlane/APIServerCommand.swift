@@ -102,7 +102,7 @@ struct APIServerFlags {
 
   func configuration() throws(BadFlag) -> APIServerConfiguration {
     let texts = values.text("bind-address").split(separator: ",")
-    let hosts = texts.compactMap { IPAddress(String($0)) }
+    let hosts = texts.compactMap { SocketHost(String($0)) }
     guard let host = hosts.first, hosts.count == texts.count else {
       throw BadFlag("--bind-address: expected an IP address")
     }

@@ -66,7 +66,7 @@ private func runHollowAgents(_ values: FlagValues) -> Int32 {
   do {
     let nodes = try (1...values.integer("hollow")).map { number in
       var node = HollowNode.Configuration(node: "\(prefix)\(number)", seed: seeds.next())
-      node.address = values.text("address")
+      node.address = AgentFlags(values: values).address
       node.agent.leaseSeconds = try AgentFlags(values: values).leaseSeconds()
       return node
     }

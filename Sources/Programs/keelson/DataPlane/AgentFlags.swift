@@ -26,7 +26,8 @@ struct AgentFlags {
     flags.declare("key", .text, help: "PEM key of that certificate")
     flags.declareKeepaliveFlags()
     flags.declare(
-      "address", .text, default: "127.0.0.1", help: "what the node reports as its InternalIP")
+      "address", .text, default: "127.0.0.1",
+      help: "what the node reports as its InternalIP; IPV4,IPV6 for dual stack")
     flags.declare(
       "port", .integer, default: "10250",
       help: "where API servers reach logs and streams over HTTPS, at --address; 0 takes a free one")
@@ -123,7 +124,7 @@ struct AgentFlags {
     let folder = try path("dir") ?? ClusterFolder(ClusterFolder.defaultPath).node(node)
     var configuration = AgentConfiguration(
       node: node, folder: try resolvedFolder(folder),
-      address: values.text("address"), backoff: try backoff(),
+      address: address, backoff: try backoff(),
       executable: try Machine.executablePath())
     if let folder = try path("image-dir") { configuration.imageFolder = folder }
     if let file = try path("registries") { configuration.registriesFile = file }
@@ -156,18 +157,36 @@ struct AgentFlags {
     return seconds
   }
 
-  func network() throws -> NetworkSettings {
+  /// The node's first address, at which its port listens.
+  var address: String { values.addresses("address")?[0].description ?? values.text("address") }
+
+  private func ranges() throws(BadFlag) -> NetworkSettings {
+    let pods = try values.dualRanges("pod-cidr", freeBitsMin: 2)
+    let cluster = try values.dualRanges("cluster-cidr", freeBitsMin: 2)
+    let services = try values.dualRanges("service-cidr", freeBitsMin: 2)
     var network = NetworkSettings()
-    network.podRange = try values.range("pod-cidr", prefixLengthMax: 30)
-    network.clusterRange = try values.range("cluster-cidr", prefixLengthMax: 30)
-    network.serviceRange = try values.range("service-cidr", prefixLengthMax: 30)
+    (network.podRange, network.clusterRange, network.serviceRange) = (
+      pods.v4, cluster.v4, services.v4
+    )
+    if let pods = pods.v6, let cluster = cluster.v6, let services = services.v6 {
+      network.ipv6 = FamilyNetwork(
+        podRange: pods, clusterRange: cluster, serviceRange: services,
+        nodeAddress: values.addresses("address")?.first(of: .v6))
+    } else if pods.v6 != nil || cluster.v6 != nil || services.v6 != nil {
+      throw BadFlag("--pod-cidr, --cluster-cidr and --service-cidr must name the same families")
+    }
+    return network
+  }
+
+  func network() throws -> NetworkSettings {
+    var network = try ranges()
     network.unmasqueradedRanges = try values.list("non-masquerade-cidr").map {
-      guard let range = IPv4Range($0) else {
-        throw BadFlag("--non-masquerade-cidr: expected IPv4 ranges, such as 192.0.2.0/24")
+      guard let range = IPRange($0) else {
+        throw BadFlag("--non-masquerade-cidr: expected ranges, such as 192.0.2.0/24")
       }
       return range
     }
-    network.nodeAddress = IPv4Address(values.text("address"))
+    network.nodeAddress = IPv4Address(address)
     guard let overlay = Overlay(rawValue: values.text("overlay")) else {
       throw BadFlag("--overlay: expected none or vxlan")
     }
@@ -176,7 +195,7 @@ struct AgentFlags {
     network.cniConfigurationFolder = try path("cni-conf-dir")
     network.cniProgramFolders = try values.list("cni-bin-dir").map(absolutePath)
     network.clusterDNS = values.list("cluster-dns")
-    guard network.clusterDNS.allSatisfy({ IPAddress($0) != nil }) else {
+    guard network.clusterDNS.allSatisfy({ SocketHost($0) != nil }) else {
       throw BadFlag("--cluster-dns: expected IP addresses, such as 10.96.0.10")
     }
     network.clusterDomain = values.text("cluster-domain")
@@ -191,7 +210,7 @@ struct AgentFlags {
     guard !files.contains(where: \.isEmpty) else {
       throw BadFlag("--tls-cert-file, --tls-private-key-file and --client-ca-file belong together")
     }
-    guard let host = IPAddress(values.text("address")) else {
+    guard let host = SocketHost(address) else {
       throw BadFlag("--address: expected an IP address to listen at")
     }
     guard let port = UInt16(exactly: values.integer("port")) else {

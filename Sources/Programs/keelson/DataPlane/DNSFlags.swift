@@ -53,9 +53,9 @@ struct DNSFlags {
     guard let domain = DomainName(text("cluster-domain") ?? NetworkSettings().clusterDomain) else {
       throw BadFlag("--cluster-domain: expected a domain name, such as cluster.local")
     }
-    let services = try values.range("service-cidr", prefixLengthMax: 28)
-    var settings = DNSSettings(address: try address(in: services), domain: domain)
-    settings.clusterRanges = [try values.range("cluster-cidr", prefixLengthMax: 30), services]
+    let services = try values.ranges("service-cidr", freeBitsMin: 4)
+    var settings = DNSSettings(address: try address(in: services[0]), domain: domain)
+    settings.clusterRanges = try values.ranges("cluster-cidr", freeBitsMin: 2) + services
     settings.furtherClients = try furtherClients()
     settings.upstreams = try upstreams()
     settings.upstreamNetwork = text("upstream-netns")
@@ -66,27 +66,27 @@ struct DNSFlags {
     return settings
   }
 
-  private func address(in services: IPv4Range) throws(BadFlag) -> IPv4Endpoint {
+  private func address(in services: IPRange) throws(BadFlag) -> IPEndpoint {
     guard let text = text("listen") else {
-      return IPv4Endpoint(IPv4Address(bits: services.first.bits + 10), port: 53)
+      return IPEndpoint(services.first.advanced(by: 10), port: 53)
     }
     // A socket on 0.0.0.0 would answer from another address than the one that was asked.
     guard let address = Self.server(text), case .v4(let bits) = address.host, bits != 0 else {
       throw BadFlag("--listen: expected one IPv4 address and a port, such as 10.96.0.10:53")
     }
-    return IPv4Endpoint(IPv4Address(bits: bits), port: address.port)
+    return address.endpoint
   }
 
-  private func furtherClients() throws(BadFlag) -> [IPv4Range] {
-    let allowed = values.list("allow").compactMap { IPv4Range($0) }
+  private func furtherClients() throws(BadFlag) -> [IPRange] {
+    let allowed = values.list("allow").compactMap { IPRange($0) }
     guard allowed.count == values.list("allow").count else {
       throw BadFlag("--allow: expected IPv4 ranges, such as 192.0.2.0/24")
     }
-    guard let text = text("node-ip") else { return allowed }
-    guard let address = IPv4Address(text) else {
+    guard text("node-ip") != nil else { return allowed }
+    guard let addresses = values.addresses("node-ip") else {
       throw BadFlag("--node-ip: expected an IPv4 address, such as 192.0.2.10")
     }
-    return allowed + [IPv4Range(address, prefixLength: 32)]
+    return allowed + addresses.map(IPRange.init(only:))
   }
 
   private func upstreams() throws(BadFlag) -> DNSSettings.Upstreams {
@@ -104,7 +104,7 @@ struct DNSFlags {
   }
 
   private static func server(_ text: String) -> SocketAddress? {
-    let address = IPAddress(text).map { SocketAddress($0, port: 53) } ?? SocketAddress(flag: text)
+    let address = SocketHost(text).map { SocketAddress($0, port: 53) } ?? SocketAddress(flag: text)
     return address?.port == 0 ? nil : address
   }
 }

@@ -14,7 +14,8 @@ struct ProxyFlags {
     let network = NetworkSettings()
     var flags = FlagSet(command: "keelson proxy", environmentPrefixes: ["KEELSON_"])
     flags.declare("node", .text, help: "the node's name, as in /nodes/<name>/")
-    flags.declare("node-ip", .text, help: "the IPv4 address at which other nodes reach this one")
+    flags.declare(
+      "node-ip", .text, help: "where other nodes reach this one; IPV4,IPV6 for dual stack")
     flags.declareStoreFlags()
     flags.declare(
       "table", .text,
@@ -50,10 +51,13 @@ struct ProxyFlags {
     guard NodeKeys.isValidName(values.text("node")) else {
       throw BadFlag("--node: expected a name of lower-case letters, digits, '-' and '.'")
     }
-    var settings = ProxySettings(node: values.text("node"), network: try network())
+    var settings = ProxySettings(node: values.text("node"), networks: try networks())
     settings.mode = try mode()
     settings.scheduler = try scheduler()
     settings.overlay = try overlay()
+    if settings.overlay == .vxlan, settings.networks[0].family == .v6 {
+      throw BadFlag("--overlay vxlan runs over IPv4: give --node-ip and the ranges both families")
+    }
     settings.routesPods = values.boolean("pod-routes")
     settings.syncPeriod = values.duration("sync-period")
     guard (.milliseconds(100) ... .seconds(3600)).contains(settings.syncPeriod) else {
@@ -74,14 +78,21 @@ struct ProxyFlags {
 
   func overlay() throws(BadFlag) -> Overlay { try choice("overlay", of: "none, vxlan") }
 
-  private func network() throws(BadFlag) -> NodeNetwork {
-    guard let address = IPv4Address(values.text("node-ip")) else {
-      throw BadFlag("--node-ip: expected an IPv4 address of this host, such as 192.0.2.10")
+  private func networks() throws(BadFlag) -> [NodeNetwork] {
+    guard let addresses = values.addresses("node-ip") else {
+      throw BadFlag(
+        "--node-ip: expected an IPv4 address of this host, such as 192.0.2.10; "
+          + "for dual stack add a comma and an IPv6 address")
     }
-    return NodeNetwork(
-      nodeAddress: address, clusterRange: try values.range("cluster-cidr", prefixLengthMax: 30),
-      // The range has to hold the name server's address, which is the tenth.
-      serviceRange: try values.range("service-cidr", prefixLengthMax: 28))
+    let pods = try values.ranges("cluster-cidr", freeBitsMin: 2)
+    // The range has to hold the name server's address, which is the tenth.
+    let services = try values.ranges("service-cidr", freeBitsMin: 4)
+    guard [pods, services].allSatisfy({ $0.map(\.family) == addresses.map(\.family) }) else {
+      throw BadFlag("--node-ip, --cluster-cidr and --service-cidr must name the same families")
+    }
+    return addresses.indices.map {
+      NodeNetwork(nodeAddress: addresses[$0], clusterRange: pods[$0], serviceRange: services[$0])
+    }
   }
 
   private func choice<Choice: RawRepresentable<String>>(

@@ -9,12 +9,22 @@ struct Membership: Hashable, Sendable {
   let host: Host
   /// The network in which the host has its address.
   let hostNetwork: IPv4Range
+  /// Nil unless the host is a node of a cluster with both families.
+  var ipv6: IPv6Place?
   /// One control host at a time has this address; nil for a cluster without one.
   var apiAddress: IPv4Address?
   /// The API servers' certificates have these names and addresses too.
   var apiNames: [String] = []
   /// The hosts that serve, as far as this one knows.
   var servers = Roster()
+
+  /// A host's IPv6 address, and the network in which it lies.
+  struct IPv6Place: Hashable, Sendable {
+    let address: IPAddress
+    let network: IPRange
+
+    var json: JSONValue { ["address": .string("\(address)"), "network": .string("\(network)")] }
+  }
 
   /// The name of the process that follows the cluster for this host.
   static let keeper = "keeper"
@@ -28,6 +38,8 @@ struct Membership: Hashable, Sendable {
     self.hostNetwork = hostNetwork
   }
 
+  var addresses: [IPAddress] { [.v4(host.address), ipv6?.address].compactMap(\.self) }
+
   /// The other hosts have been told that this one serves.
   var isAnnounced: Bool { servers[host.name]?.uid == host.uid }
 
@@ -38,13 +50,18 @@ struct Membership: Hashable, Sendable {
     else { return nil }
     self.init(host: host, hostNetwork: network)
     self.servers = servers
+    if let address = json["ipv6"]?["address"]?.string.flatMap({ IPAddress($0) }),
+      let network = json["ipv6"]?["network"]?.string.flatMap({ IPRange($0) })
+    {
+      ipv6 = IPv6Place(address: address, network: network)
+    }
     take(api: json["api"])
   }
 
   var json: JSONValue {
     [
       "host": host.json, "hostNetwork": .string("\(hostNetwork)"), "api": api,
-      "servers": servers.json,
+      "servers": servers.json, "ipv6": ipv6?.json ?? .null,
     ]
   }
 

@@ -1,4 +1,3 @@
-import IP
 import Base
 import Node
 
@@ -24,14 +23,5 @@ extension FlagValues {
       throw BadFlag("--runtime: containers or process")
     }
     return runtime
-  }
-
-  func range(_ name: String, prefixLengthMax: UInt8) throws(BadFlag) -> IPv4Range {
-    guard let range = IPv4Range(text(name)), (8...prefixLengthMax).contains(range.prefixLength)
-    else {
-      throw BadFlag(
-        "--\(name): expected an IPv4 range of /8 to /\(prefixLengthMax), such as 10.244.0.0/16")
-    }
-    return range
   }
 }

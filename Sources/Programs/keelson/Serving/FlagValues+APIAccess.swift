@@ -18,7 +18,7 @@ extension FlagValues {
     let credentials = TLSCredentials(certificateFile: files[0], privateKeyFile: files[1])
     let tls = try TLSContext(.client(credentials, trustedFile: files[2], protocols: ["http/1.1"]))
     // Looking a name up blocks, and must not hold up the renewal of leases.
-    let hasNames = endpoints.contains { IPAddress($0.host) == nil }
+    let hasNames = endpoints.contains { SocketHost($0.host) == nil }
     let workers = hasNames ? try WorkerPool(threads: 1) : nil
     return (endpoints, ChannelSettings(tls: tls, workers: workers))
   }

@@ -26,7 +26,7 @@ extension SocketAddress {
     else { return nil }
     var host = text[..<colon]
     if host.hasPrefix("[") && host.hasSuffix("]") { host = host.dropFirst().dropLast() }
-    guard let address = IPAddress(String(host)) else { return nil }
+    guard let address = SocketHost(String(host)) else { return nil }
     self.init(address, port: port)
   }
 }

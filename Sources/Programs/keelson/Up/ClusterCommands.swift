@@ -46,7 +46,10 @@ struct ClusterCommands {
     }
     for (index, node) in plan.nodes.enumerated() {
       let site = network?.site(of: node)
-      let shared = plan.nodeSettings.flags(podRange: plan.podRange(ofNode: index))
+      // The user's flags come last, and so win.
+      let shared =
+        ["--runtime", plan.nodeSettings.runtime.rawValue] + rangeFlags
+        + ["--pod-cidr", plan.podRanges(ofNode: index).commaList] + plan.nodeSettings.agentFlags
       rows.append(row(node, ["agent"] + agentFlags(node, at: site) + shared, at: site))
     }
     return ProcessTable(rows: rows, program: executable)
@@ -85,6 +88,15 @@ struct ClusterCommands {
     if let address = plan.membership?.apiAddress { return "\(address):\(Membership.apiPort)" }
     guard plan.membership != nil else { return apiServers(at: outerHost) }
     return plan.apiEndpoints(from: outerHost).sorted().map(\.description).joined(separator: ",")
+  }
+
+  private var rangeFlags: [String] {
+    ["--cluster-cidr", plan.clusterRanges.commaList] + serviceRangeFlags
+  }
+
+  /// With IPv4 alone every process has the right range by default.
+  private var serviceRangeFlags: [String] {
+    plan.network.ipv6 == nil ? [] : ["--service-cidr", plan.serviceRanges.commaList]
   }
 
   private func trusted(_ door: Door) -> String { plan.trusted(door, in: folder) }
@@ -193,7 +205,7 @@ struct ClusterCommands {
       "--kubelet-certificate-authority", trusted(.agents),
       "--proxy-client-cert-file", folder.certificate(Leaf.frontProxyFile),
       "--proxy-client-key-file", folder.key(Leaf.frontProxyFile),
-    ] + plan.apiServerFlags
+    ] + serviceRangeFlags + plan.apiServerFlags
   }
 
   private func componentFlags(_ component: ClusterComponent) -> [String] {
@@ -205,7 +217,7 @@ struct ClusterCommands {
     switch component.role {
     case .controllerManager:
       let wishes = plan.controllerFlags.map { "--\($0)=\($1)" }.sorted()
-      return flags + wishes + [
+      return flags + wishes + serviceRangeFlags + [
         "--root-ca-file", trusted(.api),
         "--client-ca-file", trusted(.api),
         "--requestheader-client-ca-file", trusted(.agents),
@@ -242,7 +254,7 @@ struct ClusterCommands {
   private func agentFlags(_ node: String, at site: Site?) -> [String] {
     var flags = [
       "--node", node, "--dir", folder.node(node), "--address",
-      "\(site?.address ?? plan.membership?.host.address ?? .loopback)",
+      (site?.addresses ?? plan.membership?.addresses ?? [.v4(.loopback)]).commaList,
       "--tls-cert-file", folder.certificate("agents/\(node)"),
       "--tls-private-key-file", folder.key("agents/\(node)"),
       "--client-ca-file", trusted(.agents), "--port",
@@ -257,7 +269,7 @@ struct ClusterCommands {
     guard let network else { return flags }
     flags += ["--overlay", plan.network.overlay.rawValue]
     if plan.network.overlay == .hostRoutes {
-      flags += ["--non-masquerade-cidr", "\(network.nodeRange)"]
+      flags += ["--non-masquerade-cidr", network.nodeRanges.commaList]
     }
     // This flag adds up, so the user's would not replace ours.
     if usersAgentFlags("cluster-dns").isEmpty {
@@ -290,7 +302,7 @@ struct ClusterCommands {
 
   private func siteFlags(_ site: Site) -> [String] {
     clientFlags(ofNode: site.nodes[0], at: site)
-      + ["--node-ip", "\(site.address)", "--cluster-cidr", "\(plan.nodeSettings.clusterRange)"]
+      + ["--node-ip", site.addresses.commaList] + rangeFlags
   }
 
   private func usersAgentFlags(_ name: String) -> [String] {

@@ -26,9 +26,9 @@ extension ClusterPlan {
   }
 
   /// Lists the API servers for a process that reaches this host at `local`.
-  func apiEndpoints(from local: IPv4Address) -> [IPv4Endpoint] {
-    apiServers.map { IPv4Endpoint(local, port: $0.port) }
-      + others(with: .controlPlane).map { IPv4Endpoint($0.address, port: Membership.apiPort) }
+  func apiEndpoints(from local: IPv4Address) -> [IPEndpoint] {
+    apiServers.map { IPEndpoint(local, port: $0.port) }
+      + others(with: .controlPlane).map { IPEndpoint($0.address, port: Membership.apiPort) }
   }
 
   /// Lists the other hosts that serve in a role.

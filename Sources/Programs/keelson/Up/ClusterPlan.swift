@@ -117,15 +117,6 @@ struct ClusterPlan: Hashable, Sendable {
 
   var hasNodePorts: Bool { !hasOneAuthority && members.allSatisfy { $0.nodePort != nil } }
 
-  /// Returns the addresses of the pods of this host's node number `index`.
-  func podRange(ofNode index: Int) -> IPv4Range {
-    let first = membership?.host.podRangeIndex ?? 0
-    guard let range = nodeSettings.clusterRange.part(first + index, prefixLength: 24) else {
-      preconditionFailure("the range has a part for each node")
-    }
-    return range
-  }
-
   /// Grows to `count` nodes; never shrinks, since pods may run on them.
   mutating func grow(toNodes count: Int) {
     while nodes.count < count { nodes.append(Self.nodeName(nodes.count)) }
@@ -137,7 +128,7 @@ struct ClusterPlan: Hashable, Sendable {
   private static let formats = ["keelson.cluster/1", "keelson.cluster/2"]
 
   var encoded: Bytes {
-    let isPlain = membership == nil && !hasOneAuthority && !hasStaticPods
+    let isPlain = membership == nil && !hasOneAuthority && !hasStaticPods && network.ipv6 == nil
     var object = JSONObject()
     object["format"] = .string(Self.formats[isPlain ? 0 : 1])
     object["members"] = .array(members.map(\.json))
@@ -185,9 +176,8 @@ struct ClusterPlan: Hashable, Sendable {
     membership = try Self.field("membership", in: value, Membership.init)
     sharesFolder = value["sharesFolder"]?.bool == true
     guard members.isEmpty != roles.contains(.store) else { throw .invalid(field: "members") }
-    let last = (membership?.host.podRangeIndex ?? 0) + max(0, nodes.count - 1)
     guard nodes.count <= Self.nodesMax, roles.isServer || !nodes.isEmpty,
-      nodeSettings.clusterRange.part(last, prefixLength: 24) != nil
+      podRanges(ofNode: max(0, nodes.count - 1)).count == clusterRanges.count
     else { throw .invalid(field: "nodes") }
   }
 

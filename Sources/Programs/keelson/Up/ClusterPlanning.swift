@@ -64,7 +64,7 @@ struct ClusterPlanning {
         advice: "leave --members out, or choose another --dir")
     }
     let present = plan.nodeSettings.clusterRange
-    if let range = wishes.clusterRange, range != present,
+    if let range = wishes.ranges.pods?.v4, range != present,
       try ClusterProcesses(folder: folder).isSupervised()
     {
       throw UpFailure(
@@ -180,7 +180,7 @@ struct ClusterPlanning {
 
 extension Socket {
   /// Tells whether a server could listen there now.
-  static func isFree(_ port: UInt16, at host: IPAddress) -> Bool {
+  static func isFree(_ port: UInt16, at host: SocketHost) -> Bool {
     do throws(Errno) {
       return try listen(on: SocketAddress(host, port: port)).rawValue >= 0
     } catch {

@@ -43,9 +43,9 @@ struct ClusterStatus {
     /// The agent's reason for which the node takes no pods; nil where it gives none.
     let notReady: String?
     /// Nil in a cluster without a network.
-    let address: IPv4Address?
+    let address: IPAddress?
     /// The addresses of its pods; nil where these are processes unless they ask otherwise.
-    let podRange: IPv4Range?
+    let podRange: String?
     /// Where its agent serves logs; nil where it does not say.
     let port: Int64?
     let pods: [Pod]
@@ -103,7 +103,7 @@ struct ClusterStatus {
           },
           notReady: notReady(entries ?? [], NodeKeys(node: node)),
           address: network?.site(of: node)?.address,
-          podRange: settings.runtime == .containers ? plan.podRange(ofNode: index) : nil,
+          podRange: settings.runtime == .containers ? plan.podRanges(ofNode: index).commaList : nil,
           port: port(entries ?? [], NodeKeys(node: node)),
           pods: pods(entries ?? [], NodeKeys(node: node)),
           supervisors: try processes.podSupervisors(of: node)))

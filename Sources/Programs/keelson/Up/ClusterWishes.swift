@@ -8,7 +8,7 @@ struct ClusterWishes {
   private(set) var nodes: Int?
   let apiServers: Int?
   let runtime: RuntimeClass?
-  let clusterRange: IPv4Range?
+  let ranges: RangeWishes
   let agentFlags: [String]?
   let apiServerFlags: [String]?
   let controllerFlags: [String: String]
@@ -22,7 +22,7 @@ struct ClusterWishes {
 
   private static let flagsOfWholeCluster = [
     "members", "nodes", "api-servers", "runtime", "cluster-cidr", "node-cidr", "overlay",
-    "policy", "certificate-validity", "ca-validity", "demo",
+    "policy", "certificate-validity", "ca-validity", "demo", "dual-stack",
   ]
 
   /// Flags of the agent that `up`, `down`, `status` and `image` count on.
@@ -58,6 +58,7 @@ struct ClusterWishes {
       "cluster-cidr", .text,
       help: "the pods' addresses, a /24 for each node "
         + "(default \(NetworkSettings.defaultClusterRange))")
+    flags.declare("dual-stack", .boolean, help: "give pods, Services and nodes IPv6 beside IPv4")
     NetworkWishes.declare(in: &flags)
     CertificateWishes.declare(in: &flags)
     flags.declare(
@@ -75,9 +76,7 @@ struct ClusterWishes {
     nodes = number("nodes")
     apiServers = number("api-servers")
     runtime = try values.runtime()
-    clusterRange =
-      values.isGiven("cluster-cidr")
-      ? try values.range("cluster-cidr", prefixLengthMax: NodeSettings.prefixLengthMax) : nil
+    ranges = try RangeWishes(values)
     agentFlags =
       values.isGiven("agent-flag") ? try Self.agentFlags(values.repeated("agent-flag")) : nil
     apiServerFlags = try APIServerWishes.flags(values)
@@ -117,7 +116,7 @@ struct ClusterWishes {
   /// Applies all but those that count processes, and those of the network.
   func apply(to plan: inout ClusterPlan) throws(BadFlag) {
     if let runtime { plan.nodeSettings.runtime = runtime }
-    if let clusterRange { plan.nodeSettings.clusterRange = clusterRange }
+    try ranges.apply(to: &plan)
     if let agentFlags { plan.nodeSettings.agentFlags = agentFlags }
     if let apiServerFlags { plan.apiServerFlags = apiServerFlags }
     if let hasOneAuthority { plan.hasOneAuthority = hasOneAuthority }

@@ -33,12 +33,4 @@ struct NodeSettings: Hashable, Sendable {
       "agentFlags": .array(agentFlags.map { .string($0) }),
     ]
   }
-
-  /// The user's flags come last, and so win.
-  func flags(podRange: IPv4Range) -> [String] {
-    [
-      "--runtime", runtime.rawValue, "--cluster-cidr", "\(clusterRange)",
-      "--pod-cidr", "\(podRange)",
-    ] + agentFlags
-  }
 }

@@ -226,7 +226,7 @@ public final class HTTPServer {
   /// Serves a socket that listens already at `host`, and tells where.
   @discardableResult
   public func accept(
-    from socket: consuming Socket, at host: IPAddress, settings: ChannelSettings
+    from socket: consuming Socket, at host: SocketHost, settings: ChannelSettings
   ) throws(Errno) -> SocketAddress {
     var settings = settings
     settings.handshakeTimeout = limits.headTimeout

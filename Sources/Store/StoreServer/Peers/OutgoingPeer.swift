@@ -138,7 +138,7 @@ final class OutgoingPeer: ChannelDelegate {
     if let timer { transport.loop.cancel(timer) }
     let url = urls[nextURL % urls.count]
     nextURL += 1
-    if let host = IPAddress(url.host) {
+    if let host = SocketHost(url.host) {
       connect(to: SocketAddress(host, port: url.port), url)
       return
     }

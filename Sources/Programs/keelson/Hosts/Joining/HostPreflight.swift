@@ -20,7 +20,8 @@ struct HostPreflight {
     var kernel = try NetlinkSocket(.route)
     let given = try values.address("address")
     guard
-      let address = given ?? peer.map({ kernel.route(to: $0)?.source }) ?? kernel.outwardAddress()
+      let address = given ?? peer.map({ kernel.route(to: .v4($0))?.source?.ipv4 })
+        ?? kernel.outwardAddress()
     else {
       throw UpFailure(
         "this host has no default route to choose its address by", advice: "give --address")
@@ -33,17 +34,32 @@ struct HostPreflight {
     return host
   }
 
-  /// Returns the network in which the host has that address.
-  static func network(of address: IPv4Address) throws -> IPv4Range {
+  /// Finds the networks in which the host has its addresses. A node of a cluster with both families
+  /// takes its IPv6 address from the same device, or else from any.
+  static func membership(of host: Host, in plan: ClusterPlan) throws -> Membership {
+    let address = host.address
     var kernel = try NetlinkSocket(.route)
-    let all = try kernel.addresses()
-    guard let entry = all.first(where: { $0.address == address }) else {
+    let all = try kernel.addresses(.v4)
+    guard let entry = all.first(where: { $0.address == .v4(address) }) else {
       let own = all.filter { !$0.address.isLoopback }.map { "\($0.address)" }
       throw UpFailure(
         "this host does not have the address \(address)",
         advice: "give --address one of: \(own.joined(separator: ", "))")
     }
-    return IPv4Range(address, prefixLength: entry.prefixLength)
+    var membership = Membership(
+      host: host, hostNetwork: IPv4Range(address, prefixLength: entry.prefixLength))
+    guard plan.network.ipv6 != nil, host.roles.contains(.node) else { return membership }
+    let lasting = try kernel.addresses(.v6).filter {
+      $0.address.family == .v6 && $0.address.isUnicast && !$0.isFleeting
+    }
+    guard let second = lasting.first(where: { $0.linkIndex == entry.linkIndex }) ?? lasting.first
+    else {
+      throw UpFailure(
+        "the cluster has dual stack, and this host has no lasting IPv6 address",
+        advice: "add one to the device that has \(address)")
+    }
+    membership.ipv6 = .init(address: second.address, network: second.network)
+    return membership
   }
 
   /// `peer` is a host that is in the cluster already.
@@ -78,12 +94,10 @@ struct HostPreflight {
     if try kernel.link(named: BridgeLayout.name) != nil {
       lacks.append("a cluster of keelson up has its network: keelson down")
     }
-    let ranges = RangePlan(
-      pods: plan.nodeSettings.clusterRange, services: ClusterNetwork.serviceRange, nodes: nil)
-    if let objection = ranges.objection(hostNetworks: try kernel.attachedNetworks()) {
+    if let objection = try plan.overlapOnThisHost() {
       lacks.append(objection + ": remove that network, or init with another --cluster-cidr")
     }
-    if let peer, plan.network.overlay == .hostRoutes, kernel.route(to: peer)?.gateway != nil {
+    if let peer, plan.network.overlay == .hostRoutes, kernel.route(to: .v4(peer))?.gateway != nil {
       lacks.append("a router lies between it and \(peer): that needs keelson init --overlay vxlan")
     }
     return lacks

@@ -82,7 +82,7 @@ private func firstPlan(_ values: FlagValues) throws -> ClusterPlan {
   let apiAddress = try values.address("api-address")
   var host = try HostPreflight.host(values, towards: apiAddress)
   host.uid = Hex.encode(SecureRandom.bytes(8))
-  var membership = Membership(host: host, hostNetwork: try HostPreflight.network(of: host.address))
+  var membership = try HostPreflight.membership(of: host, in: plan)
   membership.apiAddress = apiAddress
   membership.apiNames = wishes.apiNames ?? []
   plan.place(membership)

@@ -90,14 +90,14 @@ private struct Joining {
     _ = try client.keep(papers, for: key, of: plan)
     try Files.replace(folder.clusterFile, with: plan.encoded)
     steps.done(
-      "admitted", plan.nodes.isEmpty ? host.name : "\(host.name), pods \(plan.podRange(ofNode: 0))")
+      "admitted",
+      plan.nodes.isEmpty ? host.name : "\(host.name), pods \(plan.podRanges(ofNode: 0).commaList)")
     return try await start.run(holding: lock)
   }
 
   private func plan(_ offer: JSONValue, for host: Host) throws -> ClusterPlan {
     var plan = try ClusterPlan(settings: offer["settings"] ?? .null)
-    var membership = Membership(
-      host: host, hostNetwork: try HostPreflight.network(of: host.address))
+    var membership = try HostPreflight.membership(of: host, in: plan)
     membership.take(api: offer["api"])
     plan.place(membership)
     return plan

@@ -144,7 +144,7 @@ struct RegistrarClient {
   ) async throws -> JSONValue {
     let place = "\(host):\(Membership.keeperPort)"
     // Looking a name up blocks.
-    let workers = IPAddress(host) == nil ? try WorkerPool(threads: 1) : nil
+    let workers = SocketHost(host) == nil ? try WorkerPool(threads: 1) : nil
     var settings = ChannelSettings(tls: tls, workers: workers)
     settings.connectTimeout = .seconds(3)
     let response: HTTPResponse

@@ -29,7 +29,7 @@ struct HeldAddress {
     var kernel = try NetlinkSocket(.route)
     if try !isHere {
       try kernel.perform([
-        NetworkLink.addAddress(address, prefixLength: 32, scope: .global, index: index)
+        NetworkLink.addAddress(.v4(address), prefixLength: 32, scope: .global, index: index)
       ])
     }
     try kernel.answer(to: NetworkLink.find(index: index), NetworkLink.init).announce(address)
@@ -43,7 +43,7 @@ struct HeldAddress {
 
   private func entry(of wanted: IPv4Address) throws(Errno) -> LinkAddress? {
     var kernel = try NetlinkSocket(.route)
-    return try kernel.addresses().first { $0.address == wanted }
+    return try kernel.addresses(.v4).first { $0.address == .v4(wanted) }
   }
 }
 

@@ -12,10 +12,11 @@ import ServiceTable
 struct ClusterNetwork {
   let bridge: NodeBridge?
   let hostAddress: IPv4Address
-  let nodeRange: IPv4Range
+  let nodeRanges: [IPRange]
   /// The host comes first. A cluster without nodes has none.
   let sites: [Site]
-  private let podRange: IPv4Range
+  private let podRanges: [IPRange]
+  private let serviceRanges: [IPRange]
   private let folder: ClusterFolder
 
   /// One network namespace, with its proxy and its name server. Both act as its first node.
@@ -23,13 +24,15 @@ struct ClusterNetwork {
     /// The place of its first node among the cluster's.
     let index: Int
     let nodes: [String]
-    let address: IPv4Address
+    /// There is one for each family, IPv4 first.
+    let addresses: [IPAddress]
     /// The file at which the namespace is pinned; nil for the host's.
     let namespace: String?
     /// Other hosts have no business with its health and metrics.
     var isExposed = false
 
-    private var inner: IPv4Address { isExposed ? .loopback : address }
+    var address: IPAddress { addresses[0] }
+    private var inner: IPAddress { isExposed ? .v4(.loopback) : address }
 
     /// Health and metrics are served at the ports that kube-proxy and CoreDNS have.
     var proxy: Daemon { Daemon(name: "\(nodes[0])-proxy", health: .init(inner, port: 10_249)) }
@@ -38,47 +41,46 @@ struct ClusterNetwork {
 
   struct Daemon {
     let name: String
-    let health: IPv4Endpoint
+    let health: IPEndpoint
   }
-
-  /// The API hands out addresses of this range only.
-  static let serviceRange = NetworkSettings().serviceRange
 
   /// Describes the network that the plan has, or would have if it were on.
   init(_ plan: ClusterPlan, folder: ClusterFolder) {
-    podRange = plan.nodeSettings.clusterRange
+    (podRanges, serviceRanges) = (plan.clusterRanges, plan.serviceRanges)
     self.folder = folder
-    nodeRange = plan.membership?.hostNetwork ?? plan.network.nodeRange
-    if let host = plan.membership?.host {
-      (bridge, hostAddress) = (nil, host.address)
+    nodeRanges = plan.nodeRanges
+    if let membership = plan.membership {
+      (bridge, hostAddress) = (nil, membership.host.address)
       sites = plan.nodes.map {
-        Site(index: 0, nodes: [$0], address: host.address, namespace: nil, isExposed: true)
+        Site(
+          index: 0, nodes: [$0], addresses: membership.addresses, namespace: nil, isExposed: true)
       }
       return
     }
-    let layout = BridgeLayout(range: plan.network.nodeRange, owner: folder.path)
+    let layout = BridgeLayout(ranges: nodeRanges, owner: folder.path)
     let shared = Array(plan.nodes.prefix(plan.network.hostNodeCount ?? 1))
-    let host = Site(index: 0, nodes: shared, address: layout.hostAddress, namespace: nil)
+    let host = Site(index: 0, nodes: shared, addresses: layout.addresses(ofNode: 0), namespace: nil)
     let further = plan.nodes.enumerated().dropFirst(shared.count).map { index, node in
       Site(
-        index: index, nodes: [node], address: layout.address(ofNode: index),
+        index: index, nodes: [node], addresses: layout.addresses(ofNode: index),
         namespace: folder.namespace(of: node))
     }
-    (bridge, hostAddress) = (NodeBridge(layout), layout.hostAddress)
+    guard let address = host.address.ipv4 else { preconditionFailure("IPv4 comes first") }
+    (bridge, hostAddress) = (NodeBridge(layout), address)
     sites = shared.isEmpty ? [] : [host] + further
   }
 
   var daemons: [Daemon] { sites.flatMap { [$0.proxy, $0.nameServer] } }
-  var nameServer: IPv4Address { hostNetwork.nameServer }
+  var nameServer: IPAddress { hostNetwork.nameServer }
 
   var summary: String {
-    "nodes \(nodeRange)\(bridge == nil ? "" : " on " + BridgeLayout.name), pods \(podRange), "
-      + "Services \(Self.serviceRange), DNS \(nameServer)"
+    "nodes \(nodeRanges.commaList)\(bridge == nil ? "" : " on " + BridgeLayout.name), "
+      + "pods \(podRanges.commaList), Services \(serviceRanges.commaList), DNS \(nameServer)"
   }
 
   private var hostNetwork: NodeNetwork {
     NodeNetwork(
-      nodeAddress: hostAddress, clusterRange: podRange, serviceRange: Self.serviceRange)
+      nodeAddress: .v4(hostAddress), clusterRange: podRanges[0], serviceRange: serviceRanges[0])
   }
 
   func site(of node: String) -> Site? { sites.first { $0.nodes.contains(node) } }
@@ -91,7 +93,7 @@ struct ClusterNetwork {
   /// Makes what is missing of it.
   func make() throws(HostFailure) {
     guard let bridge else { return }
-    try bridge.make(sparing: [podRange, Self.serviceRange])
+    try bridge.make(sparing: podRanges + serviceRanges)
     try bridge.pinHost(at: folder.hostNamespace)
     for site in sites {
       if let namespace = site.namespace { try bridge.connect(node: site.index, at: namespace) }
@@ -100,7 +102,7 @@ struct ClusterNetwork {
 
   /// Tells whether the further nodes' way out was missing.
   func restoreWayOut() throws(HostFailure) -> Bool {
-    try bridge?.restoreWayOut(sparing: [podRange, Self.serviceRange]) == true
+    try bridge?.restoreWayOut(sparing: podRanges + serviceRanges) == true
   }
 
   /// Removes it with all that its proxies have made, none of which may run.

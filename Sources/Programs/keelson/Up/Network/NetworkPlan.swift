@@ -11,6 +11,8 @@ struct NetworkPlan: Hashable, Sendable {
   /// that are older than the network. Nil until the cluster has had one.
   var hostNodeCount: Int?
   var nodeRange = IPv4Range(IPv4Address(bits: 0x0AF3_0000), prefixLength: 24)
+  /// Nil for a cluster that has IPv4 alone.
+  var ipv6: IPv6Plan?
   var overlay = Overlay.hostRoutes
   /// Nil leaves the choice to each proxy.
   var proxyMode: ProxyMode?
@@ -33,6 +35,10 @@ struct NetworkPlan: Hashable, Sendable {
     self.isOn = isOn
     hostNodeCount = json["hostNodes"]?.int64.map { max(1, Int($0)) }
     nodeRange = range
+    if let stored = json["ipv6"], stored != .null {
+      guard let ipv6 = IPv6Plan(stored) else { return nil }
+      self.ipv6 = ipv6
+    }
     self.overlay = overlay
     proxyMode = json["proxyMode"]?.string.flatMap(ProxyMode.init(rawValue:))
     self.scheduler = scheduler
@@ -45,6 +51,7 @@ struct NetworkPlan: Hashable, Sendable {
     [
       "isOn": .bool(isOn),
       "hostNodes": hostNodeCount.map { .number(JSONNumber(Int64($0))) } ?? .null,
+      "ipv6": ipv6?.json ?? .null,
       "nodeCIDR": .string("\(nodeRange)"), "overlay": .string(overlay.rawValue),
       "proxyMode": .string(proxyModeName), "ipvsScheduler": .string(scheduler.rawValue),
       "policy": .bool(enforcesPolicies),

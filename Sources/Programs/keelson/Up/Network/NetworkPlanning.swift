@@ -62,8 +62,9 @@ struct NetworkPlanning {
 
   private func checkChanges(from earlier: ClusterPlan, to plan: ClusterPlan) throws {
     let changes = [
-      ("--node-cidr", plan.network.nodeRange != earlier.network.nodeRange),
-      ("--cluster-cidr", plan.nodeSettings.clusterRange != earlier.nodeSettings.clusterRange),
+      ("--dual-stack", plan.serviceRanges != earlier.serviceRanges),
+      ("--node-cidr", plan.nodeRanges != earlier.nodeRanges),
+      ("--cluster-cidr", plan.clusterRanges != earlier.clusterRanges),
       ("--overlay", plan.network.overlay != earlier.network.overlay),
     ]
     for (flag, isChanged) in changes where isChanged {
@@ -104,7 +105,7 @@ struct NetworkPlanning {
   /// The host routes parts of the usual range to the first cluster's further nodes, and cannot see
   /// which addresses are taken there.
   private func avoidFirstCluster(_ settings: inout NodeSettings) throws {
-    guard wishes.clusterRange == nil, settings.clusterRange == NetworkSettings.defaultClusterRange,
+    guard wishes.ranges.pods == nil, settings.clusterRange == NetworkSettings.defaultClusterRange,
       try earlier?.nodeSettings.runtime != .containers || !isRunning()
     else { return }
     settings.clusterRange = Self.secondClusterRange
@@ -120,15 +121,9 @@ struct NetworkPlanning {
 
   /// Throws instead if the user has just chosen a range.
   private func overlap(in plan: ClusterPlan) throws -> String? {
-    var kernel = try NetlinkSocket(.route)
-    let ranges = RangePlan(
-      pods: plan.nodeSettings.clusterRange, services: ClusterNetwork.serviceRange,
-      nodes: plan.network.nodeRange)
-    guard let objection = ranges.objection(hostNetworks: try kernel.attachedNetworks()) else {
-      return nil
-    }
+    guard let objection = try plan.overlapOnThisHost() else { return nil }
     let advice = "pods are moved by --cluster-cidr, nodes by --node-cidr"
-    guard wishes.clusterRange == nil, wishes.network.nodeRange == nil else {
+    guard !wishes.ranges.isAnyGiven else {
       throw UpFailure(objection, advice: advice)
     }
     return "\(objection); \(advice)"

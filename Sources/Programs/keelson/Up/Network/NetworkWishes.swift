@@ -4,7 +4,6 @@ import ServiceTable
 
 /// The flags of `up` that shape the network. Nil leaves a thing as it is, or at its default.
 struct NetworkWishes {
-  let nodeRange: IPv4Range?
   let overlay: Overlay?
   /// The inner nil stands for `auto`.
   let proxyMode: ProxyMode??
@@ -23,9 +22,6 @@ struct NetworkWishes {
   }
 
   init(_ values: FlagValues) throws(BadFlag) {
-    nodeRange =
-      values.isGiven("node-cidr")
-      ? try values.range("node-cidr", prefixLengthMax: NetworkPlan.prefixLengthMax) : nil
     let proxy = ProxyFlags(values: values)
     overlay = values.isGiven("overlay") ? try proxy.overlay() : nil
     proxyMode = values.isGiven("proxy-mode") ? .some(try proxy.mode()) : nil
@@ -34,7 +30,6 @@ struct NetworkWishes {
   }
 
   func apply(to plan: inout NetworkPlan) {
-    if let nodeRange { plan.nodeRange = nodeRange }
     if let overlay { plan.overlay = overlay }
     if let proxyMode { plan.proxyMode = proxyMode }
     if let scheduler { plan.scheduler = scheduler }

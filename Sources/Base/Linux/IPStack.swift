@@ -1,0 +1,57 @@
+import Base
+public import IP
+
+/// The switches of IPv4 and IPv6 in the calling thread's network namespace; see the kernel's
+/// "IP Sysctl".
+public enum IPStack {
+  private static let ipv6Folder = "/proc/sys/net/ipv6/conf"
+
+  /// The families that the kernel has. It may have been started without IPv6.
+  public static var families: [IPFamily] { Files.exists(ipv6Folder) ? [.v4, .v6] : [.v4] }
+
+  /// Makes the host a router, and tells whether it was none before.
+  @discardableResult
+  public static func forward(_ family: IPFamily) throws(Errno) -> Bool {
+    let path = family == .v4 ? "/proc/sys/net/ipv4/ip_forward" : ipv6Path("forwarding", of: "all")
+    guard try Files.read(path) == "0\n" else { return false }
+    if family == .v6 { try keepHearingRouters() }
+    try Files.open(path, .write).write("1")
+    return true
+  }
+
+  /// Switches IPv6 on or off for a link of the cluster, before it comes up. Either way no pod at
+  /// its far end can announce itself as the host's router.
+  public static func setIPv6(_ isOn: Bool, onLink link: String) throws(Errno) {
+    guard isOn else {
+      // A link has no such switch where the kernel has no IPv6, or its MTU is too small for it.
+      guard Files.exists(ipv6Path("disable_ipv6", of: link)) else { return }
+      return try set("disable_ipv6", of: link, to: "1")
+    }
+    // Looking for duplicate addresses would keep the link silent for a second.
+    for name in ["accept_ra", "accept_dad", "disable_ipv6"] { try set(name, of: link, to: "0") }
+  }
+
+  /// By default a router ignores the advertisements of other routers. A host that has its default
+  /// route from them would lose it the moment that it begins to forward.
+  private static func keepHearingRouters() throws(Errno) {
+    for link in try Files.list(ipv6Folder) where !["all", "default", "lo"].contains(link) {
+      do throws(Errno) {
+        guard try Files.read(ipv6Path("accept_ra", of: link)) == "1\n",
+          try Files.read(ipv6Path("forwarding", of: link)) == "0\n"
+        else { continue }
+        try set("accept_ra", of: link, to: "2")
+      } catch .notFound {
+        // The link has gone meanwhile.
+        continue
+      }
+    }
+  }
+
+  private static func set(_ name: String, of link: String, to value: Bytes) throws(Errno) {
+    try Files.open(ipv6Path(name, of: link), .write).write(value)
+  }
+
+  private static func ipv6Path(_ name: String, of link: String) -> String {
+    "\(ipv6Folder)/\(link)/\(name)"
+  }
+}
