@@ -14,11 +14,14 @@ kernel. It lives in the node's namespace, which `isolation.run` must have made:
             print(rig.ask(rig.client, "10.96.0.20"))    # Arrival(host=a, source='10.244.0.5', ...)
         return 0
     isolation.run(trial)
+
+If the script is given `--ipv6`, everything has the IPv6 address that `own` makes of the one above.
 """
 
 import collections
 import contextlib
 import http.client
+import ipaddress
 import json
 import os
 import re
@@ -35,9 +38,28 @@ sys.path.append(str(Path(__file__).resolve().parent.parent / "containers"))
 import isolation
 from lab import DEADLINE_SECONDS, KEELSON, need, run, until
 
+IS_IPV6 = "--ipv6" in sys.argv
+if IS_IPV6:
+    sys.argv.remove("--ipv6")
+
+
+def own(text):
+    """Returns an IPv4 address, which may have a prefix length, in the family under test."""
+    if not IS_IPV6:
+        return text
+    address, _, length = text.partition("/")
+    suffix = f"/{96 + int(length)}" if length else ""
+    return str(ipaddress.ip_address(f"fd00:1:2:3:4:5:{address}")) + suffix
+
+
 TCP, UDP = socket.SOCK_STREAM, socket.SOCK_DGRAM
-NODE_ADDRESS, SECOND_NODE_ADDRESS, FAR_NODE_ADDRESS = "192.0.2.1", "198.51.100.1", "198.51.100.2"
-POD_GATEWAY = "169.254.1.1"
+NODE_ADDRESS, SECOND_NODE_ADDRESS, FAR_NODE_ADDRESS = map(
+    own, ("192.0.2.1", "198.51.100.1", "198.51.100.2"))
+FAMILY, NFT_FAMILY, LOOPBACK, POD_GATEWAY = (
+    (socket.AF_INET6, "ip6", "::1", "fe80::1") if IS_IPV6
+    else (socket.AF_INET, "ip", "127.0.0.1", "169.254.1.1"))
+LINK_PREFIX_LENGTH = 120 if IS_IPV6 else 24
+IP_FREEBIND = 15
 TARGET_PORT = 8080
 OWN_NAMESPACE = "/proc/thread-self/ns/net"
 
@@ -52,6 +74,8 @@ class Host:
         self.name, self.address, self.node, self.home = name, address, node, home or self
         if home:
             isolation.unshare(isolation.CLONE_NEWNET)
+        if IS_IPV6:
+            Path("/proc/sys/net/ipv6/conf/default/accept_dad").write_text("0")
         self.namespace = os.open(OWN_NAMESPACE, os.O_RDONLY)
         self.home.enter()
 
@@ -69,7 +93,7 @@ class Host:
             self.home.enter()
 
     def socket(self, kind):
-        made = self.within(socket.socket, socket.AF_INET, kind)
+        made = self.within(socket.socket, FAMILY, kind)
         made.settimeout(DEADLINE_SECONDS)
         return made
 
@@ -84,16 +108,18 @@ class Rig:
         need("ip", "iproute2")
         assert not Path("/proc/net/route").read_text().splitlines()[1:], "use isolation.run"
         self.node = Host("node", NODE_ADDRESS)
-        self.outside = Host("outside", "192.0.2.2", self.node)
-        self.far = Host("far", "10.244.1.2", self.node, node="n2")
+        self.outside = Host("outside", own("192.0.2.2"), self.node)
+        self.far = Host("far", own("10.244.1.2"), self.node, node="n2")
         self.a, self.b, self.c, self.client = pods = [
-            Host(name, f"10.244.0.{number}", self.node)
+            Host(name, own(f"10.244.0.{number}"), self.node)
             for number, name in enumerate(("a", "b", "c", "client"), 2)]
         self.wire(pods)
-        Path("/proc/sys/net/ipv4/ip_forward").write_text("1")
+        forwarding = "ipv6/conf/all/forwarding" if IS_IPV6 else "ipv4/ip_forward"
+        Path(f"/proc/sys/net/{forwarding}").write_text("1")
         # A datagram is refused by ICMP, of which the kernel would else send one a second.
         for host in (self.node, self.outside):
             host.within(Path("/proc/sys/net/ipv4/icmp_ratemask").write_text, "0")
+            host.within(Path("/proc/sys/net/ipv6/icmp/ratemask").write_text, "\n")
         self.servers = {}
         for host in (self.a, self.b, self.c, self.far, self.node):
             self.listen(host, TCP)
@@ -105,8 +131,8 @@ class Rig:
             return [f"link add {name} up type veth peer name eth0 netns {namespace}",
                     f"address add {address} dev {name}"]
 
-        commands = link(self.outside, "uplink", f"{NODE_ADDRESS}/24")
-        commands += link(self.far, "crosslink", f"{SECOND_NODE_ADDRESS}/24")
+        commands = link(self.outside, "uplink", f"{NODE_ADDRESS}/{LINK_PREFIX_LENGTH}")
+        commands += link(self.far, "crosslink", f"{SECOND_NODE_ADDRESS}/{LINK_PREFIX_LENGTH}")
         for pod in pods:
             commands += link(pod, f"vethkp{pod}", POD_GATEWAY)
             commands.append(f"route add {pod.address} dev vethkp{pod}")
@@ -115,7 +141,7 @@ class Rig:
         def configure(host, gateway, *addresses):
             host.ip("link set lo up", "link set eth0 up",
                     *(f"address add {address} dev eth0" for address in addresses),
-                    f"route add {gateway} dev eth0", f"route add default via {gateway}")
+                    f"route add {gateway} dev eth0", f"route add default via {gateway} dev eth0")
 
         configure(self.outside, NODE_ADDRESS, self.outside.address)
         configure(self.far, SECOND_NODE_ADDRESS, self.far.address, FAR_NODE_ADDRESS)
@@ -124,10 +150,12 @@ class Rig:
         # A link drops what it is given until the kernel has noticed its carrier.
         until(lambda: run("ip", "link").stdout.count("state UP") == len(pods) + 2, "the links")
 
-    def listen(self, host, kind=TCP, port=TARGET_PORT, address="0.0.0.0"):
+    def listen(self, host, kind=TCP, port=TARGET_PORT, address=""):
         """Returns a server's socket, which serves until it is closed."""
         server = host.socket(kind)
         server.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        # Under IPv6 a local route is not enough to bind an address.
+        server.setsockopt(socket.SOL_IP, IP_FREEBIND, IS_IPV6)
         server.bind((address, port))
         if kind == TCP:
             server.listen()
@@ -159,7 +187,8 @@ class Rig:
         machine more than a handshake, so the clients' are used again and the servers get none."""
         libc, counts, servers = isolation.libc, collections.Counter(), self.open_servers(TCP)
         with contextlib.ExitStack() as stack:
-            sockets = [stack.enter_context(client.within(socket.socket)) for _ in range(100)]
+            sockets = [stack.enter_context(client.within(socket.socket, FAMILY))
+                       for _ in range(100)]
             for _ in range(hundreds):
                 for near in sockets:
                     near.connect(target)
@@ -193,7 +222,7 @@ class Connection(contextlib.ExitStack):
             self.close()
             raise failure
         server = rig.reached_server(self.near, TCP)
-        self.far, (source, _) = server.accept()
+        self.far, (source, *_) = server.accept()
         self.enter_context(self.far)
         host, _, port = rig.servers[server]
         self.arrival = Arrival(host, source, port)
@@ -236,7 +265,8 @@ def service(name, address, endpoints, node_port=None, target_port=TARGET_PORT, *
          "spec": {"type": "NodePort" if node_port else "ClusterIP", "clusterIP": address,
                   "ports": [port | outer | {"targetPort": port["name"]} for port in ports],
                   **spec}},
-        {"apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice", "addressType": "IPv4",
+        {"apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice",
+         "addressType": "IPv6" if IS_IPV6 else "IPv4",
          "metadata": metadata | {"labels": {"kubernetes.io/service-name": name}},
          "ports": [port | {"port": target_port} for port in ports],
          "endpoints": [endpoint(each) if isinstance(each, Host) else each for each in endpoints]}]
@@ -254,7 +284,8 @@ def node(name, address, pods):
             "status": {"addresses": [{"type": "InternalIP", "address": address}]}}
 
 
-NODES = [node("n1", NODE_ADDRESS, "10.244.0.0/24"), node("n2", FAR_NODE_ADDRESS, "10.244.1.0/24")]
+NODES = [node("n1", NODE_ADDRESS, own("10.244.0.0/24")),
+         node("n2", FAR_NODE_ADDRESS, own("10.244.1.0/24"))]
 
 
 class Proxy:
@@ -266,8 +297,8 @@ class Proxy:
         self.table, self.log = folder / "table.json", folder / "log"
         self.command = [
             KEELSON, "proxy", "--node=n1", f"--node-ip={NODE_ADDRESS}", f"--table={self.table}",
-            "--cluster-cidr=10.244.0.0/16", "--service-cidr=10.96.0.0/12", f"--proxy-mode={mode}",
-            *flags]
+            "--cluster-cidr", own("10.244.0.0/16"), "--service-cidr", own("10.96.0.0/12"),
+            f"--proxy-mode={mode}", *flags]
         self.text, self.revision = None, 0
         self.write()
 

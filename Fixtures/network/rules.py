@@ -4,7 +4,7 @@ import collections
 import json
 import os
 
-from rig import TARGET_PORT, need, run
+from rig import IS_IPV6, NFT_FAMILY, TARGET_PORT, need, run
 
 
 def endpoints(mode):
@@ -21,8 +21,9 @@ def refused():
 
 
 def everything():
-    """Returns the lines of all rules and routes of IPv4."""
-    commands = ["nft list ruleset", "ip -4 route show table all", "ip -4 rule"]
+    """Returns the lines of all rules and routes of the family under test."""
+    ip = "ip -6" if IS_IPV6 else "ip -4"
+    commands = ["nft list ruleset", f"{ip} route show table all", f"{ip} rule"]
     lines = [line for command in commands for line in run(*command.split()).stdout.splitlines()]
     return lines + (ipvs_lines() if os.path.exists("/proc/net/ip_vs") else [])
 
@@ -30,8 +31,10 @@ def everything():
 def stray_endpoint(mode, address, endpoint):
     """Returns a command that gives port 80 of a Service one more endpoint."""
     if mode == "ipvs":
+        if IS_IPV6:
+            address, endpoint = f"[{address}]", f"[{endpoint}]"
         return f"ipvsadm -a -t {address}:80 -r {endpoint}:{TARGET_PORT} -m"
-    return ("nft add element ip keelson-services endpoints "
+    return (f"nft add element {NFT_FAMILY} keelson-services endpoints "
             f"{{ {address} . tcp . 80 . 1 : {endpoint} . {TARGET_PORT} }}")
 
 
@@ -41,8 +44,8 @@ def ipvs_lines():
 
 def ipvs_endpoints():
     def pair(text):
-        address, port = text.split(":")
-        return address, int(port)
+        address, port = text.rsplit(":", 1)
+        return address.strip("[]"), int(port)
 
     for line in ipvs_lines():
         match line.split():

@@ -1,20 +1,22 @@
 """The black-box suite of `keelson proxy`, the same for both back ends.
 
-    python3 services.py nftables|ipvs [Class[.test] ...]
+    python3 services.py nftables|ipvs [--ipv6] [Class[.test] ...]
 
 It needs root, and runs in namespaces without a way out, which rig.py describes. The program is
 $KEELSON, or .build/debug/keelson.
 """
 
+import contextlib
 import ipaddress
 import itertools
 import math
+import select
 import sys
 import unittest
 
 import rules
-from rig import (KEELSON, NODE_ADDRESS, SECOND_NODE_ADDRESS, TARGET_PORT, TCP, UDP, Proxy, Rig,
-                 endpoint, isolation, run, service, until)
+from rig import (KEELSON, LOOPBACK, NODE_ADDRESS, SECOND_NODE_ADDRESS, TARGET_PORT, TCP, UDP,
+                 Proxy, Rig, endpoint, isolation, own, run, service, until)
 
 # These are set before the tests run.
 mode = rig = proxy = untouched = None
@@ -29,7 +31,7 @@ class Case(unittest.TestCase):
 
     def setUp(self):
         number = next(numbers)
-        self.address, self.external = f"10.96.{number}.1", f"203.0.113.{number}"
+        self.address, self.external = own(f"10.96.{number}.1"), own(f"203.0.113.{number}")
         self.node_port = 30000 + number
         self.clients = (rig.client, rig.node, rig.outside)
         self.warnings = proxy.warnings()
@@ -87,14 +89,14 @@ class Paths(Case):
     def test_a_node_port_is_at_every_address_of_the_host_but_loopback(self):
         self.serve(rig.a)
         self.assert_arrives(rig.outside, (SECOND_NODE_ADDRESS, self.node_port), rig.a)
-        self.assert_refused(rig.node, ("127.0.0.1", self.node_port))
-        added = ("192.0.2.7", self.node_port)
-        rig.node.ip("address add 192.0.2.7/24 dev uplink")
+        self.assert_refused(rig.node, (LOOPBACK, self.node_port))
+        added = (own("192.0.2.7"), self.node_port)
+        rig.node.ip(f"address add {own('192.0.2.7/24')} dev uplink")
         until(lambda: rules.endpoints(mode).get(("udp", *added)), "the new address")
         # The rules that hide the client may follow those that pick the endpoint.
         self.serve(rig.b)
         self.assert_arrives(rig.outside, added, rig.b)
-        rig.node.ip("address delete 192.0.2.7/24 dev uplink")
+        rig.node.ip(f"address delete {own('192.0.2.7/24')} dev uplink")
         until(lambda: ("udp", *added) not in rules.endpoints(mode), "the address to go")
 
 
@@ -111,22 +113,60 @@ class Refusals(Case):
         self.serve(rig.a)
         for client in self.clients:
             self.assert_refused(client, (self.address, 81))
-            self.assert_refused(client, ("10.97.0.1", 80))
+            self.assert_refused(client, (own("10.97.0.1"), 80))
 
     def test_a_listener_of_the_host_is_not_reached_at_a_service_address(self):
-        proxy.load(service("kubernetes", "10.96.0.1", [rig.node]))
+        proxy.load(service("kubernetes", own("10.96.0.1"), [rig.node]))
         with rig.listen(rig.node, TCP, 22), rig.listen(rig.node, UDP, 22):
             for client in self.clients:
                 self.assertEqual(rig.ask(client, NODE_ADDRESS, 22).host, rig.node)
-                self.assert_refused(client, ("10.96.0.1", 22))
-                self.assert_refused(client, ("10.96.0.10", 22))
+                self.assert_refused(client, (own("10.96.0.1"), 22))
+                self.assert_refused(client, (own("10.96.0.10"), 22))
 
     def test_the_name_server_is_let_through(self):
         for kind in (TCP, UDP):
-            with rig.listen(rig.node, kind, 53, "10.96.0.10"):
-                self.assertEqual(rig.ask(rig.a, "10.96.0.10", 53, kind),
+            with rig.listen(rig.node, kind, 53, own("10.96.0.10")):
+                self.assertEqual(rig.ask(rig.a, own("10.96.0.10"), 53, kind),
                                  (rig.node, rig.a.address, 53))
-                self.assertEqual(rig.ask(rig.node, "10.96.0.10", 53, kind).host, rig.node)
+                self.assertEqual(rig.ask(rig.node, own("10.96.0.10"), 53, kind).host, rig.node)
+
+
+class SourceRanges(Case):
+    def balance(self, *ranges):
+        objects = service("web", self.address, [rig.a], self.node_port, type="LoadBalancer",
+                          loadBalancerSourceRanges=ranges)
+        objects[0]["status"] = {"loadBalancer": {"ingress": [{"ip": self.external}]}}
+        proxy.load(objects)
+
+    def assert_dropped(self, client):
+        """A datagram that got through would reach the pod before the one that follows it."""
+        with rig.connect(client, self.external, 80, UDP) as flow:
+            with contextlib.suppress(PermissionError):
+                flow.near.send(b"!")
+            self.assert_arrives(client, (NODE_ADDRESS, self.node_port), rig.a)
+            self.assertEqual(select.select([flow.near], [], [], 0)[0], [])
+
+    def test_a_balancer_takes_only_the_clients_of_its_ranges(self):
+        outside, pods = own("192.0.2.2/31"), own("10.244.0.0/16")
+        for ranges, admitted in (([outside], [rig.outside]),
+                                 ([outside, f" {pods}"], [rig.outside, rig.client]),
+                                 ([pods], [rig.client]), (["2001:db8::/32"], []),
+                                 ([], self.clients)):
+            self.balance(*ranges)
+            for client in self.clients:
+                if client in admitted:
+                    self.assert_arrives(client, (self.external, 80), rig.a)
+                else:
+                    self.assert_dropped(client)
+
+    def test_the_saved_ruleset_loads_and_needs_no_repair(self):
+        self.balance(own("192.0.2.2/31"))
+        proxy.kill()
+        run("nft", "-f", "-", input="flush ruleset\n" + run("nft", "-s", "list ruleset").stdout)
+        loaded = run("nft", "--handle", "--terse", "list ruleset").stdout
+        proxy.start()
+        self.assertIn("open-to-", loaded)
+        self.assertEqual(run("nft", "--handle", "--terse", "list ruleset").stdout, loaded)
 
 
 class Choice(Case):
@@ -220,7 +260,7 @@ class Changes(Case):
             table = {str(ipaddress.ip_address(self.address) + index):
                      [getattr(rig, name) for name in names]
                      for index, names in enumerate(plan) if names is not None}
-            proxy.load(*(service(f"web-{address.split('.')[-1]}", address, pods)
+            proxy.load(*(service(f"web-{int(ipaddress.ip_address(address))}", address, pods)
                          for address, pods in table.items()))
             rows = {(protocol, address, 80): [(pod.address, TARGET_PORT) for pod in pods]
                     for address, pods in table.items() for protocol in ("tcp", "udp")}
@@ -266,7 +306,7 @@ class Upkeep(Case):
         self.serve(rig.far)
         planned = rules.endpoints(mode)
         for command in (rules.stray_endpoint(mode, self.address, rig.b.address),
-                        "nft flush ruleset", "ip route delete 10.244.1.0/24"):
+                        "nft flush ruleset", f"ip route delete {own('10.244.1.0/24')}"):
             repairs = proxy.metric("keelson_proxy_drift_repairs_total")
             run(*command.split())
             until(lambda: proxy.metric("keelson_proxy_drift_repairs_total") > repairs, command)

@@ -53,6 +53,7 @@ extension Conformance {
       let emulated = [script("services.py", "ipvs"), script("ipvs.py")].map { secondKernel + $0 }
       let native = [
         script("services.py", "nftables"),
+        script("services.py", "nftables", "--ipv6"),
         script("proxy_start.py"),
         script("ruleset.py"),
         script("names/name_rig.py"),
