@@ -116,7 +116,7 @@ let table = [
     "Registry", "ControlPlane", .pure,
     [
       "Base", "JSON", "Objects", "CustomSchemas", "CEL", "AdmissionControl", "Definitions",
-      "FieldOwnership", "Planning", "ObjectRules",
+      "FieldOwnership", "Planning", "ObjectRules", "IP",
     ]),
   Row(
     "Reconcilers", "ControlPlane", .pure,

@@ -1,7 +1,9 @@
 import Base
+import IP
 import JSON
 import Objects
 import Planning
+import Registry
 import Testing
 
 @testable import Reconcilers
@@ -102,6 +104,19 @@ import Testing
       "apiVersion": "v1", "kind": "Service",
       "metadata": ["name": .string(name), "namespace": "default"], "spec": spec,
     ]
+  }
+
+  @Test func `the ServiceCIDR of an older cluster gains the IPv6 range`() throws {
+    var ranges = ServiceRanges()
+    ranges.ipv6 = IPRange("fd00:96::/112")
+    var world = World([ServiceAddressReconciler(ranges: ranges)])
+    world.create([
+      "apiVersion": "networking.k8s.io/v1", "kind": "ServiceCIDR",
+      "metadata": ["name": "kubernetes"], "spec": ["cidrs": ["10.96.0.0/16"]],
+    ])
+    world.settle()
+    let range = try #require(world.truth[ServiceRanges.published])
+    #expect(range.json["spec"]?["cidrs"] == ["10.96.0.0/16", "fd00:96::/112"])
   }
 
   @Test func `every address of a Service has an IPAddress as long as it is taken`() throws {

@@ -23,7 +23,8 @@ extension KindRules {
   private static let network: [Kind: KindRules] = [
     .service: KindRules(
       name: NameSyntax.serviceNameComplaints, defaults: ServiceDefaults.apply,
-      beforeUpdate: ServiceDefaults.beforeUpdate, newStatus: emptyBalancer,
+      completion: ServiceDefaults.complete, beforeUpdate: ServiceDefaults.beforeUpdate,
+      newStatus: emptyBalancer,
       content: { $0.service($1) }, update: { $0.serviceUpdate($1, replacing: $2) },
       status: { $0.balancerStatus($1) }),
     .endpoints: KindRules(

@@ -18,7 +18,7 @@ public struct KindRules: Sendable {
   public var clusterAdmission: @Sendable (inout JSONObject, ClusterView) -> Rejection? = { _, _ in
     nil
   }
-  /// Adds to a new object what follows from its final name, once webhooks have had their say.
+  /// Adds to a new object what follows from its final form, once webhooks have had their say.
   public var completion: @Sendable (inout JSONObject) -> Void = { _ in }
   /// Makes of an update's object, then the old one with its defaults, what is kept of it.
   public var beforeUpdate: @Sendable (inout JSONObject, JSONObject) -> Void = { _, _ in }

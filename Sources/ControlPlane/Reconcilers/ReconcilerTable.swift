@@ -1,5 +1,6 @@
 public import Objects
 public import Planning
+public import Registry
 
 /// Every reconciler by its name: what `--only` names and what a simulation starts.
 public enum ReconcilerTable {
@@ -11,7 +12,7 @@ public enum ReconcilerTable {
   /// `apiServers`: what the cluster is told of them. `hasDNS`: the nodes run name servers.
   public static func controllerManager(
     of kinds: [Kind] = Kind.all, apiServers: APIServerFacts = APIServerFacts(),
-    hasDNS: Bool = false,
+    hasDNS: Bool = false, serviceRanges: ServiceRanges = ServiceRanges(),
     autoscaling: AutoscalerSettings = AutoscalerSettings(),
     signers: CertificateSigners = CertificateSigners()
   ) -> [any Reconciler] {
@@ -57,7 +58,7 @@ public enum ReconcilerTable {
       SystemClassReconciler(),
       RootCertificatePublisher(certificates: apiServers.rootCertificates),
       ServiceAccountReconciler(),
-      ServiceAddressReconciler(),
+      ServiceAddressReconciler(ranges: serviceRanges),
       StatefulSetReconciler(),
       StorageProtection(),
       LocalClassReconciler(),

@@ -12,13 +12,21 @@ enum ServiceDefaults {
       ports(of: &spec)
       affinity(of: &spec)
       policies(of: &spec)
-      if let address = spec["clusterIP"]?.string, !address.isEmpty,
-        (spec["clusterIPs"]?.array ?? []).isEmpty
-      {
-        spec["clusterIPs"] = .strings([address])
-      }
       return spec != before
     }
+  }
+
+  static func complete(_ object: inout JSONObject) {
+    object.edit("spec") { listAddresses(of: &$0, held: []) }
+  }
+
+  /// Fills `clusterIPs` for a client that knows only `clusterIP`. This is no default, because an
+  /// update that leaves the list out must not lose the second address.
+  private static func listAddresses(of spec: inout JSONObject, held: [String]) {
+    guard let address = spec["clusterIP"]?.string, !address.isEmpty,
+      ServiceSpec(spec).addresses.isEmpty
+    else { return }
+    spec["clusterIPs"] = .strings(held.first == address ? held : [address])
   }
 
   private static func ports(of spec: inout JSONObject) {
@@ -64,6 +72,7 @@ enum ServiceDefaults {
   static func beforeUpdate(_ object: inout JSONObject, _ old: JSONObject) {
     let before = ServiceSpec(old["spec"]?.object ?? JSONObject())
     object.edit("spec") { spec in
+      listAddresses(of: &spec, held: before.addresses)
       addresses(of: &spec, before)
       keepPorts(of: &spec, before)
       dropUnused(of: &spec, before)

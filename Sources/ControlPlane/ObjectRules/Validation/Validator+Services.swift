@@ -237,12 +237,5 @@ extension Validator {
     where pair.0 != pair.1 {
       report(.invalid, "clusterIPs[\(place)]", value: value, detail)
     }
-    if spec.addresses.count < before.addresses.count,
-      spec.json["ipFamilyPolicy"] != "SingleStack"
-    {
-      invalid(
-        "ipFamilyPolicy", spec.json["ipFamilyPolicy"]?.string ?? "",
-        "must be set to 'SingleStack' when releasing the secondary clusterIP")
-    }
   }
 }

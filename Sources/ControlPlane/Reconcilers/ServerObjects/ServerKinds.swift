@@ -6,7 +6,6 @@ extension Kind {
   static let flowSchema = kept(name: "flowschemas")
   static let ipAddress = kept(name: "ipaddresses")
   static let priorityLevel = kept(name: "prioritylevelconfigurations")
-  static let serviceCIDR = kept(name: "servicecidrs")
 
   private static func kept(name: String) -> Kind {
     guard let kind = kept(plural: name) else { preconditionFailure("no \(name) are kept") }

@@ -1,3 +1,4 @@
+import IP
 import JSON
 public import Objects
 public import Planning
@@ -7,8 +8,9 @@ public import Registry
 /// an IPAddress for each address that is taken (kube-apiserver's ipallocator and its controller of
 /// the default ServiceCIDR).
 ///
-/// An address is taken by the key below `/allocations/` that the Service's own Txn writes: these
-/// objects follow it, and decide nothing.
+/// An address is taken by the key below `/allocations/` that the Service's own Txn writes: the
+/// IPAddresses follow it, and decide nothing. An IPv6 range in the ServiceCIDR is what lets
+/// Services have that family.
 public struct ServiceAddressReconciler: Reconciler {
   public let name = "service-address"
   public let electsLeader = true
@@ -19,12 +21,12 @@ public struct ServiceAddressReconciler: Reconciler {
   static let managerLabel = "ipaddress.kubernetes.io/managed-by"
   static let manager = "ipallocator.k8s.io"
   private static let familyLabel = "ipaddress.kubernetes.io/ip-family"
-  static let range = ObjectKey(.serviceCIDR, name: "kubernetes")
-  private let network: String
+  static let range = ServiceRanges.published
+  private let networks: [JSONValue]
 
-  /// `ranges` must be those that the writers of Services have.
+  /// The IPv4 range must be the one that the writers of Services have.
   public init(ranges: ServiceRanges = ServiceRanges()) {
-    network = ranges.network
+    networks = ranges.networks.map { .string($0.description) }
   }
 
   public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
@@ -56,12 +58,17 @@ public struct ServiceAddressReconciler: Reconciler {
     guard let present = view[Self.range] else {
       let object = JSONObject([
         .init(name: "metadata", value: ["name": .string(Self.range.name)]),
-        .init(name: "spec", value: ["cidrs": [.string(network)]]),
+        .init(name: "spec", value: ["cidrs": .array(networks)]),
       ])
       return Plan([Step([.create(.serviceCIDR, object)])])
     }
     guard !present.meta.isBeingDeleted else { return .nothing }
     var object = present.json
+    // The API lets a second range be added, but none be changed or taken away.
+    if let listed = object["spec"]?["cidrs"]?.array, listed.count < networks.count {
+      object["spec"] = ["cidrs": .array(listed + networks.dropFirst(listed.count))]
+      return Plan([Step([.update(from: present, to: object)])])
+    }
     object.edit("status") { status in
       var conditions = Conditions(.object(status))
       conditions.state(

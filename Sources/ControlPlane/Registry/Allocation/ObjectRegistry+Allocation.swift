@@ -1,4 +1,5 @@
 import Base
+import IP
 import JSON
 import ObjectRules
 import Objects
@@ -21,9 +22,15 @@ extension ObjectRegistry {
     guard key.kind == .service else { return [] }
     let before = old?["spec"]?.object ?? JSONObject()
     guard old == nil || object["spec"] != old?["spec"] else { return [] }
+    let ranges = serviceRanges.asPublished(in: view)
+    var families = ServiceFamilies(
+      object["spec"]?.object ?? JSONObject(), replacing: before,
+      configured: ranges.networks.map(\.family))
+    let objections = families.settle()
+    guard objections.isEmpty else { throw .invalid(.service, name: key.name, objections) }
     var allocation = ServiceAllocation(
-      ranges: serviceRanges, key: key, spec: object["spec"]?.object ?? JSONObject(),
-      held: ServiceHoldings(before), isNew: old == nil, view: view)
+      ranges: ranges, key: key, spec: families.spec, held: ServiceHoldings(before),
+      isNew: old == nil, view: view)
     let errors = try allocation.fill(&context.random)
     guard errors.isEmpty else { throw .invalid(.service, name: key.name, errors) }
     object["spec"] = .object(allocation.spec)
@@ -106,10 +113,8 @@ struct ServiceAllocation {
 
   /// What is wrong with what it asks for; throws where nothing is left.
   mutating func fill(_ random: inout PRNG) throws(Rejection) -> [FieldError] {
-    var errors = families()
-    guard errors.isEmpty else { return errors }
     var others = Others()
-    errors += try address(&others, &random)
+    let errors = try addresses(&others, &random)
     guard errors.isEmpty else { return errors }
     return try nodePorts(&others, &random)
   }
@@ -146,79 +151,46 @@ struct ServiceAllocation {
     }
   }
 
-  // MARK: - Families
+  // MARK: - Addresses
 
-  /// One family, IPv4, as the range has; a Service without selector and address may be of both,
-  /// because others say where it leads.
-  private mutating func families() -> [FieldError] {
-    let read = ServiceSpec(spec)
-    guard read.needsAddress else { return [] }
-    let isOpen = read.isHeadless && (spec["selector"]?.object ?? JSONObject()).isEmpty
-    if isOpen {
-      if read.families.isEmpty {
-        let policy = spec["ipFamilyPolicy"]?.string ?? "RequireDualStack"
-        spec["ipFamilies"] = .strings(policy == "SingleStack" ? ["IPv4"] : ["IPv4", "IPv6"])
-        spec["ipFamilyPolicy"] = .string(policy)
-      } else if spec["ipFamilyPolicy"]?.string == nil {
-        let isSingle = read.families.count == 1
-        spec["ipFamilyPolicy"] = .string(isSingle ? "SingleStack" : "RequireDualStack")
-      }
-      return []
-    }
-    var errors: [FieldError] = []
-    for (place, family) in read.families.enumerated() where family != "IPv4" {
-      errors.append(
-        Self.error("spec.ipFamilies[\(place)]", "\"\(family)\"", "not configured on this cluster"))
-    }
-    if spec["ipFamilyPolicy"] == "RequireDualStack" {
-      errors.append(
-        Self.error(
-          "spec.ipFamilyPolicy", "\"RequireDualStack\"",
-          "this cluster is not configured for dual-stack services"))
-    }
-    if read.families.isEmpty { spec["ipFamilies"] = ["IPv4"] }
-    if spec["ipFamilyPolicy"]?.string == nil { spec["ipFamilyPolicy"] = "SingleStack" }
-    return errors
-  }
-
-  private static func error(_ path: String, _ value: String, _ detail: String) -> FieldError {
-    FieldError(path: path, type: .invalid, value: value, detail: detail)
-  }
-
-  // MARK: - Address
-
-  private mutating func address(
+  /// Checks the addresses that the Service asks for, and draws one for each further family.
+  private mutating func addresses(
     _ others: inout Others, _ random: inout PRNG
   ) throws(Rejection) -> [FieldError] {
     let read = ServiceSpec(spec)
     guard read.needsAddress, !read.isHeadless else { return [] }
-    var errors: [FieldError] = []
-    for text in read.addresses {
-      let address = AddressLiteral(text)?.text ?? text
-      if held.addresses.contains(address) { continue }
-      var reason: String?
-      if AddressLiteral(text).map(ranges.contains) != true {
-        reason =
-          "the provided IP (\(text)) is not in the valid range. "
-          + "The range of valid IPs is \(ranges.network)"
-      } else {
-        others.read(view, but: key)
-        if others.addresses.contains(address) { reason = "provided IP is already allocated" }
+    var addresses = read.addresses
+    for (place, family) in read.families.enumerated() {
+      // A Service may keep an address of a family that the cluster has lost.
+      guard let range = IPFamily(rawValue: family).flatMap(ranges.networks.first(of:)) else {
+        continue
       }
-      guard let reason else { continue }
-      errors.append(
-        Self.error(
-          "spec.clusterIPs", GoText.list(read.addresses),
-          "failed to allocate IP \(text): \(reason)"))
+      if place >= addresses.count {
+        others.read(view, but: key)
+        guard let free = ServiceRanges.freeAddress(in: range, others.addresses, &random) else {
+          throw .failed("Internal error occurred: failed to allocate a serviceIP: range is full")
+        }
+        addresses.append(free)
+      } else if let reason = refusal(of: addresses[place], in: range, &others) {
+        let detail = "failed to allocate IP \(addresses[place]): \(reason)"
+        return [.invalidSpec("clusterIPs", GoText.list(addresses), detail)]
+      }
     }
-    guard read.addresses.isEmpty else { return errors }
-    others.read(view, but: key)
-    guard let free = ranges.freeAddress(others.addresses, &random) else {
-      throw .failed("Internal error occurred: failed to allocate a serviceIP: range is full")
-    }
-    spec["clusterIP"] = .string(free)
-    spec["clusterIPs"] = .strings([free])
+    spec["clusterIP"] = addresses.first.map(JSONValue.string)
+    spec["clusterIPs"] = .strings(addresses)
     return []
+  }
+
+  /// Says why an address that the Service asks for is not to be had.
+  private func refusal(of text: String, in range: IPRange, _ others: inout Others) -> String? {
+    let address = IPAddress(literal: text)
+    if let address, held.addresses.contains(address.description) { return nil }
+    guard let address, range.offers(address) else {
+      return "the provided IP (\(text)) is not in the valid range. "
+        + "The range of valid IPs is \(range)"
+    }
+    others.read(view, but: key)
+    return others.addresses.contains(address.description) ? "provided IP is already allocated" : nil
   }
 
   // MARK: - Ports
@@ -249,7 +221,7 @@ struct ServiceAllocation {
         let reason =
           isNew && isTaken ? "provided port is already allocated" : refusal(of: asked, &others)
         guard let reason else { continue }
-        errors.append(Self.error("spec.ports[\(place)].nodePort", String(asked), reason))
+        errors.append(.invalidSpec("ports[\(place)].nodePort", String(asked), reason))
       } else if read.needsNodePorts, var object = port.object {
         var given = shared[number]
         if given == nil { given = try freePort(&own, &others, &random) }
@@ -262,7 +234,7 @@ struct ServiceAllocation {
     guard read.needsHealthPort else { return errors }
     if let number = spec["healthCheckNodePort"]?.int64, number != 0 {
       if let reason = refusal(of: number, &others) {
-        errors.append(Self.error("spec.healthCheckNodePort", String(number), reason))
+        errors.append(.invalidSpec("healthCheckNodePort", String(number), reason))
       }
     } else {
       spec["healthCheckNodePort"] = .number(try freePort(&own, &others, &random))
@@ -290,5 +262,12 @@ struct ServiceAllocation {
     }
     own.insert(port)
     return port
+  }
+}
+
+extension FieldError {
+  /// Refuses a field of the spec. The value is written as Go prints it.
+  static func invalidSpec(_ field: String, _ value: String, _ detail: String) -> FieldError {
+    FieldError(path: "spec.\(field)", type: .invalid, value: value, detail: detail)
   }
 }

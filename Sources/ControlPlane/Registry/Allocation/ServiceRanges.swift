@@ -1,52 +1,64 @@
 import Base
+public import IP
+import JSON
 import ObjectRules
+public import Objects
+import Planning
 
 /// Where the addresses and node ports of Services come from (kube-apiserver's
 /// `--service-cluster-ip-range` and `--service-node-port-range`), and how free ones are drawn.
 public struct ServiceRanges: Hashable, Sendable {
-  /// An IPv4 network: `10.96.0.0/16`.
-  public let network: String
+  public let ipv4: IPRange
+  /// Only a dual-stack cluster has this range.
+  public var ipv6: IPRange?
   public let nodePorts: ClosedRange<Int64>
-  private let base: UInt32
-  /// Bits of the network.
-  private let length: Int
+
+  /// The ServiceCIDR `kubernetes`. All writers of Services read the IPv6 range from it, so they
+  /// agree without being told.
+  public static let published = ObjectKey(.serviceCIDR, name: "kubernetes")
+
+  /// Free addresses are drawn from so many at the start of a range. A /64 has too many to count.
+  private static let drawnAddressesMax: UInt128 = 1 << 24
 
   /// A network of another form, one of less than four addresses, or ports beyond 1...65535 are
   /// programmer errors: flags are checked where they are read.
   public init(network: String = "10.96.0.0/16", nodePorts: ClosedRange<Int64> = 30000...32767) {
-    guard let parsed = NetworkLiteral(network), parsed.base.isIPv4, parsed.length <= 30 else {
+    guard let range = IPRange(network), range.family == .v4, range.prefixLength <= 30 else {
       preconditionFailure("an IPv4 network of at least four addresses")
     }
     precondition(nodePorts.lowerBound > 0 && nodePorts.upperBound <= 65535, "ports")
-    self.network = network
+    ipv4 = range
     self.nodePorts = nodePorts
-    length = parsed.length
-    base = parsed.base.number & (~0 << (32 - UInt32(parsed.length)))
   }
 
-  /// Addresses that Services may have: without the network's own and the broadcast address.
-  private var addressCount: Int { 1 << (32 - length) - 2 }
+  /// One range for each of the cluster's families, IPv4 first.
+  public var networks: [IPRange] { [ipv4, ipv6].compactMap(\.self) }
 
   /// The first address is the API server's own (Service `kubernetes`).
-  public var apiServerAddress: String { text(base + 1) }
+  public var apiServerAddress: String { ipv4.first.advanced(by: 1).description }
 
   /// The tenth address is the name server's (Service `kube-dns`).
-  public var nameServerAddress: String { text(base &+ 10) }
+  public var nameServerAddress: String { ipv4.first.advanced(by: 10).description }
 
-  func contains(_ address: AddressLiteral) -> Bool {
-    guard address.isIPv4, address.number > base else { return false }
-    return Int(address.number - base) <= addressCount
+  /// Returns these ranges with the IPv6 range that the cluster has published, or without any.
+  func asPublished(in view: ClusterView) -> ServiceRanges {
+    let listed = view[Self.published]?.json["spec"]?["cidrs"]?.array ?? []
+    var ranges = self
+    ranges.ipv6 = listed.compactMap { IPRange($0.string ?? "") }.first(of: .v6)
+    return ranges
   }
 
   /// A free address; nil where all are taken. The first part of the range is for those who choose
-  /// an address themselves, and is drawn from last (KEP-3070).
-  func freeAddress(_ taken: Set<String>, _ random: inout PRNG) -> String? {
-    let offset = addressCount < 16 ? 0 : min(max(16, addressCount / 16), 256)
-    let place = Self.freePlace(addressCount, reserved: offset, &random) {
-      let address = text(base + 1 + UInt32($0))
-      return !taken.contains(address) && address != apiServerAddress && address != nameServerAddress
-    }
-    return place.map { text(base + 1 + UInt32($0)) }
+  /// an address themselves, and is drawn from last (KEP-3070). The first and the tenth address are
+  /// never drawn.
+  static func freeAddress(in range: IPRange, _ taken: Set<String>, _ random: inout PRNG) -> String?
+  {
+    func text(_ place: Int) -> String { range.first.advanced(by: UInt128(place + 1)).description }
+    let count = Int(min(range.serviceAddressCount, drawnAddressesMax))
+    let offset = count < 16 ? 0 : min(max(16, count / 16), 256)
+    return freePlace(count, reserved: offset, &random) {
+      $0 != 0 && $0 != 9 && !taken.contains(text($0))
+    }.map(text)
   }
 
   /// A free port, drawn in the same way (KEP-3668).
@@ -71,13 +83,27 @@ public struct ServiceRanges: Hashable, Sendable {
     }
     return nil
   }
+}
 
-  private func text(_ number: UInt32) -> String {
-    [24, 16, 8, 0].map { String(number >> UInt32($0) & 0xFF) }.joined(separator: ".")
+extension IPRange {
+  /// Services get neither the network's own address nor IPv4's broadcast address.
+  fileprivate var serviceAddressCount: UInt128 { last.bits - first.bits - (family == .v4 ? 1 : 0) }
+
+  func offers(_ address: IPAddress) -> Bool {
+    contains(address) && address != first && address.bits - first.bits <= serviceAddressCount
   }
 }
 
-extension AddressLiteral {
-  /// Of an IPv4 address.
-  fileprivate var number: UInt32 { bytes.prefix(4).reduce(0) { $0 << 8 | UInt32($1) } }
+extension IPAddress {
+  /// Reads every spelling that the API's older fields take.
+  init?(literal text: String) {
+    self.init(AddressLiteral(text)?.text ?? text)
+  }
+}
+
+extension Kind {
+  public static let serviceCIDR: Kind = {
+    guard let kind = kept(plural: "servicecidrs") else { preconditionFailure("the kind is kept") }
+    return kind
+  }()
 }

@@ -88,7 +88,7 @@ public struct ManifestApply: Sendable {
   private static func moreCollections(_ manifests: [Manifest]) -> [Collection] {
     let kinds = Set(manifests.map(\.kind))
     var collections: [Collection] = []
-    if kinds.contains(.service) { collections.append(.allocations) }
+    if kinds.contains(.service) { collections += [.allocations, .objects(.serviceCIDR)] }
     if let ingresses = Kind.kept(plural: "ingresses"), kinds.contains(ingresses),
       let classes = Kind.kept(plural: "ingressclasses")
     {

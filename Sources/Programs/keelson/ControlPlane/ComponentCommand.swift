@@ -95,6 +95,7 @@ struct ComponentCommand: Sendable {
     flags.declare(
       "kube-dns-service", .boolean,
       help: "keep the Service kube-system/kube-dns, for a cluster whose nodes run `keelson dns`")
+    ServiceRangeFlags.declare(in: &flags)
     AutoscalerFlags.declare(in: &flags)
     SigningFlags.declare(in: &flags)
   }
@@ -113,6 +114,7 @@ struct ComponentCommand: Sendable {
     guard let servers = apiServers(values) else { return nil }
     let all = ReconcilerTable.controllerManager(
       apiServers: servers, hasDNS: values.boolean("kube-dns-service"),
+      serviceRanges: try ServiceRangeFlags.ranges(values),
       autoscaling: try AutoscalerFlags.settings(values), signers: try SigningFlags.signers(values))
     return choose(all, values)
   }

@@ -205,7 +205,7 @@ struct ClusterCommands {
       "--kubelet-certificate-authority", trusted(.agents),
       "--proxy-client-cert-file", folder.certificate(Leaf.frontProxyFile),
       "--proxy-client-key-file", folder.key(Leaf.frontProxyFile),
-    ] + serviceRangeFlags + plan.apiServerFlags
+    ] + plan.apiServerFlags
   }
 
   private func componentFlags(_ component: ClusterComponent) -> [String] {

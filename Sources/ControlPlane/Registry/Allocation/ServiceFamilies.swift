@@ -1,0 +1,114 @@
+import Base
+import IP
+import JSON
+import ObjectRules
+import Objects
+
+/// Settles a Service's `ipFamilyPolicy` and `ipFamilies`, from what it asks for and what the
+/// cluster has (kube-apiserver's initIPFamilies).
+///
+/// Only the policy moves a Service between one family and two, so that no client which overlooks
+/// the second address gives it up by accident. The spec has passed validation.
+struct ServiceFamilies {
+  private(set) var spec: JSONObject
+  /// It is empty for a new Service.
+  private let before: JSONObject
+  /// The families that the cluster has ranges for, its first one first.
+  private let configured: [String]
+
+  init(_ spec: JSONObject, replacing before: JSONObject, configured: [IPFamily]) {
+    self.spec = spec
+    self.before = before
+    self.configured = configured.map(\.rawValue)
+  }
+
+  private var read: ServiceSpec { ServiceSpec(spec) }
+  private var policy: String? { spec["ipFamilyPolicy"]?.string }
+  private var isSingle: Bool { policy == "SingleStack" }
+
+  /// A Service with neither an address nor a selector may have any family, because others say
+  /// where it leads.
+  private var isOpen: Bool { read.isHeadless && spec["selector"]?.object?.isEmpty != false }
+
+  /// A Service that merely prefers two families stays as it is when the cluster gains or loses one.
+  private var keepsPreference: Bool {
+    policy == "PreferDualStack"
+      && ["type", "ipFamilyPolicy", "ipFamilies", "clusterIPs"].allSatisfy {
+        spec[$0] == before[$0]
+      }
+  }
+
+  /// Completes the spec, or returns what is wrong with it.
+  mutating func settle() -> [FieldError] {
+    guard read.needsAddress, !keepsPreference else { return [] }
+    if policy == nil {
+      spec["ipFamilyPolicy"] =
+        isOpen && read.families.count != 1 ? "RequireDualStack" : "SingleStack"
+    }
+    if isSingle { dropSecondFamily() }
+    var errors = contradictions
+    errors += inferFromAddresses()
+    if errors.isEmpty, !isOpen { errors = unconfigured }
+    guard errors.isEmpty else { return errors }
+    let asked = read.families
+    let offered = isOpen ? IPFamily.allCases.map(\.rawValue) : configured
+    let families = asked + offered.filter { !asked.contains($0) }
+    spec["ipFamilies"] = .strings(Array(families.prefix(isSingle ? 1 : 2)))
+    return []
+  }
+
+  /// A user who sets the policy need not shorten the lists too.
+  private mutating func dropSecondFamily() {
+    for field in ["clusterIPs", "ipFamilies"] where spec[field] == before[field] {
+      if let first = spec[field]?[0] { spec[field] = [first] }
+    }
+  }
+
+  /// Complains of lists that are too long for the policy, or were shortened against it.
+  private var contradictions: [FieldError] {
+    let lists = [
+      (field: "clusterIPs", one: "cluster IP", many: "cluster IPs"),
+      (field: "ipFamilies", one: "IP family", many: "IP families"),
+    ]
+    return lists.compactMap { list in
+      let count = spec[list.field]?.array?.count
+      if isSingle, count == 2 {
+        return policyError(
+          "must be 'RequireDualStack' or 'PreferDualStack' when multiple \(list.many) are specified"
+        )
+      }
+      guard !isSingle, count == 1, before[list.field]?.array?.count == 2 else { return nil }
+      return policyError("must be 'SingleStack' to release the secondary \(list.one)")
+    }
+  }
+
+  /// Names the families of the addresses that the user has chosen.
+  private mutating func inferFromAddresses() -> [FieldError] {
+    for (place, text) in read.addresses.enumerated().dropFirst(read.families.count) {
+      guard let family = IPAddress(literal: text)?.family.rawValue else { continue }
+      guard configured.contains(family) else {
+        let detail = "\(family) is not configured on this cluster"
+        return [.invalidSpec("clusterIPs[\(place)]", GoText.list(read.addresses), detail)]
+      }
+      spec["ipFamilies"] = .strings(read.families + [family])
+    }
+    return []
+  }
+
+  private var unconfigured: [FieldError] {
+    var errors: [FieldError] = []
+    if policy == "RequireDualStack", configured.count < 2 {
+      errors.append(policyError("this cluster is not configured for dual-stack services"))
+    }
+    for (place, family) in read.families.enumerated() where !configured.contains(family) {
+      errors.append(
+        .invalidSpec(
+          "ipFamilies[\(place)]", GoText.quoted(family), "not configured on this cluster"))
+    }
+    return errors
+  }
+
+  private func policyError(_ detail: String) -> FieldError {
+    .invalidSpec("ipFamilyPolicy", GoText.quoted(policy ?? ""), detail)
+  }
+}
