@@ -94,9 +94,12 @@ public struct ProxyDestination: Hashable, Sendable {
       guard let number = port?["port"]?.int64 else { continue }
       for endpoint in subset["addresses"]?.array ?? [] {
         guard let name = endpoint["targetRef"]?["name"]?.string,
-          let address = view[ObjectKey(.pod, namespace: namespace, name: name)].flatMap(address),
-          address == endpoint["ip"]?.string
+          let pod = view[ObjectKey(.pod, namespace: namespace, name: name)],
+          let address = address(of: pod), let listed = endpoint["ip"]?.string
         else { continue }
+        // The Endpoints of an IPv6 Service list the pod by its second address.
+        let second = pod.json["status"]?["podIPs"]?[1]?["ip"]?.string
+        guard listed == address || listed == second else { continue }
         found.append((address, Int(number)))
       }
     }
