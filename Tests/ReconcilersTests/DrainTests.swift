@@ -39,7 +39,7 @@ import Testing
     let meta: JSONValue = ["name": "web", "namespace": "default", "uid": "uid-web"]
     story.put(["apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": spec])
     let status: JSONValue = [
-      "phase": "Running", "podIP": "10.244.1.2",
+      "phase": "Running", "podIPs": [["ip": "10.244.1.2"], ["ip": "fd00:244::2"]],
       "conditions": [["type": "Ready", "status": setting.ready]],
     ]
     story.put(podObject("p", node: "n1", meta: ["labels": ["app": "web"]], status: status))
@@ -96,6 +96,20 @@ import Testing
       acknowledge(story.revision, on: proxy, &story)
     }
     #expect(story.view[desired]?.json["drained"] == true && story.view[request] == nil)
+  }
+
+  @Test(arguments: [["IPv6"], ["IPv4", "IPv6"]], UInt64(1)...4)
+  func `waits for the records of each family`(families: [String], seed: UInt64) throws {
+    let addresses = families.map { $0 == "IPv4" ? "10.96.0.7" : "fd00:96::7" }
+    let spec: JSONValue = [
+      "ipFamilies": .strings(families), "clusterIP": .string(addresses[0]),
+      "clusterIPs": .strings(addresses),
+    ]
+    let story = try afterDeletion(Setting(service: spec), seed: seed)
+    let revision = try #require(story.view[request]).modRevision
+    let records = story.view.endpointsRecords(of: ServiceName(namespace: "default", name: "web"))
+    #expect(records.flatMap(\.endpoints).map(\.state) == families.map { _ in .terminating })
+    #expect(records.allSatisfy { $0.modRevision < revision })
   }
 
   @Test func `does not wait for a proxy whose lease has ended`() throws {

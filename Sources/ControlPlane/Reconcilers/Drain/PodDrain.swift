@@ -25,7 +25,7 @@ struct PodDrain {
     return asksProxies ? Self.secondsMax : Self.fixedSeconds
   }
 
-  var isProxied: Bool { !services.isEmpty && !proxies.isEmpty }
+  var isProxied: Bool { !listings.isEmpty && !proxies.isEmpty }
 
   var asksProxies: Bool { view.objects(.node).count <= Self.acknowledgingNodesMax }
 
@@ -34,8 +34,7 @@ struct PodDrain {
   /// A ready pod must be listed as terminating. If it is not listed at all, the record that brings
   /// it in may still be on its way.
   var isRecorded: Bool {
-    let address = address
-    return services.allSatisfy { service in
+    listings.allSatisfy { service, address in
       let states = view.endpointsRecords(of: service).flatMap(\.endpoints)
         .filter { $0.address == address }.map(\.state)
       return !states.contains(.ready) && (!states.isEmpty || pod.pod?.isReady != true)
@@ -47,26 +46,27 @@ struct PodDrain {
     proxies.allSatisfy { ProxyReport($0.json).acknowledged >= revision }
   }
 
-  private var address: IPAddress? {
-    ServicePods.address(of: pod, "IPv4").flatMap({ IPAddress($0) })
-  }
-
   private var proxies: [StoredObject] {
     view.objects(.node).compactMap { view[.actualProxy($0.meta.name)] }
   }
 
-  /// The Services whose proxies drop the pod because it is deleted. One that publishes addresses
-  /// that are not ready keeps the pod until its end, and one that is deleted keeps its slices.
-  private var services: [ServiceName] {
-    guard address != nil else { return [] }
-    return view.objects(.service, in: pod.meta.namespace).compactMap { service in
+  /// The Services whose proxies drop the pod because it is deleted, once for each address by which
+  /// they know it. One that publishes addresses that are not ready keeps the pod until its end, and
+  /// one that is deleted keeps its slices.
+  private var listings: [(service: ServiceName, address: IPAddress)] {
+    let addresses = ServicePods.addresses(of: pod).compactMap { IPAddress($0) }
+    guard !addresses.isEmpty else { return [] }
+    var listings: [(service: ServiceName, address: IPAddress)] = []
+    for service in view.objects(.service, in: pod.meta.namespace) {
       guard let pods = ServicePods(service), pods.selects(pod.meta.labels),
         !pods.publishesNotReady, !service.meta.isBeingDeleted, !pods.ports(on: pod).isEmpty
-      else { return nil }
+      else { continue }
       let record = ServiceRecord(service.json)
-      guard !record.clusterIPs.isEmpty, record.isProxied else { return nil }
-      return ServiceName(namespace: pods.key.namespace, name: pods.key.name)
+      guard record.isProxied else { continue }
+      let name = ServiceName(namespace: pods.key.namespace, name: pods.key.name)
+      listings += record.clusterIPs.compactMap { addresses.first(of: $0.family) }.map { (name, $0) }
     }
+    return listings
   }
 }
 
