@@ -461,7 +461,7 @@ import Testing
     let desired = DesiredPodFile(revision: 3, value: Bytes(value))
     pod.take(KeptPod(uid: "u1", desired: desired), for: PodReading(), at: moment)
     func state() -> PodStatus.State {
-      pod.report(backoff: RestartBackoff(), host: "").status.containers[0].state
+      pod.report(backoff: RestartBackoff(), host: []).status.containers[0].state
     }
     pod.supervisorEnded(.failed("no space"), now: moment.instant)
     #expect(state() == .waiting(reason: "CreateContainerError", message: "no space"))

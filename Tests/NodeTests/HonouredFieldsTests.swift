@@ -12,7 +12,7 @@ import Testing
   ) throws(PodError) -> Pod {
     var reading = PodReading()
     reading.node = "n1"
-    reading.addresses = PodAddresses(host: "10.0.0.7")
+    reading.addresses = PodAddresses(host: ["10.0.0.7"])
     reading.allocatable.cpuMilli = 4000
     if isAdopted { reading.started = ["main": []] }
     let text = """

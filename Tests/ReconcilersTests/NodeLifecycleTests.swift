@@ -94,6 +94,20 @@ import Testing
     #expect(story.rejections.isEmpty)
   }
 
+  @Test(arguments: [true, false])
+  func `a Node names an IPv6 range that comes or goes`(comes: Bool) throws {
+    var story = story(["n1"])
+    let both = ["10.244.0.0/24", "fd00:244::/64"]
+    let (early, late) = comes ? ([both[0]], both) : (both, [both[0]])
+    for ranges in [early, late] {
+      story.put(.actualNode("n1"), nodeReport().replacing("spec", ["podCIDRs": .strings(ranges)]))
+      story.settle()
+    }
+    let node = try #require(story.node("n1"))
+    #expect(node.json["spec"]?["podCIDRs"] == .strings(early) && story.rejections.isEmpty)
+    #expect(node.meta.annotations["keelson.dev/pod-cidr"] == late.joined(separator: ","))
+  }
+
   @Test func `what users write on a Node stays`() throws {
     var story = story(["n1"])
     var node = JSONValue.object(try #require(story.node("n1")).json)

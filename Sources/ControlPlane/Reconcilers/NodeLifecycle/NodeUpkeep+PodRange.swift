@@ -7,18 +7,24 @@ import Planning
 extension NodeUpkeep {
   /// Returns the spec of a Node whose agent has sent this report.
   static func spec(reportedBy report: StoredObject) -> JSONObject {
-    guard let range = NodeRecord(report.json).podRanges.first else { return JSONObject() }
+    let ranges = podRanges(of: report)
+    guard let first = ranges.first else { return JSONObject() }
     var spec = JSONObject()
-    spec["podCIDR"] = .string(range.description)
-    spec["podCIDRs"] = [.string(range.description)]
+    spec["podCIDR"] = .string(first)
+    spec["podCIDRs"] = .strings(ranges)
     return spec
   }
 
-  /// Makes the Node name the range of pods that its agent reports; nil where it does.
+  private static func podRanges(of node: StoredObject) -> [String] {
+    NodeRecord(node.json).podRanges.map(\.description)
+  }
+
+  /// Makes the Node name the ranges of pods that its agent reports; nil where it does. The API lets
+  /// `podCIDRs` not even gain a family, so any later change goes into an annotation.
   var podRangeStep: Step? {
-    guard let report, let range = NodeRecord(report.json).podRanges.first,
-      range != NodeRecord(node.json).podRanges.first
-    else { return nil }
+    guard let report else { return nil }
+    let ranges = Self.podRanges(of: report)
+    guard !ranges.isEmpty, ranges != Self.podRanges(of: node) else { return nil }
     var changed = node.json
     if node.json["spec"]?["podCIDRs"]?.array?.first == nil {
       changed.edit("spec") { spec in
@@ -26,7 +32,9 @@ extension NodeUpkeep {
       }
     } else {
       changed.edit("metadata") { meta in
-        meta.edit("annotations") { $0[NodeRecord.podRangeAnnotation] = .string(range.description) }
+        meta.edit("annotations") {
+          $0[NodeRecord.podRangeAnnotation] = .string(ranges.joined(separator: ","))
+        }
       }
     }
     return Step([.update(from: node, to: changed)], guards: [.unchanged(report)])

@@ -180,7 +180,7 @@ extension AgentCore {
   /// The end of a pod waits for its teardown, so that its successor finds its host ports free.
   private mutating func report(_ uid: String, _ turn: inout Turn) {
     guard let pod = pods[uid] else { return }
-    let report = pod.report(backoff: configuration.backoff, host: configuration.address)
+    let report = pod.report(backoff: configuration.backoff, host: nodeAddresses)
     let isLeaving = pod.orders?.isReleased == true && !pod.supplies.host.isBare
     let patience: Duration =
       if report.status.isBeginning || pod.health.isSettling || isLeaving {

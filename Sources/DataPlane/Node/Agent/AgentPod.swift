@@ -379,17 +379,17 @@ struct AgentPod: Sendable {
 
   // MARK: - Reporting
 
-  /// `host` is the node's address.
-  func report(backoff: RestartBackoff, host: String) -> PodReport {
+  /// `host` holds the node's addresses.
+  func report(backoff: RestartBackoff, host: [String]) -> PodReport {
     var view = view
     // Until it is forgotten, a pod whose key is gone shows as one that is being stopped.
     if case .gone = desire, let pod { view.desire = .stop(pod) }
     var status = PodStatus(view, backoff: backoff)
     if let orders, status.startTime != nil || orders.sandbox != nil, !host.isEmpty {
-      status.addresses = orders.addresses.isEmpty ? [host] : orders.addresses
+      status.addresses = PodAddresses(host: host, own: orders.addresses).pod
     }
     if runtime == .containers { status.startTime = orders?.admittedAt ?? admittedAt?.wall }
-    if status.startTime != nil || !status.addresses.isEmpty { status.hostAddress = host }
+    if status.startTime != nil || !status.addresses.isEmpty { status.hostAddresses = host }
     let hasBegun = status.containers.contains { shown in
       outline.containers.isEmpty || outline.containers.contains { $0.name == shown.name }
     }

@@ -1,15 +1,15 @@
-/// Where a pod is reached.
+/// Where a pod is reached. Each list has at most one address of each family.
 public struct PodAddresses: Hashable, Sendable {
-  /// The node's own address; empty where it has none to tell.
-  public var host: String
+  /// The node's own addresses; empty where it has none to tell.
+  public var host: [String]
   /// The addresses that the network gave the pod; empty where it shares its host's.
   public var own: [String]
 
-  public init(host: String = "", own: [String] = []) {
+  public init(host: [String] = [], own: [String] = []) {
     self.host = host
     self.own = own
   }
 
-  /// The pod's first address.
-  public var pod: String { own.first ?? host }
+  /// The pod's addresses, be they its own or its host's.
+  public var pod: [String] { own.isEmpty ? host : own }
 }

@@ -83,6 +83,13 @@ struct PodAdmission {
 }
 
 extension AgentCore {
+  /// The node's address of each family; empty where it has none to tell.
+  var nodeAddresses: [String] {
+    guard !configuration.address.isEmpty else { return [] }
+    let second = configuration.network.ipv6?.nodeAddress.map { ["\($0)"] }
+    return [configuration.address] + (second ?? [])
+  }
+
   /// How desired pods are to be read here.
   var reading: PodReading {
     var reading = PodReading()
@@ -91,7 +98,7 @@ extension AgentCore {
     reading.clusterDomain = configuration.network.clusterDomain
     reading.runtime = configuration.runtime
     reading.securityModules = configuration.securityModules
-    reading.addresses = PodAddresses(host: configuration.address)
+    reading.addresses = PodAddresses(host: nodeAddresses)
     reading.allocatable = room?.allocatable ?? ResourceAmounts()
     return reading
   }

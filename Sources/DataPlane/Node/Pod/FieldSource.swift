@@ -145,10 +145,10 @@ struct FieldSource {
     case "metadata.uid": return uid
     case "spec.nodeName": return reading.node
     case "spec.serviceAccountName": return pod["spec"]?["serviceAccountName"]?.string ?? ""
-    case "status.hostIP", "status.hostIPs": return reading.addresses.host
-    case "status.podIPs" where reading.addresses.own.count > 1:
-      return reading.addresses.own.joined(separator: ",")
-    case "status.podIP", "status.podIPs": return reading.addresses.pod
+    case "status.hostIP": return reading.addresses.host.first ?? ""
+    case "status.hostIPs": return reading.addresses.host.joined(separator: ",")
+    case "status.podIP": return reading.addresses.pod.first ?? ""
+    case "status.podIPs": return reading.addresses.pod.joined(separator: ",")
     case _:
       for list in ["labels", "annotations"] {
         guard path.hasPrefix("metadata.\(list)['"), path.hasSuffix("']") else { continue }

@@ -7,6 +7,8 @@ public import JSON
 public struct NodeReport: Hashable, Sendable {
   public var node: String
   public var address: String
+  /// The second address of a node of a dual-stack cluster.
+  public var ipv6Address: IPAddress?
   public var facts: HostFacts
   var pressures: Set<Pressure> = []
   var isShuttingDown = false
@@ -15,8 +17,8 @@ public struct NodeReport: Hashable, Sendable {
   public var isolation: Isolation
   /// Where the agent serves logs; nil where it does not.
   public var port: Int?
-  /// The addresses of the node's pods; nil where nobody is to route them.
-  public var podRange: IPv4Range?
+  /// The addresses of the node's pods, IPv4 first; empty where nobody is to route them.
+  public var podRanges: [IPRange] = []
   public var images: [Image] = []
   public var enforcesPolicies = false
 
@@ -83,12 +85,7 @@ public struct NodeReport: Hashable, Sendable {
     let resources = JSONValue.object(amounts)
     var status = JSONObject([
       .init(name: "capacity", value: resources), .init(name: "allocatable", value: resources),
-      .init(
-        name: "addresses",
-        value: [
-          ["type": "Hostname", "address": .string(facts.hostName)],
-          ["type": "InternalIP", "address": .string(address)],
-        ]),
+      .init(name: "addresses", value: .array(addresses)),
       .init(name: "conditions", value: .array(conditions)),
     ])
     if let port {
@@ -105,7 +102,6 @@ public struct NodeReport: Hashable, Sendable {
           ]
         })
     }
-    let spec: JSONValue = podRange.map { ["podCIDR": .string($0.description)] } ?? [:]
     return [
       "apiVersion": "v1", "kind": "Node", "metadata": ["name": .string(node)],
       "spec": spec, "status": .object(status),
@@ -117,6 +113,17 @@ public struct NodeReport: Hashable, Sendable {
         "shared": .array(hasContainers ? [] : Self.sharedByProcesses.map { .string($0) }),
       ],
     ]
+  }
+
+  private var spec: JSONValue {
+    let ranges = podRanges.map { JSONValue.string($0.description) }
+    return ranges.first.map { ["podCIDR": $0, "podCIDRs": .array(ranges)] } ?? [:]
+  }
+
+  private var addresses: [JSONValue] {
+    let name: JSONValue = ["type": "Hostname", "address": .string(facts.hostName)]
+    let own = [address, ipv6Address?.description].compactMap(\.self)
+    return [name] + own.map { ["type": "InternalIP", "address": .string($0)] }
   }
 
   /// The conditions' states, by type.

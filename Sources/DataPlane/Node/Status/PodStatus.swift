@@ -7,8 +7,8 @@ public struct PodStatus: Hashable, Sendable {
   public var reason: String
   public var message: String
   public var startTime: WallTime?
-  /// The node's address and the pod's own; empty until they are known.
-  public var hostAddress = ""
+  /// The node's addresses and the pod's own; empty until they are known.
+  public var hostAddresses: [String] = []
   public var addresses: [String] = []
   public var conditions: [Condition]
   public var initContainers: [ContainerStatus] = []

@@ -46,9 +46,10 @@ extension PodStatus {
     if !reason.isEmpty { object["reason"] = .string(reason) }
     if !message.isEmpty { object["message"] = .string(message) }
     // The lists that hold the same are the status reconciler's to add.
-    if !hostAddress.isEmpty { object["hostIP"] = .string(hostAddress) }
-    object["podIP"] = addresses.first.map(JSONValue.string)
-    if addresses.count > 1 { object["podIPs"] = .array(addresses.map { ["ip": .string($0)] }) }
+    for (one, list, all) in [("hostIP", "hostIPs", hostAddresses), ("podIP", "podIPs", addresses)] {
+      object[one] = all.first.map(JSONValue.string)
+      if all.count > 1 { object[list] = .array(all.map { ["ip": .string($0)] }) }
+    }
     if let startTime { object["startTime"] = .string(startTime.rfc3339) }
     if !conditions.isEmpty { object["conditions"] = .array(conditions.map(\.json)) }
     if !initContainers.isEmpty {

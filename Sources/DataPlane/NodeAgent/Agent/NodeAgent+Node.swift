@@ -25,7 +25,8 @@ extension NodeAgent {
       report.enforcesPolicies =
         policies != nil && configuration.runtime == .containers
         && !supplier.work.network.bridgeFilter.isLacking
-      report.podRange = configuration.network.podRange
+      report.ipv6Address = configuration.network.ipv6?.nodeAddress
+      report.podRanges = configuration.network.families.map(\.podRange)
       report.images = supplier.images.list().map(NodeReport.Image.init)
       host.take(.nodeReport(report))
     } catch {
