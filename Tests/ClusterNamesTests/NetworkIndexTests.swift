@@ -77,6 +77,15 @@ import Testing
     for foreign in ["10", "245.10", "x.244.10"] { #expect(answer(foreign) == nil) }
   }
 
+  @Test func `a reverse name spells a range in one way only`() {
+    let ranges = ["2.0.192.in-addr": "192.0.2.0/24", "1.D.f.ip6": "fd10::/12", "ip6": "::/0"]
+    for (text, range) in ranges { #expect(name(text + ".arpa").reversedRange == IPRange(range)) }
+    let long = String(repeating: "0.", count: 33) + "ip6"
+    for odd in ["02.in-addr", "256.in-addr", "1.1.1.1.1.in-addr", "fd.ip6", "+1.ip6", long] {
+      #expect(name(odd + ".arpa").reversedRange == nil, "\(odd)")
+    }
+  }
+
   @Test func `a copy that is cut or changed anywhere is refused`() {
     let copy = ServerUnderTest().core.zone.index.encoded()
     for place in 0..<copy.count {

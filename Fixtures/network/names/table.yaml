@@ -9,6 +9,10 @@ items:
   metadata: {name: web, namespace: shop}
   spec: {clusterIP: 10.96.0.80, ports: [{port: 80}]}
 - kind: Service
+  metadata: {name: dual}
+  spec: {clusterIPs: ["fd00:96::2", 10.96.0.82], ports: [{name: http, port: 80}]}
+- {kind: Service, metadata: {name: six}, spec: {clusterIP: "fd00:96::6"}}
+- kind: Service
   metadata: {name: headless}
   spec: {clusterIP: None, ports: [{name: https, port: 443}]}
 - kind: EndpointSlice

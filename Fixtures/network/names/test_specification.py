@@ -16,6 +16,10 @@ RECORDS = {
     f"kubernetes.{NS} A": ["A 10.96.0.1"],
     f"_https._tcp.kubernetes.{NS} SRV": [f"SRV 0 100 443 kubernetes.{NS}"],
     "-x 10.96.0.1": [f"PTR kubernetes.{NS}"],
+    f"dual.{NS} A": ["A 10.96.0.82"],
+    f"dual.{NS} AAAA": ["AAAA fd00:96::2"],
+    f"six.{NS} AAAA": ["AAAA fd00:96::6"],
+    "-x fd00:96::2": [f"PTR dual.{NS}"],
     # Section 2.4.
     f"headless.{NS} A": ["A 10.244.0.100", "A 10.244.0.101"],
     f"headless.{NS} AAAA": ["AAAA 2001:db8::1"],
@@ -41,12 +45,13 @@ RECORDS = {
 }
 ABSENCES = {
     "NOERROR": [f"kubernetes.{NS} AAAA", f"_tcp.kubernetes.{NS} SRV", NS, "svc.cluster.local",
-                f"_https._tcp.kubernetes.{NS} A", "shop.pod.cluster.local", "cluster.local"],
+                f"_https._tcp.kubernetes.{NS} A", "shop.pod.cluster.local", "cluster.local",
+                f"six.{NS} A", "4.4.2.0.0.0.D.f.ip6.arpa"],
     "NXDOMAIN": [f"none.{NS}", f"empty.{NS}", f"unready.headless.{NS}", f"leaving.headless.{NS}",
                  f"_https._udp.kubernetes.{NS} SRV", f"_http._tcp.kubernetes.{NS} SRV",
                  "_tcp.web.shop.svc.cluster.local SRV", "none.svc.cluster.local", "x.cluster.local",
                  "10-244-7-256.shop.pod.cluster.local", "-x 10.96.0.2", "-x 10.244.0.103",
-                 f"x.foo.{NS}"],
+                 f"x.foo.{NS}", "-x fd00:96::3", "-x fd00:244::3"],
 }
 
 
@@ -54,7 +59,9 @@ class Specification(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.enterClassContext(Upstream({"www.example.test": ["192.0.2.53", "2001:db8::53"]}))
-        cls.enterClassContext(Server(TABLE, f"--forward={UPSTREAM}"))
+        cls.enterClassContext(Server(TABLE, f"--forward={UPSTREAM}",
+                                     "--cluster-cidr=10.244.0.0/16,fd00:244::/32",
+                                     "--service-cidr=10.96.0.0/16,fd00:96::/112"))
 
     def test_records(self):
         for question, records in RECORDS.items():
@@ -73,6 +80,8 @@ class Specification(unittest.TestCase):
                                      (status, [], [SOA]))
 
     def test_srv_records_bring_their_addresses(self):
+        self.assertCountEqual(dig(f"_http._tcp.dual.{NS}", "SRV").additional,
+                              ["A 10.96.0.82", "AAAA fd00:96::2"])
         self.assertCountEqual(dig(f"_https._tcp.headless.{NS}", "SRV").additional,
                               ["A 10.244.0.100", "A 10.244.0.101", "AAAA 2001:db8::1"])
 

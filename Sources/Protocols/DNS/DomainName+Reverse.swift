@@ -7,30 +7,28 @@ extension DomainName {
   /// The domain `ip6.arpa` (RFC 3596 §2.5).
   public static let reverseIPv6 = DomainName(octets: Array("\u{3}ip6\u{4}arpa".utf8))
 
-  /// The address 192.0.2.1 for the name `1.2.0.192.in-addr.arpa`.
-  public var reversedIPv4: IPv4Address? {
-    guard let octets = stem(in: .reverseIPv4)?.labels, octets.count == 4 else { return nil }
-    return IPv4Address(canonical: octets.reversed().joined(separator: "."))
+  /// The addresses to which the name leads: 192.0.2.0/24 for `2.0.192.in-addr.arpa`, and 2001::/16
+  /// for `1.0.0.2.ip6.arpa`. The name of one address gives the range of that address alone.
+  public var reversedRange: IPRange? {
+    reversedRange(of: .v4, in: .reverseIPv4, labelBits: 8, radix: 10)
+      ?? reversedRange(of: .v6, in: .reverseIPv6, labelBits: 4, radix: 16)
   }
 
-  /// The range 192.0.2.0/24 for the name `2.0.192.in-addr.arpa`, which leads to its addresses.
-  public var reversedIPv4Range: IPv4Range? {
-    guard let octets = stem(in: .reverseIPv4)?.labels, (1...3).contains(octets.count) else {
-      return nil
+  private func reversedRange(of family: IPFamily, in domain: DomainName, labelBits: Int, radix: Int)
+    -> IPRange?
+  {
+    guard let labels = stem(in: domain)?.labels else { return nil }
+    let length = labels.count * labelBits
+    guard length <= family.addressBits else { return nil }
+    var prefix: UInt128 = 0
+    for label in labels.reversed() {
+      // A number has one spelling, without a sign or leading zeros.
+      guard let value = UInt8(label, radix: radix), value >> labelBits == 0,
+        String(value, radix: radix) == label.lowercased()
+      else { return nil }
+      prefix = prefix << labelBits | UInt128(value)
     }
-    let text = (octets.reversed() + repeatElement("0", count: 4 - octets.count)).joined(
-      separator: ".")
-    return IPv4Address(canonical: text).map { IPv4Range($0, prefixLength: UInt8(8 * octets.count)) }
-  }
-
-  /// The address for a name of 32 hexadecimal digits, the last one first, in `ip6.arpa`.
-  public var reversedIPv6: IPv6Address? {
-    guard let digits = stem(in: .reverseIPv6)?.labels, digits.count == 32 else { return nil }
-    var (high, low): (UInt64, UInt64) = (0, 0)
-    for digit in digits.reversed() {
-      guard digit.utf8.count == 1, let value = UInt64(digit, radix: 16) else { return nil }
-      (high, low) = (high << 4 | low >> 60, low << 4 | value)
-    }
-    return IPv6Address(high: high, low: low)
+    let first = IPAddress(family, bits: prefix << (Int(family.addressBits) - length))
+    return IPRange(first, prefixLength: UInt8(length))
   }
 }

@@ -1,6 +1,5 @@
 import DNS
 import IP
-import NetworkRecords
 
 /// An address is spelled as one label with dashes: `10-244-0-5` or `2001-db8--1`.
 extension IPAddress {
@@ -13,11 +12,7 @@ extension IPAddress {
   }
 
   var label: String {
-    let text =
-      switch self {
-      case .v4(let address): address.description
-      case .v6(let address): address.description
-      }
+    let text = description
     // A host name neither begins nor ends with a dash.
     let padded = (text.hasPrefix(":") ? "0" : "") + text + (text.hasSuffix(":") ? "0" : "")
     return String(padded.map { $0 == "." || $0 == ":" ? "-" : $0 })

@@ -9,6 +9,7 @@ import NetworkRecords
 ///     10-244-0-5.<namespace>.pod.<domain>       A, AAAA
 ///     [...]<service>.<namespace>.svc.<domain>   see `ServiceNames`
 ///     5.0.244.10.in-addr.arpa                   PTR
+///     5.0.0.0.[...].0.0.d.f.ip6.arpa            PTR
 ///
 /// Records are made when they are asked for, so there is nothing to keep in step with the index.
 /// A name that only leads to others exists without records (RFC 8020): the functions below return
@@ -38,20 +39,13 @@ public struct ClusterZone: Sendable {
     if let stem = question.name.stem(in: domain) {
       return answer(question, from: records(at: stem.labels[...], for: question.type), in: domain)
     }
-    if let address = question.name.reversedIPv4 {
-      let pointers = pointers(of: .v4(address))
-      guard pointers != nil || ranges.contains(where: { $0.contains(.v4(address)) }) else {
-        return nil
-      }
-      return answer(question, from: pointers, in: .reverseIPv4)
+    guard let range = question.name.reversedRange else { return nil }
+    // A name that leads to addresses exists. An upstream would deny it, and so all names below it.
+    let found = range.first == range.last ? pointers(of: range.first) : []
+    guard found?.isEmpty == false || ranges.contains(where: { $0.contains(range) }) else {
+      return nil
     }
-    if let range = question.name.reversedIPv4Range {
-      // An upstream would deny the name, and with it all the names below it.
-      guard ranges.contains(where: { $0.contains(IPRange(range)) }) else { return nil }
-      return answer(question, from: [], in: .reverseIPv4)
-    }
-    guard let address = question.name.reversedIPv6 else { return nil }
-    return pointers(of: .v6(address)).map { answer(question, from: $0, in: .reverseIPv6) }
+    return answer(question, from: found, in: range.family == .v4 ? .reverseIPv4 : .reverseIPv6)
   }
 
   private func answer(_ question: Question, from found: [RecordData]?, in apex: DomainName)
