@@ -1,6 +1,7 @@
 """Sockets and `ip` within the lab's network namespaces: the host, its pods, and an outside."""
 
 import contextlib
+import ipaddress
 import json
 import os
 import socket
@@ -11,25 +12,32 @@ import lab
 TCP, UDP = socket.SOCK_STREAM, socket.SOCK_DGRAM
 
 
+def of_version(version, addresses):
+    (address,) = (each for each in addresses if ipaddress.ip_address(each).version == version)
+    return address
+
+
 class Place:
-    """A network namespace, and the address by which the others know it."""
+    """A network namespace, and the address by which the others know it. Its sockets are of that
+    address's family."""
 
     def __init__(self, path, address):
         self.path, self.address = path, address
 
     @staticmethod
-    def of_pod(case, name):
-        address = case.wait(name)["status"]["podIP"]
+    def of_pod(case, name, version=4):
+        address = of_version(version, (each["ip"] for each in case.wait(name)["status"]["podIPs"]))
         return Place(f"{case.pod_folder(name)}/sandbox/net", address)
 
     @staticmethod
-    def of_node(cluster, name):
+    def of_node(cluster, name, version=4):
         def reported():
             code, text = cluster.ask("GET", f"/api/v1/nodes/{name}")
             return code == 200 and json.loads(text).get("status", {}).get("addresses")
         # `up` waits for an agent's heartbeat, and the Node follows from that.
         addresses = lab.until(reported, f"the addresses of {name}")
-        (address,) = (each["address"] for each in addresses if each["type"] == "InternalIP")
+        address = of_version(
+            version, (each["address"] for each in addresses if each["type"] == "InternalIP"))
         pin = f"{cluster.folder}/run/{name}.net"
         return Place(pin if os.path.exists(pin) else f"{cluster.folder}/run/host.net", address)
 
@@ -43,8 +51,9 @@ class Place:
                 assert isolation.libc.setns(home.fileno(), isolation.CLONE_NEWNET) == 0
 
     def socket(self, kind, port=0, protocol=0, address=""):
+        family = socket.AF_INET6 if ":" in (self.address or "") else socket.AF_INET
         with self.entered():
-            made = socket.socket(socket.AF_INET, kind, protocol)
+            made = socket.socket(family, kind, protocol)
         made.settimeout(10)
         made.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         made.bind((address, port))
