@@ -95,6 +95,7 @@ let table = [
     "Objects", "ControlPlane", .pure, ["Base", "JSON", "Protobuf", "NetworkRecords"],
     excluded: ["schema"]),
   Row("NetworkPolicies", "ControlPlane", .pure, ["IP", "JSON", "NetworkRecords", "Objects"]),
+  Row("IngressRecords", "ControlPlane", .pure, ["JSON", "NetworkRecords"]),
   Row("CEL", "ControlPlane", .pure, ["Base", "IP", "JSON", "Regex", "Objects"]),
   Row("AdmissionControl", "ControlPlane", .pure, ["Base", "JSON", "Objects", "CEL"]),
   Row("CustomSchemas", "ControlPlane", .pure, ["Base", "JSON", "Regex", "CEL", "Objects"]),
@@ -122,7 +123,7 @@ let table = [
     "Reconcilers", "ControlPlane", .pure,
     [
       "Base", "JSON", "Objects", "Definitions", "Tables", "Planning", "ObjectRules", "Registry",
-      "NetworkRecords", "IP", "AdmissionControl", "NetworkPolicies",
+      "NetworkRecords", "IP", "AdmissionControl", "NetworkPolicies", "IngressRecords",
     ]),
   Row(
     "Component", "ControlPlane", .pure,
@@ -178,13 +179,25 @@ let table = [
     "ServiceTable", "DataPlane", .pure,
     ["Base", "IP", "Netlink", "EtcdAPI", "Informers", "NetworkRecords"]),
   Row(
+    "IngressTable", "DataPlane", .pure,
+    [
+      "Base", "IP", "JSON", "EtcdAPI", "Informers", "NetworkRecords", "IngressRecords",
+      "ServiceTable",
+    ]),
+  Row(
+    "IngressServer", "DataPlane", .shell,
+    [
+      "Base", "IP", "Linux", "Crypto", "EventLoop", "StoreClient", "IngressRecords", "ServiceTable",
+      "IngressTable",
+    ]),
+  Row(
     "NetworkSource", "DataPlane", .shell,
     ["Base", "Linux", "EventLoop", "StoreClient", "NetworkRecords", "ServiceTable"]),
   Row(
     "ServiceProxy", "DataPlane", .shell,
     [
       "Base", "IP", "Netlink", "Linux", "EventLoop", "StoreClient", "NetworkRecords",
-      "ServiceTable", "NetworkSource",
+      "ServiceTable", "NetworkSource", "IngressServer",
     ]),
 
   Row("ClusterNames", "DataPlane", .pure, ["Base", "IP", "DNS", "NetworkRecords"]),
@@ -208,7 +221,7 @@ let table = [
       "Definitions", "Tables", "Planning", "ObjectRules", "Registry", "Reconcilers", "Component",
       "ReconcilerRuntime", "API", "APIServer", "Images", "ImageStore", "Node", "NodeAgent",
       "ClusterDNS", "ServiceTable", "NetworkSource", "ServiceProxy", "NetworkRecords", "PKI",
-      "Hosts", "Simulator",
+      "Hosts", "Simulator", "IngressServer",
     ],
     excluded: ["Manual"]),
   Row("simulate", "Programs", .program, ["Base", "Linux", "Simulator"]),
@@ -290,6 +303,13 @@ let tests: [(name: String, imports: [String])] = [
   ("HostsTests", ["Base", "IP", "JSON", "Hosts"]),
   ("ImagesTests", ["Base", "HTTP", "Images"]),
   ("InformersTests", ["Base", "EtcdAPI", "Informers"]),
+  (
+    "IngressTableTests",
+    [
+      "Base", "IP", "JSON", "EtcdAPI", "NetworkRecords", "IngressRecords", "ServiceTable",
+      "IngressTable",
+    ]
+  ),
   ("JSONTests", ["Base", "JSON"]),
   ("KVStoreTests", ["Base", "Protobuf", "EtcdAPI", "Bolt", "KVStore"]),
   ("LinuxTests", ["Base", "Linux", "Netlink"]),

@@ -38,6 +38,7 @@ public enum ReconcilerTable {
       FlowControlReconciler(),
       GarbageCollector(kinds: kinds),
       AutoscalerReconciler(autoscaling, kinds: kinds),
+      IngressReconciler(),
       JobReconciler(),
       DNSServiceReconciler(isEnabled: hasDNS),
       KubernetesServiceReconciler(endpoints: apiServers.endpoints),

@@ -88,7 +88,7 @@ extension Inquiry {
     }
   }
 
-  private func readyEndpoints(of service: StoredObject) -> Int {
+  func readyEndpoints(of service: StoredObject) -> Int {
     let slices = view.objects(.endpointSlice, in: service.meta.namespace).filter {
       $0.meta.labels["kubernetes.io/service-name"] == service.meta.name
     }

@@ -42,7 +42,12 @@ public struct Inquiry {
       : [.event, .limitRange, .resourceQuota, .serviceAccount, .endpointSlice]
     let own = object.objectKey?.kind == .namespace ? object.meta.name : object.meta.namespace
     let defined = [object.definedKind(in: types)].compactMap { $0 }
-    return (everywhere + defined).map { ($0, nil) } + (own.isEmpty ? [] : nearby.map { ($0, own) })
+    let ofIngress: [(Kind, String?)] = [
+      (IngressClasses.kind, nil), (.service, own), (.secret, own),
+    ]
+    let particular = object.objectKey?.kind == .ingress ? ofIngress : []
+    let near: [(Kind, String?)] = own.isEmpty ? [] : nearby.map { ($0, own) }
+    return (everywhere + defined).map { ($0, nil) } + near + particular
   }
 
   /// Explains an object of any kind, also one of which all is well.
@@ -55,6 +60,7 @@ public struct Inquiry {
       return explain(workload: object)
     case .job?: return explain(job: object)
     case .service?: return explain(service: object)
+    case .ingress?: return explain(ingress: object)
     case .node?: return trouble(ofNode: object.meta.name) ?? Explanation("\(object.title) is ready")
     case .namespace?: return Explanation("\(object.title) is active")
     case _:

@@ -1,5 +1,6 @@
 import Base
 public import EventLoop
+import IngressServer
 import Linux
 import NetworkRecords
 public import NetworkSource
@@ -22,6 +23,7 @@ public final class ProxyProcess {
   private let metrics: ProxyMetrics
   private let caller: StoreCaller?
   private let feed: NetworkFeed
+  private let ingress: IngressServer?
   private var addresses: HostAddresses?
   private var onStopped: (() -> Void)?
 
@@ -40,8 +42,17 @@ public final class ProxyProcess {
     let host = CoreHost(ProxyCore(configuration, entropy: Machine.randomWord()), on: loop)
     self.host = host
     caller = client.map { StoreCaller(client: $0, logger: logger) { host.take(.store($0)) } }
-    feed = try NetworkFeed(origin, loop: loop, logger: logger) { host.take(.batch($0)) }
+    ingress = try client.map {
+      try IngressServer(node: settings.node, client: $0, loop: loop, logger: logger) {
+        host.take(.ingressFollowed(revision: $0))
+      }
+    }
+    feed = try NetworkFeed(origin, loop: loop, logger: logger) { [ingress] in
+      host.take(.batch($0))
+      ingress?.take($0)
+    }
     host.carryOut { [weak self] in self?.perform($0) }
+    if ingress != nil { host.take(.ingressFollowed(revision: 0)) }
     addresses = try HostAddresses(loop: loop) { [weak self] in self?.readAddresses() }
     host.take(.hostAddresses(try HostAddresses.read()))
   }
@@ -61,6 +72,7 @@ public final class ProxyProcess {
   public func stop(then body: @escaping () -> Void) {
     onStopped = body
     feed.close()
+    ingress?.close()
     addresses?.close()
     host.take(.stop)
   }

@@ -19,6 +19,8 @@ public struct ProxyCore: Core, Sendable {
   private var backlog = Backlog()
   private var underWay: (news: Backlog, findsDrift: Bool)?
   private var drainDue: Instant?
+  /// A stopping pod has to have left both the kernel and the node's ingress, if there is one.
+  private var drained = (kernel: Int64(0), ingress: Int64.max)
   private var reporter: ProxyReporter
   private var calls: UInt64 = 0
   private var stopDue: Instant?
@@ -48,6 +50,8 @@ public struct ProxyCore: Core, Sendable {
     case tick
     case batch(NetworkBatch)
     case hostAddresses(Set<IPAddress>)
+    /// The node's ingress has the endpoints of this revision.
+    case ingressFollowed(revision: Int64)
     case written(KernelOutcome)
     case writeFailed(reason: String)
     case store(StoreEvent)
@@ -98,6 +102,7 @@ public struct ProxyCore: Core, Sendable {
   public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
     let now = moment.instant
     for event in events { take(event, at: moment, &effects) }
+    reporter.report.acknowledge(min(drained.kernel, drained.ingress))
     if let stopDue { return effects.append(stopDue <= now ? .stopped : .wake(stopDue)) }
     if underWay == nil, let order = nextOrder(now: now) { effects.append(.write(order)) }
     // A report without a failure says that the proxy works, so the first waits for an outcome.
@@ -115,6 +120,7 @@ public struct ProxyCore: Core, Sendable {
     case .tick, .store(.delivered): break
     case .batch(let batch): take(batch, now: now)
     case .hostAddresses(let addresses): backlog.add(table.setHostAddresses(addresses))
+    case .ingressFollowed(let revision): drained.ingress = revision
     case .written(let outcome): succeed(outcome, at: moment, &effects)
     case .writeFailed(let reason): fail(reason, now: now, &effects)
     case .store(.answered(let call, _)) where stopDue != nil:
@@ -164,7 +170,7 @@ public struct ProxyCore: Core, Sendable {
     reporter.report.problems = outcome.problems
     reporter.report.failure = nil
     guard let revision = news.revision else { return }
-    if news.wantsAcknowledgement { reporter.report.acknowledge(revision) }
+    if news.wantsAcknowledgement { drained.kernel = revision }
     effects.append(.announce(revision: revision))
   }
 

@@ -1,5 +1,6 @@
 import Base
 import EventLoop
+import IngressServer
 import Linux
 import ServiceProxy
 import ServiceTable
@@ -13,6 +14,7 @@ extension Command {
       do {
         if values.boolean("cleanup") {
           try ProxyKernel.remove()
+          try IngressServer.remove()
         } else {
           try runProxy(values)
         }

@@ -1,0 +1,66 @@
+public import JSON
+
+/// A node's account of the Ingresses that it was given. Its key has no lease, because haproxy goes
+/// on serving while the proxy is away.
+public struct IngressReport: Hashable, Sendable {
+  /// The node has acted on all of its records up to this revision.
+  public var revision: Int64
+  /// The reason why haproxy does not run as the records say; nil while it does.
+  public var failure: String?
+  /// The parts that were left out, by the names of their records.
+  public var faults: [String: [IngressFault]] = [:]
+
+  /// These bounds keep a report well below the size of a value in the store.
+  private static let recordsMax = 300
+  private static let faultsMax = 3
+
+  public init(revision: Int64) {
+    self.revision = revision
+  }
+
+  public init(_ json: JSONObject) {
+    revision = json["revision"]?.int64 ?? 0
+    failure = json["failure"]?.string
+    for member in json["faults"]?.object?.members ?? [] {
+      faults[member.name] = member.value.array?.prefix(Self.faultsMax).compactMap { pair in
+        let reason = pair[0]?.string.flatMap(IngressFault.Reason.init)
+        return reason.map { IngressFault($0, pair[1]?.string ?? "") }
+      }
+    }
+  }
+
+  public var json: JSONObject {
+    var lists = JSONObject()
+    for (name, list) in faults.sorted(by: { $0.key < $1.key }).prefix(Self.recordsMax) {
+      lists[name] = .array(
+        list.prefix(Self.faultsMax).map { [.string($0.reason.rawValue), .string($0.message)] })
+    }
+    var json = JSONObject()
+    json["revision"] = .number(JSONNumber(revision))
+    json["failure"] = failure.map(JSONValue.string)
+    json["faults"] = .object(lists)
+    return json
+  }
+}
+
+/// Something that is wrong with an Ingress. Its owner learns of it by an event.
+public struct IngressFault: Hashable, Sendable {
+  public let reason: Reason
+  public let message: String
+
+  public enum Reason: String, Sendable {
+    case notServed = "NotServed"
+    case badBackend = "BadBackend"
+    case badPath = "BadPath"
+    case badCertificate = "BadCertificate"
+    case conflict = "Conflict"
+    case ignoredAnnotation = "IgnoredAnnotation"
+  }
+
+  private static let messageBytesMax = 600
+
+  public init(_ reason: Reason, _ message: String) {
+    self.reason = reason
+    self.message = String(decoding: message.utf8.prefix(Self.messageBytesMax), as: UTF8.self)
+  }
+}

@@ -1,0 +1,35 @@
+import JSON
+public import Objects
+import Planning
+
+/// Tells which Ingresses are Keelson's to serve: those of a class that names its controller.
+public enum IngressClasses {
+  public static let controller = "keelson.dev/ingress"
+  /// `keelson up --ingress` makes the class of this name.
+  public static let builtIn = "keelson"
+  /// This annotation of a class chooses its nodes by their labels.
+  public static let nodeSelector = "keelson.dev/node-selector"
+  public static let defaultMark = "ingressclass.kubernetes.io/is-default-class"
+
+  public static let kind: Kind = {
+    guard let kind = Kind.kept(plural: "ingressclasses") else { preconditionFailure("built in") }
+    return kind
+  }()
+
+  public static func isOwn(_ ingressClass: StoredObject) -> Bool {
+    ingressClass.json["spec"]?["controller"]?.string == controller
+  }
+
+  /// The annotation is older than the field, and Kubernetes gives it precedence.
+  static func name(in ingress: StoredObject) -> String? {
+    ingress.meta.annotations["kubernetes.io/ingress.class"]
+      ?? ingress.json["spec"]?["ingressClassName"]?.string
+  }
+
+  /// An Ingress that is older than the default class names none, and belongs to it all the same.
+  static func find(for ingress: StoredObject, in view: ClusterView) -> StoredObject? {
+    if let name = name(in: ingress) { return view[ObjectKey(kind, name: name)] }
+    return view.objects(kind).filter { $0.meta.annotations[defaultMark] == "true" }
+      .max { $0.createRevision < $1.createRevision }
+  }
+}

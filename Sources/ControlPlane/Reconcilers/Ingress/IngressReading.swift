@@ -1,0 +1,140 @@
+import Base
+import IngressRecords
+import JSON
+import NetworkRecords
+import Objects
+import Planning
+
+/// Makes the record of an Ingress from it, its Services and its Secrets. A part that is wrong
+/// becomes a fault, and leaves the other parts working.
+struct IngressReading {
+  private(set) var record: IngressRecord
+  private(set) var faults: [IngressFault] = []
+  private let namespace: String
+  private let view: ClusterView
+
+  private static let redirect = "keelson.dev/https-redirect"
+  private static let pathBytesMax = 1024
+  private static let secretBytesMax = 64 << 10
+  /// A transaction of the store holds three times as much.
+  private static let recordBytesMax = 512 << 10
+
+  init(_ ingress: StoredObject, in view: ClusterView) {
+    (namespace, self.view) = (ingress.meta.namespace, view)
+    record = IngressRecord(seniority: ingress.createRevision, routes: [])
+    let spec = ingress.json["spec"]
+    let rules = spec?["rules"]?.array ?? []
+    for rule in rules {
+      for path in rule["http"]?["paths"]?.array ?? [] {
+        read(path: path, host: rule["host"]?.string ?? "")
+      }
+    }
+    let hosts = rules.isEmpty ? [""] : Set(rules.map { $0["host"]?.string ?? "" }).sorted()
+    if let json = spec?["defaultBackend"], !json.isNull {
+      let backend = resolve(json)
+      record.routes += hosts.map { IngressRoute(host: $0, .rest, to: backend) }
+    }
+    for entry in spec?["tls"]?.array ?? [] { read(tls: entry, ruleHosts: hosts) }
+    read(annotations: ingress.meta.annotations)
+    if record.json.bytes.count > Self.recordBytesMax {
+      (record.routes, record.certificates) = ([], [])
+      faults = [IngressFault(.notServed, "its rules and certificates exceed 512 KiB; split it")]
+    }
+  }
+
+  /// Tells whether an Ingress names this Service or Secret of its namespace.
+  static func mentions(_ key: ObjectKey, in ingress: StoredObject) -> Bool {
+    let spec = ingress.json["spec"]
+    if key.kind == .secret {
+      return (spec?["tls"]?.array ?? []).contains { $0["secretName"]?.string == key.name }
+    }
+    let paths = (spec?["rules"]?.array ?? []).flatMap { $0["http"]?["paths"]?.array ?? [] }
+    let backends = paths.map { $0["backend"] } + [spec?["defaultBackend"]]
+    return backends.contains { $0?["service"]?["name"]?.string == key.name }
+  }
+
+  private mutating func read(path json: JSONValue, host: String) {
+    let path = json["path"]?.string ?? ""
+    guard path.utf8.count <= Self.pathBytesMax else {
+      return note(.badPath, "a path of more than \(Self.pathBytesMax) bytes is left out: \(path)")
+    }
+    if path.contains(where: "*(".contains) {
+      note(.badPath, "the path \(path) is taken letter for letter, not as a pattern")
+    }
+    let backend = resolve(json["backend"] ?? .null)
+    record.routes.append(
+      IngressRoute(
+        host: host, json["pathType"] == "Exact" ? .exact(path) : .prefix(path), to: backend))
+  }
+
+  private mutating func resolve(_ backend: JSONValue) -> IngressRoute.Backend? {
+    guard let name = backend["service"]?["name"]?.string else {
+      return refuse("a backend is a resource, and only Services are served")
+    }
+    guard let spec = view[ObjectKey(.service, namespace: namespace, name: name)]?.json["spec"]
+    else { return refuse("service/\(name) does not exist in the namespace \(namespace)") }
+    guard spec["type"] != "ExternalName" else {
+      return refuse("service/\(name) is an ExternalName; use a Service with an EndpointSlice")
+    }
+    let wanted = backend["service"]?["port"]
+    let portName = wanted?["name"]?.string ?? ""
+    let ports = (spec["ports"]?.array ?? []).filter { ($0["protocol"]?.string ?? "TCP") == "TCP" }
+    let port = ports.first {
+      portName.isEmpty ? $0["port"] == wanted?["number"] : $0["name"]?.string == portName
+    }
+    guard let port else {
+      let asked = portName.isEmpty ? wanted?["number"]?.text() ?? "" : portName
+      let present = ports.isEmpty ? "none" : listed(ports.compactMap { $0["port"]?.text() })
+      return refuse("service/\(name) has no TCP port \(asked); it has \(present)")
+    }
+    let scheme: IngressRoute.Scheme =
+      switch port["appProtocol"]?.string?.lowercased() {
+      case "https", "kubernetes.io/wss": .https
+      case "kubernetes.io/h2c", "grpc": .h2c
+      default: .http
+      }
+    return IngressRoute.Backend(
+      service: ServiceName(namespace: namespace, name: name), port: port["name"]?.string ?? "",
+      scheme: scheme)
+  }
+
+  private mutating func read(tls entry: JSONValue, ruleHosts: [String]) {
+    guard let name = entry["secretName"]?.string, !name.isEmpty else { return }
+    guard let secret = view[ObjectKey(.secret, namespace: namespace, name: name)] else {
+      return note(.badCertificate, "secret/\(name) does not exist in the namespace \(namespace)")
+    }
+    let data = secret.json["data"]
+    guard let chain = data?["tls.crt"]?.string, let key = data?["tls.key"]?.string,
+      chain.utf8.count + key.utf8.count <= Self.secretBytesMax
+    else {
+      return note(.badCertificate, "secret/\(name) needs tls.crt and tls.key, of 48 KiB at most")
+    }
+    let hosts = (entry["hosts"]?.array ?? []).compactMap(\.string)
+    record.certificates.append(
+      .init(secret: name, hosts: hosts.isEmpty ? ruleHosts : hosts, chain: chain, key: key))
+  }
+
+  /// Another controller's annotation may ask for a password, so it must not be ignored in silence.
+  private mutating func read(annotations: [String: String]) {
+    record.redirectsToHTTPS = annotations[Self.redirect] == "true"
+    if let value = annotations[Self.redirect], Bool(value) == nil {
+      note(.ignoredAnnotation, "\(Self.redirect) must be true or false")
+    }
+    let foreign = annotations.keys.sorted().filter { name in
+      let domain = name.prefix { $0 != "/" }
+      return ["ingress.kubernetes.io", "nginx.org", "haproxy.org", "haproxy-ingress.github.io"]
+        .contains { domain.hasSuffix($0) }
+    }
+    guard !foreign.isEmpty else { return }
+    note(.ignoredAnnotation, "annotations of other controllers have no effect: \(listed(foreign))")
+  }
+
+  private mutating func refuse(_ message: String) -> IngressRoute.Backend? {
+    note(.badBackend, message)
+    return nil
+  }
+
+  private mutating func note(_ reason: IngressFault.Reason, _ message: String) {
+    faults.append(IngressFault(reason, message))
+  }
+}

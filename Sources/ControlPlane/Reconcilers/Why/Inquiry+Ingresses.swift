@@ -1,0 +1,46 @@
+public import Base
+import IngressRecords
+import JSON
+import NetworkRecords
+public import Objects
+public import Planning
+
+/// Explains Ingresses.
+extension Inquiry {
+  /// Returns the prefixes of the nodes' keys that an answer about an Ingress needs in its view.
+  public static func nodePrefixes(for object: StoredObject, in view: ClusterView) -> [Bytes] {
+    guard let key = object.objectKey, key.kind == .ingress else { return [] }
+    return view.objects(.node).flatMap { node in
+      ["actual", "desired/ingress"].map { Bytes("/nodes/\(node.meta.name)/\($0)/") }
+    }
+  }
+
+  func explain(ingress: StoredObject) -> Explanation {
+    let placement = IngressPlacement(ingress, in: view)
+    let isServed = !placement.addresses.isEmpty
+    let state = "\(ingress.title) is \(isServed ? "served only in part" : "not served")"
+    if let fault = placement.faults.first(where: { $0.reason != .ignoredAnnotation }) {
+      var explanation = Explanation(state, clause(of: fault.message))
+      explanation.notes = placement.faults.map(\.message)
+      return explanation
+    }
+    guard let record = placement.record else {
+      return Explanation(
+        "\(ingress.title) is left to another controller",
+        "it has no IngressClass with the controller \(IngressClasses.controller)")
+    }
+    let hint = placement.faults.first.map { clause(of: $0.message) }
+    guard isServed else {
+      let silence = placement.ports.keys.sorted().compactMap(trouble(ofNode:)).first
+      let wait = Explanation("no node's proxy has taken it up", remedy: hint)
+      return (absence(of: "ingress") ?? silence ?? wait).causing(state)
+    }
+    let services = record.routes.compactMap(\.backend?.service).compactMap {
+      view[ObjectKey(.service, namespace: $0.namespace, name: $0.name)]
+    }
+    if let empty = services.first(where: { readyEndpoints(of: $0) == 0 }) {
+      return explain(service: empty).causing("\(ingress.title) answers 503")
+    }
+    return Explanation("\(ingress.title) is served at \(listed(placement.addresses))", remedy: hint)
+  }
+}

@@ -1,0 +1,91 @@
+import Base
+import JSON
+import Objects
+import Planning
+import Testing
+
+@testable import Reconcilers
+
+@Suite struct `The reconciler of Ingresses` {
+  private let ingress = ObjectKey(.ingress, namespace: "shop", name: "web")
+  private let own = ObjectKey(IngressClasses.kind, name: "own")
+
+  private func object(_ key: ObjectKey, spec: JSONValue = [:]) -> JSONValue {
+    [
+      "apiVersion": .string(key.kind.apiVersion), "kind": .string(key.kind.name),
+      "metadata": ["name": .string(key.name), "namespace": .string(key.namespace)], "spec": spec,
+    ]
+  }
+
+  /// Makes two nodes with proxies, and an Ingress whose Service is missing.
+  private func world(seed: UInt64 = 1) -> World {
+    var world = World([IngressReconciler()], seed: seed)
+    world.create(object(ObjectKey(.namespace, name: "shop")))
+    for name in ["n1", "n2"] {
+      let node = object(ObjectKey(.node, name: name))
+      world.create(node.setting(["metadata", "labels"], ["name": .string(name)]))
+      world.apply(Step([.mark(.actualProxy(name))]))
+    }
+    world.create(object(own, spec: ["controller": "keelson.dev/ingress"]))
+    let backend: JSONValue = ["service": ["name": "web", "port": ["number": 80]]]
+    world.create(object(ingress, spec: ["ingressClassName": "own", "defaultBackend": backend]))
+    return world
+  }
+
+  /// Returns the nodes that have the record, once the reconciler has come to rest.
+  private func holders(_ world: inout World) -> [String] {
+    world.settle()
+    return ["n1", "n2"].filter { world.truth[.desiredIngress(node: $0, name: "shop.web")] != nil }
+  }
+
+  private func select(_ text: String, _ world: inout World) {
+    world.edit(own, ["metadata", "annotations"], [IngressClasses.nodeSelector: .string(text)])
+  }
+
+  @Test func `records follow the class and the nodes, however late it sees them`() {
+    for seed in 1...20 as ClosedRange<UInt64> {
+      var world = world(seed: seed)
+      for selector in ["name=n1", "", "name=n2"] {
+        world.run(steps: Int(seed))
+        select(selector, &world)
+      }
+      #expect(holders(&world) == ["n2"])
+      world.apply(Step([.mark(.actualIngress("n2"))]))
+      world.delete([ingress, own, ObjectKey(.node, name: "n2")][Int(seed % 3)])
+      #expect(holders(&world) == [])
+      #expect(world.truth[.actualIngress("n2")] == nil)
+    }
+  }
+
+  @Test func `a mistyped selector moves no record, and each fault is told once`() {
+    var world = world()
+    world.settle()
+    select("name=n1", &world)
+    world.settle()
+    let told = world.truth.objects(.event).count
+    select("name in n2", &world)
+    #expect(holders(&world) == ["n1"])
+    #expect(world.truth.objects(.event).count == told + 1)
+  }
+
+  @Test func `an Ingress without a class is served only by the default one`() {
+    var world = world()
+    world.edit(ingress, ["spec", "ingressClassName"], nil)
+    #expect(holders(&world) == [])
+    world.edit(own, ["metadata", "annotations"], [IngressClasses.defaultMark: "true"])
+    #expect(holders(&world) == ["n1", "n2"])
+  }
+
+  @Test func `the status that another controller has written stays`() throws {
+    var world = world()
+    world.create(object(ObjectKey(own.kind, name: "other"), spec: ["controller": "a.test/other"]))
+    world.settle()
+    world.edit(ingress, ["spec", "ingressClassName"], "other")
+    let taken = try #require(world.truth[ingress])
+    var json = taken.json
+    json["status"] = ["loadBalancer": ["ingress": [["ip": "192.0.2.7"]]]]
+    world.apply(Step([.updateStatus(from: taken, to: json)]))
+    #expect(holders(&world) == [])
+    #expect(world.truth[ingress]?.json["status"] == json["status"])
+  }
+}
