@@ -13,6 +13,7 @@ struct ClusterWishes {
   let apiServerFlags: [String]?
   let controllerFlags: [String: String]
   let network: NetworkWishes
+  let ingress: IngressWish?
   let certificates: CertificateWishes
   let hasOneAuthority: Bool?
   let hasStaticPods: Bool?
@@ -60,6 +61,7 @@ struct ClusterWishes {
         + "(default \(NetworkSettings.defaultClusterRange))")
     flags.declare("dual-stack", .boolean, help: "give pods, Services and nodes IPv6 beside IPv4")
     NetworkWishes.declare(in: &flags)
+    IngressWish.declare(in: &flags)
     CertificateWishes.declare(in: &flags)
     flags.declare(
       "agent-flag", .repeated,
@@ -82,6 +84,7 @@ struct ClusterWishes {
     apiServerFlags = try APIServerWishes.flags(values)
     controllerFlags = try AutoscalerFlags.given(values)
     network = try NetworkWishes(values)
+    ingress = try IngressWish(values)
     certificates = CertificateWishes(values)
     hasOneAuthority = values.isGiven("pki") ? values.text("pki") == "simple" : nil
     hasStaticPods = values.isGiven("static-pods") ? values.boolean("static-pods") : nil

@@ -32,8 +32,11 @@ extension Command {
           waits: !values.boolean("no-wait"), forcesNewCluster: values.boolean("force-new-cluster"))
         let users = values.boolean("merge-kubeconfig") ? try KubeconfigFile.users() : nil
         try users?.check()
-        if users != nil { try ClusterPlan.read(folder)?.requireControlPlane() }
+        let ingress = start.wishes.ingress
+        if users != nil || ingress != nil { try ClusterPlan.read(folder)?.requireControlPlane() }
+        if ingress != nil, !start.waits { throw BadFlag("--ingress cannot go with --no-wait") }
         let plan = try await start.run()
+        try await ingress?.fulfil(in: .init(plan: plan, folder: folder, loop: loop), steps: steps)
         if let users {
           steps.done("kubeconfig", try users.merge(Kubeconfig.of(plan, folder: folder)))
         }

@@ -29,6 +29,8 @@ extension Command {
         try foundAuthorities(of: plan, in: folder)
         try Files.replace(folder.clusterFile, with: plan.encoded)
         plan = try await start.run(holding: lock)
+        try await IngressWish(values)?.fulfil(
+          in: StoreAccess(plan: plan, folder: folder, loop: loop), steps: steps)
         steps.heading("Up after \(seconds(steps.elapsed)) s. For your own kubectl:")
         say("  export KUBECONFIG=\(shellWord(folder.kubeconfig))")
         let tokens = Tokens(plan: plan, folder: folder, loop: loop)

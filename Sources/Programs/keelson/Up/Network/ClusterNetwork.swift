@@ -1,6 +1,7 @@
 import Base
 import Hosts
 import IP
+import IngressServer
 import Linux
 import Node
 import NodeAgent
@@ -105,8 +106,20 @@ struct ClusterNetwork {
     try bridge?.restoreWayOut(sparing: podRanges + serviceRanges) == true
   }
 
+  /// Ends the haproxy of each site, whose proxy must have ended.
+  private func endIngress() throws {
+    for pin in sites.compactMap(\.namespace) where Mounts.isMountPoint(pin) {
+      try Namespaces.within(network: pin, IngressServer.remove)
+    }
+    // Another cluster may have got the host's network since this one ran.
+    if try bridge == nil || stands() && bridge?.owner() != .anotherCluster {
+      try IngressServer.remove()
+    }
+  }
+
   /// Removes it with all that its proxies have made, none of which may run.
   func remove() throws {
+    try endIngress()
     guard let bridge else { return sites.isEmpty ? () : try ProxyKernel.remove() }
     if try stands(), try bridge.owner() != .anotherCluster {
       // The rules and routes of the other sites end with their namespaces.
