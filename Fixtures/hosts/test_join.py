@@ -17,7 +17,7 @@ class Joined(machines.Case):
         names = ["c1", "c2", "c3", "n1"] + ["n2", "n3"] * lab.WHOLE
         cls.hosts = [cls.enterClassContext(Machine(name, number)) for number, name in enumerate(names, 1)]
         cls.controls, cls.nodes, cls.first = cls.hosts[:3], cls.hosts[3:], cls.hosts[0]
-        said = cls.first.run(f"keelson init --api-address {machines.API_ADDRESS}")
+        said = cls.first.run(f"keelson init --api-address {machines.API_ADDRESS} --ingress all")
         as_node, as_control = re.findall("keelson join .*", said)
         # The first node has to learn of the later control hosts by itself. Those join at one moment.
         cls.nodes[0].run(as_node)
@@ -45,6 +45,10 @@ class Joined(machines.Case):
         for control in self.controls:
             lab.until(lambda: self.first.kubectl(f"--context=keelson-{control.name}", "logs", "asker").endswith(
                 "web\ndone\n"), lambda: self.first.kubectl("logs", "asker"))
+        self.first.kubectl("create", "ingress", "web", "--default-backend=web:80")
+        self.addCleanup(self.first.kubectl, "delete", "ingress", "web")
+        for host in self.hosts:
+            lab.until(lambda: lab.run("curl", f"http://{host.address}", check=False).stdout == "web\n", host.logs)
 
     def test_the_loss_of_any_one_host_costs_under_three_seconds_and_no_write(self):
         # No loss is worse than that of the host which has the API's address and leads the store.
