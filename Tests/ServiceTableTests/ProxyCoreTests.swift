@@ -111,6 +111,16 @@ import Testing
     #expect(core.report.acknowledged == 4)
   }
 
+  @Test mutating func `acknowledges a drain only once the ingress has followed too`() {
+    begin()
+    step(.ingressFollowed(revision: 1))
+    step(batch(3, at: 2, drains: true))
+    step(done)
+    #expect(core.report.acknowledged < 2)
+    step(.ingressFollowed(revision: 3))
+    #expect(core.report.acknowledged == 2)
+  }
+
   @Test mutating func `retries with growing pauses, and acknowledges only after a success`() throws
   {
     begin()

@@ -142,7 +142,7 @@ public struct HAProxyFiles {
   // MARK: - The lists
 
   /// A key stands before those that begin it, so that the first match is also the longest.
-  var routes: String {
+  private var routes: String {
     table.targets.sorted { $0.key > $1.key }.map { key, target in
       let backend = target.backend.map { ServerList($0).name } ?? "unavailable"
       return "\(key) \(backend)\(target.redirectsToHTTPS ? "+redirect" : "")\n"
@@ -151,7 +151,7 @@ public struct HAProxyFiles {
 
   /// The first line is for clients that no other line serves. A certificate is shown only for the
   /// hosts that its Ingress names, whichever names it has itself.
-  var certificates: String {
+  private var certificates: String {
     let named = table.certificates.filter { !$0.key.isEmpty }.sorted { $0.key < $1.key }
     let precise = named.map(\.key).filter { !$0.hasPrefix("*") }
     let byWildcard = Dictionary(grouping: precise) { "*" + String($0.drop { $0 != "." }) }

@@ -13,7 +13,7 @@ struct IngressPlacement {
   private(set) var addresses: [String] = []
   private(set) var faults: [IngressFault] = []
 
-  static let portsAnnotation = "keelson.dev/ingress-ports"
+  private static let portsAnnotation = "keelson.dev/ingress-ports"
   private static let faultsMax = 10
 
   init(_ ingress: StoredObject, in view: ClusterView) {
@@ -95,7 +95,10 @@ struct IngressPlacement {
       report.revision >= given.createRevision
     else { return }
     if let failure = report.failure {
-      return note(IngressFault(.notServed, "on \(node.title), \(failure)"))
+      let remedy =
+        failure.contains("already in use")
+        ? "; free that port, or annotate the node with \(Self.portsAnnotation)=8080,8443" : ""
+      return note(IngressFault(.notServed, "on \(node.title), \(clause(of: failure))\(remedy)"))
     }
     addresses += Self.addresses(of: node)
     for fault in report.faults[name] ?? [] { note(fault) }
