@@ -3,7 +3,7 @@ public import IP
 import JSON
 import ObjectRules
 public import Objects
-import Planning
+public import Planning
 
 /// Where the addresses and node ports of Services come from (kube-apiserver's
 /// `--service-cluster-ip-range` and `--service-node-port-range`), and how free ones are drawn.
@@ -41,7 +41,7 @@ public struct ServiceRanges: Hashable, Sendable {
   public var nameServerAddress: String { ipv4.first.advanced(by: 10).description }
 
   /// Returns these ranges with the IPv6 range that the cluster has published, or without any.
-  func asPublished(in view: ClusterView) -> ServiceRanges {
+  public func asPublished(in view: ClusterView) -> ServiceRanges {
     let listed = view[Self.published]?.json["spec"]?["cidrs"]?.array ?? []
     var ranges = self
     ranges.ipv6 = listed.compactMap { IPRange($0.string ?? "") }.first(of: .v6)

@@ -2,9 +2,11 @@ import Base
 import EtcdAPI
 import EventLoop
 import Hosts
+import IP
 import Linux
 import Node
 import NodeAgent
+import Registry
 import StoreClient
 
 /// Waits until the processes of a host do their work. Each wait has a deadline, and its error shows
@@ -45,6 +47,21 @@ struct ClusterReadiness {
           ? .ready : .notReady("it has no session with the store")
       }
     }
+  }
+
+  /// Waits for the IPv6 range of Services. A Service that prefers dual stack and came before it
+  /// would keep one family.
+  func awaitIPv6Services() async throws {
+    let objects = ObjectAccess(client: try access.client())
+    try await loop.awaiting(within: Self.limit) {
+      UpFailure(
+        "the ServiceCIDR kubernetes gets no IPv6 range",
+        advice: "see the controller-managers' logs in \(folder.logs)")
+    } _: {
+      ServiceRanges().asPublished(in: try await objects.view(of: [ServiceRanges.published])).ipv6
+        .map { _ in true }
+    }
+    await objects.client.close()
   }
 
   /// The member knows a leader, and has its vote.

@@ -198,6 +198,9 @@ struct ClusterStart {
       try await readiness.awaitProcess(component.name)
       steps.done(component.name, "stands in its elections")
     }
+    if plan.network.ipv6 != nil, plan.roles.contains(.controlPlane) {
+      try await readiness.awaitIPv6Services()
+    }
     for server in plan.apiServers {
       try await readiness.awaitProcess(server.name)
       steps.done(server.name, "serves https://\(own):\(server.port)")
