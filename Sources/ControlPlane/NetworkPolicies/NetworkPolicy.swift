@@ -5,7 +5,7 @@ public import Objects
 /// What a networking.k8s.io/v1 NetworkPolicy allows.
 ///
 /// Policies only add: a pod that any of them isolates in a direction takes what any of their rules
-/// allows. So a part that cannot be read, or is about IPv6, allows nothing.
+/// allows. So a part that cannot be read allows nothing.
 public struct NetworkPolicy: Hashable, Sendable {
   public let namespace: String
   public let name: String
@@ -29,7 +29,7 @@ public struct NetworkPolicy: Hashable, Sendable {
 
   public enum Peer: Hashable, Sendable {
     case pods(PodGroup)
-    case block(IPv4Range, except: [IPv4Range])
+    case block(IPRange, except: [IPRange])
   }
 
   public enum Port: Hashable, Sendable {
@@ -113,8 +113,9 @@ extension NetworkPolicy.Peer {
     }
     let block = json["ipBlock"]
     let texts = (block?["except"]).list
-    let except = texts.compactMap { $0.string.flatMap(IPv4Range.init) }
-    guard let range = block?["cidr"]?.string.flatMap(IPv4Range.init), except.count == texts.count
+    let except = texts.compactMap { $0.string.flatMap(IPRange.init) }
+    guard let range = block?["cidr"]?.string.flatMap(IPRange.init), except.count == texts.count,
+      except.allSatisfy({ $0.family == range.family })
     else { return nil }
     self = .block(range, except: except)
   }

@@ -10,12 +10,14 @@ public struct PolicyJudge: Sendable {
 
   /// One end of a connection.
   public struct End: Sendable {
-    let address: IPv4Address
+    let address: IPAddress
     let pod: PolicyPod?
 
-    public init(_ address: IPv4Address) { (self.address, pod) = (address, nil) }
-
-    public init(_ pod: PolicyPod) { (address, self.pod) = (pod.address, pod) }
+    /// `pod` is the one that has the address, if any has.
+    public init(_ address: IPAddress, of pod: PolicyPod? = nil) {
+      self.address = address
+      self.pod = pod
+    }
   }
 
   public enum Verdict: Equatable, Sendable {
@@ -24,8 +26,6 @@ public struct PolicyJudge: Sendable {
     case allowed(by: String)
     /// These policies of the pod's namespace isolate it, and none of them allows the connection.
     case denied(by: [String])
-
-    public var isDenial: Bool { if case .denied = self { true } else { false } }
   }
 
   /// `namespaces` holds the labels of each namespace.

@@ -6,27 +6,27 @@ import Objects
 /// All that network policies need to know of a pod.
 public struct PolicyPod: Hashable, Sendable {
   public let namespace: String
-  public let address: IPv4Address
+  public let addresses: [IPAddress]
   public let labels: [String: String]
   /// These are the ports of its containers that have names.
   public let ports: [NamedPort]
 
   public init(
-    namespace: String, address: IPv4Address, labels: [String: String], ports: [NamedPort] = []
+    namespace: String, addresses: [IPAddress], labels: [String: String], ports: [NamedPort] = []
   ) {
     self.namespace = namespace
-    self.address = address
+    self.addresses = addresses
     self.labels = labels
     self.ports = ports
   }
 
   /// Reads the metadata and the spec of a core/v1 Pod.
-  public init(_ pod: JSONValue, at address: IPv4Address) {
+  public init(_ pod: JSONValue, at addresses: [IPAddress]) {
     let (meta, spec) = (pod["metadata"], pod["spec"])
     let sidecars = (spec?["initContainers"]).list.filter { $0["restartPolicy"] == "Always" }
     let ports = ((spec?["containers"]).list + sidecars).flatMap { $0["ports"].list }
     self.init(
-      namespace: meta?["namespace"]?.string ?? "default", address: address,
+      namespace: meta?["namespace"]?.string ?? "default", addresses: addresses,
       labels: (meta?["labels"]).labels, ports: ports.compactMap(Self.namedPort))
   }
 
@@ -37,17 +37,23 @@ public struct PolicyPod: Hashable, Sendable {
       pod["spec"]?["hostNetwork"] != true, status["phase"] != "Succeeded",
       status["phase"] != "Failed"
     else { return nil }
-    let addresses = [status["podIP"]] + status["podIPs"].list.map { $0["ip"] }
-    guard let address = addresses.compactMap({ $0?.string.flatMap { IPv4Address($0) } }).first
-    else { return nil }
-    self.init(.object(pod), at: address)
+    let addresses = Self.addresses(inStatusOf: pod)
+    guard !addresses.isEmpty else { return nil }
+    self.init(.object(pod), at: addresses)
+  }
+
+  /// Returns the addresses that a core/v1 Pod reports, which may be those of its node.
+  public static func addresses(inStatusOf pod: JSONObject) -> [IPAddress] {
+    let status = pod["status"]
+    let texts = [status?["podIP"]] + (status?["podIPs"]).list.map { $0["ip"] }
+    return Set(texts.compactMap { $0?.string.flatMap { IPAddress($0) } }).sorted()
   }
 
   /// A node's name server is no pod. Policies that were written for Kubernetes allow it as the pods
   /// of CoreDNS, so it counts as one of these.
-  public static func nameServer(at address: IPv4Address) -> PolicyPod {
+  public static func nameServer(at addresses: [IPAddress]) -> PolicyPod {
     PolicyPod(
-      namespace: "kube-system", address: address, labels: ["k8s-app": "kube-dns"],
+      namespace: "kube-system", addresses: addresses, labels: ["k8s-app": "kube-dns"],
       ports: [
         NamedPort(name: "dns", transport: .udp, number: 53),
         NamedPort(name: "dns-tcp", transport: .tcp, number: 53),
@@ -66,16 +72,17 @@ public struct PolicyPod: Hashable, Sendable {
 
   /// Reads the value of a `PolicyKey.pod`. Returns nil if it has no address.
   public init?(record: JSONObject, namespace: String) {
-    guard let address = record["address"]?.string.flatMap({ IPv4Address($0) }) else { return nil }
+    let addresses = record["addresses"].list.compactMap { $0.string.flatMap { IPAddress($0) } }
+    guard !addresses.isEmpty else { return nil }
     self.init(
-      namespace: namespace, address: address, labels: record["labels"].labels,
+      namespace: namespace, addresses: addresses, labels: record["labels"].labels,
       ports: record["ports"].list.compactMap(Self.namedPort))
   }
 
   /// Equal pods give equal values.
   public var record: JSONObject {
     var record = JSONObject()
-    record["address"] = .string(address.description)
+    record["addresses"] = .array(addresses.map { .string($0.description) })
     record["labels"] = .object(
       JSONObject(labels.sorted { $0.key < $1.key }.map { .init(name: $0, value: .string($1)) }))
     guard !ports.isEmpty else { return record }

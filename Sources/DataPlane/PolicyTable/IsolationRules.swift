@@ -1,3 +1,4 @@
+import IP
 import Netlink
 import NetworkPolicies
 
@@ -16,11 +17,15 @@ enum IsolationRules {
   /// IPVS has taken its packets at 99, and what is no Service's port is refused at 101.
   private static let inputAfterServices: Int32 = 102
 
+  /// Unlike ARP, solicitations and advertisements are IP packets, and an isolated pod needs them to
+  /// find its gateway. Hosts discard those that a router has forwarded (RFC 4861 section 7.1).
+  private static let neighbourDiscovery: [NFTRule] = [135, 136].map { [.icmpType($0), .accept] }
+
   static func isolated(_ direction: NetworkPolicy.Direction) -> NFTSet {
     NFTSet("isolated-\(direction.rawValue)", key: [direction.subject])
   }
 
-  static func layout(_ policies: [PolicyRules]) -> NFTLayout {
+  static func layout(_ policies: [PolicyRules], family: IPFamily) -> NFTLayout {
     var layout = NFTLayout(
       sets: [selves, isolated(.ingress), isolated(.egress)],
       chains: [
@@ -31,6 +36,7 @@ enum IsolationRules {
     for direction in NetworkPolicy.Direction.allCases {
       // A pod's own node must always get through, for probes.
       var rules: [NFTRule] = direction == .ingress ? [[.sourceIsLocal, .accept]] : []
+      if family == .v6 { rules += neighbourDiscovery }
       rules.append([.found(selves.key, in: selves), .accept])
       rules += policies.compactMap { $0.entry(direction) }
       layout.chains.append(NFTChain(direction.rawValue, rules: rules + [[.drop]]))

@@ -7,47 +7,42 @@ import NetworkPolicies
 
 /// Decides what a node's agent writes to the kernel for network policies, and when a pod may start.
 ///
-///     store watch --> policies, namespaces, all pods --+--> PolicyTable --> one order at a time
-///     agent --------> its own pods and their addresses-/                      |
-///                                                                   admit <---/
+///     store watch --> policies, namespaces, all pods --+--> a table for each family --> write
+///     agent --------> its own pods and their addresses-/                                 |
+///                                                                              admit <---/
 ///
 /// A pod that gets its address waits until the kernel isolates it, so a policy holds from its first
 /// packet. Nothing is written before the first list: until then the table of an earlier life holds.
 public struct PolicyCore: Core, Sendable {
   private var follower: PolicyFollower
-  private var table = PolicyTable()
+  private var writers = IPFamily.allCases.map(TableWriter.init)
   private var pods: [String: OwnPod] = [:]
   /// These pods wait for their `admit`, in the order of their arrival.
   private var waiting: [String] = []
-  private var kernel = Kernel.unknown(retry: nil)
-  /// The pods that wait for the order under way; nil while there is none.
+  /// These pods wait for the write that is under way. It is nil while there is none.
   private var underWay: [String]?
   private var listDue: Instant?
   private var hadTable = false
-  /// The last order has failed or found drift, so the one under way writes the whole table.
-  private var isRetrying = false
-  /// The kernel has refused the whole table for this reason.
-  private var failure: String?
 
   public enum Event: CoreEvent, Sendable {
-    /// It comes once, behind the pods that an earlier life has left. `hadTable` tells whether
-    /// policies isolated any of them.
-    case start(hadTable: Bool)
+    /// It comes once, behind the pods that an earlier life has left. That life may have left
+    /// tables of these families.
+    case start(tables: [IPFamily])
     case tick
     case store(StoreEvent)
     /// The agent has a pod's text, with its metadata and its spec; nil once it forgets the pod.
     case described(uid: String, Bytes?)
-    /// A pod has this address from an earlier life of the agent, or with nil gives its address up.
-    case addressed(uid: String, IPv4Address?)
-    /// A pod has got this address, and waits for its `admit`.
-    case attached(uid: String, IPv4Address)
-    case done(Outcome)
+    /// A pod has these addresses from an earlier life of the agent, or with none gives its own up.
+    case addressed(uid: String, [IPAddress])
+    /// A pod has got these addresses, and waits for its `admit`.
+    case attached(uid: String, [IPAddress])
+    case done([IPFamily: Outcome])
   }
 
   public enum Effect: Sendable {
     case store(StoreEffect)
     /// The shell answers with `done`.
-    case write(Order)
+    case write([IPFamily: Order])
     /// The pod may start, unless there is a reason why its policies would not hold.
     case admit(uid: String, refusal: String?)
     case wake(Instant)
@@ -69,33 +64,23 @@ public struct PolicyCore: Core, Sendable {
     case failed(String)
   }
 
-  private enum Kernel {
-    /// The next order is due at `retry`, or with nil at once.
-    case unknown(retry: Instant?)
-    case withoutTable
-    case current(checkDue: Instant)
-  }
-
   private struct OwnPod: Sendable {
     var text: Bytes?
-    var address: IPv4Address?
-    /// An earlier life of the agent has given the pod this address.
-    var inherited: IPv4Address?
+    var addresses: [IPAddress] = []
+    /// An earlier life of the agent has given the pod these addresses.
+    var inherited: [IPAddress] = []
     /// It stays nil in a cluster without policies, where nobody needs the text read.
     var counted: PolicyPod?
   }
 
   /// Pods wait this long for the first list. It is longer than an election of the store.
   private static let listPatience = Duration.seconds(3)
-  private static let checkInterval = Duration.seconds(10)
-  private static let retryDelay = Duration.seconds(1)
 
   /// `nameServers` are the addresses at which this node's name server answers.
-  public init(nameServers: [IPv4Address], entropy: UInt64) {
+  public init(nameServers: [IPAddress], entropy: UInt64) {
     follower = PolicyFollower(entropy: entropy)
-    for (index, pod) in nameServers.map(PolicyPod.nameServer).enumerated() {
-      table.put(pod, in: pod.namespace, from: .settings(index: index))
-    }
+    let pod = PolicyPod.nameServer(at: nameServers)
+    changeTables { $0.put(pod, in: pod.namespace, from: .settings) }
   }
 
   public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
@@ -121,108 +106,93 @@ public struct PolicyCore: Core, Sendable {
 
   private mutating func take(_ event: Event, now: Instant, _ effects: inout [Effect]) {
     switch event {
-    case .start(let hadTable):
-      (self.hadTable, listDue) = (hadTable, now + Self.listPatience)
-      if !hadTable { kernel = .withoutTable }
+    case .start(let families):
+      (hadTable, listDue) = (!families.isEmpty, now + Self.listPatience)
+      for index in writers.indices where families.contains(writers[index].table.family) {
+        writers[index].distrustKernel()
+      }
       follower.start(&effects)
     case .tick: take(follower.take(nil, now: now, &effects))
     case .store(let event): take(follower.take(event, now: now, &effects))
     case .described(let uid, let text): change(uid) { $0.text = text }
-    case .addressed(let uid, let address):
-      change(uid) { ($0.address, $0.inherited) = (address, address) }
-    case .attached(let uid, let address):
+    case .addressed(let uid, let addresses):
+      change(uid) { ($0.addresses, $0.inherited) = (addresses, addresses) }
+    case .attached(let uid, let addresses):
       // An earlier life's table holds for such a pod, which is only taken up again.
-      if !follower.isListed, pods[uid]?.inherited == address {
+      if !follower.isListed, pods[uid]?.inherited == addresses {
         return effects.append(.admit(uid: uid, refusal: nil))
       }
-      change(uid) { $0.address = address }
+      change(uid) { $0.addresses = addresses }
       waiting.append(uid)
-    case .done(let outcome): finish(outcome, now: now, &effects)
+    case .done(let outcomes): finish(outcomes, now: now, &effects)
     }
   }
 
   private mutating func take(_ records: [PolicyRecord]) {
-    let hadPolicies = table.hasPolicies
-    for record in records { table.take(record) }
-    if table.hasPolicies != hadPolicies { for uid in pods.keys.sorted() { change(uid) { _ in } } }
+    let hadPolicies = hasPolicies
+    for record in records { changeTables { $0.take(record) } }
+    if hasPolicies != hadPolicies { for uid in pods.keys.sorted() { change(uid) { _ in } } }
   }
 
   private mutating func change(_ uid: String, _ body: (inout OwnPod) -> Void) {
     var pod = pods[uid] ?? OwnPod()
     body(&pod)
-    let old = exchange(&pod.counted, with: table.hasPolicies ? Self.read(pod) : nil)
+    let old = exchange(&pod.counted, with: hasPolicies ? Self.read(pod) : nil)
     if let namespace = (old ?? pod.counted)?.namespace {
-      table.put(pod.counted, in: namespace, from: .agent(uid: uid))
+      changeTables { $0.put(pod.counted, in: namespace, from: .agent(uid: uid)) }
     }
-    pods[uid] = pod.text == nil && pod.address == nil ? nil : pod
+    pods[uid] = pod.text == nil && pod.addresses.isEmpty ? nil : pod
   }
 
   private static func read(_ pod: OwnPod) -> PolicyPod? {
-    guard let text = pod.text, let address = pod.address else { return nil }
+    guard let text = pod.text, !pod.addresses.isEmpty else { return nil }
     // The agent runs nothing of a text that is no JSON.
-    do { return PolicyPod(try JSONValue(parsing: text), at: address) } catch { return nil }
+    do { return PolicyPod(try JSONValue(parsing: text), at: pod.addresses) } catch { return nil }
+  }
+
+  private var hasPolicies: Bool { writers.contains(where: \.table.hasPolicies) }
+
+  private mutating func changeTables(_ body: (inout PolicyTable) -> Void) {
+    for index in writers.indices { body(&writers[index].table) }
   }
 
   // MARK: - Orders
 
   private var orderDue: Instant? {
-    guard follower.isListed, underWay == nil else { return nil }
-    return switch kernel {
-    case .unknown(let retry): retry
-    case .withoutTable: nil
-    case .current(let checkDue): checkDue
-    }
+    follower.isListed && underWay == nil ? writers.compactMap(\.nextDue).min() : nil
   }
 
   private mutating func advance(now: Instant, _ effects: inout [Effect]) {
     let uids = exchange(&waiting, with: [])
-    guard let order = nextOrder(now: now) else { return admit(uids, &effects) }
+    var orders: [IPFamily: Order] = [:]
+    for index in writers.indices {
+      let order = writers[index].nextOrder(now: now)
+      orders[writers[index].table.family] = order
+    }
+    guard !orders.isEmpty else { return admit(uids, &effects) }
     underWay = uids
-    effects.append(.write(order))
+    effects.append(.write(orders))
   }
 
-  private mutating func nextOrder(now: Instant) -> Order? {
-    let changes = table.takeChanges()
-    switch kernel {
-    case .unknown(let retry?) where retry > now: return nil
-    case .withoutTable where table.isEmpty: return nil
-    case .current(let checkDue) where !table.isEmpty:
-      if !changes.isEmpty { return .apply(changes) }
-      guard checkDue <= now else { return nil }
-      kernel = .current(checkDue: now + Self.checkInterval)
-      return .check
-    case .unknown, .withoutTable, .current:
-      kernel = table.isEmpty ? .withoutTable : .current(checkDue: now + Self.checkInterval)
-      return table.isEmpty ? .remove : .synchronize(table.layout, elements: table.elements)
+  private mutating func finish(
+    _ outcomes: [IPFamily: Outcome], now: Instant, _ effects: inout [Effect]
+  ) {
+    guard let uids = underWay.take() else { preconditionFailure("no write is under way") }
+    for index in writers.indices {
+      guard let outcome = outcomes[writers[index].table.family] else { continue }
+      writers[index].take(outcome, now: now, &effects)
     }
+    guard writers.contains(where: \.isUndecided) else { return admit(uids, &effects) }
+    waiting = uids + waiting
   }
 
-  private mutating func finish(_ outcome: Outcome, now: Instant, _ effects: inout [Effect]) {
-    guard let uids = underWay.take() else { preconditionFailure("no order is under way") }
-    switch outcome {
-    case .current:
-      (failure, isRetrying) = (nil, false)
-      admit(uids, &effects)
-    case .failed(let reason) where isRetrying:
-      if reason != failure {
-        let text = "network policies are not in the kernel; trying again"
-        effects.append(.note(Note(isWarning: true, text: text, fields: [["reason", reason]])))
-      }
-      (failure, kernel) = (reason, .unknown(retry: now + Self.retryDelay))
-      admit(uids, &effects)
-    // Most likely somebody has removed what a change builds on, which needs no pause.
-    case .failed, .mayHaveDrifted:
-      (isRetrying, kernel) = (true, .unknown(retry: nil))
-      waiting = uids + waiting
-    }
-  }
-
-  /// While the kernel refuses the table, only pods that no policy isolates may start.
+  /// While the kernel refuses a table, only pods that it would not isolate may start.
   private func admit(_ uids: [String], _ effects: inout [Effect]) {
     for uid in uids {
-      let isIsolated = pods[uid]?.counted.map(table.isolates) ?? false
+      let needed = writers.filter { pods[uid]?.counted.map($0.table.isolates) ?? false }
+      let failure = needed.compactMap(\.failure).first
       let refusal = failure.map { "cannot enforce the pod's network policies: \($0)" }
-      effects.append(.admit(uid: uid, refusal: isIsolated ? refusal : nil))
+      effects.append(.admit(uid: uid, refusal: refusal))
     }
   }
 }

@@ -16,12 +16,14 @@ struct PolicyRules: Sendable {
   private(set) var namedPorts: [NFTSet] = []
   private(set) var chains: [NFTChain] = []
   private let stem: String
+  private let family: IPFamily
 
   /// The kernel takes names of 255 bytes, and a policy's own may have 253.
   private static let nameBytesMax = 120
 
-  init(_ policy: NetworkPolicy) {
+  init(_ policy: NetworkPolicy, family: IPFamily) {
     self.policy = policy
+    self.family = family
     var name = policy.name
     if name.utf8.count > Self.nameBytesMax {
       name = "\(name.prefix(Self.nameBytesMax))_\(String(CRC32C.checksum(Bytes(name)), radix: 16))"
@@ -58,18 +60,19 @@ struct PolicyRules: Sendable {
       action = .jump(name)
     }
     guard let peers = rule.peers else { return [[action]] }
-    return peers.enumerated().map { index, peer in
+    return peers.enumerated().compactMap { index, peer -> NFTRule? in
       let name = "\(name)/peer-\(index)"
       switch peer {
       case .pods(let group):
         let set = NFTSet(name, key: [.sourceAddress])
         self.peers.append((set, group))
         return [.found([field], in: set), action]
-      case .block(let range, []): return [.within(field, IPRange(range)), action]
+      case .block(let range, _) where range.family != family: return nil
+      case .block(let range, []): return [.within(field, range), action]
       case .block(let range, let except):
         chains.append(
-          NFTChain(name, rules: except.map { [.within(field, IPRange($0)), .return] } + [[action]]))
-        return [.within(field, IPRange(range)), .jump(name)]
+          NFTChain(name, rules: except.map { [.within(field, $0), .return] } + [[action]]))
+        return [.within(field, range), .jump(name)]
       }
     }
   }

@@ -1,13 +1,14 @@
 import IP
-public import Netlink
-public import NetworkPolicies
+import Netlink
+import NetworkPolicies
 import NetworkRecords
 
-/// The nftables table with which one node enforces network policies for its own pods.
+/// The nftables table with which a node enforces network policies for its own pods, in one family.
 ///
 /// A policy is in force here only while it selects one of them. A changed pod is counted out of its
 /// sets as it was and into them as it is, so it costs one look at each peer that is in force.
-public struct PolicyTable: Sendable {
+struct PolicyTable: Sendable {
+  let family: IPFamily
   /// They are keyed by namespace, and then by name.
   private var policies: [String: [String: PolicyRules]] = [:]
   private var namespaces: [String: [String: String]] = [:]
@@ -19,33 +20,37 @@ public struct PolicyTable: Sendable {
   private var mayChangeForce = false
   private var contents = SetContents()
   /// This is as of the last `takeChanges`.
-  public private(set) var layout = IsolationRules.layout([])
+  private(set) var layout: NFTLayout
 
   /// Says who has told of a pod.
-  public enum Source: Hashable, Sendable {
+  enum Source: Hashable, Sendable {
     case store(name: String)
     /// The pod runs on this node.
     case agent(uid: String)
-    case settings(index: Int)
+    /// The pod stands for this node's name server.
+    case settings
   }
 
-  public init() {}
+  init(family: IPFamily) {
+    self.family = family
+    layout = IsolationRules.layout([], family: family)
+  }
 
-  public var hasPolicies: Bool { !policies.isEmpty }
+  var hasPolicies: Bool { !policies.isEmpty }
 
   /// No policy selects a pod of this node, as of the last `takeChanges`: the kernel needs no table.
-  public var isEmpty: Bool { inForce.isEmpty }
+  var isEmpty: Bool { inForce.isEmpty }
 
   /// Returns the elements of the layout's sets by their names, as of the last `takeChanges`.
-  public var elements: [String: [NFTElement]] { contents.all }
+  var elements: [String: [NFTElement]] { contents.all }
 
-  public func isolates(_ pod: PolicyPod) -> Bool {
-    contents.contains(pod.twice, in: IsolationRules.selves)
+  func isolates(_ pod: PolicyPod) -> Bool {
+    pod.addresses.contains { contents.contains($0.twice, in: IsolationRules.selves) }
   }
 
   // MARK: - Changes
 
-  public mutating func take(_ record: PolicyRecord) {
+  mutating func take(_ record: PolicyRecord) {
     switch record {
     case .pod(let namespace, let name, let pod): put(pod, in: namespace, from: .store(name: name))
     case .namespace(let name, let labels):
@@ -57,7 +62,7 @@ public struct PolicyTable: Sendable {
     case .policy(let namespace, let name, let policy):
       let old = policies[namespace]?[name]
       guard old?.policy != policy else { return }
-      let new = policy.map(PolicyRules.init)
+      let new = policy.map { PolicyRules($0, family: family) }
       for case (.agent, let pod) in pods[namespace] ?? [:] {
         if let old { countAsSubject(-1, pod, of: old) }
         if let new { countAsSubject(1, pod, of: new) }
@@ -69,8 +74,8 @@ public struct PolicyTable: Sendable {
   }
 
   /// Takes a pod that came or changed or, where `pod` is nil, went.
-  public mutating func put(_ pod: PolicyPod?, in namespace: String, from source: Source) {
-    let old = pods[namespace]?[source]
+  mutating func put(_ pod: PolicyPod?, in namespace: String, from source: Source) {
+    let (old, pod) = (pods[namespace]?[source], pod?.narrowed(to: family))
     guard old != pod else { return }
     // In before out, so that a set that keeps the pod never seems to be empty.
     for case (let sign, let pod?) in [(1, pod), (-1, old)] {
@@ -83,12 +88,12 @@ public struct PolicyTable: Sendable {
   }
 
   /// Returns the transaction that leads from the table of the last call to that of now.
-  public mutating func takeChanges() -> [NFTChange] {
+  mutating func takeChanges() -> [NFTChange] {
     guard mayChangeForce else { return contents.takeChanges(without: []) }
     mayChangeForce = false
     let before = layout
     updateForce()
-    layout = IsolationRules.layout(inForce)
+    layout = IsolationRules.layout(inForce, family: family)
     let gone = Set(before.sets.map(\.name)).subtracting(layout.sets.map(\.name))
     return layout.changes(from: before) + contents.takeChanges(without: gone)
   }
@@ -114,11 +119,11 @@ public struct PolicyTable: Sendable {
   private mutating func countAsSubject(_ sign: Int, _ pod: PolicyPod, of rules: PolicyRules) {
     guard rules.policy.selects(pod) else { return }
     let wasEmpty = contents.isEmpty(rules.subjects)
-    contents.count(sign, pod.element, in: rules.subjects)
+    contents.count(sign, pod.elements, in: rules.subjects)
     if wasEmpty || contents.isEmpty(rules.subjects) { mayChangeForce = true }
-    contents.count(sign, pod.twice, in: IsolationRules.selves)
+    contents.count(sign, pod.addresses.map(\.twice), in: IsolationRules.selves)
     for direction in NetworkPolicy.Direction.allCases where rules.policy.rules(direction) != nil {
-      contents.count(sign, pod.element, in: IsolationRules.isolated(direction))
+      contents.count(sign, pod.elements, in: IsolationRules.isolated(direction))
     }
   }
 
@@ -132,18 +137,28 @@ public struct PolicyTable: Sendable {
     let labels = namespaces[pod.namespace]
     for rules in policies {
       for (set, group) in rules.peers where group.contains(pod, namespaceLabels: labels) {
-        contents.count(sign, pod.element, in: set)
+        contents.count(sign, pod.elements, in: set)
       }
     }
     for port in pod.ports where !ports.isEmpty {
       let set = PolicyRules.namedPort(port.transport, port.name)
       guard ports.contains(set) else { continue }
-      contents.count(sign, NFTElement(pod.element.key.and(port: port.number)), in: set)
+      contents.count(sign, pod.elements.map { NFTElement($0.key.and(port: port.number)) }, in: set)
     }
   }
 }
 
 extension PolicyPod {
-  fileprivate var element: NFTElement { NFTElement(NFTTuple().and(.v4(address))) }
-  fileprivate var twice: NFTElement { NFTElement(NFTTuple().and(.v4(address)).and(.v4(address))) }
+  fileprivate var elements: [NFTElement] { addresses.map { NFTElement(NFTTuple().and($0)) } }
+
+  /// Returns the pod with its addresses of one family, or nil if it has none of these.
+  fileprivate func narrowed(to family: IPFamily) -> PolicyPod? {
+    let own = addresses.filter { $0.family == family }
+    guard !own.isEmpty else { return nil }
+    return PolicyPod(namespace: namespace, addresses: own, labels: labels, ports: ports)
+  }
+}
+
+extension IPAddress {
+  fileprivate var twice: NFTElement { NFTElement(NFTTuple().and(self).and(self)) }
 }

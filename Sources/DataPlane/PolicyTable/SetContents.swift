@@ -12,8 +12,12 @@ struct SetContents: Sendable {
 
   func contains(_ element: NFTElement, in set: NFTSet) -> Bool { counts[set.name]?[element] != nil }
 
-  /// Counts an element in (1) or out (-1).
-  mutating func count(_ sign: Int, _ element: NFTElement, in set: NFTSet) {
+  /// Counts elements in (1) or out (-1).
+  mutating func count(_ sign: Int, _ elements: [NFTElement], in set: NFTSet) {
+    for element in elements { count(sign, element, in: set) }
+  }
+
+  private mutating func count(_ sign: Int, _ element: NFTElement, in set: NFTSet) {
     let old = counts[set.name]?[element] ?? 0
     let new = old + sign
     precondition(new >= 0, "only what was counted in is counted out")

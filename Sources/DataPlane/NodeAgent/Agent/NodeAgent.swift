@@ -137,8 +137,7 @@ public final class NodeAgent {
 
   private func startPolicies(for pods: [KeptPod]) throws(Failure) {
     guard let policies else {
-      var kernel = PolicyKernel(nodeFolder: configuration.folder)
-      do { return try kernel.removeTable() } catch {
+      do { return try PolicyKernel.removeTables(nodeFolder: configuration.folder) } catch {
         throw .system("remove the policies' table", error)
       }
     }

@@ -23,8 +23,7 @@ extension NodeFolder {
       for volume in try volumes() { try volume.unmount() }
       try network.removeAll()
       try trying(to: "remove the network policies' table") { () throws(Errno) in
-        var policies = PolicyKernel(nodeFolder: path)
-        try policies.removeTable()
+        try PolicyKernel.removeTables(nodeFolder: path)
       }
       try ShutdownFiles(self).withdraw()
     } catch {

@@ -5,14 +5,16 @@ import Node
 /// Sees to it that the host's rules are shown the packets between pods on a CNI plugin's bridge.
 ///
 /// Else an endpoint's answer never gets its Service's address back, and no network policy holds
-/// between two such pods. The switch needs the module br_netfilter, and each namespace has its own.
+/// between two such pods. The switches need br_netfilter, and each namespace has its own.
 final class BridgeFilter: Sendable {
   private let isNeeded = Guarded(false)
 
-  private static let switchPath = "/proc/sys/net/bridge/bridge-nf-call-iptables"
+  private static let switches = ["iptables", "ip6tables"].map {
+    "/proc/sys/net/bridge/bridge-nf-call-\($0)"
+  }
 
-  /// Pods are on a bridge, and the kernel has no such switch.
-  var isLacking: Bool { isNeeded.with { $0 } && !Files.exists(Self.switchPath) }
+  /// Pods are on a bridge, and the kernel has no such switches.
+  var isLacking: Bool { isNeeded.with { $0 } && !Self.switches.allSatisfy(Files.exists) }
 
   /// Takes the chain by which a pod is connected.
   func note(_ chain: CNIChain?) throws(HostFailure) {
@@ -22,9 +24,9 @@ final class BridgeFilter: Sendable {
   }
 
   func repair() throws(HostFailure) {
-    guard isNeeded.with({ $0 }), Files.exists(Self.switchPath) else { return }
-    try trying(to: "write \(Self.switchPath)") { () throws(Errno) in
-      try Files.switchOn(Self.switchPath)
+    guard isNeeded.with({ $0 }) else { return }
+    for path in Self.switches where Files.exists(path) {
+      try trying(to: "write \(path)") { () throws(Errno) in try Files.switchOn(path) }
     }
   }
 }

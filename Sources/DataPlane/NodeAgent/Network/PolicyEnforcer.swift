@@ -12,17 +12,17 @@ final class PolicyEnforcer {
   private let host: CoreHost<PolicyCore>
   private let caller: StoreCaller
   private let logger: Logger
-  private var kernel: PolicyKernel
+  private let kernels: [PolicyKernel]
   private var waiting: [String: (HostFailure?) -> Void] = [:]
 
   init(_ configuration: AgentConfiguration, client: StoreClient, loop: EventLoop, logger: Logger) {
-    let nameServers = configuration.network.clusterDNS.compactMap { IPv4Address($0) }
+    let nameServers = configuration.network.clusterDNS.compactMap { IPAddress($0) }
     let host = CoreHost(
       PolicyCore(nameServers: nameServers, entropy: Machine.randomWord()), on: loop)
     self.host = host
     self.logger = logger
     caller = StoreCaller(client: client, logger: logger) { host.take(.store($0)) }
-    kernel = PolicyKernel(nodeFolder: configuration.folder)
+    kernels = IPFamily.allCases.map { PolicyKernel($0, nodeFolder: configuration.folder) }
     host.carryOut { [weak self] in self?.perform($0) }
   }
 
@@ -30,9 +30,9 @@ final class PolicyEnforcer {
   func start(with pods: [(pod: KeptPod, addresses: [String])]) {
     for (pod, addresses) in pods {
       host.take(.described(uid: pod.uid, pod.desired.value))
-      host.take(.addressed(uid: pod.uid, Self.first(of: addresses)))
+      host.take(.addressed(uid: pod.uid, addresses.compactMap { IPAddress($0) }))
     }
-    host.take(.start(hadTable: kernel.mayHaveTable))
+    host.take(.start(tables: kernels.filter(\.mayHaveTable).map(\.family)))
   }
 
   /// Learns of the node's pods from what the agent has done for them.
@@ -42,15 +42,15 @@ final class PolicyEnforcer {
     } else if case .runtime(.forget(let uid)) = effect {
       host.take(.described(uid: uid, nil))
     } else if case .supply(let uid, .host(.remove(.network))) = effect {
-      host.take(.addressed(uid: uid, nil))
+      host.take(.addressed(uid: uid, []))
     }
   }
 
   /// Runs `body` once the pod may start, or with the reason why it may not.
   func admit(_ uid: String, at addresses: [String], then body: @escaping (HostFailure?) -> Void) {
-    guard let address = Self.first(of: addresses) else { return body(nil) }
+    guard !addresses.isEmpty else { return body(nil) }
     waiting[uid] = body
-    host.take(.attached(uid: uid, address))
+    host.take(.attached(uid: uid, addresses.compactMap { IPAddress($0) }))
   }
 
   /// The table stays, so the policies go on holding.
@@ -59,14 +59,13 @@ final class PolicyEnforcer {
     caller.close()
   }
 
-  private static func first(of addresses: [String]) -> IPv4Address? {
-    addresses.compactMap { IPv4Address($0) }.first
-  }
-
   private func perform(_ effect: PolicyCore.Effect) {
     switch effect {
     case .store(let effect): caller.perform(effect)
-    case .write(let order): host.take(.done(kernel.carryOut(order)))
+    case .write(let orders):
+      var outcomes: [IPFamily: PolicyCore.Outcome] = [:]
+      for kernel in kernels { outcomes[kernel.family] = orders[kernel.family].map(kernel.carryOut) }
+      host.take(.done(outcomes))
     case .admit(let uid, let refusal):
       waiting.removeValue(forKey: uid)?(refusal.map { HostFailure($0) })
     case .wake(let due): host.wake(at: due)

@@ -4,26 +4,34 @@ import Linux
 import Netlink
 import PolicyTable
 
-/// Carries out a `PolicyCore`'s orders on this node's nftables table.
+/// Carries out a `PolicyCore`'s orders on this node's nftables table of one family.
 ///
 /// A mark in the node's folder stands for as long as the table may. So a node that has never had a
 /// policy does not touch nftables, and one that has been rebooted knows that it had some.
-struct PolicyKernel: ~Copyable {
+final class PolicyKernel {
+  let family: IPFamily
   private let name: String
   private let markPath: String
   private var keeper: NFTableKeeper?
 
-  init(nodeFolder: String) {
+  init(_ family: IPFamily, nodeFolder: String) {
+    self.family = family
     // Several nodes may share a host.
     name = "keelson-policy-" + String(CRC32C.checksum(Bytes(nodeFolder)), radix: 16)
-    markPath = nodeFolder + "/policy-table"
+    markPath = "\(nodeFolder)/policy-table-\(family)"
+  }
+
+  static func removeTables(nodeFolder: String) throws(Errno) {
+    for family in IPFamily.allCases {
+      try PolicyKernel(family, nodeFolder: nodeFolder).removeTable()
+    }
   }
 
   var mayHaveTable: Bool { Files.exists(markPath) }
 
-  mutating func carryOut(_ order: PolicyCore.Order) -> PolicyCore.Outcome {
+  func carryOut(_ order: PolicyCore.Order) -> PolicyCore.Outcome {
     do throws(Errno) {
-      if keeper == nil { keeper = try NFTableKeeper(table: name, family: .v4) }
+      try connect()
       switch order {
       case .apply(let changes): try keeper?.commit(changes)
       case .synchronize(let layout, let elements):
@@ -34,13 +42,17 @@ struct PolicyKernel: ~Copyable {
       }
       return .current
     } catch {
-      return .failed("the nftables table \(name): \(error)")
+      return .failed("the nftables table \(name) for \(family): \(error)")
     }
   }
 
-  mutating func removeTable() throws(Errno) {
+  private func connect() throws(Errno) {
+    if keeper == nil { keeper = try NFTableKeeper(table: name, family: family) }
+  }
+
+  private func removeTable() throws(Errno) {
     guard mayHaveTable else { return }
-    if keeper == nil { keeper = try NFTableKeeper(table: name, family: .v4) }
+    try connect()
     try keeper?.removeTable()
     try Files.removeTree(markPath)
   }
