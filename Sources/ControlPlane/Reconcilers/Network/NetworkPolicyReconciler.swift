@@ -40,8 +40,8 @@ public struct NetworkPolicyReconciler: Reconciler {
     if view.objects(.networkPolicy).isEmpty {
       return Plan((own ?? []) + Self.steps(for: Self.peerRecords(in: view), in: view))
     }
-    guard view[.policy(key)] == nil else { return Plan(own ?? []) }
     // The peers go first: a node that knew the policy without them would refuse what it allows.
+    // Some may lack even beside a policy's record, if that policy was deleted and made again.
     let peers = (view.objects(.namespace) + view.objects(.pod)).compactMap(Self.key)
     return Plan(Self.steps(for: peers.filter { view[.policy($0)] == nil }, in: view) + (own ?? []))
   }
@@ -117,8 +117,8 @@ public struct NetworkPolicyReconciler: Reconciler {
     let named = nodes.prefix(nodesNamedMax).joined(separator: ", ")
     return "Keelson does not enforce this policy on \(named)"
       + (nodes.count > nodesNamedMax ? " and others" : "")
-      + ". Their agents have --policy=off, run pods as processes, lack br_netfilter for "
-      + "a bridge, or are of an older release."
+      + ": an agent there has --policy=off, runs pods as processes, lacks br_netfilter for a "
+      + "bridge, or is of an older release"
   }
 
   /// The record keeps the warning, so that its event is told once.

@@ -1,0 +1,46 @@
+import Base
+import JSON
+import NetworkRecords
+import Objects
+import Planning
+import Testing
+
+@testable import Reconcilers
+
+@Suite struct `The reconciler of network policies` {
+  private let pod = ObjectKey(.pod, namespace: "x", name: "a")
+  private let policy = ObjectKey(.networkPolicy, namespace: "x", name: "p")
+
+  private func object(_ key: ObjectKey, _ spec: JSONValue = [:]) -> JSONValue {
+    [
+      "apiVersion": .string(key.kind.apiVersion), "kind": .string(key.kind.name),
+      "metadata": ["name": .string(key.name), "namespace": .string(key.namespace)], "spec": spec,
+    ]
+  }
+
+  private func settledKeys(_ world: inout World) -> [String] {
+    world.settle(nodes: false)
+    return world.truth.objects(in: .network).map {
+      $0.key.bytes.dropFirst(PolicyKey.prefix.count).text
+    }
+  }
+
+  @Test func `keeps records only beside a policy, and misses no pod while that is replaced`() {
+    for seed in 1...60 as ClosedRange<UInt64> {
+      var world = World([NetworkPolicyReconciler()], seed: seed)
+      world.create(object(ObjectKey(.namespace, name: "x")))
+      world.create(object(pod, ["containers": [["name": "main", "image": "none"]]]))
+      #expect(settledKeys(&world) == [])
+      world.create(object(policy, ["podSelector": [:]]))
+      #expect(settledKeys(&world) == ["namespaces/x", "policies/x/p"])
+      world.delete(policy)
+      world.edit(pod, ["status", "podIP"], "10.0.0.1")
+      world.create(object(policy, ["podSelector": [:]]))
+      #expect(settledKeys(&world) == ["namespaces/x", "pods/x/a", "policies/x/p"], "seed \(seed)")
+      world.edit(pod, ["status", "phase"], "Succeeded")
+      #expect(settledKeys(&world) == ["namespaces/x", "policies/x/p"])
+      world.delete(policy)
+      #expect(settledKeys(&world) == [])
+    }
+  }
+}
