@@ -61,6 +61,7 @@ public struct Inquiry {
     case .job?: return explain(job: object)
     case .service?: return explain(service: object)
     case .ingress?: return explain(ingress: object)
+    case .networkPolicy?: return explain(policy: object)
     case .node?: return trouble(ofNode: object.meta.name) ?? Explanation("\(object.title) is ready")
     case .namespace?: return Explanation("\(object.title) is active")
     case _:

@@ -1,6 +1,7 @@
 import Base
 import Definitions
 import Linux
+import NetworkRecords
 import Objects
 import Planning
 import Reconcilers
@@ -43,7 +44,7 @@ private struct Questioning {
         code = 1
         continue
       }
-      let explanation = try await inquiry(about: object).explain(object)
+      let explanation = try await access.explanation(of: object, scheduling: try scheduling())
       say(explanation.sentence)
       if values.boolean("all"), !explanation.details.isEmpty {
         say("\n" + explanation.details, terminator: "")
@@ -52,21 +53,27 @@ private struct Questioning {
     return code
   }
 
-  private func inquiry(about object: StoredObject) async throws -> Inquiry {
-    let scheduling: SchedulerConfiguration
+  private func scheduling() throws -> SchedulerConfiguration {
     do {
       let own = ClusterFolder.defaultPath + ClusterFolder.schedulerFileName
       let isOwn = !values.isGiven("scheduler-config") && !values.isGiven("endpoints")
-      scheduling =
-        isOwn && Files.exists(own)
+      return isOwn && Files.exists(own)
         ? try SchedulerConfiguration(file: own)
         : try values.schedulerConfiguration("scheduler-config")
     } catch {
       throw ObjectFailure("error: \(error.message)")
     }
-    var view = object.meta.isBeingDeleted ? try await access.definitions() : ClusterView()
+  }
+}
+
+extension ObjectAccess {
+  /// Reads all that bears on an object, and says what blocks it.
+  func explanation(
+    of object: StoredObject, scheduling: SchedulerConfiguration = SchedulerConfiguration()
+  ) async throws -> Explanation {
+    var view = object.meta.isBeingDeleted ? try await definitions() : ClusterView()
     for (kind, namespace) in Inquiry.reads(for: object, types: view.types) {
-      for found in try await access.list(kind, in: namespace).objects {
+      for found in try await list(kind, in: namespace).objects {
         _ = view.put(found.named(as: kind))
       }
     }
@@ -75,10 +82,15 @@ private struct Questioning {
     let signs = view.objects(.node).flatMap { node -> [StoreKey] in
       [.heartbeat(node.meta.name), .actualNode(node.meta.name)]
     }
-    for sign in try await access.presence(of: signs) + [object] { _ = view.put(sign) }
+    for sign in try await presence(of: signs) + [object] { _ = view.put(sign) }
+    if object.objectKey?.kind == .networkPolicy {
+      let records = try await self.view(of: [], below: [PolicyKey.prefix])
+      for record in records.objects(in: .network) { _ = view.put(record) }
+    }
     return Inquiry(
-      view, elected: try await Elections.read(access.client).reconcilers, scheduling: scheduling,
-      now: Machine.wallTime())
+      view, elected: try await Elections.read(client).reconcilers, scheduling: scheduling,
+      now: Machine.wallTime()
+    ).explain(object)
   }
 }
 
