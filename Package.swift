@@ -173,6 +173,7 @@ let table = [
       "Base", "IP", "Netlink", "Linux", "JSON", "DNS", "Protobuf", "HTTP", "Crypto", "EventLoop",
       "Transport",
       "StoreClient", "Objects", "Images", "ImageStore", "Node", "PodStreams", "PolicyTable",
+      "ServiceTable", "NetworkCheck",
     ]),
 
   Row(
@@ -200,6 +201,10 @@ let table = [
       "ServiceTable", "NetworkSource", "IngressServer",
     ]),
 
+  Row(
+    "NetworkCheck", "DataPlane", .pure,
+    ["Base", "IP", "JSON", "HTTP", "NetworkRecords", "Objects", "NetworkPolicies", "ServiceTable"]),
+
   Row("ClusterNames", "DataPlane", .pure, ["Base", "IP", "DNS", "NetworkRecords"]),
   Row(
     "ClusterDNS", "DataPlane", .shell,
@@ -221,7 +226,7 @@ let table = [
       "Definitions", "Tables", "Planning", "ObjectRules", "Registry", "Reconcilers", "Component",
       "ReconcilerRuntime", "API", "APIServer", "Images", "ImageStore", "Node", "NodeAgent",
       "ClusterDNS", "ServiceTable", "NetworkSource", "ServiceProxy", "NetworkRecords", "PKI",
-      "Hosts", "Simulator", "IngressServer",
+      "Hosts", "Simulator", "IngressServer", "NetworkCheck",
     ],
     excluded: ["Manual"]),
   Row("simulate", "Programs", .program, ["Base", "Linux", "Simulator"]),
@@ -242,7 +247,7 @@ let table = [
     "netbench", "Programs", .bench,
     [
       "Base", "IP", "Linux", "JSON", "EventLoop", "EtcdAPI", "StoreClient", "NetworkRecords",
-      "Benchmark", "Netlink",
+      "Benchmark", "Netlink", "Crypto",
     ]),
   Row(
     "podbench", "Programs", .bench, ["Base", "Linux", "JSON", "Crypto", "EventLoop", "Benchmark"]),
@@ -315,12 +320,20 @@ let tests: [(name: String, imports: [String])] = [
   ("LinuxTests", ["Base", "Linux", "Netlink"]),
   ("MemberTests", ["Base", "Protobuf", "Raft", "WAL", "EtcdAPI", "KVStore", "Member"]),
   ("NetlinkTests", ["Base", "IP", "Netlink"]),
+  ("NetworkCheckTests", ["Base", "IP", "JSON", "HTTP", "Objects", "NetworkCheck"]),
   ("NetworkRecordsTests", ["Base", "IP", "NetworkRecords"]),
   ("NodeAgentTests", ["Base", "Linux", "JSON", "EventLoop", "Images", "Node", "NodeAgent"]),
   ("NodeTests", ["Base", "IP", "JSON", "DNS", "EtcdAPI", "Objects", "Images", "Node"]),
   ("ObjectsTests", ["Base", "JSON", "Protobuf", "Objects"]),
   ("PKITests", ["Base", "PKI"]),
   ("PodStreamsTests", ["Base", "JSON", "HTTP", "WebSocket", "SPDY", "Node", "PodStreams"]),
+  (
+    "PolicyTableTests",
+    [
+      "Base", "IP", "JSON", "EtcdAPI", "Netlink", "NetworkRecords", "NetworkPolicies",
+      "PolicyTable",
+    ]
+  ),
   ("ProtobufTests", ["Base", "Protobuf"]),
   ("RaftTests", ["Base", "Raft"]),
   (

@@ -30,6 +30,11 @@ public struct RecordData: Hashable, Sendable {
     Self(type: .a, tail: octets(of: [address.bits]))
   }
 
+  /// This is the address in a record of the type A or AAAA.
+  public var address: IPAddress? {
+    type == .a || type == .aaaa ? IPAddress(octets: tail.array) : nil
+  }
+
   public static func aaaa(_ address: IPv6Address) -> Self {
     Self(type: .aaaa, tail: octets(of: [address.high, address.low]))
   }

@@ -2,7 +2,9 @@ import Base
 import Crypto
 import EventLoop
 import HTTP
+import JSON
 import Linux
+import NetworkCheck
 import Node
 import PodStreams
 import Transport
@@ -11,6 +13,7 @@ import Transport
 ///
 ///     GET       /healthz
 ///     GET       /usage/<node>
+///     GET       /network/<node>?<a NetworkProbe>
 ///     GET       /containerLogs/<namespace>/<pod>/<container>
 ///     GET|POST  /exec/<namespace>/<pod>/<container>
 ///     GET|POST  /attach/<namespace>/<pod>/<container>
@@ -23,9 +26,12 @@ final class AgentPort {
   private let loop: EventLoop
   private let logger: Logger
   private let podsFolder: String
+  private let enforcesPolicies: Bool
   private let places: any LogPlaces
   private lazy var server = HTTPServer(loop: loop, delegate: self, logger: logger)
   private var logs: LogDesk?
+  /// It is made for the first probe of the network.
+  private var inspectors: WorkerPool?
   private var sessions: [HTTPStreamID: SessionConnection] = [:]
   private(set) var address: SocketAddress
 
@@ -39,6 +45,7 @@ final class AgentPort {
     self.configuration = configuration
     self.usage = usage
     podsFolder = agent.podsFolder
+    enforcesPolicies = agent.network.enforcesPolicies
     address = configuration.address
     logs = try LogDesk(
       server: server, podsFolder: podsFolder, places: places, loop: loop, logger: logger)
@@ -69,6 +76,7 @@ final class AgentPort {
     switch (parts.first, parts.count) {
     case ("healthz", 1): return server.respond(.ok, text: "ok", on: id)
     case ("usage", 2): return usage.measure { [server] in server.respond(with: $0, on: id) }
+    case ("network", 2): return try answer(NetworkProbe(node: parts[1], query: query), on: id)
     case ("containerLogs", 4):
       logs?.begin(request, namespace: parts[1], pod: parts[2], container: parts[3], on: id)
       return
@@ -81,6 +89,32 @@ final class AgentPort {
       throw StreamRefusal(.notFound, "pod does not exist")
     }
     try beginSession(purpose, in: pod, request.fields, on: id)
+  }
+
+  private func answer(_ probe: NetworkProbe?, on id: HTTPStreamID) throws(StreamRefusal) {
+    guard let probe else { throw StreamRefusal(.badRequest, "this is no probe of the network") }
+    let place = probe.pod.flatMap { places.logPlace(namespace: $0.namespace, name: $0.name) }
+    guard probe.pod == nil || place != nil else {
+      throw StreamRefusal(.notFound, "pod does not exist")
+    }
+    let pod = place.map { PodFolder("\(podsFolder)/\($0.uid)") }
+    let inspector: NetworkInspector
+    let pool: WorkerPool
+    do {
+      inspector = NetworkInspector(
+        pod: pod, namespace: try pod?.orders()?.sandbox?.network, enforcesPolicies: enforcesPolicies
+      )
+      pool = try inspectors ?? WorkerPool(threads: 2)
+    } catch {
+      throw StreamRefusal(.internalServerError, "\(error)")
+    }
+    inspectors = pool
+    loop.offload(to: pool) {
+      inspector.answer(probe.question)
+    } completion: { [server] answer in
+      server.respond(
+        .ok, ["content-type": "application/json"], body: Bytes(answer.json.text()), on: id)
+    }
   }
 
   private func beginSession(

@@ -77,7 +77,7 @@ extension ObjectAccess {
         _ = view.put(found.named(as: kind))
       }
     }
-    let entries = try await access.view(of: [], below: Inquiry.nodePrefixes(for: object, in: view))
+    let entries = try await self.view(of: [], below: Inquiry.nodePrefixes(for: object, in: view))
     for entry in entries.objects(in: .nodes) { _ = view.put(entry) }
     let signs = view.objects(.node).flatMap { node -> [StoreKey] in
       [.heartbeat(node.meta.name), .actualNode(node.meta.name)]

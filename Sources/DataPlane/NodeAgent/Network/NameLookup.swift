@@ -1,0 +1,61 @@
+import Base
+import DNS
+import EventLoop
+import IP
+import Linux
+import NetworkCheck
+
+/// Looks a name up by a pod's `hosts` and `resolv.conf`, as resolv.conf(5) tells of the C library.
+/// It blocks its thread, which must be in the pod's network.
+struct NameLookup {
+  let sandbox: PodSandbox
+  let family: IPFamily
+
+  private static let patience = Duration.seconds(1)
+
+  func resolve(_ name: String) throws(Errno) -> NetworkProbe.Answer {
+    for line in try Files.read(sandbox.hostsPath).text.split(separator: "\n") {
+      let words = line.split(whereSeparator: \.isWhitespace).map(String.init)
+      if words.dropFirst().contains(name), IPAddress(words[0])?.family == family {
+        return NetworkProbe.Answer([words[0]])
+      }
+    }
+    let resolver = ResolverConfiguration(parsing: try Files.read(sandbox.resolverPath).text)
+    guard let server = resolver.servers.first.flatMap({ SocketHost($0) }) else {
+      return NetworkProbe.Answer(failure: "the pod's resolv.conf names no name server")
+    }
+    let searched = name.hasSuffix(".") ? [] : resolver.searches.map { "\(name).\($0)" }
+    let isQualified = name.count(where: { $0 == "." }) >= resolver.dotsThreshold
+    let candidates = isQualified ? [name] + searched : searched + [name]
+    for (index, candidate) in candidates.compactMap({ DomainName($0) }).enumerated() {
+      do {
+        let found = try addresses(of: candidate, at: SocketAddress(server, port: 53))
+        guard found.isEmpty else { return NetworkProbe.Answer(found.map(\.description)) }
+      } catch {
+        // A server that has answered before is alive, and only waits for those that it asks.
+        let reason = "the name server \(server) does not answer: \(error.description.lowercased())"
+        return NetworkProbe.Answer(failure: index > 0 ? nil : reason)
+      }
+    }
+    return NetworkProbe.Answer()
+  }
+
+  private func addresses(of name: DomainName, at server: SocketAddress) throws(Errno) -> [IPAddress]
+  {
+    let loop = try EventLoop()
+    var arrival: UDPPort.Arrival?
+    let port = try UDPPort(DatagramSocket.connect(to: server), loop: loop) { arrival = $0 }
+    defer { port.close() }
+    let query = DNSMessage(
+      id: UInt16(truncatingIfNeeded: Machine.randomWord()), flags: .recursionDesired,
+      question: Question(name, family == .v4 ? .a : .aaaa), edns: DNSMessage.EDNS())
+    try port.send(query.encoded(), to: server)
+    _ = loop.run(atMost: Self.patience) { arrival != nil }
+    guard let bytes = try arrival?.get().bytes else { throw .timedOut }
+    do {
+      return try DNSMessage(decoding: bytes).answer.records.compactMap(\.data.address)
+    } catch {
+      throw .badMessage
+    }
+  }
+}

@@ -1,0 +1,95 @@
+import Base
+import IP
+import Linux
+import Netlink
+import NetworkCheck
+import Node
+import ServiceTable
+
+/// Answers a `NetworkProbe` in the network of the node or of one pod. It blocks for some seconds.
+struct NetworkInspector: Sendable {
+  /// It is nil for the node itself.
+  let pod: PodFolder?
+  /// It is nil where the pod shares the node's network.
+  let namespace: String?
+  let enforcesPolicies: Bool
+
+  private static let connectMillisecondsMax: Int32 = 2000
+
+  func answer(_ question: NetworkProbe.Question) -> NetworkProbe.Answer {
+    do throws(Errno) {
+      guard let namespace else { return try look(question) }
+      return try Namespaces.within(network: namespace) { () throws(Errno) in try look(question) }
+    } catch {
+      return NetworkProbe.Answer(failure: error.description.lowercased())
+    }
+  }
+
+  private func look(_ question: NetworkProbe.Question) throws(Errno) -> NetworkProbe.Answer {
+    switch question {
+    case .resolve(let name, let family):
+      guard let pod else { throw .notSupported }
+      return try NameLookup(sandbox: PodSandbox(pod), family: family).resolve(name)
+    case .enforcement:
+      return NetworkProbe.Answer(failure: enforcesPolicies ? nil : "--policy is off")
+    case .rule(let frontend, let endpoints):
+      return NetworkProbe.Answer(try missing(endpoints, of: frontend).map(\.description))
+    // Connecting a datagram socket looks the route up, and sends nothing.
+    case .route(let address):
+      _ = try DatagramSocket.connect(to: SocketAddress(SocketHost(address), port: 9))
+    case .forwarding(let family):
+      let path = "/proc/sys/net/" + (family == .v4 ? "ipv4/ip_forward" : "ipv6/conf/all/forwarding")
+      let isOff = try Files.read(path).text.hasPrefix("0")
+      return NetworkProbe.Answer(failure: isOff ? "write 1 to its \(path)" : nil)
+    case .listeners(let transport):
+      let path = "/proc/thread-self/net/" + transport.description.lowercased()
+      let texts = try [path, path + "6"].filter(Files.exists).map { path throws(Errno) in
+        try Files.read(path)
+      }
+      return NetworkProbe.Answer(
+        texts.flatMap { ListeningSockets.endpoints(in: $0.text, of: transport) }.map(\.description))
+    case .connect(let endpoint): try Self.connect(to: endpoint)
+    }
+    return NetworkProbe.Answer()
+  }
+
+  private static func connect(to endpoint: IPEndpoint) throws(Errno) {
+    let socket = try Socket.connect(to: SocketAddress(endpoint))
+    var epoll = try Epoll()
+    var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
+    try epoll.add(socket.rawValue, .writable, data: 0)
+    try epoll.wait(milliseconds: connectMillisecondsMax, into: &events)
+    if events.isEmpty { throw .timedOut }
+    try socket.pendingError()
+  }
+
+  // MARK: - Rules
+
+  private func missing(_ wanted: [IPEndpoint], of frontend: Frontend) throws(Errno)
+    -> [IPEndpoint]
+  {
+    var kernel = try NetlinkSocket(.netfilter)
+    func elements(_ set: String) throws(Errno) -> [NFTElement] {
+      let request = NFTQuery.elements(
+        of: set, in: NFTablesPlan.tableName(for: .nftables),
+        family: frontend.endpoint.address.family)
+      return try unless(.notFound) { () throws(Errno) in
+        Array(try kernel.dump(request, despiteChanges: true, NFTElement.all).joined())
+      } ?? []
+    }
+    let sets = NFTablesPlan.lookupSets
+    let missing = NFTablesPlan.missing(
+      wanted, of: frontend, served: try elements(sets.served),
+      endpoints: try elements(sets.endpoints))
+    guard Files.exists(IPVSListing.path) else { return missing }
+    let text = try Files.read(IPVSListing.path)
+    let key = IPVSService.Key(frontend.endpoint, frontend.transport)
+    let destinations: [IPVSDestination]
+    do { destinations = try IPVSListing.destinations(in: text)[key] ?? [] } catch {
+      throw .badMessage
+    }
+    return missing.filter { endpoint in
+      !destinations.contains { $0.endpoint == endpoint && $0.weight > 0 }
+    }
+  }
+}
