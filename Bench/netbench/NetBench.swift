@@ -5,6 +5,7 @@ import Linux
 // Usage: swift build -c release --product keelson && swift run -c release netbench [flags]
 //
 // Measures `keelson proxy` and `keelson dns` on a store of one member, without TLS. It needs root.
+// Network policies are measured on a whole cluster of `keelson up`, which needs runc and busybox.
 // Each part runs in network, mount and process namespaces of its own, and foreign tools check what
 // was measured. If this kernel has no IPVS, that part can run under Debian's:
 //
@@ -31,6 +32,7 @@ enum NetBench {
     case .nftables: try NFTablesCosts(node: node).measure()
     case .ipvs: try IPVSCosts(node: node).measure()
     case .throughput: try Throughput(node: node).measure()
+    case .policies: try PolicyCosts(node: node).measure()
     case .dns: try DNSRate(node: node).measure()
     }
     return 0
@@ -70,21 +72,23 @@ struct BenchPlan {
   let parent: String
 
   enum Part: String {
-    case nftables, throughput, dns, ipvs
+    case nftables, throughput, dns, policies, ipvs
   }
 
   /// Fails if `--help` was all that was asked for.
   init?(_ arguments: [String]) throws {
     var flags = FlagSet(command: "netbench")
-    flags.declare("parts", .text, default: "nftables,throughput,dns", help: "of these, and ipvs")
+    flags.declare(
+      "parts", .text, default: "nftables,throughput,dns,policies", help: "of these, and ipvs")
     flags.declare("services", .integer, default: "10000", help: "each with five endpoints")
-    flags.declare("changes", .integer, default: "500", help: "endpoints replaced one by one")
+    flags.declare("changes", .integer, default: "500", help: "endpoints or labels, one by one")
     flags.declare("seconds", .integer, default: "3", help: "of each run of iperf3 and dnsperf")
     flags.declareServers()
     guard let values = try flags.values(arguments) else { return nil }
     parts = try values.text("parts").split(separator: ",").map { name in
       guard let part = Part(rawValue: String(name)) else {
-        throw BenchError.usage("--parts: \(name) is none of nftables, throughput, dns and ipvs")
+        throw BenchError.usage(
+          "--parts: \(name) is none of nftables, throughput, dns, policies and ipvs")
       }
       return part
     }

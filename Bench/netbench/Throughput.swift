@@ -43,7 +43,7 @@ struct Throughput {
   }
 
   /// Returns the bits that the server has received in a second.
-  private func rate(to target: IPEndpoint) throws -> Double {
+  func rate(to target: IPEndpoint) throws -> Double {
     let iperf = try Tool.iperf3.path()
     let serve = [
       iperf, "--server", "--one-off", "--forceflush", "--port=\(BenchService.targetPort)",

@@ -1,0 +1,115 @@
+import Base
+import Benchmark
+import IP
+import JSON
+import Linux
+
+/// Measures what network policies cost a stream, and what a changed label costs a whole cluster.
+///
+/// Each policy lets the pods of one team talk with those that are labelled `guarded`. So all of
+/// them are in force on the node as long as one of its pods has that label, and none otherwise.
+struct PolicyCosts {
+  let node: BenchNode
+
+  private static let pods = 1000
+  private static let policies = 200
+  private static let rounds = 9
+
+  func measure() throws {
+    try PolicyCluster.with(node) { cluster in
+      _ = try cluster.startPod("client")
+      guard let server = IPAddress(try cluster.startPod("server")) else {
+        throw BenchError.refused("the pod server has no address")
+      }
+      try fill(cluster)
+      say("policies: \(Self.policies) in force on one node, among \(Self.pods) pods")
+      try compareStreams(in: cluster, to: IPEndpoint(server, port: BenchService.targetPort))
+      try changeLabels(in: cluster)
+    }
+  }
+
+  /// The names sort as their numbers do.
+  private static func team(_ number: Int) -> String { "team-\(1000 + number % policies)" }
+
+  private func fill(_ cluster: PolicyCluster) throws {
+    for number in 0..<Self.pods {
+      let address = "10.244.\(100 + number / 250).\(1 + number % 250)"
+      try cluster.addDistantPod("pod-\(number)", at: address)
+      try cluster.label("pod-\(number)", "team", Self.team(number))
+    }
+    let ports: JSONValue = [["port": .number(Int64(BenchService.targetPort))]]
+    for team in (0..<Self.policies).map(Self.team) {
+      let peers: JSONValue = [["podSelector": ["matchLabels": ["team": .string(team)]]]]
+      let spec: JSONValue = [
+        "podSelector": ["matchLabels": ["guarded": "true"]],
+        "ingress": [["from": peers, "ports": ports]], "egress": [["to": peers, "ports": ports]],
+      ]
+      try cluster.addPolicy(team, spec)
+    }
+    // Only the last policy allows the stream.
+    for pod in ["client", "server"] { try cluster.label(pod, "team", Self.team(Self.policies - 1)) }
+  }
+
+  /// Returns once `nft` lists all policies, or none.
+  private func setGuarded(_ isGuarded: Bool, in cluster: PolicyCluster) throws {
+    for pod in ["client", "server"] { try cluster.label(pod, "guarded", "\(isGuarded)") }
+    try node.wait(for: "the policies to come or go") {
+      let lines = try node.run(.nft, "list chains ip").text.split(separator: "\n")
+      return lines.count { $0.hasSuffix("/ingress {") } == (isGuarded ? Self.policies : 0)
+    }
+  }
+
+  /// The two take turns, so that a busy moment of the machine does not hit one alone.
+  private func compareStreams(in cluster: PolicyCluster, to server: IPEndpoint) throws {
+    func rate(guarded: Bool) throws -> Double {
+      try setGuarded(guarded, in: cluster)
+      return try Throughput(node: node).rate(to: server)
+    }
+    let rates = try (0..<Self.rounds).map { _ in
+      try (open: rate(guarded: false), guarded: rate(guarded: true))
+    }
+    let (open, guarded) = (rates.map(\.open).sorted(), rates.map(\.guarded).sorted())
+    var table = Table(["iperf3 between pods", "Gbit/s, median", "least", "most", "ratio"])
+    let middle = Self.rounds / 2
+    for (name, own) in [("without a policy", open), ("both isolated", guarded)] {
+      let figures = [middle, 0, Self.rounds - 1].map { decimal(own[$0] / 1e9) }
+      table.add([name] + figures + [decimal(own[middle] / open[middle], 3)])
+    }
+    table.show()
+  }
+
+  private func changeLabels(in cluster: PolicyCluster) throws {
+    var table = Table([
+      "a changed label", "agent, ms CPU", "all processes", "API to kernel, ms p50", "p99",
+    ])
+    let peer = try costs(in: cluster) { turn in
+      try cluster.label("pod-\(turn % Self.pods)", "team", Self.team(turn + 1 + turn / Self.pods))
+    }
+    let subject = try costs(in: cluster) {
+      try cluster.label("client", "guarded", "\($0 % 2 == 1)")
+    }
+    table.add(["moves a peer to another policy"] + peer)
+    table.add(["moves a pod into or out of all"] + subject)
+    table.show()
+  }
+
+  /// Makes one change after the other, each as soon as the kernel has the last.
+  private func costs(in cluster: PolicyCluster, of change: (Int) throws -> Void) throws -> [String]
+  {
+    let commits = try CommitWatch(loop: node.loop)
+    defer { commits.close() }
+    let before = try cluster.cpu()
+    let delays = try (0..<node.plan.changes).map { turn -> Duration in
+      let sent = Machine.now()
+      try change(turn)
+      guard let committed = try commits.next() else {
+        throw BenchError.overdue("a change in the kernel", log: node.folder)
+      }
+      return committed - sent
+    }.sorted()
+    let (after, count) = (try cluster.cpu(), delays.count)
+    let cpu: [Duration] = [after.agent - before.agent, after.all - before.all]
+    let times = cpu.map { $0 / count } + [delays[count / 2], delays[count * 99 / 100]]
+    return times.map { decimal(seconds($0) * 1e3) }
+  }
+}
