@@ -25,6 +25,23 @@ import Testing
     }
   }
 
+  @Test func `writes the peers before the first policies, which do not race for them`() {
+    for seed in 1...10 as ClosedRange<UInt64> {
+      var world = World([NetworkPolicyReconciler()], seed: seed)
+      world.create(object(ObjectKey(.namespace, name: "x")))
+      world.settle(nodes: false)
+      world.check = { view, _ in
+        #expect(view.objects(in: .network).isEmpty || view[.policy(.namespace("x"))] != nil)
+      }
+      for number in 0..<20 {
+        let key = ObjectKey(.networkPolicy, namespace: "x", name: "p\(number)")
+        world.create(object(key, ["podSelector": [:]]))
+      }
+      #expect(settledKeys(&world).count == 21)
+      #expect(world.refusals == 0)
+    }
+  }
+
   @Test func `keeps records only beside a policy, and misses no pod while that is replaced`() {
     for seed in 1...60 as ClosedRange<UInt64> {
       var world = World([NetworkPolicyReconciler()], seed: seed)

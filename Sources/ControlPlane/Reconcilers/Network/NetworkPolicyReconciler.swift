@@ -8,6 +8,9 @@ public import Planning
 /// Keeps what nodes need to enforce network policies under `/network/policy/`: each policy, and the
 /// labels of each pod and namespace. A cluster without policies has none of these, and pays
 /// nothing.
+///
+/// Each pod and namespace is a key of work. All policies share the key `everything`, or else many
+/// new policies would race each other to write the records of all pods.
 public struct NetworkPolicyReconciler: Reconciler {
   public let name = "network-policy"
   public let electsLeader = true
@@ -24,57 +27,66 @@ public struct NetworkPolicyReconciler: Reconciler {
 
   public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
     guard let object = new ?? old else { return [] }
-    if case .policy = object.key { return [.key(object.key)] }
     if Self.mayChangeLack(from: old, to: new) {
-      return view.objects(.networkPolicy).compactMap(Self.key).map { .key(.policy($0)) }
+      return view.objects(.networkPolicy).isEmpty ? [] : [.everything]
     }
     guard let key = Self.key(of: object) else { return [] }
-    let isWanted = view[.policy(key)] != nil || !view.objects(.networkPolicy).isEmpty
-    return isWanted || object.objectKey?.kind == .networkPolicy ? [.key(.policy(key))] : []
+    if key.isPolicy { return [.everything] }
+    if view[.policy(key)] != nil || Self.hasPublishedPolicy(in: view) {
+      return [.key(.policy(key))]
+    }
+    return view.objects(.networkPolicy).isEmpty ? [] : [.everything]
   }
 
   public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
-    guard case .key(.policy(let key)) = key else { return .nothing }
-    let own = Self.intent(for: key, in: view).map { [Step([$0], event: warning($0, in: view))] }
-    guard case .policy = key else { return Plan(own ?? []) }
-    if view.objects(.networkPolicy).isEmpty {
-      return Plan((own ?? []) + Self.steps(for: Self.peerRecords(in: view), in: view))
-    }
-    // The peers go first: a node that knew the policy without them would refuse what it allows.
-    // Some may lack even beside a policy's record, if that policy was deleted and made again.
+    if case .key(.policy(let key)) = key { return Plan(Self.steps(for: [key], in: view)) }
+    let records = view.objects(in: .network).compactMap(Self.key)
+    let wanted = view.objects(.networkPolicy).compactMap(Self.key)
+    let known = Set(wanted)
+    let gone = records.filter { $0.isPolicy && !known.contains($0) }
+    let policies = Self.steps(for: wanted + gone, in: view)
+    let recorded = records.filter { !$0.isPolicy }
+    guard !wanted.isEmpty else { return Plan(policies + Self.steps(for: recorded, in: view)) }
+
     let peers = (view.objects(.namespace) + view.objects(.pod)).compactMap(Self.key)
-    return Plan(Self.steps(for: peers.filter { view[.policy($0)] == nil }, in: view) + (own ?? []))
+    let missing = peers.filter { view[.policy($0)] == nil }
+    // Some may lack even now, if they came while the only policy was deleted and made again.
+    guard !Self.hasPublishedPolicy(in: view) else {
+      return Plan(policies + Self.steps(for: missing, in: view))
+    }
+    // A node that knew the first policy without its peers would refuse what it allows.
+    return Plan(Self.steps(for: missing, in: view) + policies)
   }
 
   // MARK: - Records
 
   private static func key(of object: StoredObject) -> PolicyKey? {
+    if case .policy(let key) = object.key { return key }
     guard let key = object.objectKey else { return nil }
     if key.kind == .pod { return .pod(namespace: key.namespace, name: key.name) }
     if key.kind == .namespace { return .namespace(key.name) }
     return key.kind == .networkPolicy ? .policy(namespace: key.namespace, name: key.name) : nil
   }
 
-  private static func peerRecords(in view: ClusterView) -> [PolicyKey] {
-    view.objects(in: .network).compactMap { record in
-      guard case .policy(let key) = record.key else { return nil }
-      if case .policy = key { return nil }
-      return key
-    }
+  private static func hasPublishedPolicy(in view: ClusterView) -> Bool {
+    view.objects(.networkPolicy).lazy.compactMap(key).contains { view[.policy($0)] != nil }
   }
 
+  /// Returns the steps that put these records right, in their order.
   private static func steps(for keys: [PolicyKey], in view: ClusterView) -> [Step] {
-    let intents = keys.compactMap { intent(for: $0, in: view) }
+    let arePolicies = keys.contains(where: \.isPolicy)
+    let lack = arePolicies ? Self.lack(in: view) : nil
+    let intents = keys.compactMap { key -> Intent? in
+      let present = view[.policy(key)]
+      guard var value = Self.value(at: key, in: view) else { return present.map(Intent.remove) }
+      if key.isPolicy, let lack { value["warning"] = .string(lack) }
+      return present?.json == value ? nil : .put(.policy(key), value, from: present)
+    }
+    // A policy may be large, and may need an event, so each has a step of its own.
+    if arePolicies { return intents.map { Step([$0], event: warning($0, in: view)) } }
     return stride(from: 0, to: intents.count, by: intentsMax).map {
       Step(Array(intents[$0...].prefix(intentsMax)))
     }
-  }
-
-  /// Returns nil for a record that is as it should be.
-  private static func intent(for key: PolicyKey, in view: ClusterView) -> Intent? {
-    let present = view[.policy(key)]
-    guard let value = value(at: key, in: view) else { return present.map(Intent.remove) }
-    return present?.json == value ? nil : .put(.policy(key), value, from: present)
   }
 
   private static func value(at key: PolicyKey, in view: ClusterView) -> JSONObject? {
@@ -92,7 +104,6 @@ public struct NetworkPolicyReconciler: Reconciler {
         return nil
       }
       value["spec"] = object.json["spec"] ?? [:]
-      value["warning"] = lack(in: view).map(JSONValue.string)
     }
     return value
   }
@@ -122,11 +133,15 @@ public struct NetworkPolicyReconciler: Reconciler {
   }
 
   /// The record keeps the warning, so that its event is told once.
-  private func warning(_ intent: Intent, in view: ClusterView) -> EventNote? {
+  private static func warning(_ intent: Intent, in view: ClusterView) -> EventNote? {
     guard case .put(.policy(.policy(let namespace, let name)), let value, let old) = intent,
       let text = value["warning"]?.string, text != old?.json["warning"]?.string,
       let policy = view[ObjectKey(.networkPolicy, namespace: namespace, name: name)]
     else { return nil }
     return EventNote(regarding: policy, type: .warning, reason: "NotEnforced", message: text)
   }
+}
+
+extension PolicyKey {
+  fileprivate var isPolicy: Bool { if case .policy = self { true } else { false } }
 }
