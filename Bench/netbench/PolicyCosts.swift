@@ -37,7 +37,7 @@ struct PolicyCosts {
       try cluster.addDistantPod("pod-\(number)", at: address)
       try cluster.label("pod-\(number)", "team", Self.team(number))
     }
-    let ports: JSONValue = [["port": .number(Int64(BenchService.targetPort))]]
+    let ports: JSONValue = [["port": .number(JSONNumber(Int64(BenchService.targetPort)))]]
     for team in (0..<Self.policies).map(Self.team) {
       let peers: JSONValue = [["podSelector": ["matchLabels": ["team": .string(team)]]]]
       let spec: JSONValue = [
