@@ -4,6 +4,9 @@
     second_kernel.py COMMAND...    its output and exit code become ours
     second_kernel.py               only fetches the kernel
 
+With --own-time before the command, the guest's clock counts a nanosecond for each instruction. The
+guest then seems to itself a fast machine, which the time limits within a whole cluster need.
+
 QEMU emulates a machine without a network device. The guest sees this machine's files read-only,
 under an overlay in its memory, so it finds the same programs and leaves nothing behind.
 """
@@ -86,7 +89,7 @@ def initrd(root, busybox, modules):
                           check=True, capture_output=True).stdout
 
 
-def run(command, booted_root=None):
+def run(command, booted_root=None, own_time=False):
     """Returns the command's exit code. Of the environment, it gets PATH and KEELSON*.
 
     With `booted_root` the guest sees that folder in place of this machine's files, and the command
@@ -107,6 +110,7 @@ def run(command, booted_root=None):
             [qemu, "-no-user-config", "-nodefaults", "-no-reboot", "-display", "none", "-m", "4096",
              "-accel", "tcg", "-cpu", "max,la57=off", "-kernel", f"{folder}/vmlinux",
              "-initrd", f"{folder}/initrd", "-append", KERNEL_FLAGS,
+             *(["-icount", "shift=0"] if own_time else []),
              "-serial", f"file:{job}/console", "-serial", "stdio",
              "-virtfs", f"{share}host,readonly=on,path={booted_root or '/'}",
              "-virtfs", f"{share}modules,readonly=on,path={folder}/lib/modules",
@@ -122,4 +126,6 @@ def run(command, booted_root=None):
 
 if __name__ == "__main__":
     kernel()
-    sys.exit(run(sys.argv[1:]) if sys.argv[1:] else 0)
+    has_own_time = sys.argv[1:2] == ["--own-time"]
+    words = sys.argv[2 if has_own_time else 1:]
+    sys.exit(run(words, own_time=has_own_time) if words else 0)

@@ -2,7 +2,7 @@
 
 With KEELSON_WHOLE every case of the truth table runs on every kind of network, beside 1,000 further
 pods and 200 policies, and must hold within a second. Otherwise each network gets a share of them.
-Under second_kernel.py the Services are those of IPVS.
+policies_on_ipvs.py runs them on the other back end.
 """
 
 import contextlib
@@ -21,12 +21,10 @@ from policy_cases import EVERYBODY, PEERS, block, cases, labels, spec
 from policy_scene import POLICIES, V4, V6, Scene, open_socket, pod
 
 MERGE = "application/merge-patch+json"
-# The number 1 runs all cases even without KEELSON_WHOLE, whose times no emulated machine keeps.
-STRIDE = int(os.environ.get("KEELSON_POLICY_STRIDE", 1 if lab.WHOLE else 9))
 
 
 class TruthTable(Scene):
-    share = 0
+    share, stride = 0, 1 if lab.WHOLE else 9
 
     def report(self, times, what):
         print(f"{len(times)} {what} of {len(self.probes)} connections each held within {max(times):.2f} s")
@@ -35,7 +33,7 @@ class TruthTable(Scene):
 
     def test_the_truth_table_holds(self):
         times = []
-        for policies, allows in list(cases())[self.share % STRIDE::STRIDE]:
+        for policies, allows in list(cases())[self.share % self.stride::self.stride]:
             begun = time.monotonic()
             self.enforce(policies)
             try:
@@ -197,7 +195,7 @@ class DualStackBridge(TruthTable, lab.Case):
         cls.addClassCleanup(cls.nodes["n1"].ip, "link delete cni0")
 
 
-if STRIDE == 1:
+if lab.WHOLE:
     class DualStackHostRoutes(TruthTable, lab.Case):
         flags = ("--nodes", "3", "--dual-stack")
         own_host, families = True, (V4, V6)

@@ -1,0 +1,31 @@
+"""The whole truth table of network policies, and `net check`, where IPVS carries the Services.
+
+    python3 ../second_kernel.py --own-time python3 policies_on_ipvs.py [policies_on_ipvs.Class[.test] ...]
+
+Leave KEELSON_WHOLE unset: an emulated machine keeps none of its time limits.
+"""
+
+import sys
+
+import three_nodes  # It makes the lab importable.
+import lab
+import test_net_check
+import test_policies
+from policy_scene import V4, V6
+
+
+def cluster():
+    return lab.Cluster("--nodes", "3", "--dual-stack", "--proxy-mode", "ipvs")
+
+
+class Policies(test_policies.TruthTable, lab.Case):
+    families, stride = (V4, V6), 1
+
+
+class NetCheck(test_net_check.Faults, lab.Case):
+    family = V4
+
+
+if __name__ == "__main__":
+    tests = sys.argv[1:] or ["policies_on_ipvs.NetCheck.test_rules", "policies_on_ipvs.Policies"]
+    sys.exit(lab.main(tests, str(three_nodes.HERE), cluster))
