@@ -5,7 +5,7 @@ import ServiceTable
 import Testing
 
 @Suite struct `A proxy's reporter` {
-  private var reporter = ProxyReporter(node: "n1", mode: "ipvs")
+  private var reporter = LeasedReporter(ProxyReport(mode: "ipvs"), at: ProxyReport.key("n1"))
   private var now = Instant(nanoseconds: 0)
   private var random = PRNG(seed: 1)
   private let done = StoreAnswer.txn(TxnResponse(succeeded: true))

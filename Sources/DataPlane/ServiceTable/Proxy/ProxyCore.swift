@@ -21,7 +21,7 @@ public struct ProxyCore: Core, Sendable {
   private var drainDue: Instant?
   /// A stopping pod has to have left both the kernel and the node's ingress, if there is one.
   private var drained = (kernel: Int64(0), ingress: Int64.max)
-  private var reporter: ProxyReporter
+  private var reporter: LeasedReporter<ProxyReport>
   private var calls: UInt64 = 0
   private var stopDue: Instant?
   private var random: PRNG
@@ -82,7 +82,8 @@ public struct ProxyCore: Core, Sendable {
   public init(_ configuration: Configuration, entropy: UInt64) {
     self.configuration = configuration
     table = NodeTable(node: configuration.node, networks: configuration.networks)
-    reporter = ProxyReporter(node: configuration.node, mode: configuration.mode.rawValue)
+    reporter = LeasedReporter(
+      ProxyReport(mode: configuration.mode.rawValue), at: ProxyReport.key(configuration.node))
     random = PRNG(seed: entropy)
   }
 

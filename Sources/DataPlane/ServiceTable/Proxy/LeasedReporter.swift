@@ -2,7 +2,14 @@ public import Base
 public import EtcdAPI
 public import NetworkRecords
 
-/// Keeps a proxy's report in the store, under a lease that ends when the proxy falls silent.
+/// A value by which a process on a node tells the control plane how it is doing.
+public protocol LeasedReport: Equatable, Sendable {
+  var encoded: Bytes { get }
+}
+
+extension ProxyReport: LeasedReport {}
+
+/// Keeps a report in the store, under a lease that ends when the process falls silent.
 ///
 ///     no lease --grant--> leased: renew when it is due, write when the report has changed
 ///         ^                  |
@@ -10,8 +17,8 @@ public import NetworkRecords
 ///
 /// One call is under way at a time, so that many changes in a row cost two writes. Ask `callDue`
 /// after each change of `report`, after each answer, and at `nextDue`.
-public struct ProxyReporter: Sendable {
-  public var report: ProxyReport
+public struct LeasedReporter<Report: LeasedReport>: Sendable {
+  public var report: Report
   private let key: Bytes
   private var lease: Lease?
   private var pending: Call?
@@ -19,26 +26,29 @@ public struct ProxyReporter: Sendable {
   private var pausedUntil: Instant?
 
   /// Stopping pods wait for a proxy that has fallen silent until this time is over.
-  private static let leaseSeconds: Int64 = 10
-  private static let renewalInterval = Duration.seconds(leaseSeconds) / 3
+  private static var leaseSeconds: Int64 { 10 }
+  private static var renewalInterval: Duration { .seconds(leaseSeconds) / 3 }
 
   private struct Lease {
     let id: Int64
     var renewalDue: Instant
     /// The report that is known to stand under this lease.
-    var written: ProxyReport?
+    var written: Report?
   }
 
   private enum Call {
     case grant
     case renewal
-    case write(ProxyReport)
+    case write(Report)
   }
 
-  public init(node: String, mode: String) {
-    key = ProxyReport.key(node)
-    report = ProxyReport(mode: mode)
+  public init(_ report: Report, at key: Bytes) {
+    self.report = report
+    self.key = key
   }
+
+  /// Tells whether the last call was refused or got no answer.
+  public var isFailing: Bool { failures > 0 }
 
   /// The time at which a call is due although nothing changes.
   public var nextDue: Instant? {
