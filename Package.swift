@@ -96,6 +96,7 @@ let table = [
     excluded: ["schema"]),
   Row("NetworkPolicies", "ControlPlane", .pure, ["IP", "JSON", "NetworkRecords", "Objects"]),
   Row("IngressRecords", "ControlPlane", .pure, ["JSON", "NetworkRecords"]),
+  Row("Balancing", "ControlPlane", .pure, ["Base", "IP", "JSON", "NetworkRecords"]),
   Row("CEL", "ControlPlane", .pure, ["Base", "IP", "JSON", "Regex", "Objects"]),
   Row("AdmissionControl", "ControlPlane", .pure, ["Base", "JSON", "Objects", "CEL"]),
   Row("CustomSchemas", "ControlPlane", .pure, ["Base", "JSON", "Regex", "CEL", "Objects"]),
@@ -123,7 +124,7 @@ let table = [
     "Reconcilers", "ControlPlane", .pure,
     [
       "Base", "JSON", "Objects", "Definitions", "Tables", "Planning", "ObjectRules", "Registry",
-      "NetworkRecords", "IP", "AdmissionControl", "NetworkPolicies", "IngressRecords",
+      "NetworkRecords", "IP", "AdmissionControl", "NetworkPolicies", "IngressRecords", "Balancing",
     ]),
   Row(
     "Component", "ControlPlane", .pure,
@@ -178,7 +179,7 @@ let table = [
 
   Row(
     "ServiceTable", "DataPlane", .pure,
-    ["Base", "IP", "Netlink", "EtcdAPI", "Informers", "NetworkRecords"]),
+    ["Base", "IP", "Netlink", "EtcdAPI", "Informers", "NetworkRecords", "Balancing"]),
   Row(
     "IngressTable", "DataPlane", .pure,
     [
@@ -198,7 +199,17 @@ let table = [
     "ServiceProxy", "DataPlane", .shell,
     [
       "Base", "IP", "Netlink", "Linux", "EventLoop", "StoreClient", "NetworkRecords",
-      "ServiceTable", "NetworkSource", "IngressServer",
+      "ServiceTable", "NetworkSource", "IngressServer", "NodeBalancer",
+    ]),
+
+  Row(
+    "Announcing", "DataPlane", .pure,
+    ["Base", "IP", "JSON", "EtcdAPI", "NetworkRecords", "Balancing", "ServiceTable"]),
+  Row(
+    "NodeBalancer", "DataPlane", .shell,
+    [
+      "Base", "IP", "Netlink", "Linux", "JSON", "HTTP", "EventLoop", "Transport", "StoreClient",
+      "NetworkRecords", "Balancing", "ServiceTable", "Announcing",
     ]),
 
   Row(
@@ -226,7 +237,7 @@ let table = [
       "Definitions", "Tables", "Planning", "ObjectRules", "Registry", "Reconcilers", "Component",
       "ReconcilerRuntime", "API", "APIServer", "Images", "ImageStore", "Node", "NodeAgent",
       "ClusterDNS", "ServiceTable", "NetworkSource", "ServiceProxy", "NetworkRecords", "PKI",
-      "Hosts", "Simulator", "IngressServer", "NetworkCheck",
+      "Hosts", "Simulator", "IngressServer", "NetworkCheck", "Balancing",
     ],
     excluded: ["Manual"]),
   Row("simulate", "Programs", .program, ["Base", "Linux", "Simulator"]),
@@ -279,6 +290,7 @@ let tests: [(name: String, imports: [String])] = [
       "Reconcilers",
     ]
   ),
+  ("AnnouncingTests", ["Base", "IP", "NetworkRecords", "Balancing", "Announcing"]),
   ("BaseTests", ["Base"]),
   ("BoltTests", ["Base", "Bolt"]),
   ("CELTests", ["Base", "JSON", "CEL"]),
@@ -340,7 +352,7 @@ let tests: [(name: String, imports: [String])] = [
     "ReconcilersTests",
     [
       "Base", "JSON", "Objects", "Planning", "ObjectRules", "Registry", "Reconcilers",
-      "NetworkRecords", "IP",
+      "NetworkRecords", "IP", "Balancing",
     ]
   ),
   ("RegexTests", ["Base", "JSON", "Regex"]),

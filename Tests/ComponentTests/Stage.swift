@@ -76,7 +76,7 @@ final class Process {
   private(set) var leases: Set<Int64> = []
   /// What the next process in this one's place finds.
   private(set) var savedLease: Int64?
-  var usageTickets: [UsageTicket] = []
+  var tickets: [PlanTicket] = []
   var delegated: [(ticket: DelegationTicket, step: DelegatedStep)] = []
   var late: [(StoreCallID, StoreCall)] = []
   /// Calls that the component has given up and that the store may still get.
@@ -167,7 +167,7 @@ final class Process {
       watches[id]?.owesProgress = true
     case .saveLease(let lease): savedLease = lease
     case .delegate(let ticket, let step): delegated.append((ticket, step))
-    case .askUsage(let ticket, _): usageTickets.append(ticket)
+    case .askUsage(let ticket, _), .runErrand(let ticket, _): tickets.append(ticket)
     case .wake(let at): wakeAt = min(wakeAt ?? at, at)
     case .note(let note): notes.append(note)
     case .stopped: hasStopped = true

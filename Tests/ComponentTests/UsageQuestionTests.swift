@@ -39,14 +39,14 @@ private struct Asker: Reconciler {
   private var counts: [Character] { stage.pods().compactMap(\.key.text.last) }
 
   private func answer(_ number: Int) {
-    process.send(.usage(process.usageTickets[number], .measured([])))
+    process.send(.usage(process.tickets[number], .measured([])))
     stage.settle()
   }
 
   @Test func `asks once, gets each answer once, and finds its memory again`() {
     stage.want(1)
     stage.settle()
-    #expect(process.usageTickets.count == 1)
+    #expect(process.tickets.count == 1)
     answer(0)
     #expect(counts == ["1"])
     answer(1)

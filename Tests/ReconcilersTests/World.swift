@@ -21,6 +21,8 @@ struct World {
   private let registry = ObjectRegistry(writer: "test")
   /// The metrics API answers every question with this.
   var usage = UsageAnswer.Outcome.measured([])
+  /// Runs an errand. Nil kills the reconciler before it hears of the outcome.
+  var errands: (Errand, WallTime) -> Errand.Outcome? = { _, _ in nil }
   /// Asked after every revision.
   var check: (ClusterView, Int64) -> Void = { _, _ in }
   /// A reconciler is stopped after each write, and a new one lists the store.
@@ -44,6 +46,7 @@ struct World {
     var timers: [(due: WallTime, key: WorkKey)] = []
     var memories: [WorkKey: any Sendable] = [:]
     var answers: [WorkKey: UsageAnswer] = [:]
+    var outcomes: [WorkKey: Errand.Outcome] = [:]
 
     mutating func add(_ key: WorkKey) {
       if !queue.contains(key) { queue.append(key) }
@@ -203,6 +206,7 @@ struct World {
     var context = PlanContext(now: now, random: random.fork())
     context.memory = actors[index].memories[key]
     context.usage = actors[index].answers.removeValue(forKey: key)
+    context.errandOutcome = actors[index].outcomes.removeValue(forKey: key)
     let failures = refusals + rejections.count
     let plan = actors[index].reconciler.reconcile(
       key, in: actors[index].view, context: &context)
@@ -212,6 +216,11 @@ struct World {
     }
     if let question = plan.asks {
       actors[index].answers[key] = UsageAnswer(to: question, usage, received: now)
+      actors[index].add(key)
+    }
+    if let errand = plan.errand {
+      guard let outcome = errands(errand, now) else { return restart(index) }
+      actors[index].outcomes[key] = outcome
       actors[index].add(key)
     }
     if let awaited = plan.awaits {
@@ -236,7 +245,7 @@ struct World {
     for step in explanation.steps where !commit(step, index, key, &context) { return }
   }
 
-  private mutating func restart(_ index: Int) {
+  mutating func restart(_ index: Int) {
     var actor = Actor(reconciler: actors[index].reconciler, collections: actors[index].collections)
     let listed = actor.collections.flatMap { truth.objects(in: $0) }
     actor.view = ClusterView(listed)

@@ -63,6 +63,7 @@ extension ControlComponent {
     if let recollection = hosted[index].recollections[key] {
       context.memory = recollection.memory
       context.usage = recollection.answer
+      context.errandOutcome = recollection.errandOutcome
     }
     #if PLANTED_BUGS
       context.plantedBug = configuration.plantedBug
@@ -74,6 +75,7 @@ extension ControlComponent {
     hosted[index].viewIndex = context.index.take()
     hosted[index].tally.plans += 1
     if let question = plan.asks { ask(question, for: key, of: index) }
+    if let errand = plan.errand { begin(errand, for: key, of: index) }
     var run = PlanRun(plan, context: context)
     if let awaited = plan.awaits, awaited > view.reached {
       run.isPlannedAgain = true

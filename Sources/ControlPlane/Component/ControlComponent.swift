@@ -49,7 +49,8 @@ public struct ControlComponent: Core, Sendable {
     /// First and once.
     case start
     case store(StoreEvent)
-    case usage(UsageTicket, UsageAnswer.Outcome)
+    case usage(PlanTicket, UsageAnswer.Outcome)
+    case errandEnded(PlanTicket, Errand.Outcome)
     case admitted(DelegationTicket, DelegatedStep.Outcome)
     case tick
     /// The process is asked to end: candidates are withdrawn, so that a standby acts at once.
@@ -61,7 +62,9 @@ public struct ControlComponent: Core, Sendable {
     /// Keep the lease for the next process in this one's place, before anybody stands under it.
     case saveLease(Int64)
     /// Answered exactly once, by `usage`.
-    case askUsage(UsageTicket, UsageQuestion)
+    case askUsage(PlanTicket, UsageQuestion)
+    /// Answered exactly once, by `errandEnded`.
+    case runErrand(PlanTicket, Errand)
     /// An API server is to admit the step. This is answered exactly once, by `admitted`.
     case delegate(DelegationTicket, DelegatedStep)
     /// A `tick` is wanted, at this time at the latest.
@@ -182,12 +185,13 @@ public struct ControlComponent: Core, Sendable {
       answered(id, answer)
     case (.running, .store(.delivered(let id, let delivery))): delivered(id, delivery)
     case (.running, .usage(let ticket, let outcome)): answered(ticket, outcome)
+    case (.running, .errandEnded(let ticket, let outcome)): errandEnded(ticket, outcome)
     case (.running, .admitted(let ticket, let outcome)): answered(ticket, outcome)
     case (.running, .stop): stop()
     case (.fresh, .stop), (.stopping, .stop): finishStop()
     // The step's end asks for the next wake, if anything is still awaited.
     case (.running, .tick): wakeAt = nil
-    case (_, .tick), (_, .start), (_, .usage), (_, .admitted), (.fresh, .store),
+    case (_, .tick), (_, .start), (_, .usage), (_, .errandEnded), (_, .admitted), (.fresh, .store),
       (.stopping, .store),
       (.stopped, .store),
       (.stopped, .stop):

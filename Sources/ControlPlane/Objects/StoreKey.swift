@@ -47,7 +47,7 @@ public enum StoreKey: Hashable, Sendable {
   case drain(uid: String)
   /// `/network/policy/...`: what nodes must know to enforce network policies.
   case policy(PolicyKey)
-  /// `/network/balancers/<name>`: what nodes must know to announce a load balancer's address.
+  /// `/network/balancers/<address>`: whose the address is, and which nodes announce it.
   case balancer(String)
   /// `/nodes/<node>/actual/balancer`
   case actualBalancer(String)
@@ -63,8 +63,8 @@ public enum AllocationPool: String, Hashable, Sendable {
   case clusterAddress = "clusterip"
   /// Ports of Services on every node.
   case nodePort = "nodeport"
-  /// Addresses of load balancers.
-  case balancerAddress = "balancer"
+  /// A cloud's load balancers, by the uids of their Services.
+  case cloudBalancer = "balancer"
 }
 
 extension StoreKey {

@@ -12,6 +12,8 @@ public struct Plan: Hashable, Sendable {
   public var awaits: Int64?
   /// Plan the key again once this is answered, with the answer in `PlanContext.usage`.
   public var asks: UsageQuestion?
+  /// Plan the key again once this has run, with the outcome in `PlanContext.errandOutcome`.
+  public var errand: Errand?
 
   public enum Order: Hashable, Sendable {
     /// A step waits until the one before it is committed.
@@ -39,6 +41,13 @@ public struct Plan: Hashable, Sendable {
   public static func asking(_ question: UsageQuestion) -> Plan {
     var plan = Plan()
     plan.asks = question
+    return plan
+  }
+
+  /// Nothing to write before an errand has run. A key has one errand under way at most.
+  public static func running(_ errand: Errand) -> Plan {
+    var plan = Plan()
+    plan.errand = errand
     return plan
   }
 }

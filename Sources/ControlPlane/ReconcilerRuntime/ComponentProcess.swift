@@ -3,7 +3,7 @@ public import Component
 public import EventLoop
 import Linux
 import Objects
-import Planning
+public import Planning
 import Registry
 public import StoreClient
 
@@ -15,18 +15,23 @@ public final class ComponentProcess {
   private let leaseFile: LeaseFile?
   private let usage: UsageClient?
   private let delegation: DelegationClient?
+  private let runErrand: RunErrand
   private var onStopped: (() -> Void)?
   public let metrics: ComponentMetrics
+
+  /// Runs an errand, and hands its outcome over on the loop's thread.
+  public typealias RunErrand = (Errand, @escaping (Errand.Outcome) -> Void) -> Void
 
   /// `leaseFile`: where the lease of the candidates is remembered, and the last one was.
   public init(
     _ configuration: ControlComponent.Configuration, client: StoreClient, loop: EventLoop,
     logger: Logger, leaseFile: LeaseFile? = nil, usage: UsageClient? = nil,
-    delegation: DelegationClient? = nil
+    delegation: DelegationClient? = nil, runErrand: @escaping RunErrand
   ) {
     self.logger = logger
     self.leaseFile = leaseFile
     self.usage = usage
+    self.runErrand = runErrand
     self.delegation = delegation
     var configuration = configuration
     configuration.formerLease = leaseFile?.former
@@ -66,6 +71,8 @@ public final class ComponentProcess {
     case .store(let effect): caller.perform(effect)
     case .saveLease(let lease): save(lease: lease)
     case .askUsage(let ticket, let question): ask(question, ticket)
+    case .runErrand(let ticket, let errand):
+      runErrand(errand) { [host] in host.take(.errandEnded(ticket, $0)) }
     case .delegate(let ticket, let step): delegate(step, ticket)
     case .wake(let due): host.wake(at: due)
     case .note(let note):
@@ -79,7 +86,7 @@ public final class ComponentProcess {
     }
   }
 
-  private func ask(_ question: UsageQuestion, _ ticket: UsageTicket) {
+  private func ask(_ question: UsageQuestion, _ ticket: PlanTicket) {
     guard let usage else {
       let reason = "the controller manager knows no API server: start it with --master"
       return host.take(.usage(ticket, .failed(reason: reason)))

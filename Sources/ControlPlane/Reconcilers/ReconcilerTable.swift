@@ -14,7 +14,8 @@ public enum ReconcilerTable {
     of kinds: [Kind] = Kind.all, apiServers: APIServerFacts = APIServerFacts(),
     hasDNS: Bool = false, serviceRanges: ServiceRanges = ServiceRanges(),
     autoscaling: AutoscalerSettings = AutoscalerSettings(),
-    signers: CertificateSigners = CertificateSigners()
+    signers: CertificateSigners = CertificateSigners(),
+    balancers: BalancerSettings = BalancerSettings()
   ) -> [any Reconciler] {
     let reconcilers: [any Reconciler] = [
       APIServiceReconciler(),
@@ -42,6 +43,7 @@ public enum ReconcilerTable {
       JobReconciler(),
       DNSServiceReconciler(isEnabled: hasDNS),
       KubernetesServiceReconciler(endpoints: apiServers.endpoints),
+      LoadBalancerReconciler(balancers),
       MirrorPods(),
       NamespaceReconciler(kinds: kinds),
       NetworkReconciler(),

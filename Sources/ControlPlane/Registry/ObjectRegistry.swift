@@ -134,5 +134,8 @@ public struct ObjectRegistry: Sendable {
 
 extension StoreKey {
   /// Tells whether reconcilers write the key as they please, without defaults or admission.
-  fileprivate var isWrittenDirectly: Bool { collection == .nodes || collection == .network }
+  fileprivate var isWrittenDirectly: Bool {
+    if case .allocation(.cloudBalancer, _) = self { return true }
+    return collection == .nodes || collection == .network
+  }
 }

@@ -13,7 +13,7 @@ extension Inquiry {
     StorageProtection.claimFinalizer: "storage-protection",
     StorageProtection.volumeFinalizer: "storage-protection",
     LocalProvisioner.finalizer: "local-provisioner", ObjectTies.jobFinalizer: "job",
-    DefinitionLife.finalizer: "customresourcedefinition",
+    DefinitionLife.finalizer: "customresourcedefinition", CloudBalancer.finalizer: "load-balancer",
   ]
 
   /// `passed` are the objects that have led here. Owners may form a ring.

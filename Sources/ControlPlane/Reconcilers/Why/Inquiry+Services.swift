@@ -14,15 +14,17 @@ extension Inquiry {
     let selector = (spec?["selector"]?.object?.members ?? []).map {
       ($0.name, $0.value.string ?? "")
     }
+    let balanced = BalancedService(service)
+    if let balanced, balanced.ingress.isEmpty, let cause = trouble(ofBalancer: balanced) {
+      return cause.causing("\(service.title) has no external address")
+    }
     let endpoints = readyEndpoints(of: service)
     if let cause = obstacle(to: service, selector, endpoints: endpoints) {
       return cause.causing("\(service.title) has no endpoint that answers")
     }
     let state = "\(service.title) has \(counted(endpoints, "ready endpoint"))"
-    if spec?["type"] == "LoadBalancer", service.json["status"]?["loadBalancer"]?["ingress"] == nil {
-      return Explanation(
-        "\(state) but no external address", "Keelson has no load balancers",
-        remedy: "reach it at a node port")
+    if let cause = balanced.flatMap(trouble(ofBalancer:)) {
+      return cause.causing("\(state) but a fault in its load balancer")
     }
     return Explanation(
       state, remedy: undeclaredPort(of: service, pods(by: selector, near: service)))

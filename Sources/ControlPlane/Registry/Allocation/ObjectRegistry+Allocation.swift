@@ -140,7 +140,7 @@ struct ServiceAllocation {
         switch pool {
         case .clusterAddress: addresses.insert(name)
         case .nodePort: if let port = Int64(name) { ports.insert(port) }
-        case .balancerAddress: break
+        case .cloudBalancer: break
         }
       }
     }

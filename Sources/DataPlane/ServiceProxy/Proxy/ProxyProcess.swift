@@ -4,6 +4,7 @@ import IngressServer
 import Linux
 import NetworkRecords
 public import NetworkSource
+import NodeBalancer
 public import ServiceTable
 import StoreClient
 
@@ -22,6 +23,7 @@ public final class ProxyProcess {
   private let host: CoreHost<ProxyCore>
   private let metrics: ProxyMetrics
   private let caller: StoreCaller?
+  private let balancer: BalancerProcess
   private let feed: NetworkFeed
   private let ingress: IngressServer?
   private var addresses: HostAddresses?
@@ -47,9 +49,13 @@ public final class ProxyProcess {
         host.take(.ingressFollowed(revision: $0))
       }
     }
-    feed = try NetworkFeed(origin, loop: loop, logger: logger) { [ingress] in
+    balancer = BalancerProcess(node: settings.node, client: client, loop: loop, logger: logger) {
+      host.core.obstacle == nil
+    }
+    feed = try NetworkFeed(origin, loop: loop, logger: logger) { [ingress, balancer] in
       host.take(.batch($0))
       ingress?.take($0)
+      balancer.take($0)
     }
     host.carryOut { [weak self] in self?.perform($0) }
     if ingress != nil { host.take(.ingressFollowed(revision: 0)) }
@@ -94,6 +100,7 @@ public final class ProxyProcess {
       let level: LogLevel = caller == nil || metrics.revision.value == 0 ? .info : .debug
       logger.log(level, "the table is in the kernel", ["revision": revision])
       metrics.revision.set(revision)
+      balancer.beginAnnouncing()
     case .store(let effect): caller?.perform(effect)
     case .wake(let due): host.wake(at: due)
     case .note(let note): logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)

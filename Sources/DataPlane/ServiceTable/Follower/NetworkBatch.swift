@@ -1,3 +1,5 @@
+public import Balancing
+public import IP
 public import NetworkRecords
 
 /// Changes of the network's records, in order. A reader's first batch holds all records.
@@ -8,6 +10,8 @@ public struct NetworkBatch: Hashable, Sendable {
   public var revision: Int64
   /// Tells whether a stopping pod waits to hear that this revision is in the kernel.
   public var wantsAcknowledgement: Bool
+  /// All records of load balancers' addresses, if one of them has changed.
+  public var balancers: [IPAddress: BalancerRecord]?
 
   public init(_ changes: [NetworkChange], revision: Int64, wantsAcknowledgement: Bool = false) {
     self.changes = changes

@@ -1,5 +1,7 @@
+import Balancing
 public import Base
 public import EtcdAPI
+import IP
 import Informers
 import NetworkRecords
 
@@ -9,6 +11,7 @@ import NetworkRecords
 public struct NetworkFollower: Core, Sendable {
   private var informer = Informer(NetworkKey.prefix)
   private var known = KnownRecords()
+  private var balancers: [IPAddress: BalancerRecord] = [:]
   private var random: PRNG
   /// Numbers calls and watches. Only one of either is under way at a time.
   private var requests: UInt64 = 0
@@ -52,15 +55,20 @@ public struct NetworkFollower: Core, Sendable {
       requests += 1
       effects.append(.store(.call(StoreCallID(requests), .range(request))))
     case .listed(let values):
+      let formerBalancers = balancers
+      balancers = [:]
       var batch = decode(values.map { Informer.Change(key: $0.key, value: $0) }, &effects)
       batch.changes = known.replace(with: batch.changes)
+      batch.balancers = balancers == formerBalancers ? nil : balancers
       requests += 1
       let watch = StoreWatchID(requests)
       effects += [.store(.watch(watch, informer.follow(watch))), .deliver(batch)]
     case .changed(let changes):
       let batch = decode(changes, &effects)
       for change in batch.changes { known.take(change) }
-      if !batch.changes.isEmpty || batch.wantsAcknowledgement { effects.append(.deliver(batch)) }
+      if !batch.changes.isEmpty || batch.wantsAcknowledgement || batch.balancers != nil {
+        effects.append(.deliver(batch))
+      }
     case .requestProgress(let watch): effects.append(.store(.requestProgress(watch)))
     case .pause(let status):
       let fields = [["reason", status?.text ?? "the store does not answer"]]
@@ -68,11 +76,16 @@ public struct NetworkFollower: Core, Sendable {
     }
   }
 
-  private func decode(_ changes: [Informer.Change], _ effects: inout [Effect]) -> NetworkBatch {
+  private mutating func decode(_ changes: [Informer.Change], _ effects: inout [Effect])
+    -> NetworkBatch
+  {
     var batch = NetworkBatch([], revision: informer.revision)
     for change in changes {
       if let key = NetworkKey(change.key) {
         batch.changes.append(Self.decode(change.value?.value, at: key, &effects))
+      } else if let address = BalancerRecord.address(in: change.key) {
+        balancers[address] = change.value.flatMap { BalancerRecord(value: $0.value) }
+        batch.balancers = balancers
       } else if change.value != nil, change.key.hasPrefix(DrainKey.prefix) {
         batch.wantsAcknowledgement = true
       }

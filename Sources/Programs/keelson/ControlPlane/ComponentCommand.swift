@@ -97,6 +97,7 @@ struct ComponentCommand: Sendable {
       help: "keep the Service kube-system/kube-dns, for a cluster whose nodes run `keelson dns`")
     ServiceRangeFlags.declare(in: &flags)
     AutoscalerFlags.declare(in: &flags)
+    BalancerFlags.declare(in: &flags)
     SigningFlags.declare(in: &flags)
   }
 
@@ -115,7 +116,8 @@ struct ComponentCommand: Sendable {
     let all = ReconcilerTable.controllerManager(
       apiServers: servers, hasDNS: values.boolean("kube-dns-service"),
       serviceRanges: try ServiceRangeFlags.ranges(values),
-      autoscaling: try AutoscalerFlags.settings(values), signers: try SigningFlags.signers(values))
+      autoscaling: try AutoscalerFlags.settings(values), signers: try SigningFlags.signers(values),
+      balancers: try BalancerFlags.settings(values))
     return choose(all, values)
   }
 
@@ -217,7 +219,7 @@ struct ComponentCommand: Sendable {
         usage: api.map { UsageClient(servers: $0.endpoints, settings: $0.settings, loop: loop) },
         delegation: api.map {
           DelegationClient(servers: $0.endpoints, settings: $0.settings, loop: loop)
-        })
+        }, runErrand: try ErrandRunner(loop: loop).run)
       let port = try HealthPort(
         metricsAddress: address, loop: loop, logger: logger, metrics: { process.metricsPage },
         obstacles: { process.obstacles })

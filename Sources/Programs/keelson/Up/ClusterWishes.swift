@@ -70,6 +70,7 @@ struct ClusterWishes {
       "apiserver-flag", .repeated,
       help: "NAME=VALUE, a flag for every API server; kept until others are given, or an empty one")
     AutoscalerFlags.declare(in: &flags)
+    BalancerFlags.declare(in: &flags)
   }
 
   init(_ values: FlagValues) throws {
@@ -82,7 +83,7 @@ struct ClusterWishes {
     agentFlags =
       values.isGiven("agent-flag") ? try Self.agentFlags(values.repeated("agent-flag")) : nil
     apiServerFlags = try APIServerWishes.flags(values)
-    controllerFlags = try AutoscalerFlags.given(values)
+    controllerFlags = try AutoscalerFlags.given(values).merging(BalancerFlags.given(values)) { $1 }
     network = try NetworkWishes(values)
     ingress = try IngressWish(values)
     certificates = CertificateWishes(values)

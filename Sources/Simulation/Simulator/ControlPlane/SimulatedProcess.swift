@@ -127,7 +127,7 @@ final class SimulatedProcess {
   }
 
   func hand(
-    _ outcome: UsageAnswer.Outcome, for ticket: UsageTicket, life: Int, in cluster: ControlCluster
+    _ outcome: UsageAnswer.Outcome, for ticket: PlanTicket, life: Int, in cluster: ControlCluster
   ) {
     if self.life == life { give(.usage(ticket, outcome), in: cluster) }
   }
@@ -198,6 +198,7 @@ final class SimulatedProcess {
     // Nobody looks for what a process left: its leases lapse.
     case .saveLease: break
     case .delegate: preconditionFailure("a simulated component follows no webhooks")
+    case .runErrand: preconditionFailure("no simulated reconciler has a program to run")
     case .askUsage(let ticket, let question):
       cluster.plan(
         .usage(process: number, life: life, ticket, cluster.answer(question)),

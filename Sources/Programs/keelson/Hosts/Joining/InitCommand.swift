@@ -88,6 +88,7 @@ private func firstPlan(_ values: FlagValues) throws -> ClusterPlan {
   membership.apiAddress = apiAddress
   membership.apiNames = wishes.apiNames ?? []
   plan.place(membership)
+  try BalancerFlags.checkPool(of: plan)
   return plan
 }
 

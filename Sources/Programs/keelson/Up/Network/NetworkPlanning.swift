@@ -20,6 +20,7 @@ struct NetworkPlanning {
   /// `record` stores the plan. It is called before the kernel changes, so that `down` finds all.
   func settle(_ plan: inout ClusterPlan, record: (ClusterPlan) throws -> Void) throws {
     wishes.network.apply(to: &plan.network)
+    try BalancerFlags.checkPool(of: plan)
     guard plan.membership == nil else {
       try checkProxyMode(of: plan)
       return try record(plan)

@@ -1,8 +1,8 @@
 import Base
 import Planning
 
-/// Names a question for usage that is under way.
-public struct UsageTicket: Hashable, Sendable {
+/// Names the key whose plan waits for usage or for an errand.
+public struct PlanTicket: Hashable, Sendable {
   fileprivate let reconciler: Int
   fileprivate let term: UInt64
   fileprivate let key: WorkKey
@@ -14,25 +14,43 @@ struct Recollection: Sendable {
   /// The question that is under way; a key has one at most.
   var question: UsageQuestion?
   var answer: UsageAnswer?
+  var isOnErrand = false
+  var errandOutcome: Errand.Outcome?
 
-  var isEmpty: Bool { memory == nil && question == nil && answer == nil }
+  var isEmpty: Bool {
+    memory == nil && question == nil && answer == nil && !isOnErrand && errandOutcome == nil
+  }
 }
 
-/// Questions for usage, and the memory of keys.
+/// Questions for usage, errands, and the memory of keys.
 extension ControlComponent {
   mutating func ask(_ question: UsageQuestion, for key: WorkKey, of index: Int) {
     guard hosted[index].recollections[key]?.question == nil else { return }
     hosted[index].recollections[key, default: Recollection()].question = question
-    emit(.askUsage(UsageTicket(reconciler: index, term: hosted[index].term, key: key), question))
+    emit(.askUsage(PlanTicket(reconciler: index, term: hosted[index].term, key: key), question))
   }
 
-  mutating func answered(_ ticket: UsageTicket, _ outcome: UsageAnswer.Outcome) {
+  mutating func answered(_ ticket: PlanTicket, _ outcome: UsageAnswer.Outcome) {
     let (index, key) = (ticket.reconciler, ticket.key)
     guard ticket.term == hosted[index].term,
       let question = hosted[index].recollections[key]?.question.take()
     else { return }
     hosted[index].recollections[key]?.answer = UsageAnswer(
       to: question, outcome, received: now.wall)
+    hosted[index].queue.add(key)
+  }
+
+  mutating func begin(_ errand: Errand, for key: WorkKey, of index: Int) {
+    guard hosted[index].recollections[key]?.isOnErrand != true else { return }
+    hosted[index].recollections[key, default: Recollection()].isOnErrand = true
+    emit(.runErrand(PlanTicket(reconciler: index, term: hosted[index].term, key: key), errand))
+  }
+
+  mutating func errandEnded(_ ticket: PlanTicket, _ outcome: Errand.Outcome) {
+    let (index, key) = (ticket.reconciler, ticket.key)
+    guard ticket.term == hosted[index].term else { return }
+    hosted[index].recollections[key]?.isOnErrand = false
+    hosted[index].recollections[key]?.errandOutcome = outcome
     hosted[index].queue.add(key)
   }
 }
@@ -44,6 +62,7 @@ extension Hosted {
     var recollection = recollections[key] ?? Recollection()
     recollection.memory = context.memory
     if recollection.answer == context.usage { recollection.answer = nil }
+    if context.errandOutcome != nil { recollection.errandOutcome = nil }
     recollections[key] = recollection.isEmpty ? nil : recollection
   }
 }

@@ -1,0 +1,54 @@
+import Balancing
+import IP
+import NetworkRecords
+import Objects
+import Planning
+
+/// Keeps the record of one address: it names nodes that can announce the address, and it goes when
+/// its Service no longer shows the address.
+enum Announcers {
+  static func plan(_ name: String, in view: ClusterView) -> Plan {
+    guard let stored = view[.balancer(name)] else { return .nothing }
+    guard let address = IPAddress(name), let record = BalancerRecord(stored.json) else {
+      return Plan([Step([.remove(stored)])])
+    }
+    let owner = StoreKey.object(ObjectKey(balanced: record.service))
+    guard let service = BalancedService(view[owner]), service.addresses.contains(address) else {
+      // The view may have the record before it has the status that was written with it.
+      let unchanged = view[owner].map(Guard.unchanged) ?? .absent(owner)
+      return Plan([Step([.remove(stored)], guards: [unchanged])])
+    }
+    var settled = record
+    settled.settle(address, among: able(to: address, of: service, in: view))
+    return settled == record
+      ? .nothing : Plan([Step([.put(stored.key, settled.json, from: stored)])])
+  }
+
+  /// Returns the nodes that could announce an address, with their reports.
+  static func able(
+    to address: IPAddress, of service: BalancedService, in view: ClusterView
+  ) -> [String: BalancerReport] {
+    var reports: [String: BalancerReport] = [:]
+    for node in view.objects(.node).compactMap(BalancerNode.init) {
+      guard let stored = view[.actualBalancer(node.name)] else { continue }
+      let report = BalancerReport(stored.json)
+      if report.networks.contains(where: { $0.contains(address) }) { reports[node.name] = report }
+    }
+    guard service.isLocal else { return reports }
+    let endpoints = endpoints(of: service.name, in: view).filter {
+      $0.address.family == address.family && reports[$0.node ?? ""] != nil
+    }
+    let ready = endpoints.filter { $0.state == .ready }
+    let serving = Set((ready.isEmpty ? endpoints : ready).compactMap(\.node))
+    return reports.filter { serving.contains($0.key) }
+  }
+
+  private static func endpoints(of service: ServiceName, in view: ClusterView)
+    -> [EndpointsRecord.Endpoint]
+  {
+    view.endpointsRecords(of: service).flatMap { stored -> [EndpointsRecord.Endpoint] in
+      guard case .endpoints(_, _, let record?)? = stored.networkRecord else { return [] }
+      return record.endpoints
+    }
+  }
+}

@@ -1,0 +1,12 @@
+public import Balancing
+
+/// Says where Services of type LoadBalancer get their addresses. By default they get none.
+public struct BalancerSettings: Hashable, Sendable {
+  public var pool = AddressPool()
+  /// The path of the program that makes, changes and removes a cloud's balancers.
+  public var provider: String?
+  /// The time that one run of that program may take.
+  public var patience = Duration.seconds(60)
+
+  public init() {}
+}

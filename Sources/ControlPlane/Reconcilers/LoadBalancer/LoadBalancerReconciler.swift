@@ -1,0 +1,114 @@
+import Balancing
+import IP
+import JSON
+import NetworkRecords
+public import Objects
+public import Planning
+
+/// Gives Services of type LoadBalancer their way in. Each kind of key has a planner of its own:
+///
+///     a Service                        PoolAssignment   takes addresses of the pool
+///     /network/balancers/<address>     Announcers       chooses nodes, and frees the address
+///     /allocations/balancer/<uid>      CloudBalancer    runs the provider
+public struct LoadBalancerReconciler: Reconciler {
+  public let name = "load-balancer"
+  public let electsLeader = true
+  public let collections: [Collection] = [
+    .objects(.service), .objects(.node), .nodes, .network, .allocations,
+  ]
+  private let settings: BalancerSettings
+
+  public init(_ settings: BalancerSettings = BalancerSettings()) {
+    self.settings = settings
+  }
+
+  public func reconcile(_ key: WorkKey, in view: ClusterView, context: inout PlanContext) -> Plan {
+    switch key {
+    case .key(.object(let key)):
+      guard let service = BalancedService(view[key]) else { return Self.forget(view[key]) }
+      guard service.balancerClass(settings, in: view) == .local else { return .nothing }
+      return PoolAssignment(service: service, pool: settings.pool, view: view).plan(at: context.now)
+    case .key(.balancer(let address)): return Announcers.plan(address, in: view)
+    case .key(.allocation(.cloudBalancer, let uid)):
+      return CloudBalancer(uid: uid, settings: settings, view: view).plan(&context)
+    case _: return .nothing
+    }
+  }
+
+  /// Takes the condition off a Service that has another type now.
+  private static func forget(_ service: StoredObject?) -> Plan {
+    var conditions = Conditions(service?.json["status"])
+    guard let service, conditions[BalancedService.condition] != nil else { return .nothing }
+    conditions.remove(BalancedService.condition)
+    var json = service.json
+    json.edit("status") {
+      $0["conditions"] = conditions.list.isEmpty ? .none : .array(conditions.list)
+    }
+    return Plan([Step([.updateStatus(from: service, to: json)])])
+  }
+
+  // MARK: - What a change concerns
+
+  public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
+    guard let changed = new ?? old else { return [] }
+    let keys: [StoreKey] =
+      switch changed.key {
+      case .object(let key) where key.kind == .service: Self.keys(of: old) + Self.keys(of: new)
+      case .object(let key) where key.kind == .node: self.keys(ofNode: key.name, old, new, view)
+      case .actualBalancer: Self.keys(ofReport: old, new, view)
+      case .record(.endpoints(let name, _)): Self.keys(ofEndpoints: name, view)
+      case .balancer: [changed.key] + Self.services(concernedBy: changed, isGone: new == nil, view)
+      case .allocation(.cloudBalancer, _): [changed.key]
+      case _: []
+      }
+    return keys.map(WorkKey.key)
+  }
+
+  private static func keys(of object: StoredObject?) -> [StoreKey] {
+    guard let object else { return [] }
+    let service = BalancedService(object)
+    guard
+      service != nil || object.meta.finalizers.contains(CloudBalancer.finalizer)
+        || Conditions(object.json["status"])[BalancedService.condition] != nil
+    else { return [] }
+    return [object.key, .allocation(.cloudBalancer, name: object.meta.uid)]
+      + (service?.addresses ?? []).map { .balancer("\($0)") }
+  }
+
+  private static func keys(ofEndpoints name: ServiceName, _ view: ClusterView) -> [StoreKey] {
+    guard let service = BalancedService(view[ObjectKey(balanced: name)]), service.isLocal else {
+      return []
+    }
+    return keys(of: service.object)
+  }
+
+  private func keys(
+    ofNode name: String, _ old: StoredObject?, _ new: StoredObject?, _ view: ClusterView
+  ) -> [StoreKey] {
+    guard settings.provider != nil || view[.actualBalancer(name)] != nil,
+      old.flatMap(BalancerNode.init) != new.flatMap(BalancerNode.init)
+    else { return [] }
+    return view.objects(.service).flatMap { Self.keys(of: $0) }
+  }
+
+  private static func keys(
+    ofReport old: StoredObject?, _ new: StoredObject?, _ view: ClusterView
+  ) -> [StoreKey] {
+    let before = BalancerReport(old?.json ?? JSONObject())
+    let after = BalancerReport(new?.json ?? JSONObject())
+    guard before.networks == after.networks else {
+      return view.objects(.service).flatMap { keys(of: $0) }
+    }
+    return after.held.filter { before.held[$0] != $1 }.keys.sorted().map { .balancer("\($0)") }
+  }
+
+  /// An address that comes free also concerns every Service that waits for one.
+  private static func services(
+    concernedBy record: StoredObject, isGone: Bool, _ view: ClusterView
+  ) -> [StoreKey] {
+    guard !isGone else {
+      return view.objects(.service).compactMap { BalancedService($0)?.object.key }
+    }
+    return BalancerRecord(record.json).map { [.object(ObjectKey(balanced: $0.service))] } ?? []
+  }
+}

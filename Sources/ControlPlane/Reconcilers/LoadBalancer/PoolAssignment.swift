@@ -1,0 +1,113 @@
+import Balancing
+import Base
+import IP
+import JSON
+import NetworkRecords
+import Objects
+import Planning
+
+/// Gives a Service one address of the pool for each of its families.
+///
+/// An address is taken by making its record, in the Txn that writes it into the Service's status.
+/// So no two Services get the same one, and no crash loses one.
+struct PoolAssignment {
+  let service: BalancedService
+  let pool: AddressPool
+  let view: ClusterView
+
+  private struct Lack: Error {
+    let state: Conditions.Statement
+
+    init(_ reason: String, _ message: String) { state = .balancerFailed(reason, message) }
+  }
+
+  func plan(at now: WallTime) -> Plan {
+    var addresses: [IPAddress] = []
+    var lacks: [Lack] = []
+    for family in families {
+      do {
+        addresses.append(try address(of: family))
+      } catch {
+        lacks.append(error)
+        // A mistake in `loadBalancerIP` must not cost a Service the address that it has.
+        if let present = own(family) { addresses.append(present) }
+      }
+    }
+    let records = addresses.map { (address: $0, record: view.balancer(at: $0) ?? newRecord($0)) }
+    let claims: [Intent] = records.filter { view.balancer(at: $0.address) == nil }.map {
+      .put(.balancer("\($0.address)"), $0.record.json, from: nil)
+    }
+    let ingress: [JSONValue] = addresses.map { ["ip": .string("\($0)"), "ipMode": "VIP"] }
+    return service.show(ingress, lacks.first?.state ?? state(of: records), with: claims, at: now)
+  }
+
+  /// A Service that only prefers two families is content with those that the pool has.
+  private var families: [IPFamily] {
+    let offered = service.families.filter { pool.has($0) || own($0) != nil }
+    return service.spec["ipFamilyPolicy"] == "PreferDualStack" && !offered.isEmpty
+      ? offered : service.families
+  }
+
+  private func own(_ family: IPFamily) -> IPAddress? {
+    service.addresses.first {
+      $0.family == family && view.balancer(at: $0)?.service == service.name
+    }
+  }
+
+  private func address(of family: IPFamily) throws(Lack) -> IPAddress {
+    if let wish = try wish(), wish.family == family {
+      guard wish != own(family), let objection = objection(to: wish) else { return wish }
+      throw Lack("AddressUnavailable", "its loadBalancerIP \(wish) \(objection)")
+    }
+    if let present = own(family) { return present }
+    // Another controller may have given it, or its record was removed by hand.
+    if let shown = service.addresses.first(of: family), objection(to: shown) == nil { return shown }
+    guard pool.has(family) else { throw Lack("NoPool", "the pool has no \(family) addresses") }
+    let seed = CRC32C.checksum(Bytes("\(service.name)"))
+    guard let free = pool.pick(family, seed: seed, isFree: { objection(to: $0) == nil }) else {
+      throw Lack("PoolExhausted", "every \(family) address of the pool is taken")
+    }
+    return free
+  }
+
+  private func wish() throws(Lack) -> IPAddress? {
+    guard let text = service.spec["loadBalancerIP"]?.string, !text.isEmpty else { return nil }
+    guard let address = IPAddress(text), families.contains(address.family) else {
+      let expected = families.map(\.description).joined(separator: " or ")
+      throw Lack(
+        "AddressUnavailable", "its loadBalancerIP \(text.prefix(64)) is no \(expected) address")
+    }
+    return address
+  }
+
+  private func objection(to address: IPAddress) -> String? {
+    guard pool.contains(address) else { return "is not in the pool" }
+    // Even a record in this Service's name is not taken up again, since it is about to be removed.
+    if let record = view.balancer(at: address) {
+      return "is taken by the Service \(record.service)"
+    }
+    let node = view.objects(.node).first { NodeRecord($0.json).addresses.contains(address) }
+    return node.map { "is the address of node/\($0.meta.name)" }
+  }
+
+  /// Each term costs a revision, so one that starts at a recent revision outranks a node
+  /// that still goes by an earlier record of the address.
+  private func newRecord(_ address: IPAddress) -> BalancerRecord {
+    let revision = view.objects(in: .network).map(\.modRevision).reduce(
+      service.object.modRevision, max)
+    var record = BalancerRecord(service: service.name, term: revision)
+    record.settle(address, among: Announcers.able(to: address, of: service, in: view))
+    return record
+  }
+
+  private func state(of records: [(address: IPAddress, record: BalancerRecord)])
+    -> Conditions.Statement
+  {
+    guard let silent = records.first(where: \.record.nodes.isEmpty)?.address else {
+      let parts = records.map { "node/\($0.record.nodes[0]) announces \($0.address)" }
+      return .balancerReady("Announced", parts.joined(separator: ", "))
+    }
+    let nodes = service.isLocal ? "no node with one of its endpoints" : "no node"
+    return .balancerAwaited("NotAnnounced", "\(nodes) has offered to announce \(silent)")
+  }
+}

@@ -1,0 +1,71 @@
+import Base
+import IP
+import JSON
+import NetworkRecords
+import Objects
+import Planning
+
+/// What a cloud's provider is asked to do. The manual's page `cloud-balancers` has the contract.
+enum ProviderCall: Hashable, Sendable {
+  /// The balancer is to be as this request says, whether it exists or not.
+  case ensure(request: JSONValue)
+  case delete
+
+  struct Failure: Error {
+    let reason: String
+  }
+
+  /// A change of any other field of the spec is nothing to a balancer, and causes no call.
+  private static let fields = [
+    "ports", "ipFamilies", "loadBalancerIP", "loadBalancerSourceRanges", "sessionAffinity",
+    "externalTrafficPolicy", "healthCheckNodePort",
+  ]
+
+  init(ensuring service: BalancedService, in view: ClusterView) {
+    var request = JSONObject()
+    request["service"] = .string("\(service.name)")
+    for field in Self.fields { request[field] = service.spec[field] }
+    var annotations = service.object.json["metadata"]?["annotations"]?.object ?? JSONObject()
+    annotations["kubectl.kubernetes.io/last-applied-configuration"] = .none
+    request["annotations"] = .object(annotations)
+    let nodes = view.objects(.node).compactMap(BalancerNode.init).filter { !$0.addresses.isEmpty }
+    request["nodes"] = .array(
+      nodes.map { node in
+        [
+          "name": .string(node.name), "providerID": .string(node.providerID ?? ""),
+          "addresses": .array(node.addresses.map { .string("\($0)") }),
+        ]
+      })
+    self = .ensure(request: .object(request))
+  }
+
+  var verb: String { self == .delete ? "delete" : "ensure" }
+
+  var input: JSONValue { if case .ensure(let request) = self { request } else { [:] } }
+
+  /// Reads the provider's answer, and returns the entries for `status.loadBalancer.ingress`.
+  func ingress(after outcome: Errand.Outcome) throws(Failure) -> [JSONValue] {
+    switch outcome {
+    case .failed(let reason): throw Failure(reason: reason)
+    case .done where self == .delete: return []
+    case .done(let output):
+      guard case .success(let answer) = Result(catching: { try JSONValue(parsing: output) }),
+        let entries = answer["ingress"]?.array, !entries.isEmpty
+      else { throw Failure(reason: #"it printed nothing like {"ingress": [{"ip": "192.0.2.7"}]}"#) }
+      return try entries.map(Self.entry)
+    }
+  }
+
+  private static func entry(_ given: JSONValue) throws(Failure) -> JSONValue {
+    let mode = given["ipMode"] ?? "VIP"
+    if let address = IPAddress(given["ip"]?.string ?? ""), mode == "VIP" || mode == "Proxy" {
+      return ["ip": .string("\(address)"), "ipMode": mode]
+    }
+    if let name = given["hostname"]?.string?.lowercased(), IPAddress(name) == nil,
+      NameSyntax.subdomainComplaints(name).isEmpty
+    {
+      return ["hostname": .string(name)]
+    }
+    throw Failure(reason: "it printed \(given.text().prefix(200)), which is no valid ingress")
+  }
+}

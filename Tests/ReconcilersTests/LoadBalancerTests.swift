@@ -1,0 +1,211 @@
+import Balancing
+import Base
+import IP
+import JSON
+import NetworkRecords
+import Objects
+import Planning
+import Testing
+
+@testable import Reconcilers
+
+private func key(_ name: String) -> ObjectKey {
+  ObjectKey(.service, namespace: "default", name: name)
+}
+
+extension World {
+  fileprivate init(pool: String = "", provider: String? = nil, seed: UInt64 = 1) throws {
+    var settings = BalancerSettings()
+    (settings.pool, settings.provider) = (try AddressPool(parsing: pool), provider)
+    self.init([LoadBalancerReconciler(settings)], seed: seed)
+    create(["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "default"]])
+  }
+
+  fileprivate mutating func expose(_ name: String, _ fields: JSONValue = [:]) {
+    let spec = fields.setting(["type"], "LoadBalancer").setting(["ports"], [["port": 80]])
+    let meta: JSONValue = ["name": .string(name), "namespace": "default"]
+    create(["apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": spec])
+  }
+
+  fileprivate mutating func addNode(_ name: String, at address: JSONValue) {
+    create(["apiVersion": "v1", "kind": "Node", "metadata": ["name": .string(name)]])
+    edit(
+      ObjectKey(.node, name: name), ["status", "addresses"],
+      [["type": "InternalIP", "address": address]])
+  }
+
+  fileprivate func addresses(_ name: String) -> [String] {
+    BalancedService(truth[key(name)])?.addresses.map(\.description) ?? []
+  }
+
+  fileprivate func why(_ name: String) -> String {
+    let inquiry = Inquiry(truth, elected: ["load-balancer"], now: now)
+    return truth[key(name)].map { inquiry.explain($0).sentence } ?? ""
+  }
+}
+
+@Suite struct `A pool of addresses` {
+  @Test(arguments: [
+    "web", "-", "192.0.2.9-192.0.2.1", "192.0.2.1-2001:db8::1", "192.0.2.200/24", "::/0",
+    "127.0.0.1",
+  ])
+  func `refuses nonsense`(text: String) {
+    #expect(throws: AddressPool.Mistake.self) { try AddressPool(parsing: text) }
+  }
+
+  @Test(arguments: 0..<10 as Range<UInt64>)
+  func `gives no address twice and loses none, whenever its reconciler is killed`(seed: UInt64)
+    throws
+  {
+    // The first is the network's own address, and the second a node's.
+    var world = try World(pool: "192.0.2.0/30,192.0.2.9", seed: seed)
+    world.addNode("n1", at: "192.0.2.1")
+    world.settle()
+    world.restartsAfterEachWrite = seed < 5
+    world.check = { view, _ in
+      let given = view.objects(.service).flatMap { BalancedService($0)?.addresses ?? [] }
+      #expect(Set(given).count == given.count)
+    }
+    let names = ["a", "b", "c", "d", "e"]
+    for name in names { world.expose(name) }
+    world.settle()
+    let served = names.filter { !world.addresses($0).isEmpty }
+    try #require(served.count == 3)
+    #expect(names.count { world.why($0).contains("every IPv4 address of the pool is taken") } == 2)
+    world.delete(key(served[0]))
+    world.edit(key(served[1]), ["spec", "type"], "ClusterIP")
+    world.settle()
+    #expect(names.flatMap(world.addresses).sorted() == ["192.0.2.2", "192.0.2.3", "192.0.2.9"])
+    #expect(world.truth[key(served[1])]?.json["status"] == ["loadBalancer": [:]])
+  }
+
+  @Test func `grants a wish, and a bad one costs no address`() throws {
+    var world = try World(pool: "192.0.2.16/28")
+    world.expose("a", ["loadBalancerIP": "192.0.2.20"])
+    world.settle()
+    world.expose("b", ["loadBalancerIP": "192.0.2.20"])
+    world.edit(key("a"), ["spec", "loadBalancerIP"], "192.0.2.99")
+    world.settle()
+    #expect(world.why("b").contains("192.0.2.20 is taken by the Service default/a"))
+    world.edit(key("a"), ["spec", "loadBalancerIP"], "192.0.2.21")
+    world.settle()
+    #expect(["a", "b"].flatMap(world.addresses) == ["192.0.2.21", "192.0.2.20"])
+  }
+
+  @Test func `writes nothing for another class, or if it is empty`() throws {
+    let cases: [(String, JSONValue, String)] = [
+      ("", [:], "no pool"), ("192.0.2.9", ["loadBalancerClass": "example.com/x"], "example.com/x"),
+    ]
+    for (pool, fields, cause) in cases {
+      var world = try World(pool: pool)
+      world.expose("a", fields)
+      let before = world.revision
+      world.settle()
+      #expect(world.revision == before && world.why("a").contains(cause))
+    }
+  }
+}
+
+@Suite struct `A cloud's balancer` {
+  private final class Cloud {
+    var balancers: [String: JSONValue] = [:]
+    var verbs: [String] = []
+    /// The calls of killed leaders, which take effect at the last moment that the contract allows.
+    var late: [(due: Int64, errand: Errand)] = []
+
+    func perform(_ errand: Errand) -> Errand.Outcome {
+      verbs.append(errand.arguments[0])
+      balancers[errand.arguments[1]] = verbs.last == "ensure" ? errand.input : .none
+      return .done(output: #"{"ingress": [{"ip": "198.51.100.7"}]}"#)
+    }
+
+    func pass(seconds: Int64, in world: inout World) {
+      world.pass(seconds: seconds)
+      while let next = late.first, next.due <= world.now.milliseconds {
+        _ = perform(late.removeFirst().errand)
+      }
+    }
+  }
+
+  private let cloud = Cloud()
+
+  @Test func `costs one call for each change, and none for anything else`() throws {
+    var world = try World(provider: "/cloud")
+    world.errands = { errand, _ in cloud.perform(errand) }
+    let changes: [(verbs: [String], make: (inout World) -> Void)] = [
+      (["ensure"], { $0.expose("a") }),
+      ([], { $0.edit(key("a"), ["spec", "selector"], ["app": "a"]) }),
+      ([], { $0.restart(0) }),
+      (["ensure"], { $0.edit(key("a"), ["spec", "ports"], [["port": 81]]) }),
+      (["ensure"], { $0.addNode("n1", at: "192.0.2.1") }),
+      (["delete"], { $0.delete(key("a")) }),
+    ]
+    for change in changes {
+      cloud.verbs = []
+      change.make(&world)
+      world.settle()
+      #expect(cloud.verbs == change.verbs)
+    }
+    #expect(world.truth[key("a")] == nil)
+  }
+
+  @Test(arguments: [
+    Errand.Outcome.failed(reason: "no quota"), .done(output: #"{"ingress": [{"ip": "no quota"}]}"#),
+  ])
+  func `is tried again after a pause`(outcome: Errand.Outcome) throws {
+    var world = try World(provider: "/cloud")
+    world.errands = { _, _ in outcome }
+    world.expose("a")
+    world.settle()
+    #expect(world.why("a").contains("no quota"))
+    world.errands = { errand, _ in cloud.perform(errand) }
+    world.pass(seconds: 2)
+    world.settle()
+    #expect(world.addresses("a") == ["198.51.100.7"])
+  }
+
+  @Test func `is there exactly once or not at all, after kills at any step`() throws {
+    for seed: UInt64 in 0..<60 {
+      var world = try World(provider: "/cloud", seed: seed)
+      var (random, fate) = (PRNG(seed: seed), PRNG(seed: ~seed))
+      let cloud = Cloud()
+      world.errands = { errand, now in
+        switch fate.below(5) {
+        case 0: break
+        case 1: _ = cloud.perform(errand)
+        case 2: cloud.late.append((now.milliseconds + errand.patience.milliseconds, errand))
+        default: return cloud.perform(errand)
+        }
+        return nil
+      }
+      for _ in 0..<12 {
+        Self.disturb(&world, by: random.below(7))
+        world.run(steps: random.below(40))
+        cloud.pass(seconds: Int64(random.below(40)), in: &world)
+      }
+      world.errands = { errand, _ in cloud.perform(errand) }
+      for _ in 0..<3 {
+        world.settle()
+        cloud.pass(seconds: 60, in: &world)
+      }
+      let wanted = BalancedService(world.truth[key("a")]).map {
+        ["keelson-\($0.object.meta.uid)": $0.spec["ports"]]
+      }
+      #expect(cloud.balancers.mapValues { $0["ports"] } == wanted ?? [:], "seed \(seed)")
+      #expect(world.truth[key("a")]?.meta.isBeingDeleted != true, "seed \(seed)")
+    }
+  }
+
+  private static func disturb(_ world: inout World, by choice: Int) {
+    guard let service = world.truth[key("a")] else { return world.expose("a") }
+    switch choice {
+    case 0: world.delete(key("a"))
+    case 1: world.edit(key("a"), ["metadata", "finalizers"], [])
+    case 2:
+      world.edit(
+        key("a"), ["spec", "type"], BalancedService(service) == nil ? "LoadBalancer" : "NodePort")
+    case 3, 4: world.edit(key("a"), ["spec", "ports"], [["port": choice == 3 ? 80 : 81]])
+    default: world.restart(0)
+    }
+  }
+}
