@@ -4,11 +4,15 @@ import concurrent.futures
 import json
 import re
 import shutil
+import socket
+import time
 
 import lab
 import machines
 from machines import Machine
 from test_renewal import Load
+
+BALANCER = "10.50.0.200"
 
 
 class Joined(machines.Case):
@@ -17,7 +21,8 @@ class Joined(machines.Case):
         names = ["c1", "c2", "c3", "n1"] + ["n2", "n3"] * lab.WHOLE
         cls.hosts = [cls.enterClassContext(Machine(name, number)) for number, name in enumerate(names, 1)]
         cls.controls, cls.nodes, cls.first = cls.hosts[:3], cls.hosts[3:], cls.hosts[0]
-        said = cls.first.run(f"keelson init --api-address {machines.API_ADDRESS} --ingress all")
+        said = cls.first.run(f"keelson init --api-address {machines.API_ADDRESS} --ingress all"
+                             f" --load-balancer-pool {BALANCER}")
         as_node, as_control = re.findall("keelson join .*", said)
         # The first node has to learn of the later control hosts by itself. Those join at one moment.
         cls.nodes[0].run(as_node)
@@ -57,6 +62,37 @@ class Joined(machines.Case):
         self.assertGreater(self.check_loss(holder, self.hosts), 0.5)
         for victim in self.hosts * lab.WHOLE:
             self.check_loss(victim, self.hosts)
+
+    def test_hosts_announce_the_address_of_a_load_balancer(self):
+        def is_served():
+            with socket.socket() as client:
+                client.settimeout(0.05)
+                return client.connect_ex((BALANCER, 80)) == 0
+
+        def chosen():
+            record = self.first.run(f"keelson store get /network/balancers/{BALANCER} --print-value-only")
+            return json.loads(record)["nodes"] if record.strip() else []
+
+        self.first.kubectl("label", "nodes", *(node.name for node in self.nodes),
+                           "node.kubernetes.io/exclude-from-external-load-balancers=")
+        self.run_pod("balanced", self.nodes[0], "exec httpd -f")
+        self.first.kubectl("expose", "pod/balanced", "--port=80", "--type=LoadBalancer")
+        self.addCleanup(self.first.kubectl, "delete", "service/balanced")
+        lab.until(lambda: len(chosen()) == 3 and is_served(), "three hosts that watch the address")
+        # CI has the time for a lost node only on one host: Fixtures/network/cluster/test_balancers.py.
+        for _ in range(3 * lab.WHOLE):
+            victim = next(host for host in self.controls if host.name == chosen()[0])
+            victim.run(f"keelson store move-leader {victim.name}-store")
+            begun = time.monotonic()
+            victim.power_off()
+            lab.until(is_served, "another host to take the address")
+            took = time.monotonic() - begun
+            print(f"{victim.name}: {took:.2f} s, ", end="", flush=True)
+            victim.power_on()
+            victim.run("keelson up")
+            self.setUp()
+            self.assertLess(took, 2)
+            lab.until(lambda: victim.name in chosen()[1:], "the host to stand by")
 
     def test_an_api_server_goes_on_when_the_host_of_the_member_that_it_asks_vanishes(self):
         holder, = [host for host in self.controls if "has the API's address" in host.run("keelson status")]

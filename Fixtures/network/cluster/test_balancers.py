@@ -1,0 +1,214 @@
+"""Services of type LoadBalancer, as a client on the nodes' link sees them."""
+
+import contextlib
+import http.client
+import json
+import os
+import signal
+import socket
+import sys
+import time
+from pathlib import Path
+
+import lab
+from places import TCP, UDP, Place
+
+POOL = "10.243.0.200-10.243.0.219,fd00:10:243::100/120"
+CLIENT = ["10.243.0.100", "fd00:10:243::99"]
+EXCLUDED = "node.kubernetes.io/exclude-from-external-load-balancers"
+# Without the nodes' own watch an address would move with a lease, after 6.6 s at the soonest.
+MOVE_SECONDS = 1 if lab.WHOLE else 4
+
+# A cloud is a folder here. While the file `gate` exists, a call hangs after it has had its effect.
+PROVIDER = """#!/bin/sh -e
+cd "$(dirname "$0")"
+if [ -e broken ]; then echo "the quota is used up" >&2; exit 1; fi
+case $1 in
+  ensure) cat > "$2"; echo '{"ingress": [{"hostname": "lb.example"}]}' ;;
+  delete) rm -f "$2" ;;
+esac
+if [ -e gate ]; then echo $PPID > caller; exec sleep 60; fi
+"""
+
+
+def socket_in(place, address, kind=TCP, seconds=10):
+    with place.entered():
+        made = socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET, kind)
+    made.settimeout(seconds)
+    return made
+
+
+class Balancers(lab.Case):
+    own_host = True
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cloud = Path(lab.SCRATCH, "cloud")
+        cls.cloud.mkdir()
+        (cls.cloud / "provider").write_text(PROVIDER)
+        (cls.cloud / "provider").chmod(0o755)
+        cls.flags = ("--nodes=3", "--dual-stack", f"--load-balancer-pool={POOL}",
+                     f"--load-balancer-provider={cls.cloud}/provider", "--load-balancer-timeout=2s")
+        super().setUpClass()
+        cls.nodes = {name: Place(f"{cls.cluster.folder}/run/{pin}.net", f"10.243.0.{name[1]}")
+                     for name, pin in {"n1": "host", "n2": "n2", "n3": "n3"}.items()}
+        # The bridge is to be a mere switch. Else the host's rules would serve what crosses it.
+        for setting in Path("/proc/sys/net/bridge").glob("bridge-nf-call-ip*"):
+            setting.write_text("0")
+        cls.client = cls.enterClassContext(cls.neighbour())
+        cls.create(*(lab.pod(node, "exec nc -ll -p 80 -e hostname", nodeName=node,
+                             metadata={"labels": {"on": node}}) for node in cls.nodes))
+        cls.pods = {node: Place.of_pod(cls, node) for node in cls.nodes}
+        cls.stations = {place.ip(f"link show {'keelson0' if node == 'n1' else 'eth0'}")[0]["address"]: node
+                        for node, place in cls.nodes.items()}
+
+    @classmethod
+    @contextlib.contextmanager
+    def neighbour(cls):
+        place = Place(f"{lab.SCRATCH}/neighbour", CLIENT[0])
+        os.mknod(place.path)
+        lab.run("unshare", f"--net={place.path}", "true")
+        cls.nodes["n1"].ip(f"link add client up master keelson0 type veth peer name eth0 netns {place.path}")
+        for command in ("link set lo up", "link set eth0 up", f"address add {CLIENT[0]}/24 dev eth0",
+                        f"address add {CLIENT[1]}/64 dev eth0 nodad"):
+            place.ip(command)
+        yield place
+        cls.nodes["n1"].ip("link delete client")
+        lab.run("umount", place.path)
+
+    def service(self, name, kind, **spec):
+        ports = [{"name": f"p{index}", "port": port, "protocol": protocol}
+                 for index, (port, protocol) in enumerate([(80, "TCP"), (7, "UDP")])]
+        return self.create({"apiVersion": "v1", "kind": "Service", "metadata": {"name": name}, "spec": {
+            "type": "LoadBalancer", "loadBalancerClass": f"keelson.dev/{kind}", "ports": ports,
+            "ipFamilyPolicy": "RequireDualStack", "selector": {"on": "n1"}, **spec}})
+
+    def ingress(self, name):
+        return lab.until(lambda: self.get(name, "services")["status"]["loadBalancer"].get("ingress"),
+                         lambda: self.why(name))
+
+    def expose(self, name, **spec):
+        """Returns the addresses of a new Service, once the client is served at them."""
+        self.service(name, "local", **spec)
+        self.addCleanup(self.delete, name, "services")
+        addresses = [each["ip"] for each in self.ingress(name)]
+        self.assertEqual(len(addresses), len(CLIENT))
+        for address in addresses:
+            lab.until(lambda: self.greeting(address), lambda: f"{address}: {self.why(name)}")
+        return addresses
+
+    def why(self, name):
+        return self.cluster.keelson("why", f"service/{name}", "-n", self.namespace, check=False).stdout
+
+    def greeting(self, address, seconds=0.5):
+        with socket_in(self.client, address, seconds=seconds) as client, contextlib.suppress(OSError):
+            client.connect((address, 80))
+            client.settimeout(10)
+            return client.recv(100).decode().strip()
+
+    def announcer(self, address):
+        """Returns the node at which the client's kernel believes the address."""
+        entries = self.client.ip(f"neighbour show {address}")
+        return self.stations.get(entries[0].get("lladdr")) if entries else None
+
+    def chosen(self, address):
+        value = self.cluster.keelson("store", "get", f"/network/balancers/{address}", "--print-value-only")
+        return json.loads(value.stdout)["nodes"]
+
+    def test_a_neighbour_reaches_the_ports_of_the_service_and_nothing_else(self):
+        for address in self.expose("web", loadBalancerIP="10.243.0.210"):
+            for _ in range(10):
+                # The client has to ask each time, and the next reminder would come too late.
+                self.client.ip("neighbour flush dev eth0")
+                self.assertEqual(self.greeting(address, seconds=4), "n1")
+            node = self.announcer(address)
+            lab.until(lambda: f"node/{node} announces {address}" in str(self.events("web")), "the Event")
+            with socket_in(self.nodes[node], address) as own, socket_in(self.client, address, seconds=0.3) as client:
+                own.bind(("", 2222))
+                own.listen()
+                self.assertRaises(OSError, client.connect, (address, 2222))
+        for place in self.client, *self.nodes.values(), *self.pods.values():
+            place.reach(self.pods["n1"], ("10.243.0.210", 7), UDP)
+        cluster_ip = self.get("web", "services")["spec"]["clusterIP"]
+        self.client.ip("route add default dev eth0")
+        self.assertIsNone(self.greeting(cluster_ip))
+
+    def test_source_ranges_shut_other_clients_out(self):
+        addresses = self.expose("ranged", loadBalancerSourceRanges=["10.243.0.96/28", "fd00:10:243::90/124"])
+        self.patch("ranged", {"spec": {"loadBalancerSourceRanges": ["192.0.2.0/24", "2001:db8::/32"]}}, "services")
+        for address in addresses:
+            lab.until(lambda: not self.greeting(address, seconds=1), f"{address} to close")
+
+    def test_under_a_local_policy_the_address_and_the_health_follow_the_pod(self):
+        addresses = self.expose("near", externalTrafficPolicy="Local", selector={"on": "n2"})
+        port = self.get("near", "services")["spec"]["healthCheckNodePort"]
+
+        def health(place):
+            with self.client.entered(), contextlib.suppress(OSError), contextlib.closing(
+                    http.client.HTTPConnection(place.address, port, timeout=10)) as connection:
+                connection.request("GET", "/healthz")
+                answer = connection.getresponse()
+                return answer.status, json.load(answer)["localEndpoints"]
+
+        for node in "n2", "n3":
+            self.patch("near", {"spec": {"selector": {"on": node}}}, "services")
+            for address in addresses:
+                lab.until(lambda: self.greeting(address) == self.announcer(address) == node, f"{address} at {node}")
+            self.assertEqual(self.client.reach(self.pods[node], (addresses[0], 7), UDP), self.client.address)
+            for name, place in self.nodes.items():
+                lab.until(lambda: health(place) == ((200, 1) if name == node else (503, 0)), f"{name}'s health")
+
+    def test_the_address_leaves_a_node_that_is_cut_off_and_does_not_go_back(self):
+        for address in self.expose("moving") * (5 if lab.WHOLE else 1):
+            # The first node is the bridge itself, and has no cable to pull.
+            for value, count in ("", 2), (None, 3):
+                self.patch("n1", {"metadata": {"labels": {EXCLUDED: value}}}, "nodes")
+                lab.until(lambda: len(self.chosen(address)) == count, f"{count} nodes for {address}")
+            lab.until(lambda: self.greeting(address) and self.announcer(address) == self.chosen(address)[0], "rest")
+            victim = self.announcer(address)
+            known = len(self.cluster.log(f"{victim}-proxy"))
+
+            def has_let_go():
+                lines = self.cluster.log(f"{victim}-proxy")[known:].splitlines()
+                return any("address goes" in line and address in line for line in lines)
+
+            self.nodes["n1"].ip(f"link set keelson-{victim} nomaster")
+            try:
+                begun = time.monotonic()
+                lab.until(lambda: self.greeting(address, seconds=0.05), f"{address} to move")
+                took = time.monotonic() - begun
+                print(f"{address} moved in {took:.2f} s, ", end="", file=sys.stderr)
+                self.assertLess(took, MOVE_SECONDS)
+                lab.until(lambda: self.chosen(address)[0] != victim, "the store to settle it")
+                if lab.WHOLE:
+                    lab.until(has_let_go, f"{victim} to fall silent by itself")
+            finally:
+                self.nodes["n1"].ip(f"link set keelson-{victim} master keelson0")
+            lab.until(has_let_go, f"{victim} to give way")
+            lab.until(lambda: self.greeting(address) and self.announcer(address) != victim, "its successor")
+
+    @contextlib.contextmanager
+    def killing_the_caller(self):
+        caller = self.cloud / "caller"
+        caller.write_text("")
+        (self.cloud / "gate").touch()
+        yield
+        os.kill(int(lab.until(caller.read_text, "a call of the provider")), signal.SIGKILL)
+        (self.cloud / "gate").unlink()
+
+    def test_with_a_provider_failures_and_kills_leave_one_balancer_and_then_none(self):
+        (self.cloud / "broken").touch()
+        uid = self.service("far", "cloud")["metadata"]["uid"]
+        lab.until(lambda: "the quota is used up" in self.why("far"), lambda: self.why("far"))
+        with self.killing_the_caller():
+            (self.cloud / "broken").unlink()
+        self.assertEqual(self.ingress("far"), [{"hostname": "lb.example"}])
+        (balancer,) = self.cloud.glob("keelson-*")
+        self.assertEqual(balancer.name, f"keelson-{uid}")
+        request = json.loads(balancer.read_text())
+        self.assertEqual(request["ports"], self.get("far", "services")["spec"]["ports"])
+        self.assertEqual([node["name"] for node in request["nodes"]], list(self.nodes))
+        with self.killing_the_caller() if lab.WHOLE else contextlib.nullcontext():
+            self.delete("far", "services")
+        lab.until(lambda: not self.get("far", "services"), lambda: self.why("far"))
+        self.assertFalse(balancer.exists())
