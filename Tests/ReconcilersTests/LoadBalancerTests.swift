@@ -162,6 +162,10 @@ extension World {
     world.pass(seconds: 2)
     world.settle()
     #expect(world.addresses("a") == ["198.51.100.7"])
+    world.errands = { _, _ in .failed(reason: "it is locked") }
+    world.delete(key("a"))
+    world.settle()
+    #expect(world.why("a").contains("it is locked"))
   }
 
   @Test func `is there exactly once or not at all, after kills at any step`() throws {

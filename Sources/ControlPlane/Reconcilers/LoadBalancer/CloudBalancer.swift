@@ -46,7 +46,7 @@ struct CloudBalancer {
   func plan(_ context: inout PlanContext) -> Plan {
     guard service != nil || view[key] != nil else { return release() }
     guard let program = settings.provider else {
-      guard let service else { return .nothing }
+      guard let service = service ?? leaving else { return .nothing }
       let message = "the controller manager has no --load-balancer-provider"
       return service.show(service.ingress, .balancerFailed("NoProvider", message), at: context.now)
     }
@@ -68,7 +68,8 @@ struct CloudBalancer {
       return .waiting(for: written)
     }
     let call = service.map { ProviderCall(ensuring: $0, in: view) } ?? .delete
-    var plan = service?.show(ledger.ingress, state, at: context.now) ?? .nothing
+    let told = ledger.failure == nil ? service : service ?? leaving
+    var plan = told?.show(ledger.ingress, state, at: context.now) ?? .nothing
     guard ledger.isUnderWay || ledger.failure != nil || ledger.input != call.input else {
       return plan
     }
@@ -108,12 +109,20 @@ struct CloudBalancer {
       ended.failures += 1
     }
     var step = Step([.put(key, ended.json, from: view[key])])
-    // A Service that wants no balancer has no condition that could tell of it.
-    if let object, service == nil, let failure = ended.failure {
+    // A Service of another type has no condition that could tell of it.
+    if let object, service ?? leaving == nil, let failure = ended.failure {
       step.event = EventNote(
         regarding: object, type: .warning, reason: "DeleteLoadBalancerFailed", message: failure)
     }
     return Plan([step])
+  }
+
+  /// The Service, provided that it is deleted and waits for its balancer to go.
+  private var leaving: BalancedService? {
+    guard let service = BalancedService(object), service.object.meta.isBeingDeleted else {
+      return nil
+    }
+    return service.balancerClass(settings, in: view) == .cloud ? service : nil
   }
 
   private var state: Conditions.Statement {

@@ -15,14 +15,19 @@ extension Inquiry {
     "SyncLoadBalancerFailed": "mend that, and the call is repeated within five minutes",
   ]
 
+  /// Returns what the Service's condition complains of, if anything.
+  func statedTrouble(of service: BalancedService) -> Explanation? {
+    guard let state = service.conditions[BalancedService.condition], state["status"] != "True"
+    else { return nil }
+    return absence(of: "load-balancer")
+      ?? Explanation(
+        state["message"]?.string ?? "its balancer is not ready",
+        remedy: Self.balancerRemedies[state["reason"]?.string ?? ""])
+  }
+
   /// Returns nil for a Service whose balancer is as it should be.
   func trouble(ofBalancer service: BalancedService) -> Explanation? {
-    if let state = service.conditions[BalancedService.condition], state["status"] != "True" {
-      return absence(of: "load-balancer")
-        ?? Explanation(
-          state["message"]?.string ?? "its balancer is not ready",
-          remedy: Self.balancerRemedies[state["reason"]?.string ?? ""])
-    }
+    if let stated = statedTrouble(of: service) { return stated }
     guard service.ingress.isEmpty else { return nil }
     if let name = service.spec["loadBalancerClass"]?.string, BalancerClass(rawValue: name) == nil {
       return Explanation(

@@ -86,6 +86,7 @@ extension Inquiry {
       others = Array(view.members(of: .claims(naming: object.meta.name)))
     case DefinitionLife.finalizer:
       others = object.definedKind(in: view.types).map { Array(view.objects($0)) } ?? []
+    case CloudBalancer.finalizer: return BalancedService(object).flatMap(statedTrouble)
     case _: return nil
     }
     guard let other = others.first(where: { !passed.contains($0.key) }) else { return nil }
