@@ -2,7 +2,7 @@
 
     python3 ../second_kernel.py --own-time python3 policies_on_ipvs.py [policies_on_ipvs.Class[.test] ...]
 
-Leave KEELSON_WHOLE unset: an emulated machine keeps none of its time limits.
+Leave KEELSON_WHOLE unset: its 1,000 further pods would take an emulated machine too long.
 """
 
 import sys

@@ -24,10 +24,14 @@ def by_family(addresses):
     return {V6 if ":" in address else V4: address for address in addresses}
 
 
-def open_socket(place, family, kind, port=0, address=""):
-    """Returns a socket that never blocks. With a port it is a server's."""
+def open_socket(place, *arguments):
     with place.entered():
-        made = socket.socket(family, kind | socket.SOCK_NONBLOCK)
+        return new_socket(*arguments)
+
+
+def new_socket(family, kind, port=0, address=""):
+    """Returns a socket that never blocks. With a port it is a server's."""
+    made = socket.socket(family, kind | socket.SOCK_NONBLOCK)
     # Without this the lab would run out of ports that are not in TIME_WAIT.
     made.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
     if family == V6:
@@ -166,11 +170,15 @@ class Scene:
         """Tries all connections at once, and returns those that got through."""
         with contextlib.ExitStack() as sockets:
             calls, dialling = {}, select.poll()
-            for number, probe in enumerate(self.probes):
+            callers = []
+            # Entering a namespace costs more than a connection, and would count as delay.
+            for client, probes in itertools.groupby(self.probes, lambda probe: probe.client):
+                with self.places[client].entered():
+                    callers += [sockets.enter_context(new_socket(each.family, each.port[0])) for each in probes]
+            for number, (probe, own) in enumerate(zip(self.probes, callers)):
                 kind, port = probe.port
                 at = ((self.cluster_ips[probe.server][probe.family], 1000 + port) if probe.by_service
                       else (self.addresses[probe.server][probe.family], port))
-                own = sockets.enter_context(open_socket(self.places[probe.client], probe.family, kind))
                 if kind == UDP:
                     own.sendto(str(number).encode(), at)
                 else:

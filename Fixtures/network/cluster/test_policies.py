@@ -11,6 +11,7 @@ import os
 import select
 import signal
 import socket
+import statistics
 import tempfile
 import time
 from pathlib import Path
@@ -27,7 +28,8 @@ class TruthTable(Scene):
     share, stride = 0, 1 if lab.WHOLE else 9
 
     def report(self, times, what):
-        print(f"{len(times)} {what} of {len(self.probes)} connections each held within {max(times):.2f} s")
+        print(f"{len(times)} {what} of {len(self.probes)} connections each held within {max(times):.2f} s,",
+              f"half of them within {statistics.median(times):.2f} s")
         if lab.WHOLE:
             self.assertLess(max(times), 1)
 
