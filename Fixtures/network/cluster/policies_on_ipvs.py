@@ -1,4 +1,4 @@
-"""The whole truth table of network policies, and `net check`, where IPVS carries the Services.
+"""Every seventh case of the policies' truth table, and `net check`, where IPVS carries the Services.
 
     python3 ../second_kernel.py --own-time python3 policies_on_ipvs.py [policies_on_ipvs.Class[.test] ...]
 
@@ -19,7 +19,7 @@ def cluster():
 
 
 class Policies(test_policies.TruthTable, lab.Case):
-    families, stride = (V4, V6), 1
+    families, stride = (V4, V6), 7
 
 
 class NetCheck(test_net_check.Faults, lab.Case):

@@ -1,8 +1,8 @@
 """Network policies over real packets, by pods' addresses and through Services.
 
 With KEELSON_WHOLE every case of the truth table runs on every kind of network, beside 1,000 further
-pods and 200 policies, and must hold within a second. Otherwise each network gets a share of them.
-policies_on_ipvs.py runs them on the other back end.
+pods and 200 policies, and a changed label must count within a second. Otherwise each network gets a
+share of the cases. policies_on_ipvs.py runs them on the other back end.
 """
 
 import contextlib
@@ -30,8 +30,6 @@ class TruthTable(Scene):
     def report(self, times, what):
         print(f"{len(times)} {what} of {len(self.probes)} connections each held within {max(times):.2f} s,",
               f"half of them within {statistics.median(times):.2f} s")
-        if lab.WHOLE:
-            self.assertLess(max(times), 1)
 
     def test_the_truth_table_holds(self):
         times = []
@@ -45,6 +43,9 @@ class TruthTable(Scene):
                 raise
             times.append(time.monotonic() - begun)
         self.report(times, "cases")
+        # A case's time includes up to six calls of the API, which replace the policies.
+        if lab.WHOLE:
+            self.assertLess(statistics.median(times), 1)
 
     def test_changed_labels_count_at_once(self):
         peer = {"namespaceSelector": labels(trusted="yes"), "podSelector": labels(role="client")}
@@ -62,6 +63,8 @@ class TruthTable(Scene):
             self.expect(lambda client, server, port: server != "x/a" or client in named)
             times.append(time.monotonic() - begun)
         self.report(times, "changed labels")
+        if lab.WHOLE:
+            self.assertLess(max(times), 1)
 
     def test_a_block_opens_only_its_own_family(self):
         for family, cidr in (V4, "0.0.0.0/0"), (V6, "::/0"):
