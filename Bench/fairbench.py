@@ -90,10 +90,12 @@ def crowd(clients, accept, connected, received, refused):
             head = await reader.readuntil(b"\r\n\r\n")
             fields = dict(line.split(b": ", 1) for line in head.lower().split(b"\r\n")[1:-2])
             if b"content-length" in fields:
-                await reader.readexactly(int(fields[b"content-length"]))
+                body = await reader.readexactly(int(fields[b"content-length"]))
+                received.value += len(body)
             else:
                 while size := int(await reader.readline(), 16):
-                    received.value += len(await reader.readexactly(size + 2))
+                    await reader.readexactly(size + 2)
+                    received.value += size
                 await reader.readline()
             if not head.startswith(b"HTTP/1.1 200"):
                 assert head.split()[1] in (b"429", b"504"), head
