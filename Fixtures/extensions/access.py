@@ -283,6 +283,15 @@ def answers_and_metrics_tell_of_flow_control():
     assert 'apiserver_audit_error_total{plugin="log"} 0' in page
 
 
+def changed_flags_reach_the_running_servers():
+    log = Path(f"{SCRATCH}/moved.log")
+    done = keelson("up", f"--apiserver-flag=audit-policy-file={SCRATCH}/policy.yaml",
+                   f"--apiserver-flag=audit-log-path={log}")
+    assert done.returncode == 0, done
+    administrator(cluster).must("GET", "/api/v1/namespaces/kube-public")
+    until(lambda: "namespaces/kube-public" in log.read_text(), "the new log stays empty")
+
+
 issuer = Issuer(SCRATCH)
 cluster = start(issuer)
 admin = administrator(cluster)
@@ -295,6 +304,6 @@ for part in [
         an_extension_is_reached_only_if_its_certificate_is_trusted, an_extension_answers_kubectl,
         an_extension_switches_protocols, forged_request_headers_count_nowhere,
         each_request_is_logged_as_the_policy_says, answers_and_metrics_tell_of_flow_control,
-        a_dead_extension_spoils_nothing_else]:
+        a_dead_extension_spoils_nothing_else, changed_flags_reach_the_running_servers]:
     part()
     print("ok", part.__name__.replace("_", " "), flush=True)

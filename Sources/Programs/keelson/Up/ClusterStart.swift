@@ -138,12 +138,7 @@ struct ClusterStart {
   /// Ends the processes whose flags change with the user's settings. The supervisor
   /// starts them again, and pods go on meanwhile.
   private func endOutdated(from earlier: ClusterPlan, to plan: ClusterPlan) throws {
-    guard
-      earlier.nodeSettings != plan.nodeSettings || earlier.network != plan.network
-        || earlier.controllerFlags != plan.controllerFlags || earlier.members != plan.members
-    else {
-      return
-    }
+    guard earlier.settings != plan.settings || earlier.members != plan.members else { return }
     let processes = try ClusterProcesses(folder: folder)
     let wanted = Set(try ClusterCommands(plan, folder: folder).table.rows)
     let outdated = try ClusterCommands(earlier, folder: folder).table.rows
