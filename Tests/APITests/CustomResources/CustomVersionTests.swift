@@ -51,6 +51,22 @@ import Testing
     rows.finish()
   }
 
+  @Test func `keep their webhook's authority when a placeholder is applied again`() {
+    func code(setting bundle: Bytes) -> JSONValue? {
+      let client: JSONValue = [
+        "url": "https://hook.test", "caBundle": .string(Base64.encode(bundle)),
+      ]
+      let webhook: JSONValue = ["clientConfig": client, "conversionReviewVersions": ["v1"]]
+      return cluster.patch(
+        Cluster.definitions + "/vers.e.example",
+        ["spec": ["conversion": ["strategy": "Webhook", "webhook": webhook]]]
+      ).json["code"]
+    }
+    cluster.define("Ver", versions: [Cluster.version("v1")])
+    let authority: Bytes = "-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICATE-----\n"
+    #expect(["\n", authority, "\n", ""].map(code) == [nil, nil, 422, nil])
+  }
+
   @Test func `without a webhook lose what the storage version lacks, and migrate by an update`()
     throws
   {

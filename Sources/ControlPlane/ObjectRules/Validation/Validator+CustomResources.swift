@@ -162,6 +162,22 @@ extension Validator {
         validator.immutable("plural", of: names, replacing: namesBefore)
       }
     }
+    conversionAuthority(of: spec, replacing: before)
     apiApproval(of: object, replacing: old)
+  }
+
+  /// Manifests often carry a placeholder, which an injector replaces with certificates. Applying
+  /// such a manifest again would make the kind unreadable, so Kubernetes refuses that since 1.31.
+  private mutating func conversionAuthority(of spec: JSONObject, replacing old: JSONObject) {
+    func bundle(_ spec: JSONObject) -> String {
+      spec["conversion"]?["webhook"]?["clientConfig"]?["caBundle"]?.string ?? ""
+    }
+    func hasCertificate(_ spec: JSONObject) -> Bool {
+      Base64.decode(bundle(spec))?.text.contains("-----BEGIN CERTIFICATE-----") == true
+    }
+    guard hasCertificate(old), !bundle(spec).isEmpty, !hasCertificate(spec) else { return }
+    invalid(
+      "spec.conversion.webhookClientConfig.caBundle", bundle(spec),
+      "unable to load root certificates: unable to parse bytes as PEM block")
   }
 }
