@@ -318,6 +318,7 @@ let tests: [(name: String, imports: [String])] = [
   ("FuzzTests", ["Base", "HTTP"]),
   ("HTTPTests", ["Base", "HTTP"]),
   ("HostsTests", ["Base", "IP", "JSON", "Hosts"]),
+  ("IPTests", ["IP"]),
   ("ImagesTests", ["Base", "HTTP", "Images"]),
   ("InformersTests", ["Base", "EtcdAPI", "Informers"]),
   (

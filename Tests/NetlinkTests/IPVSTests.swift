@@ -91,8 +91,12 @@ import Testing
     let draining = IPVSDestination(Self.pod, weight: 0)
     #expect(try IPVSService(message(Self.serviceAnswer)) == Self.hashing)
     #expect(try IPVSDestination(message(Self.destinationAnswer)) == draining)
+    let unique = try #require(IPAddress("fd00::"))
     let expected: [IPVSService.Key: [IPVSDestination]] = [
       Self.key: [draining],
+      .init(IPEndpoint(unique.advanced(by: 1), port: 80), .tcp): [
+        .init(IPEndpoint(unique.advanced(by: 2), port: 80), weight: 1)
+      ],
       .init(endpoint(0x0A60_0008, 9), .sctp): [.init(endpoint(0x0AF4_0009, 9), weight: 1)],
       .init(endpoint(0xC000_0201, 53), .udp): [
         .init(endpoint(0x0AF4_0103, 53), weight: 7, isTranslated: false)

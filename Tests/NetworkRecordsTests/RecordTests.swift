@@ -47,7 +47,9 @@ import Testing
         NamedPort(name: "a", number: 80, nodePort: 30080),
         NamedPort(name: "b", transport: .sctp, number: 9),
       ])
-    service.externalAddresses = ["192.0.2.7", "192.0.2.8"].compactMap { IPAddress($0) }
+    service.externalAddresses = ["192.0.2.7", "192.0.2.8", "2001:db8::7"].compactMap {
+      IPAddress($0)
+    }
     service.affinitySeconds = 10_800
     service.externalPolicy = .local
     service.distribution = .sameZone
@@ -61,7 +63,7 @@ import Testing
       ])
     let node = NodeRecord(
       addresses: [try #require(IPAddress("192.0.2.1"))],
-      podRanges: [try #require(IPRange("10.244.1.0/24"))], zone: "east")
+      podRanges: ["10.244.1.0/24", "fd00::/64"].compactMap { IPRange($0) }, zone: "east")
     let expected: [NetworkChange] = [
       .service(web, service), .endpoints(web, slice: "web-1", endpoints), .node("n1", node),
       .service(ServiceName(namespace: "a", name: "web"), ServiceRecord()),
@@ -78,7 +80,17 @@ import Testing
     (service.internalPolicy, service.distribution, service.creationSeconds) = (.local, .sameNode, 7)
     let slice = EndpointsRecord(ports: [], endpoints: [.init(address, node: "n")])
     let node = NodeRecord(podRanges: [IPRange(only: address)], zone: "z")
+    let second = IPAddress.v6(IPv6Address(high: 3, low: 4))
+    var balanced = ServiceRecord(clusterIPs: [address, second])
+    (balanced.restrictedAddresses, balanced.healthCheckPort) = ([address], 5)
+    balanced.sourceRanges = [IPRange(only: address)]
+    let dual = NodeRecord(addresses: [second], podRanges: [IPRange(second, prefixLength: 64)])
     let cases: [(NetworkChange, Bytes, [UInt8])] = [
+      (
+        .service(web, balanced), "/network/services/default/web",
+        [1, 1, 9, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1, 3, 4, 0, 1, 0, 9, 1, 0, 9, 32, 1, 5]
+      ),
+      (.node("n", dual), "/network/nodes/n", [1, 0, 0, 0, 1, 3, 4, 1, 1, 3, 0, 64]),
       (
         .service(web, service), "/network/services/default/web",
         [1, 1, 9, 0, 1, 1, 112, 17, 172, 2, 0, 0, 0, 1, 0, 2, 1, 7]
@@ -92,7 +104,10 @@ import Testing
     for (record, key, value) in cases {
       #expect(record.key.bytes == key && NetworkKey(key) == record.key)
       #expect(record.value?.array == value)
-      #expect(try NetworkChange(key: record.key, value: Bytes(value + [42])) == record)
+      #expect(try NetworkChange(key: record.key, value: Bytes(value)) == record)
+      // A later release writes the empty fields too, and its own behind them.
+      #expect(
+        try NetworkChange(key: record.key, value: Bytes(value + [0, 0, 0, 0, 0, 42])) == record)
     }
     for key in ["", "nodes", "nodes/", "nodes/a/", "nodes/a/b", "services//b", "drains/a"] {
       #expect(NetworkKey(Bytes("/network/" + key)) == nil)
@@ -100,6 +115,31 @@ import Testing
     #expect(throws: RecordError.unknownFormat(2)) {
       try NetworkChange(key: .node("n"), value: Bytes([2, 0, 0, 0]))
     }
+  }
+
+  @Test(arguments: [
+    ("loadBalancerSourceRanges: [' 192.0.2.0/24']", "", "[]", "[192.0.2.8, fd00::8]"),
+    ("loadBalancerSourceRanges: [0.0.0.0/0]", "", "[192.0.2.8]", "[fd00::8]"),
+    ("", "192.0.2.0/24, ::/0", "[fd00::8]", "[192.0.2.8]"),
+    ("externalIPs: [192.0.2.8]", "nonsense", "[]", "[192.0.2.8, fd00::8]"),
+    ("", "", "[192.0.2.8, fd00::8]", "[]"),
+  ])
+  func `source ranges restrict a balancer's addresses of both families`(
+    spec: String, annotation: String, open: String, restricted: String
+  ) throws {
+    let text = """
+      kind: Service
+      metadata:
+        name: web
+        annotations: {service.beta.kubernetes.io/load-balancer-source-ranges: "\(annotation)"}
+      spec: {type: LoadBalancer, clusterIP: 10.96.0.5, \(spec)}
+      status: {loadBalancer: {ingress: [{ip: 192.0.2.8}, {ip: "fd00::8"}]}}
+      """
+    var found: [String] = []
+    for case .service(_, let record?) in try TableFile.records(in: Bytes(text)) {
+      found += ["\(record.externalAddresses)", "\(record.restrictedAddresses)"]
+    }
+    #expect(found == [open, restricted])
   }
 
   @Test func `damaged input is refused, or gives a record that survives encoding`() throws {
@@ -113,7 +153,9 @@ import Testing
     for record in records {
       let value = try #require(record.value)
       for length in 0..<value.count {
-        #expect((try? NetworkChange(key: record.key, value: value.prefix(length))) == nil)
+        // Only the value that an earlier release would have written may be read.
+        let shorter = try? NetworkChange(key: record.key, value: value.prefix(length))
+        #expect(shorter == nil || shorter?.value == value.prefix(length))
       }
       records += (0..<1000).compactMap { _ in
         let key = NetworkKey(damaged(record.key.bytes)) ?? record.key

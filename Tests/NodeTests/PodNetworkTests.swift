@@ -41,6 +41,7 @@ import Testing
       ("10.0.0.8/29", "10.0.0.11", [12, 13, 14, 10, 11]),
       ("10.0.0.8/29", "10.0.0.14", [10, 11, 12, 13, 14]),
       ("10.0.0.8/29", "10.9.0.11", [10, 11, 12, 13, 14]),
+      ("fd00::/125", "fd00::5", [6, 2, 3, 4, 5]),
       ("255.255.255.252/30", "255.255.255.255", [254]), ("10.0.0.8/32", "10.0.0.8", []),
     ]
     for row in table {
@@ -55,6 +56,9 @@ import Testing
     #expect(throws: HostFailure.self) {
       try PodLink(attachment).checkPorts(for: IPFamily.allCases)
     }
+    let range = IPRange(NetworkSettings().serviceRange)
+    #expect(
+      !PodLink(attachment).portRules(podAddress: range.first, serviceRange: range).contains("192"))
   }
 
   // CNI specification 1.1, section 3, "Deriving request configuration from plugin configuration".

@@ -57,11 +57,14 @@ import Testing
 
   private func anyService(_ random: inout PRNG) -> VirtualService? {
     if random.below(3) == 0 { return nil }
-    return VirtualService(
+    var service = VirtualService(
       [.clusterIP, .nodePort, .externalIP][random.below(3)],
       backends: (0..<6).filter { _ in random.below(3) == 0 }.map(backend),
       affinitySeconds: [nil, nil, 60, 10800][random.below(4)],
       keepsClientAddress: random.below(3) == 0)
+    let ranges = [Self.network.clusterRange, Self.network.serviceRange]
+    if random.below(4) == 0 { service.sourceRanges = ranges.filter { _ in random.below(2) == 0 } }
+    return service
   }
 
   @Test(arguments: ProxyMode.allCases)

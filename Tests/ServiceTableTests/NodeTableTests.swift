@@ -104,11 +104,31 @@ import Testing
       (rows(service(meta: "labels: {service.kubernetes.io/service-proxy-name: x}")), []),
       (rows(service(spec: "externalIPs: [10.244.0.1, 10.96.0.1, 127.0.0.1, 239.0.0.1]")), plain),
       (rows(service(), slice().replacing("10.244", with: "127.0")), plain),
-      (rows(service(spec: guarded) + balanced), plain),
+      (rows(service(spec: guarded) + balanced), plain + ["192.0.2.9:80/TCP"]),
       (rows(service(spec: "type: LoadBalancer") + balanced), plain + ["192.0.2.9:80/TCP"]),
       (rows(dns), []), (rows(dns, slice()), ["10.96.0.10:53/TCP 0.1"]),
     ]
     for (found, expected) in cases { #expect(found == expected) }
+  }
+
+  @Test func `each family's frontends lead to endpoints of that family alone`() throws {
+    let second = try NodeNetwork(
+      nodeAddress: #require(IPAddress("fd00::1")), clusterRange: #require(IPRange("fd01::/56")),
+      serviceRange: #require(IPRange("fd02::/112")))
+    var table = NodeTable(node: "n1", networks: [network, second])
+    _ = table.setHostAddresses([network.nodeAddress, second.nodeAddress])
+    let objects = [
+      service(ports: "{port: 80, nodePort: 30080}", spec: "clusterIPs: [10.96.0.5, 'fd02::5']"),
+      slice(), slice(1).replacing("10.244.1.1", with: "'fd01::7'"),
+      service("old", at: "10.96.0.6", spec: "externalIPs: ['fd03::1']"),
+    ]
+    _ = table.apply(try TableFile.records(in: Bytes(objects.joined(separator: "\n---\n"))))
+    let expected = [
+      "10.96.0.5:80/TCP [10.244.0.1:8080]", "10.96.0.6:80/TCP []",
+      "192.0.2.1:30080/TCP [10.244.0.1:8080]", "[fd00::1]:30080/TCP [[fd01::7]:8080]",
+      "[fd02::5]:80/TCP [[fd01::7]:8080]",
+    ]
+    #expect(table.rows.map { "\($0) \($1.backends)" }.sorted() == expected)
   }
 
   @Test func `its changes add up to the table that a model makes from scratch`() throws {

@@ -43,7 +43,9 @@ extension NodeRecord: RecordField {
     zone = try reader.read()
     guard reader.hasMore else { return }
     if let address = try reader.read() as IPv6Address? { addresses.append(.v6(address)) }
-    if let range = try reader.read() as IPRange? { podRanges.append(range) }
+    guard let range = try reader.read() as IPRange? else { return }
+    guard range.family == .v6 else { throw reader.malformed }
+    podRanges.append(range)
   }
 
   func write(to writer: inout RecordWriter) {

@@ -51,7 +51,7 @@ struct RecordReader {
   /// Tells whether fields follow. An earlier release has written fewer.
   var hasMore: Bool { source.remaining > 0 }
 
-  fileprivate var malformed: RecordError { .malformed(offset: source.offset) }
+  var malformed: RecordError { .malformed(offset: source.offset) }
 
   fileprivate mutating func readVarint() throws(RecordError) -> UInt64 {
     do { return try source.readVarint() } catch { throw malformed }
