@@ -182,8 +182,7 @@ class Ingresses(lab.Case):
         self.assertEqual([key for key in self.stored_keys().split() if "desired/ingress" in key or "precise" in key],
                          [f"/nodes/n2/desired/ingress/{self.namespace}.tls"])
 
-    def test_a_port_s_app_protocol_chooses_tls_or_http_2_towards_its_endpoints(self):
-        port = self.enterContext(web.server("sealed", OUTSIDE, OUTSIDE.address, web.Certificate("pod")))
+    def test_a_port_s_app_protocol_chooses_http_2_and_never_unverified_tls(self):
         # The endpoints come later, so that they are added by commands.
         self.service("sealed", 1, appProtocol="https")
         self.service("h2c", 1, appProtocol="kubernetes.io/h2c")
@@ -194,9 +193,9 @@ class Ingresses(lab.Case):
             self.addCleanup(self.enterContext(subprocess.Popen(["haproxy", "-q", "-f", configuration])).kill)
         self.ingress("protocols", rule("sealed.test", "sealed"), rule("h2c.test", "h2c"))
         pid = self.pid()
-        for name, number, answer in ("sealed", port, "sealed"), ("h2c", 8082, "HTTP/2.0"):
-            self.patch(name, {"ports": [{"name": "web", "port": number}]}, "endpointslices")
-            self.await_answer(answer, f"{name}.test")
+        self.patch("h2c", {"ports": [{"name": "web", "port": 8082}]}, "endpointslices")
+        self.await_answer("HTTP/2.0", "h2c.test")
+        self.assertIn("names no CA", self.why("protocols"))
         self.assertEqual(self.pid(), pid)
 
     def test_what_is_wrong_is_told_and_breaks_nothing_else(self):

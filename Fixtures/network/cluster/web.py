@@ -42,7 +42,7 @@ class Echo(http.server.BaseHTTPRequestHandler):
 
 
 @contextlib.contextmanager
-def server(name, place, address, certificate=None):
+def server(name, place, address):
     """Yields the port of an `Echo`."""
     class Server(socketserver.ThreadingTCPServer):
         address_family = socket.AF_INET6 if ":" in address else socket.AF_INET
@@ -51,10 +51,6 @@ def server(name, place, address, certificate=None):
     with place.entered():
         made = Server((address, 0), Echo)
     made.name = name
-    if certificate:
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(certificate.chain, certificate.key)
-        made.socket = context.wrap_socket(made.socket, server_side=True)
     threading.Thread(target=made.serve_forever, args=[0.05], daemon=True).start()
     with made:
         yield made.server_address[1]

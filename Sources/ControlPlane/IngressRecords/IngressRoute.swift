@@ -33,7 +33,7 @@ public struct IngressRoute: Hashable, Sendable {
 
   /// The protocol that a backend's endpoints speak.
   public enum Scheme: String, Sendable {
-    case http, https, h2c
+    case http, h2c
   }
 
   public init(host: String, _ match: Match, to backend: Backend?) {

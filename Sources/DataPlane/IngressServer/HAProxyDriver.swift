@@ -81,7 +81,7 @@ struct HAProxyDriver: Sendable {
   }
 
   private mutating func reload(_ table: RouteTable, _ endpoints: BackendEndpoints) throws {
-    let hasIPv6 = Files.exists("/proc/net/if_inet6")
+    let hasIPv6 = IPStack.families.contains(.v6)
     for (name, text) in HAProxyFiles(table, endpoints: endpoints, hasIPv6: hasIPv6).all {
       try Files.replace(haproxy.path(name), with: Bytes(text))
     }

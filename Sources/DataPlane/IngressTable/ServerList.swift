@@ -60,8 +60,6 @@ public struct ServerList {
       switch backend.scheme {
       case .http: ""
       case .h2c: " proto h2"
-      // An Ingress has no field that could name a CA for its pods.
-      case .https: " ssl verify none alpn h2,http/1.1"
       }
     // A server that is added by a command lacks these defaults, and would reuse no connection.
     return "\(Self.name(of: endpoint)) \(endpoint) pool-max-conn -1 pool-purge-delay 5s\(options)"

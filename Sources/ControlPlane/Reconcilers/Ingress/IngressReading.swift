@@ -87,15 +87,15 @@ struct IngressReading {
       let present = ports.isEmpty ? "none" : listed(ports.compactMap { $0["port"]?.text() })
       return refuse("service/\(name) has no TCP port \(asked); it has \(present)")
     }
-    let scheme: IngressRoute.Scheme =
-      switch port["appProtocol"]?.string?.lowercased() {
-      case "https", "kubernetes.io/wss": .https
-      case "kubernetes.io/h2c", "grpc": .h2c
-      default: .http
-      }
+    let spoken = port["appProtocol"]?.string?.lowercased() ?? ""
+    guard !["https", "kubernetes.io/wss"].contains(spoken) else {
+      return refuse(
+        "service/\(name) speaks TLS there, and an Ingress names no CA to verify it by; "
+          + "use a plain port, or a Service of type LoadBalancer")
+    }
     return IngressRoute.Backend(
       service: ServiceName(namespace: namespace, name: name), port: port["name"]?.string ?? "",
-      scheme: scheme)
+      scheme: ["kubernetes.io/h2c", "grpc"].contains(spoken) ? .h2c : .http)
   }
 
   private mutating func read(tls entry: JSONValue, ruleHosts: [String]) {
