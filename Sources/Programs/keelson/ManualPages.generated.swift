@@ -25,6 +25,10 @@ keelson down --purge          # stop, and remove the data and the keys
 | `--runtime R` | `containers` or `process`, for pods that choose neither | see below |
 | `--cluster-cidr C` | the pods' addresses, a /24 for each node; /17 or larger; changed only after `down` | 10.244.0.0/16 |
 | `--node-cidr C` | the nodes' addresses; /25 or larger; changed only after `down` | 10.243.0.0/24 |
+| `--dual-stack` | IPv6 beside IPv4: `keelson help dual-stack` | off |
+| `--load-balancer-pool A`, `--load-balancer-provider P` | addresses for Services: `keelson help load-balancers` | none |
+| `--ingress N` | the nodes that serve Ingresses, `all` or by labels: `keelson help ingress` | off |
+| `--policy P` | `on` or `off`: whether nodes enforce network policies | on |
 | `--overlay O` | `none` (host routes) or `vxlan` between nodes; changed only after `down` | none |
 | `--proxy-mode M` | `ipvs`, `nftables`, or `auto`: IPVS where the kernel has it | auto |
 | `--ipvs-scheduler S` | how IPVS picks an endpoint: `keelson help ipvs` | rr |
@@ -266,6 +270,7 @@ When a server comes or goes, it starts the processes that call servers anew; pod
 | `--address A` | where the other hosts reach it | the one on the way to the cluster |
 
 `init` also takes the flags of `up` that shape a cluster: `--runtime`, `--cluster-cidr`, `--overlay`, `--proxy-mode`,
+`--dual-stack`, `--policy`, `--ingress`, those of load balancers,
 `--ipvs-scheduler`, `--agent-flag`, `--apiserver-flag`, `--pki`, `--static-pods` and the validities. A host that joins copies them. Where routers lie
 between the nodes, or the network drops unknown addresses as most clouds' do, give `--overlay vxlan`.
 
@@ -319,7 +324,7 @@ A removed host that still runs stops itself with its pods, and `up` refuses ther
 
 ## Limits
 
-- Addresses are IPv4. Each host takes a /24 of `--cluster-cidr`, so the default has room for 256.
+- Hosts reach each other by IPv4. Each host takes a /24 of `--cluster-cidr`, so the default has room for 256.
 - The settings of `init` cannot be changed for all hosts at once. `keelson up --agent-flag`, `--apiserver-flag` and `--proxy-mode` change one host.
   Each host has its own `registries.yaml` and `scheduler.yaml`.
 - A cluster of `up` cannot be joined. Move its objects by `kubectl get -o yaml` and `apply`.
@@ -484,7 +489,7 @@ program must still finish the requests that it has accepted.
 | no proxy runs, no Service selects it, or it is deleted by force | not at all |
 | its Services are headless or have `publishNotReadyAddresses` | not at all |
 
-A proxy that has been silent for 10 s is not waited for, nor are ingress controllers and load balancers that follow
+A proxy that has been silent for 10 s is not waited for, nor are foreign ingress controllers and load balancers that follow
 EndpointSlices themselves. A Service's last pod gets connections until it ends.
 
 ## Changing a running pod
@@ -539,6 +544,7 @@ well, and with 1 for an object that does not exist.
 | a Job | suspension, its pods, and the failure that ended it |
 | a claim | its class, the free volumes, its provisioner, or the pod that it waits for |
 | a Service | its selector, its pods and its `targetPort` |
+| an Ingress | its class, its nodes, its Secrets and its Services |
 | a node | its heartbeat and its condition `Ready` |
 | anything in deletion, also a namespace | what is left in it, who still uses it, and each finalizer to its owner |
 
@@ -1342,7 +1348,8 @@ Keelson never deletes the files of such a volume: with `Delete` or `Recycle` it 
   ManualPage(topic: "network", title: "The network of pods", text: #"""
 # The network of pods
 
-Each pod has a network of its own with one IPv4 address. Pods and nodes reach each other without NAT, and pods reach the
+Each pod has a network of its own with one IPv4 address; `keelson help dual-stack` adds one of IPv6.
+Pods and nodes reach each other without NAT, and pods reach the
 outside. A node's agent connects its pods, and its proxy routes to those of the other nodes. Both need root, and the agent
 the program `nft` (package `nftables`). For Services and names see `keelson help services` and `keelson help dns`.
 
@@ -1426,7 +1433,7 @@ Services and routes between nodes work with a chain that takes its addresses fro
 - VXLAN is neither encrypted nor authenticated: open its port to the nodes alone. With it and a strict `rp_filter` (1),
   a node's own processes do not reach the node ports and host ports of other nodes; set 2.
 - A UDP server on a node's 0.0.0.0 answers that node's pods from their gateway's address. Bind it to the node's.
-- IPv6 needs CNI plugins. CHECK, STATUS and GC are never called, plugins are read from the list's own file alone, and bandwidth annotations are not passed on.
+- CNI's CHECK, STATUS and GC are never called, plugins are read from the list's own file alone, and bandwidth annotations are not passed on.
 - `net.ipv4.ip_forward` is switched on, and stays on after `keelson down`.
 - A firewall that drops forwarded packets, as Docker's and ufw's do, cuts pods off from all but their host. Let them
   through: `iptables -I FORWARD -i vethkp+ -j ACCEPT`, and the same with `-o`.
@@ -1457,7 +1464,8 @@ keelson status                # each node's back end, and drift
 TCP, UDP and SCTP are carried. A Service without endpoints refuses at once, and so does every other port of the service
 range. Headless and `ExternalName` Services are names only: see `keelson help dns`. A Service without a selector takes
 the EndpointSlices or Endpoints that you write; Endpoints go with their Service at once, whatever finalizers they have.
-A Service labelled `service.kubernetes.io/service-proxy-name` is left to that proxy.
+A Service labelled `service.kubernetes.io/service-proxy-name` is left to that proxy. The pages `load-balancers`, `ingress`
+and `dual-stack` tell of the ways in from outside, and of IPv6.
 
 ## Which endpoint
 
@@ -1504,14 +1512,199 @@ keelson proxy --cleanup       # after its end: removes the rules and routes of b
 
 ## Limits
 
-- Only IPv4 is carried. Nothing gives a `LoadBalancer` an address or answers its `healthCheckNodePort`; its node port works.
-  With `loadBalancerSourceRanges` its ingress IPs are not served at all.
 - Under a `Local` policy a node without endpoints refuses, where kube-proxy drops. `externalTrafficPolicy: Local` also
   binds pods and nodes that use the node port or the external IP.
 - Whoever may set `externalIPs` can intercept the cluster's traffic to those addresses. Ones in the pod or service range
   are ignored. An address and port that two Services want goes to a node port, else to the older Service.
 - Topology hints and the annotation `topology-mode` are ignored: use `trafficDistribution`.
 - A UDP flow to an external IP that was given up while no proxy ran keeps its endpoint until it falls silent.
+
+"""#),
+  ManualPage(topic: "ingress", title: "Ingress", text: #"""
+# Ingress
+
+An Ingress leads HTTP and HTTPS requests to Services by host and path. Nodes serve it at ports 80 and 443, over IPv4 and
+IPv6, with haproxy 2.6 or later. A node's proxy runs haproxy only while that node has an Ingress to serve.
+
+```sh
+apt-get install -y haproxy       # on each node that is to serve; its own systemd service is not used
+keelson up --ingress all         # on any control host, also while the cluster runs; init has the flag too
+kubectl create secret tls web --cert tls.crt --key tls.key
+kubectl create ingress web --rule 'web.example/*=web:80,tls=web'
+kubectl get ingress web          # the addresses of the ready nodes that serve it
+keelson why ingress/web
+```
+
+## Classes and nodes
+
+Keelson serves the Ingresses of each IngressClass whose `spec.controller` is `keelson.dev/ingress`, and no others. An
+Ingress names its class by `ingressClassName` or the annotation `kubernetes.io/ingress.class`, or else has the default one.
+`--ingress` makes the class `keelson`, as the default if there is no other class. It takes `all`, or labels of nodes such
+as `edge=true`; `off` deletes the class.
+
+| Annotation | On | Meaning |
+|---|---|---|
+| `keelson.dev/node-selector: edge=true` | an IngressClass | only these nodes serve its Ingresses, and get their private keys |
+| `keelson.dev/ingress-ports: 8080,8443` | a Node | its ports for HTTP and HTTPS |
+| `keelson.dev/https-redirect: "true"` | an Ingress | plain requests for its rules get a 308 to HTTPS |
+
+## Which backend
+
+The rules of the request's host are tried first, then those of its wildcard, then those without a host. `*.example.com`
+stands for exactly one label. Within each group the longest path wins, and `Exact` before `Prefix`.
+
+| `pathType` | `/docs` matches | but not |
+|---|---|---|
+| `Exact` | `/docs`, `/docs?page=2` | `/docs/` |
+| `Prefix`, `ImplementationSpecific` | `/docs`, `/docs/`, `/docs/a` | `/docsets`, `/Docs` |
+
+- What no rule matches goes to the `defaultBackend` of an Ingress that names the host, else of one that names no host,
+  else of the oldest. Without any it gets 404. A backend without endpoints answers 503.
+- Paths are compared and passed on as they were sent, without decoding. A segment `.` or `..` gets 400.
+- Requests go to the ready endpoints in turn, and to the next if one takes no connection. They come from the node's
+  address, which a network policy has to let in. `X-Forwarded-For`, `-Host`, `-Port`, `-Proto` and `X-Real-IP` replace the client's.
+- Clients may use HTTP/2 and WebSocket. Endpoints are asked in HTTP/1.1, unless the Service's port has the `appProtocol`
+  `kubernetes.io/h2c` or `grpc`. They are never asked by TLS, since an Ingress names no CA to verify them by.
+- The name that a client asks for (SNI) chooses the certificate. A `tls` entry without `hosts` counts for the hosts of its
+  Ingress's rules. Other names get that of an Ingress without hosts, or else one that nobody trusts.
+
+## Changes and faults
+
+Endpoints change within the running haproxy, and a deleted pod is stopped only after that. New rules or certificates start
+a new process, which takes the sockets over. The old one keeps its WebSockets, and ends a kept-alive connection only with
+an answer, which it gets from the new one. haproxy goes on while the proxy or the store is away.
+
+On two cores, eight kept-alive clients lost none of 10,576 requests over 100 changes of an Ingress:
+`KEELSON_WHOLE=1 python3 Fixtures/network/cluster/three_nodes.py test_ingress`.
+
+| Event | Cause | Effect |
+|---|---|---|
+| `NotServed` | no class, no node, no haproxy, or a port is taken | that node is not in the status, and keeps trying |
+| `BadBackend` | no such Service or port; an `ExternalName`, a `resource`, or the `appProtocol` `https` | that rule answers 503 |
+| `BadCertificate` | the Secret is missing, damaged or too weak | its hosts count as having none |
+| `Conflict` | an older Ingress has that host and path, or that host's certificate | the older one holds |
+| `BadPath` | it looks like a pattern, or is over 1,024 bytes | it is taken literally, or left out |
+| `IgnoredAnnotation` | it is another controller's, or has a wrong value | none |
+
+haproxy's files and its `admin.sock` lie in `/run/keelson-ingress-*`. `keelson down` and `keelson proxy --cleanup` end it.
+
+## Limits
+
+- There are no rewrites, passwords, session affinity, access logs or PROXY protocol. Certificates' names and dates are not checked.
+- Whoever may write Ingresses, in any namespace, can add paths to any host. A pod's `hostPort` goes before haproxy.
+- A connection may be silent for 75 s between requests, 5 minutes within one, and an hour as a WebSocket. Beyond 64 replaced
+  processes that still have connections, the oldest is ended.
+- Before going back to a release without Ingress, run `keelson up --ingress off`.
+
+"""#),
+  ManualPage(topic: "load-balancers", title: "Load balancers", text: #"""
+# Load balancers
+
+A Service of type `LoadBalancer` gets an address from a pool, and one node at a time answers for it by ARP or neighbour
+discovery. Most clouds ignore both: there, see `keelson help cloud-balancers`.
+
+```sh
+keelson up --nodes 3 --load-balancer-pool 10.243.0.200-10.243.0.250
+kubectl expose deployment web --port 80 --type LoadBalancer
+kubectl get service web          # its EXTERNAL-IP
+kubectl describe service web     # which node announces it
+keelson why service/web          # if it stays <pending>
+```
+
+## The pool
+
+`--load-balancer-pool` takes prefixes, spans and single addresses of both families: `192.0.2.16/28,2001:db8::100/120`.
+Choose addresses of a network that nodes are in, which no DHCP server gives out. On one host, addresses of its own LAN make
+Services reachable from there.
+
+The flag is the controller manager's. `up` remembers it, and hosts that join copy it from `init`. To change it later, run
+`keelson up --load-balancer-pool` on each control host. A Service keeps its address even if the pool loses it.
+Nodes' addresses are passed over, and so are those that end in `.0` or `.255` unless a Service names them.
+
+| Field of the Service | Effect |
+|---|---|
+| `ipFamilies` | one address for each; `PreferDualStack` is content with those that the pool has |
+| `loadBalancerIP` | this address of the pool, as soon as it is free |
+| `loadBalancerClass` | `keelson.dev/local` is the pool, `keelson.dev/cloud` the provider; any other is left alone |
+| no class | the provider if there is one, else the pool; with neither it is left to other controllers |
+| `loadBalancerSourceRanges` | only these clients get through at the address; node ports stay open to all |
+| `allocateLoadBalancerNodePorts: false` | no node ports, which the pool does not need |
+| `externalTrafficPolicy: Local` | only a node with an endpoint announces, and its pods see the clients' addresses |
+| `healthCheckNodePort` | under `Local`, each node answers HTTP there: 200 if it has a ready endpoint, else 503 |
+
+The condition `LoadBalancerReady` names the node, or says what is missing.
+
+## Which node
+
+The store names up to three nodes for each address, and the proxy of the first announces it. The three send each other
+eight Ethernet frames a second (multicast, type 0x88B5), so no port has to be opened. The label
+`node.kubernetes.io/exclude-from-external-load-balancers` keeps a node out; a cordon does not.
+
+| If | Then |
+|---|---|
+| the first falls silent for 0.75 s | the next takes the address without asking, and the store then makes it the first |
+| the lost node comes back | the address stays where it is |
+| two announce and hear each other | the one that the store names keeps it |
+| a node hears neither of the two others | it announces only while the store names it first |
+| a node hears no other, nor the store for 15 s | it stops, unless it is the address's only node |
+| the store or the controllers are away | addresses stay, and still move among three nodes |
+
+## Limits
+
+- All traffic of an address enters by one node. A move breaks open connections, and a slow restart of the proxy causes one.
+- No device has the address, so it answers neither `ping` nor at the node's own ports. Try `arping`.
+- Two Services cannot share an address. Nothing checks whether a machine outside of the cluster has it.
+- If an address has just two nodes, and both reach the store but not each other, both announce it.
+- If two of its three nodes are lost together, the move takes up to 10 s.
+- There is no BGP. An address outside of the nodes' networks is served where you route it, and is not announced.
+
+"""#),
+  ManualPage(topic: "cloud-balancers", title: "A cloud's load balancers", text: #"""
+# A cloud's load balancers
+
+A *provider* is a program of yours that makes, changes and removes balancers, mostly by a cloud's own command line. The
+leading controller manager runs it for each Service of type `LoadBalancer` that has no class or `keelson.dev/cloud`.
+Put it at the same path on every control host. For addresses without a cloud see `keelson help load-balancers`.
+
+```sh
+keelson init --overlay vxlan --load-balancer-provider /usr/local/bin/balancer
+```
+
+| Call | Has to | Prints |
+|---|---|---|
+| `PROGRAM ensure NAME` | make the balancer if there is none of this name, and set it as the input says | `{"ingress": [{"ip": "198.51.100.7"}]}` |
+| `PROGRAM delete NAME` | remove it, and succeed if there is none | nothing |
+
+`NAME` is `keelson-` and the Service's uid. An entry may have a `hostname` instead of an `ip`. Nodes serve an `ip` themselves,
+so pods bypass the balancer; add `"ipMode": "Proxy"` if they must not. The standard input of `ensure` is this, with
+`loadBalancerIP`, `loadBalancerSourceRanges` and `healthCheckNodePort` where the Service has them:
+
+```json
+{"service": "default/web", "annotations": {}, "ipFamilies": ["IPv4"],
+ "ports": [{"protocol": "TCP", "port": 80, "targetPort": 80, "nodePort": 31080}],
+ "sessionAffinity": "None", "externalTrafficPolicy": "Cluster",
+ "nodes": [{"name": "n1", "providerID": "", "addresses": ["10.0.0.1"]}]}
+```
+
+Lead each `port` to its `nodePort` on the nodes, and let the balancer check their health: the list has all nodes, ready or
+not, but those labelled `node.kubernetes.io/exclude-from-external-load-balancers`. Annotations are written by whoever may
+edit the Service, so treat them as untrusted input.
+
+## When it is called
+
+- Once for each change of that input, and one call at a time for each name. Changes that others make in the cloud go unnoticed.
+- Any exit code but 0 is a failure. The last line of the standard error shows in `keelson why service/web` and in an Event.
+  The call is repeated after 1 s, then ever later, up to 5 minutes. A provider whose balancer has no address yet should fail.
+- The program is killed after `--load-balancer-timeout` (60s), and with its controller manager.
+
+## Exactly one, or none
+
+Each call is written to the store before it is made. A leader that finds an unfinished one waits for the timeout, and
+then calls for what is wanted by then. So no kill doubles or forgets a balancer, provided that nothing which a call has
+begun takes effect after its timeout. A controller manager that is frozen for that long cannot see to this.
+
+The finalizer `keelson.dev/load-balancer` keeps a deleted Service until its balancer is gone. If you remove it, the balancer
+is deleted all the same. Delete these Services before you take the provider or the cluster away.
 
 """#),
   ManualPage(topic: "ipvs", title: "Services by IPVS", text: #"""
@@ -1573,7 +1766,7 @@ Under `net.ipv4.vs` the proxy sets `conntrack`, `expire_nodest_conn` and `expire
   ManualPage(topic: "nftables", title: "Services by nftables", text: #"""
 # Services by nftables
 
-With `--proxy-mode nftables`, or where the kernel has no IPVS, `keelson proxy` keeps one table. It talks to the kernel
+With `--proxy-mode nftables`, or where the kernel has no IPVS, `keelson proxy` keeps one table for each family. It talks to the kernel
 itself (Linux 6.1 or later); the program `nft` serves only to look:
 
 ```text
@@ -1591,11 +1784,12 @@ A frontend is an address, protocol and port of a Service. Frontends are elements
 | `no-endpoints` | the frontends that refuse new connections |
 | `hiding-clients` | node ports and external addresses, whose endpoints see the node's address |
 | `keeping-clients` | those with `externalTrafficPolicy: Local`, whose endpoints see the client's |
+| `restricted`, `open-to-192.0.2.0/24` | the frontends with `loadBalancerSourceRanges`, and those that each range may use |
 | `hairpin` | the pods that used a Service in the last seconds; one that reaches itself sees the node's address |
 | `affinity-10800s`, `affinity-endpoints` | the frontends with `sessionAffinity`, by timeout, and their endpoints |
 | `affinity-clients` | the endpoint of each client; `nft flush map` lets all draw again |
 
-Under IPVS the table `keelson-ipvs` has the same rules for refusals and for clients' addresses.
+Under IPVS the table `keelson-ipvs` has the same rules for refusals, source ranges and clients' addresses.
 
 - Each change is one transaction. Open TCP connections stay with their endpoint, even a removed one.
 - Through a ClusterIP pods keep their addresses, and all other clients get the node's.
@@ -1610,8 +1804,8 @@ Under IPVS the table `keelson-ipvs` has the same rules for refusals and for clie
 - A node takes 190,000 frontends with 750,000 slots in all. Beyond that the kernel keeps the table as it was, and the
   proxy reports its answer, "Too many open files in system".
 - Endpoints are drawn at random; `--ipvs-scheduler` has no effect.
-- There is one rule for each different number of endpoints that Services have, and three for each different affinity
-  timeout. A connection's first packet may pass them all. A changed endpoint may renumber the slots of its Service.
+- There is one rule for each different number of endpoints that Services have, one for each different source range, and three
+  for each different affinity timeout. A connection's first packet may pass them all. A changed endpoint may renumber the slots of its Service.
 - Affinity is kept per frontend, for 262,144 clients on a node; further ones are served without it. Of several endpoints
   with one address it uses only the lowest port. Recent kernels refuse its rules within a user namespace.
 - The kernel rations ICMP (`net.ipv4.icmp_ratelimit`), so not every refused datagram gets its answer. A program on the
@@ -1632,15 +1826,17 @@ They follow Kubernetes' DNS specification 1.1.0. A change shows at once, and cli
 
 | Name, before `.cluster.local` | Records |
 |---|---|
-| `web.shop.svc` | A: the Service's address. SRV: all its ports |
+| `web.shop.svc` | A, AAAA: the Service's addresses. SRV: all its ports |
 | the same, headless | A, AAAA, SRV: its ready endpoints. Without any, the name does not exist |
 | the same, ExternalName | CNAME, followed by the target's records |
 | `db-0.web.shop.svc`, `10-244-0-5.web.shop.svc` | A, AAAA: a ready endpoint, by hostname or address |
 | `_http._tcp.web.shop.svc` | SRV: a named port. If headless, one for each endpoint, with the target port |
-| `10-244-0-5.shop.pod` | A, AAAA: the address that it spells, whether a pod has it or not |
+| `10-244-0-5.shop.pod`, `fd00-10-244--5.shop.pod` | A, AAAA: the address that it spells, whether a pod has it or not |
 | `dns-version` | TXT `1.1.0` |
 
-PTR records name Services, the endpoints of headless Services, and endpoints that have a hostname.
+PTR records name Services, the endpoints of headless Services, and endpoints that have a hostname, in `in-addr.arpa`
+and `ip6.arpa`. No upstream is asked for an address of `--cluster-cidr` or `--service-cidr`. A Service has records in
+its own families only: `keelson help dual-stack`.
 
 ## A pod's resolv.conf
 
@@ -1694,6 +1890,191 @@ that. With neither store nor copy, names of the cluster get SERVFAIL, so that no
   `dnsConfig`. It also answers a pod that spells out the first step of a search, as `dig` can.
 - If the host has a name server on 0.0.0.0:53, that one gets the questions by TCP, and the log says `UDP only`. For
   dnsmasq, set `bind-interfaces`.
+
+"""#),
+  ManualPage(topic: "dual-stack", title: "IPv6 beside IPv4", text: #"""
+# IPv6 beside IPv4
+
+With `keelson up --dual-stack` or `keelson init --dual-stack`, every node and every pod has an address of each family, and
+a Service those that it asks for. Routes, VXLAN, node ports and host ports carry both. IPv4 stays the first family.
+
+| Addresses of | IPv6 range | To choose another | Shown in |
+|---|---|---|---|
+| pods | fd00:10:244::/56, a /64 for each node | `--cluster-cidr IPV4,IPV6` | a pod's `status.podIPs`, a Node's `spec.podCIDRs` |
+| Services | fd00:10:96::/112 | see "By hand" | `spec.clusterIPs`, `kubectl get servicecidr,ipaddress` |
+| the nodes of `up` | fd00:10:243::/64 | `--node-cidr IPV4,IPV6` | a Node's `InternalIP`s, a pod's `status.hostIPs` |
+
+A node of `init` or `join` needs an IPv6 address of its own. A pod's gateway is fe80::1, and traffic that leaves the
+cluster takes the host's address. The downward API gives `status.podIPs` and `status.hostIPs` with a comma between.
+
+## Services
+
+| In the `spec` | Families |
+|---|---|
+| nothing | IPv4 |
+| `ipFamilies: [IPv6]`, or an IPv6 `clusterIP` | IPv6 |
+| `ipFamilyPolicy: PreferDualStack` | both, or IPv4 in a cluster without IPv6 |
+| `ipFamilyPolicy: RequireDualStack` | both, or it is refused |
+| either policy with `ipFamilies: [IPv6, IPv4]` | both, IPv6 first |
+| `clusterIP: None` without a selector | both, in any cluster |
+
+The first address never changes. The policy adds the second, and `SingleStack` releases it:
+
+```sh
+kubectl patch service web -p '{"spec": {"ipFamilyPolicy": "RequireDualStack"}}'
+```
+
+- Each family has its own EndpointSlices, and its A or AAAA records: `keelson help dns`.
+- `clusterIP`, the Endpoints and variables such as `WEB_SERVICE_HOST` are those of the first family.
+- Nothing translates between the families. A server that listens on 0.0.0.0 refuses IPv6 clients: bind it to `::`.
+
+## Adding IPv6 to a cluster
+
+Run `keelson down`, then `keelson up --dual-stack`. Pods come back with both addresses. Services stay as they are, even
+with `PreferDualStack`, until you change their policy or their families. A Node's `spec.podCIDRs` cannot change, so its
+new ranges stand in the annotation `keelson.dev/pod-cidr`.
+
+## By hand
+
+| Process | Flags that take `IPV4,IPV6` |
+|---|---|
+| `controller-manager` | `--service-cidr`, whose IPv4 range must be 10.96.0.0/16 |
+| `agent` | `--address`, `--pod-cidr`, `--cluster-cidr`, `--service-cidr` |
+| `proxy`, `dns` | `--node-ip`, `--cluster-cidr`, `--service-cidr` |
+
+The controller-manager writes the IPv6 range into the ServiceCIDR `kubernetes`, where API servers and `keelson apply`
+read it. Once there, it does not follow the flag. To change it, remove the Services' IPv6 addresses, restart the processes
+with the new range, and run `kubectl delete servicecidr kubernetes`.
+
+## Limits
+
+- No cluster has IPv6 alone or first. `up` does not take IPv6 away again, and a cluster of `init` cannot gain it later.
+- The Services `kubernetes` and `kube-dns`, probes, the API server's `proxy` and VXLAN's outer packets use IPv4.
+- A host port does not answer at ::1.
+- IPv6 forwarding is switched on, and stays on. Links that heeded router advertisements get `accept_ra=2` to go on doing so.
+
+"""#),
+  ManualPage(topic: "network-policies", title: "Network policies", text: #"""
+# Network policies
+
+A NetworkPolicy says who may connect to some pods, and to whom these may connect. Each node's agent enforces it by
+nftables: for IPv4 and IPv6, on host routes and on VXLAN, by a pod's address and through a Service of either back end.
+
+```yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: db}
+spec:
+  podSelector: {matchLabels: {app: db}}
+  ingress:
+  - from: [{podSelector: {matchLabels: {app: web}}}]
+    ports: [{port: 5432}]
+```
+
+```sh
+keelson why netpol/db                 # how many pods it isolates, or why it has no effect
+keelson net check client db:5432      # which policy allows or ends this connection
+```
+
+## What passes
+
+A pod is open until a policy selects it. In the directions of that policy's `policyTypes` it then gets only what some rule
+of some policy allows; all else is dropped. Rules take `podSelector`, `namespaceSelector`, `ipBlock` with `except`, and
+ports by number, by name, or up to an `endPort`.
+
+- A policy holds from a pod's first packet: no container starts before the kernel has the pod's rules.
+- Answers always pass, and a connection that is open outlasts a change of policies or labels.
+- A pod's own node always reaches it, so probes work. A pod always reaches itself, and IPv6 neighbour discovery passes.
+- Through a Service, rules meet the endpoint's address and port, not the Service's. So name the `targetPort`.
+- A node port or an external address on another node hides the client: rules meet that node's address. With
+  `externalTrafficPolicy: Local` they always meet the client's.
+- An `ipBlock` covers pods' addresses too, and only its own family.
+- A pod with `hostNetwork` is never isolated, and counts as its node.
+
+A pod whose egress is isolated needs a rule for names. The node's name server counts as a pod of CoreDNS:
+
+```yaml
+  egress:
+  - to:
+    - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: kube-system}}
+      podSelector: {matchLabels: {k8s-app: kube-dns}}
+    ports: [{port: 53, protocol: UDP}, {port: 53}]
+```
+
+## When nobody enforces them
+
+`--policy off` of `keelson up`, `init` or `agent` removes the rules, for instance where a CNI plugin has its own. Policies
+are still stored. Each gets the warning event `NotEnforced`, which names the nodes, and `keelson why` says the same. So it
+is too for a node that runs pods as processes, has an older agent, or has pods on a bridge without `br_netfilter`.
+
+With the CNI plugin `bridge` the agent switches `bridge-nf-call-iptables` and `-ip6tables` on, and keeps them on.
+
+## How it works
+
+The reconciler `network-policy` copies policies, and the labels and addresses of pods and namespaces, under
+`/network/policy/`. Each agent follows these keys and keeps a table `keelson-policy-…` for each family, which
+`nft list ruleset` shows. A policy is a few chains named `np/NAMESPACE/NAME`, and pods are elements of sets. Only a
+connection's first packet walks these chains. A node on which no pod is selected has no table.
+
+The tables stay while the agent or the store is away. One that somebody changes or removes is put back within 10 s.
+
+## Limits
+
+- Other nodes learn a new pod's address from its status. Until then, policies there do not count it as a peer.
+- An agent that starts without the store cannot know the policies. If it had a table, it starts no pod with a network of its
+  own until the store answers. If it had none, it starts them after 3 s.
+- Once any policy exists, every node can read the labels of all pods.
+- Rules know pods by the addresses in their status. By its IPv6 link-local address a pod still reaches its own node. On a CNI
+  bridge it also reaches the bridge's other pods in that way or by broadcast, and nothing stops it from forging an address.
+
+"""#),
+  ManualPage(topic: "net-check", title: "Checking a connection", text: #"""
+# Checking a connection
+
+`keelson net check FROM TO[:PORT]` walks the way of one connection. Its first line says where that ends and why, and the
+stages that were passed follow. It exits with 0 only if nothing is in the way.
+
+```text
+$ keelson net check client web
+ENDS at policy: pod/default/web is isolated by wall, and no ingress rule allows TCP port 8080 from pod/default/client
+
+ok  name     web is 10.96.3.7
+ok  service  10.96.3.7:80/TCP is svc/default/web, which n2 leads to 10.244.2.2:8080
+```
+
+| Operand or flag | Meaning |
+|---|---|
+| `FROM` | `POD`, `pod/NAMESPACE/POD`, the address of a pod, a node or any other host, or `outside` |
+| `TO` | a name as the pod would look it up, an address, `svc/[NAMESPACE/]NAME` or `pod/[NAMESPACE/]NAME` |
+| `:PORT` | by default the first that the Service or pod declares; with IPv6 write `[fd00::1]:80` |
+| `-n`, `--protocol` | the namespace; TCP, UDP or SCTP |
+| `--family` | IPv4 or IPv6; by default that of a given address, else the Service's first, else IPv4 |
+
+From outside, `svc/NAME` means the Service's external address, or else its node port on the first node.
+
+## The stages
+
+| Stage | Looks at | Finds, for instance |
+|---|---|---|
+| `pod` | the objects | a pod that does not run, with the answer of `keelson why` |
+| `name` | the pod's `hosts` and `resolv.conf`, and a query from its network | a typo, another namespace, a silent name server |
+| `service` | the Service and its EndpointSlices | a wrong port, no ready endpoint, a `Local` policy, source ranges |
+| `policy` | the policies of both ends, for every endpoint | the policies that isolate, also from the name server |
+| `rule` | the node's nftables maps or IPVS table | an endpoint that the kernel lacks |
+| `route` | both pods and their nodes, there and back | a missing route, forwarding that is off |
+| `process` | the sockets of the serving pod | a wrong `targetPort`, a server at 127.0.0.1 |
+| `packets` | a TCP connection to each endpoint, then to the Service | somebody else's firewall |
+
+The nodes' agents do the looking, so an image needs no tools. Connections are closed without any data.
+
+## Limits
+
+- Run it on a control host: it reads the store, and asks agents with the API server's certificate. Elsewhere give the store's
+  flags, `--kubelet-certificate-authority`, `--kubelet-client-certificate` and `--kubelet-client-key`.
+- No packet is sent for UDP or SCTP, or from outside. So a firewall, or a balancer's address that nobody announces, does not
+  show there.
+- Only the first ten endpoints of a Service are probed, and the first address of a name.
+- It follows neither an Ingress nor a `hostPort` to the pod behind it.
 
 """#),
   ManualPage(topic: "confinement", title: "Confinement: security, resources and probes", text: #"""
@@ -1903,7 +2284,8 @@ This deletes all of its objects. The definition stays, and refuses new ones, unt
 ## Where Keelson differs from Kubernetes 1.33
 
 - A definition that waits for a name holds no names itself, so two cannot block each other.
-- A definition whose conversion webhook has a placeholder for its `caBundle` is established. Only conversions fail.
+- A definition whose conversion webhook has a placeholder for its `caBundle` is established, and only conversions fail.
+  An update cannot put a placeholder in the place of certificates.
 - An object that is left in a version that was dropped can still be listed and deleted. It is read as the stored version.
 - A server-side apply that does not fit the schema gets 400, not 500. A body in protobuf gets 415.
 - Server-side apply compares the fields of all managers by their paths. If a webhook moves a field between versions, its
@@ -2464,6 +2846,8 @@ What is wanted and what is so are keys of the store. Every component watches som
 | `/nodes/<node>/actual/pods/<uid>` | the status of a pod on the node; of a static pod also its manifest | the node's agent | `pod-status`, `mirror-pods` |
 | `/nodes/<node>/desired/volumes/<name>` | the order to make, keep or delete a local volume; without one its data stays | `local-provisioner` | the node's agent |
 | `/nodes/<node>/actual/volumes/<name>` | the answer to that order: the volume's path, or what failed | the node's agent | `local-provisioner` |
+| `/nodes/<node>/desired/ingress/<namespace>.<name>` | an Ingress that the node serves, with its certificates and private keys | `ingress` | the node's proxy |
+| `/nodes/<node>/actual/ingress` | how far haproxy serves them, and what was left out | the node's proxy | `ingress` |
 | `/nodes/<node>/actual/node` | what the node is and has | the node's agent | `node-lifecycle` |
 | `/nodes/<node>/actual/proxy` | leased: mode, faults, repairs, and the last revision that was acknowledged | the node's proxy | `drain`, `node-lifecycle` |
 | `/network/drains/<uid>` | empty: a deleted pod waits for the proxies to acknowledge this key's revision | `drain` | every proxy |
@@ -2471,6 +2855,10 @@ What is wanted and what is so are keys of the store. Every component watches som
 | `/network/services/<namespace>/<name>` | a Service's addresses, ports and policies | `network` | every proxy and name server |
 | `/network/endpoints/<namespace>/<service>/<slice>` | the endpoints of an EndpointSlice that are ready, or still serve while they end | `network` | every proxy and name server; `drain` |
 | `/network/nodes/<node>` | a node's address, pod range and zone | `network` | every proxy |
+| `/network/policy/{policies,pods,namespaces}/…` | while any NetworkPolicy exists: its spec, and the labels, addresses and named ports that it may select | `network-policy` | every agent |
+| `/network/balancers/<address>` | JSON: the Service that has this address of the pool, and the nodes that announce it | `load-balancer` | every proxy |
+| `/nodes/<node>/actual/balancer` | leased: the node's networks, and the addresses that it announces | the node's proxy | `load-balancer` |
+| `/allocations/balancer/<uid>` | the last call for a Service's balancer in a cloud, and its outcome | `load-balancer` | it |
 | `/election/<reconciler>/<lease>` | a copy that would lead; the oldest one does | controller-managers, schedulers | the other copies; API servers, for `componentstatuses` |
 | `/cluster/hosts/<name>` | a host's address, roles and pod range | `init`, `join` and control hosts' keepers | every keeper |
 | `/cluster/authorities` | the CAs, with their keys sealed | control hosts | every keeper |
@@ -2550,7 +2938,7 @@ long as a node's heartbeat stands, API servers answer with a `renewTime` of now,
 | APIService | `keelson help aggregation` |
 | FlowSchema, PriorityLevelConfiguration | `keelson help fairness` |
 | CustomResourceDefinition | `keelson help custom-resources` |
-| Ingress, NetworkPolicy, the kinds of CSI | stored, checked and shown; nothing acts on them yet |
+| the kinds of CSI | stored, checked and shown; nothing acts on them yet |
 
 ## Limits
 
@@ -3044,7 +3432,10 @@ Writes that a webhook has to see go by the API servers of `--master`: `keelson h
 | `endpoints` | Endpoints of the same Services, for clients that read them still |
 | `endpointslice-mirroring` | EndpointSlices from the hand-written Endpoints of Services without a selector |
 | `network` | the keys under `/network/` from Services, all EndpointSlices and Nodes, for proxies and name servers |
+| `network-policy` | the keys under `/network/policy/`, and a warning on policies that a node does not enforce: `keelson help network-policies` |
 | `kube-dns-service` | with `--kube-dns-service`, the Service `kube-dns` in `kube-system` at 10.96.0.10, unless a Service has that name or address |
+| `ingress` | each Ingress on the nodes of its class, with its status and events: `keelson help ingress` |
+| `load-balancer` | addresses and nodes for Services of that type, or a cloud's balancers: `keelson help load-balancers` |
 | `kubernetes-service` | the Service `kubernetes` in `default`, 10.96.0.1 port 443 |
 | `serviceaccount` | the account `default` in every namespace |
 | `root-ca-certificate-publisher` | the ConfigMap `kube-root-ca.crt` in every namespace |
@@ -3057,7 +3448,7 @@ Writes that a webhook has to see go by the API servers of `--master`: `keelson h
 | `local-provisioner` | volumes on the nodes' disks: made for claims, grown and deleted |
 | `ephemeral-volume` | a claim for each `ephemeral` volume of a pod |
 | `storage-protection` | claims and volumes go once nothing uses them |
-| `service-address` | the service range as a ServiceCIDR, and an IPAddress for each address taken |
+| `service-address` | the ranges of `--service-cidr` as a ServiceCIDR, and an IPAddress for each address taken |
 | `validatingadmissionpolicy-status` | what a check of types finds in a policy: `keelson help policies` |
 | `flow-control` | Kubernetes' flow schemas and priority levels: `keelson help fairness` |
 | `apiservice-registration` | an APIService for each group that API servers serve themselves |
@@ -3413,8 +3804,8 @@ upward and impure edges; `Tests/TidyTests` refuse what it cannot see.
 | Protocols | `JSON`, `Protobuf`, `Deflate`, `HTTP` (HTTP/1.1, HTTP/2, HPACK, gRPC), `WebSocket`, `SPDY`, `DNS`, `Regex` (RE2's syntax); `Crypto` (TLS, X.509) |
 | Runtime | `EventLoop` epoll loop, disk thread, workers, logs, metrics; `Transport` servers and clients |
 | Store | `Raft`, `WAL`, `EtcdAPI`, `Bolt` the file format of backups, `KVStore`, `Member`, `StoreCalls` the store's client as a value (pure); `StoreServer` and `StoreClient` their shells; `StoreCommands` the command line |
-| ControlPlane | `NetworkRecords` the values under `/network/`; `Objects` kinds, schema, quantities, patches; `CEL` Kubernetes' expressions; `CustomSchemas` the schemas of custom kinds; `AdmissionControl` webhooks and policies, compiled; `Definitions` the API's types, as custom kinds change them; `FieldOwnership` managed fields; `Tables` what `get` prints; `Planning` the reconciler's contract: view, intents, plan; `ObjectRules` each kind's defaults and validation; `Registry` intents to transactions; `Reconcilers`; `Informers` local copies of key ranges; `Component` queues, elections, the fence; `API` an API server as a value; `PKI` the times of renewals and rollovers; `Hosts` who may join, the API's address, a fleet's changes (all pure); `ReconcilerRuntime` and `APIServer` their shells |
-| DataPlane | `Node` the cores of agent and pod supervisor, `Images` names, manifests and pulls, `PodStreams` exec, attach and port-forward, `ServiceTable` the proxy's table and plans, `ClusterNames` the name server (all pure); `NodeAgent`, `ImageStore`, `ServiceProxy`, `ClusterDNS` and `NetworkSource` their shells |
+| ControlPlane | `NetworkRecords` the values under `/network/`; `Balancing` pools and who announces an address; `IngressRecords` an Ingress as a node gets it; `Objects` kinds, schema, quantities, patches; `NetworkPolicies` what a NetworkPolicy allows; `CEL` Kubernetes' expressions; `CustomSchemas` the schemas of custom kinds; `AdmissionControl` webhooks and policies, compiled; `Definitions` the API's types, as custom kinds change them; `FieldOwnership` managed fields; `Tables` what `get` prints; `Planning` the reconciler's contract: view, intents, plan; `ObjectRules` each kind's defaults and validation; `Registry` intents to transactions; `Reconcilers`; `Informers` local copies of key ranges; `Component` queues, elections, the fence; `API` an API server as a value; `PKI` the times of renewals and rollovers; `Hosts` who may join, the API's address, a fleet's changes (all pure); `ReconcilerRuntime` and `APIServer` their shells |
+| DataPlane | `Node` the cores of agent and pod supervisor, `Images` names, manifests and pulls, `PodStreams` exec, attach and port-forward, `ServiceTable` the proxy's table and plans, `IngressTable` haproxy's routes and files, `PolicyTable` a node's rules for network policies, `NetworkCheck` the walk of `net check`, `Announcing` load balancers' addresses, `ClusterNames` the name server (all pure); `NodeAgent`, `ImageStore`, `ServiceProxy`, `IngressServer`, `NodeBalancer`, `ClusterDNS` and `NetworkSource` their shells |
 | Simulation | `Simulator` |
 | Programs | `keelson`; `simulate`, the simulator alone |
 
@@ -3456,6 +3847,7 @@ The `network` reconciler cuts each Service, EndpointSlice and Node down to a rec
 `NodeTable` turns the changed records into changed rows: an address, protocol and port with its endpoints. `IPVSPlan` or
 `NFTablesPlan` turns those into netlink messages, so a change costs what it changes. The kernel is the actual state: at a
 start and after drift it is read back, and only differences are written. The name server follows the same records.
+Each family has plans, rules and routes of its own, made by the same code.
 
 ## The way through an API server
 
@@ -3492,6 +3884,8 @@ is whole. The changes that led there are read afterwards, for watches that resum
   the write stays within the component's role and fence, and a server that dies leaves no write in doubt.
 - **A node calls the API server for two things.** Tokens must not pass through the store, whose history would keep them.
   Its events may be lost, and are sent a moment later, off the way of a pod's start.
+- **A change outside of the store is an `Errand`.** No fence reaches a cloud, so a reconciler notes the call before it is made,
+  and a successor waits until its time is over.
 - **Memory.** What is freed in large blocks goes back to the system at once. Members keep 1 MiB of compacted log, and
   copies hold short ConfigMaps, Secrets and Events as their text.
 - **Large values are shared.** Swift copies a struct field by field, and plans look at thousands of objects. So an
@@ -3570,8 +3964,10 @@ hundred kills, the package, thousands of seeds and optimized tests, which takes 
 - runc, docker-registry, CNI plugins and nft, with images made of Debian packages. These tests need root, and run in
   namespaces without a way out: `python3 Fixtures/containers/lab.py test_volumes` runs one file of them.
 - The kernel's packets, read back by `nft`, `ipvsadm` and `ip`: `python3 Fixtures/network/services.py nftables`. The same
-  suite runs on IPVS under Debian's kernel, which `second_kernel.py` emulates. `names/name_rig.py` asks the name server
+  suite runs over IPv6 (`--ipv6`), and on IPVS under Debian's kernel, which `second_kernel.py` emulates. `names/name_rig.py` asks the name server
   with dig, glibc, musl and Python, and `cluster/three_nodes.py` lives through a user's first hour.
+- Packets between three nodes: `python3 Fixtures/network/cluster/three_nodes.py test_policies`, and likewise `test_net_check`,
+  `test_balancers`, `test_ingress` (with haproxy) and `test_dual_stack`. `KEELSON_WHOLE=1` gives them their full size and time limits.
 - Kubernetes 1.33's conformance suite, by hand: its `e2e.test` on `keelson up --nodes 2`, with images rebuilt from Debian's
   programs. 371 of its 419 cases pass. 46 need custom resources, webhooks, policies or aggregation, and were not run with these. One compares a
   ControllerRevision's bytes with those of 1.33, where Keelson writes those of 1.34, and one expects busybox' shell.
