@@ -132,18 +132,18 @@ class Refusals(Case):
 
 
 class SourceRanges(Case):
-    def balance(self, *ranges):
-        objects = service("web", self.address, [rig.a], self.node_port, type="LoadBalancer",
-                          loadBalancerSourceRanges=ranges)
+    def balance(self, *ranges, pod=None, **spec):
+        objects = service("web", self.address, [pod or rig.a], self.node_port, type="LoadBalancer",
+                          loadBalancerSourceRanges=ranges, **spec)
         objects[0]["status"] = {"loadBalancer": {"ingress": [{"ip": self.external}]}}
         proxy.load(objects)
 
-    def assert_dropped(self, client):
+    def assert_dropped(self, client, pod):
         """A datagram that got through would reach the pod before the one that follows it."""
         with rig.connect(client, self.external, 80, UDP) as flow:
             with contextlib.suppress(PermissionError):
                 flow.near.send(b"!")
-            self.assert_arrives(client, (NODE_ADDRESS, self.node_port), rig.a)
+            self.assert_arrives(client, (self.address, 80), pod)
             self.assertEqual(select.select([flow.near], [], [], 0)[0], [])
 
     def test_a_balancer_takes_only_the_clients_of_its_ranges(self):
@@ -157,7 +157,17 @@ class SourceRanges(Case):
                 if client in admitted:
                     self.assert_arrives(client, (self.external, 80), rig.a)
                 else:
-                    self.assert_dropped(client)
+                    self.assert_dropped(client, rig.a)
+
+    def test_pods_and_the_host_reach_a_local_balancer_whose_pod_is_elsewhere(self):
+        self.balance(pod=rig.far, externalTrafficPolicy="Local")
+        for client in rig.client, rig.node:
+            self.assert_arrives(client, (self.external, 80), rig.far)
+        self.assert_dropped(rig.outside, rig.far)
+        self.balance(own("192.0.2.0/24"), pod=rig.far, externalTrafficPolicy="Local")
+        self.assert_arrives(rig.node, (self.external, 80), rig.far)
+        for client in rig.client, rig.outside:
+            self.assert_dropped(client, rig.far)
 
     def test_the_saved_ruleset_loads_and_needs_no_repair(self):
         self.balance(own("192.0.2.2/31"))

@@ -40,9 +40,14 @@ struct NodeTableModel {
           }
         for port in service.ports {
           guard let number = kind == .nodePort ? port.nodePort : port.number else { continue }
-          let row = VirtualService(
+          var row = VirtualService(
             kind, backends: backends(name, port, policy), affinitySeconds: service.affinitySeconds,
             keepsClientAddress: kind != .clusterIP && policy == .local)
+          if kind == .externalIP, row.backends.isEmpty, !backends(name, port, .cluster).isEmpty {
+            (row.backends, row.keepsClientAddress) = (backends(name, port, .cluster), false)
+            row.sourceRanges =
+              [Self.network.clusterRange] + hostAddresses.sorted().map(IPRange.init(only:))
+          }
           for address in addresses {
             let frontend = Frontend(IPEndpoint(address, port: number), port.transport)
             rows[frontend] = rows[frontend] ?? row

@@ -1,7 +1,7 @@
 import IP
 import Netlink
 
-/// The rules that keep a load balancer's address to the clients of `loadBalancerSourceRanges`. Both
+/// The rules that keep an external address to some clients, as for `loadBalancerSourceRanges`. Both
 /// back ends need them.
 ///
 /// Each range that occurs has one rule, and a set of the frontends that it may use.

@@ -61,7 +61,7 @@ public struct NodeTable: Sendable {
   /// Sets the addresses at which node ports are served, and returns the rows that differ.
   public mutating func setHostAddresses(_ addresses: Set<IPAddress>) -> [TableChange] {
     for index in viewpoints.indices where viewpoints[index].take(hostAddresses: addresses) {
-      markStale(servicesWithNodePorts)
+      markStale(servicesWithNodePorts.union(servicesByTopology))
     }
     return refresh()
   }

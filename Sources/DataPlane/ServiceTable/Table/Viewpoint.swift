@@ -27,7 +27,7 @@ struct Viewpoint {
     return housemates.remove(name) != nil
   }
 
-  /// Takes in all addresses of the host, and tells whether that moves the node ports.
+  /// Takes in all addresses of the host, and tells whether those of this family have changed.
   mutating func take(hostAddresses all: Set<IPAddress>) -> Bool {
     let own = all.filter { $0.family == network.family }.sorted()
     return exchange(&hostAddresses, with: own) != own
@@ -46,8 +46,7 @@ struct Viewpoint {
       func claim(
         _ kind: VirtualService.Kind, at endpoint: IPEndpoint, from clients: [IPRange]? = nil
       ) {
-        var row = row(kind, of: service, among: candidates)
-        row.sourceRanges = clients
+        let row = row(kind, of: service, among: candidates, from: clients)
         let frontend = Frontend(endpoint, port.transport)
         guard mayServe(row, at: frontend) else { return }
         claims.append(
@@ -125,9 +124,33 @@ struct Viewpoint {
   }
 
   private func row(
-    _ kind: VirtualService.Kind, of service: ServiceRecord, among candidates: [Candidate]
+    _ kind: VirtualService.Kind, of service: ServiceRecord, among candidates: [Candidate],
+    from clients: [IPRange]?
   ) -> VirtualService {
     let policy = kind == .clusterIP ? service.internalPolicy : service.externalPolicy
+    var row = row(kind, of: service, among: candidates, by: policy)
+    row.sourceRanges = clients
+    guard kind == .externalIP, row.backends.isEmpty, !candidates.isEmpty else { return row }
+    // The local policy is for clients outside, whom a balancer leads to another node. Pods and the
+    // host have no such way round, so they get any endpoint, as with kube-proxy.
+    row = self.row(kind, of: service, among: candidates, by: .cluster)
+    row.sourceRanges = insiders(among: clients ?? [IPRange(all: network.family)])
+    return row
+  }
+
+  /// Returns the parts of these ranges that belong to pods or to this host.
+  private func insiders(among clients: [IPRange]) -> [IPRange] {
+    let inner = [network.clusterRange] + hostAddresses.map(IPRange.init(only:))
+    let parts = inner.flatMap { own in
+      clients.filter(own.overlaps).map { own.contains($0) ? $0 : own }
+    }
+    return Set(parts).sorted()
+  }
+
+  private func row(
+    _ kind: VirtualService.Kind, of service: ServiceRecord, among candidates: [Candidate],
+    by policy: ServiceRecord.TrafficPolicy
+  ) -> VirtualService {
     var chosen = policy == .local ? candidates.filter { $0.isOnNode == true } : candidates
     // Without a ready endpoint, the terminating ones are the last resort.
     if chosen.contains(where: \.isReady) {
