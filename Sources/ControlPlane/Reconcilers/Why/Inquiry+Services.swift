@@ -94,9 +94,13 @@ extension Inquiry {
     let slices = view.objects(.endpointSlice, in: service.meta.namespace).filter {
       $0.meta.labels["kubernetes.io/service-name"] == service.meta.name
     }
-    let endpoints = slices.flatMap { $0.json["endpoints"]?.array ?? [] }
-    return Set(endpoints.filter { $0["conditions"]?["ready"] != false }.map { $0["addresses"] })
-      .count
+    // A pod is an endpoint once for each family.
+    let counts = Dictionary(grouping: slices) { $0.json["addressType"] }.values.map { slices in
+      let endpoints = slices.flatMap { $0.json["endpoints"]?.array ?? [] }
+      let ready = endpoints.filter { $0["conditions"]?["ready"] != false }
+      return Set(ready.map { $0["addresses"] }).count
+    }
+    return counts.max() ?? 0
   }
 
   private static func ports(of pod: StoredObject) -> [JSONValue] {
