@@ -1513,7 +1513,10 @@ keelson proxy --cleanup       # after its end: removes the rules and routes of b
 ## Limits
 
 - Under a `Local` policy a node without endpoints refuses, where kube-proxy drops. `externalTrafficPolicy: Local` also
-  binds pods and nodes that use the node port or the external IP.
+  binds pods and nodes that use the node port. At an external IP such a node leads its pods and itself to any endpoint, and
+  drops other clients.
+- A neighbour that routes the service range to a node reaches cluster IPs. Under IPVS nodes also answer ARP for them, unless
+  `net.ipv4.conf.all.arp_ignore` is 1.
 - Whoever may set `externalIPs` can intercept the cluster's traffic to those addresses. Ones in the pod or service range
   are ignored. An address and port that two Services want goes to a node port, else to the older Service.
 - Topology hints and the annotation `topology-mode` are ignored: use `trafficDistribution`.
@@ -1561,8 +1564,11 @@ stands for exactly one label. Within each group the longest path wins, and `Exac
 - What no rule matches goes to the `defaultBackend` of an Ingress that names the host, else of one that names no host,
   else of the oldest. Without any it gets 404. A backend without endpoints answers 503.
 - Paths are compared and passed on as they were sent, without decoding. A segment `.` or `..` gets 400.
-- Requests go to the ready endpoints in turn, and to the next if one takes no connection. They come from the node's
-  address, which a network policy has to let in. `X-Forwarded-For`, `-Host`, `-Port`, `-Proto` and `X-Real-IP` replace the client's.
+- Requests go to the ready endpoints in turn, and to the next if one takes no connection.
+  `X-Forwarded-For`, `-Host`, `-Port`, `-Proto` and `X-Real-IP` replace the client's.
+- Requests come from the node's address, or on the pod's own node from its gateway's. A network policy has to let the nodes in,
+  for `up` by `from: [{ipBlock: {cidr: 10.243.0.0/24}}, {ipBlock: {cidr: "fd00:10:243::/64"}}]`. Else they answer 503, and
+  `keelson net check NODE_ADDRESS svc/web` names the policy.
 - Clients may use HTTP/2 and WebSocket. Endpoints are asked in HTTP/1.1, unless the Service's port has the `appProtocol`
   `kubernetes.io/h2c` or `grpc`. They are never asked by TLS, since an Ingress names no CA to verify them by.
 - The name that a client asks for (SNI) chooses the certificate. A `tls` entry without `hosts` counts for the hosts of its
@@ -1626,7 +1632,7 @@ Nodes' addresses are passed over, and so are those that end in `.0` or `.255` un
 | `ipFamilies` | one address for each; `PreferDualStack` is content with those that the pool has |
 | `loadBalancerIP` | this address of the pool, as soon as it is free |
 | `loadBalancerClass` | `keelson.dev/local` is the pool, `keelson.dev/cloud` the provider; any other is left alone |
-| no class | the provider if there is one, else the pool; with neither it is left to other controllers |
+| no class | the provider if there is one, else the pool; with neither it is left to other controllers; it keeps the balancer that it has |
 | `loadBalancerSourceRanges` | only these clients get through at the address; node ports stay open to all |
 | `allocateLoadBalancerNodePorts: false` | no node ports, which the pool does not need |
 | `externalTrafficPolicy: Local` | only a node with an endpoint announces, and its pods see the clients' addresses |
@@ -1656,6 +1662,9 @@ eight Ethernet frames a second (multicast, type 0x88B5), so no port has to be op
 - Two Services cannot share an address. Nothing checks whether a machine outside of the cluster has it.
 - If an address has just two nodes, and both reach the store but not each other, both announce it.
 - If two of its three nodes are lost together, the move takes up to 10 s.
+- MetalLB's annotations are not read: use `loadBalancerIP`.
+- With `keelson up`, what passes the host or its bridge meets the first node's rules. Under `Local`, other machines are then
+  served only if that node has an endpoint.
 - There is no BGP. An address outside of the nodes' networks is served where you route it, and is not announced.
 
 """#),
@@ -1664,6 +1673,7 @@ eight Ethernet frames a second (multicast, type 0x88B5), so no port has to be op
 
 A *provider* is a program of yours that makes, changes and removes balancers, mostly by a cloud's own command line. The
 leading controller manager runs it for each Service of type `LoadBalancer` that has no class or `keelson.dev/cloud`.
+One without a class that has an address of the pool already keeps that.
 Put it at the same path on every control host. For addresses without a cloud see `keelson help load-balancers`.
 
 ```sh
@@ -1784,7 +1794,7 @@ A frontend is an address, protocol and port of a Service. Frontends are elements
 | `no-endpoints` | the frontends that refuse new connections |
 | `hiding-clients` | node ports and external addresses, whose endpoints see the node's address |
 | `keeping-clients` | those with `externalTrafficPolicy: Local`, whose endpoints see the client's |
-| `restricted`, `open-to-192.0.2.0/24` | the frontends with `loadBalancerSourceRanges`, and those that each range may use |
+| `restricted`, `open-to-192.0.2.0/24` | the frontends that only some clients may use, and those that each range may use |
 | `hairpin` | the pods that used a Service in the last seconds; one that reaches itself sees the node's address |
 | `affinity-10800s`, `affinity-endpoints` | the frontends with `sessionAffinity`, by timeout, and their endpoints |
 | `affinity-clients` | the endpoint of each client; `nft flush map` lets all draw again |
@@ -2024,8 +2034,8 @@ The tables stay while the agent or the store is away. One that somebody changes 
 - An agent that starts without the store cannot know the policies. If it had a table, it starts no pod with a network of its
   own until the store answers. If it had none, it starts them after 3 s.
 - Once any policy exists, every node can read the labels of all pods.
-- Rules know pods by the addresses in their status. By its IPv6 link-local address a pod still reaches its own node. On a CNI
-  bridge it also reaches the bridge's other pods in that way or by broadcast, and nothing stops it from forging an address.
+- Rules know pods by the addresses in their status. With CNI plugins a pod still reaches its own node by its IPv6 link-local
+  address, and a bridge's other pods in that way or by broadcast. Nothing stops it from forging an address there.
 
 """#),
   ManualPage(topic: "net-check", title: "Checking a connection", text: #"""
