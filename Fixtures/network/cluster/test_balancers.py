@@ -130,8 +130,20 @@ class Balancers(lab.Case):
         for place in self.client, *self.nodes.values(), *self.pods.values():
             place.reach(self.pods["n1"], ("10.243.0.210", 7), UDP)
         cluster_ip = self.get("web", "services")["spec"]["clusterIP"]
+        # IPVS needs a local route, for which a node answers ARP unless it is set as the manual says.
+        for place in self.nodes.values() if os.path.exists("/proc/net/ip_vs") else ():
+            with place.entered():
+                Path("/proc/sys/net/ipv4/conf/all/arp_ignore").write_text("1")
         self.client.ip("route add default dev eth0")
         self.assertIsNone(self.greeting(cluster_ip))
+
+    def test_net_check_enters_by_the_announcing_node_and_why_counts_a_pod_once(self):
+        self.kubectl("label", "node", "n1", f"{EXCLUDED}=")
+        self.addCleanup(self.kubectl, "label", "node", "n1", f"{EXCLUDED}-")
+        address = self.expose("walked")[0]
+        lab.until(lambda: f"which {self.announcer(address)} leads" in self.cluster.keelson(
+            "net", "check", CLIENT[0], "svc/walked", "-n", self.namespace, check=False).stdout, "the announcer")
+        self.assertIn("has 1 ready endpoint", self.why("walked"))
 
     def test_source_ranges_shut_other_clients_out(self):
         addresses = self.expose("ranged", loadBalancerSourceRanges=["10.243.0.96/28", "fd00:10:243::90/124"])

@@ -136,6 +136,7 @@ class Faults:
         self.ends("client unready", "service", "no ready endpoint")
         self.ends("client local", "service", "internalTrafficPolicy Local, and no endpoint on n2")
         self.ends("outside svc/web", "service", "only from pods and nodes")
+        self.ends("outside 10.243.0.2:81", "process", "nothing in node/n2 listens")
 
     def test_policies(self):
         with self.policy("web", "Ingress", {"from": [{"podSelector": labels(pod="other")}]}):

@@ -14,7 +14,7 @@ public struct BalancerRecord: Hashable, Sendable {
 
   /// With three, a node that hears nobody can tell that the fault is most likely its own.
   public static let nodesMax = 3
-  private static let prefix = Bytes("/network/balancers/")
+  public static let prefix = Bytes("/network/balancers/")
 
   public init(service: ServiceName, nodes: [String] = [], term: Int64) {
     self.service = service

@@ -12,6 +12,8 @@ public struct NetworkScene: Sendable {
   let judge: PolicyJudge
   /// These are the addresses of Services.
   let serviceRanges: [IPRange]
+  /// These nodes announce the addresses of load balancers.
+  public var announcers: [IPAddress: String] = [:]
 
   /// A scene is made of all objects of these kinds.
   public static let kinds: [Kind] = [
@@ -54,6 +56,15 @@ public struct NetworkScene: Sendable {
     if let pod = pods[address] { return Party(pod: pod, at: address) }
     let node = self[.node].first { NodeRecord($0.json).addresses.contains(address) }?.meta.name
     return Party(title: node.map { "node/\($0)" } ?? "\(address)", address: address, node: node)
+  }
+
+  /// Tells whether a pod of the node has this `hostPort`.
+  func isHostPort(_ port: UInt16, on node: String) -> Bool {
+    self[.pod].filter { $0.json["spec"]?["nodeName"]?.string == node }
+      .flatMap { pod in
+        ["containers", "initContainers"].flatMap { pod.json["spec"]?[$0]?.array ?? [] }
+      }
+      .flatMap { $0["ports"]?.array ?? [] }.contains { $0["hostPort"]?.int64 == Int64(port) }
   }
 
   /// Each node has a name server of its own, and all have the same address.

@@ -58,9 +58,10 @@ extension NetworkWalk {
   mutating func probeProcesses(of way: Way) throws(Halt) {
     var count = 0
     for (server, port) in way.servers.prefix(Self.probedMax) where ends.transport != .sctp {
-      // A node's port may be a rule, such as a host port, which no process holds.
-      guard let node = server.node, let pod = server.pod else { continue }
-      let answer = try ask(.listeners(ends.transport), on: node, in: pod)
+      guard let node = server.node else { continue }
+      // A node's port may be a rule, which no process holds. Where packets are sent, they decide.
+      if server.pod == nil, way.client.node != nil || scene.isHostPort(port, on: node) { continue }
+      let answer = try ask(.listeners(ends.transport), on: node, in: server.pod)
       if let failure = answer.failure {
         throw Halt(.process, "the sockets of \(server.title) cannot be read: \(failure)")
       }

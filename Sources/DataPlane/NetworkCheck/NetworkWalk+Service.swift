@@ -64,13 +64,14 @@ extension NetworkWalk {
     let rows = scene[.node].map(\.meta.name).lazy.compactMap { [scene] node in
       scene.row(frontend, of: service, on: node).map { (node: node, row: $0) }
     }
-    // A load balancer sends its clients to a node that has endpoints.
-    let serving = rows.first { !$0.row.backends.isEmpty }
-    let node = entry ?? client.node ?? serving?.node ?? rows.first?.node ?? ""
+    // A cloud's load balancer sends its clients to a node that has endpoints.
+    let serving = rows.first { $0.row.serves(client) } ?? rows.first
+    let chosen = entry ?? client.node ?? scene.announcers[address]
+    let node = chosen ?? serving?.node ?? ""
     guard let row = scene.row(frontend, of: service, on: node) else {
       throw Halt(.service, "Keelson's proxy does not serve \(frontend) of \(service.title)")
     }
-    guard !row.backends.isEmpty else {
+    guard row.serves(client) else {
       let field = row.kind == .clusterIP ? "internalTrafficPolicy" : "externalTrafficPolicy"
       guard service.json["spec"]?[field] == "Local", hasEndpoints(service) else {
         throw Halt(
@@ -131,4 +132,12 @@ extension NetworkWalk {
 
 extension ServiceRecord {
   fileprivate var outerAddresses: [IPAddress] { restrictedAddresses + externalAddresses }
+}
+
+extension VirtualService {
+  /// Under a local policy, a node without endpoints of its own serves only pods and itself.
+  fileprivate func serves(_ client: Party) -> Bool {
+    guard !backends.isEmpty else { return false }
+    return client.node != nil || sourceRanges?.contains { $0.contains(client.address) } != false
+  }
 }

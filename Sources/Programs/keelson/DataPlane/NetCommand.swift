@@ -1,4 +1,6 @@
+import Balancing
 import Base
+import EtcdAPI
 import EventLoop
 import IP
 import JSON
@@ -6,6 +8,7 @@ import NetworkCheck
 import Objects
 import Reconcilers
 import Registry
+import StoreClient
 
 extension Command {
   static let net = Command(
@@ -44,7 +47,8 @@ private struct NetworkChecking {
     let ends = try ends()
     var objects: [Kind: [StoredObject]] = [:]
     for kind in NetworkScene.kinds { objects[kind] = try await access.list(kind, in: nil).objects }
-    let scene = NetworkScene(objects, serviceRanges: try await serviceRanges())
+    var scene = NetworkScene(objects, serviceRanges: try await serviceRanges())
+    scene.announcers = try await announcers()
     let agents = AgentAccess(
       values: values, folder: access.admission?.folder, nodes: objects[.node] ?? [], loop: loop)
     var answers: [NetworkProbe: NetworkProbe.Answer] = [:]
@@ -62,6 +66,15 @@ private struct NetworkChecking {
     let published = try await access.object(ServiceRanges.published)
     let texts = published?.json["spec"]?["cidrs"]?.array ?? []
     return texts.compactMap { $0.string.flatMap { IPRange($0) } }
+  }
+
+  private func announcers() async throws -> [IPAddress: String] {
+    var nodes: [IPAddress: String] = [:]
+    for pair in try await access.client.range(RangeRequest(prefix: BalancerRecord.prefix)).kvs {
+      guard let address = BalancerRecord.address(in: pair.key) else { continue }
+      nodes[address] = BalancerRecord(value: pair.value)?.nodes.first
+    }
+    return nodes
   }
 
   /// The verdict comes first, and then the stages that led to it.
