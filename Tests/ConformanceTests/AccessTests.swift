@@ -14,7 +14,7 @@ extension Conformance {
           ], within: .seconds(180))
         #expect(outcome.status == 0, "\(outcome)")
         let said = outcome.output.split(separator: "\n").count { $0.hasPrefix("ok ") }
-        #expect(said == 10, "\(outcome)")
+        #expect(said == 11, "\(outcome)")
       }
     }
   }
