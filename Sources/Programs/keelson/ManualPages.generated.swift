@@ -4187,6 +4187,13 @@ each.
 The run with three members had tests beside it. A get of a single client is mostly two sleeps and two wake-ups: a C
 program that makes the same system calls, with TLS and without any work, took 40 us on that machine at that time.
 
+A later run with three members, on a busy machine, took 181 MiB (288). In it a custom object's create cost 1.06 times the CPU
+of a ConfigMap's, and its get 1.02 times. 500 definitions of 20 kB took 60 MiB; with them a watch took 1.09 times as long, and
+discovery 0.95 times.
+
+In `Bench/fairbench.py`, 500 clients list 100,000 ConfigMaps. Nodes, leaders and health checks were answered within 65 ms at
+p99 beside them. Selecting ten by a label took 0.70 ms, and 682 ms the first time after a start.
+
 With 10,000 pods a server takes about 190 MiB, and up to 280 MiB under 1,000 watches and 200 changes a second. One that
 is killed under 10,000 pods is ready again after 0.8 s, and after 1.7 s where another was killed a second before
 (`watchers.py FOLDER --watchers 2 --rate 10 --seconds 4 --kills 2 --pods 10000` on a folder of `keelson up --members 1
