@@ -1,6 +1,10 @@
 import Base
 import JSON
 
+#if PLANTED_BUGS
+  import Planning
+#endif
+
 /// How rough one control plane history is: who runs, what befalls them, how long.
 struct ControlPlan {
   enum Fault: CaseIterable {

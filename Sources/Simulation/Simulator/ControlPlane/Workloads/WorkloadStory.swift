@@ -1,6 +1,10 @@
 import Base
 import JSON
 
+#if PLANTED_BUGS
+  import Planning
+#endif
+
 /// A story about one controller, for the scenario `workloads`. It is a row of
 /// `WorkloadSimulation.stories`.
 ///
