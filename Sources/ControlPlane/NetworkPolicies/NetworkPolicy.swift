@@ -2,7 +2,7 @@ public import IP
 public import JSON
 public import Objects
 
-/// What a networking.k8s.io/v1 NetworkPolicy allows.
+/// The connections that a networking.k8s.io/v1 NetworkPolicy allows.
 ///
 /// Policies only add: a pod that any of them isolates in a direction takes what any of their rules
 /// allows. So a part that cannot be read allows nothing.

@@ -19,7 +19,7 @@ public struct NetworkWalk: Sendable {
     case pod, name, service, policy, rule, route, process, packets
   }
 
-  /// What one stage has found.
+  /// The finding of one stage.
   public struct Line: Equatable, Sendable {
     public let stage: Stage
     public let text: String

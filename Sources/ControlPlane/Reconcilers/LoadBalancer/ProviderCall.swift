@@ -5,7 +5,7 @@ import NetworkRecords
 import Objects
 import Planning
 
-/// What a cloud's provider is asked to do. The manual's page `cloud-balancers` has the contract.
+/// One request to a cloud's provider. The manual's page `cloud-balancers` has the contract.
 enum ProviderCall: Hashable, Sendable {
   /// The balancer is to be as this request says, whether it exists or not.
   case ensure(request: JSONValue)

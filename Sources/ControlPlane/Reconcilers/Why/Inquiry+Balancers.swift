@@ -4,7 +4,7 @@ import Planning
 
 /// Explains load balancers.
 extension Inquiry {
-  /// What helps, by the reason of the Service's condition.
+  /// These remedies are keyed by the reason of the Service's condition.
   private static let balancerRemedies = [
     "NoPool": "add some to --load-balancer-pool",
     "PoolExhausted": "widen --load-balancer-pool, or delete a Service that has one",
