@@ -7,7 +7,8 @@ import PackageDescription
 
 /// Folders under `Sources/`, lowest first: imports go down or sideways, never up.
 let layers = [
-  "Base", "Protocols", "Runtime", "Store", "ControlPlane", "DataPlane", "Simulation", "Programs",
+  "Base", "Protocols", "Runtime", "Store", "ControlPlane", "DataPlane", "AddOns", "Simulation",
+  "Programs",
 ]
 
 enum Kind {
@@ -220,6 +221,8 @@ let table = [
   Row(
     "ClusterDNS", "DataPlane", .shell,
     ["Base", "IP", "Linux", "DNS", "EventLoop", "NetworkRecords", "ClusterNames"]),
+
+  Row("Series", "AddOns", .pure, ["Base", "Regex"]),
 
   Row(
     "Simulator", "Simulation", .shell,

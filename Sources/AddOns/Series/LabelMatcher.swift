@@ -1,0 +1,32 @@
+import Base
+public import Regex
+
+/// A condition on one label, such as `job=~"api.*"`.
+public struct LabelMatcher: Sendable {
+  public let name: String
+  public let relation: Relation
+  public let value: String
+  private let pattern: Pattern?
+
+  /// The raw values are PromQL's operators.
+  public enum Relation: String, Sendable {
+    case equals = "="
+    case differs = "!="
+    case matches = "=~"
+    case matchesNot = "!~"
+  }
+
+  /// Fails if the relation takes a regular expression and `value` is none.
+  public init(_ name: String, _ relation: Relation, _ value: String) throws(PatternError) {
+    self.name = name
+    self.relation = relation
+    self.value = value
+    pattern = relation == .matches || relation == .matchesNot ? try Pattern("^(?:\(value))$") : nil
+  }
+
+  /// Tells whether the label may have this value. A missing label has the empty one.
+  public func accepts(_ text: String) -> Bool {
+    let isMatch = pattern?.matches(in: Bytes(text)) ?? (text == value)
+    return isMatch == (relation == .equals || relation == .matches)
+  }
+}

@@ -1,0 +1,42 @@
+/// The labels that name one series. The metric's name is the label `__name__`.
+///
+/// As in Prometheus, a label whose value is empty is the same as none.
+public struct Labels: Hashable, Comparable, Sendable {
+  /// These are sorted by name. No name comes twice, and no value is empty.
+  public private(set) var pairs: [Pair] = []
+
+  /// The metric's name is the value of this label.
+  public static let metricName = "__name__"
+
+  /// One label.
+  public struct Pair: Hashable, Sendable {
+    public var name: String
+    public var value: String
+  }
+
+  /// Of two pairs with one name the later counts.
+  public init(_ pairs: some Sequence<(String, String)>) {
+    for (name, value) in pairs { self[name] = value }
+  }
+
+  /// Gives the empty text for a missing label. Setting the empty text removes the label.
+  public subscript(name: String) -> String {
+    get { pairs.first { $0.name == name }?.value ?? "" }
+    set {
+      let place = pairs.firstIndex { $0.name >= name } ?? pairs.count
+      if place < pairs.count, pairs[place].name == name { pairs.remove(at: place) }
+      if !newValue.isEmpty { pairs.insert(Pair(name: name, value: newValue), at: place) }
+    }
+  }
+
+  /// Orders series as Prometheus lists them.
+  public static func < (left: Labels, right: Labels) -> Bool {
+    left.pairs.lexicographicallyPrecedes(right.pairs) { ($0.name, $0.value) < ($1.name, $1.value) }
+  }
+}
+
+extension Labels: ExpressibleByDictionaryLiteral {
+  public init(dictionaryLiteral pairs: (String, String)...) {
+    self.init(pairs)
+  }
+}
