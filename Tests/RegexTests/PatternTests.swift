@@ -48,6 +48,16 @@ import Testing
     #expect(try found("\\Ba", in: "a ba") == ["a"])
   }
 
+  /// The rules are those that Go documents for `Regexp.Expand`.
+  @Test(arguments: [
+    ("(a+)(b+)?(c)", "$3$2$1|$0", "caa|aac"), ("(?:x)(?P<run>a+?)", "$run ${run}s $1", "a as a"),
+    ("(a|c)+", "$1", "c"), ("((x)a)", "$2$1", "xxa"), ("(a)", "$1x|${1}x|$9|$01", "|ax||"),
+    ("(a)", "$$1 $ ${1 ${} $", "$1 $ ${1 ${} $"), ("(z)", "$1", nil),
+  ])
+  func `puts its groups into a template`(pattern: String, template: String, text: String?) throws {
+    #expect(try CapturingPattern(pattern).expand(template, in: "xaac") == text)
+  }
+
   @Test func `knows Unicode's scripts`() throws {
     let text = Bytes("aβγ漢д")
     #expect(try Pattern(#"\p{Greek}+"#).ranges(in: text) == [1..<5])

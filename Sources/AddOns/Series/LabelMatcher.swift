@@ -24,6 +24,9 @@ public struct LabelMatcher: Sendable {
     pattern = relation == .matches || relation == .matchesNot ? try Pattern("^(?:\(value))$") : nil
   }
 
+  /// Counts the instructions of the regular expression, which is a measure of its cost.
+  public var patternSize: Int { pattern?.size ?? 0 }
+
   /// Tells whether the label may have this value. A missing label has the empty one.
   public func accepts(_ text: String) -> Bool {
     let isMatch = pattern?.matches(in: Bytes(text)) ?? (text == value)

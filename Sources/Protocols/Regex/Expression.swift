@@ -1,4 +1,4 @@
-/// A pattern as a tree. Groups leave no trace in it, since nothing is captured.
+/// A pattern as a tree. Groups leave a trace in it only where they capture.
 indirect enum Expression {
   case character(CharacterClass)
   case assertion(Assertion)
@@ -7,6 +7,8 @@ indirect enum Expression {
   case choice([Expression])
   /// A `most` of nil sets no bound.
   case repetition(Expression, least: Int, most: Int?, isLazy: Bool)
+  /// Groups are counted from 0, in the order of their opening parentheses.
+  case capture(Expression, group: Int)
 
   /// It can match without taking a character.
   var mayBeEmpty: Bool {
@@ -16,6 +18,7 @@ indirect enum Expression {
     case .sequence(let parts): parts.allSatisfy(\.mayBeEmpty)
     case .choice(let options): options.contains(where: \.mayBeEmpty)
     case .repetition(let body, let least, _, _): least == 0 || body.mayBeEmpty
+    case .capture(let body, _): body.mayBeEmpty
     }
   }
 }

@@ -19,24 +19,15 @@ public struct Pattern: Sendable {
 
   /// Tells whether any part of the text matches.
   public func matches(in text: Bytes) -> Bool {
-    var search = Search(program, in: text)
+    var search = Search<NoNotes>(program, in: text)
     return search.find(from: 0, wantsAny: true) != nil
   }
 
   /// Returns the offsets of the first `limit` matches that do not overlap. As in Go, an empty match
   /// right behind another one does not count. Each match is a search of its own.
   public func ranges(in text: Bytes, limit: Int = .max) -> [Range<Int>] {
-    var search = Search(program, in: text)
-    var found: [Range<Int>] = []
-    var start = 0
-    while found.count < limit, start <= text.count,
-      let range = search.find(from: start, wantsAny: false)
-    {
-      if !range.isEmpty || found.last?.upperBound != range.lowerBound { found.append(range) }
-      start =
-        range.upperBound + (range.isEmpty ? max(1, text.scalar(at: range.upperBound).length) : 0)
-    }
-    return found
+    var search = Search<NoNotes>(program, in: text)
+    return search.findAll(limit: limit).map { $0.range }
   }
 }
 
@@ -61,7 +52,7 @@ public struct PatternError: Error, Hashable, Sendable, CustomStringConvertible {
     case unexpectedParenthesis = "unexpected )"
     /// Groups are nested more than 100 deep.
     case depth = "expression nests too deeply"
-    /// It would have more than 100,000 instructions.
+    /// It would have more than 100,000 instructions, or capture more than 100 groups.
     case size = "expression too large"
   }
 

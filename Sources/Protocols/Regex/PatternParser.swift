@@ -4,6 +4,9 @@ struct PatternParser {
   let scalars: [Unicode.Scalar]
   var position = 0
   var flags = Flags()
+  /// Each capturing group has an entry here, which is empty for a group without a name.
+  private(set) var groupNames: [String] = []
+  private let isCapturing: Bool
   private var depth = 0
 
   /// `(?i)`, `(?m)`, `(?s)` and `(?U)` set these until the end of their group.
@@ -24,7 +27,8 @@ struct PatternParser {
   private static let countMax = 1000
   private static let lengthMax = 100_000
 
-  init(_ text: String) {
+  init(_ text: String, isCapturing: Bool = false) {
+    self.isCapturing = isCapturing
     scalars = Array(text.unicodeScalars)
   }
 
@@ -150,27 +154,33 @@ struct PatternParser {
   private mutating func group() throws(PatternError) -> Counted? {
     let (start, outer) = (position, flags)
     position += 1
+    let group = groupNames.count
     if take("?P<") || take("?<") {
-      try captureName(from: start)
-    } else if take("?"), try !readFlags(from: start) {
+      groupNames.append(try captureName(from: start))
+    } else if !take("?") {
+      groupNames.append("")
+    } else if try !readFlags(from: start) {
       return nil
     }
+    let captures = isCapturing && groupNames.count > group
     depth += 1
     guard depth <= Self.depthMax else { throw failure(.depth, from: 0, to: scalars.count) }
-    let body = try choice()
+    var body = try choice()
     guard take(")") else { throw failure(.missingParenthesis, from: 0, to: scalars.count) }
     depth -= 1
     flags = outer
+    if captures { body.expression = .capture(body.expression, group: group) }
     return body
   }
 
-  private mutating func captureName(from start: Int) throws(PatternError) {
+  private mutating func captureName(from start: Int) throws(PatternError) -> String {
     let name = scalars[position...].prefix { $0 != ">" }
     position += name.count
     let isWord = name.allSatisfy { scalar in
       CharacterClass.word.contains { $0.contains(scalar.value) }
     }
     guard take(">"), !name.isEmpty, isWord else { throw failure(.namedCapture, from: start) }
+    return text(name.indices)
   }
 
   /// Tells whether a group follows the flags, as in `(?i:a)`.

@@ -7,6 +7,8 @@ struct Program: Sendable {
     case jump(Int)
     /// Both ways are taken, and a match by the first counts before one by the second.
     case fork(Int, Int)
+    /// Notes the offset. Slot 2n is the start of group n, and the next slot is its end.
+    case save(slot: Int)
   }
 
   private(set) var instructions: [Instruction] = []
@@ -50,6 +52,10 @@ struct Program: Sendable {
       for exit in exits { instructions[exit] = .jump(end) }
     case .repetition(let body, let least, let most, let isLazy):
       try add(body, least: least, most: most, isLazy: isLazy)
+    case .capture(let body, let group):
+      instructions.append(.save(slot: 2 * group))
+      try add(body)
+      instructions.append(.save(slot: 2 * group + 1))
     }
     guard end <= Self.sizeMax else { throw TooLarge() }
   }

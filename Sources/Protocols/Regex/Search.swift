@@ -2,18 +2,25 @@ import Base
 
 /// Runs a program over a text on all of its ways at once, so that no character is read twice (Cox,
 /// "Regular Expression Matching: the Virtual Machine Approach", 2009).
-struct Search {
+struct Search<Notes: GroupNotes> {
   private let program: Program
   private let text: Bytes
   /// The round in which each instruction was last reached. A second way to it can only do the same.
   private var reached: [Int]
   private var round = 0
-  private var pending: [Int] = []
+  private var pending: [Thread] = []
+
+  typealias Match = (range: Range<Int>, notes: Notes)
 
   /// One way through the program, which waits for a character or has matched.
   private struct Thread {
     let instruction: Int
     let start: Int
+    var notes = Notes()
+
+    func moved(to instruction: Int) -> Thread {
+      Thread(instruction: instruction, start: start, notes: notes)
+    }
   }
 
   init(_ program: Program, in text: Bytes) {
@@ -22,12 +29,25 @@ struct Search {
     reached = Array(repeating: -1, count: program.instructions.count + 1)
   }
 
+  /// Returns the first matches that do not overlap, without an empty one right behind another.
+  mutating func findAll(limit: Int) -> [Match] {
+    var found: [Match] = []
+    var start = 0
+    while found.count < limit, start <= text.count, let match = find(from: start, wantsAny: false) {
+      let range = match.range
+      if !range.isEmpty || found.last?.range.upperBound != range.lowerBound { found.append(match) }
+      start =
+        range.upperBound + (range.isEmpty ? max(1, text.scalar(at: range.upperBound).length) : 0)
+    }
+    return found
+  }
+
   /// Returns the leftmost match at or behind an offset. With `wantsAny` it is whichever is found
   /// first.
-  mutating func find(from first: Int, wantsAny: Bool) -> Range<Int>? {
+  mutating func find(from first: Int, wantsAny: Bool) -> Match? {
     var threads: [Thread] = []
     var following: [Thread] = []
-    var match: Range<Int>?
+    var match: Match?
     var offset = first
     round += 1
     while true {
@@ -38,15 +58,14 @@ struct Search {
       round += 1
       for thread in threads {
         guard thread.instruction < program.instructions.count else {
-          match = thread.start..<offset
+          match = (thread.start..<offset, thread.notes)
           // The threads behind this one count less.
           break
         }
         if length > 0, case .take(let set) = program.instructions[thread.instruction],
           set.contains(scalar)
         {
-          let moved = Thread(instruction: thread.instruction + 1, start: thread.start)
-          follow(moved, at: offset + length, into: &following)
+          follow(thread.moved(to: thread.instruction + 1), at: offset + length, into: &following)
         }
       }
       if length == 0 || (wantsAny && match != nil) { return match }
@@ -58,24 +77,39 @@ struct Search {
 
   /// Takes a thread as far as it gets without a character, and adds its ends in their order.
   private mutating func follow(_ thread: Thread, at offset: Int, into threads: inout [Thread]) {
-    pending.append(thread.instruction)
-    while let index = pending.popLast() {
+    pending.append(thread)
+    while var thread = pending.popLast() {
+      let index = thread.instruction
       guard reached[index] != round else { continue }
       reached[index] = round
       switch index < program.instructions.count ? program.instructions[index] : nil {
-      case nil, .take: threads.append(Thread(instruction: index, start: thread.start))
-      case .jump(let target): pending.append(target)
+      case nil, .take: threads.append(thread)
+      case .jump(let target): pending.append(thread.moved(to: target))
       case .fork(let first, let second):
-        pending.append(second)
-        pending.append(first)
+        pending.append(thread.moved(to: second))
+        pending.append(thread.moved(to: first))
+      case .save(let slot):
+        thread.notes.save(offset, in: slot)
+        pending.append(thread.moved(to: index + 1))
       case .check(let assertion):
         let before = offset > 0 ? text[offset - 1] : nil
         if assertion.holds(between: before, and: offset < text.count ? text[offset] : nil) {
-          pending.append(index + 1)
+          pending.append(thread.moved(to: index + 1))
         }
       }
     }
   }
+}
+
+/// A thread remembers this about the groups that it has passed.
+protocol GroupNotes {
+  init()
+  mutating func save(_ offset: Int, in slot: Int)
+}
+
+/// Remembers nothing, so that a search without captures pays nothing for them.
+struct NoNotes: GroupNotes {
+  func save(_ offset: Int, in slot: Int) {}
 }
 
 extension Bytes {
