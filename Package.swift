@@ -222,6 +222,11 @@ let table = [
     "ClusterDNS", "DataPlane", .shell,
     ["Base", "IP", "Linux", "DNS", "EventLoop", "NetworkRecords", "ClusterNames"]),
 
+  Row("APICalls", "AddOns", .pure, ["Base", "JSON", "HTTP"]),
+  Row(
+    "APIClient", "AddOns", .shell,
+    ["Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "APICalls"]),
+
   Row("Series", "AddOns", .pure, ["Base", "Regex"]),
 
   Row(
@@ -240,7 +245,7 @@ let table = [
       "Definitions", "Tables", "Planning", "ObjectRules", "Registry", "Reconcilers", "Component",
       "ReconcilerRuntime", "API", "APIServer", "Images", "ImageStore", "Node", "NodeAgent",
       "ClusterDNS", "ServiceTable", "NetworkSource", "ServiceProxy", "NetworkRecords", "PKI",
-      "Hosts", "Simulator", "IngressServer", "NetworkCheck", "Balancing",
+      "Hosts", "Simulator", "IngressServer", "NetworkCheck", "Balancing", "APICalls", "APIClient",
     ],
     excluded: ["Manual"]),
   Row("simulate", "Programs", .program, ["Base", "Linux", "Simulator"]),
@@ -278,6 +283,7 @@ let table = [
 
 /// Test targets: what each imports beside the target of its own name.
 let tests: [(name: String, imports: [String])] = [
+  ("APICallsTests", ["Base", "JSON", "APICalls"]),
   (
     "APIServerTests",
     [

@@ -1,0 +1,24 @@
+public import Base
+import JSON
+
+/// A call of the Kubernetes API has not done what was asked.
+public struct APIFailure: Error, Hashable, Sendable, CustomStringConvertible {
+  /// This is the answer's HTTP status, or nil where there was no answer.
+  public let status: Int?
+  public let description: String
+
+  public init(_ description: String, status: Int? = nil) {
+    self.status = status
+    self.description = description
+  }
+
+  /// Takes the message from the body's `Status`. A body that is none is quoted.
+  public init(status: Int, body: Bytes) {
+    let quoted = "the API server answers \(status): \(body.prefix(200).text)"
+    do {
+      self.init(try JSONValue(parsing: body)["message"]?.string ?? quoted, status: status)
+    } catch {
+      self.init(quoted, status: status)
+    }
+  }
+}

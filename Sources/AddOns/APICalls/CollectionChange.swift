@@ -1,0 +1,36 @@
+public import JSON
+
+/// One piece of news about a collection that a client follows.
+public enum CollectionChange: Hashable, Sendable {
+  /// These are all of its objects. This comes first, and again if a watch could not be resumed.
+  case listed([JSONValue])
+  /// The object is new, or has changed.
+  case changed(JSONValue)
+  case removed(JSONValue)
+  /// A list or a watch has failed, and will be tried again.
+  case interrupted(APIFailure)
+}
+
+/// A client's copy of a collection.
+public struct CollectionCopy: Sendable {
+  private var byName: [String: JSONValue] = [:]
+
+  public init() {}
+
+  /// The objects are ordered by namespace and name.
+  public var objects: [JSONValue] { byName.sorted { $0.key < $1.key }.map(\.value) }
+
+  public mutating func apply(_ change: CollectionChange) {
+    switch change {
+    case .listed(let objects):
+      byName = Dictionary(objects.map { (Self.name(of: $0), $0) }) { _, later in later }
+    case .changed(let object): byName[Self.name(of: object)] = object
+    case .removed(let object): byName[Self.name(of: object)] = nil
+    case .interrupted: break
+    }
+  }
+
+  private static func name(of object: JSONValue) -> String {
+    ["namespace", "name"].map { object["metadata"]?[$0]?.string ?? "" }.joined(separator: " ")
+  }
+}

@@ -1,0 +1,93 @@
+public import Base
+import JSON
+
+/// Lists a collection, and then watches it from the list's version, as client-go's reflector does.
+///
+/// The shell requests `target`, hands in the parts of the answer, and then requests `target` again.
+/// It lists a second time only if the server no longer has the changes since the last version.
+public struct CollectionFollower: Sendable {
+  /// This many requests in a row have failed.
+  public private(set) var failures = 0
+  private let path: String
+  /// The watch goes on behind this version. Nil calls for a list.
+  private var version: String?
+  private var status = 0
+  /// This holds a list, a refusal, or the start of a watch's line.
+  private var unread = ByteBuffer()
+
+  /// The server ends a watch after this time, so that a dead connection is noticed.
+  public static let watchSeconds = 120
+
+  /// The path may have a query, such as a label selector.
+  public init(path: String) {
+    self.path = path
+  }
+
+  /// The next request is a GET of this path and query.
+  public var target: String {
+    guard let version else { return path }
+    return path + (path.contains("?") ? "&" : "?") + "watch=true&allowWatchBookmarks=true"
+      + "&timeoutSeconds=\(Self.watchSeconds)&resourceVersion=\(version)"
+  }
+
+  private var isWatching: Bool { version != nil && status == 200 }
+
+  /// Takes the HTTP status of an answer.
+  public mutating func begin(status: Int) {
+    self.status = status
+    unread.removeAll()
+  }
+
+  /// Takes a part of the body. If this fails, the shell hangs up and calls `fail`.
+  public mutating func receive(_ bytes: Bytes, into changes: inout [CollectionChange])
+    throws(APIFailure)
+  {
+    var rest = bytes
+    while isWatching, let end = rest.firstOffset(where: { $0 == UInt8(ascii: "\n") }) {
+      unread.write(rest.prefix(end))
+      rest = rest.dropFirst(end + 1)
+      if let change = try read(event: unread.take()) { changes.append(change) }
+    }
+    unread.write(rest)
+  }
+
+  /// Takes the end of the answer. If this fails, the shell calls `fail`.
+  public mutating func end(into changes: inout [CollectionChange]) throws(APIFailure) {
+    if !isWatching {
+      let list = try JSONValue(answer: unread.take(), status: status)
+      guard let items = list["items"], let listed = Self.version(of: list) else {
+        throw APIFailure("\(path) is no collection that can be watched", status: 400)
+      }
+      version = listed
+      changes.append(.listed(items.array ?? []))
+    }
+    failures = 0
+  }
+
+  /// Takes the failure of a request.
+  public mutating func fail(_ failure: APIFailure, into changes: inout [CollectionChange]) {
+    failures += 1
+    // The kind is gone, the version is compacted, or a restored store has not reached it.
+    if [404, 410, 504].contains(failure.status) { version = nil }
+    if failure.status != 410 { changes.append(.interrupted(failure)) }
+  }
+
+  private mutating func read(event line: Bytes) throws(APIFailure) -> CollectionChange? {
+    let event = try JSONValue(answer: line, status: status)
+    let object = event["object"] ?? .null
+    guard event["type"] != "ERROR" else {
+      throw APIFailure(status: Int(object["code"]?.int64 ?? 500), body: Bytes(object.text()))
+    }
+    failures = 0
+    version = Self.version(of: object) ?? version
+    switch event["type"]?.string {
+    case "ADDED", "MODIFIED": return .changed(object)
+    case "DELETED": return .removed(object)
+    default: return nil
+    }
+  }
+
+  private static func version(of object: JSONValue) -> String? {
+    object["metadata"]?["resourceVersion"]?.string
+  }
+}

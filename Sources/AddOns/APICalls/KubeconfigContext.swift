@@ -1,0 +1,92 @@
+public import Base
+public import HTTP
+import JSON
+
+/// One context of a kubeconfig: where the API server is, and who asks it.
+public struct KubeconfigContext: Hashable, Sendable {
+  public let server: URL
+  /// The server's certificate must bear this name.
+  public let serverName: String
+  public let namespace: String
+  /// Nil trusts the system's authorities.
+  public let authority: PEM?
+  public let certificate: PEM?
+  public let key: PEM?
+  public let token: String?
+
+  /// A kubeconfig names a file, or holds its text.
+  public enum PEM: Hashable, Sendable {
+    case file(String)
+    case text(Bytes)
+  }
+
+  /// Reads the context `name`, or else the current one. Relative paths begin at `folder`.
+  ///
+  /// Fails if an entry is missing, or asks for a way of connecting that only kubectl has.
+  public init(_ name: String?, in text: Bytes, folder: String) throws(APIFailure) {
+    let config: JSONValue
+    do {
+      config = try YAMLDocument.documents(in: text).first?.value ?? .null
+    } catch {
+      throw APIFailure("it is no YAML: \(error)")
+    }
+    guard let name = name ?? config["current-context"]?.string, !name.isEmpty else {
+      throw APIFailure("it has no current-context; choose one with --context")
+    }
+    let context = try Self.entry("context", name, in: config)
+    let cluster = try Self.entry("cluster", context["cluster"]?.string ?? "", in: config)
+    let user = try Self.entry("user", context["user"]?.string ?? "", in: config)
+    try Self.refuse(["insecure-skip-tls-verify", "proxy-url"], in: cluster)
+    try Self.refuse(["exec", "auth-provider", "username", "tokenFile", "as"], in: user)
+    server = try Self.server(cluster["server"]?.string ?? "")
+    serverName = cluster["tls-server-name"]?.string ?? server.host
+    namespace = context["namespace"]?.string ?? "default"
+    authority = try Self.pem("certificate-authority", in: cluster, folder: folder)
+    certificate = try Self.pem("client-certificate", in: user, folder: folder)
+    key = try Self.pem("client-key", in: user, folder: folder)
+    token = user["token"]?.string?.filter { !$0.isWhitespace }
+    guard (certificate == nil) == (key == nil) else {
+      throw APIFailure("client-certificate and client-key belong together")
+    }
+  }
+
+  private static func entry(_ kind: String, _ name: String, in config: JSONValue)
+    throws(APIFailure) -> JSONValue
+  {
+    let found = config[kind + "s"]?.array?.first { $0["name"]?.string == name }
+    guard let entry = found?[kind] else { throw APIFailure("it has no \(kind) \"\(name)\"") }
+    return entry
+  }
+
+  private static func refuse(_ fields: [String], in entry: JSONValue) throws(APIFailure) {
+    let unset: [JSONValue] = [.null, false, ""]
+    guard let field = fields.first(where: { !unset.contains(entry[$0] ?? .null) }) else { return }
+    throw APIFailure(
+      "\"\(field)\" is not supported; give the server's authority, and a certificate or a token")
+  }
+
+  private static func server(_ text: String) throws(APIFailure) -> URL {
+    let refusal = APIFailure("the server \"\(text)\" is not of the form https://HOST:PORT")
+    let url: URL
+    do {
+      url = try URL(text)
+    } catch {
+      throw refusal
+    }
+    guard url.scheme == "https", url.target == "/" else { throw refusal }
+    return url
+  }
+
+  private static func pem(_ field: String, in entry: JSONValue, folder: String)
+    throws(APIFailure) -> PEM?
+  {
+    if let data = entry[field + "-data"]?.string, !data.isEmpty {
+      guard let text = Base64.decode(data.filter { !$0.isWhitespace }) else {
+        throw APIFailure("\(field)-data is not Base64")
+      }
+      return .text(text)
+    }
+    guard let path = entry[field]?.string, !path.isEmpty else { return nil }
+    return .file(path.hasPrefix("/") ? path : "\(folder)/\(path)")
+  }
+}
