@@ -228,6 +228,7 @@ let table = [
     ["Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "APICalls"]),
 
   Row("Series", "AddOns", .pure, ["Base", "Regex"]),
+  Row("PromQL", "AddOns", .pure, ["Base", "Regex", "Series"]),
 
   Row(
     "Simulator", "Simulation", .shell,

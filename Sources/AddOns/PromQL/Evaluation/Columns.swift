@@ -1,0 +1,61 @@
+import Series
+
+/// The samples of several series, ordered by step. A column holds the values of one step, in the
+/// order of their series.
+struct Columns {
+  /// All columns lie here one behind the other.
+  private var values: [Double]
+  /// For each index into a column, this has the index of the series that the value came from.
+  private(set) var owners: [Int]
+  /// Column n begins at `starts[n]` and ends at the next one's start.
+  private var starts: [Int]
+  private let steps: Steps
+  /// No step outside of these has a value.
+  let occupied: Range<Int>
+
+  /// Sorts by counting, in a time that is linear in the samples and the occupied steps.
+  init(_ members: [TimeSeries], at steps: Steps) {
+    let first = members.compactMap { $0.samples.first?.time }.min().map(steps.index(at:)) ?? 0
+    let last = members.compactMap { $0.samples.last?.time }.max().map(steps.index(at:)) ?? -1
+    self.steps = steps
+    occupied = first..<(last + 1)
+    values = Array(repeating: 0, count: members.sampleCount)
+    owners = Array(repeating: 0, count: values.count)
+    starts = Array(repeating: 0, count: occupied.count + 1)
+    for series in members {
+      for sample in series.samples { starts[steps.index(at: sample.time) - first + 1] += 1 }
+    }
+    for column in 0..<occupied.count { starts[column + 1] += starts[column] }
+    var free = starts
+    for (owner, series) in members.enumerated() {
+      for sample in series.samples {
+        let column = steps.index(at: sample.time) - first
+        values[free[column]] = sample.value
+        owners[free[column]] = owner
+        free[column] += 1
+      }
+    }
+  }
+
+  subscript(step: Int) -> ArraySlice<Double> {
+    guard occupied.contains(step) else { return [] }
+    return values[starts[step - occupied.lowerBound]..<starts[step - occupied.lowerBound + 1]]
+  }
+
+  /// Makes one sample of each column that has values.
+  func reduce(_ value: (ArraySlice<Double>, _ step: Int) -> Double) -> [Sample] {
+    occupied.compactMap { step in
+      let column = self[step]
+      return column.isEmpty ? nil : Sample(time: steps[step], value: value(column, step))
+    }
+  }
+}
+
+extension Evaluator {
+  /// Makes the columns and charges for their steps, which may be many more than their samples.
+  func columns(of members: [TimeSeries], at steps: Steps) throws(EvaluationError) -> Columns {
+    let columns = Columns(members, at: steps)
+    try charge(columns.occupied.count * Cost.storedSample)
+    return columns
+  }
+}

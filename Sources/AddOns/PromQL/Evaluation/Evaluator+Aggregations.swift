@@ -1,0 +1,97 @@
+import Series
+
+/// Evaluates `sum`, `topk` and their like, one group at a time.
+extension Evaluator {
+  func aggregate(_ aggregation: Aggregation, at steps: Steps) throws -> [TimeSeries] {
+    let (kind, arguments) = (aggregation.kind, aggregation.arguments)
+    let parameter = kind.parameter == .scalar ? try scalars(of: arguments[0], at: steps) : []
+    let input = try series(of: arguments[arguments.count - 1], at: steps)
+    var groups = input.grouped(by: aggregation.grouping.key)
+
+    func reduce(_ value: (ArraySlice<Double>, _ step: Int) -> Double) throws -> [TimeSeries] {
+      try groups.map { key, members in
+        TimeSeries(labels: key, samples: try columns(of: members, at: steps).reduce(value))
+      }
+    }
+    switch kind {
+    case .sum: return try reduce { values, _ in values.sum }
+    case .avg: return try reduce { values, _ in values.mean }
+    case .min: return try reduce { values, _ in values.least }
+    case .max: return try reduce { values, _ in values.greatest }
+    case .count: return try reduce { values, _ in Double(values.count) }
+    case .group: return try reduce { _, _ in 1 }
+    // Across series a single value has no variance, even if it is NaN.
+    case .stdvar: return try reduce { values, _ in values.count == 1 ? 0 : values.variance }
+    case .stddev: return try reduce { values, _ in values.count == 1 ? 0 : values.deviation }
+    case .quantile: return try reduce { values, step in values.quantile(parameter[step]) }
+    case .countValues:
+      let name = arguments[0].string
+      guard Labels.isPlain(name: name) else { throw EvaluationError.invalidLabelName(name) }
+      groups = try groups.flatMap { try split($0.members, key: $0.key, byValueInto: name) }
+        .grouped { $0 }
+      return try reduce { values, _ in Double(values.count) }
+    case .topk, .bottomk:
+      let counts = try parameter.map(Self.count)
+      return try groups.flatMap {
+        try extremes(of: $0.members, counts: counts, isDescending: kind == .topk, at: steps)
+      }
+    }
+  }
+
+  private static func count(_ parameter: Double) throws(EvaluationError) -> Int {
+    guard let count = Int(exactly: parameter.rounded(.towardZero)) else {
+      throw .countOverflow(parameter)
+    }
+    return max(0, count)
+  }
+
+  /// Keeps at each step the first samples in the order of their values.
+  private func extremes(
+    of members: [TimeSeries], counts: [Int], isDescending: Bool, at steps: Steps
+  )
+    throws -> [TimeSeries]
+  {
+    let columns = try columns(of: members, at: steps)
+    var kept = members.map { TimeSeries(labels: $0.labels, samples: []) }
+    for step in columns.occupied {
+      let column = columns[step]
+      try charge(Function.Effort.sorting.units(for: column.count))
+      let ranking = column.indices.sorted { column[$0].ranks(before: column[$1], isDescending) }
+      for index in ranking.prefix(counts[step]) {
+        kept[columns.owners[index]].samples.append(Sample(time: steps[step], value: column[index]))
+      }
+    }
+    return kept.filter { !$0.samples.isEmpty }.sortedByValue(isDescending: isDescending)
+  }
+
+  /// Makes a series for each value of each member. Its labels are `key` and the value as a text.
+  private func split(_ members: [TimeSeries], key: Labels, byValueInto name: String) throws
+    -> [TimeSeries]
+  {
+    // A series' labels and arrays take about the memory of so many samples.
+    let samplesPerSeries = 32
+    return try members.flatMap { series in
+      let parts = Dictionary(grouping: series.samples) { $0.value.bitPattern }
+      try hold(samples: parts.count * samplesPerSeries)
+      return parts.sorted { $0.key < $1.key }.map { _, samples in
+        var labels = key
+        labels[name] = GoFloat.fixed(samples[0].value)
+        return TimeSeries(labels: labels, samples: samples)
+      }
+    }
+  }
+}
+
+extension [TimeSeries] {
+  /// The order shows only in an instant query, so the first sample decides.
+  func sortedByValue(isDescending: Bool) -> [TimeSeries] {
+    sorted { $0.samples[0].value.ranks(before: $1.samples[0].value, isDescending) }
+  }
+}
+
+extension Double {
+  /// NaN comes last in both directions.
+  fileprivate func ranks(before other: Double, _ isDescending: Bool) -> Bool {
+    other.isNaN ? !isNaN : isDescending ? self > other : self < other
+  }
+}

@@ -1,0 +1,75 @@
+import Series
+
+/// Evaluates one query, and counts what that takes.
+///
+/// Each node of the tree is evaluated once, for all steps. So labels are compared once for each
+/// series, and stored samples are read once for each selector. A scalar is one series without
+/// labels that has a sample at every step.
+final class Evaluator {
+  let source: any SeriesSource
+  /// `@ start()` and `@ end()` mean the ends of this span, also within a subquery.
+  let span: ClosedRange<Int64>
+  private let limits: QueryLimits
+  private var heldSamples = 0
+  private var work = 0
+
+  /// These are rough costs in the units of `QueryLimits.workMax`.
+  enum Cost {
+    static let storedSample = 4
+    static let resultSample = 16
+    static let labelByte = 16
+    static let series = 1000
+  }
+
+  init(source: any SeriesSource, span: ClosedRange<Int64>, limits: QueryLimits) {
+    precondition(span.clamped(to: QueryLimits.times) == span)
+    self.source = source
+    self.span = span
+    self.limits = limits
+  }
+
+  /// Evaluates a scalar or an instant vector. No series is empty, and no two have equal labels.
+  func series(of expression: Expression, at steps: Steps) throws -> [TimeSeries] {
+    guard !steps.isEmpty else { return [] }
+    let heldBefore = heldSamples
+    // Any node may need an array with one entry for each step.
+    try hold(samples: steps.count)
+    let result = try evaluate(expression, at: steps)
+    // The operands have been released by now.
+    heldSamples = heldBefore
+    try hold(samples: result.sampleCount)
+    try charge(result.sampleCount * Cost.resultSample + result.count * Cost.series + steps.count)
+    return result
+  }
+
+  /// Returns a scalar's value at each step.
+  func scalars(of expression: Expression, at steps: Steps) throws -> [Double] {
+    try series(of: expression, at: steps)[0].samples.map { $0.value }
+  }
+
+  private func evaluate(_ expression: Expression, at steps: Steps) throws -> [TimeSeries] {
+    switch expression {
+    case .number(let number): Self.scalar(at: steps) { _ in number }
+    case .selector(let matchers, let timing): try select(matchers, timing, at: steps) { $0.value }
+    case .negation(let operand): try series(of: operand, at: steps).mapValues { -$0.value }
+    case .binary(let operation): try combine(operation, at: steps)
+    case .aggregation(let aggregation): try aggregate(aggregation, at: steps)
+    case .call(let function, let arguments): try call(function, arguments, at: steps)
+    case .text, .window: preconditionFailure("types were checked")
+    }
+  }
+
+  static func scalar(at steps: Steps, _ value: (_ time: Int64) -> Double) -> [TimeSeries] {
+    [TimeSeries(labels: [:], samples: steps.map { Sample(time: $0, value: value($0)) })]
+  }
+
+  func hold(samples count: Int) throws(EvaluationError) {
+    heldSamples += count
+    guard heldSamples <= limits.samplesMax else { throw .tooManySamples(limit: limits.samplesMax) }
+  }
+
+  func charge(_ units: Int) throws(EvaluationError) {
+    work += units
+    guard work <= limits.workMax else { throw .tooMuchWork }
+  }
+}

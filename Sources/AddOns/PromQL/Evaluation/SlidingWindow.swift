@@ -1,0 +1,45 @@
+import Series
+
+/// The span of time that a selector looks at, as it moves from step to step. All are milliseconds.
+struct SlidingWindow {
+  let steps: Steps
+  let length: Int64
+  /// With `@` the window does not move, but ends at this time less the offset.
+  let anchor: Int64?
+  let offset: Int64
+
+  /// The windows of all steps lie within these times.
+  var times: ClosedRange<Int64> {
+    bounds(at: steps[0]).lowerBound...bounds(at: steps[steps.count - 1]).upperBound
+  }
+
+  /// Both ends belong to the window, as in Prometheus 2.
+  func bounds(at time: Int64) -> ClosedRange<Int64> {
+    let end = (anchor ?? time) - offset
+    return (end - length)...end
+  }
+
+  /// Asks for a value at each step whose window has samples, and gives it their indices. Both ends
+  /// only move forward, and gaps are jumped over, so the cost is that of the samples and the values.
+  func slide(over samples: [Sample], value: (_ step: Int, Range<Int>) throws -> Double?) rethrows
+    -> [Sample]
+  {
+    var result: [Sample] = []
+    var (step, first, end) = (0, 0, 0)
+    while step < steps.endIndex {
+      let window = bounds(at: steps[step])
+      while end < samples.count, samples[end].time <= window.upperBound { end += 1 }
+      while first < end, samples[first].time < window.lowerBound { first += 1 }
+      guard first < samples.count else { break }
+      guard first < end else {
+        step = steps.partitionPoint { bounds(at: $0).upperBound >= samples[first].time }
+        continue
+      }
+      if let value = try value(step, first..<end) {
+        result.append(Sample(time: steps[step], value: value))
+      }
+      step += 1
+    }
+    return result
+  }
+}

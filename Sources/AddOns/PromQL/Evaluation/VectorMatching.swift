@@ -1,0 +1,107 @@
+import Series
+
+/// Pairs the series of two instant vectors, as `on`, `ignoring` and `group_left` say.
+///
+/// A match has to be unique at each step, but not over the whole range: a pod's series may be
+/// followed by that of its successor.
+struct VectorMatching {
+  let operation: BinaryOperation
+  let steps: Steps
+  let evaluator: Evaluator
+
+  private var modifiers: BinaryOperation.Modifiers { operation.modifiers }
+  /// With `group_right` the left side is the one that has one series for each match.
+  private var isSwapped: Bool { modifiers.cardinality == .oneToMany }
+
+  /// Keeps the samples that have a match at their step, or those that have none.
+  func samples(of vector: [TimeSeries], matchedIn other: [TimeSeries], are wanted: Bool) throws
+    -> [TimeSeries]
+  {
+    var kept = vector
+    let places = places(in: vector)
+    let partners = Dictionary(grouping: other) { modifiers.matching.key(of: $0.labels) }
+    for (key, indices) in places {
+      let columns = try evaluator.columns(of: partners[key] ?? [], at: steps)
+      for index in indices {
+        kept[index].samples.removeAll { columns[steps.index(at: $0.time)].isEmpty == wanted }
+      }
+    }
+    return kept.filter { !$0.samples.isEmpty }
+  }
+
+  /// Applies the operator to each pair. The result has the order of the side with many series.
+  func join(_ left: [TimeSeries], _ right: [TimeSeries]) throws -> [TimeSeries] {
+    let (many, one) = isSwapped ? (right, left) : (left, right)
+    let places = places(in: many)
+    let sizes = many.sizes(at: steps)
+    var results = [[TimeSeries]](repeating: [], count: many.count)
+    for (key, partners) in one.grouped(by: modifiers.matching.key) {
+      let columns = try evaluator.columns(of: partners, at: steps)
+      // Prometheus overlooks duplicates at the steps where the other side is empty.
+      if let step = columns.occupied.first(where: { columns[$0].count > 1 && sizes[$0] > 0 }) {
+        let twins = columns[step].indices.map { partners[columns.owners[$0]].labels }
+        throw EvaluationError.manyToMany(key: key, isOnLeft: isSwapped, twins[0], twins[1])
+      }
+      let indices = places[key] ?? []
+      for index in indices { results[index] = try pair(many[index], with: partners, columns) }
+      if indices.count > 1 { try checkUnique(indices.flatMap { results[$0] }) }
+    }
+    return try Array(results.joined()).merged()
+  }
+
+  /// Lists the indices of the series by the labels that they are matched on.
+  private func places(in vector: [TimeSeries]) -> [Labels: [Int]] {
+    Dictionary(grouping: vector.indices) { modifiers.matching.key(of: vector[$0].labels) }
+  }
+
+  /// Begins a new series whenever the partner changes, since labels may be copied from it.
+  private func pair(_ series: TimeSeries, with partners: [TimeSeries], _ columns: Columns) throws
+    -> [TimeSeries]
+  {
+    var runs: [TimeSeries] = []
+    var lastPartner: Int?
+    for sample in series.samples {
+      let column = columns[steps.index(at: sample.time)]
+      guard let other = column.first else { continue }
+      let (left, right) = isSwapped ? (other, sample.value) : (sample.value, other)
+      guard let value = operation.apply(left, right, keeping: left) else { continue }
+      let partner = columns.owners[column.startIndex]
+      if partner != lastPartner {
+        try evaluator.charge(Evaluator.Cost.series)
+        let labels = resultLabels(series.labels, partner: partners[partner].labels)
+        runs.append(TimeSeries(labels: labels, samples: []))
+        lastPartner = partner
+      }
+      runs[runs.count - 1].samples.append(Sample(time: sample.time, value: value))
+    }
+    return runs
+  }
+
+  private func resultLabels(_ own: Labels, partner: Labels) -> Labels {
+    var labels = operation.keepsName ? own : own.withoutName
+    if modifiers.cardinality == .oneToOne { return modifiers.matching.filter(labels) }
+    for name in modifiers.copiedLabels { labels[name] = partner[name] }
+    return labels
+  }
+
+  /// Checks the results that have one key in common.
+  private func checkUnique(_ results: [TimeSeries]) throws(EvaluationError) {
+    guard modifiers.cardinality == .oneToOne else {
+      _ = try results.merged(or: .ambiguousGrouping)
+      return
+    }
+    let columns = Columns(results, at: steps)
+    if columns.occupied.contains(where: { columns[$0].count > 1 }) { throw .implicitManyToOne }
+  }
+}
+
+extension [TimeSeries] {
+  /// Counts for each step the series that have a sample there.
+  func sizes(at steps: Steps) -> [Int] {
+    var sizes = [Int](repeating: 0, count: steps.count)
+    for series in self {
+      for sample in series.samples { sizes[steps.index(at: sample.time)] += 1 }
+    }
+    return sizes
+  }
+}

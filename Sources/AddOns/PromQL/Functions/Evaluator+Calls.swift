@@ -1,0 +1,98 @@
+import Series
+
+/// Evaluates calls of functions.
+extension Evaluator {
+  func call(_ function: Function, _ arguments: [Expression], at steps: Steps) throws -> [TimeSeries]
+  {
+    switch function.body {
+    case .ofValue(let value): try map(arguments, at: steps, by: value)
+    case .ofWindow(let effort, let value): try reduce(arguments, effort, at: steps, by: value)
+    case .time: Self.scalar(at: steps) { $0.inSeconds }
+    case .pi: Self.scalar(at: steps) { _ in .pi }
+    case .vector: try series(of: arguments[0], at: steps)
+    case .scalar: try onlyValue(of: arguments[0], at: steps)
+    case .timestamp: try timestamps(of: arguments[0], at: steps)
+    case .absent: try absence(of: arguments[0], at: steps)
+    case .lastOverTime:
+      try reduce(arguments[0].range, at: steps) { window, _ in window.values.last }
+    case .sort(let isDescending):
+      try series(of: arguments[0], at: steps).sortedByValue(isDescending: isDescending)
+    case .labelReplace: try replaceLabel(arguments, at: steps)
+    case .labelJoin: try joinLabels(arguments, at: steps)
+    case .histogramQuantile: try histogramQuantile(arguments[0], of: arguments[1], at: steps)
+    }
+  }
+
+  private func map(_ arguments: [Expression], at steps: Steps, by value: Function.OfValue) throws
+    -> [TimeSeries]
+  {
+    // A function of dates that is given no vector tells of the present.
+    let vector =
+      try arguments.first { $0.type == .vector }.map { try series(of: $0, at: steps) }
+      ?? Self.scalar(at: steps) { $0.inSeconds }
+    let scalars = try scalars(among: arguments, at: steps)
+    return try vector.mapValues {
+      value($0.value, Function.Scalars(columns: scalars, step: steps.index(at: $0.time)))
+    }
+  }
+
+  private func reduce(
+    _ arguments: [Expression], _ effort: Function.Effort, at steps: Steps,
+    by value: Function.OfWindow
+  ) throws -> [TimeSeries] {
+    let scalars = try scalars(among: arguments, at: steps)
+    let range = arguments.filter { $0.type == .matrix }[0].range
+    let reduced = try reduce(range, at: steps) { window, step in
+      try charge(effort.units(for: window.indices.count) + window.resetCount)
+      return try value(window, Function.Scalars(columns: scalars, step: step))
+    }
+    return try reduced.map { TimeSeries(labels: $0.labels.withoutName, samples: $0.samples) }
+      .merged()
+  }
+
+  private func scalars(among arguments: [Expression], at steps: Steps) throws -> [[Double]] {
+    try arguments.filter { $0.type == .scalar }.map { try scalars(of: $0, at: steps) }
+  }
+
+  private func onlyValue(of vector: Expression, at steps: Steps) throws -> [TimeSeries] {
+    let columns = try columns(of: try series(of: vector, at: steps), at: steps)
+    return Self.scalar(at: steps) { time in
+      let column = columns[steps.index(at: time)]
+      return column.count == 1 ? column[column.startIndex] : .nan
+    }
+  }
+
+  /// Only a selector's samples have times of their own. Computed ones have that of their step.
+  private func timestamps(of vector: Expression, at steps: Steps) throws -> [TimeSeries] {
+    guard case .selector(let matchers, let timing) = vector else {
+      return try series(of: vector, at: steps).mapValues { $0.time.inSeconds }
+    }
+    return try select(matchers, timing, at: steps) { $0.time.inSeconds }.mapValues { $0.value }
+  }
+
+  private func absence(of vector: Expression, at steps: Steps) throws -> [TimeSeries] {
+    let present =
+      vector.type == .matrix
+      ? try reduce(vector.range, at: steps) { _, _ in 1 } : try series(of: vector, at: steps)
+    let samples = zip(steps, present.sizes(at: steps)).compactMap { time, size in
+      size == 0 ? Sample(time: time, value: 1) : nil
+    }
+    return samples.isEmpty ? [] : [TimeSeries(labels: vector.requiredLabels, samples: samples)]
+  }
+}
+
+extension Expression {
+  /// A selector asks for these labels by `=`, and has no later matcher for them.
+  fileprivate var requiredLabels: Labels {
+    var matchers: [LabelMatcher] = []
+    if case .selector(let own, _) = self { matchers = own }
+    if case .window(let range) = self, case .stored(let own) = range.origin { matchers = own }
+    var labels: Labels = [:]
+    var seen: Set<String> = []
+    for matcher in matchers {
+      let isFirst = matcher.relation == .equals && seen.insert(matcher.name).inserted
+      labels[matcher.name] = isFirst ? matcher.value : ""
+    }
+    return labels.withoutName
+  }
+}

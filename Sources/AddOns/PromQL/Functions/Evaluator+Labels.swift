@@ -1,0 +1,50 @@
+import Regex
+import Series
+
+/// Evaluates `label_replace` and `label_join`. Nested calls can double a label again and again, so
+/// its bytes are charged before they are made.
+extension Evaluator {
+  func replaceLabel(_ arguments: [Expression], at steps: Steps) throws -> [TimeSeries] {
+    let (template, name, text) = (arguments[2].string, arguments[3].string, arguments[4].string)
+    let pattern: CapturingPattern
+    do {
+      pattern = try CapturingPattern("^(?:\(text))$")
+    } catch {
+      throw EvaluationError.invalidPattern(text)
+    }
+    let references = template.count { $0 == "$" }
+    return try setLabel(arguments, in: "label_replace", at: steps) { labels in
+      let length = labels[name].utf8.count
+      let bytesMax = template.utf8.count + references * length
+      try charge(pattern.size * (length + 1) + bytesMax * Cost.labelByte)
+      return pattern.expand(template, in: labels[name])
+    }
+  }
+
+  func joinLabels(_ arguments: [Expression], at steps: Steps) throws -> [TimeSeries] {
+    let (separator, names) = (arguments[2].string, arguments.dropFirst(3).map(\.string))
+    return try setLabel(arguments, in: "label_join", at: steps) { labels in
+      let parts = names.map { labels[$0] }
+      for part in parts {
+        try charge((1 + part.utf8.count + separator.utf8.count) * Cost.labelByte)
+      }
+      return parts.joined(separator: separator)
+    }
+  }
+
+  /// The first two arguments are the vector and the label's name. Nil leaves a series as it is.
+  private func setLabel(
+    _ arguments: [Expression], in function: String, at steps: Steps,
+    to value: (Labels) throws -> String?
+  ) throws -> [TimeSeries] {
+    let name = arguments[1].string
+    guard Labels.isPlain(name: name) else {
+      throw EvaluationError.invalidDestination(name, function: function)
+    }
+    var vector = try series(of: arguments[0], at: steps)
+    for index in vector.indices {
+      if let value = try value(vector[index].labels) { vector[index].labels[name] = value }
+    }
+    return try vector.merged()
+  }
+}

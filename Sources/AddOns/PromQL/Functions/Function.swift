@@ -1,0 +1,74 @@
+/// A function of PromQL: its types, and how it is evaluated.
+struct Function: Sendable {
+  /// The last parameter's type is also that of any further arguments.
+  let parameters: [ValueType]
+  let argumentCounts: ClosedRange<Int>
+  let result: ValueType
+  let body: Body
+
+  /// A call's scalar arguments, at one step.
+  struct Scalars {
+    let columns: [[Double]]
+    let step: Int
+
+    subscript(index: Int) -> Double { columns[index][step] }
+  }
+
+  typealias OfValue = @Sendable (Double, Scalars) -> Double?
+  typealias OfWindow = @Sendable (Window, Scalars) throws -> Double?
+
+  enum Body {
+    /// Maps each sample of an instant vector. Nil drops the sample.
+    case ofValue(OfValue)
+    /// Reduces each window of a range vector. Nil gives no sample.
+    case ofWindow(Effort, OfWindow)
+    case sort(isDescending: Bool)
+    case time, pi, scalar, vector, timestamp, lastOverTime, absent
+    case labelReplace, labelJoin, histogramQuantile
+  }
+
+  /// Says how the work for one window grows with its samples.
+  enum Effort {
+    case constant, linear, sorting
+
+    func units(for count: Int) -> Int {
+      switch self {
+      case .constant: 1
+      case .linear: count
+      case .sorting: 2 * count * (Int.bitWidth - count.leadingZeroBitCount)
+      }
+    }
+  }
+
+  init(
+    _ parameters: [ValueType], counts: ClosedRange<Int>? = nil, result: ValueType = .vector,
+    _ body: Body
+  ) {
+    self.parameters = parameters
+    argumentCounts = counts ?? parameters.count...parameters.count
+    self.result = result
+    self.body = body
+  }
+
+  static let named = Dictionary(
+    uniqueKeysWithValues: [ofVectors, ofNumbers, ofDates, ofWindows].joined().map { ($0, $1) })
+
+  private static let ofVectors: [String: Function] = [
+    "time": Function([], result: .scalar, .time),
+    "pi": Function([], result: .scalar, .pi),
+    "scalar": Function([.vector], result: .scalar, .scalar),
+    "vector": Function([.scalar], .vector),
+    "timestamp": Function([.vector], .timestamp),
+    "absent": Function([.vector], .absent),
+    "sort": Function([.vector], .sort(isDescending: false)),
+    "sort_desc": Function([.vector], .sort(isDescending: true)),
+    "label_replace": Function([.vector, .string], counts: 5...5, .labelReplace),
+    "label_join": Function([.vector, .string], counts: 3...Int.max, .labelJoin),
+    "histogram_quantile": Function([.scalar, .vector], .histogramQuantile),
+    // These drop all samples but native histograms, which are never stored. Dashboards for both
+    // kinds of histograms call them, and fall back on the buckets by `or`.
+    "histogram_count": Function([.vector], .ofValue { _, _ in nil }),
+    "histogram_sum": Function([.vector], .ofValue { _, _ in nil }),
+    "histogram_fraction": Function([.scalar, .scalar, .vector], .ofValue { _, _ in nil }),
+  ]
+}

@@ -1,0 +1,28 @@
+import Base
+public import Series
+
+extension Labels {
+  /// A computed value is no longer that of the metric, so most operations drop its name.
+  public var withoutName: Labels {
+    var labels = self
+    labels[Self.metricName] = ""
+    return labels
+  }
+
+  /// Writes the labels as Prometheus does in messages: `{__name__="up", job="api"}`.
+  public var selectorText: String {
+    "{" + pairs.map { "\($0.name)=\(GoText.quoted($0.value))" }.joined(separator: ", ") + "}"
+  }
+
+  /// Tells whether a label's name needs no quotes. A metric's name may also have colons.
+  public static func isPlain(name: String, allowsColons: Bool = false) -> Bool {
+    name.utf8.first?.isDigit == false
+      && name.utf8.allSatisfy { $0.isWordPart || (allowsColons && $0 == UInt8(ascii: ":")) }
+  }
+}
+
+extension UInt8 {
+  var isDigit: Bool { (0x30...0x39).contains(self) }
+  var isLetter: Bool { (0x61...0x7A).contains(self | 0x20) }
+  var isWordPart: Bool { isDigit || isLetter || self == UInt8(ascii: "_") }
+}

@@ -1,0 +1,113 @@
+/// Writes numbers as Go's `strconv.FormatFloat` does, which Prometheus' clients expect.
+///
+/// Without a precision the digits are the fewest that read back as the same number.
+public enum GoFloat {
+  /// Writes `%f`. The precision counts the digits behind the point.
+  public static func fixed(_ number: Double, precision: Int? = nil) -> String {
+    write(number, isExact: precision != nil) { decimal in
+      if let precision { decimal.round(toDigits: decimal.point + precision) }
+      return decimal.fixed(places: precision)
+    }
+  }
+
+  /// Writes `%e`. The precision counts the digits behind the point.
+  public static func scientific(_ number: Double, precision: Int? = nil) -> String {
+    write(number, isExact: precision != nil) { decimal in
+      if let precision { decimal.round(toDigits: precision + 1) }
+      return decimal.scientific(places: precision)
+    }
+  }
+
+  /// Writes `%g`: with an exponent only if that is large. The precision counts all digits.
+  public static func general(_ number: Double, precision: Int? = nil) -> String {
+    write(number, isExact: precision != nil) { decimal in
+      let digits = max(1, precision ?? 6)
+      if precision != nil { decimal.round(toDigits: digits) }
+      return (-4..<digits).contains(decimal.point - 1)
+        ? decimal.fixed(places: nil) : decimal.scientific(places: nil)
+    }
+  }
+
+  private static func write(
+    _ number: Double, isExact: Bool, _ format: (inout DecimalDigits) -> String
+  ) -> String {
+    guard number.isFinite else { return number.isNaN ? "NaN" : number < 0 ? "-Inf" : "+Inf" }
+    let size = number.magnitude
+    var decimal = isExact && size > 0 ? DecimalDigits(exactly: size) : DecimalDigits(shortest: size)
+    return (number.sign == .minus ? "-" : "") + format(&decimal)
+  }
+}
+
+/// A finite number without its sign, as decimal digits.
+private struct DecimalDigits {
+  /// Each is 0 to 9, and neither the first nor the last is 0.
+  private var digits: [UInt8]
+  /// So many digits stand before the point. It is negative if zeros follow the point.
+  private(set) var point: Int
+
+  init(shortest number: Double) {
+    let parts = Array(number.description.utf8).split(separator: UInt8(ascii: "e"))
+    let exponent = parts.dropFirst().first.flatMap { Int(String(decoding: $0, as: UTF8.self)) }
+    digits = parts[0].filter { $0.isDigit }.map { $0 - UInt8(ascii: "0") }
+    point = parts[0].prefix { $0.isDigit }.count + (exponent ?? 0)
+    trim()
+  }
+
+  /// A number is a whole one times a power of two, and to halve is to multiply by five tenths.
+  init(exactly number: Double) {
+    let width = number.significandWidth
+    let whole = UInt64(number.significand * Double(1 << width))
+    let exponent = number.exponent - width
+    digits = String(whole).utf8.map { $0 - UInt8(ascii: "0") }
+    point = digits.count + min(0, exponent)
+    for _ in 0..<abs(exponent) { multiply(by: exponent > 0 ? 2 : 5) }
+    trim()
+  }
+
+  /// A tie goes to the even neighbour.
+  mutating func round(toDigits count: Int) {
+    guard count < digits.count else { return }
+    let isTie = self[count] == 5 && digits.count == count + 1
+    let goesUp = isTie ? self[count - 1] % 2 == 1 : self[count] >= 5
+    digits.removeLast(digits.count - max(0, count))
+    if goesUp { multiply(by: 1, adding: 1) }
+    trim()
+  }
+
+  func fixed(places: Int?) -> String {
+    let places = places ?? digits.count - point
+    let whole = point > 0 ? text(0..<point) : "0"
+    return places > 0 ? whole + "." + text(point..<(point + places)) : whole
+  }
+
+  func scientific(places: Int?) -> String {
+    var mantissa = self
+    mantissa.point = 1
+    let exponent = abs(point - 1)
+    return
+      "\(mantissa.fixed(places: places))e\(point > 0 ? "+" : "-")\(exponent / 10)\(exponent % 10)"
+  }
+
+  private subscript(index: Int) -> UInt8 { digits.indices.contains(index) ? digits[index] : 0 }
+
+  private func text(_ indices: Range<Int>) -> String {
+    String(decoding: indices.map { self[$0] + UInt8(ascii: "0") }, as: UTF8.self)
+  }
+
+  private mutating func multiply(by factor: UInt8, adding term: UInt8 = 0) {
+    var carry = term
+    for index in digits.indices.reversed() {
+      (carry, digits[index]) = (digits[index] * factor + carry).quotientAndRemainder(dividingBy: 10)
+    }
+    guard carry > 0 else { return }
+    digits.insert(carry, at: 0)
+    point += 1
+  }
+
+  private mutating func trim() {
+    while digits.last == 0 { digits.removeLast() }
+    let zeros = digits.prefix { $0 == 0 }.count
+    digits.removeFirst(zeros)
+    point = digits.isEmpty ? 1 : point - zeros
+  }
+}

@@ -1,0 +1,52 @@
+/// A sum that carries its rounding errors along (Neumaier's variant of Kahan's summation).
+struct CompensatedSum {
+  private var sum = 0.0
+  private var error = 0.0
+
+  var value: Double { sum.isInfinite ? sum : sum + error }
+
+  mutating func add(_ term: Double) {
+    let next = sum + term
+    error += sum.magnitude >= term.magnitude ? (sum - next) + term : (term - next) + sum
+    sum = next
+  }
+}
+
+/// Aggregations across series and over time share these. There must be at least one value.
+extension ArraySlice<Double> {
+  var sum: Double { reduce(into: CompensatedSum()) { $0.add($1) }.value }
+
+  var mean: Double {
+    let (total, count) = (sum, Double(count))
+    // The sum may have overflowed where the mean does not.
+    return total.isFinite ? total / count : reduce(0) { $0 + $1 / count }
+  }
+
+  /// The extremes are NaN only if all values are.
+  var least: Double { reduce(.nan) { $1 < $0 || $0.isNaN ? $1 : $0 } }
+  var greatest: Double { reduce(.nan) { $1 > $0 || $0.isNaN ? $1 : $0 } }
+
+  /// The variance of the whole population, by Welford's method.
+  var variance: Double {
+    var (seen, mean, squares) = (0.0, CompensatedSum(), CompensatedSum())
+    for value in self {
+      seen += 1
+      let distance = value - mean.value
+      mean.add(distance / seen)
+      squares.add(distance * (value - mean.value))
+    }
+    return squares.value / seen
+  }
+
+  var deviation: Double { variance.squareRoot() }
+
+  /// Interpolates between the two nearest values. NaN counts as the least of them. A fraction
+  /// below 0 or above 1 gives the infinity of that side.
+  func quantile(_ fraction: Double) -> Double {
+    guard (0...1).contains(fraction) else { return fraction * .infinity }
+    let ordered = sorted { $0 < $1 || ($0.isNaN && !$1.isNaN) }
+    let rank = fraction * Double(count - 1)
+    let (lower, weight) = (Int(rank), rank - rank.rounded(.down))
+    return ordered[lower] * (1 - weight) + ordered[Swift.min(lower + 1, count - 1)] * weight
+  }
+}

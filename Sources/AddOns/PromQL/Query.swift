@@ -1,0 +1,64 @@
+public import Series
+
+/// A PromQL expression whose syntax and types are right. It means what it does in Prometheus 2.42.
+///
+/// Times count milliseconds since 1970 and lie within `QueryLimits.times`. An evaluation throws an
+/// `EvaluationError`, or whatever the source throws.
+public struct Query: Sendable {
+  public let text: String
+  private let expression: Expression
+
+  public init(_ text: String) throws(ParseError) {
+    var parser = try Parser(text)
+    self.text = text
+    expression = try parser.parseQuery()
+  }
+
+  public var type: ValueType { expression.type }
+
+  /// Reads a selector such as `up{job="api"}`, which has neither a range nor an offset.
+  public static func matchers(ofSelector text: String) throws(ParseError) -> [LabelMatcher] {
+    var parser = try Parser(text)
+    return try parser.parseSelector()
+  }
+
+  /// Evaluates the query at one time.
+  public func evaluate(
+    at time: Int64, over source: some SeriesSource, limits: QueryLimits = QueryLimits()
+  ) throws -> QueryResult {
+    let steps = Steps(from: time, through: time, by: 1)
+    let evaluator = Evaluator(source: source, span: time...time, limits: limits)
+    switch type {
+    case .string: return .string(expression.string)
+    case .scalar: return .scalar(try evaluator.scalars(of: expression, at: steps)[0])
+    case .vector: return .vector(try evaluator.series(of: expression, at: steps))
+    case .matrix: return .matrix(try evaluator.samples(of: expression.range, at: steps))
+    }
+  }
+
+  /// Evaluates a scalar or an instant vector at each `step` milliseconds, and sorts the series.
+  public func evaluate(
+    in span: ClosedRange<Int64>, step: Int64, over source: some SeriesSource,
+    limits: QueryLimits = QueryLimits()
+  ) throws -> [TimeSeries] {
+    let steps = Steps(from: span.lowerBound, through: span.upperBound, by: step)
+    let evaluator = Evaluator(source: source, span: span, limits: limits)
+    return try evaluator.series(of: expression, at: steps).sortedByLabels()
+  }
+}
+
+/// The value of a query at one time.
+public enum QueryResult: Sendable {
+  case scalar(Double)
+  case string(String)
+  /// Each series has exactly one sample.
+  case vector([TimeSeries])
+  case matrix([TimeSeries])
+}
+
+/// The types of expressions. The raw values are their names in messages.
+public enum ValueType: String, Sendable {
+  case scalar, string
+  case vector = "instant vector"
+  case matrix = "range vector"
+}

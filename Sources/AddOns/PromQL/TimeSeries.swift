@@ -1,0 +1,64 @@
+public import Series
+
+/// One series of a result. Its samples are ordered by time.
+public struct TimeSeries: Sendable {
+  public var labels: Labels
+  public var samples: [Sample]
+
+  public init(labels: Labels, samples: [Sample]) {
+    self.labels = labels
+    self.samples = samples
+  }
+}
+
+extension [TimeSeries] {
+  public var sampleCount: Int { reduce(0) { $0 + $1.samples.count } }
+
+  func sortedByLabels() -> [TimeSeries] { sorted { $0.labels < $1.labels } }
+
+  /// Groups the series by a key. Groups and their members keep the order in which they come.
+  func grouped(by key: (Labels) -> Labels) -> [(key: Labels, members: [TimeSeries])] {
+    var groups: [(key: Labels, members: [TimeSeries])] = []
+    var places: [Labels: Int] = [:]
+    for series in self {
+      let key = key(series.labels)
+      if let place = places[key] {
+        groups[place].members.append(series)
+      } else {
+        places[key] = groups.count
+        groups.append((key, [series]))
+      }
+    }
+    return groups
+  }
+
+  /// Drops the empty series and joins those with equal labels. Throws `collision` if two of these
+  /// have a sample at the same time.
+  func merged(or collision: EvaluationError = .sameLabels) throws(EvaluationError) -> [TimeSeries] {
+    var result: [TimeSeries] = []
+    for (labels, members) in filter({ !$0.samples.isEmpty }).grouped(by: { $0 }) {
+      var samples = members[0].samples
+      if members.count > 1 {
+        samples = members.flatMap(\.samples).sorted { $0.time < $1.time }
+        if zip(samples, samples.dropFirst()).contains(where: { $0.time == $1.time }) {
+          throw collision
+        }
+      }
+      result.append(TimeSeries(labels: labels, samples: samples))
+    }
+    return result
+  }
+
+  /// Replaces each sample's value, and drops the sample where `transform` returns nil.
+  func mapValues(keepsName: Bool = false, _ transform: (Sample) -> Double?) throws(EvaluationError)
+    -> [TimeSeries]
+  {
+    try map { series in
+      TimeSeries(
+        labels: keepsName ? series.labels : series.labels.withoutName,
+        samples: series.samples.compactMap { sample in
+          transform(sample).map { Sample(time: sample.time, value: $0) }
+        })
+    }.merged()
+  }
+}
