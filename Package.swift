@@ -229,6 +229,7 @@ let table = [
 
   Row("Series", "AddOns", .pure, ["Base", "Regex"]),
   Row("PromQL", "AddOns", .pure, ["Base", "Regex", "Series"]),
+  Row("QueryAPI", "AddOns", .pure, ["Base", "JSON", "Series", "PromQL"]),
 
   Row(
     "Simulator", "Simulation", .shell,
