@@ -96,6 +96,7 @@ let table = [
     "Objects", "ControlPlane", .pure, ["Base", "JSON", "Protobuf", "NetworkRecords"],
     excluded: ["schema"]),
   Row("NetworkPolicies", "ControlPlane", .pure, ["IP", "JSON", "NetworkRecords", "Objects"]),
+  Row("GonePods", "ControlPlane", .pure, ["Base", "JSON", "HTTP", "Objects"]),
   Row("IngressRecords", "ControlPlane", .pure, ["JSON", "NetworkRecords"]),
   Row("Balancing", "ControlPlane", .pure, ["Base", "IP", "JSON", "NetworkRecords"]),
   Row("CEL", "ControlPlane", .pure, ["Base", "IP", "JSON", "Regex", "Objects"]),
@@ -145,7 +146,7 @@ let table = [
     [
       "Base", "IP", "JSON", "Protobuf", "HTTP", "EtcdAPI", "Informers", "Objects", "Definitions",
       "FieldOwnership", "Tables", "Planning", "ObjectRules", "Registry", "Component",
-      "CustomSchemas", "CEL", "AdmissionControl",
+      "CustomSchemas", "CEL", "AdmissionControl", "GonePods",
     ]),
   Row(
     "APIServer", "ControlPlane", .shell,
@@ -164,7 +165,7 @@ let table = [
 
   Row(
     "Node", "DataPlane", .pure,
-    ["Base", "IP", "JSON", "DNS", "HTTP", "EtcdAPI", "Informers", "Objects", "Images"]),
+    ["Base", "IP", "JSON", "DNS", "HTTP", "EtcdAPI", "Informers", "Objects", "Images", "GonePods"]),
   Row(
     "PolicyTable", "DataPlane", .pure,
     ["Base", "IP", "Netlink", "JSON", "EtcdAPI", "Informers", "NetworkRecords", "NetworkPolicies"]),
@@ -175,7 +176,7 @@ let table = [
       "Base", "IP", "Netlink", "Linux", "JSON", "DNS", "Protobuf", "HTTP", "Crypto", "EventLoop",
       "Transport",
       "StoreClient", "Objects", "Images", "ImageStore", "Node", "PodStreams", "PolicyTable",
-      "ServiceTable", "NetworkCheck",
+      "ServiceTable", "NetworkCheck", "GonePods",
     ]),
 
   Row(

@@ -178,6 +178,8 @@ public enum ShellQuestion: Hashable, Sendable {
   case call([OutsideCall])
   /// These calls are made as the front proxy, and answered like those of `call`.
   case callExtensions([ExtensionCall])
+  /// These agents are asked, and their answers come like those of `call`.
+  case callAgents([AgentRequest])
 }
 
 public enum ShellAnswer: Hashable, Sendable {

@@ -65,6 +65,9 @@ enum RequestHandling {
       if exchange.info.target.path == "/metrics" { return try metrics(exchange) }
       return try Documents.verdict(&exchange, serving)
     }
+    if GonePodSearch.serves(resource) {
+      return try GonePodSearch.verdict(exchange, resource, serving)
+    }
     if resource.resource?.kind.isCustom != false,
       let verdict = try CustomRequest.verdict(&exchange, serving, &context)
     {
@@ -82,6 +85,9 @@ enum RequestHandling {
     }
     if resource.subresource == "proxy", ["pods", "services"].contains(resource.plural) {
       return try ProxyRequest.verdict(exchange, resource, serving, random: &context.random)
+    }
+    if resource.subresource == "proxy", resource.plural == "nodes" {
+      return try NodeProxy.verdict(exchange, resource, serving)
     }
     switch exchange.info.verb {
     case .get where resource.plural == "pods" && resource.subresource == "log":

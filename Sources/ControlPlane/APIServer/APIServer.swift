@@ -23,6 +23,7 @@ public final class APIServer {
   private let metrics: APIServerMetrics
   private let host: CoreHost<APICore>
   private let usage: AgentUsage
+  private let agents: PooledHTTPClient?
   private let outside: OutsideCaller
   private let frontProxy: FrontProxy
   private let auditLog: AuditLog?
@@ -67,10 +68,11 @@ public final class APIServer {
     let host = CoreHost(APICore(configuration.coreWithKeys), on: loop)
     self.host = host
     metrics.requests.customResource = { host.core.resource(for: $0) }
-    usage = AgentUsage(
-      settings: configuration.agents.map { ChannelSettings(tls: $0, workers: workers) }, loop: loop,
-      logger: logger
-    ) { host.take(.answered($0, .usage($1))) }
+    let toAgents = configuration.agents.map { ChannelSettings(tls: $0, workers: workers) }
+    agents = toAgents.map { PooledHTTPClient(loop: loop, settings: $0) }
+    usage = AgentUsage(settings: toAgents, loop: loop, logger: logger) {
+      host.take(.answered($0, .usage($1)))
+    }
     outside = OutsideCaller(workers: workers, loop: loop)
     frontProxy = FrontProxy(configuration.frontProxy, workers: workers, loop: loop)
     address = configuration.address
@@ -214,6 +216,8 @@ public final class APIServer {
       }
     case .usage(let agents): usage.ask(agents, for: id)
     case .call(let calls): outside.make(calls) { [host] in host.take(.answered(id, .called($0))) }
+    case .callAgents(let calls):
+      AgentCalls.make(calls, by: agents) { [host] in host.take(.answered(id, .called($0))) }
     case .callExtensions(let calls):
       frontProxy.make(calls) { [host] in host.take(.answered(id, .called($0))) }
     case .metrics:
@@ -244,6 +248,7 @@ public final class APIServer {
     guard let caller else { return }
     host.close()
     usage.close()
+    agents?.close()
     outside.close()
     frontProxy.close()
     caller.close()

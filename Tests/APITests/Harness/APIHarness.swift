@@ -372,6 +372,7 @@ final class APIHarnessServer {
     case .metrics: return .metrics("requests 1\n")
     case .call(let calls): return .called(calls.map(harness.outside))
     case .callExtensions(let calls): return .called(calls.map { harness.outside($0.call) })
+    case .callAgents(let calls): return .called(calls.map { _ in .failed("no agent runs") })
     case .usage(let agents):
       harness.askedAgents = agents.map(\.node)
       return .usage(harness.usage.filter { harness.askedAgents.contains($0.key) })

@@ -41,6 +41,9 @@ enum Authorization {
     guard let asked = info.resource else {
       return AccessAttributes(verb: info.verb.rawValue, .path(info.target.path))
     }
+    if GonePodSearch.serves(asked) {
+      return GonePodSearch.right(in: asked.namespace, name: asked.name)
+    }
     var resource = AccessAttributes.Resource(
       group: asked.group, plural: asked.plural, subresource: asked.subresource,
       namespace: asked.namespace, name: asked.name)

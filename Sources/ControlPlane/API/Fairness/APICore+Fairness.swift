@@ -97,7 +97,9 @@ extension Verdict {
   /// it could starve the very webhook that it waits for.
   var givesSeatBack: Bool {
     switch self {
-    case .ask(.call), .ask(.usage), .linger, .watch, .forward, .proxy, .delegate, .awaitKeys: true
+    case .ask(.call), .ask(.usage), .ask(.callAgents), .linger, .watch, .forward, .proxy, .delegate,
+      .awaitKeys:
+      true
     case .respond, .refresh, .wait, .commit, .read, .ask, .list, .select: false
     }
   }

@@ -30,8 +30,7 @@ extension WriteRequest {
 
 /// Which of Kubernetes' subresources are served: for the handlers and for discovery alike.
 enum ServedSubresources {
-  /// A node's `proxy` is left out: an agent has none of the kubelet's pages, and the right to read
-  /// them would be enough to run commands in its pods.
+  /// A node's `proxy` is left out: `NodeProxy` serves a few pages at its path, and no more.
   static func isServed(_ subresource: Resource.Subresource) -> Bool {
     subresource.kind != "v1/NodeProxyOptions"
   }

@@ -12,6 +12,9 @@ import Planning
 ///
 /// Each of these stays as it is once it is known, since containers may have begun with it.
 ///
+/// `origin` is for the record that the node keeps once the pod is gone. It holds the uid of the
+/// namespace, the controller, and the reason of a preemption or an eviction.
+///
 /// A deletion may come with `drainSeconds`, which `DrainReconciler` takes away again. That
 /// reconciler also adds `drained`.
 struct DesiredPod {
@@ -43,6 +46,8 @@ struct DesiredPod {
     value["services"] = told == nil ? services : told?["services"]
     value["runtimeHandler"] = told?["runtimeHandler"] ?? runtimeHandler()
     value["claims"] = claims(told: told?["claims"]?.object ?? JSONObject())
+    // During an upgrade an older dispatcher removes it, and the two must not write in turns.
+    if told == nil || told?["origin"] != nil { value["origin"] = origin(told: told?["origin"]) }
     value[PodDrain.field] = told.flatMap(drainSeconds)
     value[PodDrain.confirmation] = told?[PodDrain.confirmation]
   }
@@ -63,6 +68,21 @@ struct DesiredPod {
     }
     for name in ["deletionTimestamp", "deletionGracePeriodSeconds"] { metadata[name] = own?[name] }
     return .object(metadata)
+  }
+
+  /// The namespace needs no guard: a view that lags is made up for at the pod's next change.
+  private func origin(told: JSONValue?) -> JSONValue {
+    var origin = told?.object ?? JSONObject()
+    if let namespace = view[ObjectKey(.namespace, name: pod.meta.namespace)] {
+      origin["namespaceUID"] = .string(namespace.meta.uid)
+    }
+    if let owner = pod.meta.controller { origin["owner"] = .string("\(owner.kind)/\(owner.name)") }
+    guard pod.meta.isBeingDeleted else { return .object(origin) }
+    for condition in pod.json["status"]?["conditions"]?.array ?? []
+    where condition["type"] == "DisruptionTarget" && condition["status"] == "True" {
+      for field in ["reason", "message"] { origin[field] = condition[field] }
+    }
+    return .object(origin)
   }
 
   private mutating func nodeLabels() -> JSONValue? {

@@ -14,7 +14,7 @@ public enum PodCommand: Hashable, Sendable {
   case startSupervisor(uid: String)
   /// Do something to a container that runs. Answered by `called`, at the latest at its time-out.
   case call(ContainerCall)
-  /// Nothing of the pod runs and nobody wants it: remove all that is kept of it.
+  /// Nothing of the pod runs and nobody wants it: it is no pod of this node any more.
   case forget(uid: String)
 }
 

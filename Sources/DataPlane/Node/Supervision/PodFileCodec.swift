@@ -226,13 +226,17 @@ extension ProcessIdentity {
 
 extension ContainerExit {
   fileprivate var fileJSON: JSONValue {
-    [
-      "attempt": .number(JSONNumber(Int64(attempt))), "code": .number(JSONNumber(Int64(code))),
-      "signal": .number(JSONNumber(Int64(signal))), "reason": .string(reason.rawValue),
-      "message": .string(message), "startedAt": .number(JSONNumber(startedAt.milliseconds)),
-      "finishedAt": .number(JSONNumber(finishedAt.milliseconds)),
-      "ranMilliseconds": .number(JSONNumber(ranMilliseconds)),
-    ]
+    var object = JSONObject()
+    object["attempt"] = .number(JSONNumber(Int64(attempt)))
+    object["code"] = .number(JSONNumber(Int64(code)))
+    object["signal"] = .number(JSONNumber(Int64(signal)))
+    object["reason"] = .string(reason.rawValue)
+    object["message"] = .string(message)
+    object["startedAt"] = .number(JSONNumber(startedAt.milliseconds))
+    object["finishedAt"] = .number(JSONNumber(finishedAt.milliseconds))
+    object["ranMilliseconds"] = .number(JSONNumber(ranMilliseconds))
+    object["consumption"] = consumption?.json
+    return .object(object)
   }
 
   fileprivate init(_ reader: FileReader) throws(PodFileError) {
@@ -247,5 +251,6 @@ extension ContainerExit {
       reason: reason, message: try reader.text("message"), startedAt: try reader.time("startedAt"),
       finishedAt: try reader.time("finishedAt"),
       ranMilliseconds: try reader.number("ranMilliseconds", from: 0))
+    if let part = reader.reader("consumption") { consumption = try Consumption(part) }
   }
 }

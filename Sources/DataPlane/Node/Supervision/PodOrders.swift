@@ -186,6 +186,8 @@ public struct ContainerExit: Hashable, Sendable {
   public var finishedAt: WallTime
   /// By the monotonic clock; 0 where it is not known.
   public var ranMilliseconds: Int64
+  /// It is nil where nobody has measured it.
+  public var consumption: Consumption?
 
   /// Spelled as Kubernetes spells `terminated.reason`.
   public enum Reason: String, Sendable {

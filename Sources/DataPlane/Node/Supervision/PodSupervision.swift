@@ -192,12 +192,14 @@ public struct PodSupervision: Core, Sendable {
   private func exit(
     of name: String, _ running: RunningProcess, _ end: ProcessEnd?, at moment: Moment
   ) -> ContainerExit {
-    ContainerExit(
+    var exit = ContainerExit(
       attempt: running.attempt, code: end?.shellCode ?? 137, signal: end?.signal ?? 0,
       reason: shutdown == nil ? end?.reason ?? .unknown : .nodeShutdown,
       message: end?.message ?? "the pod's supervisor was lost, and nobody saw the container's end",
       startedAt: running.startedAt, finishedAt: moment.wall,
       ranMilliseconds: live[name].map { (moment.instant - $0.startedAt).milliseconds } ?? 0)
+    exit.consumption = end?.consumption
+    return exit
   }
 
   private mutating func finish(

@@ -9,6 +9,8 @@ public struct ProcessEnd: Hashable, Sendable {
   public var wasOutOfMemory: Bool
   /// The container's termination message.
   public var message = ""
+  /// It is nil for a process without a control group.
+  public var consumption: Consumption?
 
   public init(code: Int32, signal: Int32 = 0, wasOutOfMemory: Bool = false) {
     self.code = code

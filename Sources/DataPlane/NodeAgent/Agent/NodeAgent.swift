@@ -24,6 +24,8 @@ public final class NodeAgent {
   private let loop: EventLoop
   private let caller: StoreCaller
   private let lookout: Lookout
+  private let metrics: AgentMetrics
+  private let archive: PodArchive
   /// It is nil on a node that enforces no network policies.
   let policies: PolicyEnforcer?
   private let lock: FileDescriptor
@@ -67,6 +69,7 @@ public final class NodeAgent {
     agent.entropy = Machine.randomWord()
     let host = CoreHost(AgentCore(agent), on: loop)
     self.host = host
+    metrics = AgentMetrics(node: configuration.node, host: host)
     caller = StoreCaller(client: client, logger: logger) { host.take(.store($0)) }
     let policies =
       configuration.network.enforcesPolicies
@@ -86,6 +89,7 @@ public final class NodeAgent {
           host.take(.supply(uid: uid, refusal.map { .host(.failed($0)) } ?? event))
         }
       }
+      archive = try PodArchive(of: NodeFolder(configuration.folder), loop: loop, logger: logger)
       lookout = try Lookout(
         configuration, host: host, images: supplier.images, loop: loop, logger: logger)
     } catch {
@@ -93,15 +97,20 @@ public final class NodeAgent {
       throw .system(configuration.folder, error)
     }
     host.carryOut { [weak self] in self?.perform($0) }
-    // Who follows a log hears of its container's end.
-    host.onStep = { [weak self] _ in self?.agentPort?.recordsChanged() }
+    host.onStep = { [weak self] _ in
+      // Who follows a log hears of its container's end.
+      self?.agentPort?.recordsChanged()
+      self?.metrics.stepped()
+    }
   }
 
   /// Takes up the pods that an earlier agent left, and works until `stop`.
   public func start() throws(Failure) {
     let runtime: ProcessRuntime
     do throws(Errno) {
-      runtime = try ProcessRuntime(configuration, loop: loop, logger: logger) { [host] events in
+      runtime = try ProcessRuntime(configuration, archive: archive, loop: loop, logger: logger) {
+        [host, metrics] events in
+        for case .observed(let uid, _, _) in events { metrics.recordChanged(of: uid) }
         for event in events { host.take(.runtime(event)) }
       }
     } catch {
@@ -114,6 +123,7 @@ public final class NodeAgent {
     } catch {
       throw .folder(error)
     }
+    archive.start(with: pods.map(\.uid))
     try listen()
     try startPolicies(for: pods)
     logger.info("agent runs", ["node": configuration.node, "pods": pods.count])
@@ -163,12 +173,10 @@ public final class NodeAgent {
     guard let wanted = configuration.agentPort else { return }
     do throws(Errno) {
       let places = OwnPods(host: host)
-      let usage = try UsageSampler(podsFolder: configuration.podsFolder, loop: loop, logger: logger)
-      {
-        [host] in host.core.runningContainers
-      }
+      let pages = try NodePages(
+        configuration, host: host, metrics: metrics, archive: archive, loop: loop, logger: logger)
       let port = try AgentPort(
-        wanted, agent: configuration, places: places, usage: usage, loop: loop,
+        wanted, agent: configuration, places: places, pages: pages, loop: loop,
         logger: logger.named("logs"))
       agentPort = port
       logger.info("agent serves logs", ["address": port.address])
@@ -188,11 +196,15 @@ public final class NodeAgent {
     policies?.observe(effect)
     switch effect {
     case .store(let effect): caller.perform(effect)
-    case .runtime(let command): runtime?.perform(command)
+    case .runtime(let command):
+      metrics.observe(command)
+      runtime?.perform(command)
     case .supply(let uid, let command): supplier.perform(command, for: uid)
     case .volume(let name, let order):
       supplier.perform(order, forVolume: name) { [host] in host.take(.volume(name: name, $0)) }
-    case .notice(let notice): supplier.apiServer.record(notice)
+    case .notice(let notice):
+      archive.note(notice)
+      supplier.apiServer.record(notice)
     case .saveLease(let lease): save(lease: lease)
     case .markSession(let hasSession): mark(hasSession: hasSession)
     case .markShutdown(let shutdown, let progress): lookout.mark(progress, of: shutdown)
@@ -214,8 +226,7 @@ public final class NodeAgent {
     reports?.cancel()
     agentPort?.close()
     runtime?.close()
-    onStopped?()
-    onStopped = nil
+    archive.close { [self] in onStopped.take()?() }
   }
 
   // MARK: - Files of the agent's own

@@ -17,6 +17,7 @@ final class ProcessRuntime {
   private let deliver: ([PodEvent]) -> Void
   private let supervisors: SupervisorProcesses
   private let reserve: DiskReserve
+  private let archive: PodArchive
   private var watch: FolderWatchSource?
   private var pods: [String: Place] = [:]
   private var podsByToken: [FolderWatchSource.Token: String] = [:]
@@ -29,10 +30,11 @@ final class ProcessRuntime {
 
   /// `deliver` is called at once, also from within `perform`.
   init(
-    _ configuration: AgentConfiguration, loop: EventLoop, logger: Logger,
+    _ configuration: AgentConfiguration, archive: PodArchive, loop: EventLoop, logger: Logger,
     deliver: @escaping ([PodEvent]) -> Void
   ) throws(Errno) {
     self.configuration = configuration
+    self.archive = archive
     self.loop = loop
     self.logger = logger
     self.deliver = deliver
@@ -130,6 +132,7 @@ final class ProcessRuntime {
     guard let folder = pods[uid]?.folder else { return [] }
     do throws(PodFolderError) {
       let (record, isSupervised) = try observe(folder)
+      if let record { archive.note(record, of: uid) }
       return [.observed(uid: uid, record, isSupervised: isSupervised)]
     } catch {
       logger.error("cannot read a pod's record", ["pod": uid, "error": error.message])
@@ -168,6 +171,7 @@ final class ProcessRuntime {
       let kept =
         pods[uid] == nil
         ? try add(folder, desired) : KeptPod(uid: uid, desired: desired)
+      archive.beginHistory(of: uid)
       deliver([.kept(kept)])
     } catch {
       logger.error("cannot keep a desired pod", ["pod": uid, "error": error.message])
@@ -196,9 +200,7 @@ final class ProcessRuntime {
     podsByToken[place.watch] = nil
     supervisors.forget(place.folder)
     do throws(Errno) {
-      // The desired copy goes first: a crash midway leaves a folder that is no pod.
-      try Files.removeTree(place.folder.path + "/desired")
-      try Mounts.removeTree(place.folder.path)
+      try archive.take(place.folder)
       restoreReserve()
     } catch {
       logger.error("cannot remove a pod's folder", ["pod": uid, "error": error])

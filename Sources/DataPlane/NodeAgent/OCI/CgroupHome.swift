@@ -44,7 +44,7 @@ struct CgroupHome: Sendable {
     }
     return ControlGroup(
       version: version, folders: mounts.map { "\($0)\(Self.path)/\(name)" },
-      controllerFolders: controllerFolders)
+      controllerFolders: controllerFolders, name: "\(Self.path)/\(name)")
   }
 
   /// Makes a group directly below the home, and answers the v2 controllers that do not reach it.

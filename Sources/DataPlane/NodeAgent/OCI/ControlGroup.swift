@@ -8,6 +8,8 @@ struct ControlGroup: Sendable {
   let folders: [String]
   /// The folders that hold the files of the controllers `memory`, `cpu`, `cpuacct` and `pids`.
   let controllerFolders: [String: String]
+  /// This is the group's path from the root of a hierarchy.
+  var name = ""
 
   /// How long killed processes may take to leave.
   private static let patience = Duration.seconds(5)
@@ -61,27 +63,6 @@ struct ControlGroup: Sendable {
     let all = number(in: "memory.current") ?? 0
     return all - figure("active_file", in: "memory.stat")
       - figure("inactive_file", in: "memory.stat")
-  }
-
-  // MARK: - Usage
-
-  /// Nil where the group does not exist, or lacks a controller that counts.
-  var counters: UsageSample.Counters? {
-    let (time, bytes, inactive): (Duration?, Int64?, Int64) =
-      switch version {
-      case .v1:
-        (
-          number(in: "cpuacct.usage").map(Duration.nanoseconds),
-          number(in: "memory.usage_in_bytes"), figure("total_inactive_file", in: "memory.stat")
-        )
-      case .v2:
-        (
-          .microseconds(figure("usage_usec", in: "cpu.stat")),
-          number(in: "memory.current"), figure("inactive_file", in: "memory.stat")
-        )
-      }
-    guard let time, let bytes else { return nil }
-    return UsageSample.Counters(cpuTime: time, workingSetBytes: max(0, bytes - inactive))
   }
 
   // MARK: - Members
@@ -155,15 +136,19 @@ struct ControlGroup: Sendable {
 
   private func text(of file: String) -> String { path(of: file).map(Files.kernelText) ?? "" }
 
-  private func number(in file: String) -> Int64? { Int64(text(of: file).prefix { $0.isNumber }) }
+  func number(in file: String) -> Int64? { Int64(text(of: file).prefix { $0.isNumber }) }
 
   /// Reads a line `name number`; 0 where there is none.
-  private func figure(_ name: String, in file: String) -> Int64 {
-    let head = "\(name) ".utf8
-    let line = text(of: file).utf8.split(separator: UInt8(ascii: "\n")).first {
-      $0.starts(with: head)
+  func figure(_ name: String, in file: String) -> Int64 { figures(in: file)(name) }
+
+  /// Reads such a file once, for looking up several of its lines.
+  func figures(in file: String) -> (_ name: String) -> Int64 {
+    let lines = text(of: file).utf8.split(separator: UInt8(ascii: "\n"))
+    return { name in
+      let head = "\(name) ".utf8
+      let line = lines.first { $0.starts(with: head) }
+      return line.flatMap { Int64(Substring($0.dropFirst(head.count))) } ?? 0
     }
-    return line.flatMap { Int64(Substring($0.dropFirst(head.count))) } ?? 0
   }
 
   /// Leaves out members of other process namespaces, which are listed as 0.

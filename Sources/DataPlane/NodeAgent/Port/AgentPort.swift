@@ -1,6 +1,7 @@
 import Base
 import Crypto
 import EventLoop
+import GonePods
 import HTTP
 import JSON
 import Linux
@@ -12,6 +13,8 @@ import Transport
 /// The port of a node agent, as a kubelet has it: for API servers only, by mutual TLS.
 ///
 ///     GET       /healthz
+///     GET       /metrics, /metrics/resource, /metrics/cadvisor, /stats/summary
+///     GET       /gone?<a GoneQuery>
 ///     GET       /usage/<node>
 ///     GET       /network/<node>?<a NetworkProbe>
 ///     GET       /containerLogs/<namespace>/<pod>/<container>
@@ -22,7 +25,7 @@ import Transport
 /// On the loop's thread only.
 final class AgentPort {
   private let configuration: AgentPortConfiguration
-  private let usage: UsageSampler
+  private let pages: NodePages
   private let loop: EventLoop
   private let logger: Logger
   private let podsFolder: String
@@ -37,13 +40,13 @@ final class AgentPort {
 
   init(
     _ configuration: AgentPortConfiguration, agent: AgentConfiguration, places: any LogPlaces,
-    usage: UsageSampler, loop: EventLoop, logger: Logger
+    pages: NodePages, loop: EventLoop, logger: Logger
   ) throws(Errno) {
     self.places = places
     self.loop = loop
     self.logger = logger
     self.configuration = configuration
-    self.usage = usage
+    self.pages = pages
     podsFolder = agent.podsFolder
     enforcesPolicies = agent.network.enforcesPolicies
     address = configuration.address
@@ -56,7 +59,7 @@ final class AgentPort {
     for session in sessions.values { session.take(.interrupted(reason: "the node's agent stops")) }
     server.close()
     logs?.close()
-    usage.close()
+    pages.usage.close()
   }
 
   /// Somebody's record changed: containers may have ended.
@@ -75,7 +78,8 @@ final class AgentPort {
     let purpose: StreamPurpose
     switch (parts.first, parts.count) {
     case ("healthz", 1): return server.respond(.ok, text: "ok", on: id)
-    case ("usage", 2): return usage.measure { [server] in server.respond(with: $0, on: id) }
+    case ("usage", 2): return pages.usage.measure { [server] in server.respond(with: $0, on: id) }
+    case ("metrics", _), ("stats", _), ("gone", _): return try answer(page: parts, query, on: id)
     case ("network", 2): return try answer(NetworkProbe(node: parts[1], query: query), on: id)
     case ("containerLogs", 4):
       logs?.begin(request, namespace: parts[1], pod: parts[2], container: parts[3], on: id)
@@ -89,6 +93,30 @@ final class AgentPort {
       throw StreamRefusal(.notFound, "pod does not exist")
     }
     try beginSession(purpose, in: pod, request.fields, on: id)
+  }
+
+  private func answer(page: [String], _ query: URLQuery, on id: HTTPStreamID) throws(StreamRefusal)
+  {
+    let reply: NodePages.Reply = { [server] result in
+      switch result {
+      case .success(let page):
+        server.respond(.ok, ["content-type": page.contentType], body: page.body, on: id)
+      case .failure(let error): server.respond(.internalServerError, text: "\(error)", on: id)
+      }
+    }
+    switch page {
+    case ["metrics"]: pages.own(reply)
+    case ["metrics", "resource"]: pages.containers(as: \.resourcePage, reply)
+    case ["metrics", "cadvisor"]: pages.containers(as: \.cadvisorPage, reply)
+    case ["stats", "summary"]: pages.summary(reply)
+    case ["gone"]:
+      do {
+        pages.gonePods(try GoneQuery(forAgent: query), reply)
+      } catch {
+        throw StreamRefusal(.badRequest, error.message)
+      }
+    default: throw StreamRefusal(.notFound, "404 page not found\n")
+    }
   }
 
   private func answer(_ probe: NetworkProbe?, on id: HTTPStreamID) throws(StreamRefusal) {

@@ -137,6 +137,7 @@ final class Attempt {
     streams.close(code: end?.shellCode ?? Self.unknownCode)
     guard var end else { return nil }
     end.wasOutOfMemory = end.wasOutOfMemory || driver.wasOutOfMemory
+    end.consumption = driver.consumption
     context.tolerating("note the end of container \(spec.name)") {
       if let oci = spec.oci, end.message.isEmpty {
         let message = TerminationMessage(oci, in: folder)

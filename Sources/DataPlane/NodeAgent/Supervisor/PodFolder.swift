@@ -113,6 +113,12 @@ public struct PodFolder: Hashable, Sendable {
     }
   }
 
+  /// Removes the folder. The desired copy goes first, so a crash leaves a folder that is no pod.
+  func remove() throws(Errno) {
+    try Files.removeTree(path + "/desired")
+    try Mounts.removeTree(path)
+  }
+
   /// Makes the folder and the agent's files in it durable.
   func sync() throws(PodFolderError) {
     do throws(Errno) {

@@ -7,6 +7,8 @@ import Objects
 /// Feeds a `UsageMeter`: rarely by itself, so that there is always an earlier sample to compare
 /// with, and once more when somebody asks. On the loop's thread only.
 final class UsageSampler {
+  /// Hears of the usage after each sample.
+  var onUsage: (NodeUsage) -> Void = { _ in }
   private let podsFolder: String
   private let loop: EventLoop
   private let logger: Logger
@@ -49,7 +51,9 @@ final class UsageSampler {
       Result { () throws(Errno) in try UsageSample.read(containers, podsFolder: podsFolder) }
     } completion: { [self] result in
       switch result {
-      case .success(let sample): meter.add(sample)
+      case .success(let sample):
+        meter.add(sample)
+        if let usage = meter.usage { onUsage(usage) }
       case .failure(let error):
         logger.warn("cannot read how much the node uses", ["error": error])
         meter = UsageMeter()

@@ -16,6 +16,8 @@ protocol ContainerDriver: AnyObject {
   func run(_ command: [String], _ wiring: Wiring, then: @escaping Completion) throws(HostFailure)
   /// Whether the kernel has killed one of its processes for want of memory.
   var wasOutOfMemory: Bool { get }
+  /// Tells how much its processes have used. It is nil where they have no control group.
+  var consumption: Consumption? { get }
   /// Gives up a `create` or an `open` that is under way; nothing more is made or told of it.
   func cancel() throws(Errno)
 }

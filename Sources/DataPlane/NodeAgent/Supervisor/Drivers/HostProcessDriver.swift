@@ -96,6 +96,8 @@ final class HostProcessDriver: ContainerDriver {
 
   var wasOutOfMemory: Bool { cgroups.outOfMemoryKills(cgroups.existing(groupName)) > 0 }
 
+  var consumption: Consumption? { cgroups.existing(groupName).consumption }
+
   func cancel() {
     gate = nil
   }

@@ -125,6 +125,8 @@ final class RuncDriver: ContainerDriver {
 
   var wasOutOfMemory: Bool { cgroups.wasOutOfMemory(container: spec.name) }
 
+  var consumption: Consumption? { cgroups.group(container: spec.name).consumption }
+
   func cancel() throws(Errno) {
     gate?.cancel()
     try creation?.cancel()

@@ -1,0 +1,69 @@
+import API
+import Base
+import EventLoop
+import HTTP
+import Linux
+import Transport
+
+/// Asks many agents for one request, a few at a time, and gathers their whole answers. It is used
+/// on the loop's thread only.
+final class AgentCalls {
+  private let requests: [AgentRequest]
+  private let client: PooledHTTPClient
+  private let completion: ([OutsideCall.Outcome]) -> Void
+  private let deadline = Machine.now() + .seconds(15)
+  private var outcomes: [OutsideCall.Outcome]
+  private var nextIndex = 0
+  private var openCount = 0
+
+  private static let openCountMax = 32
+  private static let timeout = Duration.seconds(5)
+
+  /// Calls `completion` once, with an outcome for each request in their order. `client` is nil for
+  /// an API server that has no certificate for agents.
+  static func make(
+    _ requests: [AgentRequest], by client: PooledHTTPClient?,
+    completion: @escaping ([OutsideCall.Outcome]) -> Void
+  ) {
+    guard let client else {
+      return completion(requests.map { _ in .failed("there is no certificate for agents") })
+    }
+    AgentCalls(requests, client: client, completion: completion).advance()
+  }
+
+  private init(
+    _ requests: [AgentRequest], client: PooledHTTPClient,
+    completion: @escaping ([OutsideCall.Outcome]) -> Void
+  ) {
+    self.requests = requests
+    self.client = client
+    self.completion = completion
+    outcomes = requests.map { _ in .failed("the agent was not asked") }
+  }
+
+  private func advance() {
+    while openCount < Self.openCountMax, nextIndex < requests.count, Machine.now() < deadline {
+      send(at: nextIndex)
+      nextIndex += 1
+    }
+    if openCount == 0 { completion(outcomes) }
+  }
+
+  private func send(at index: Int) {
+    let agent = requests[index]
+    guard SocketHost(agent.address) != nil, let port = UInt16(exactly: agent.port) else { return }
+    let server = PooledHTTPClient.Server(
+      Endpoint(host: agent.address, port: port), named: agent.node)
+    let request = PooledHTTPClient.Request(Bytes(agent.method), agent.target)
+    openCount += 1
+    client.send(request, to: server, timeout: Self.timeout) { [self] outcome in
+      outcomes[index] =
+        switch outcome {
+        case .success(let answer): .answered(APIResponse(answer.status, body: answer.body))
+        case .failure(let error): .failed(error.description)
+        }
+      openCount -= 1
+      advance()
+    }
+  }
+}

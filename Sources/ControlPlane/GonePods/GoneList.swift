@@ -1,0 +1,48 @@
+public import Base
+public import JSON
+
+/// Answers a `GoneQuery`, for one node or for the cluster.
+public struct GoneList: Hashable, Sendable {
+  /// The pod that went last comes first.
+  public var pods: [GonePod] = []
+  /// More pods match than the query's limit allows.
+  public var isTruncated = false
+  /// These nodes could not be asked, so their pods are missing.
+  public var silentNodes: [String] = []
+
+  public init() {}
+
+  /// Joins the answers of nodes, with nil for a node that gave none. The query is applied once
+  /// more, so that who may see a pod never depends on an agent.
+  public init(joining answers: [(node: String, body: Bytes?)], to query: GoneQuery) {
+    for (node, body) in answers {
+      guard let list = body.flatMap(JSONValue.init(ifValid:)).flatMap({ GoneList($0) }) else {
+        silentNodes.append(node)
+        continue
+      }
+      isTruncated = isTruncated || list.isTruncated
+      for var pod in list.pods where query.matches(pod) {
+        pod.node = node
+        pods.append(pod)
+      }
+    }
+    isTruncated = isTruncated || pods.count > query.limit
+    pods = Array(pods.sorted { $0.goneAt > $1.goneAt }.prefix(query.limit))
+  }
+
+  /// Returns nil for a document of another kind.
+  public init?(_ json: JSONValue) {
+    guard json["kind"] == "GonePodList" else { return nil }
+    pods = json[list: "items"].compactMap { GonePod($0) }
+    isTruncated = json["truncated"] == true
+    silentNodes = json[list: "silentNodes"].compactMap(\.string)
+  }
+
+  public var json: JSONValue {
+    [
+      "kind": "GonePodList", "apiVersion": .string("\(GoneQuery.group)/v1"),
+      "truncated": .bool(isTruncated), "silentNodes": .array(silentNodes.map(JSONValue.string)),
+      "items": .array(pods.map(\.json)),
+    ]
+  }
+}

@@ -1,0 +1,30 @@
+public import Base
+import JSON
+
+/// A pod's file has two lines of JSON: the summary, which is all that a list reads, and the whole.
+extension GonePod {
+  private static let format: JSONValue = "keelson.gone-pod/1"
+
+  public var file: Bytes {
+    let lines = [summary, self].map { pod -> JSONValue in ["format": Self.format, "pod": pod.json] }
+    return Bytes(lines.map { $0.text() + "\n" }.joined())
+  }
+
+  /// Reads the first line. Returns nil where it is incomplete, damaged or of another format.
+  public init?(summaryIn file: Bytes) {
+    guard let end = file.firstOffset(where: { $0 == UInt8(ascii: "\n") }) else { return nil }
+    self.init(line: file.prefix(end))
+  }
+
+  /// Reads the second line. Returns nil where it is incomplete, damaged or of another format.
+  public init?(wholeIn file: Bytes) {
+    guard let end = file.firstOffset(where: { $0 == UInt8(ascii: "\n") }) else { return nil }
+    self.init(line: file.dropFirst(end + 1))
+  }
+
+  private init?(line: Bytes) {
+    guard let json = JSONValue(ifValid: line), json["format"] == Self.format, let pod = json["pod"]
+    else { return nil }
+    self.init(pod)
+  }
+}

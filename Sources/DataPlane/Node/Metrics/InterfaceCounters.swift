@@ -1,0 +1,29 @@
+/// Counts the traffic of one network interface since it was made.
+public struct InterfaceCounters: Hashable, Sendable {
+  let name: String
+  let received: Direction
+  let transmitted: Direction
+
+  struct Direction: Hashable {
+    let bytes: Int64
+    let packets: Int64
+    let errors: Int64
+    let drops: Int64
+  }
+
+  /// Reads the text of /proc/PID/net/dev (proc_net(5)), and leaves out the loopback interface.
+  public static func all(in table: String) -> [InterfaceCounters] {
+    table.split(separator: "\n").compactMap { line in
+      let words = line.split { $0 == " " || $0 == ":" }
+      let numbers = words.dropFirst().compactMap { Int64($0) }
+      guard numbers.count == 16, words[0] != "lo" else { return nil }
+      func direction(at column: Int) -> Direction {
+        Direction(
+          bytes: numbers[column], packets: numbers[column + 1], errors: numbers[column + 2],
+          drops: numbers[column + 3])
+      }
+      return InterfaceCounters(
+        name: String(words[0]), received: direction(at: 0), transmitted: direction(at: 8))
+    }
+  }
+}

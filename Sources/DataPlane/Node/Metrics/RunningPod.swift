@@ -1,0 +1,29 @@
+/// Describes a pod in which at least one container runs, with the names that label its metrics.
+public struct RunningPod: Sendable {
+  public let name: PodName
+  public let containers: [RunningContainer]
+  /// The keys are the containers' names.
+  public let images: [String: String]
+  public let hasOwnNetwork: Bool
+}
+
+extension AgentCore {
+  /// The pods come in the order of their uids.
+  public var runningPods: [RunningPod] {
+    let running = Dictionary(grouping: runningContainers, by: \.pod)
+    return podUIDs.compactMap { uid in
+      guard let containers = running[uid], let pod = pods[uid]?.pod else { return nil }
+      return RunningPod(
+        name: pod.apiName, containers: containers, images: pod.traits.mapValues(\.image),
+        hasOwnNetwork: pods[uid]?.orders?.sandbox?.network != nil)
+    }
+  }
+
+  /// Tells whether each of the pod's main containers has been started at least once.
+  public func hasStarted(_ uid: String) -> Bool {
+    guard let record = pods[uid]?.record, let wanted = pods[uid]?.pod?.containers else {
+      return false
+    }
+    return wanted.allSatisfy { record[$0.name] != nil }
+  }
+}

@@ -1,0 +1,160 @@
+import Base
+import EventLoop
+import GonePods
+import Linux
+import Node
+import Objects
+
+/// Keeps the last lines, exits, peaks and events of the pods that have left this node.
+///
+///     events, usage, exits --> PodHistory --\
+///     the pod's folder ------> rename -------+--> one file --> GoneRetention --> removed
+///
+/// Only the rename happens on the loop. One worker does the rest in order, so a search finds every
+/// pod that went before it. A failure is logged and never holds a pod up. Every verb is for the
+/// loop's thread.
+final class PodArchive {
+  private let folder: ArchiveFolder
+  private let loop: EventLoop
+  private let logger: Logger
+  private let worker: WorkerPool
+  /// Holds an entry for each pod on the node, by its uid.
+  private var histories: [String: PodHistory] = [:]
+  private var unsaved: Set<String> = []
+  private var retention = GoneRetention()
+  private var searchCount = 0
+  private var timer: RepeatingTimer?
+
+  private static let upkeepInterval = Duration.seconds(10)
+  /// More searches than this are refused, since the folders of pods wait behind them.
+  private static let searchesMax = 32
+
+  init(of node: NodeFolder, loop: EventLoop, logger: Logger) throws(Errno) {
+    folder = ArchiveFolder(of: node)
+    self.loop = loop
+    self.logger = logger
+    worker = try WorkerPool(threads: 1)
+  }
+
+  /// Goes on where an earlier agent stopped. `uids` names the pods that it has left on the node.
+  func start(with uids: [String]) {
+    work("list the pods that are gone") {
+      try $0.files()
+    } then: { [self] in
+      $0.forEach(retain)
+    }
+    do throws(Errno) {
+      var saved = try folder.savedHistories()
+      for arrival in try folder.waitingArrivals() {
+        condense(arrival, history: saved.removeValue(forKey: arrival.uid))
+      }
+      for uid in uids { histories[uid] = saved.removeValue(forKey: uid) }
+      for uid in saved.keys { try folder.removeHistory(of: uid) }
+    } catch {
+      logger.warn("cannot read the histories of pods", ["error": error])
+    }
+    uids.forEach(beginHistory)
+    timer = loop.scheduleRepeating(every: Self.upkeepInterval) { [weak self] in
+      guard let self else { return }
+      if !unsaved.isEmpty { saveHistories {} }
+      remove(retention.expire(at: Machine.wallTime()))
+    }
+  }
+
+  /// Calls `completion` once all that is known has been written.
+  func close(then completion: @escaping () -> Void) {
+    timer?.cancel()
+    saveHistories(then: completion)
+  }
+
+  // MARK: - While a pod is there
+
+  func beginHistory(of uid: String) {
+    if histories[uid] == nil { histories[uid] = PodHistory() }
+  }
+
+  func note(_ notice: PodNotice) {
+    changeHistory(of: notice.pod.uid) { $0.add(notice, at: Machine.wallTime()) }
+  }
+
+  func note(_ record: PodRecord, of uid: String) { changeHistory(of: uid) { $0.add(record) } }
+
+  func note(_ usage: NodeUsage) {
+    for (uid, pod) in usage.pods {
+      for (name, used) in pod.containers { changeHistory(of: uid) { $0.add(used, of: name) } }
+    }
+  }
+
+  private func changeHistory(of uid: String, _ change: (inout PodHistory) -> Void) {
+    guard var history = histories[uid] else { return }
+    change(&history)
+    if histories.updateValue(history, forKey: uid) != history { unsaved.insert(uid) }
+  }
+
+  private func saveHistories(then completion: @escaping () -> Void) {
+    let changed = histories.filter { unsaved.contains($0.key) }
+    unsaved = []
+    work("save the histories of pods") { folder in
+      for (uid, history) in changed { try folder.save(history, of: uid) }
+    }
+    loop.offload(to: worker, {}, completion: { completion() })
+  }
+
+  // MARK: - Once it is gone
+
+  /// Takes over the folder of a pod of which nothing runs. Where the folder cannot be moved, as on
+  /// a full disk, it is removed.
+  func take(_ pod: PodFolder) throws(Errno) {
+    let history = histories.removeValue(forKey: pod.uid)
+    do {
+      condense(try folder.receive(pod), history: history)
+    } catch {
+      logger.warn("cannot keep a pod that is gone", ["pod": pod.uid, "error": error])
+      try pod.remove()
+    }
+  }
+
+  /// Fails with `busy` while too many searches wait.
+  func search(_ query: GoneQuery, completion: @escaping (Result<GoneList, Errno>) -> Void) {
+    guard searchCount < Self.searchesMax else { return completion(.failure(.busy)) }
+    searchCount += 1
+    loop.offload(to: worker) { [folder] in
+      Result { () throws(Errno) in try folder.search(query) }
+    } completion: { [self] result in
+      searchCount -= 1
+      completion(result)
+    }
+  }
+
+  private func condense(_ arrival: ArchiveFolder.Arrival, history: PodHistory?) {
+    work("keep a pod that is gone") { folder in
+      try folder.condense(arrival, history: history ?? PodHistory())
+    } then: { [self] file in
+      if let file { retain(file) }
+    }
+    work("remove a pod's folder") { try $0.remove(arrival) }
+  }
+
+  private func retain(_ file: ArchiveFolder.File) {
+    remove(retention.add(file.name, bytes: file.bytes))
+  }
+
+  private func remove(_ names: [GoneFileName]) {
+    for name in names { work("remove a pod that is gone") { try $0.remove(name) } }
+  }
+
+  /// Runs `body` on the worker. If it fails, that is logged and `completion` is not called.
+  private func work<Value: Sendable>(
+    _ purpose: String, _ body: @escaping @Sendable (ArchiveFolder) throws -> Value,
+    then completion: @escaping (Value) -> Void = { _ in }
+  ) {
+    loop.offload(to: worker) { [folder] in
+      Result { try body(folder) }
+    } completion: { [logger] result in
+      switch result {
+      case .success(let value): completion(value)
+      case .failure(let error): logger.warn("cannot \(purpose)", ["error": "\(error)"])
+      }
+    }
+  }
+}

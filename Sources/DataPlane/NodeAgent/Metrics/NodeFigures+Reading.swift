@@ -1,0 +1,40 @@
+import Linux
+import Node
+
+extension NodeFigures {
+  /// Reads the kernel's counters, on any thread. A container that has just ended is left out.
+  static func read(_ pods: [RunningPod], podsFolder: String) throws(Errno) -> NodeFigures {
+    let home = try CgroupHome.discover()
+    let sample = try UsageSample.read(pods.flatMap(\.containers), podsFolder: podsFolder)
+    var figures = NodeFigures(
+      host: sample.node, processors: Machine.processorCount,
+      memoryBytes: (try HostFacts.memory()["MemTotal"] ?? 0) * 1024)
+    for pod in pods {
+      let containers = pod.containers.compactMap { container in
+        sample.containers[container].map { counters in
+          let group = container.group(in: home, podsFolder: podsFolder)
+          return ContainerFigures(container, counters: counters, group: group.groupFigures)
+        }
+      }
+      guard let pid = containers.first?.container.run.process.pid else { continue }
+      var read = PodFigures(pod, containers: containers)
+      if pod.hasOwnNetwork {
+        read.interfaces = InterfaceCounters.all(in: Files.kernelText("/proc/\(pid)/net/dev"))
+      }
+      figures.pods.append(read)
+    }
+    return figures
+  }
+}
+
+extension StatsSummary {
+  /// Walks through the pods' folders, which blocks the thread.
+  static func read(_ pods: [PodName], node: String, podsFolder: String) throws(Errno) -> Self {
+    let space = try Files.space(podsFolder)
+    var summary = StatsSummary(
+      node: node, capacityBytes: Int64(clamping: space.totalBytes),
+      availableBytes: Int64(clamping: space.availableBytes))
+    summary.pods = pods.map { ($0, DiskUse(of: ["\(podsFolder)/\($0.uid)"]).bytes) }
+    return summary
+  }
+}
