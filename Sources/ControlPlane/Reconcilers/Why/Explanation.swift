@@ -3,9 +3,9 @@ import Tables
 /// A chain of causes from what was wanted of an object to what blocks it.
 public struct Explanation: Hashable, Sendable {
   /// Whole clauses, each of which is so because of the next one.
-  private(set) var chain: [String]
+  public private(set) var chain: [String]
   /// Says what would help, as a clause.
-  var remedy: String?
+  public internal(set) var remedy: String?
   /// Rows with numbers, below a row of titles.
   var table: [[String]] = []
   /// Lines that follow the table.

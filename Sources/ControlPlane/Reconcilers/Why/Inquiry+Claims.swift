@@ -16,6 +16,9 @@ extension Inquiry {
 
   private func obstacle(to claim: VolumeClaim, asksPods: Bool) -> Explanation {
     let absence = absence(of: "persistentvolume-binder", waitingSince: claim.meta.creationTime)
+    if isPartial {
+      return absence ?? Explanation(warning(about: claim.object) ?? "it has no volume yet")
+    }
     let unbound = absence ?? Explanation("it is about to be bound")
     guard claim.volumeName.isEmpty else {
       let title = "persistentvolume/\(claim.volumeName)"

@@ -115,8 +115,9 @@ extension Inquiry {
     }
     let pods = view.objects(.pod).filter { $0.isActivePod && $0.meta.name.contains(writer) }
     guard let pod = pods.first(where: isServing) ?? pods.first else {
+      let absent = isPartial ? "you see no pod of that name" : "no pod of that name runs"
       return Explanation(
-        held, "its owner \(writer) has not removed it, and no pod of that name runs",
+        held, "its owner \(writer) has not removed it, and \(absent)",
         remedy: "start that controller, or \(skipping)")
     }
     return Explanation(

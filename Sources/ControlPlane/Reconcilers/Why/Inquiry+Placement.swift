@@ -10,6 +10,7 @@ extension Inquiry {
   }
 
   func explainWait(of pod: StoredObject) -> Explanation {
+    if isPartial { return reportedWait(of: pod) }
     if let obstacle = obstacleOnAllNodes(to: pod) { return obstacle }
     let trial = placement(of: pod)
     guard !trial.snapshot.nodes.isEmpty else {
@@ -26,6 +27,14 @@ extension Inquiry {
     return explanation.causing(
       "its group \(group.name) needs \(group.needed) pods placed at once, and has room for \(group.held)"
     )
+  }
+
+  /// Repeats the scheduler's own words, for a user who may not read what it decides by.
+  private func reportedWait(of pod: StoredObject) -> Explanation {
+    let message = Conditions(pod.json["status"])["PodScheduled"]?["message"]?.string
+    return message.map { Explanation(clause(of: $0)) }
+      ?? absence(of: scheduling.election, waitingSince: pod.meta.creationTime)
+      ?? Explanation("no scheduler has placed it yet")
   }
 
   private func obstacleOnAllNodes(to pod: StoredObject) -> Explanation? {

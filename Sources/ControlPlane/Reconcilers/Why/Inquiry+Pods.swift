@@ -16,7 +16,7 @@ extension Inquiry {
     }
     guard facts.isReady else { return obstacle(to: pod).causing("\(pod.title) \(state)") }
     var well = Explanation("\(pod.title) is ready on node/\(facts.node)")
-    well.table = placement(of: pod).scores
+    if !isPartial { well.table = placement(of: pod).scores }
     return well
   }
 
@@ -24,7 +24,7 @@ extension Inquiry {
   func isServing(_ pod: StoredObject) -> Bool {
     guard let facts = pod.pod, facts.isReady, pod.isActivePod else { return false }
     return view[ObjectKey(.node, name: facts.node)].map { !NodeSession.isKnownSilent($0, in: view) }
-      ?? false
+      ?? isPartial
   }
 
   private func failure(of pod: StoredObject) -> Explanation {

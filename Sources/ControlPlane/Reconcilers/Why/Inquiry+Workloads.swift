@@ -53,7 +53,7 @@ extension Inquiry {
       let command = "kubectl rollout resume\(workload.namespaceFlag) \(workload.title)"
       return Explanation("it is paused", remedy: "run '\(command)'")
     }
-    if let refusal = refusal(ofPodOf: workload, missing: missing) { return refusal }
+    if !isPartial, let refusal = refusal(ofPodOf: workload, missing: missing) { return refusal }
     // Only a real attempt tells what a webhook says.
     if let failure = Conditions(json["status"])["ReplicaFailure"]?["message"]?.string {
       return Explanation("its pods are refused", clause(of: failure))

@@ -15,6 +15,9 @@ public struct Inquiry {
   /// The names of the reconcilers that some process runs.
   private let elected: Set<String>
   let scheduling: SchedulerConfiguration
+  /// The view lacks what the user may not read, see `Evidence`. The inquiry then concludes nothing
+  /// from a missing node or volume, and repeats what the reconcilers have reported.
+  let isPartial: Bool
 
   /// Clocks may differ by so many seconds before one of them is taken for wrong.
   private static let skewSecondsMax: Int64 = 60
@@ -22,9 +25,10 @@ public struct Inquiry {
   /// The view needs what `reads` names, and each node's heartbeat and report.
   public init(
     _ view: ClusterView, elected: Set<String>, scheduling: SchedulerConfiguration = .init(),
-    now: WallTime
+    isPartial: Bool = false, now: WallTime
   ) {
     (self.view, self.elected, self.scheduling, self.now) = (view, elected, scheduling, now)
+    self.isPartial = isPartial
   }
 
   /// Returns the objects that an answer may need; a nil namespace stands for all.
@@ -97,6 +101,7 @@ public struct Inquiry {
   /// Returns nil for a node that is heard and ready.
   func trouble(ofNode name: String) -> Explanation? {
     guard let node = view[ObjectKey(.node, name: name)] else {
+      if isPartial { return nil }
       return Explanation("node/\(name) does not exist", remedy: "start its agent")
     }
     if NodeSession.isKnownSilent(node, in: view) {

@@ -77,6 +77,15 @@ extension ObjectAccess {
         _ = view.put(found.named(as: kind))
       }
     }
+    return try await explanation(of: object, among: view, scheduling: scheduling)
+  }
+
+  /// Adds the nodes' reports and the elections to these API objects, and says what blocks one.
+  func explanation(
+    of object: StoredObject, among objects: ClusterView, isPartial: Bool = false,
+    scheduling: SchedulerConfiguration
+  ) async throws -> Explanation {
+    var view = objects
     let entries = try await self.view(of: [], below: Inquiry.nodePrefixes(for: object, in: view))
     for entry in entries.objects(in: .nodes) { _ = view.put(entry) }
     let signs = view.objects(.node).flatMap { node -> [StoreKey] in
@@ -89,14 +98,7 @@ extension ObjectAccess {
     }
     return Inquiry(
       view, elected: try await Elections.read(client).reconcilers, scheduling: scheduling,
-      now: Machine.wallTime()
+      isPartial: isPartial, now: Machine.wallTime()
     ).explain(object)
-  }
-}
-
-extension StoredObject {
-  /// A custom object's key does not tell its kind's name, which explanations say.
-  fileprivate func named(as kind: Kind) -> StoredObject {
-    kind.isCustom ? seen(as: kind, json) : self
   }
 }

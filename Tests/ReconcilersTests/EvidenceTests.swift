@@ -1,0 +1,49 @@
+import JSON
+import Objects
+import Planning
+import Testing
+
+@testable import Reconcilers
+
+@Suite struct `The answer to why for a user with few rights` {
+  private var scene = WhyScene()
+
+  private static func inOwnNamespace(_: Kind, _ namespace: String?) -> Bool { namespace != nil }
+
+  private func explain(
+    _ kind: Kind, _ name: String, mayList: (Kind, String?) -> Bool
+  ) throws -> Explanation {
+    let subject = try #require(scene.world.truth[StorageScene.key(kind, name)])
+    let evidence = try Evidence(about: subject, in: scene.world.truth, mayList: mayList)
+    return Inquiry(
+      evidence.view, elected: scene.elected, isPartial: evidence.isPartial, now: scene.world.now
+    ).explain(subject)
+  }
+
+  @Test mutating func `names nothing of another namespace`() throws {
+    scene.run(
+      ["apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "batch"]],
+      WhyScene.workload(.deployment, "report", replicas: 2, cpu: "3")
+        .setting(["metadata", "namespace"], "batch"))
+    scene.run(podObject("p", requests: ["cpu": "2"]))
+    let whole = try explain(.pod, "p") { _, _ in true }
+    #expect(whole == scene.explain(.pod, "p") && whole.sentence.contains("batch/report"))
+    let partial = try explain(.pod, "p", mayList: Self.inOwnNamespace)
+    #expect(partial.sentence.contains("2 Insufficient cpu"))
+    #expect(!partial.sentence.contains("report") && partial.details.isEmpty)
+  }
+
+  @Test mutating func `takes no hidden node for a missing one`() throws {
+    scene.run(WhyScene.workload(.deployment, "web", replicas: 2))
+    let partial = try explain(.deployment, "web", mayList: Self.inOwnNamespace)
+    #expect(partial.sentence == "deployment/web has 2 of 2 pods available.")
+  }
+
+  @Test mutating func `is refused where it would be false`() {
+    scene.run(WhyScene.workload(.deployment, "web"))
+    let lack = #expect(throws: Evidence.Lack.self) { [self] in
+      try explain(.deployment, "web") { kind, _ in kind != .replicaSet }
+    }
+    #expect(lack?.kind == .replicaSet)
+  }
+}
