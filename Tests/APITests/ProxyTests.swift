@@ -62,6 +62,24 @@ import Testing
     #expect(request.method == method && request.target == "/?a")
   }
 
+  @Test func `keeps the page's session from the pod`() throws {
+    let request = try proxied(
+      "pods/web/proxy/",
+      fields: ["cookie": "a=1; __Host-keelson-page-6443=c; b=2", "keelson-page-key": "k"])
+    #expect(request.fields["cookie"] == "a=1; b=2" && request.fields["keelson-page-key"] == nil)
+  }
+
+  @Test func `sandboxes what a browser could load on the page's origin`() {
+    story.role("open", [["apiGroups": [""], "resources": ["pods/proxy"], "verbs": ["get"]]])
+    story.bind("open", to: AccessStory.user("system:anonymous"))
+    func isSandboxed(_ user: ClientCertificate?, _ fields: HeaderFields = [:]) -> Bool {
+      let id = story.harness.begin("GET", "\(root)/pods/web/proxy/", user: user, fields: fields)
+      return story.harness.server.addedFields[id]?["content-security-policy"] != nil
+    }
+    #expect(isSandboxed(nil) && isSandboxed(.administrator, ["keelson-page-key": "k"]))
+    #expect(!isSandboxed(.administrator))
+  }
+
   @Test func `sends a browser to the root with its slash`() {
     let answer = story.harness.send("GET", "\(root)/pods/web/proxy?a=b")
     #expect(answer.code == 301)

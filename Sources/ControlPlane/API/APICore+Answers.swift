@@ -32,9 +32,19 @@ extension APICore {
   }
 
   /// The shell is about to answer the request from another server.
+  ///
+  /// A browser may get that answer on the page's origin, anonymously or by the page's session. It
+  /// is then given an origin of its own, where its scripts cannot read the session's key.
   mutating func handOver(_ id: RequestID) {
+    let sandbox: HeaderFields = ["content-security-policy": "sandbox allow-scripts allow-forms"]
+    let isConfined = exchanges[id].map { $0.requester == .anonymous || $0.request.hasPageKey }
+    handOver(id, adding: isConfined == true ? sandbox : HeaderFields())
+  }
+
+  /// The shell is about to answer the request, and is to add these fields to its answer.
+  mutating func handOver(_ id: RequestID, adding fields: HeaderFields) {
     forget(id)
-    var fields = HeaderFields()
+    var fields = fields
     add(flows.finish(id), of: id, to: &fields)
     emit(.handOver(id, fields))
   }

@@ -126,6 +126,9 @@ extension APICore {
       handOver(id)
       emit(.proxy(id, request))
     case .delegate(let call): delegate(id, call)
+    case .page(let request):
+      handOver(id, adding: HeaderFields())
+      emit(.page(id, request))
     }
   }
 

@@ -78,6 +78,8 @@ public struct APICore: Core, Sendable {
     case proxy(RequestID, ProxyRequest)
     /// The request is the shell's from now on, and the server of an extension API answers it.
     case delegate(RequestID, ExtensionCall)
+    /// The request is the shell's from now on, and the page answers it.
+    indirect case page(RequestID, PageRequest)
     /// `objects()` is to be called on another thread, and answered by `made`.
     case makeObjects(ListedPage)
     /// A `tick` is wanted, at this time at the latest; each step asks anew.

@@ -136,6 +136,8 @@ public enum Verdict: Sendable {
   case proxy(ProxyRequest)
   /// The exchange is the shell's from now on: the server of an extension API answers it.
   case delegate(ExtensionCall)
+  /// The exchange is the shell's from now on: the page answers it.
+  indirect case page(PageRequest)
 }
 
 /// One Txn on behalf of a request.

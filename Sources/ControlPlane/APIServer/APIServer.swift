@@ -11,7 +11,7 @@ import Transport
 ///
 ///     RequestDesk --\               /--> GzipAnswers --> RequestDesk
 ///     StoreCaller ---+--> APICore --+--> StoreCaller
-///     workers ------/               \--> workers, Upstreams --> RequestDesk
+///     workers ------/               \--> workers, Upstreams, PageDesk --> RequestDesk
 ///
 /// Answers leave in the turn of the loop that brought their requests, where the core has them by
 /// then. Every verb is for the loop's thread.
@@ -31,6 +31,7 @@ public final class APIServer {
   private var desk: RequestDesk?
   private var answers: GzipAnswers?
   private var upstreams: Upstreams?
+  private var page: PageDesk?
   private var onReady: (() -> Void)?
   private var onStopped: (() -> Void)?
   /// Where it listens, with the port that the kernel chose if 0 was asked for.
@@ -87,6 +88,7 @@ public final class APIServer {
     answers = GzipAnswers(desk: desk, workers: workers, loop: loop) { host.take($0) }
     upstreams = Upstreams(
       desk: desk, agentTLS: configuration.agents, workers: workers, loop: loop, logger: logger)
+    page = PageDesk(configuration.page, desk: desk, loop: loop) { host.take($0) }
     var settings = ChannelSettings(tls: configuration.tls, workers: workers)
     settings.marks = Bounds.unsent
     if let pid = configuration.predecessor {
@@ -169,6 +171,7 @@ public final class APIServer {
 
   /// Hands what the desk tells to the one that is answering the request.
   private func receive(_ event: APICore.Event) {
+    if page?.take(event) == true { return }
     if upstreams?.take(event) != true, answers?.take(event) != true { host.take(event) }
   }
 
@@ -187,6 +190,7 @@ public final class APIServer {
     case .forward(let id, let request): upstreams?.open(id, request)
     case .proxy(let id, let request): upstreams?.open(id, request)
     case .delegate(let id, let call): upstreams?.open(id, call, through: frontProxy)
+    case .page(let id, let request): page?.open(id, request)
     case .makeObjects(let page):
       loop.offload(to: workers) {
         page.objects()
@@ -247,6 +251,7 @@ public final class APIServer {
   private func finish() {
     guard let caller else { return }
     host.close()
+    page?.close()
     usage.close()
     agents?.close()
     outside.close()

@@ -22,6 +22,8 @@ public struct APIServerConfiguration: Sendable {
   public var frontProxy: TLSCredentials?
   /// The events of the core's audit policy go here.
   public var auditLog: AuditFile?
+  /// This answers the paths below `/page`. Without it, they are not found.
+  public var page: (any PageService)?
 
   public init(core: APICore.Configuration, address: SocketAddress, tls: TLSContext) {
     self.core = core

@@ -219,7 +219,8 @@ extension RequestDesk: HTTPServerDelegate {
       fields: request.fields, body: request.body)
     asked.certificate = request.peer.identity.map {
       ClientCertificate(
-        commonName: $0.commonName, organizations: $0.organizations, fingerprint: $0.fingerprint)
+        commonName: $0.commonName, organizations: $0.organizations, fingerprint: $0.fingerprint,
+        notAfter: $0.notAfter)
     }
     asked.address = request.peer.host
     asked.authority = request.authority.text

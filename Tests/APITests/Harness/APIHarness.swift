@@ -141,6 +141,8 @@ final class APIHarnessServer {
   private(set) var aborted: Set<RequestID> = []
   private(set) var forwarded: [RequestID: AgentRequest] = [:]
   private(set) var delegated: [RequestID: ExtensionCall] = [:]
+  private(set) var pageRequests: [RequestID: PageRequest] = [:]
+  private(set) var addedFields: [RequestID: HeaderFields] = [:]
   private(set) var proxied: [RequestID: ProxyRequest] = [:]
   /// Calls that it has made of the store.
   private(set) var calls: [StoreCall] = []
@@ -343,11 +345,12 @@ final class APIHarnessServer {
     case .forward(let id, let request): forwarded[id] = request
     case .proxy(let id, let request): proxied[id] = request
     case .delegate(let id, let call): delegated[id] = call
+    case .page(let id, let request): pageRequests[id] = request
     case .makeObjects(let page): inbox.append(.made(page.objects()))
     case .wake(let at): wakeAt = min(wakeAt ?? at, at)
     case .note(let note): notes.append(note)
     case .audit(let events): auditEvents += events
-    case .handOver: break
+    case .handOver(let id, let fields): addedFields[id] = fields
     case .stopped: hasStopped = true
     }
   }

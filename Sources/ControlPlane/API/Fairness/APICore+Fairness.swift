@@ -98,7 +98,7 @@ extension Verdict {
   var givesSeatBack: Bool {
     switch self {
     case .ask(.call), .ask(.usage), .ask(.callAgents), .linger, .watch, .forward, .proxy, .delegate,
-      .awaitKeys:
+      .page, .awaitKeys:
       true
     case .respond, .refresh, .wait, .commit, .read, .ask, .list, .select: false
     }

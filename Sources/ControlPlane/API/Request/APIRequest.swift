@@ -48,11 +48,16 @@ public struct ClientCertificate: Hashable, Sendable {
   /// SHA-256 of the certificate in DER, in lower-case hexadecimal digits; empty where it is not
   /// told.
   public let fingerprint: String
+  /// The certificate ends at this time, where that is told.
+  public let notAfter: WallTime?
 
-  public init(commonName: String, organizations: [String], fingerprint: String = "") {
+  public init(
+    commonName: String, organizations: [String], fingerprint: String = "", notAfter: WallTime? = nil
+  ) {
     self.commonName = commonName
     self.organizations = organizations
     self.fingerprint = fingerprint
+    self.notAfter = notAfter
   }
 }
 
