@@ -4,6 +4,7 @@ import Base
 import Crypto
 import EventLoop
 import Linux
+import PageServer
 
 extension Command {
   /// Flags as kube-apiserver names them, where it has them; the store's as etcdctl does.
@@ -39,6 +40,9 @@ extension FlagSet {
       "proxy-client-cert-file", .text,
       help: "PEM certificate that the servers of extension APIs are shown")
     flags.declare("proxy-client-key-file", .text, help: "PEM key of that certificate")
+    flags.declare(
+      "cluster-dir", .text,
+      help: "a cluster's folder: the page lists its certificates, and heeds its scheduler.yaml")
     AccessFlags.declare(in: &flags)
     flags.declare("log-level", .text, default: "info", help: "debug, info, warn or error")
     return flags
@@ -242,6 +246,8 @@ private func serve(
     Signal.pipe.ignore()
     try Machine.raiseOpenFilesLimit()
     let client = try values.storeClient(loop: loop)
+    var configuration = configuration
+    configuration.page = try PageServer(values, store: client, loop: loop)
     let server = try APIServer(
       configuration, client: client, workers: try WorkerPool(), loop: loop, logger: logger)
     logger.info(

@@ -30,7 +30,7 @@ extension FlagValues {
     return given.isEmpty ? ["127.0.0.1:12379", "127.0.0.1:22379", "127.0.0.1:32379"] : given
   }
 
-  private var storeCredentials: StoreCredentials {
+  var storeCredentials: StoreCredentials {
     func path(_ name: String) -> String? { text(name).isEmpty ? nil : text(name) }
     return StoreCredentials(
       trustedCAs: path("cacert"), certificate: path("cert"), key: path("key"))

@@ -205,6 +205,7 @@ struct ClusterCommands {
       "--kubelet-certificate-authority", trusted(.agents),
       "--proxy-client-cert-file", folder.certificate(Leaf.frontProxyFile),
       "--proxy-client-key-file", folder.key(Leaf.frontProxyFile),
+      "--cluster-dir", folder.path,
     ] + plan.apiServerFlags
   }
 

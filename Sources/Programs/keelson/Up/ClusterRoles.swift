@@ -47,12 +47,14 @@ enum ClusterRoles {
       + elections(ReconcilerTable.scheduler()))
 
   /// Everything that users may see and want, as RBAC allows each of them, the addresses that
-  /// Services are given, and which components are alive.
+  /// Services are given, and which components are alive. The page keeps its sessions, and reads the
+  /// nodes' keys for `why`.
   private static let apiServer = role(
     "apiserver",
     [
       prefix("/registry/", .readWrite), prefix("/allocations/", .readWrite),
-      prefix("/election/", .read),
+      prefix("/election/", .read), prefix("/page/", .readWrite), prefix("/nodes/", .read),
+      prefix("/network/policy/", .read),
     ])
 
   private enum Access: String {

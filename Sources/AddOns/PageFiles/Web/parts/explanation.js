@@ -1,0 +1,45 @@
+// Shows the answer of `keelson why` as a chain of causes.
+
+import { pause, reasonOf, requestJSON } from "../core/api.js";
+import { h } from "../core/dom.js";
+import { KINDS } from "../model/objects.js";
+import { family } from "../sources/family.js";
+import { reading } from "../sources/reading.js";
+
+/** A cause may lie in objects that the page does not watch, so an answer is renewed this often. */
+const RENEW_SECONDS = 15;
+
+let nextTurn = Promise.resolve();
+
+export function explanation(object) {
+  const { value, error } = answerAbout(object);
+  if (!value) return h("p.muted.sentence", {}, error ? reasonOf(error) : "Asking why…");
+  const [state, ...causes] = value.chain;
+  return h("div.explanation", {},
+    h("p", {}, state),
+    causes.map((cause) => h("p.cause", {}, h("span.muted", {}, "because "), cause)),
+    value.remedy && h("p.remedy", {}, h("b", {}, "What would help: "), value.remedy),
+    value.details && h("details", {}, h("summary", {}, "In detail"), h("pre", {}, value.details)),
+    value.isPartial && causes.length > 0
+      && h("small", {}, "This rests on what you may read. An administrator may be told more."));
+}
+
+function answerAbout(object) {
+  const { namespace = "", name } = object.metadata;
+  const query = new URLSearchParams({ resource: KINDS.get(object.kind).plural, namespace, name });
+  const involved = [object, ...family().podsOf(object)];
+  const cause = involved.map(({ metadata }) => metadata.resourceVersion).join();
+  return reading(`/page/api/why?${query}`, { seconds: RENEW_SECONDS, cause, ask: askInTurn });
+}
+
+/** An answer looks at every pod. So the page asks one at a time, and rests as long as each took. */
+function askInTurn(path, options) {
+  let startedAt;
+  const answer = nextTurn.then(() => {
+    startedAt = performance.now();
+    return requestJSON(path, options);
+  });
+  const rest = () => pause(performance.now() - startedAt);
+  nextTurn = answer.then(rest, rest);
+  return answer;
+}

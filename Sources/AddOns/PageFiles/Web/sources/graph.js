@@ -1,0 +1,21 @@
+// Gathers the Ingresses, Services and workloads, with the calls between them.
+
+import { remembered } from "../core/screen.js";
+import { callsAmong } from "../model/calls.js";
+import { family } from "./family.js";
+import { watch } from "./watch.js";
+
+/** Returns `nodes`, which are objects, and `edges` as `callsAmong` makes them. */
+export function callGraph() {
+  const objects = {
+    ingresses: watch("Ingress").items,
+    services: watch("Service").items,
+    workloads: family().roots,
+    policies: watch("NetworkPolicy").items,
+    namespaces: watch("Namespace").items,
+  };
+  return remembered("calls", Object.values(objects), () => ({
+    nodes: [...objects.ingresses, ...objects.services, ...objects.workloads],
+    edges: callsAmong(objects),
+  }));
+}

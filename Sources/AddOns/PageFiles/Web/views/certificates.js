@@ -1,0 +1,79 @@
+// Lists the certificates of the API server's host, those that end soonest first.
+
+import { h } from "../core/dom.js";
+import { passesFilter } from "../core/route.js";
+import { counted, duration } from "../model/numbers.js";
+import { badge, figures, heading, meter, nothing, placeholder, table } from "../parts/widgets.js";
+import { reading } from "../sources/reading.js";
+
+const DAY_MILLISECONDS = 86_400_000;
+/** Keelson renews with a third of the life left, and `keelson certs` complains at a sixth. */
+const SHARE_LEFT = { due: 1 / 3, overdue: 1 / 6 };
+
+export const certificatesView = {
+  id: "certificates",
+  title: "Certificates",
+  icon: "M10 2.5l6 2v5c0 4-2.5 6.5-6 8-3.5-1.5-6-4-6-8v-5zM7.5 10l2 2 3-4",
+  draw() {
+    const source = reading("/page/api/certificates", { seconds: 10 });
+    const host = source.value?.host ?? "of this API server";
+    return [
+      heading("Certificates", `The cluster's own, as they lie on the host ${host}.`),
+      placeholder(source) ?? content(source.value.certificates.map(judged)),
+    ];
+  },
+};
+
+function judged(certificate) {
+  const [start, end] = [certificate.notBefore, certificate.notAfter].map(Date.parse);
+  const left = certificate.failure ? 0 : end - Date.now();
+  const share = left / (end - start);
+  return { ...certificate, left, share, health: healthAt(share, certificate) };
+}
+
+function healthAt(share, { failure }) {
+  if (failure) return { tone: "bad", word: "Unreadable" };
+  if (share > 1) return { tone: "bad", word: "Not begun" };
+  if (share <= 0) return { tone: "bad", word: "Expired" };
+  if (share < SHARE_LEFT.overdue) return { tone: "bad", word: "Ends soon" };
+  if (share < SHARE_LEFT.due) return { tone: "wait", word: "Renewal due" };
+  return { tone: "good", word: "Valid" };
+}
+
+function content(certificates) {
+  const days = ({ left }) => Math.floor(left / DAY_MILLISECONDS);
+  const shown = certificates
+    .filter(({ name, subject, health }) => passesFilter(name, subject, health.word))
+    .sort((first, second) => days(first) - days(second));
+  if (shown.length === 0) return nothing("certificates");
+  const authorities = shown.filter(({ isSelfSigned }) => isSelfSigned);
+  const leaves = shown.filter(({ isSelfSigned }) => !isSelfSigned);
+  const troubled = shown.filter(({ health }) => health.tone === "bad").length;
+  const list = (title, rows) => {
+    return rows.length > 0 && table([title, "Subject", "Left", "Ends", "State"], rows.map(row));
+  };
+  return [
+    figures(
+      ["Next end", timeLeft(Math.min(...shown.map(({ left }) => left)))],
+      ["Need help", troubled, troubled > 0 && "bad"],
+      ["Authorities", authorities.length],
+      ["Certificates", leaves.length]),
+    list("Authority", authorities),
+    list("Certificate", leaves),
+  ];
+}
+
+function row({ name, subject, failure, notAfter, left, share, health }) {
+  return [
+    h("b", {}, name),
+    h("span.muted", {}, subject ?? failure),
+    h("span.remaining", {}, meter(share, health.tone), timeLeft(left)),
+    h("span", { title: notAfter }, notAfter?.split("T")[0] ?? "–"),
+    badge(health),
+  ];
+}
+
+function timeLeft(milliseconds) {
+  const days = Math.floor(milliseconds / DAY_MILLISECONDS);
+  return days >= 2 ? counted(days, "day") : duration(milliseconds);
+}

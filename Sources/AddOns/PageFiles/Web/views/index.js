@@ -1,0 +1,17 @@
+// Lists the views in the order of the menu and of the keys 1, 2, 3 and so on.
+//
+// A view has an `id` for the address, a `title`, an `icon`, and `draw`, which describes it.
+// It may have `count`, which gives a number for its entry in the menu.
+
+import { certificatesView } from "./certificates.js";
+import { logsView } from "./logs.js";
+import { metricsView } from "./metrics.js";
+import { podsView } from "./pods.js";
+import { rolloutsView } from "./rollouts.js";
+import { storeView } from "./store.js";
+import { topologyView } from "./topology.js";
+import { whyView } from "./why.js";
+
+export const VIEWS = [
+  topologyView, podsView, rolloutsView, logsView, whyView, metricsView, storeView, certificatesView,
+];
