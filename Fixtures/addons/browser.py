@@ -135,7 +135,9 @@ class Browser:
                       x=box["x"] + box["width"] / 2, y=box["y"] + box["height"] / 2)
 
     def press(self, *keys):
+        """Presses each key once the screen shows what came before it."""
         for key in keys:
+            self.evaluate("new Promise(requestAnimationFrame)")
             text = "\r" if key == "Enter" else "" if key in KEY_CODES else key
             for kind in ("keyDown", "keyUp"):
                 self.call("Input.dispatchKeyEvent", type=kind, key=key, text=text,

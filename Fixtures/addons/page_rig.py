@@ -10,6 +10,7 @@ import lab
 from tunnel import Tunnel
 
 PICTURES = os.environ.get("PAGE_PICTURES")
+MARKUP = '"><img class=planted src=/planted><i class=planted>&amp;</i>'
 
 
 def workload(name, replicas=1, kind="Deployment", annotations=None, **container):
@@ -79,6 +80,11 @@ class BrowserCase(Case):
         self.assertEqual(set(complaints), set())
         origins = {"/".join(url.split("/")[:3]) for url in self.page.requests}
         self.assertEqual(origins, {self.origin})
+        self.assertNotIn(f"{self.origin}/planted", self.page.requests)
+
+    def assert_stays_text(self, selector):
+        self.page.wait(selector, MARKUP)
+        self.assertEqual(self.page.each(".planted"), [])
 
     def show(self, view, **parameters):
         fragment = urlencode({"view": view, "namespace": self.namespace, **parameters})

@@ -7,9 +7,8 @@ from pathlib import Path
 
 import lab
 import page_rig
-from page_rig import service, workload
+from page_rig import MARKUP, service, workload
 
-MARKUP = '"><img class=planted src=/planted><i class=planted>&amp;</i>'
 # The pod prints whatever a test appends to its file.
 CHATTER = 'echo listening on :8080; echo "error: $NOTE"; touch /tmp/say; exec tail -f /tmp/say'
 
@@ -47,16 +46,8 @@ class Shop(page_rig.BrowserCase):
                       "ingress": [{"from": [caller]}]}})
         cls.wait("db-0")
 
-    def tearDown(self):
-        super().tearDown()
-        self.assertNotIn(f"{self.origin}/planted", self.page.requests)
-
     def reference(self, kind, name):
         return f"{kind}/{self.namespace}/{name}"
-
-    def assert_stays_text(self, selector):
-        self.page.wait(selector, MARKUP)
-        self.assertEqual(self.page.each(".planted"), [])
 
     def test_topology_shows_who_calls_and_owns_whom(self):
         self.show("topology")
@@ -73,6 +64,14 @@ class Shop(page_rig.BrowserCase):
         self.page.wait("aside", "in the variable API")
         self.page.wait("aside .explanation", "deployment/web has 2 of 2 pods available")
         self.look("details")
+
+    def test_details_open_for_other_kinds(self):
+        for reference, text in (("Node//n1", "node/n1 is ready"),
+                                (self.reference("Service", "db"), "1 ready endpoint"),
+                                (self.reference("Ingress", "shop"), "shop.example"),
+                                (self.reference("Job", "none"), "It is gone")):
+            self.show("topology", inspect=reference)
+            self.page.wait("aside", text)
 
     def test_any_graph_is_laid_out_without_overlaps(self):
         script = Path(__file__).with_name("page_layouts.js").read_text()
@@ -95,6 +94,8 @@ class Shop(page_rig.BrowserCase):
         self.page.wait_count(".lane.departed .idle", 2)
         self.page.wait(".events li", "Scaled down replica set web-")
         self.look("rollouts")
+        self.page.click(".picker button", "StatefulSet")
+        self.page.wait(".lane:has(.good)", "db-0")
 
     def test_logs_are_followed_also_over_a_broken_connection(self):
         def say(line):
@@ -132,8 +133,11 @@ class Shop(page_rig.BrowserCase):
         card = f".trouble:has([data-item='{self.reference('Deployment', 'report')}'])"
         self.page.wait(card, "too little cpu")
         sentence = self.cluster.keelson("why", "deploy/report", "-n", self.namespace).stdout
-        for clause in self.page.each(f"{card} .explanation > p", "lastChild.data"):
-            self.assertIn(clause, sentence)
+
+        def agrees():
+            clauses = self.page.each(f"{card} .explanation > p", "lastChild.data")
+            return len(clauses) == 5 and all(clause in sentence for clause in clauses)
+        self.page.until(agrees, sentence)
         self.page.wait(".trouble", "ingress/shop is")
         self.look("why")
 
@@ -195,12 +199,16 @@ class Shop(page_rig.BrowserCase):
         self.page.wait_count("dialog", 0)
 
     def test_markup_stays_text_in_every_view(self):
-        # The API refuses markup in a pod's name and labels, but takes it in an owner's name.
+        # The API takes markup in an owner's name. A label gets it only past the API, in the store.
         owner = {"apiVersion": "example.com/v1", "kind": "Odd", "name": MARKUP, "uid": "1"}
         odd = self.create(lab.pod("odd", image=MARKUP, schedulerName="nobody",
                                   metadata={"ownerReferences": [owner]}))
         self.addCleanup(self.delete, "odd")
-        self.patch("odd/status", {"status": {"phase": "Failed", "reason": MARKUP}})
+        odd["metadata"]["labels"] = {"note": MARKUP}
+        odd["status"] = {"phase": "Failed", "reason": MARKUP}
+        del odd["metadata"]["resourceVersion"]
+        key = f"/registry/pods/{self.namespace}/odd"
+        self.cluster.keelson("store", "put", key, json.dumps(odd))
         subject = {"kind": "Pod", "namespace": self.namespace, "uid": odd["metadata"]["uid"]}
         self.create({"apiVersion": "v1", "kind": "Event", "metadata": {"name": "odd"},
                      "involvedObject": subject, "type": "Warning", "message": MARKUP})
@@ -210,7 +218,7 @@ class Shop(page_rig.BrowserCase):
             self.assert_stays_text(selector)
         self.show("rollouts", of=self.reference("Deployment", "report"),
                   inspect=self.reference("Pod", "odd"))
-        for selector in ("main .events", "aside .events", "aside .container", "aside .facts"):
+        for selector in ("main .events", "aside .events", ".container", ".facts", ".chip"):
             self.assert_stays_text(selector)
         self.show("certificates", filter=MARKUP)
         self.assert_stays_text(".notice")

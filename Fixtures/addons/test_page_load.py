@@ -78,9 +78,11 @@ class Crowd(page_rig.BrowserCase):
 
     def test_no_frame_is_long(self):
         self.show("store")
+        self.page.wait("td")
+        link = self.link()
         self.page.evaluate(RECORD_FRAMES)
         # A new session drops what the page knows, so every pod is loaded while frames are timed.
-        self.sign_in(f"{self.link()}&view=pods")
+        self.sign_in(f"{link}&view=pods")
         self.page.wait_count(".cell.good", PODS)
         for key, selector in zip("134578", (".box", ".lane", ".picker", ".notice", "td", "td")):
             self.page.press(key)

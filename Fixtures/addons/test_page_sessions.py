@@ -62,6 +62,17 @@ class Sessions(page_rig.Case):
         self.assertCountEqual(answers[0].headers["Set-Cookie"].split("; ")[1:],
                               ["Path=/", "Max-Age=43200", "Secure", "HttpOnly", "SameSite=Strict"])
 
+    def test_a_link_ends_with_its_lease_of_five_minutes(self):
+        def store(*arguments):
+            return self.cluster.keelson("store", *arguments).stdout
+
+        link = self.link()
+        for entry in json.loads(store("get", "/page/links/", "--prefix", "-w", "json"))["kvs"]:
+            lease = f"{entry['lease']:x}"
+            self.assertIn("TTL(300s)", store("lease", "timetolive", lease))
+            store("lease", "revoke", lease)
+        self.assertEqual(self.redeem(link).status, 401)
+
     def test_only_real_credentials_get_a_link(self):
         self.assertEqual(self.ask("POST", "/page/api/links").status, 401)
         self.assertEqual(self.ask("POST", "/page/api/links", self.session(self.link())).status, 403)
@@ -69,12 +80,13 @@ class Sessions(page_rig.Case):
     def test_the_cookie_gives_nothing_without_the_header(self):
         session = self.session(self.link())
         cookie, key = ({name: value} for name, value in session.items())
-        for headers, status in ((cookie, 403), (key, 401), (cookie | {"Keelson-Page-Key": "1"}, 401),
-                                (session, 201)):
+        wrong = cookie | {"Keelson-Page-Key": "1"}
+        for headers, status in ((cookie, 403), (key, 401), (wrong, 401), (session, 201)):
             answer = self.ask("POST", self.path("configmaps"), headers, {"metadata": {"name": "a"}})
             self.assertEqual(answer.status, status, headers)
         for name in ("", "web/exec?command=true", "web/proxy/"):
-            self.assertIn(b"system:anonymous", self.ask("GET", self.path("pods", name), cookie).body)
+            answer = self.ask("GET", self.path("pods", name), cookie)
+            self.assertIn(b"system:anonymous", answer.body)
         preflight = {"Origin": "https://other.example", "Access-Control-Request-Method": "POST"}
         for path in (self.path("configmaps"), "/page/api/session"):
             answer = self.ask("OPTIONS", path, preflight)

@@ -41,7 +41,7 @@ import Testing
 
   @Test mutating func `is refused where it would be false`() {
     scene.run(WhyScene.workload(.deployment, "web"))
-    let lack = #expect(throws: Evidence.Lack.self) { [self] in
+    let lack = #expect(throws: Evidence.Lack.self) {
       try explain(.deployment, "web") { kind, _ in kind != .replicaSet }
     }
     #expect(lack?.kind == .replicaSet)

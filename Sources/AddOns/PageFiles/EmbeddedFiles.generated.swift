@@ -7,7 +7,7 @@ let embeddedFiles: [String: String] = [
 
 /** The session's key is kept under this name. Unlike a cookie, no other port can get it. */
 const KEY_NAME = "keelson-page-key";
-export const ANSWER_MILLISECONDS = 15000;
+const ANSWER_MILLISECONDS = 15000;
 /** A stream is read for this long at a time, and then lets the browser draw. */
 const SLICE_MILLISECONDS = 8;
 
@@ -69,8 +69,10 @@ export async function request(path, { method = "GET", body, signal } = {}) {
   return response;
 }
 
-export async function requestJSON(path, options) {
-  return (await request(path, options)).json();
+/** Returns the answer's JSON. Unlike a stream it has a time limit, also where it has a `signal`. */
+export async function requestJSON(path, { signal, ...options }) {
+  const limited = signal && AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MILLISECONDS)]);
+  return (await request(path, { ...options, signal: limited })).json();
 }
 
 async function refusalIn(response) {
@@ -116,6 +118,8 @@ export function pause(milliseconds) {
 const SVG_NAMESPACE = "http://www.w3.org/2000/svg";
 const SVG_TAGS = new Set(["svg", "g", "path"]);
 const TEXT = "#text";
+/** Once a pass has made this many nodes, it leaves the rest of gradual lists to the next. */
+const NEW_NODES_MAX = 200;
 
 /** Maps each node to the description that it shows. */
 const shown = new WeakMap();
@@ -125,21 +129,24 @@ const shown = new WeakMap();
  *
  * Besides attributes, `props` may hold handlers such as `onclick`, `style` as an object, a `key`
  * that identifies the element among its siblings, and `drawn`, which gets the finished element.
+ * With `isGradual`, a long list of children may appear over several frames.
  * Children that are null, undefined, false or empty are left out, and arrays are flattened.
  */
 export function h(selector, props, ...children) {
   const [tag, ...classes] = selector.split(".");
-  const { key, drawn, ...attributes } = props;
+  const { key = "", drawn, isGradual, ...attributes } = props;
   if (props.class) classes.push(props.class);
   if (classes.length > 0) attributes.class = classes.join(" ");
-  return { tag, key: `${selector} ${key ?? ""}`, drawn, attributes, children: described(children) };
+  const identity = `${selector} ${key}`;
+  return { tag, key: identity, drawn, isGradual, attributes, children: described(children) };
 }
 
-/** Makes the children of `parent` match these descriptions. */
+/** Makes the children of `parent` match these descriptions. Returns false if some are left. */
 export function render(parent, ...children) {
-  const callbacks = [];
-  updateChildren(parent, described(children), callbacks);
-  for (const callback of callbacks) callback();
+  const pass = { callbacks: [], newNodes: 0, isComplete: true };
+  updateChildren(parent, { children: described(children) }, pass);
+  for (const callback of pass.callbacks) callback();
+  return pass.isComplete;
 }
 
 function described(children) {
@@ -149,27 +156,33 @@ function described(children) {
     .map((child) => (typeof child === "object" ? child : { key: TEXT, text: String(child) }));
 }
 
-function updateChildren(parent, children, callbacks) {
+function updateChildren(parent, { children, isGradual }, pass) {
   if (children.length === 0 && !parent.firstChild) return;
   const unused = Map.groupBy(parent.childNodes, (node) => shown.get(node)?.key);
-  const nodes = children.map((child) => unused.get(child.key)?.shift() ?? create(child));
+  const kept = children.map((child) => unused.get(child.key)?.shift());
   // Removing comes first, so that the remaining nodes need not move. A moved node loses the focus.
   for (const node of [...unused.values()].flat()) node.remove();
   let next = parent.firstChild;
-  nodes.forEach((node, index) => {
-    update(node, children[index], callbacks);
+  children.forEach((child, index) => {
+    if (!kept[index] && isGradual && pass.newNodes >= NEW_NODES_MAX) {
+      pass.isComplete = false;
+      return;
+    }
+    const node = kept[index] ?? create(child, pass);
+    update(node, child, pass);
     if (node === next) next = next.nextSibling;
     else parent.insertBefore(node, next);
   });
 }
 
-function create({ key, tag }) {
+function create({ key, tag }, pass) {
+  pass.newNodes += 1;
   if (key === TEXT) return document.createTextNode("");
   if (SVG_TAGS.has(tag)) return document.createElementNS(SVG_NAMESPACE, tag);
   return document.createElement(tag);
 }
 
-function update(node, description, callbacks) {
+function update(node, description, pass) {
   const old = shown.get(node);
   if (old === description) return;
   shown.set(node, description);
@@ -178,12 +191,12 @@ function update(node, description, callbacks) {
     return;
   }
   // A select needs its options before it can take a value.
-  updateChildren(node, description.children, callbacks);
+  updateChildren(node, description, pass);
   for (const name in { ...old?.attributes, ...description.attributes }) {
     const value = description.attributes[name];
     if (value !== old?.attributes[name]) setAttribute(node, name, value);
   }
-  if (description.drawn) callbacks.push(() => description.drawn(node, { isNew: !old }));
+  if (description.drawn) pass.callbacks.push(() => description.drawn(node, { isNew: !old }));
 }
 
 function setAttribute(element, name, value) {
@@ -260,6 +273,7 @@ const used = new Set();
 let describe = () => null;
 let drawnAt = 0;
 let timer = null;
+let continuation = null;
 
 /** Stops all sources, and from now on draws what `view` returns. */
 export function show(view) {
@@ -301,13 +315,20 @@ export function redraw() {
   timer ??= setTimeout(draw, drawnAt + GATHER_MILLISECONDS - performance.now());
 }
 
+function drawAfterFrame() {
+  clearTimeout(timer);
+  timer = setTimeout(draw);
+}
+
 /** Draws at once, as an answer to the user. */
 export function draw() {
   clearTimeout(timer);
   timer = null;
   drawnAt = performance.now();
   used.clear();
-  render(document.getElementById("root"), describe());
+  cancelAnimationFrame(continuation);
+  const isComplete = render(document.getElementById("root"), describe());
+  if (!isComplete) continuation = requestAnimationFrame(drawAfterFrame);
   for (const [key, { controller, usedAt }] of sources) {
     if (drawnAt - usedAt <= LINGER_MILLISECONDS) continue;
     controller.abort();
@@ -1984,7 +2005,7 @@ export function picker(entries, chosenID) {
     return h("button", props,
       h("span.dot", { class: tone }), h("span.clipped", {}, name), h("small.clipped", {}, note));
   };
-  return h("div.picker.card", {},
+  return h("div.picker.card", { isGradual: true },
     shown.map(row),
     shown.length === 0 && h("p.footnote", {}, "There are none."),
     omitted(entries.length - shown.length));
@@ -2098,7 +2119,8 @@ class Log {
         if (!parameters.follow) return;
       } catch (error) {
         this.error = error;
-        if (this.isLoaded) this.staleSince ??= Date.now();
+        this.isLoaded &&= isOutage(error);
+        this.staleSince = this.isLoaded ? (this.staleSince ?? Date.now()) : null;
         redraw();
         if (!isOutage(error)) return;
       }
@@ -2136,7 +2158,7 @@ class Log {
   "/page/sources/reading.js": ##"""
 // Asks for what no watch can follow: measurements, the members' states, and answers to why.
 
-import { ANSWER_MILLISECONDS, isOutage, requestJSON } from "../core/api.js";
+import { isOutage, requestJSON } from "../core/api.js";
 import { redraw, use } from "../core/screen.js";
 
 const RETRY_SECONDS = { outage: 1, refusal: 30 };
@@ -2147,13 +2169,9 @@ const RETRY_SECONDS = { outage: 1, refusal: 30 };
  * It is also asked again as soon as `cause` differs from the last time. `ask` replaces the GET.
  */
 export function reading(path, { seconds, cause, ask = requestJSON }) {
-  const source = use(path, (signal) => new Reading(() => ask(path, { signal: limited(signal) })));
+  const source = use(path, (signal) => new Reading(() => ask(path, { signal })));
   source.renew(seconds, cause);
   return source;
-}
-
-function limited(signal) {
-  return AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MILLISECONDS)]);
 }
 
 class Reading {
@@ -3462,7 +3480,10 @@ function nodeCards(pods, palette) {
     const cells = (podsOn.get(name) ?? []).map((pod) => cell(pod, palette.of(pod)));
     return nodeCard(name, nodes.get(name), cells);
   });
-  return [h("div.nodes", { class: isNamed && "named" }, cards), omitted(pods.length - PODS_MAX)];
+  return [
+    h("div.nodes", { class: isNamed && "named", isGradual: true }, cards),
+    omitted(pods.length - PODS_MAX),
+  ];
 }
 
 function namedTile(pod, { tone, word }) {
@@ -3480,7 +3501,7 @@ function nodeCard(name, node, cells) {
       h("small", {}, counted(cells.length, "pod")),
       node && badge(healthOf(node))),
     node && gauges(node),
-    h("div.cells", {}, cells));
+    h("div.cells", { isGradual: true }, cells));
 }
 
 function gauges(node) {
@@ -3716,14 +3737,17 @@ function hiddenKinds() {
 function diagrams() {
   const graph = callGraph();
   const wanted = wantedNodes(graph);
-  if (wanted.length === 0) {
-    return nothing("workloads", "kubectl create deployment web --image=nginx");
-  }
+  // A new cluster has Services of its own, and its user should still be told how to begin.
+  const isEmpty = wanted.length === 0 || family().roots.length === 0;
   const shown = new Set(wanted.slice(0, BOXES_MAX));
   const edges = graph.edges.filter(({ source, target }) => shown.has(source) && shown.has(target));
   const components = componentsOf(graph.nodes.filter((node) => shown.has(node)), edges);
   const byPlace = Map.groupBy(components, ({ nodes }) => nodes[0].metadata.namespace);
-  return [h("div.places", {}, [...byPlace].map(place)), omitted(wanted.length - shown.size)];
+  return [
+    isEmpty && nothing("workloads", "kubectl create deployment web --image=nginx"),
+    h("div.places", { isGradual: true }, [...byPlace].map(place)),
+    omitted(wanted.length - shown.size),
+  ];
 }
 
 /** Returns what the filter finds, with its neighbours. Connected nodes come first, in pairs. */
@@ -3739,7 +3763,8 @@ function place([namespace, components]) {
   const [largest, ...others] = components.map((component) => diagram(component, namespace));
   return h("section.place.card", { key: namespace },
     h("h3", {}, namespace),
-    h("div.diagrams", {}, largest, others.length > 0 && h("div.diagrams", {}, others)));
+    h("div.diagrams", {},
+      largest, others.length > 0 && h("div.diagrams", { isGradual: true }, others)));
 }
 
 function diagram(component, namespace) {

@@ -2,7 +2,7 @@
 
 /** The session's key is kept under this name. Unlike a cookie, no other port can get it. */
 const KEY_NAME = "keelson-page-key";
-export const ANSWER_MILLISECONDS = 15000;
+const ANSWER_MILLISECONDS = 15000;
 /** A stream is read for this long at a time, and then lets the browser draw. */
 const SLICE_MILLISECONDS = 8;
 
@@ -64,8 +64,10 @@ export async function request(path, { method = "GET", body, signal } = {}) {
   return response;
 }
 
-export async function requestJSON(path, options) {
-  return (await request(path, options)).json();
+/** Returns the answer's JSON. Unlike a stream it has a time limit, also where it has a `signal`. */
+export async function requestJSON(path, { signal, ...options }) {
+  const limited = signal && AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MILLISECONDS)]);
+  return (await request(path, { ...options, signal: limited })).json();
 }
 
 async function refusalIn(response) {

@@ -6,6 +6,8 @@
 const SVG_NAMESPACE = "http://www.w3.org/2000/svg";
 const SVG_TAGS = new Set(["svg", "g", "path"]);
 const TEXT = "#text";
+/** Once a pass has made this many nodes, it leaves the rest of gradual lists to the next. */
+const NEW_NODES_MAX = 200;
 
 /** Maps each node to the description that it shows. */
 const shown = new WeakMap();
@@ -15,21 +17,24 @@ const shown = new WeakMap();
  *
  * Besides attributes, `props` may hold handlers such as `onclick`, `style` as an object, a `key`
  * that identifies the element among its siblings, and `drawn`, which gets the finished element.
+ * With `isGradual`, a long list of children may appear over several frames.
  * Children that are null, undefined, false or empty are left out, and arrays are flattened.
  */
 export function h(selector, props, ...children) {
   const [tag, ...classes] = selector.split(".");
-  const { key, drawn, ...attributes } = props;
+  const { key = "", drawn, isGradual, ...attributes } = props;
   if (props.class) classes.push(props.class);
   if (classes.length > 0) attributes.class = classes.join(" ");
-  return { tag, key: `${selector} ${key ?? ""}`, drawn, attributes, children: described(children) };
+  const identity = `${selector} ${key}`;
+  return { tag, key: identity, drawn, isGradual, attributes, children: described(children) };
 }
 
-/** Makes the children of `parent` match these descriptions. */
+/** Makes the children of `parent` match these descriptions. Returns false if some are left. */
 export function render(parent, ...children) {
-  const callbacks = [];
-  updateChildren(parent, described(children), callbacks);
-  for (const callback of callbacks) callback();
+  const pass = { callbacks: [], newNodes: 0, isComplete: true };
+  updateChildren(parent, { children: described(children) }, pass);
+  for (const callback of pass.callbacks) callback();
+  return pass.isComplete;
 }
 
 function described(children) {
@@ -39,27 +44,33 @@ function described(children) {
     .map((child) => (typeof child === "object" ? child : { key: TEXT, text: String(child) }));
 }
 
-function updateChildren(parent, children, callbacks) {
+function updateChildren(parent, { children, isGradual }, pass) {
   if (children.length === 0 && !parent.firstChild) return;
   const unused = Map.groupBy(parent.childNodes, (node) => shown.get(node)?.key);
-  const nodes = children.map((child) => unused.get(child.key)?.shift() ?? create(child));
+  const kept = children.map((child) => unused.get(child.key)?.shift());
   // Removing comes first, so that the remaining nodes need not move. A moved node loses the focus.
   for (const node of [...unused.values()].flat()) node.remove();
   let next = parent.firstChild;
-  nodes.forEach((node, index) => {
-    update(node, children[index], callbacks);
+  children.forEach((child, index) => {
+    if (!kept[index] && isGradual && pass.newNodes >= NEW_NODES_MAX) {
+      pass.isComplete = false;
+      return;
+    }
+    const node = kept[index] ?? create(child, pass);
+    update(node, child, pass);
     if (node === next) next = next.nextSibling;
     else parent.insertBefore(node, next);
   });
 }
 
-function create({ key, tag }) {
+function create({ key, tag }, pass) {
+  pass.newNodes += 1;
   if (key === TEXT) return document.createTextNode("");
   if (SVG_TAGS.has(tag)) return document.createElementNS(SVG_NAMESPACE, tag);
   return document.createElement(tag);
 }
 
-function update(node, description, callbacks) {
+function update(node, description, pass) {
   const old = shown.get(node);
   if (old === description) return;
   shown.set(node, description);
@@ -68,12 +79,12 @@ function update(node, description, callbacks) {
     return;
   }
   // A select needs its options before it can take a value.
-  updateChildren(node, description.children, callbacks);
+  updateChildren(node, description, pass);
   for (const name in { ...old?.attributes, ...description.attributes }) {
     const value = description.attributes[name];
     if (value !== old?.attributes[name]) setAttribute(node, name, value);
   }
-  if (description.drawn) callbacks.push(() => description.drawn(node, { isNew: !old }));
+  if (description.drawn) pass.callbacks.push(() => description.drawn(node, { isNew: !old }));
 }
 
 function setAttribute(element, name, value) {

@@ -15,6 +15,7 @@ const used = new Set();
 let describe = () => null;
 let drawnAt = 0;
 let timer = null;
+let continuation = null;
 
 /** Stops all sources, and from now on draws what `view` returns. */
 export function show(view) {
@@ -56,13 +57,20 @@ export function redraw() {
   timer ??= setTimeout(draw, drawnAt + GATHER_MILLISECONDS - performance.now());
 }
 
+function drawAfterFrame() {
+  clearTimeout(timer);
+  timer = setTimeout(draw);
+}
+
 /** Draws at once, as an answer to the user. */
 export function draw() {
   clearTimeout(timer);
   timer = null;
   drawnAt = performance.now();
   used.clear();
-  render(document.getElementById("root"), describe());
+  cancelAnimationFrame(continuation);
+  const isComplete = render(document.getElementById("root"), describe());
+  if (!isComplete) continuation = requestAnimationFrame(drawAfterFrame);
   for (const [key, { controller, usedAt }] of sources) {
     if (drawnAt - usedAt <= LINGER_MILLISECONDS) continue;
     controller.abort();

@@ -140,7 +140,7 @@ export function picker(entries, chosenID) {
     return h("button", props,
       h("span.dot", { class: tone }), h("span.clipped", {}, name), h("small.clipped", {}, note));
   };
-  return h("div.picker.card", {},
+  return h("div.picker.card", { isGradual: true },
     shown.map(row),
     shown.length === 0 && h("p.footnote", {}, "There are none."),
     omitted(entries.length - shown.length));

@@ -44,7 +44,8 @@ class Log {
         if (!parameters.follow) return;
       } catch (error) {
         this.error = error;
-        if (this.isLoaded) this.staleSince ??= Date.now();
+        this.isLoaded &&= isOutage(error);
+        this.staleSince = this.isLoaded ? (this.staleSince ?? Date.now()) : null;
         redraw();
         if (!isOutage(error)) return;
       }

@@ -1,6 +1,6 @@
 // Asks for what no watch can follow: measurements, the members' states, and answers to why.
 
-import { ANSWER_MILLISECONDS, isOutage, requestJSON } from "../core/api.js";
+import { isOutage, requestJSON } from "../core/api.js";
 import { redraw, use } from "../core/screen.js";
 
 const RETRY_SECONDS = { outage: 1, refusal: 30 };
@@ -11,13 +11,9 @@ const RETRY_SECONDS = { outage: 1, refusal: 30 };
  * It is also asked again as soon as `cause` differs from the last time. `ask` replaces the GET.
  */
 export function reading(path, { seconds, cause, ask = requestJSON }) {
-  const source = use(path, (signal) => new Reading(() => ask(path, { signal: limited(signal) })));
+  const source = use(path, (signal) => new Reading(() => ask(path, { signal })));
   source.renew(seconds, cause);
   return source;
-}
-
-function limited(signal) {
-  return AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MILLISECONDS)]);
 }
 
 class Reading {

@@ -77,7 +77,10 @@ function nodeCards(pods, palette) {
     const cells = (podsOn.get(name) ?? []).map((pod) => cell(pod, palette.of(pod)));
     return nodeCard(name, nodes.get(name), cells);
   });
-  return [h("div.nodes", { class: isNamed && "named" }, cards), omitted(pods.length - PODS_MAX)];
+  return [
+    h("div.nodes", { class: isNamed && "named", isGradual: true }, cards),
+    omitted(pods.length - PODS_MAX),
+  ];
 }
 
 function namedTile(pod, { tone, word }) {
@@ -95,7 +98,7 @@ function nodeCard(name, node, cells) {
       h("small", {}, counted(cells.length, "pod")),
       node && badge(healthOf(node))),
     node && gauges(node),
-    h("div.cells", {}, cells));
+    h("div.cells", { isGradual: true }, cells));
 }
 
 function gauges(node) {

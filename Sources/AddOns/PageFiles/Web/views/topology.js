@@ -47,14 +47,17 @@ function hiddenKinds() {
 function diagrams() {
   const graph = callGraph();
   const wanted = wantedNodes(graph);
-  if (wanted.length === 0) {
-    return nothing("workloads", "kubectl create deployment web --image=nginx");
-  }
+  // A new cluster has Services of its own, and its user should still be told how to begin.
+  const isEmpty = wanted.length === 0 || family().roots.length === 0;
   const shown = new Set(wanted.slice(0, BOXES_MAX));
   const edges = graph.edges.filter(({ source, target }) => shown.has(source) && shown.has(target));
   const components = componentsOf(graph.nodes.filter((node) => shown.has(node)), edges);
   const byPlace = Map.groupBy(components, ({ nodes }) => nodes[0].metadata.namespace);
-  return [h("div.places", {}, [...byPlace].map(place)), omitted(wanted.length - shown.size)];
+  return [
+    isEmpty && nothing("workloads", "kubectl create deployment web --image=nginx"),
+    h("div.places", { isGradual: true }, [...byPlace].map(place)),
+    omitted(wanted.length - shown.size),
+  ];
 }
 
 /** Returns what the filter finds, with its neighbours. Connected nodes come first, in pairs. */
@@ -70,7 +73,8 @@ function place([namespace, components]) {
   const [largest, ...others] = components.map((component) => diagram(component, namespace));
   return h("section.place.card", { key: namespace },
     h("h3", {}, namespace),
-    h("div.diagrams", {}, largest, others.length > 0 && h("div.diagrams", {}, others)));
+    h("div.diagrams", {},
+      largest, others.length > 0 && h("div.diagrams", { isGradual: true }, others)));
 }
 
 function diagram(component, namespace) {
