@@ -8,7 +8,7 @@ import { objectLink, omitted } from "./widgets.js";
 
 const BARS_MAX = 15;
 const TICKS = [0, 1, 2, 3];
-const TONES = { wait: "starting", good: "ready", bad: "failing", idle: "ending" };
+const TONES = { wait: "not ready", good: "ready", bad: "failing", idle: "ending" };
 
 /** `revisions` come newest first, as `revisionsOf` gives them. */
 export function timeline(revisions, { isUnderWay }) {
@@ -47,18 +47,16 @@ function livesOf(pods) {
 function lifeOf(pod) {
   const { creationTimestamp, deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata;
   const created = Date.parse(creationTimestamp);
+  // A pod that ends turns unready, so only its state before the deletion tells of its readiness.
+  const living = pod.beforeDeletion ?? pod;
+  const since = (status) => Date.parse(conditionOf(living, "Ready", status)?.lastTransitionTime);
   const phases = [
-    { tone: healthOf(pod).tone === "bad" ? "bad" : "wait", from: created },
-    { tone: "good", from: Date.parse(readySince(pod)) },
+    { tone: healthOf(living).tone === "bad" ? "bad" : "wait", from: since("False") || created },
+    { tone: "good", from: since("True") },
     { tone: "idle", from: Date.parse(deletionTimestamp) - 1000 * deletionGracePeriodSeconds },
   ].filter(({ from }) => !Number.isNaN(from));
   const ended = pod.departedAt ?? Date.now();
   return { pod, created, phases, ended, changed: pod.departedAt ?? phases.at(-1).from };
-}
-
-/** A pod that ends turns unready, and only its state before the deletion tells of its readiness. */
-function readySince(pod) {
-  return conditionOf(pod.beforeDeletion ?? pod, "Ready")?.lastTransitionTime;
 }
 
 function revisionBars({ number, lives }, axis) {

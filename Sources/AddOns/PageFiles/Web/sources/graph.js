@@ -15,7 +15,7 @@ export function callGraph() {
     namespaces: watch("Namespace").items,
   };
   return remembered("calls", Object.values(objects), () => ({
-    nodes: [...objects.ingresses, ...objects.services, ...objects.workloads],
+    nodes: [...objects.ingresses, ...objects.workloads, ...objects.services],
     edges: callsAmong(objects),
   }));
 }

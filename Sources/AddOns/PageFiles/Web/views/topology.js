@@ -69,12 +69,15 @@ function wantedNodes({ nodes, edges }) {
   return [...new Set([...ends, ...found])];
 }
 
+/** Single workloads, with or without a Service, fill the room beside the larger diagrams. */
 function place([namespace, components]) {
-  const [largest, ...others] = components.map((component) => diagram(component, namespace));
+  const sizeClass = ({ nodes }) => (nodes.length > 2 ? "large" : "small");
+  const { large = [], small } = Object.groupBy(components, sizeClass);
+  const drawn = (component) => diagram(component, namespace);
   return h("section.place.card", { key: namespace },
     h("h3", {}, namespace),
-    h("div.diagrams", {},
-      largest, others.length > 0 && h("div.diagrams", { isGradual: true }, others)));
+    h("div.diagrams", { isGradual: true },
+      large.map(drawn), small && h("div.diagrams", { isGradual: true }, small.map(drawn))));
 }
 
 function diagram(component, namespace) {
