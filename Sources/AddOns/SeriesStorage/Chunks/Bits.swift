@@ -1,0 +1,103 @@
+import Base
+
+/// A number of 0 to 64 bits. The lowest bit is written first.
+struct Bits {
+  var value: UInt64 = 0
+  var count = 0
+
+  /// Returns Elias' gamma code of a number from 1 on. Small numbers get short codes.
+  static func gamma(_ number: UInt64) -> Bits {
+    Bits(value: 0, count: number.width - 1) + Bits(value: 1, count: 1) + .belowHighest(of: number)
+  }
+
+  /// Returns the bits below the number's highest one, which a reader knows from the width.
+  static func belowHighest(of number: UInt64) -> Bits {
+    let count = max(0, number.width - 1)
+    return Bits(value: number & (1 << count - 1), count: count)
+  }
+
+  static func + (first: Bits, second: Bits) -> Bits {
+    precondition(first.count + second.count <= 64, "joined bits fit a word")
+    return Bits(value: first.value | second.value << first.count, count: first.count + second.count)
+  }
+}
+
+/// Packs bits into bytes.
+struct BitWriter {
+  private var words: [UInt64] = []
+  /// These bits do not fill a word yet.
+  private var rest = Bits()
+
+  mutating func write(_ bits: Bits) {
+    let room = 64 - rest.count
+    guard bits.count >= room else { return rest = rest + bits }
+    words.append(rest.value | bits.value << rest.count)
+    rest = Bits(value: bits.value >> room, count: bits.count - room)
+  }
+
+  /// Appends all bits to the buffer, and fills the last byte with zeros.
+  func copy(to buffer: inout ByteBuffer) {
+    for word in words { buffer.write(littleEndian: word) }
+    for shift in stride(from: 0, to: rest.count, by: 8) {
+      buffer.write(UInt8(truncatingIfNeeded: rest.value >> shift))
+    }
+  }
+}
+
+/// Reads what a `BitWriter` has packed.
+struct BitReader {
+  private let bytes: Bytes
+  private var offset = 0
+  /// These bits are taken from the bytes, and not yet read.
+  private var ahead = Bits()
+
+  init(_ bytes: Bytes) {
+    self.bytes = bytes
+  }
+
+  /// Reads 0 to 64 bits.
+  mutating func read(_ count: Int) throws(FormatError) -> UInt64 {
+    guard count <= 32 else { return try read(32) | read(count - 32) << 32 }
+    if ahead.count < count { refill() }
+    guard ahead.count >= count else { throw .damaged }
+    defer { ahead = Bits(value: ahead.value &>> count, count: ahead.count - count) }
+    return ahead.value & (1 &<< count - 1)
+  }
+
+  /// Reads a gamma code of a number below 256.
+  mutating func readGamma() throws(FormatError) -> UInt64 {
+    if ahead.count < 8 { refill() }
+    let width = ahead.value.trailingZeroBitCount + 1
+    guard width <= 8 else { throw .damaged }
+    _ = try read(width)
+    return try readNumber(width: width)
+  }
+
+  /// Reads a number whose highest bit was left out.
+  mutating func readNumber(width: Int) throws(FormatError) -> UInt64 {
+    guard (0...64).contains(width) else { throw .damaged }
+    return width == 0 ? 0 : try read(width - 1) | 1 << (width - 1)
+  }
+
+  private mutating func refill() {
+    while ahead.count <= 56, offset < bytes.count {
+      ahead.value |= UInt64(bytes[offset]) &<< ahead.count
+      ahead.count += 8
+      offset += 1
+    }
+  }
+}
+
+extension UInt64 {
+  /// The number needs this many bits.
+  var width: Int { 64 - leadingZeroBitCount }
+}
+
+extension Int64 {
+  /// Maps 0, -1, 1, -2 and so on to 0, 1, 2, 3, so that numbers near zero need few bits.
+  var zigzag: UInt64 { UInt64(bitPattern: (self << 1) ^ (self >> 63)) }
+
+  init(zigzag: UInt64) {
+    self = Int64(zigzag >> 1) ^ -Int64(zigzag & 1)
+  }
+}

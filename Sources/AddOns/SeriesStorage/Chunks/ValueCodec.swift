@@ -1,0 +1,85 @@
+/// Encodes the values of one chunk, each by how far it is from what the earlier ones predict.
+///
+///     0                          the value has not changed
+///     1 gamma(width) bits        the prediction's error; its width is relative to the usual one
+///     1 gamma(255) unit 7 bits   a new unit, the width of the value in it, and that value
+///
+/// Encoder and decoder keep the same state. Logs are replayed by encoding their values again, so
+/// any change to a choice in here needs a new version of the files.
+struct ValueCodec {
+  private var unit = ValueUnit(code: 0)
+  /// The last value was this many units.
+  private var last: Int64 = 0
+  /// A counter usually grows by this many units. It stays zero once a value has fallen.
+  private var trend: Int64 = 0
+  private var hasFallen = false
+  /// This is the moving mean of the errors' widths, in sixteenths of a bit.
+  private var meanWidth: Int16 = 0
+
+  /// The code of one value. It has two parts since it may be longer than a word.
+  typealias Code = (head: Bits, tail: Bits)
+
+  private static let changed = Bits(value: 1, count: 1)
+  private static let newUnit: UInt64 = 255
+  private static let widthBits = 7
+
+  mutating func encode(_ value: Double) -> Code {
+    guard let count = unit.count(of: value) else { return encodeInNewUnit(value) }
+    if count == last { return (Bits(value: 0, count: 1), Bits()) }
+    // One stale marker must not leave the rest of the chunk in the dearest unit.
+    if unit == .bitPattern, !unit.value(of: last).isFinite { return encodeInNewUnit(value) }
+    let error = (count &- last &- trend).zigzag
+    let head = Self.changed + .gamma(Int64(error.width - usualWidth).zigzag + 1)
+    advance(to: count, errorWidth: error.width)
+    return (head, .belowHighest(of: error))
+  }
+
+  mutating func decode(from reader: inout BitReader) throws(FormatError) -> Double {
+    guard try reader.read(1) == 1 else { return unit.value(of: last) }
+    let symbol = try reader.readGamma()
+    if symbol == Self.newUnit {
+      let unit = ValueUnit(code: UInt8(try reader.read(ValueUnit.codeBits)))
+      let width = Int(try reader.read(Self.widthBits))
+      restart(in: unit, at: Int64(zigzag: try reader.readNumber(width: width)))
+    } else {
+      let width = usualWidth + Int(Int64(zigzag: symbol - 1))
+      let error = Int64(zigzag: try reader.readNumber(width: width))
+      advance(to: last &+ trend &+ error, errorWidth: width)
+    }
+    return unit.value(of: last)
+  }
+
+  private var usualWidth: Int { Int(meanWidth + 8) / 16 }
+
+  private mutating func encodeInNewUnit(_ value: Double) -> Code {
+    let (unit, count) = ValueUnit.largest(for: value)
+    restart(in: unit, at: count)
+    let name = Bits(value: UInt64(unit.code), count: ValueUnit.codeBits)
+    let width = Bits(value: UInt64(count.zigzag.width), count: Self.widthBits)
+    return (Self.changed + .gamma(Self.newUnit) + name + width, .belowHighest(of: count.zigzag))
+  }
+
+  private mutating func restart(in unit: ValueUnit, at count: Int64) {
+    self = ValueCodec()
+    self.unit = unit
+    last = count
+  }
+
+  private mutating func advance(to count: Int64, errorWidth: Int) {
+    defer { last = count }
+    // The step from nothing to the first value says nothing about the steps that follow.
+    guard last != 0 else { return }
+    let step = count &- last
+    hasFallen = hasFallen || step < 0
+    trend = hasFallen ? 0 : trend == 0 ? step : trend + (step - trend) / 4
+    let width = Int16(errorWidth * 16)
+    meanWidth = meanWidth == 0 ? width : meanWidth + (width - meanWidth) / 4
+  }
+}
+
+extension BitWriter {
+  mutating func write(_ code: ValueCodec.Code) {
+    write(code.head)
+    write(code.tail)
+  }
+}

@@ -1,0 +1,40 @@
+/// A way to turn values into whole numbers and back without any loss.
+///
+/// Most values were printed with a few decimals, or count pages of memory. As doubles such values
+/// differ in dozens of bits from one sample to the next, and as multiples of their unit in a few.
+struct ValueUnit: Equatable {
+  /// Files name the unit by this number: its place in `countsPerOne`.
+  let code: UInt8
+
+  static let codeBits = 4
+  /// This unit takes the double's own bits for the number, and so fits every value.
+  static let bitPattern = ValueUnit(code: 15)
+
+  /// The units are 4096, 1024, 1, 0.1 and so on.
+  private static let countsPerOne: [15 of Double] = [
+    0x1p-12, 0x1p-10, 1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12,
+  ]
+
+  /// Returns the largest unit that fits the value, and the value in that unit.
+  static func largest(for value: Double) -> (unit: ValueUnit, count: Int64) {
+    for code in 0..<bitPattern.code {
+      let unit = ValueUnit(code: code)
+      if let count = unit.count(of: value) { return (unit, count) }
+    }
+    return (bitPattern, Int64(bitPattern: value.bitPattern))
+  }
+
+  /// Returns nil unless `value(of:)` would give the very same bits back.
+  func count(of value: Double) -> Int64? {
+    if self == .bitPattern { return Int64(bitPattern: value.bitPattern) }
+    let scaled = value * Self.countsPerOne[Int(code)]
+    guard abs(scaled) < 0x1p51 else { return nil }
+    let count = Int64(scaled + (scaled < 0 ? -0.5 : 0.5))
+    return self.value(of: count).bitPattern == value.bitPattern ? count : nil
+  }
+
+  func value(of count: Int64) -> Double {
+    if self == .bitPattern { return Double(bitPattern: UInt64(bitPattern: count)) }
+    return Double(count) / Self.countsPerOne[Int(code)]
+  }
+}

@@ -1,0 +1,70 @@
+import Base
+
+/// The reason why a part of a file cannot be read.
+enum FormatError: Error, Equatable {
+  case damaged
+  /// The file is whole, but a later Keelson wrote it.
+  case unknownVersion(Int)
+}
+
+/// Reads the fields of a file. It believes no length and no count.
+struct FieldReader {
+  private var reader: ByteReader
+
+  init(_ bytes: Bytes) {
+    reader = ByteReader(bytes)
+  }
+
+  /// Reads what `write(checked:)` wrote, and fails if the checksum differs.
+  init(checking bytes: Bytes) throws(FormatError) {
+    guard bytes.count >= 4 else { throw .damaged }
+    let stored = (0..<4).reduce(0) { $0 | UInt32(bytes[$1]) << (8 * $1) }
+    guard stored == CRC32C.checksum(bytes.dropFirst(4)) else { throw .damaged }
+    self.init(bytes.dropFirst(4))
+  }
+
+  var isAtEnd: Bool { reader.isAtEnd }
+  var rest: Bytes { reader.bytes.dropFirst(reader.offset) }
+
+  mutating func number(atMost limit: Int = Int(Int32.max)) throws(FormatError) -> Int {
+    let number = try varint()
+    guard number <= limit else { throw .damaged }
+    return Int(number)
+  }
+
+  mutating func difference() throws(FormatError) -> Int64 {
+    Int64(zigzag: try varint())
+  }
+
+  mutating func prefixed() throws(FormatError) -> Bytes {
+    do { return try reader.readPrefixed() } catch { throw .damaged }
+  }
+
+  /// Reads a count and then as many items, each of which has a byte at least.
+  mutating func list<Item>(_ item: (inout FieldReader) throws(FormatError) -> Item)
+    throws(FormatError) -> [Item]
+  {
+    var items: [Item] = []
+    for _ in 0..<(try number(atMost: reader.remaining)) { items.append(try item(&self)) }
+    return items
+  }
+
+  private mutating func varint() throws(FormatError) -> UInt64 {
+    do { return try reader.readVarint() } catch { throw .damaged }
+  }
+}
+
+extension ByteBuffer {
+  /// Writes a number that is not negative.
+  mutating func write(number: some BinaryInteger) { write(varint: UInt64(number)) }
+
+  mutating func write(difference: Int64) { write(varint: difference.zigzag) }
+
+  /// Writes the bytes behind their CRC-32C, and returns how many bytes that makes.
+  @discardableResult
+  mutating func write(checked bytes: Bytes) -> Int {
+    write(littleEndian: CRC32C.checksum(bytes))
+    write(bytes)
+    return 4 + bytes.count
+  }
+}

@@ -1,0 +1,35 @@
+import Base
+
+/// Reads parts of blocks, and keeps the reasons for those that it has to leave out.
+struct BlockReader {
+  let read: StorageSnapshot.Read
+  /// This holds the first failure in each block, by the block's number.
+  let failures = Guarded<[Int: StorageError]>([:])
+
+  /// Returns nil if the bytes cannot be read or decoded.
+  func decode<Value>(
+    _ range: Range<Int>, of block: Block, _ decode: (Bytes) throws(FormatError) -> Value
+  ) -> Value? {
+    guard let bytes = bytes(range, of: block) else { return nil }
+    do {
+      return try decode(bytes)
+    } catch {
+      note(StorageError(error, in: block.path, at: range.lowerBound), in: block)
+      return nil
+    }
+  }
+
+  private func bytes(_ range: Range<Int>, of block: Block) -> Bytes? {
+    do {
+      return try read(block.path, range.clamped(to: 0..<block.byteCount))
+    } catch {
+      // A block may reach the end of its time while a query runs.
+      if error != .notFound(block.path) { note(.disk(error), in: block) }
+      return nil
+    }
+  }
+
+  private func note(_ failure: StorageError, in block: Block) {
+    failures.with { $0[block.number] = $0[block.number] ?? failure }
+  }
+}

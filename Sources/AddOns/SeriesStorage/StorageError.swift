@@ -1,0 +1,33 @@
+public import Base
+
+/// The reason why a file of the storage cannot be used.
+public enum StorageError: Error, Equatable, Sendable, CustomStringConvertible {
+  case disk(DiskError)
+  /// The part of the file that begins at this byte fails its checksum, or is cut short.
+  case damaged(FilePath, offset: Int)
+  case unknownVersion(FilePath, Int)
+
+  init(_ error: FormatError, in path: FilePath, at offset: Int) {
+    switch error {
+    case .damaged: self = .damaged(path, offset: offset)
+    case .unknownVersion(let version): self = .unknownVersion(path, version)
+    }
+  }
+
+  public var description: String {
+    switch self {
+    case .disk(.noSpace(let path)): "\(path.text): the disk is full"
+    case .disk(.notFound(let path)): "\(path.text): there is no such file"
+    case .disk(.failed(let path, let errno)): "\(path.text): the disk fails with errno \(errno)"
+    case .damaged(let path, let offset): "\(path.text) is damaged or cut short at byte \(offset)"
+    case .unknownVersion(let path, let version):
+      "\(path.text) has version \(version) of the format: use the later Keelson that wrote it"
+    }
+  }
+}
+
+extension Note {
+  init(_ error: StorageError, consequence: String) {
+    self.init(isWarning: true, text: consequence, fields: [["reason", error.description]])
+  }
+}

@@ -1,0 +1,69 @@
+public import Base
+
+/// The contents of a storage's folder at a start. Files of other names are left alone.
+///
+/// No log is ever continued. Each becomes a block, so a torn tail needs no repair.
+public struct StorageRecovery {
+  /// These tell of samples that are lost.
+  public private(set) var notes: [Note] = []
+  private(set) var blocks: [Block] = []
+  private(set) var heads: [EndedHead] = []
+  private(set) var garbage: [FilePath] = []
+  private(set) var nextNumber = 1
+
+  /// Stands for an empty folder.
+  public init() {}
+
+  /// Reads the logs, and the names of the blocks. Fails if the disk does, or if a log is of a later
+  /// version.
+  public init(reading disk: some Disk) throws(StorageError) {
+    var logs: [(number: Int, file: Bytes)] = []
+    do {
+      for name in try disk.list(nil) {
+        let path = FilePath(name)
+        if var block = Block(name: name) {
+          block.byteCount = Int(try disk.size(path))
+          blocks.append(block)
+        } else if let number = LogFile.number(inName: name) {
+          logs.append((number, try disk.read(path, offset: 0, count: Int(try disk.size(path)))))
+        } else if path == Block.unfinishedPath {
+          garbage.append(path)
+        }
+      }
+    } catch {
+      throw .disk(error)
+    }
+    blocks.sort { $0.number < $1.number }
+    nextNumber = ((blocks.map(\.number) + logs.map(\.number)).max() ?? 0) + 1
+    for log in logs.sorted(by: { $0.number < $1.number }) { try take(log.file, number: log.number) }
+  }
+
+  private mutating func take(_ file: Bytes, number: Int) throws(StorageError) {
+    let log = LogFile(number: number, durableBytes: file.count)
+    var head = Head(number: number)
+    if !blocks.contains(where: { $0.number == number }) {
+      try replay(file, at: log.path, into: &head)
+    }
+    guard let times = head.times else { return garbage.append(log.path) }
+    heads.append(EndedHead(head: head, times: times, log: log))
+  }
+
+  private mutating func replay(_ file: Bytes, at path: FilePath, into head: inout Head)
+    throws(StorageError)
+  {
+    var offset = 0
+    do {
+      _ = try FileHeader(decoding: file)
+      var batches = FieldReader(file.dropFirst(FileHeader.byteCount))
+      while !batches.isAtEnd {
+        offset = file.count - batches.rest.count
+        try LogBatch.replay(from: &batches, into: &head)
+      }
+    } catch {
+      let failure = StorageError(error, in: path, at: offset)
+      guard error == .damaged else { throw failure }
+      let loss = "the samples in the last \(file.count - offset) bytes of a log are lost"
+      notes.append(Note(failure, consequence: loss))
+    }
+  }
+}
