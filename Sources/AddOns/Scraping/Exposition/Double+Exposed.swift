@@ -1,0 +1,33 @@
+extension Double {
+  /// Reads a sample's value: a decimal number with or without an exponent, `NaN`, or `±Inf`.
+  init?(exposed text: ArraySlice<UInt8>) {
+    guard let value = Self.shortDecimal(text) ?? Self.anyNumber(text) else { return nil }
+    self = value
+  }
+
+  /// Reads up to 15 digits with a point. Both the digits and the power of ten are then exact as
+  /// doubles, so their quotient is rounded correctly. Most values take this way.
+  private static func shortDecimal(_ text: ArraySlice<UInt8>) -> Double? {
+    guard text.count <= 15, text.first?.isDigit == true else { return nil }
+    var (digits, divisor, hasPoint) = (0, 1, false)
+    for byte in text {
+      if byte.isDigit {
+        digits = digits * 10 + Int(byte - UInt8(ascii: "0"))
+        if hasPoint { divisor *= 10 }
+      } else {
+        guard byte == UInt8(ascii: "."), !hasPoint else { return nil }
+        hasPoint = true
+      }
+    }
+    return Double(digits) / Double(divisor)
+  }
+
+  private static func anyNumber(_ text: ArraySlice<UInt8>) -> Double? {
+    // Swift also reads hexadecimal numbers, and NaNs with a payload such as a stale marker's.
+    guard !text.contains(where: { $0 == 0 || $0 | 0x20 == UInt8(ascii: "x") }),
+      let value = Double(String(decoding: text, as: UTF8.self))
+    else { return nil }
+    guard value.isNaN else { return value }
+    return text.count == 3 ? .nan : nil
+  }
+}

@@ -1,0 +1,109 @@
+/// Reads a page of metrics line by line, in Prometheus' text format 0.0.4 or in OpenMetrics 1.0.
+///
+/// It only finds where a series' text ends. `SeriesText` reads the labels, once for each series.
+struct ExpositionReader {
+  private let page: [UInt8]
+  private let isOpenMetrics: Bool
+  private var offset = 0
+  /// The line that was read last has this number, counted from 1.
+  private(set) var lineNumber = 0
+
+  /// Ranges are places in the page, and a time counts milliseconds since 1970.
+  enum Line {
+    case sample(series: Range<Int>, value: Double, time: Int64?)
+    case comment(Range<Int>)
+  }
+
+  init(_ page: [UInt8], isOpenMetrics: Bool) {
+    self.page = page
+    self.isOpenMetrics = isOpenMetrics
+    if page.starts(with: [0xEF, 0xBB, 0xBF]) { offset = 3 }
+  }
+
+  /// Returns nil at the page's end.
+  mutating func next() throws(SyntaxProblem) -> Line? {
+    while offset < page.count {
+      lineNumber += 1
+      skip(while: \.isBlank)
+      defer { offset += 1 }
+      switch current {
+      case .newline: continue
+      case UInt8(ascii: "#"):
+        let comment = skip { $0 != .newline }
+        let isEnd = isOpenMetrics && page[comment].starts(with: "# EOF".utf8)
+        return isEnd ? nil : .comment(comment)
+      default: return try sample()
+      }
+    }
+    guard !isOpenMetrics else { throw .missingEnd }
+    return nil
+  }
+
+  /// The page's end counts as the end of a line.
+  private var current: UInt8 { offset < page.count ? page[offset] : .newline }
+
+  private mutating func sample() throws(SyntaxProblem) -> Line {
+    let series = try series()
+    guard let value = Double(exposed: page[word()]) else { throw .value }
+    let stamp = word()
+    let time = stamp.isEmpty ? nil : try time(page[stamp])
+    skip(while: \.isBlank)
+    // An exemplar follows, and those are not kept.
+    if current == UInt8(ascii: "#") { skip { $0 != .newline } }
+    guard current == .newline else { throw .lineEnd }
+    return .sample(series: series, value: value, time: time)
+  }
+
+  private mutating func series() throws(SyntaxProblem) -> Range<Int> {
+    let name = skip(while: \.isOfMetricName)
+    let gap = skip(while: \.isBlank)
+    guard current == UInt8(ascii: "{") else {
+      guard !name.isEmpty, !gap.isEmpty || current == .newline else { throw .metricName }
+      return name
+    }
+    var isQuoted = false
+    while true {
+      skip { $0 != .quote && $0 != .backslash && $0 != .newline && $0 != UInt8(ascii: "}") }
+      let byte = current
+      guard byte != .newline else { throw .labelsEnd }
+      offset += 1
+      if byte == .quote { isQuoted.toggle() }
+      if byte == .backslash, current != .newline { offset += 1 }
+      if byte == UInt8(ascii: "}"), !isQuoted { return name.lowerBound..<offset }
+    }
+  }
+
+  private func time(_ text: ArraySlice<UInt8>) throws(SyntaxProblem) -> Int64 {
+    guard let number = Double(exposed: text), abs(number) < 1e15 else { throw .timestamp }
+    if isOpenMetrics { return Int64(number * 1000) }
+    guard let milliseconds = Int64(exactly: number) else { throw .timestamp }
+    return milliseconds
+  }
+
+  private mutating func word() -> Range<Int> {
+    skip(while: \.isBlank)
+    return skip { !$0.isBlank && $0 != .newline && $0 != UInt8(ascii: "#") }
+  }
+
+  @discardableResult @inline(__always)
+  private mutating func skip(while matches: (UInt8) -> Bool) -> Range<Int> {
+    var end = offset
+    while end < page.count, matches(page[end]) { end += 1 }
+    defer { offset = end }
+    return offset..<end
+  }
+}
+
+/// The reason why a line of a page cannot be read. The raw values are for people.
+public enum SyntaxProblem: String, Error, Sendable {
+  case metricName = "expected a metric's name of letters, digits, _ and :"
+  case labelName = "expected a label's name and ="
+  case labelValue = "expected a label's value of UTF-8 in double quotes"
+  case labelsEnd = "expected a comma or }"
+  case repeatedLabel = "a label comes twice"
+  case tooLong = "a series may have 128 labels and 16 KiB"
+  case value = "expected a number as the value"
+  case timestamp = "expected a timestamp or the line's end"
+  case lineEnd = "expected the line's end"
+  case missingEnd = "an OpenMetrics page ends with # EOF"
+}

@@ -1,0 +1,25 @@
+/// A page says this about a metric in its comments `# TYPE`, `# HELP` and `# UNIT`.
+public struct MetricMetadata: Hashable, Sendable {
+  public var type = "unknown"
+  public var help = ""
+  public var unit = ""
+
+  /// Returns the metadata in a page's comments by the metrics' names. Other comments are ignored.
+  static func all(in comments: [ArraySlice<UInt8>]) -> [String: MetricMetadata] {
+    var found: [String: MetricMetadata] = [:]
+    for comment in comments {
+      let line = comment.last?.isBlank == true ? comment.dropLast() : comment
+      let words = line.split(maxSplits: 3, whereSeparator: \.isBlank).compactMap(
+        String.init(escaped:))
+      guard words.count == 4 else { continue }
+      let (metric, text) = (words[2], words[3])
+      switch words[1] {
+      case "TYPE": found[metric, default: .init()].type = text == "untyped" ? "unknown" : text
+      case "HELP": found[metric, default: .init()].help = text
+      case "UNIT": found[metric, default: .init()].unit = text
+      default: continue
+      }
+    }
+    return found
+  }
+}
