@@ -1,0 +1,80 @@
+public import JSON
+
+/// The monitor's copy of the cluster: the collections that have been listed, by their API paths.
+public struct ClusterObjects: Sendable {
+  private let collections: [String: [JSONValue]]
+
+  /// The monitor always follows these. The raw values are their paths.
+  public enum Collection: String, CaseIterable, Sendable {
+    case nodes = "/api/v1/nodes"
+    case namespaces = "/api/v1/namespaces"
+    case pods = "/api/v1/pods"
+    case services = "/api/v1/services"
+    case endpointSlices = "/apis/discovery.k8s.io/v1/endpointslices"
+    case deployments = "/apis/apps/v1/deployments"
+    case replicaSets = "/apis/apps/v1/replicasets"
+    case statefulSets = "/apis/apps/v1/statefulsets"
+    case daemonSets = "/apis/apps/v1/daemonsets"
+    case jobs = "/apis/batch/v1/jobs"
+    case podMonitors = "/apis/monitoring.coreos.com/v1/podmonitors"
+    case serviceMonitors = "/apis/monitoring.coreos.com/v1/servicemonitors"
+  }
+
+  public init(_ collections: [String: [JSONValue]]) {
+    self.collections = collections
+  }
+
+  subscript(collection: Collection) -> [ClusterObject] { objects(at: collection.rawValue) ?? [] }
+
+  /// Returns nil if the collection has not been listed yet.
+  func objects(at path: String) -> [ClusterObject]? { collections[path]?.map(ClusterObject.init) }
+}
+
+/// An object of any kind, with the parts of its metadata that selectors ask for.
+struct ClusterObject {
+  let json: JSONValue
+  let name: String
+  let namespace: String
+  let labels: [String: String]
+
+  init(_ json: JSONValue) {
+    self.json = json
+    name = json.text("metadata", "name")
+    namespace = json.text("metadata", "namespace")
+    labels = json["metadata"]?["labels"]?.texts ?? [:]
+  }
+
+  var key: String { "\(namespace)/\(name)" }
+  var annotations: [String: String] { json["metadata"]?["annotations"]?.texts ?? [:] }
+  var spec: JSONValue { json["spec"] ?? .null }
+  var status: JSONValue { json["status"] ?? .null }
+
+  /// This is the owner reference of the object's controller, or null.
+  var controller: JSONValue {
+    json.list("metadata", "ownerReferences").first { $0["controller"]?.bool == true } ?? .null
+  }
+
+  /// Returns `true`, `false` or `unknown`, or nil if the object has no such condition.
+  func condition(_ type: String) -> String? {
+    status.list("conditions").first { $0.text("type") == type }?.text("status").lowercased()
+  }
+}
+
+extension JSONValue {
+  /// Returns the text or the whole number below these members, or else the empty text.
+  func text(_ path: String...) -> String {
+    let value = value(at: path)
+    return value.string ?? value.int64.map { String($0) } ?? ""
+  }
+
+  /// Returns the array below these members, or else an empty one.
+  func list(_ path: String...) -> [JSONValue] { value(at: path).array ?? [] }
+
+  /// These are an object's members as texts.
+  var texts: [String: String] {
+    Dictionary((object?.members ?? []).map { ($0.name, $0.value.string ?? "") }) { first, _ in first
+    }
+  }
+
+  private func value(at path: [String]) -> JSONValue { path.reduce(self) { $0[$1] ?? .null } }
+}

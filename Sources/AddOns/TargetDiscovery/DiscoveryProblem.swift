@@ -1,0 +1,50 @@
+public import Base
+public import JSON
+
+/// An object asks for something that the monitor cannot do.
+public struct DiscoveryProblem: Hashable, Sendable {
+  let subject: Subject
+  public let message: String
+
+  struct Subject: Hashable {
+    let kind: String
+    let namespace: String
+    let name: String
+    let uid: String
+
+    init(_ object: ClusterObject, kind: String) {
+      self.kind = kind
+      (namespace, name, uid) = (object.namespace, object.name, object.json.text("metadata", "uid"))
+    }
+  }
+
+  /// This names the object for people, such as `PodMonitor default/web`.
+  public var object: String { "\(subject.kind) \(subject.namespace)/\(subject.name)" }
+
+  /// The Event belongs into this collection.
+  public var eventsPath: String { "/api/v1/namespaces/\(subject.namespace)/events" }
+
+  /// Returns the Event that `kubectl describe` shows with the object.
+  public func event(at now: WallTime) -> JSONValue {
+    let involved: JSONValue = [
+      "apiVersion": subject.kind.hasSuffix("Monitor") ? "monitoring.coreos.com/v1" : "v1",
+      "kind": .string(subject.kind), "namespace": .string(subject.namespace),
+      "name": .string(subject.name), "uid": .string(subject.uid),
+    ]
+    return [
+      "apiVersion": "v1", "kind": "Event", "metadata": ["generateName": "monitor-"],
+      "involvedObject": involved, "type": "Warning", "reason": "InvalidConfiguration",
+      "message": .string(message), "source": ["component": "monitor"], "count": 1,
+      "firstTimestamp": .string(now.rfc3339), "lastTimestamp": .string(now.rfc3339),
+    ]
+  }
+}
+
+/// Says to the author of an object why it gives no targets.
+struct Objection: Error {
+  let message: String
+
+  init(_ message: String) {
+    self.message = message
+  }
+}
