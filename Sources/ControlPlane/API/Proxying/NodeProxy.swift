@@ -4,7 +4,8 @@
 /// commands in its pods. Here it is not.
 enum NodeProxy {
   private static let pages = [
-    "healthz", "metrics", "metrics/cadvisor", "metrics/resource", "stats/summary",
+    "healthz", "metrics", "metrics/cadvisor", "metrics/resource", "stats/summary", "metrics/proxy",
+    "metrics/dns", "metrics/scheduler", "metrics/controller-manager",
   ]
 
   static func verdict(

@@ -14,6 +14,7 @@ import Transport
 ///
 ///     GET       /healthz
 ///     GET       /metrics, /metrics/resource, /metrics/cadvisor, /stats/summary
+///     GET       /metrics/<another component of the host>
 ///     GET       /gone?<a GoneQuery>
 ///     GET       /usage/<node>
 ///     GET       /network/<node>?<a NetworkProbe>
@@ -32,6 +33,7 @@ final class AgentPort {
   private let enforcesPolicies: Bool
   private let places: any LogPlaces
   private lazy var server = HTTPServer(loop: loop, delegate: self, logger: logger)
+  private lazy var neighbours = NeighbourMetrics(loop: loop)
   private var logs: LogDesk?
   /// It is made for the first probe of the network.
   private var inspectors: WorkerPool?
@@ -97,6 +99,9 @@ final class AgentPort {
 
   private func answer(page: [String], _ query: URLQuery, on id: HTTPStreamID) throws(StreamRefusal)
   {
+    if page.dropLast() == ["metrics"], let other = NeighbourMetrics.Component(rawValue: page[1]) {
+      return neighbours.relay(other, to: id, of: server)
+    }
     let reply: NodePages.Reply = { [server] result in
       switch result {
       case .success(let page):
