@@ -80,6 +80,23 @@ import Testing
     #expect(!isSandboxed(.administrator))
   }
 
+  @Test(arguments: [
+    ("kube-system", "127.0.0.1:9090", true), ("w", "127.0.0.1:9090", false),
+    ("kube-system", "169.254.1.1:80", false), ("kube-system", "localhost:80", false),
+  ])
+  func `leads to a host's process only on an administrator's word`(
+    namespace: String, address: String, leads: Bool
+  ) {
+    let exception: JSONValue = [
+      "kind": "ConfigMap", "metadata": ["name": "host-service.w.forged"],
+      "data": ["http": .string(address)],
+    ]
+    story.make("/api/v1/namespaces/\(namespace)/configmaps", exception)
+    let id = story.harness.begin("GET", "\(root)/services/forged:80/proxy/")
+    let origin = story.harness.server.proxied[id]?.links.origins[0]
+    #expect(origin == (leads ? "http://\(address)" : nil))
+  }
+
   @Test func `sends a browser to the root with its slash`() {
     let answer = story.harness.send("GET", "\(root)/pods/web/proxy?a=b")
     #expect(answer.code == 301)

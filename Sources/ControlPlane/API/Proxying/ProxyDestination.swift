@@ -49,7 +49,8 @@ public struct ProxyDestination: Hashable, Sendable {
       (self.address, self.port) = (address, port)
     } else {
       let name = try Self.portName(wanted, of: object)
-      let found = Self.endpoints(of: object, at: name, in: view)
+      let onHost = HostService.endpoint(of: object, at: name, in: view)
+      let found = onHost.map { [$0] } ?? Self.endpoints(of: object, at: name, in: view)
       guard !found.isEmpty else {
         throw Self.unavailable("no endpoints available for service \(GoText.quoted(asked.name))")
       }
