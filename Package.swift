@@ -231,6 +231,19 @@ let table = [
   Row("Series", "AddOns", .pure, ["Base", "Regex"]),
   Row("PromQL", "AddOns", .pure, ["Base", "Regex", "Series"]),
   Row("QueryAPI", "AddOns", .pure, ["Base", "JSON", "Series", "PromQL"]),
+  Row("SeriesStorage", "AddOns", .pure, ["Base", "Deflate", "Series"]),
+  Row(
+    "Scraping", "AddOns", .pure,
+    ["Base", "Deflate", "HTTP", "JSON", "Regex", "Series", "SeriesStorage"]),
+  Row(
+    "TargetDiscovery", "AddOns", .pure,
+    ["Base", "IP", "JSON", "HTTP", "Objects", "Series", "Scraping"]),
+  Row(
+    "Monitor", "AddOns", .shell,
+    [
+      "Base", "IP", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "APICalls",
+      "APIClient", "Series", "QueryAPI", "SeriesStorage", "Scraping", "TargetDiscovery",
+    ]),
 
   Row("PageFiles", "AddOns", .pure, ["Base", "HTTP"], excluded: ["Web", "generate.py"]),
   Row(
@@ -258,6 +271,7 @@ let table = [
       "ClusterDNS", "ServiceTable", "NetworkSource", "ServiceProxy", "NetworkRecords", "PKI",
       "Hosts", "Simulator", "IngressServer", "NetworkCheck", "Balancing", "APICalls", "APIClient",
       "PageServer",
+      "SeriesStorage", "Scraping", "TargetDiscovery", "Monitor",
     ],
     excluded: ["Manual"]),
   Row("simulate", "Programs", .program, ["Base", "Linux", "Simulator"]),
@@ -383,6 +397,8 @@ let tests: [(name: String, imports: [String])] = [
     ["Base", "JSON", "Objects", "FieldOwnership", "Tables", "Planning", "ObjectRules", "Registry"]
   ),
   ("SPDYTests", ["Base", "Deflate", "HTTP", "SPDY"]),
+  ("ScrapingTests", ["Base", "HTTP", "Series", "SeriesStorage", "Scraping"]),
+  ("SeriesStorageTests", ["Base", "Series", "SeriesStorage"]),
   ("ServiceTableTests", ["Base", "IP", "EtcdAPI", "Netlink", "NetworkRecords", "ServiceTable"]),
   ("SimulationTests", ["Base", "EtcdAPI", "JSON", "Objects", "Raft", "Planning", "Simulator"]),
   ("StoreCallsTests", ["Base", "Protobuf", "EtcdAPI", "StoreCalls"]),
@@ -397,6 +413,7 @@ let tests: [(name: String, imports: [String])] = [
     "StoreServerTests",
     ["Base", "Linux", "Crypto", "EventLoop", "EtcdAPI", "KVStore", "Member", "StoreServer"]
   ),
+  ("TargetDiscoveryTests", ["Base", "JSON", "Series", "Scraping", "TargetDiscovery"]),
   ("TidyTests", []),
   ("TransportTests", ["Base", "Linux", "HTTP", "Crypto", "EventLoop", "Transport"]),
   ("WALTests", ["Base", "Raft", "WAL"]),

@@ -58,6 +58,18 @@ public enum QueryAPI {
     failure(400, type: "bad_data", message)
   }
 
+  /// Refuses a request that may be made again later.
+  public static func unavailable(_ message: String) -> Answer {
+    failure(503, type: "unavailable", message)
+  }
+
+  /// Puts warnings into an answer's envelope. An answer in plain text has no place for them.
+  public static func adding(_ warnings: [String], to answer: Answer) -> Answer {
+    guard !warnings.isEmpty, answer.body.hasPrefix("{\"") else { return answer }
+    let start = "{\"warnings\":\(JSONValue.array(warnings.map(JSONValue.string)).text()),"
+    return (answer.status, Bytes(joining: [Bytes(start), answer.body.dropFirst(1)]))
+  }
+
   private static func failure(_ status: Int, type: JSONValue, _ message: String) -> Answer {
     let envelope: JSONValue = ["status": "error", "errorType": type, "error": .string(message)]
     return (status, Bytes(envelope.text()))

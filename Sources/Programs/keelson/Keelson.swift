@@ -45,6 +45,7 @@ enum Keelson {
       .node,
       .proxy,
       .dns,
+      .monitor,
       .supervise, .keeper, .recorded,
       .podSupervisor, .supervisorTemplate, .probeRunner,
       .simulate,

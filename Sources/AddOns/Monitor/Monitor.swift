@@ -1,0 +1,69 @@
+public import APIClient
+import Base
+public import EventLoop
+public import Linux
+import Scraping
+import Series
+import TargetDiscovery
+
+/// Scrapes targets, keeps their samples, and serves Prometheus' API. All of it runs on one loop,
+/// which leaves queries, discovery and the disk to other threads.
+///
+///     ClusterWatch --targets--> ScrapePool --samples--> StorageHost --snapshots--> QueryPort
+public final class Monitor {
+  private let storage: StorageHost
+  private let pool: ScrapePool
+  private let port: QueryPort
+  private var cluster: ClusterWatch?
+
+  /// Starts at once. Without a client only the static targets are scraped.
+  public init(_ settings: MonitorSettings, client: APIClient?, loop: EventLoop, logger: Logger)
+    throws
+  {
+    let registry = MetricsRegistry()
+    registry.addProcessMetrics()
+    storage = try StorageHost(settings, registry: registry, loop: loop, logger: logger)
+    pool = try ScrapePool(storage: storage, client: client, loop: loop, logger: logger)
+    port = try QueryPort(settings, storage: storage, registry: registry, loop: loop, logger: logger)
+    port.pages["/api/v1/targets"] = { [pool] in TargetPages(pool.scrapers, parameters: $0).targets }
+    port.pages["/api/v1/metadata"] = { [pool] in TargetPages(pool.scrapers, parameters: $0).metadata
+    }
+
+    let own = builtInTarget(job: "prometheus", every: settings.interval) { completion in
+      completion(.success(ScrapedPage(Bytes(registry.render()))))
+    }
+    let fixed = settings.staticTargets + [own]
+    pool.scrape(fixed)
+    guard let client else { return }
+    let cluster = try ClusterWatch(settings, client: client, loop: loop, logger: logger)
+    let state = builtInTarget(
+      job: "kube-state-metrics", every: settings.interval, cluster.renderState)
+    cluster.start { [pool, port] discovery in
+      pool.scrape(fixed + [state] + discovery.targets)
+      port.nodeAddresses = discovery.nodeAddresses
+    }
+    self.cluster = cluster
+  }
+
+  /// The API is served here, with the ports that the kernel chose where 0 was asked for.
+  public var addresses: [SocketAddress] { port.addresses }
+
+  /// Ends all work, and runs the loop until the samples are on disk.
+  public func stop() {
+    cluster?.stop()
+    pool.stop()
+    port.close()
+    storage.close()
+  }
+
+  private func builtInTarget(
+    job: String, every interval: Duration, _ page: @escaping PageFetcher.BuiltIn
+  )
+    -> ScrapeTarget
+  {
+    pool.fetcher.builtInPages[job] = page
+    return ScrapeTarget(
+      pool: job, source: .builtIn(job), labels: ["job": job, "instance": "monitor"],
+      settings: ScrapeSettings(interval: interval))
+  }
+}
