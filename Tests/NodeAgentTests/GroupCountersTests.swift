@@ -11,12 +11,18 @@ import Testing
   private func counters(
     _ version: CgroupVersion, _ files: [String: String]
   ) throws -> UsageSample.Counters? {
+    try read(\.counters, version, files)
+  }
+
+  private func read<Value>(
+    _ reading: (ControlGroup) -> Value, _ version: CgroupVersion, _ files: [String: String]
+  ) throws -> Value {
     let folder = "/tmp/keelson-counters-\(Machine.randomWord())"
     try Files.makeFolders(folder)
     defer { try? Files.removeTree(folder) }
     for (name, text) in files { try SmallFile.write(Bytes(text), at: "\(folder)/\(name)") }
     let folders = ["cpu": folder, "cpuacct": folder, "memory": folder]
-    return ControlGroup(version: version, folders: [folder], controllerFolders: folders).counters
+    return reading(ControlGroup(version: version, folders: [folder], controllerFolders: folders))
   }
 
   @Test func `leave out inactive files, in both versions`() throws {
@@ -33,6 +39,30 @@ import Testing
     #expect(try counters(.v2, second) == expected)
     #expect(try counters(.v1, [:]) == nil)
     #expect(try counters(.v2, [:]) == nil)
+  }
+
+  @Test func `tell throttling, kills and the peak, in both versions`() throws {
+    let first = [
+      "cpuacct.usage": "7000\n", "cpu.stat": "nr_periods 9\nnr_throttled 4\nthrottled_time 5000\n",
+      "memory.usage_in_bytes": "90\n", "memory.max_usage_in_bytes": "95\n",
+      "memory.limit_in_bytes": "9223372036854771712\n",
+      "memory.stat": "total_cache 30\ntotal_rss 50\n",
+      "memory.oom_control": "oom_kill_disable 0\noom_kill 2\n",
+    ]
+    let second = [
+      "cpu.stat": "usage_usec 7\nnr_periods 9\nnr_throttled 4\nthrottled_usec 5\n",
+      "memory.current": "90\n", "memory.peak": "95\n", "memory.max": "max\n",
+      "memory.stat": "anon 50\nfile 30\n", "memory.events": "oom 3\noom_kill 2\n",
+    ]
+    var figures = GroupFigures()
+    (figures.periods, figures.throttledPeriods, figures.throttledTime) = (9, 4, .microseconds(5))
+    (figures.memoryBytes, figures.anonymousBytes, figures.cacheBytes) = (90, 50, 30)
+    figures.outOfMemoryKills = 2
+    let consumption = Consumption(cpuMicroseconds: 7, peakMemoryBytes: 95)
+    for (version, files) in [(CgroupVersion.v1, first), (.v2, second)] {
+      #expect(try read({ $0.groupFigures }, version, files) == figures)
+      #expect(try read({ $0.consumption }, version, files) == consumption)
+    }
   }
 
   @Test func `are those of its session for a process that has no group`() throws {

@@ -42,6 +42,7 @@ final class PodArchive {
       try $0.files()
     } then: { [self] in
       $0.forEach(retain)
+      remove(retention.expire(at: Machine.wallTime()))
     }
     do throws(Errno) {
       var saved = try folder.savedHistories()

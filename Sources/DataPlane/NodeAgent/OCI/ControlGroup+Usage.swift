@@ -27,7 +27,8 @@ extension ControlGroup {
     group.memoryBytes = memoryBytes
     group.anonymousBytes = memory(named(v1: "total_rss", v2: "anon"))
     group.cacheBytes = memory(named(v1: "total_cache", v2: "file"))
-    group.memoryLimitBytes = values.memoryBytes
+    // Version 1 tells the lack of a limit by a number near the largest.
+    if let limit = values.memoryBytes, limit < 1 << 62 { group.memoryLimitBytes = limit }
     group.outOfMemoryKills = Int64(outOfMemoryKills)
     return group
   }
