@@ -228,6 +228,14 @@ let table = [
     "APIClient", "AddOns", .shell,
     ["Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "APICalls"]),
 
+  Row("UsageReports", "AddOns", .pure, ["Base", "JSON", "Objects", "Tables", "GonePods"]),
+  Row(
+    "Demos", "AddOns", .shell,
+    [
+      "Base", "Linux", "JSON", "HTTP", "Transport", "Objects", "APICalls", "APIClient",
+      "UsageReports",
+    ]),
+
   Row("Series", "AddOns", .pure, ["Base", "Regex"]),
   Row("PromQL", "AddOns", .pure, ["Base", "Regex", "Series"]),
   Row("QueryAPI", "AddOns", .pure, ["Base", "JSON", "Series", "PromQL"]),
@@ -272,6 +280,7 @@ let table = [
       "Hosts", "Simulator", "IngressServer", "NetworkCheck", "Balancing", "APICalls", "APIClient",
       "PageServer",
       "SeriesStorage", "Scraping", "TargetDiscovery", "Monitor",
+      "GonePods", "UsageReports", "Demos",
     ],
     excluded: ["Manual"]),
   Row("simulate", "Programs", .program, ["Base", "Linux", "Simulator"]),
@@ -351,6 +360,7 @@ let tests: [(name: String, imports: [String])] = [
   ("EtcdAPITests", ["Base", "Linux", "Protobuf", "EtcdAPI"]),
   ("EventLoopTests", ["Base", "Linux", "EventLoop"]),
   ("FuzzTests", ["Base", "HTTP"]),
+  ("GonePodsTests", ["Base", "JSON", "HTTP", "Objects", "GonePods"]),
   ("HTTPTests", ["Base", "HTTP"]),
   ("HostsTests", ["Base", "IP", "JSON", "Hosts"]),
   ("IPTests", ["IP"]),
@@ -416,6 +426,7 @@ let tests: [(name: String, imports: [String])] = [
   ("TargetDiscoveryTests", ["Base", "JSON", "Series", "Scraping", "TargetDiscovery"]),
   ("TidyTests", []),
   ("TransportTests", ["Base", "Linux", "HTTP", "Crypto", "EventLoop", "Transport"]),
+  ("UsageReportsTests", ["Base", "JSON", "GonePods", "UsageReports"]),
   ("WALTests", ["Base", "Raft", "WAL"]),
   ("WebSocketTests", ["Base", "HTTP", "WebSocket"]),
 ]

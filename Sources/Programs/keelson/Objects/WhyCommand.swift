@@ -41,6 +41,9 @@ private struct Questioning {
       let key = ObjectKey(wanted.kind, namespace: namespace, name: wanted.name)
       guard let object = try await access.object(key)?.named(as: key.kind) else {
         complain("Error from server (NotFound): \(Rejection.notFound(key.kind, name: key.name))")
+        if key.kind == .pod {
+          complain("If it went within a day, see: keelson gone \(key.name) -n \(namespace)")
+        }
         code = 1
         continue
       }

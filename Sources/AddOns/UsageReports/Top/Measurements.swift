@@ -1,0 +1,34 @@
+public import JSON
+import Objects
+
+/// Holds what nodes and pods were measured to use. Whatever was not measured is missing.
+public struct Measurements: Sendable {
+  /// The keys are the nodes' names.
+  private(set) var nodes: [String: [Measure: Int64]] = [:]
+  /// The keys are the pods' uids.
+  private(set) var pods: [String: [Measure: Int64]] = [:]
+
+  public init() {}
+
+  /// Adds a NodeMetrics or a PodMetrics of metrics.k8s.io.
+  public mutating func add(metrics: JSONValue) {
+    if let pod = PodUsage(metrics) {
+      pods[pod.uid, default: [:]].merge(Self.amounts(of: pod.total)) { $1 }
+    } else if let name = metrics["metadata"]?["name"]?.string, let usage = Usage(metrics["usage"]) {
+      nodes[name, default: [:]].merge(Self.amounts(of: usage)) { $1 }
+    }
+  }
+
+  /// Adds the use of storage from a node's `/stats/summary`.
+  public mutating func add(summary: JSONValue, of node: String) {
+    nodes[node, default: [:]][.storage] = summary["node"]?["fs"]?["usedBytes"]?.int64
+    for pod in summary["pods"]?.array ?? [] {
+      guard let uid = pod["podRef"]?["uid"]?.string else { continue }
+      pods[uid, default: [:]][.storage] = pod["ephemeral-storage"]?["usedBytes"]?.int64
+    }
+  }
+
+  private static func amounts(of usage: Usage) -> [Measure: Int64] {
+    [.cpu: usage.cpu.milliValue, .memory: usage.memoryBytes]
+  }
+}

@@ -1,0 +1,62 @@
+import Objects
+
+/// Sums nodes up as one pool of resources.
+///
+/// Nodes that share a host each offer all of it, and each measure all of it. The scheduler believes
+/// their offers, so these are summed as they are. Use is a fact of the host, and counts once.
+struct Pool {
+  let nodes: [NodeBalance]
+
+  subscript(measure: Measure) -> Balance {
+    let all = nodes.map { $0[measure] }
+    let used = sharers(of: measure).compactMap { $0.compactMap(\.used).max() }
+    return Balance(
+      total: all.map(\.total).sum, requested: all.map(\.requested).sum,
+      used: used.isEmpty ? nil : used.sum, free: all.map(\.free).sum)
+  }
+
+  /// Returns the total with each host counted once.
+  func physical(_ measure: Measure) -> Int64 {
+    sharers(of: measure).compactMap { $0.map(\.total).max() }.sum
+  }
+
+  /// Lists the nodes' names for each host that has several.
+  var sharedHosts: [[String]] {
+    Dictionary(grouping: nodes, by: \.host).values.map { $0.map(\.name).sorted() }
+      .filter { $0.count > 1 }.sorted { $0[0] < $1[0] }
+  }
+
+  /// These sentences say where the figures would mislead.
+  var notes: [String] {
+    let doubts: [(String, (NodeBalance) -> Bool)] = [
+      ("Not ready or cordoned, but counted as free", { !$0.takesPods }),
+      ("CPU and memory were not measured on", { $0[.memory].used == nil }),
+      ("Storage was not measured on", { $0[.storage].used == nil }),
+    ]
+    var notes = sharedHosts.map {
+      "\(Self.listed($0)) share one host: each offers all of it, and its use counts once."
+    }
+    for (text, applies) in doubts where nodes.contains(where: applies) {
+      notes.append("\(text): \(Self.listed(nodes.filter(applies).map(\.name))).")
+    }
+    return notes
+  }
+
+  /// Groups the balances that tell of the same hardware. One host's disks differ by their sizes.
+  private func sharers(of measure: Measure) -> [[Balance]] {
+    let groups = Dictionary(grouping: nodes) { node in
+      switch measure {
+      case .cpu, .memory: node.host
+      case .storage: "\(node.host) \(node.facts.allocatable.ephemeralStorageBytes)"
+      case .pods: node.name
+      }
+    }
+    return groups.values.map { $0.map { $0[measure] } }
+  }
+
+  private static func listed(_ names: [String]) -> String {
+    let shown = names.prefix(5)
+    let rest = names.count > shown.count ? " and \(names.count - shown.count) more" : ""
+    return shown.joined(separator: ", ") + rest
+  }
+}
