@@ -48,6 +48,18 @@ import Testing
       ])
   }
 
+  @Test func `a pod's origin is told, but not again once an older version has removed it`() {
+    let owner = OwnerReference(apiVersion: "batch/v1", kind: "Job", name: "sum", uid: "uid-sum")
+    var story = NodeStory([dispatcher])
+    story.put(podObject("p", node: "n1", meta: ["ownerReferences": [owner.json]]))
+    story.settle()
+    let told = story.view[place]?.json
+    #expect(told?["origin"]?["owner"] == "Job/sum")
+    let older = told?.without("origin")
+    let wanted = story.pod("p").map { DesiredPod($0, on: "n1", told: older, in: story.view) }
+    #expect(wanted?.value == older)
+  }
+
   /// The node refuses a pod that does not choose it, as the kubelet does: it must know its labels.
   @Test func `a pod that chooses its nodes is told with the node's labels`() throws {
     var story = NodeStory([dispatcher])
