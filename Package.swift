@@ -223,6 +223,8 @@ let table = [
     "ClusterDNS", "DataPlane", .shell,
     ["Base", "IP", "Linux", "DNS", "EventLoop", "NetworkRecords", "ClusterNames"]),
 
+  Row("AddOnBundles", "AddOns", .pure, ["Base", "JSON"]),
+
   Row("APICalls", "AddOns", .pure, ["Base", "JSON", "HTTP"]),
   Row(
     "APIClient", "AddOns", .shell,
@@ -281,6 +283,7 @@ let table = [
       "PageServer",
       "SeriesStorage", "Scraping", "TargetDiscovery", "Monitor",
       "GonePods", "UsageReports", "Demos",
+      "AddOnBundles",
     ],
     excluded: ["Manual"]),
   Row("simulate", "Programs", .program, ["Base", "Linux", "Simulator"]),

@@ -41,6 +41,7 @@ enum Keelson {
       .demo,
       .net,
       .image,
+      .addOn,
       .apiServer,
       .controllerManager,
       .scheduler,

@@ -59,6 +59,7 @@ struct CertificateUpkeep {
       throw UpFailure(failures.map(\.message).joined(separator: "\n"), advice: first.advice)
     }
     try files.completeTokenKey()
+    for (host, bundle) in AddOnHost.enabled(plan, in: folder) { try host.updateTrust(of: bundle) }
     try restartOutdatedControllerManagers()
     try lock.unlock()
     return outcome

@@ -55,6 +55,7 @@ struct Leaf {
     if plan.roles.isServer { leaves.append(root) }
     if plan.roles.contains(.controlPlane) { leaves += ofControlPlane }
     leaves += plan.membership.map(Self.leaves(of:)) ?? (plan.nodes.isEmpty ? [hollowNodes] : [])
+    leaves += AddOnHost.enabled(plan, in: folder).flatMap { $0.leaves(of: $1) }
     for index in leaves.indices { leaves[index].door = plan.door(for: leaves[index].door) }
     return leaves
   }

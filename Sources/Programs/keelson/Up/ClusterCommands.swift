@@ -52,6 +52,9 @@ struct ClusterCommands {
         + ["--pod-cidr", plan.podRanges(ofNode: index).commaList] + plan.nodeSettings.agentFlags
       rows.append(row(node, ["agent"] + agentFlags(node, at: site) + shared, at: site))
     }
+    rows += AddOnProcesses(plan: plan, folder: folder).wanted.map {
+      .init(name: $0.name, arguments: [executable] + $0.arguments, isAddOn: true)
+    }
     return ProcessTable(rows: rows, program: executable)
   }
 

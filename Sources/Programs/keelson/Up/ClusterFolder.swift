@@ -14,6 +14,7 @@ import NodeAgent
 ///     nodes/<node>/            the agents' pods, and the manifests of static ones
 ///     images/                  the images of all nodes
 ///     registries.yaml          mirrors and credentials of registries, if the user writes it
+///     addons/<name>/           the settings and the data of an add-on
 ///     run/                     processes.json, who runs, and the nodes' network namespaces
 ///     previous/                the program and the command lines before the last upgrade
 ///     logs/<process>.log
@@ -44,6 +45,7 @@ struct ClusterFolder: Hashable, Sendable {
   var clientFile: String { path + "/client.json" }
   var kubeconfig: String { path + "/kubeconfig" }
   var images: String { path + "/images" }
+  var addOns: String { path + "/addons" }
   var registriesFile: String { path + "/registries.yaml" }
   var schedulerFile: String { path + Self.schedulerFileName }
   var pki: String { path + "/pki" }
@@ -90,7 +92,7 @@ struct ClusterFolder: Hashable, Sendable {
   func foreignPaths() throws(Errno) -> [String] {
     let own = [
       clusterFile, rolesFile, clientFile, kubeconfig, images, registriesFile, schedulerFile, pki,
-      serversFile, previous, logs, run, path + "/store", path + "/nodes",
+      serversFile, previous, addOns, logs, run, path + "/store", path + "/nodes",
     ]
     return try Files.list(path).sorted().map { "\(path)/\($0)" }.filter { entry in
       !own.contains { entry == $0 || entry == $0 + ".new" }

@@ -37,6 +37,8 @@ struct ClusterReadiness {
       try await awaitReadiness(of: name) { _ in
         try await probe.state(of: daemon, in: network, processes)
       }
+    } else if AddOnProcesses(plan: plan, folder: folder).names.contains(name) {
+      try await awaitReadiness(of: name) { _ in .ready }
     } else {
       // A heartbeat may still stand from before; the mark of an agent or a keeper names the
       // process.

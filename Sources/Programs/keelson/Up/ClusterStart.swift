@@ -34,6 +34,7 @@ struct ClusterStart {
     try await prepareCertificates(plan, isNew: earlier == nil)
     try writeFiles(of: plan)
     if let earlier { try endOutdated(from: earlier, to: plan) }
+    try AddOnProcesses(plan: plan, folder: folder).endOutdated()
     let arrival = Arrival(plan: plan, folder: folder, loop: loop, steps: steps)
     try await arrival.checkStanding()
     try await arrival.addMember()

@@ -21,6 +21,7 @@ struct ClusterStatus {
   var network: NetworkStatus?
   /// Nil for a cluster on one host.
   var keeper: KeeperStatus?
+  var addOns: [(name: String, process: ProcessStatus?)] = []
 
   struct APIServer {
     let plan: ClusterAPIServer
@@ -130,6 +131,9 @@ struct ClusterStatus {
       view.network = try await NetworkStatus(
         network, overlay: plan.network.overlay, reports: reports, processes: processes, loop: loop)
     }
+    view.addOns = try AddOnProcesses(plan: plan, folder: folder).wanted.map {
+      ($0.name, try processes.process($0.name))
+    }
     return view
   }
 
@@ -144,7 +148,7 @@ struct ClusterStatus {
       && nodes.allSatisfy { $0.hasHeartbeat == true && $0.notReady == nil }
       && components.allSatisfy { $0.process != nil && $0.stands }
       && apiServers.allSatisfy { $0.state == .ready } && network?.isHealthy != false
-      && keeper?.isHealthy != false
+      && keeper?.isHealthy != false && addOns.allSatisfy { $0.process != nil }
   }
 
   /// More reconcilers are counted: their names would break the table.
@@ -282,6 +286,7 @@ struct ClusterStatus {
           ["  pod supervisors", "\(node.supervisors.count)", mebibytes(memory), ""])
       }
     }
+    rows += addOns.map { Self.row($0, $1, $1 == nil ? "not running" : "runs") }
     return columns(rows + (network?.rows ?? [])) + (network?.footer ?? "")
   }
 

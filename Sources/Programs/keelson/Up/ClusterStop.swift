@@ -29,6 +29,8 @@ struct ClusterStop {
       _ = try processes.end([supervisor], grace: .seconds(5))
       steps.done("supervisor", "stopped")
     }
+    let addOns = try running(AddOnProcesses(plan: plan, folder: folder).names)
+    if !addOns.isEmpty { try end("add-ons", addOns, grace: AddOnProcesses.grace, processes) }
     if let membership = plan.membership {
       try end("keeper", try running([Membership.keeper]), grace: .seconds(5), processes)
       try HeldAddress(membership)?.release()

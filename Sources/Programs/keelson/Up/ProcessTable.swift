@@ -9,6 +9,8 @@ struct ProcessTable: Hashable, Sendable {
     var arguments: [String]
     /// An agent runs it as a static pod, and the supervisor leaves it alone.
     var isPod = false
+    /// The process is an add-on's, so its row comes and goes while the cluster runs.
+    var isAddOn = false
 
     /// The program and its arguments, without what enters a namespace before.
     var command: [String] {
@@ -40,7 +42,7 @@ struct ProcessTable: Hashable, Sendable {
       "processes": .array(
         rows.map {
           [
-            "name": .string($0.name), "isPod": .bool($0.isPod),
+            "name": .string($0.name), "isPod": .bool($0.isPod), "isAddOn": .bool($0.isAddOn),
             "arguments": .array($0.arguments.map { .string($0) }),
           ]
         }),
@@ -63,7 +65,10 @@ struct ProcessTable: Hashable, Sendable {
       guard let name = element["name"]?.string, !name.isEmpty, !name.contains("/"),
         arguments.first?.hasPrefix("/") == true
       else { throw .invalid(field: "processes") }
-      rows.append(Row(name: name, arguments: arguments, isPod: element["isPod"]?.bool == true))
+      rows.append(
+        Row(
+          name: name, arguments: arguments, isPod: element["isPod"]?.bool == true,
+          isAddOn: element["isAddOn"]?.bool == true))
     }
   }
 }

@@ -142,7 +142,8 @@ final class Supervise {
     }
   }
 
-  /// Rows are added; a row that goes leaves its process alone.
+  /// Rows are added; a row that goes leaves its process alone. That of an add-on is not started
+  /// again.
   private func readTable() throws(Failure) {
     let bytes: Bytes
     do throws(Errno) {
@@ -158,6 +159,9 @@ final class Supervise {
     }
     certificates.lookSoon()
     program = table.program
+    for (name, process) in processes where process.row.isAddOn && table[name] == nil {
+      forget(name)
+    }
     for row in table.rows where !row.isPod {
       if processes[row.name] == nil {
         processes[row.name] = Supervised(row: row, state: .waiting(nil), startedAt: Machine.now())
@@ -166,6 +170,14 @@ final class Supervise {
         // A new command counts from the next start.
         processes[row.name]?.row = row
       }
+    }
+  }
+
+  private func forget(_ name: String) {
+    switch processes.removeValue(forKey: name)?.state {
+    case .adopted(let watcher): watcher.cancel()
+    case .waiting(let timer?): loop.cancel(timer)
+    case .running, .waiting(nil), nil: break
     }
   }
 

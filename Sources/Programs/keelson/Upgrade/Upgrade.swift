@@ -129,8 +129,11 @@ struct Upgrade {
     try await check([])
     let takesMembers =
       plan.members.isEmpty || previous.program.storeFormat >= StoreConfiguration.newestFormat
+    let present = try files.table()
+    // Add-ons may have been enabled or disabled since the upgrade.
+    let addOns = present.rows.filter(\.isAddOn).map { table[$0.name] ?? $0 }
+    table.rows = table.rows.filter { !$0.isAddOn } + addOns
     if !takesMembers {
-      let present = try files.table()
       table.rows = table.rows.map { isMember($0.name) ? present[$0.name] ?? $0 : $0 }
     }
     try folder.withFilesLocked { try files.write(table, of: plan) }

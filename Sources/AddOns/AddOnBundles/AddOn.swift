@@ -1,0 +1,38 @@
+/// An optional part of a cluster, which `keelson addon` enables and disables.
+///
+/// To add one, define it in a file of the folder `Catalog` and list it in `AddOn.all`.
+public struct AddOn: Sendable {
+  public let name: String
+  /// The version is raised whenever the bundle changes, so that users see what is out of date.
+  public let version: Int
+  public let summary: String
+  public var settings: [AddOnSetting] = []
+  /// These programs of the host are packed into the add-on's image, together with Keelson itself.
+  public var packedPrograms: [PackedProgram] = []
+  /// The add-on's process listens at this port, or at a free one if this one is taken.
+  public var preferredPort: UInt16?
+  /// Says what the add-on consists of in one cluster.
+  public let bundle: @Sendable (AddOnContext) -> AddOnBundle
+
+  /// A program of the host, and the Debian package that has it.
+  public struct PackedProgram: Sendable {
+    public let name: String
+    public let package: String
+  }
+
+  public static let all: [AddOn] = []
+
+  /// Every object that an add-on has made carries this label, with the add-on's name as its value.
+  public static let label = "keelson.dev/addon"
+
+  /// Finds an add-on of the catalog, and throws if there is none of that name.
+  public static func named(_ name: String) throws(AddOnError) -> AddOn {
+    guard let addOn = all.first(where: { $0.name == name }) else {
+      throw .unknownAddOn(name, known: all.map(\.name))
+    }
+    return addOn
+  }
+
+  /// Returns the user that the API sees when the process of the named add-on calls it.
+  public static func user(of name: String) -> String { "keelson:addon:\(name)" }
+}

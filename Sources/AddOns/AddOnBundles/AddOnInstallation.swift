@@ -1,0 +1,36 @@
+public import Base
+import JSON
+
+/// A host's memory of an add-on that was enabled there: `D/addons/NAME/addon.json`. With it the
+/// host starts the process and renews the certificates without asking the cluster.
+public struct AddOnInstallation: Hashable, Sendable {
+  /// The settings that the user has chosen.
+  public var choices: [String: String] = [:]
+  public let port: UInt16
+  public let password: String
+
+  private static let format: JSONValue = "keelson.addon-host/1"
+
+  public init(port: UInt16, password: String) {
+    self.port = port
+    self.password = password
+  }
+
+  /// Reads the text of a file, and throws if it is not one that `encoded` gives.
+  public init(decoding text: Bytes, file: String) throws(AddOnError) {
+    let fields = try JSONValue(record: text, format: Self.format, at: file)
+    guard let port = fields["port"]?.int64.flatMap({ UInt16(exactly: $0) }),
+      let password = fields["password"]?.string
+    else { throw .unreadableRecord(place: file) }
+    self.init(port: port, password: password)
+    choices = fields["choices"]?.textsByName ?? [:]
+  }
+
+  public var encoded: Bytes {
+    let fields: JSONValue = [
+      "format": Self.format, "choices": JSONValue(textsByName: choices),
+      "port": .number(JSONNumber(Int64(port))), "password": .string(password),
+    ]
+    return Bytes(fields.text(.indented) + "\n")
+  }
+}

@@ -1,0 +1,39 @@
+/// The tables and notes that `keelson addon list` prints.
+public struct AddOnListing: Sendable {
+  public private(set) var overview = [["NAME", "VERSION", "STATE", "HEALTH", "SUMMARY"]]
+  public private(set) var settings = [["SETTING", "VALUE", "MEANS"]]
+  public private(set) var notes: [String] = []
+  /// No add-on is unhealthy, or half enabled or disabled.
+  public private(set) var isHealthy = true
+
+  public init() {}
+
+  /// Adds an add-on. `trouble` says what is wrong with an enabled one.
+  public mutating func add(_ addOn: AddOn, record: AddOnRecord?, trouble: String?) {
+    let state = record?.state ?? .disabled
+    let health = state != .enabled ? "-" : trouble == nil ? "healthy" : "unhealthy"
+    let version = record?.version ?? addOn.version
+    overview.append([addOn.name, "\(version)", state.rawValue, health, addOn.summary])
+    settings += addOn.settings.map {
+      [$0.name, record?.choices[$0.name] ?? $0.defaultValue, $0.help]
+    }
+    if trouble != nil || state == .enabling || state == .disabling { isHealthy = false }
+    guard let record else { return }
+    let place = record.host.isEmpty ? "" : " on \(record.host)"
+    for note in [trouble, Self.advice(on: record, of: addOn)].compactMap(\.self) {
+      notes.append("\(addOn.name)\(place): \(note)")
+    }
+  }
+
+  private static func advice(on record: AddOnRecord, of addOn: AddOn) -> String? {
+    let enable = "keelson addon enable \(addOn.name)"
+    let disable = "keelson addon disable \(addOn.name)"
+    return switch record.state {
+    case .enabling: "\(enable) has not finished; repeat it"
+    case .disabling: "\(disable) has not finished; repeat it"
+    case .disabled: "data is kept; \(disable) says which"
+    case .enabled:
+      record.version < addOn.version ? "\(enable) updates it to version \(addOn.version)" : nil
+    }
+  }
+}

@@ -1,0 +1,61 @@
+import Base
+
+/// A value that the user chooses by `keelson addon enable NAME --set KEY=VALUE`.
+public struct AddOnSetting: Sendable {
+  public let name: String
+  public let defaultValue: String
+  public let help: String
+  let format: Format
+
+  /// The values that a setting takes.
+  struct Format: Sendable {
+    /// Completes the sentence "It must be ...".
+    let description: String
+    let accepts: @Sendable (String) -> Bool
+
+    static let duration = Format(description: "a time from 1s to 87600h, such as 90m") { text in
+      Duration(goText: text).map { $0 >= .seconds(1) && $0 <= .seconds(87_600 * 3600) } ?? false
+    }
+
+    static let size = Format(description: "a whole number of Mi, Gi or Ti, such as 20Gi") { text in
+      ["Mi", "Gi", "Ti"].contains(text.suffix(2))
+        && (1..<1_000_000).contains(Int(text.dropLast(2)) ?? 0)
+    }
+
+    /// Returns a format that takes this word too.
+    func or(_ word: String) -> Format {
+      Format(description: "\(description), or \(word)") { $0 == word || accepts($0) }
+    }
+  }
+}
+
+extension AddOn {
+  /// Returns the user's choices after `assignments`, each of which is `KEY=VALUE`. An empty value
+  /// goes back to the default. Earlier choices that this version does not take are dropped.
+  public func choices(
+    after assignments: [String], earlier: [String: String]
+  ) throws(AddOnError) -> [String: String] {
+    var choices = earlier.filter { setting($0.key)?.format.accepts($0.value) == true }
+    for assignment in assignments {
+      let parts = assignment.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+      guard parts.count == 2 else { throw .notAnAssignment(assignment) }
+      let (key, value) = (String(parts[0]), String(parts[1]))
+      guard let format = setting(key)?.format else {
+        throw .unknownSetting(key, known: settings.map(\.name))
+      }
+      guard value.isEmpty || format.accepts(value) else {
+        throw .invalidSetting(assignment, expected: format.description)
+      }
+      choices[key] = value.isEmpty ? nil : value
+    }
+    return choices
+  }
+
+  /// Completes the user's choices with the defaults.
+  public func values(with choices: [String: String]) -> [String: String] {
+    Dictionary(
+      uniqueKeysWithValues: settings.map { ($0.name, choices[$0.name] ?? $0.defaultValue) })
+  }
+
+  private func setting(_ name: String) -> AddOnSetting? { settings.first { $0.name == name } }
+}

@@ -1,0 +1,41 @@
+public import JSON
+
+extension ObjectAddress {
+  /// Says why the object at this address does not do its work, or returns nil if it does.
+  /// `object` is nil where it does not exist.
+  public func trouble(of object: JSONValue?) -> String? {
+    guard let object else { return "\(self) is missing" }
+    guard object["metadata"]?["deletionTimestamp"]?.string == nil else {
+      return "\(self) is being deleted"
+    }
+    switch kind {
+    case "Deployment", "StatefulSet": return trouble(ofWorkload: object)
+    case "CustomResourceDefinition":
+      let conditions = object["status"]?["conditions"]?.array ?? []
+      let isServed = conditions.contains { $0["type"] == "Established" && $0["status"] == "True" }
+      return isServed ? nil : "\(self) is not established"
+    default: return nil
+    }
+  }
+
+  private func trouble(ofWorkload object: JSONValue) -> String? {
+    func status(_ field: String) -> Int64 { object["status"]?[field]?.int64 ?? 0 }
+    guard status("observedGeneration") >= object["metadata"]?["generation"]?.int64 ?? 0,
+      status("updatedReplicas") == status("replicas")
+    else { return "\(self) is rolling out" }
+    let (ready, wanted) = (status("readyReplicas"), object["spec"]?["replicas"]?.int64 ?? 1)
+    return ready >= max(1, wanted) ? nil : "\(self) has \(ready) of \(wanted) pods ready"
+  }
+}
+
+extension JSONValue {
+  /// Says what holds this pod up, or returns nil if its status names nothing.
+  public var podObstacle: String? {
+    let containers = self["status"]?["containerStatuses"]?.array ?? []
+    let conditions = self["status"]?["conditions"]?.array ?? []
+    let causes =
+      containers.compactMap { $0["state"]?["waiting"] }
+      + conditions.filter { $0["status"] == "False" }
+    return causes.compactMap { ($0["message"] ?? $0["reason"])?.string }.first
+  }
+}
