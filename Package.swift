@@ -223,7 +223,14 @@ let table = [
     "ClusterDNS", "DataPlane", .shell,
     ["Base", "IP", "Linux", "DNS", "EventLoop", "NetworkRecords", "ClusterNames"]),
 
-  Row("AddOnBundles", "AddOns", .pure, ["Base", "JSON"]),
+  Row("AddOnBundles", "AddOns", .pure, ["Base", "JSON", "Images", "ImageRegistry"]),
+  Row("ImageRegistry", "AddOns", .pure, ["Base", "JSON", "Images"]),
+  Row(
+    "ImageRegistryServer", "AddOns", .shell,
+    [
+      "Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "Images", "ImageStore",
+      "ImageRegistry",
+    ]),
 
   Row("APICalls", "AddOns", .pure, ["Base", "JSON", "HTTP"]),
   Row(
@@ -283,7 +290,7 @@ let table = [
       "PageServer",
       "SeriesStorage", "Scraping", "TargetDiscovery", "Monitor",
       "GonePods", "UsageReports", "Demos",
-      "AddOnBundles",
+      "AddOnBundles", "ImageRegistry", "ImageRegistryServer",
     ],
     excluded: ["Manual"]),
   Row("simulate", "Programs", .program, ["Base", "Linux", "Simulator"]),

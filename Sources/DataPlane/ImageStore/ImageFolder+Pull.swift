@@ -1,4 +1,5 @@
 import Base
+public import Crypto
 public import Images
 import Linux
 
@@ -41,13 +42,22 @@ extension ImageFolder {
 
 extension RegistrySettings {
   /// Reads a `registries.yaml`. A file that does not exist is as good as an empty one.
-  public static func read(_ path: String) throws(ImageError) -> RegistrySettings {
+  /// `cluster` has the API's CA and a certificate of it, which open the cluster's own registry.
+  public static func read(_ path: String, cluster: TLSSettings?) throws(ImageError)
+    -> RegistrySettings
+  {
     let text: Bytes?
     do {
       text = try Files.readIfPresent(path)
     } catch {
       throw .settings(file: path, reason: error.description)
     }
-    return try RegistrySettings(text ?? Bytes(), file: path)
+    var settings = try RegistrySettings(text ?? Bytes(), file: path)
+    if let cluster {
+      settings.trustClusterRegistry(
+        trustedFile: cluster.trustedFile, certificateFile: cluster.credentials?.certificateFile,
+        keyFile: cluster.credentials?.privateKeyFile)
+    }
+    return settings
   }
 }

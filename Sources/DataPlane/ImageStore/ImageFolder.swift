@@ -28,7 +28,8 @@ public struct ImageFolder: Sendable {
   var holds: String { path + "/holds" }
   var work: String { path + "/work" }
 
-  func blob(_ digest: ContentDigest) -> String { blobs + "/" + digest.hex }
+  /// Returns the file of a manifest, a configuration or a packed layer.
+  public func blob(_ digest: ContentDigest) -> String { blobs + "/" + digest.hex }
   func layer(_ diffID: ContentDigest) -> String { layers + "/" + diffID.hex }
 
   public func catalog() throws(ImageError) -> ImageCatalog {

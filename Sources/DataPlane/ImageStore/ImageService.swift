@@ -1,4 +1,5 @@
 import Base
+public import Crypto
 public import EventLoop
 public import Images
 public import Linux
@@ -8,6 +9,7 @@ public import Linux
 public final class ImageService {
   private let folder: ImageFolder
   private let registriesFile: String
+  private let cluster: TLSSettings?
   private let network: String?
   private let loop: EventLoop
   private let logger: Logger
@@ -36,12 +38,15 @@ public final class ImageService {
   private static let progressInterval = Duration.seconds(1)
 
   /// `registriesFile` is read anew for each pull. Registries are dialled from the network namespace
-  /// that is pinned at `network`, or else from the caller's.
+  /// that is pinned at `network`, or else from the caller's. `cluster` is the node's access to the
+  /// API, which opens the cluster's own registry too.
   public init(
-    folder: String, registriesFile: String, network: String? = nil, loop: EventLoop, logger: Logger
+    folder: String, registriesFile: String, cluster: TLSSettings? = nil, network: String? = nil,
+    loop: EventLoop, logger: Logger
   ) throws(Errno) {
     self.folder = ImageFolder(try Self.absolute(folder))
     self.registriesFile = registriesFile
+    self.cluster = cluster
     self.network = network
     self.loop = loop
     self.logger = logger
@@ -129,10 +134,11 @@ public final class ImageService {
       guard progress.totalBytes > 0 else { return }
       for client in pulls[pull] ?? [] { client.progress(progress) }
     }
-    offload(to: pullers) { [folder, registriesFile, network] in
+    offload(to: pullers) { [folder, registriesFile, cluster, network] in
       let work = {
         try folder.pull(
-          pull.name, settings: .read(registriesFile), secrets: PullSecrets(pull.secrets)
+          pull.name, settings: .read(registriesFile, cluster: cluster),
+          secrets: PullSecrets(pull.secrets)
         ) { latest in layers.with { $0 = latest } }
       }
       guard let network else { return try work() }

@@ -42,6 +42,7 @@ enum Keelson {
       .net,
       .image,
       .addOn,
+      .registry,
       .apiServer,
       .controllerManager,
       .scheduler,

@@ -15,7 +15,7 @@ public struct ImageManifest: Hashable, Sendable {
 
   /// overlayfs stacks no more.
   static let layersMax = 500
-  static let mediaType = "application/vnd.oci.image.manifest.v1+json"
+  public static let mediaType = "application/vnd.oci.image.manifest.v1+json"
   static let acceptedTypes = [
     mediaType, "application/vnd.oci.image.index.v1+json",
     "application/vnd.docker.distribution.manifest.v2+json",

@@ -18,6 +18,7 @@ public struct RegistrySettings: Sendable {
   private var mirrors: [String: [URL]] = [:]
   private var servers: [String: Server] = [:]
   private var isMirrorsOnly = false
+  private var clusterRegistry: URL?
 
   /// The settings for one host and port.
   public struct Server: Hashable, Sendable {
@@ -49,12 +50,27 @@ public struct RegistrySettings: Sendable {
     }
   }
 
+  /// Has images of the cluster's own registry pulled with these files, which count for no other
+  /// server.
+  public mutating func trustClusterRegistry(
+    trustedFile: String?, certificateFile: String?, keyFile: String?
+  ) {
+    let authority = "\(ClusterRegistry.address):\(ClusterRegistry.pullPort)"
+    clusterRegistry = URL(web: "https://" + authority)
+    servers[authority] = Server(
+      trustedFile: trustedFile, certificateFile: certificateFile, keyFile: keyFile)
+  }
+
   public func server(at url: URL) -> Server {
     servers[ImageReference.canonical(registry: url.authority)] ?? servers["*"] ?? Server()
   }
 
   /// The registry's mirrors and then the registry itself, in the order in which they are asked.
   func endpoints(of registry: String) -> [RegistryEndpoint] {
+    // A mirror for "*" must not answer for the cluster's own images.
+    if registry == ClusterRegistry.name, mirrors[registry] == nil, let clusterRegistry {
+      return [RegistryEndpoint(url: clusterRegistry, isMirror: false)]
+    }
     let listed = mirrors[registry] ?? mirrors["*"] ?? []
     let host = registry == ImageReference.dockerHub ? "registry-1.docker.io" : registry
     let own = ["https", "http"].compactMap { URL(web: "\($0)://\(host)") }

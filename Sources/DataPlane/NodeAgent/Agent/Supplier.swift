@@ -1,9 +1,11 @@
+import Crypto
 import EventLoop
 import ImageStore
 import Images
 import Linux
 import Node
 import Objects
+import Transport
 
 /// Carries out the core's `SupplyCommand`s: by worker threads on the host, by the image service and
 /// by the API server. On the loop's thread only.
@@ -40,6 +42,7 @@ final class Supplier {
     warmer = try CgroupLockWarmer()
     images = try ImageService(
       folder: configuration.imageFolder, registriesFile: configuration.registriesFile,
+      cluster: configuration.apiServers?.settings.tls?.settings,
       network: configuration.pullNetwork, loop: loop, logger: logger.named("images"))
     apiServer = APIServerClient(configuration, loop: loop, logger: logger)
     repairs = loop.scheduleRepeating(every: Self.repairInterval) { [weak self] in

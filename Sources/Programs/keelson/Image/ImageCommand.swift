@@ -8,15 +8,16 @@ import Tables
 extension Command {
   static let image = Command(
     CommandTable(
-      program: "keelson image", summary: "Pull, build, load, save, list and remove images.",
-      rows: [imagePull, imageBuild, imageLoad, imageSave, imageList, imageRemove]),
+      program: "keelson image", summary: "Pull, push, build, load, save, list and remove images.",
+      rows: [imagePull, imagePush, imageBuild, imageLoad, imageSave, imageList, imageRemove]),
     name: "image")
 
   private static let imagePull = Command("pull", summary: "Fetch images from their registries.") {
     ImageVerb.flags("pull", operands: "NAME...")
   } run: { flags, arguments in
     ImageVerb.run(flags, arguments, operandsMin: 1) { values, images, cluster in
-      let settings = try RegistrySettings.read(cluster.registriesFile)
+      let access = try ClusterPlan.read(cluster)?.registryAccess(in: cluster)
+      let settings = try RegistrySettings.read(cluster.registriesFile, cluster: access)
       for name in try values.operands.map(ImageReference.init) {
         do {
           let image = try images.pull(

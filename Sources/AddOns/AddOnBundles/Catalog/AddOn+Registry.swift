@@ -1,0 +1,152 @@
+import Base
+import ImageRegistry
+import Images
+import JSON
+
+extension AddOn {
+  static let registry = AddOn(
+    name: "registry", version: 1, summary: "A registry of images that all nodes trust",
+    settings: [
+      AddOnSetting(
+        name: "size", defaultValue: "20Gi", help: "the room for images, which can only grow",
+        format: .size),
+      AddOnSetting(
+        name: "collect-every", defaultValue: "1h", help: "the time between garbage collections",
+        format: .duration.or("never")),
+      AddOnSetting(
+        name: "keep-untagged", defaultValue: "forever",
+        help: "how long an image without a tag stays after its last use",
+        format: .duration.or("forever")),
+      AddOnSetting(
+        name: "push-window", defaultValue: "6h",
+        help: "how long a blob waits for the manifest of its push", format: .duration),
+    ],
+    packedPrograms: [
+      PackedProgram(name: "docker-registry", package: "docker-registry"),
+      PackedProgram(name: "htpasswd", package: "apache2-utils"),
+    ]
+  ) { RegistryBundle(context: $0).bundle }
+
+  /// Whoever may read this Secret may push to the registry.
+  public static let registrySecret = address("v1", "Secret")
+}
+
+private let namespace = "keelson-registry"
+
+private func address(_ apiVersion: String, _ kind: String) -> ObjectAddress {
+  ObjectAddress(apiVersion, kind, namespace: namespace, name: "registry")
+}
+
+private struct RegistryBundle {
+  let context: AddOnContext
+
+  private let labels: JSONValue = ["app.kubernetes.io/name": "registry"]
+  private let names = [ClusterRegistry.name, ClusterRegistry.address]
+
+  var bundle: AddOnBundle {
+    AddOnBundle(
+      objects: [
+        ObjectAddress("v1", "Namespace", name: namespace).object(), secret, service, claim,
+        deployment,
+      ],
+      serverNames: names, files: ["auth.json": credentials],
+      hints: [
+        "Push an image of this host:  keelson image push app:1",
+        "Run it on any node:          kubectl run app --image \(ClusterRegistry.name)/app:1",
+        "skopeo, docker and buildah:  keelson help registry",
+      ])
+  }
+
+  /// Docker, skopeo and buildah all read this format.
+  private var credentials: String {
+    let login: JSONValue = [
+      "auth": .string(Base64.encode(Bytes("\(ServerRole.user):\(context.password)")))
+    ]
+    let logins = JSONObject(names.map { .init(name: $0, value: login) })
+    return (["auths": .object(logins)] as JSONValue).text()
+  }
+
+  private var secret: JSONValue {
+    let data = [".dockerconfigjson": credentials, "password": context.password]
+    return AddOn.registrySecret.object([
+      "type": "kubernetes.io/dockerconfigjson",
+      "data": JSONValue(textsByName: data.mapValues { Base64.encode(Bytes($0)) }),
+    ])
+  }
+
+  private var service: JSONValue {
+    let ports: JSONValue = [
+      ["name": "https", "port": 443, "targetPort": number(ServerRole.writer.port)],
+      ["name": "pull", "port": number(ServerRole.reader.port)],
+      ["name": "control", "port": number(ServerRole.controlPort)],
+    ]
+    return address("v1", "Service").object([
+      "spec": ["clusterIP": .string(ClusterRegistry.address), "selector": labels, "ports": ports]
+    ])
+  }
+
+  private var claim: JSONValue {
+    let resources: JSONValue = ["requests": ["storage": .string(context["size"])]]
+    return address("v1", "PersistentVolumeClaim").object([
+      "spec": ["accessModes": ["ReadWriteOnce"], "resources": resources]
+    ])
+  }
+
+  private var deployment: JSONValue {
+    // The image's name stays the same, so its digest is what starts a rollout.
+    let annotations: JSONValue = ["keelson.dev/image-digest": .string(context.image.digest)]
+    return address("apps/v1", "Deployment").object([
+      "spec": [
+        "replicas": 1, "strategy": ["type": "Recreate"], "selector": ["matchLabels": labels],
+        "template": ["metadata": ["labels": labels, "annotations": annotations], "spec": pod],
+      ]
+    ])
+  }
+
+  /// The pod stays on the host that has its image and its certificate.
+  private var pod: JSONValue {
+    [
+      "nodeSelector": ["kubernetes.io/hostname": .string(context.nodes.first ?? "")],
+      "tolerations": [["key": "node-role.kubernetes.io/control-plane", "operator": "Exists"]],
+      "priorityClassName": "system-cluster-critical", "automountServiceAccountToken": false,
+      "containers": [container],
+      "volumes": [
+        ["name": "storage", "persistentVolumeClaim": ["claimName": "registry"]],
+        [
+          "name": "tls",
+          "hostPath": ["path": .string(context.certificateFolder), "type": "Directory"],
+        ],
+        ["name": "secret", "secret": ["secretName": "registry"]],
+        ["name": "scratch", "emptyDir": ["medium": "Memory"]],
+      ],
+    ]
+  }
+
+  private var container: JSONValue {
+    let flags = ["collect-every", "keep-untagged", "push-window"]
+      .filter { Duration(goText: context[$0]) != nil }.map { "--\($0)=\(context[$0])" }
+    let command = [context.image.keelson, "registry", "serve"] + flags
+    return [
+      "name": "registry", "image": .string(context.image.name), "imagePullPolicy": "Never",
+      "command": .array(command.map(JSONValue.string)),
+      "resources": ["requests": ["cpu": "10m", "memory": "64Mi"]],
+      // A probe that went on would fail while a collection pauses the writer.
+      "startupProbe": [
+        "httpGet": ["scheme": "HTTPS", "port": number(ServerRole.writer.port)],
+        "periodSeconds": 1, "failureThreshold": 600,
+      ],
+      "securityContext": [
+        "readOnlyRootFilesystem": true, "allowPrivilegeEscalation": false,
+        "capabilities": ["drop": ["ALL"]],
+      ],
+      "volumeMounts": [
+        ["name": "storage", "mountPath": .string(PodLayout.storage)],
+        ["name": "tls", "mountPath": .string(PodLayout.certificates), "readOnly": true],
+        ["name": "secret", "mountPath": .string(PodLayout.secret)],
+        ["name": "scratch", "mountPath": .string(PodLayout.scratch)],
+      ],
+    ]
+  }
+
+  private func number(_ port: UInt16) -> JSONValue { .number(JSONNumber(Int64(port))) }
+}
