@@ -35,7 +35,8 @@ class UnlikeNodes(TopCase):
                         "metadata": {"name": name, "labels": {"size": name}},
                         "spec": {"taints": [{"key": "unreal", "effect": "NoSchedule"}]}})
             cls.addClassCleanup(cls.delete, name, "nodes")
-            cls.patch(f"{name}/status", {"status": {"capacity": room, "allocatable": room}}, "nodes")
+            status = {"capacity": room, "allocatable": room}
+            cls.patch(f"{name}/status", {"status": status}, "nodes")
         initial = [lab.container("sidecar", restartPolicy="Always", **requesting("100m", "64Mi")),
                    lab.container("setup", **requesting("2", "16Mi"))]
         cls.place("plain", "small", requesting("250m", "128Mi", "1Gi"))
