@@ -7,8 +7,8 @@ public enum PodLayout {
   /// The add-on's Secret.
   public static let secret = "/etc/registry/secret"
   public static let password = secret + "/password"
-  /// A folder in memory, for the servers' configurations.
-  public static let scratch = "/run/registry"
+  /// A folder in memory, for the servers' configurations and htpasswd's temporary file.
+  public static let scratch = "/tmp"
   /// The writer reads the hash of the password here.
   public static let passwordHash = scratch + "/htpasswd"
 }

@@ -61,7 +61,7 @@ public final class RegistryPod {
     let input = try Files.open(PodLayout.password, .read)
     var specification = ProcessSpecification(
       "/usr/bin/htpasswd", ["-ciB", "-C", "4", PodLayout.passwordHash, ServerRole.user])
-    specification.descriptors = [input.rawValue, nil, nil]
+    specification.descriptors = [input.rawValue, nil, StandardStream.error.rawValue]
     let status = try Process.spawn(specification).wait().shellCode
     try input.close()
     guard status == 0 else { throw RegistryError.programFailed("htpasswd", status: status) }
