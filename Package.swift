@@ -344,6 +344,7 @@ let tests: [(name: String, imports: [String])] = [
       "Reconcilers",
     ]
   ),
+  ("AddOnBundlesTests", ["JSON", "AddOnBundles"]),
   ("AnnouncingTests", ["Base", "IP", "NetworkRecords", "Balancing", "Announcing"]),
   ("BaseTests", ["Base"]),
   ("BoltTests", ["Base", "Bolt"]),
@@ -374,6 +375,7 @@ let tests: [(name: String, imports: [String])] = [
   ("HTTPTests", ["Base", "HTTP"]),
   ("HostsTests", ["Base", "IP", "JSON", "Hosts"]),
   ("IPTests", ["IP"]),
+  ("ImageRegistryTests", ["Base", "Images", "ImageRegistry"]),
   ("ImagesTests", ["Base", "HTTP", "Images"]),
   ("InformersTests", ["Base", "EtcdAPI", "Informers"]),
   (
