@@ -49,6 +49,13 @@ extension [TimeSeries] {
     return result
   }
 
+  /// Drops the metrics' names. Here Prometheus refuses equal labels even at different times.
+  func withoutNames() throws(EvaluationError) -> [TimeSeries] {
+    let result = map { TimeSeries(labels: $0.labels.withoutName, samples: $0.samples) }
+    guard Set(result.map(\.labels)).count == count else { throw .sameLabels }
+    return result
+  }
+
   /// Replaces each sample's value, and drops the sample where `transform` returns nil.
   func mapValues(keepsName: Bool = false, _ transform: (Sample) -> Double?) throws(EvaluationError)
     -> [TimeSeries]
@@ -60,5 +67,24 @@ extension [TimeSeries] {
           transform(sample).map { Sample(time: sample.time, value: $0) }
         })
     }.merged()
+  }
+}
+
+/// Series in memory can be queried like stored ones. There is no index, so this is for few of them.
+extension [TimeSeries]: SeriesSource {
+  public func forEachSeries(
+    matching matchers: [LabelMatcher], in times: ClosedRange<Int64>,
+    _ visit: (Labels, [Sample]) throws -> Void
+  ) rethrows {
+    for series in self where matchers.allSatisfy({ $0.accepts(series.labels[$0.name]) }) {
+      let samples = series.samples.filter { times.contains($0.time) }
+      if !samples.isEmpty { try visit(series.labels, samples) }
+    }
+  }
+
+  public func labels(matching matchers: [LabelMatcher], in times: ClosedRange<Int64>) -> [Labels] {
+    var found: [Labels] = []
+    forEachSeries(matching: matchers, in: times) { labels, _ in found.append(labels) }
+    return found
   }
 }

@@ -10,10 +10,10 @@ extension ByteBuffer {
     switch result {
     case .scalar(let number):
       write(#""scalar","result":"#)
-      writePair(time, GoFloat.fixed(number))
+      writeSingle(GoFloat.fixed(number), at: time)
     case .string(let text):
       write(#""string","result":"#)
-      writePair(time, text)
+      writeSingle(text, at: time)
     case .vector(let vector):
       write(#""vector","result":"#)
       writeList(vector) { $0.write($1, isInstant: true) }
@@ -42,6 +42,11 @@ extension ByteBuffer {
     let value = sample.value
     let isPlain = value == 0 || (1e-6..<1e21).contains(value.magnitude)
     writePair(sample.time, isPlain ? GoFloat.fixed(value) : GoFloat.scientific(value))
+  }
+
+  /// Unlike a sample's time, that of a scalar or a string has no zeros at its end.
+  private mutating func writeSingle(_ value: String, at time: Int64) {
+    write("[\(GoFloat.fixed(Double(time) / 1000)),\(JSONValue.string(value).text())]")
   }
 
   private mutating func writePair(_ time: Int64, _ value: String) {

@@ -51,7 +51,8 @@ final class Evaluator {
     switch expression {
     case .number(let number): Self.scalar(at: steps) { _ in number }
     case .selector(let matchers, let timing): try select(matchers, timing, at: steps) { $0.value }
-    case .negation(let operand): try series(of: operand, at: steps).mapValues { -$0.value }
+    case .negation(let operand):
+      try series(of: operand, at: steps).withoutNames().mapValues { -$0.value }
     case .binary(let operation): try combine(operation, at: steps)
     case .aggregation(let aggregation): try aggregate(aggregation, at: steps)
     case .call(let function, let arguments): try call(function, arguments, at: steps)

@@ -20,7 +20,7 @@ struct SlidingWindow {
   }
 
   /// Asks for a value at each step whose window has samples, and gives it their indices. Both ends
-  /// only move forward, and gaps are jumped over, so the cost is that of the samples and the values.
+  /// only move forward, and gaps are jumped over, so the cost is that of samples and values.
   func slide(over samples: [Sample], value: (_ step: Int, Range<Int>) throws -> Double?) rethrows
     -> [Sample]
   {

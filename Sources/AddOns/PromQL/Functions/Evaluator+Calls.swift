@@ -46,8 +46,7 @@ extension Evaluator {
       try charge(effort.units(for: window.indices.count) + window.resetCount)
       return try value(window, Function.Scalars(columns: scalars, step: step))
     }
-    return try reduced.map { TimeSeries(labels: $0.labels.withoutName, samples: $0.samples) }
-      .merged()
+    return try reduced.withoutNames()
   }
 
   private func scalars(among arguments: [Expression], at steps: Steps) throws -> [[Double]] {
