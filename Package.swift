@@ -248,6 +248,7 @@ let table = [
   Row("Series", "AddOns", .pure, ["Base", "Regex"]),
   Row("PromQL", "AddOns", .pure, ["Base", "Regex", "Series"]),
   Row("QueryAPI", "AddOns", .pure, ["Base", "JSON", "Series", "PromQL"]),
+  Row("Alerting", "AddOns", .pure, ["Base", "JSON", "Regex", "Series", "PromQL", "QueryAPI"]),
   Row("SeriesStorage", "AddOns", .pure, ["Base", "Deflate", "Series"]),
   Row(
     "Scraping", "AddOns", .pure,
@@ -259,7 +260,7 @@ let table = [
     "Monitor", "AddOns", .shell,
     [
       "Base", "IP", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "APICalls",
-      "APIClient", "Series", "QueryAPI", "SeriesStorage", "Scraping", "TargetDiscovery",
+      "APIClient", "Series", "QueryAPI", "Alerting", "SeriesStorage", "Scraping", "TargetDiscovery",
     ]),
 
   Row("PageFiles", "AddOns", .pure, ["Base", "HTTP"], excluded: ["Web", "generate.py"]),
@@ -345,6 +346,7 @@ let tests: [(name: String, imports: [String])] = [
     ]
   ),
   ("AddOnBundlesTests", ["JSON", "AddOnBundles"]),
+  ("AlertingTests", ["Base", "JSON", "Series", "PromQL", "Alerting"]),
   ("AnnouncingTests", ["Base", "IP", "NetworkRecords", "Balancing", "Announcing"]),
   ("BaseTests", ["Base"]),
   ("BoltTests", ["Base", "Bolt"]),
@@ -404,7 +406,10 @@ let tests: [(name: String, imports: [String])] = [
       "PolicyTable",
     ]
   ),
+  ("PromQLTests", ["Base", "Series", "PromQL"]),
+  ("PrometheusTests", ["Base", "JSON", "Series", "PromQL", "QueryAPI", "Alerting"]),
   ("ProtobufTests", ["Base", "Protobuf"]),
+  ("QueryAPITests", ["Base", "Series", "PromQL", "QueryAPI"]),
   ("RaftTests", ["Base", "Raft"]),
   (
     "ReconcilersTests",

@@ -10,11 +10,13 @@ import TargetDiscovery
 /// which leaves queries, discovery and the disk to other threads.
 ///
 ///     ClusterWatch --targets--> ScrapePool --samples--> StorageHost --snapshots--> QueryPort
+///                                                       '--snapshots, samples-- RulerHost
 public final class Monitor {
   private let storage: StorageHost
   private let pool: ScrapePool
   private let port: QueryPort
   private var cluster: ClusterWatch?
+  private var ruler: RulerHost?
 
   /// Starts at once. Without a client only the static targets are scraped.
   public init(_ settings: MonitorSettings, client: APIClient?, loop: EventLoop, logger: Logger)
@@ -43,6 +45,9 @@ public final class Monitor {
       port.nodeAddresses = discovery.nodeAddresses
     }
     self.cluster = cluster
+    ruler = try RulerHost(
+      folder: settings.folder, storage: storage, client: client, loop: loop, logger: logger)
+    ruler?.serve(on: port)
   }
 
   /// The API is served here, with the ports that the kernel chose where 0 was asked for.
@@ -50,6 +55,7 @@ public final class Monitor {
 
   /// Ends all work, and runs the loop until the samples are on disk.
   public func stop() {
+    ruler?.stop()
     cluster?.stop()
     pool.stop()
     port.close()

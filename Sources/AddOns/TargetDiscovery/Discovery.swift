@@ -42,7 +42,8 @@ public struct Discovery: Sendable {
     problems += endpoint.unsupportedFields.map {
       DiscoveryProblem(subject: subject, message: "\($0) is not supported, and is ignored")
     }
-    let credentials = Credentials(of: endpoint, in: objects)
+    let credentials = Credentials(
+      of: endpoint.json, namespace: endpoint.monitor.namespace, in: objects)
     wantedPaths.formUnion(credentials.paths)
     guard credentials.paths.allSatisfy({ objects.objects(at: $0) != nil }) else { return }
     add(for: subject) { () throws(Objection) in

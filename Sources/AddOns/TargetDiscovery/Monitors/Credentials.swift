@@ -3,15 +3,15 @@ import HTTP
 import JSON
 import Scraping
 
-/// The passwords, tokens and certificates that a monitor's endpoint takes from the Secrets and
-/// ConfigMaps of the monitor's own namespace.
+/// The passwords, tokens and certificates that a monitor's endpoint or a webhook takes from the
+/// Secrets and ConfigMaps of its own namespace.
 struct Credentials {
   private let endpoint: JSONValue
   private let objects: ClusterObjects
   private var references: [Purpose: Reference] = [:]
 
   private enum Purpose {
-    case username, password, token, authority, certificate, key
+    case username, password, token, authority, certificate, key, url
   }
 
   /// One key of a Secret or a ConfigMap.
@@ -28,19 +28,21 @@ struct Credentials {
     }
   }
 
-  init(of endpoint: MonitorEndpoint, in objects: ClusterObjects) {
+  init(
+    of json: JSONValue, urlSecret: JSONValue? = nil, namespace: String, in objects: ClusterObjects
+  ) {
     func reference(_ selector: JSONValue?, kind: String = "Secret") -> Reference? {
       guard let selector, !selector.text("name").isEmpty else { return nil }
       return Reference(
-        kind: kind, namespace: endpoint.monitor.namespace, name: selector.text("name"),
+        kind: kind, namespace: namespace, name: selector.text("name"),
         key: selector.text("key"))
     }
     func either(_ choice: JSONValue?) -> Reference? {
       reference(choice?["secret"]) ?? reference(choice?["configMap"], kind: "ConfigMap")
     }
-    let json = endpoint.json
     self.endpoint = json
     self.objects = objects
+    references[.url] = reference(urlSecret)
     references[.username] = reference(json["basicAuth"]?["username"])
     references[.password] = reference(json["basicAuth"]?["password"])
     references[.token] =
@@ -71,6 +73,8 @@ struct Credentials {
     default: throw Objection("tlsConfig.cert and tlsConfig.keySecret belong together")
     }
   }
+
+  func url() throws(Objection) -> String? { try line(.url) }
 
   private func authorization() throws(Objection) -> String? {
     if let username = try line(.username) {

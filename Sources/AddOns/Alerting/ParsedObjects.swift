@@ -1,0 +1,33 @@
+import JSON
+
+/// The objects of one kind, each parsed and complained of only when its `spec` has changed.
+struct ParsedObjects<Value> {
+  private var entries: [String: (origin: Origin, spec: JSONValue?, value: Value)] = [:]
+
+  /// These are sorted by their objects' namespaces and names.
+  var values: [Value] { entries.valuesByKey.map(\.value) }
+
+  /// Takes the whole collection as it is now.
+  mutating func update(_ objects: [JSONValue], by parse: (JSONValue, inout [Mistake]) -> Value)
+    -> (changed: [Value], complaints: [Complaint])
+  {
+    let before = entries
+    var (changed, complaints) = ([Value](), [Complaint]())
+    entries = [:]
+    for object in objects {
+      let origin = Origin(object)
+      if let known = before[origin.description], known.origin == origin,
+        known.spec == object["spec"]
+      {
+        entries[origin.description] = known
+        continue
+      }
+      var mistakes: [Mistake] = []
+      let value = parse(object, &mistakes)
+      entries[origin.description] = (origin, object["spec"], value)
+      changed.append(value)
+      complaints += mistakes.map { Complaint(origin: origin, reason: .invalid, message: "\($0)") }
+    }
+    return (changed, complaints)
+  }
+}

@@ -1,0 +1,96 @@
+import PromQL
+import Series
+
+/// A label or annotation of an alerting rule, in the language of Go's `text/template`.
+///
+/// It has pipelines, variables, `if`, `with` and `range`, and Prometheus' functions. It lacks
+/// `define`, `template`, `block`, `break` and `continue`.
+struct Template: Sendable {
+  let nodes: [Node]
+
+  enum Node: Sendable {
+    case text(String)
+    case action(Pipeline)
+    case control(Control, Pipeline, body: [Node], otherwise: [Node])
+  }
+
+  enum Control: String { case `if`, with, range }
+
+  /// A term, and the variables that get its value: `$a := ...`.
+  struct Pipeline: Sendable {
+    var variables: [String]
+    var isDeclaration: Bool
+    var term: Term
+  }
+
+  /// `a | f b` has become the call `f b a`.
+  indirect enum Term: Sendable {
+    case constant(TemplateValue)
+    case dot
+    case variable(String)
+    case fields(Term, [String])
+    case call(String, TemplateFunction, [Term])
+  }
+
+  /// Evaluates PromQL for the function `query`.
+  typealias Querier = (String) throws -> [TimeSeries]
+
+  /// Prometheus defines these variables as the fields of the template's data.
+  static let predefined: [(variable: String, field: String)] = [
+    ("$labels", "Labels"), ("$value", "Value"),
+    ("$externalLabels", "ExternalLabels"), ("$externalURL", "ExternalURL"),
+  ]
+
+  init(_ text: String) throws(TemplateError) {
+    var lexer = TemplateLexer(text)
+    var parser = TemplateParser(try lexer.tokens())
+    nodes = try parser.parse()
+  }
+
+  /// As in Prometheus, an error takes the text's place, so that the alert fires all the same.
+  func expand(labels: Labels, value: Double, query: @escaping Querier) -> String {
+    let fields: [String: TemplateValue] = [
+      "Labels": .labels(labels), "Value": .number(value), "ExternalLabels": .labels([:]),
+      "ExternalURL": .text(""),
+    ]
+    var expansion = TemplateExpansion(fields: fields, query: query)
+    do {
+      try expansion.run(nodes, dot: .record(fields))
+      return expansion.output
+    } catch {
+      return "<error expanding template: \(error)>"
+    }
+  }
+}
+
+/// Says why a template cannot be read or expanded.
+enum TemplateError: Error, Equatable, CustomStringConvertible {
+  case unclosed(String)
+  case unexpected(String)
+  case undefinedFunction(String)
+  case undefinedVariable(String)
+  case argumentCount(function: String, got: Int)
+  case wrongType(expected: String, got: String)
+  case noField(String, type: String)
+  case outOfRange
+  case tooDeep, tooLarge
+
+  static let depthMax = 50
+  /// The output has at most so many bytes, and so has each text on the way to it.
+  static let bytesMax = 64 << 10
+
+  var description: String {
+    switch self {
+    case .unclosed(let part): "unclosed \(part)"
+    case .unexpected(let part): "unexpected \(part)"
+    case .undefinedFunction(let name): "function \"\(name)\" not defined"
+    case .undefinedVariable(let name): "undefined variable \"\(name)\""
+    case .argumentCount(let name, let count): "wrong number of args for \(name): got \(count)"
+    case .wrongType(let expected, let got): "wrong type for value; expected \(expected); got \(got)"
+    case .noField(let name, let type): "can't evaluate field \(name) in type \(type)"
+    case .outOfRange: "the list has no such element"
+    case .tooDeep: "nested more than \(Self.depthMax) deep"
+    case .tooLarge: "it takes too many steps, or makes more than \(Self.bytesMax) bytes"
+    }
+  }
+}

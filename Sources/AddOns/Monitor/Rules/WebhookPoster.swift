@@ -1,0 +1,86 @@
+import APIClient
+import Alerting
+import Base
+import EventLoop
+import HTTP
+import JSON
+import Linux
+import Scraping
+import TargetDiscovery
+import Transport
+
+/// Posts notifications. They are rare, so each looks its target up anew and has its own connection.
+final class WebhookPoster {
+  typealias Completion = (Webhook.Answer) -> Void
+
+  /// These threads look names up and make TLS handshakes.
+  private let dialers: WorkerPool
+  private let client: APIClient
+  private let loop: EventLoop
+
+  private static let timeout = Duration.seconds(10)
+
+  init(client: APIClient, loop: EventLoop) throws(Errno) {
+    dialers = try WorkerPool(threads: 2)
+    self.client = client
+    self.loop = loop
+  }
+
+  /// Calls `completion` once, on the loop.
+  func post(
+    _ body: String, to webhook: Webhook, listed: [String: [JSONValue]] = [:],
+    completion: @escaping Completion
+  ) {
+    let objects = ClusterObjects(listed)
+    switch WebhookTarget.search(webhook.configuration, in: webhook.origin.namespace, among: objects)
+    {
+    case .failed(let reason): completion(.failure(reason: reason))
+    case .found(let target): send(body, to: target, completion: completion)
+    case .needs(let path):
+      list(path, orFail: completion) { [self] objects in
+        post(
+          body, to: webhook, listed: listed.merging([path: objects]) { $1 }, completion: completion)
+      }
+    }
+  }
+
+  private func list(
+    _ path: String, orFail fail: @escaping Completion, then proceed: @escaping ([JSONValue]) -> Void
+  ) {
+    let (fail, proceed) = (LoopBound(fail, on: loop), LoopBound(proceed, on: loop))
+    // The task needs no owner, since the request's timeout ends it.
+    Task(executorPreference: loop) { [client, loop] in
+      do {
+        let objects = try await client.list(path)
+        loop.submit { proceed.value(objects) }
+      } catch {
+        loop.submit { fail.value(.failure(reason: "\(error)")) }
+      }
+    }
+  }
+
+  private func send(_ body: String, to target: WebhookTarget, completion: @escaping Completion) {
+    let tls: TargetTLS?
+    do {
+      tls = target.url.scheme == "https" ? try TargetTLS(target.tls) : nil
+    } catch {
+      return completion(.failure(reason: "the TLS settings cannot be used: \(error)"))
+    }
+    var channel = ChannelSettings(workers: dialers)
+    channel.tls = tls?.context
+    var request = PooledHTTPClient.Request("POST", target.url.target)
+    request.body = Bytes(body)
+    request.fields = ["content-type": "application/json", "user-agent": "keelson-monitor"]
+    if let value = target.authorization { request.fields.append("authorization", Bytes(value)) }
+    let endpoint = Endpoint(host: target.address.host, port: target.address.port)
+    let server = PooledHTTPClient.Server(endpoint, named: target.tls.serverName ?? target.url.host)
+    let connection = PooledHTTPClient(loop: loop, settings: channel)
+    connection.send(request, to: server, timeout: Self.timeout) { [loop] outcome in
+      loop.submitLocally { withExtendedLifetime(tls) { connection.close() } }
+      switch outcome {
+      case .success(let response): completion(.status(Int(response.status.rawValue)))
+      case .failure(let error): completion(.failure(reason: "\(error)"))
+      }
+    }
+  }
+}

@@ -1,0 +1,91 @@
+import Base
+import PromQL
+import Series
+import Testing
+
+/// The meaning of queries is held against Prometheus in `PrometheusTests`. These are the rest.
+@Suite struct `A query` {
+  /// A counter rises by one each second, for a day.
+  private let day = [
+    TimeSeries(
+      labels: ["__name__": "a.b", "c.d": "e"],
+      samples: (0...86_400).map { Sample(time: $0 * 1000, value: Double($0)) })
+  ]
+
+  private func values(_ text: String, limits: QueryLimits = QueryLimits()) throws -> [Double] {
+    try Query(text).evaluate(in: 80_000_000...81_000_000, step: 1000, over: day, limits: limits)
+      .flatMap(\.samples).map(\.value)
+  }
+
+  @Test func `may be written as for Prometheus 3`() throws {
+    #expect(try values(#"sum by ("c.d") (rate({"a.b", "c.d"="e"}[90] offset 5)) * 1m"#).first == 60)
+  }
+
+  @Test func `predicts from a pinned window at every step`() throws {
+    let predicted = try values("round(predict_linear({'a.b'}[10m] @ start(), 5))")
+    #expect(predicted == (80_005...81_005).map(Double.init))
+  }
+
+  @Test func `pays for a rate by the samples, not by the windows`() throws {
+    var limits = QueryLimits()
+    limits.workMax = 400_000
+    #expect(try values("rate({'a.b'}[20h])", limits: limits).count == 1001)
+    #expect(throws: EvaluationError.tooMuchWork) {
+      try values("quantile_over_time(0.5, {'a.b'}[20h])", limits: limits)
+    }
+    let doubled = (0..<60).reduce("{'a.b'}") { inner, _ in
+      "label_join(\(inner), 'x', '-', 'x', 'x')"
+    }
+    #expect(throws: EvaluationError.tooMuchWork) { try values(doubled, limits: limits) }
+  }
+
+  @Test func `is refused before it holds too many samples`() {
+    #expect(throws: EvaluationError.tooManySamples(limit: 20_000_000)) {
+      try values("max_over_time(vector(1)[200y:1ms])")
+    }
+  }
+
+  @Test(arguments: [("(", ")"), ("-", ""), ("", "+1"), ("1^", ""), ("abs(", ")"), ("sum(", ")")])
+  func `nests up to a limit`(before: String, behind: String) throws {
+    func nested(_ depth: Int) -> String {
+      String(repeating: before, count: depth) + "vector(1)"
+        + String(repeating: behind, count: depth)
+    }
+    #expect(try values(nested(198)).count == 1001)
+    let error = #expect(throws: ParseError.self) { try Query(nested(10_000)) }
+    #expect(error?.message == "expression is nested more than 200 deep")
+  }
+
+  @Test func `never traps, however it is mangled`() {
+    let originals = [
+      "topk ( 2 , rate ( a { b =~ 'c' } [ 5m ] offset 1m ) ) by ( b )",
+      "quantile_over_time ( 0.5 , ( a @ 1 ^ 2 ) [ 5m : 1m ] @ 3 ) > bool on ( b ) group_left a",
+      "year ( round ( a * 2 , 3 ) ) or histogram_quantile ( 1 , count_values ( 'le' , a / 1 ) )",
+    ].map { $0.split(separator: " ") }
+    let odd = #"NaN Inf -1 0 1e12 1e308 9e18 292y 999y 1ms é " '\u12' '\ # . 0x"#.split(
+      separator: " ")
+    let words = originals.joined() + odd + odd
+    let source = [
+      TimeSeries(labels: ["__name__": "a", "b": "c"], samples: Array(day[0].samples[..<9]))
+    ]
+    var (random, limits, evaluated) = (PRNG(seed: 1), QueryLimits(), 0)
+    limits.samplesMax = 10_000
+    for round in 0..<10_000 {
+      var text = originals[round % originals.count]
+      for _ in 0...round % 2 { text[random.below(text.count)] = words[random.below(words.count)] }
+      let query = try? Query(text.joined(separator: " "))
+      if (try? query?.evaluate(at: 70_000, over: source, limits: limits)) != nil { evaluated += 1 }
+    }
+    #expect(evaluated > 300)
+  }
+
+  @Test func `writes numbers that read back as the same`() {
+    var random = PRNG(seed: 1)
+    for number in (0..<200).map({ _ in Double(bitPattern: random.next()) }) where !number.isNaN {
+      let texts = [
+        GoFloat.fixed(number), GoFloat.general(number), GoFloat.scientific(number, precision: 16),
+      ]
+      #expect(texts.allSatisfy { Double($0) == number })
+    }
+  }
+}

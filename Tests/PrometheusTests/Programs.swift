@@ -1,0 +1,41 @@
+import Base
+import Foundation
+import Testing
+
+/// Returns the file, or fails and names its Debian package.
+func installed(_ path: String, by package: String) throws -> URL {
+  try #require(FileManager.default.fileExists(atPath: path), "apt-get install \(package)")
+  return URL(filePath: path)
+}
+
+/// Runs a program that has to succeed.
+func output(of program: URL, _ arguments: [String]) throws -> Data {
+  let (process, pipe) = (Process(), Pipe())
+  (process.executableURL, process.arguments) = (program, arguments)
+  (process.standardOutput, process.standardError) = (pipe, pipe)
+  try process.run()
+  let output = pipe.fileHandleForReading.readDataToEndOfFile()
+  process.waitUntilExit()
+  try #require(process.terminationStatus == 0, "\(String(decoding: output, as: UTF8.self))")
+  return output
+}
+
+func contents(of file: URL) throws -> Bytes { Bytes(Array(try Data(contentsOf: file))) }
+
+/// A temporary folder, which is removed with this object.
+final class ScratchFolder {
+  let url = FileManager.default.temporaryDirectory.appending(path: "keelson-\(UUID())")
+
+  init() throws {
+    try FileManager.default.createDirectory(at: url, withIntermediateDirectories: true)
+  }
+
+  deinit { try? FileManager.default.removeItem(at: url) }
+
+  /// Returns the file's path.
+  func write(_ bytes: Bytes, to name: String) throws -> String {
+    let file = url.appending(path: name)
+    try Data(bytes.array).write(to: file)
+    return file.path
+  }
+}
