@@ -63,6 +63,10 @@ struct Route: Sendable {
 
   /// In `groupBy` this stands for all labels, so that each alert is a group by itself.
   private static let allLabels = "..."
+  private static let fields = [
+    "receiver", "matchers", "routes", "continue", "groupBy", "groupWait", "groupInterval",
+    "repeatInterval", "muteTimeIntervals", "activeTimeIntervals",
+  ]
 
   init(_ field: Field, below parent: Route?, receivers: Set<String>) throws(Mistake) {
     receiver = field["receiver"].value.string ?? parent?.receiver ?? ""
@@ -74,6 +78,8 @@ struct Route: Sendable {
     let inherited = parent?.groupBy ?? [Self.allLabels]
     groupBy = field["groupBy"].isSet ? field["groupBy"].elements.map(\.text) : inherited
     matchers = try field["matchers"].elements.map(Self.matcher)
+    // A route that overlooked a misspelt `matchers` would take every alert.
+    if let mistake = field.unsupported(beside: Self.fields).first { throw mistake }
     continues = field["continue"].value == true
     for child in field["routes"].elements {
       children.append(try Route(child, below: self, receivers: receivers))
