@@ -112,7 +112,8 @@ public struct Ruler: Core {
   ) {
     guard var group = groups[outcome.groupKey] else { return }
     let (before, after) = (group.state.alerts, outcome.state.alerts)
-    if !before.isEmpty || !after.isEmpty { needsRouting = true }
+    // Even without a change a repetition may be due, or a full outbox may have room again.
+    needsRouting = true
     // Values and annotations may change at each evaluation, and are not worth a write.
     if !before.elementsEqual(after, by: { $0.labels == $1.labels && $0.isFiring == $1.isFiring }) {
       needsSaving = true
