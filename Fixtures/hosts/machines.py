@@ -290,7 +290,7 @@ def main(body):
     """Returns what `body` returns, having run it on the machines' link."""
     global ROOT
     if lab.WHOLE:
-        ROOT = bootstrap.root("iproute2", "openssh-server", "haproxy")
+        ROOT = bootstrap.root("iproute2", "openssh-server", "haproxy", "docker-registry", "apache2-utils")
     lab.KUBECTLS["1.37"], lab.IMAGES = supplies.kubectl("1.37"), supplies.images()
     with tempfile.TemporaryDirectory(prefix="keelson-hosts-") as lab.SCRATCH:
         return isolation.run(lambda: inside(body))
