@@ -11,7 +11,7 @@ import { reading } from "../sources/reading.js";
 
 const PROMETHEUS = "/api/v1/namespaces/keelson-monitoring/services/prometheus:9090/proxy/api/v1";
 const RANGE_SECONDS = new Map([["15m", 900], ["1h", 3600], ["1d", 86400], ["14d", 14 * 86400]]);
-const POINTS = 120;
+const POINTS = 150;
 const ALERTS_MAX = 50;
 
 export const metricsView = {
