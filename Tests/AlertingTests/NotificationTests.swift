@@ -4,6 +4,17 @@ import JSON
 import Testing
 
 @Suite struct `A notification` {
+  /// The fields and the fingerprint are those that Alertmanager 0.25 sent for the same alert.
+  @Test func `has Alertmanager's format`() throws {
+    let message = try #require(try RulerRig(rules: "{alert: X, expr: 1}").posts.first?.body)
+    let fields = [
+      "receiver", "status", "alerts", "groupLabels", "commonLabels", "commonAnnotations",
+      "externalURL", "version", "groupKey", "truncatedAlerts",
+    ]
+    #expect(message.object?.members.map(\.name) == fields)
+    #expect(message["alerts"]?[0]?["fingerprint"]?.string == "d2aeefc389ca7746")
+  }
+
   @Test func `is tried again with growing pauses, in order, and across a restart`() throws {
     let rig = try RulerRig()
     rig.answer = .status(503)
