@@ -131,7 +131,9 @@ public struct SeriesStore: Core {
   private mutating func takeWork(at now: Instant) -> (DiskWork, [DiskOperation])? {
     if let path = garbage.popLast() { return (.removal, [.remove(path)]) }
     if let retryTime, now < retryTime { return nil }
-    if let log = (ended.map(\.log) + [log]).first(where: { !$0.isDurable }) {
+    // A block that is ready makes its log needless, which may be the very file that fails.
+    let logs = ended.filter { $0.file == nil }.map(\.log) + [log]
+    if let log = logs.first(where: { !$0.isDurable }) {
       return (.log(log.path, end: log.byteCount), log.operations)
     }
     guard let oldest = ended.first, let file = oldest.file else { return nil }
