@@ -87,6 +87,7 @@ import Testing
   func `leads to a host's process only on an administrator's word`(
     namespace: String, address: String, leads: Bool
   ) {
+    story.make("/api/v1/namespaces", ["kind": "Namespace", "metadata": ["name": "kube-system"]])
     let exception: JSONValue = [
       "kind": "ConfigMap", "metadata": ["name": "host-service.w.forged"],
       "data": ["http": .string(address)],
