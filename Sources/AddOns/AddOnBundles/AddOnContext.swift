@@ -18,6 +18,7 @@ public struct AddOnContext: Sendable {
   /// The nodes of this host. Only they have the add-on's image and folders.
   public var nodes: [String] = []
   public var image = Image()
+  public var components = Components()
   /// A random text that stays the same until the add-on is disabled.
   public var password = ""
   /// Every setting of the add-on has a valid value here.
@@ -29,6 +30,18 @@ public struct AddOnContext: Sendable {
     public var digest = ""
     /// The name of Keelson's own program within the image.
     public var keelson = ""
+  }
+
+  /// The addresses of the cluster's components, spelled for the flags of `keelson monitor`.
+  public struct Components: Sendable {
+    /// This host reaches these pages of metrics by itself.
+    public var targets: [String] = []
+    /// The agents relay these pages.
+    public var nodeTargets: [String] = []
+    /// Pods and API servers call from these ranges.
+    public var clientRanges: [String] = []
+
+    public init() {}
   }
 
   public init() {}

@@ -70,6 +70,7 @@ struct AddOnHost {
     context.certificateFolder = certificateFolder
     context.hostAddress = plan.outerAddress(in: folder)?.description
     context.nodes = plan.nodes
+    context.components = plan.monitoredComponents(in: folder)
     context.port = installation.port
     context.password = installation.password
     context.settings = addOn.values(with: installation.choices)

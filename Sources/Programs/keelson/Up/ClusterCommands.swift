@@ -67,7 +67,7 @@ struct ClusterCommands {
   // MARK: - Addresses
 
   /// These flags say where servers are, and so change when a control host comes or goes.
-  static let serverListFlags = ["--endpoints", "--api-servers", "--master"]
+  static let serverListFlags = ["--endpoints", "--api-servers", "--master", "--target", "--allow"]
 
   /// The addresses at which members and API servers listen.
   private var hosts: [IPv4Address] {

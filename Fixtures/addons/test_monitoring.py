@@ -1,0 +1,144 @@
+"""The add-on `monitoring`, as promtool, kubectl and a pod see it."""
+
+import json
+import os
+import shutil
+import tempfile
+import unittest
+
+import lab
+from test_monitor import query
+
+PROXY = "/api/v1/namespaces/keelson-monitoring/services/prometheus:9090/proxy"
+SERVER = "http://127.0.0.1:9090"
+EXPORTER = """
+mkdir -p /tmp/www/private
+printf 'orders_total{pod="own"} 7\\nnoise 1\\n' | tee /tmp/www/metrics > /tmp/www/private/metrics
+echo /private:ann:sesame > /tmp/httpd.conf
+exec httpd -f -p 8080 -h /tmp/www -c /tmp/httpd.conf
+"""
+
+
+def exporter(name, **annotations):
+    metadata = {"labels": {"app": name},
+                "annotations": {f"prometheus.io/{key}": text for key, text in annotations.items()}}
+    ports = [{"name": "web", "containerPort": 8080}]
+    return lab.pod(name, EXPORTER, main={"ports": ports}, metadata=metadata, nodeName="n2")
+
+
+class Monitoring(lab.Case):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.create(exporter("annotated", scrape="true", interval="1s"), exporter("shop"))
+        cls.addClassCleanup(cls.cluster.keelson, "addon", "disable", "monitoring", "--purge")
+        cls.cluster.keelson("addon", "enable", "monitoring", "--set=interval=2s")
+
+    def targets(self):
+        return self.cluster.call("GET", f"{PROXY}/api/v1/targets")["data"]["activeTargets"]
+
+    def troubles(self):
+        return "metrics:\n" + self.cluster.log("addon-monitoring")
+
+    def await_labels(self, expression):
+        (series,) = lab.until(lambda: query(SERVER, expression), self.troubles)
+        return series["metric"]
+
+    def apply_monitor(self, kind, **spec):
+        monitor = {"apiVersion": "monitoring.coreos.com/v1", "kind": kind,
+                   "metadata": {"name": "shop"},
+                   "spec": {"selector": {"matchLabels": {"app": "shop"}}, **spec}}
+        self.kubectl("apply", "-f-", input=json.dumps(monitor))
+        self.addCleanup(self.kubectl, "delete", kind, "shop")
+
+    def test_every_component_is_scraped(self):
+        counts = {"kube-etcd": 3, "apiserver": 1, "kube-controller-manager": 2, "kube-scheduler": 2,
+                  "kubelet": 6, "kube-proxy": 2, "coredns": 2, "kube-state-metrics": 1,
+                  "prometheus": 1}
+        for job, count in counts.items():
+            self.await_labels(f'sum(up{{job="{job}"}}) == {count}')
+        self.await_labels("sum(etcd_server_is_leader) == 1")
+        usage = 'container_memory_working_set_bytes{pod="shop",container="main"} > 0'
+        joined = f"({usage}) * on (namespace, pod, node) kube_pod_info"
+        self.assertEqual(self.await_labels(joined)["node"], "n2")
+        metadata = self.cluster.call("GET", f"{PROXY}/api/v1/metadata?metric=process_open_fds")
+        self.assertEqual(metadata["data"]["process_open_fds"][0]["type"], "gauge")
+
+    def test_an_annotated_pod_is_scraped_until_it_is_gone(self):
+        labels = self.await_labels('orders_total{app="annotated"} == 7')
+        self.assertEqual((labels["job"], labels["node"]), ("kubernetes-pods", "n2"))
+        self.delete("annotated", gracePeriodSeconds=0)
+        self.await_labels('absent({app="annotated"})')
+        self.await_labels('max_over_time(orders_total{app="annotated"}[1m]) == 7')
+
+    def test_a_pod_monitor_is_told_what_it_lacks_and_then_sends_the_password(self):
+        login = {key: {"name": "login", "key": key} for key in ("username", "password")}
+        endpoint = {"port": "web", "path": "/private/metrics", "basicAuth": login, "oauth2": {}}
+        self.apply_monitor("PodMonitor", podMetricsEndpoints=[endpoint])
+        for words in "no Secret login", "podMetricsEndpoints[0].oauth2 is not supported":
+            lab.until(lambda: words in self.kubectl("describe", "pmon/shop").stdout, self.troubles)
+        self.create({"kind": "Secret", "metadata": {"name": "login"},
+                     "stringData": {"username": "ann", "password": "wrong"}})
+        lab.until(lambda: any("401" in each["lastError"] for each in self.targets()), self.troubles)
+        self.patch("login", {"stringData": {"password": "sesame"}}, "secrets")
+        self.await_labels(f'orders_total{{job="{self.namespace}/shop"}} == 7')
+
+    def test_a_service_monitor_gives_the_labels_of_the_operator(self):
+        address = self.wait("shop")["status"]["podIP"]
+        self.create({"kind": "Service", "metadata": {"name": "shop", "labels": {"app": "shop"}},
+                     "spec": {"selector": {"app": "shop"},
+                              "ports": [{"name": "http", "port": 80, "targetPort": "web"}]}})
+        drop = {"action": "drop", "sourceLabels": ["__name__"], "regex": "noise"}
+        self.apply_monitor("ServiceMonitor",
+                           endpoints=[{"port": "http", "metricRelabelings": [drop]}])
+        self.assertEqual(self.await_labels('{__name__=~"orders_total|noise",job="shop"}'), {
+            "__name__": "orders_total", "job": "shop", "instance": f"{address}:8080",
+            "namespace": self.namespace, "service": "shop", "pod": "shop", "exported_pod": "own",
+            "container": "main", "endpoint": "http"})
+
+    def test_pods_ask_by_the_name_of_the_service(self):
+        script = ("until wget -qO- --post-data 'query=6*7' "
+                  "http://prometheus.keelson-monitoring:9090/api/v1/query; do sleep 0.2; done")
+        for node in "n1", "n2":
+            self.create(lab.pod(f"asker-{node}", script, nodeName=node, restartPolicy="Never"))
+        for node in "n1", "n2":
+            self.wait_log(f"asker-{node}", '"42"')
+
+    def test_others_need_a_role(self):
+        lab.run("ip", "address", "add", "192.0.2.7/32", "dev", "lo")
+        self.addCleanup(lab.run, "ip", "address", "delete", "192.0.2.7/32", "dev", "lo")
+        outside = lab.run("curl", "--interface", "192.0.2.7", "10.243.0.1:9090/api/v1/labels")
+        self.assertIn("192.0.2.7 is outside the cluster", outside.stdout)
+
+        ask = ("get", "--raw", f"{PROXY}/api/v1/labels", "--as=ann")
+        self.assertIn("Forbidden", self.kubectl(*ask, check=False).stderr)
+        binding = ("rolebinding", "ann", "--namespace=keelson-monitoring")
+        self.kubectl("create", *binding, "--role=metrics-reader", "--user=ann")
+        self.addCleanup(self.kubectl, "delete", *binding)
+        lab.until(lambda: "__name__" in self.kubectl(*ask, check=False).stdout, "ann's right")
+
+
+class WithoutRoot(unittest.TestCase):
+    def test_a_cluster_of_processes_is_monitored_and_keeps_its_samples(self):
+        self.enterContext(lab.another_host())
+        home = self.enterContext(tempfile.TemporaryDirectory(dir=lab.SCRATCH))
+        shutil.chown(home, "nobody")
+        program = shutil.copy(lab.KEELSON, home)
+
+        def keelson(*arguments):
+            return lab.run(program, *arguments, user="nobody", cwd=home,
+                           env=os.environ | {"HOME": home})
+
+        self.addCleanup(keelson, "down", "--purge")
+        keelson("up", "--members=1")
+        keelson("addon", "enable", "monitoring")
+        lab.until(lambda: query(SERVER, "sum(up) == 11"), lambda: query(SERVER, "up"))
+        keelson("down")
+        keelson("up")
+        lab.until(lambda: lab.is_listening("127.0.0.1:9090"), "the monitor")
+        restarts = 'changes(process_start_time_seconds{job="apiserver"}[10m]) == 1'
+        lab.until(lambda: query(SERVER, restarts), "samples from before and after")
+
+
+if not lab.WHOLE:
+    del WithoutRoot

@@ -1,0 +1,134 @@
+import Base
+import JSON
+
+extension AddOn {
+  static let monitoring = AddOn(
+    name: "monitoring", version: 1, summary: "Metrics and alerts behind Prometheus' API",
+    settings: [
+      AddOnSetting(
+        name: "interval", defaultValue: "15s",
+        help: "the time between scrapes of a target that names none", format: .interval),
+      AddOnSetting(
+        name: "retention", defaultValue: "336h", help: "how long samples are kept",
+        format: .duration),
+      AddOnSetting(
+        name: "max-size", defaultValue: "16Gi", help: "beyond this the oldest samples go early",
+        format: .size),
+      AddOnSetting(
+        name: "max-series", defaultValue: "500000", help: "how many series are in memory",
+        format: .seriesCount),
+    ],
+    preferredPort: 9090
+  ) { MonitoringBundle(context: $0).bundle }
+}
+
+extension AddOnSetting.Format {
+  fileprivate static let interval = Self(description: "a time from 1s to 24h, such as 30s") {
+    guard let time = Duration(goText: $0) else { return false }
+    return time >= .seconds(1) && time <= .seconds(86_400)
+  }
+
+  fileprivate static let seriesCount = Self(description: "a number from 1 to 100000000") {
+    (1...100_000_000).contains(Int($0) ?? 0)
+  }
+}
+
+private struct MonitoringBundle {
+  let context: AddOnContext
+
+  private let namespace = "keelson-monitoring"
+  private var proxyPath: String { "/api/v1/namespaces/\(namespace)/services/prometheus:9090/proxy" }
+
+  var bundle: AddOnBundle {
+    let forPods = context.hostAddress.map { _ in
+      "Grafana's data source:  http://prometheus.\(namespace):9090"
+    }
+    return AddOnBundle(
+      objects: [ObjectAddress("v1", "Namespace", name: namespace).object()]
+        + MonitoringKinds.definitions + roles + service,
+      process: AddOnProcess(
+        arguments: arguments, healthPath: proxyPath + "/-/ready", callsStore: true),
+      hints: [
+        "Ask on this host:       curl '127.0.0.1:\(context.port)/api/v1/query?query=up'", forPods,
+        "Scrape your own pods:   keelson help monitoring",
+      ].compactMap(\.self))
+  }
+
+  // MARK: - The process
+
+  private var arguments: [String] {
+    let hosts = ["127.0.0.1", context.hostAddress].compactMap(\.self)
+    let (pki, components) = (context.certificateFolder, context.components)
+    var words = [
+      "monitor", "--kubeconfig", context.kubeconfig, "--data-dir", context.dataFolder,
+      "--listen", hosts.map { "\($0):\(context.port)" }.joined(separator: ","),
+      "--allow", components.clientRanges.joined(separator: ","),
+      "--target", components.targets.joined(separator: ","),
+      "--job-tls", "apiserver=\(pki)/ca.crt,\(pki)/api.crt,\(pki)/api.key",
+      "--job-tls", "kube-etcd=\(pki)/store-ca.crt,\(pki)/store.crt,\(pki)/store.key",
+    ]
+    words += components.nodeTargets.flatMap { ["--node-target", $0] }
+    return words + context.settings.sorted(by: <).flatMap { ["--" + $0, $1] }
+  }
+
+  // MARK: - The ways to it
+
+  /// Pods come by the EndpointSlice, and the API server's proxy by the ConfigMap.
+  private var service: [JSONValue] {
+    let service = ObjectAddress("v1", "Service", namespace: namespace, name: "prometheus")
+    let exception = ObjectAddress(
+      "v1", "ConfigMap", namespace: "kube-system", name: "host-service.\(namespace).prometheus")
+    let address = "\(context.hostAddress ?? "127.0.0.1"):\(context.port)"
+    return [
+      service.object(["spec": ["ports": [["name": "web", "port": 9090]]]]),
+      exception.object(["data": ["web": .string(address)]]),
+    ] + (context.hostAddress.map { [endpoints(at: $0)] } ?? [])
+  }
+
+  private func endpoints(at host: String) -> JSONValue {
+    let slice = ObjectAddress(
+      "discovery.k8s.io/v1", "EndpointSlice", namespace: namespace, name: "prometheus")
+    return slice.object([
+      "metadata": ["labels": ["kubernetes.io/service-name": "prometheus"]], "addressType": "IPv4",
+      "endpoints": [["addresses": [.string(host)], "conditions": ["ready": true]]],
+      "ports": [["name": "web", "port": .number(JSONNumber(Int64(context.port)))]],
+    ])
+  }
+
+  // MARK: - Rights
+
+  private var roles: [JSONValue] {
+    let (group, user) = ("rbac.authorization.k8s.io", AddOn.user(of: "monitoring"))
+    let reading: JSONValue = [
+      "apiGroups": [""], "resources": ["services/proxy"], "resourceNames": ["prometheus:9090"],
+      "verbs": ["get", "create"],
+    ]
+    return [
+      ObjectAddress(group + "/v1", "ClusterRole", name: user).object(["rules": rules]),
+      ObjectAddress(group + "/v1", "ClusterRoleBinding", name: user).object([
+        "roleRef": ["apiGroup": .string(group), "kind": "ClusterRole", "name": .string(user)],
+        "subjects": [["apiGroup": .string(group), "kind": "User", "name": .string(user)]],
+      ]),
+      ObjectAddress(group + "/v1", "Role", namespace: namespace, name: "metrics-reader").object([
+        "rules": [reading]
+      ]),
+    ]
+  }
+
+  private var rules: JSONValue {
+    func watching(_ group: JSONValue, _ resources: JSONValue) -> JSONValue {
+      ["apiGroups": [group], "resources": resources, "verbs": ["list", "watch"]]
+    }
+    return [
+      watching("", ["nodes", "namespaces", "pods", "services"]),
+      // A monitor of any namespace may name its credentials. Only the named ones are asked for.
+      watching("", ["secrets", "configmaps"]),
+      watching("discovery.k8s.io", ["endpointslices"]),
+      watching("apps", ["deployments", "replicasets", "statefulsets", "daemonsets"]),
+      watching("batch", ["jobs"]), watching(.string(MonitoringKinds.group), ["*"]),
+      ["apiGroups": [""], "resources": ["nodes/proxy"], "verbs": ["get"]],
+      ["apiGroups": [""], "resources": ["events"], "verbs": ["create"]],
+      ["nonResourceURLs": ["/metrics"], "verbs": ["get"]],
+    ]
+  }
+}
