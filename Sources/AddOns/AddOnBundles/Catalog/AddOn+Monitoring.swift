@@ -45,12 +45,13 @@ private struct MonitoringBundle {
     }
     return AddOnBundle(
       objects: [ObjectAddress("v1", "Namespace", name: namespace).object()]
-        + MonitoringKinds.definitions + roles + service,
+        + MonitoringKinds.definitions + roles + service + [ClusterAlerts.object(in: namespace)],
       process: AddOnProcess(
         arguments: arguments, healthPath: proxyPath + "/-/ready", callsStore: true),
       hints: [
         "Ask on this host:       curl '127.0.0.1:\(context.port)/api/v1/query?query=up'", forPods,
         "Scrape your own pods:   keelson help monitoring",
+        "Be told of alerts:      keelson help alerts",
       ].compactMap(\.self))
   }
 

@@ -10,6 +10,8 @@ enum MonitoringKinds {
   static let definitions = [
     definition("PodMonitor", shortName: "pmon", spec: monitor(endpoints: "podMetricsEndpoints")),
     definition("ServiceMonitor", shortName: "smon", spec: monitor(endpoints: "endpoints")),
+    definition("PrometheusRule", shortName: "promrule", spec: ruleGroups),
+    definition("AlertmanagerConfig", version: "v1alpha1", shortName: "amcfg", spec: routing),
   ]
 
   private static let text: JSONValue = ["type": "string"]
@@ -60,6 +62,35 @@ enum MonitoringKinds {
       endpoints: list(of: endpoint),
     ]
     return object(fields, required: ["selector", .string(endpoints)])
+  }
+
+  private static var ruleGroups: JSONValue {
+    // This one is closed, since a rule with a misspelt `for` would fire at once.
+    let rule: JSONValue = [
+      "type": "object", "required": ["expr"],
+      "properties": [
+        "alert": text, "record": text, "expr": ["x-kubernetes-int-or-string": true], "for": text,
+        "keep_firing_for": text, "labels": map(of: text), "annotations": map(of: text),
+      ],
+    ]
+    let group: JSONValue = [
+      "name": text, "interval": text, "query_offset": text, "limit": ["type": "integer"],
+      "labels": map(of: text), "rules": list(of: rule),
+    ]
+    return [
+      "type": "object", "properties": ["groups": list(of: object(group, required: ["name"]))],
+    ]
+  }
+
+  private static var routing: JSONValue {
+    let matcher = object(["name": text, "value": text, "matchType": text], required: ["name"])
+    let route = object([
+      "receiver": text, "groupBy": list(of: text), "matchers": list(of: matcher),
+      "repeatInterval": text, "routes": list(of: object(["receiver": text])),
+    ])
+    let webhook = object(["url": text, "sendResolved": truth, "maxAlerts": ["type": "integer"]])
+    let receiver = object(["name": text, "webhookConfigs": list(of: webhook)], required: ["name"])
+    return object(["route": route, "receivers": list(of: receiver)])
   }
 
   private static func object(_ properties: JSONValue, required: JSONValue = []) -> JSONValue {

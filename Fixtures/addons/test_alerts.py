@@ -1,0 +1,143 @@
+"""An alert's way from a pod's metric to webhooks, through a kill of the monitor."""
+
+import http.server
+import json
+import os
+import signal
+import ssl
+import tempfile
+import threading
+from pathlib import Path
+
+import lab
+from test_monitor import query
+
+PROXY = "/api/v1/namespaces/keelson-monitoring/services/prometheus:9090/proxy"
+SERVER = "http://127.0.0.1:9090"
+# The pod offers a metric, and is a webhook that adds what it gets to a file.
+SHOP = r"""
+mkdir -p /tmp/www/cgi-bin && cd /tmp/www && touch /tmp/heard
+echo 'queue_length 1500' > metrics
+printf '#!/bin/sh\nhead -n1 >> /tmp/heard; echo >> /tmp/heard; printf "Status: 200\\r\\n\\r\\n"' \
+    > cgi-bin/hook
+chmod +x cgi-bin/hook
+exec httpd -f -p 8080
+"""
+RULES = [
+    {"alert": "Misspelt", "expr": "rat(queue_length[1m])"},
+    {"record": "shop:queue", "expr": "sum(queue_length)"},
+    {"alert": "LongQueue", "expr": "shop:queue > 100", "for": "1s", "keep_firing_for": "2s",
+     "annotations": {"summary": "{{ $value | humanize }} orders wait"}},
+]
+
+
+class Pager(http.server.BaseHTTPRequestHandler):
+    """Keeps the messages that come with the right token."""
+
+    def do_POST(self):
+        message = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        is_known = self.headers["Authorization"] == "Bearer sesame"
+        if is_known:
+            self.server.messages.append(message)
+        self.send_response(200 if is_known else 401)
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
+class Alerts(lab.Case):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        metadata = {"labels": {"app": "shop"},
+                    "annotations": {"prometheus.io/scrape": "true", "prometheus.io/port": "8080"}}
+        service = {"selector": {"app": "shop"}, "ports": [{"port": 80, "targetPort": 8080}]}
+        cls.create(lab.pod("shop", SHOP, metadata=metadata),
+                   {"kind": "Service", "metadata": {"name": "shop"}, "spec": service})
+        cls.addClassCleanup(cls.cluster.keelson, "addon", "disable", "monitoring", "--purge")
+        cls.cluster.keelson("addon", "enable", "monitoring", "--set=interval=1s")
+
+    def until(self, holds):
+        return lab.until(holds, lambda: "alerts:\n" + self.cluster.log("addon-monitoring"))
+
+    def apply(self, version, kind, **spec):
+        manifest = {"apiVersion": f"monitoring.coreos.com/{version}", "kind": kind,
+                    "metadata": {"name": "shop"}, "spec": spec}
+        self.kubectl("apply", "-f-", input=json.dumps(manifest))
+        self.addCleanup(self.kubectl, "delete", kind, "shop")
+
+    def await_event(self, kind, words):
+        self.until(lambda: words in self.kubectl("describe", kind, "shop").stdout)
+
+    def in_shop(self, script):
+        return self.kubectl("exec", "shop", "--", "sh", "-c", script).stdout
+
+    def heard_by_shop(self):
+        return [json.loads(line) for line in self.in_shop("cat /tmp/heard").splitlines()]
+
+    def start_pager(self):
+        """Serves HTTPS, puts the way there into a Secret, and returns the list of messages."""
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory(dir=lab.SCRATCH)))
+        lab.run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=pager",
+                "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", "key", "-out", "crt",
+                cwd=folder)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(folder / "crt", folder / "key")
+        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Pager))
+        server.socket = tls.wrap_socket(server.socket, server_side=True)
+        server.messages = []
+        threading.Thread(target=server.serve_forever, args=[0.05]).start()
+        self.addCleanup(server.shutdown)
+        data = {"url": f"https://127.0.0.1:{server.server_port}/\n", "token": "wrong",
+                "ca": (folder / "crt").read_text()}
+        self.create({"kind": "Secret", "metadata": {"name": "pager"}, "stringData": data})
+        return server.messages
+
+    def apply_receivers(self):
+        url, token, authority = ({"name": "pager", "key": key} for key in ("url", "token", "ca"))
+        login = {"authorization": {"credentials": token}, "tlsConfig": {"ca": {"secret": authority}}}
+        webhooks = [{"urlSecret": url, "httpConfig": login},
+                    {"url": f"http://shop.{self.namespace}.svc/cgi-bin/hook"}]
+        self.apply("v1alpha1", "AlertmanagerConfig", route={"receiver": "team"},
+                   receivers=[{"name": "team", "webhookConfigs": webhooks}])
+
+    def await_evaluations(self):
+        """Waits until the alert has been found firing two seconds from now."""
+        now = query(SERVER, "time()")[0]
+        self.until(lambda: query(SERVER, f'timestamp(ALERTS{{alertstate="firing"}}) > {now} + 2'))
+
+    def test_an_alert_fires_once_and_resolves_once(self):
+        paged = self.start_pager()
+        self.apply_receivers()
+        self.apply("v1", "PrometheusRule", groups=[{"name": "a", "interval": "1s", "rules": RULES}])
+        self.await_event("promrule", 'rules[0].expr: 1:1: parse error: unknown function')
+        self.await_event("amcfg", "webhookConfigs[0]: answered 401")
+        self.patch("pager", {"stringData": {"token": "sesame"}}, "secrets")
+        self.until(lambda: paged and self.heard_by_shop())
+        self.await_evaluations()
+
+        os.kill(self.cluster.pid("addon-monitoring"), signal.SIGKILL)
+        self.until(lambda: lab.run("curl", "-f", f"{SERVER}/-/ready", check=False).returncode == 0)
+        self.await_evaluations()
+        self.in_shop("echo 'queue_length 3' > /tmp/www/metrics")
+        self.until(lambda: len(paged) > 1 and len(self.heard_by_shop()) > 1)
+
+        self.assertEqual([message["status"] for message in paged], ["firing", "resolved"])
+        self.assertEqual(self.heard_by_shop(), paged)
+        self.assertEqual(paged[0]["commonAnnotations"], {"summary": "1.5k orders wait"})
+        self.assertEqual(query(SERVER, 'ALERTS{alertname="LongQueue"}'), [])
+
+    def test_the_rules_of_the_cluster_are_healthy_and_find_their_metrics(self):
+        def healths():
+            groups = self.cluster.call("GET", f"{PROXY}/api/v1/rules")["data"]["groups"]
+            own = [group for group in groups if group["file"] == "keelson-monitoring/keelson"]
+            return {rule["health"] for group in own for rule in group["rules"]}
+
+        self.until(lambda: healths() == {"ok"})
+        for expression in (
+                "etcd_server_has_leader", 'apiserver_request_total{code="200"}',
+                "etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes < 0.8",
+                'kube_node_status_condition{condition="Ready",status="true"}',
+                'kube_pod_status_phase{phase="Pending"}'):
+            self.until(lambda: query(SERVER, expression))

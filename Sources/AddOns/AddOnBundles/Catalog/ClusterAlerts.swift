@@ -1,0 +1,52 @@
+import JSON
+
+/// The alerts that the add-on `monitoring` brings for the cluster itself.
+enum ClusterAlerts {
+  static func object(in namespace: String) -> JSONValue {
+    ObjectAddress(
+      "monitoring.coreos.com/v1", "PrometheusRule", namespace: namespace, name: "keelson"
+    )
+    .object(["spec": ["groups": [["name": "cluster", "rules": .array(rules)]]]])
+  }
+
+  private static let rules = [
+    alert(
+      "TargetDown", "up == 0", for: "5m",
+      summary: "{{ $labels.job }} at {{ $labels.instance }} cannot be scraped."),
+    alert(
+      "StoreHasNoLeader", "etcd_server_has_leader == 0", for: "1m", severity: "critical",
+      summary: "The member {{ $labels.instance }} knows no leader. See: keelson help members"),
+    alert(
+      "StoreAlmostFull", "etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes > 0.8",
+      for: "5m", severity: "critical",
+      summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota."),
+    alert(
+      "APIServerErrors",
+      """
+      sum(rate(apiserver_request_total{code=~"5.."}[5m]))
+        / sum(rate(apiserver_request_total[5m])) > 0.05
+      """,
+      for: "10m", summary: "{{ $value | humanizePercentage }} of the API's requests fail."),
+    alert(
+      "NodeNotReady", #"kube_node_status_condition{condition="Ready",status="true"} == 0"#,
+      for: "5m", summary: "The node {{ $labels.node }} is not ready."),
+    alert(
+      "PodCrashLooping",
+      #"max_over_time(kube_pod_container_status_waiting_reason{reason="CrashLoopBackOff"}[5m])"#,
+      for: "15m",
+      summary: "The container {{ $labels.container }} of {{ $labels.pod }} keeps ending."),
+    alert(
+      "PodPending", #"kube_pod_status_phase{phase="Pending"} == 1"#, for: "15m",
+      summary: "A pod waits. See: keelson why -n {{ $labels.namespace }} pod/{{ $labels.pod }}"),
+  ]
+
+  private static func alert(
+    _ name: JSONValue, _ expression: JSONValue, for duration: JSONValue,
+    severity: JSONValue = "warning", summary: JSONValue
+  ) -> JSONValue {
+    [
+      "alert": name, "expr": expression, "for": duration, "labels": ["severity": severity],
+      "annotations": ["summary": summary],
+    ]
+  }
+}
