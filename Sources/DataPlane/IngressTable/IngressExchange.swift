@@ -11,11 +11,9 @@ struct IngressExchange: Sendable {
   private(set) var revision: Int64 = 0
   /// A node without records has nothing to report.
   var report: IngressReport?
-  private var informer: Informer
+  private var feed: PrefixFeed
   private let reportKey: Bytes
   private var writing = Writing.idle(written: nil)
-  private var requests: UInt64 = 0
-  private var random: PRNG
 
   private enum Writing {
     case idle(written: IngressReport?)
@@ -26,18 +24,17 @@ struct IngressExchange: Sendable {
   private static let writePause = Duration.seconds(1)
 
   init(node: String, entropy: UInt64) {
-    informer = Informer(Bytes("/nodes/\(node)/desired/ingress/"))
+    feed = PrefixFeed(Bytes("/nodes/\(node)/desired/ingress/"), entropy: entropy)
     reportKey = Bytes("/nodes/\(node)/actual/ingress")
-    random = PRNG(seed: entropy)
   }
 
   var nextDue: Instant? {
-    guard case .pausing(let until) = writing else { return informer.nextDue }
-    return min(until, informer.nextDue ?? until)
+    guard case .pausing(let until) = writing else { return feed.informer.nextDue }
+    return min(until, feed.informer.nextDue ?? until)
   }
 
   mutating func start(_ effects: inout [IngressCore.Effect]) {
-    follow(informer.beginListing(), &effects)
+    feed.start { effects.append(.store($0)) }
   }
 
   mutating func take(_ event: StoreEvent, now: Instant, _ effects: inout [IngressCore.Effect]) {
@@ -47,48 +44,40 @@ struct IngressExchange: Sendable {
         if case .txn = answer { .idle(written: report) } else {
           .pausing(until: now + Self.writePause)
         }
-    case (.answered(_, let answer), _):
-      follow(informer.take(answer, now: now, random: &random), &effects)
-    case (.delivered(_, let delivery), _):
-      follow(informer.take(delivery, now: now, random: &random), &effects)
+    case (.answered, _), (.delivered, _): follow(event, now: now, &effects)
     }
   }
 
   /// Makes the calls that are due.
   mutating func proceed(now: Instant, _ effects: inout [IngressCore.Effect]) {
-    if let next = informer.due(now: now) { follow(next, &effects) }
+    follow(nil, now: now, &effects)
     if case .pausing(let until) = writing, until <= now { writing = .idle(written: nil) }
     guard case .idle(let written) = writing, let report, report != written else { return }
-    requests += 1
-    writing = .underWay(StoreCallID(requests), report)
+    let call = feed.nextCall()
+    writing = .underWay(call, report)
     let put = PutRequest(key: reportKey, value: Bytes(JSONValue.object(report.json).text()))
     let request = TxnRequest(success: [RequestOp(request: .put(put))])
-    effects.append(.store(.call(StoreCallID(requests), .txn(request))))
+    effects.append(.store(.call(call, .txn(request))))
   }
 
-  private mutating func follow(_ next: Informer.Next, _ effects: inout [IngressCore.Effect]) {
-    switch next {
-    case .list(let request):
-      requests += 1
-      effects.append(.store(.call(StoreCallID(requests), .range(request))))
+  private mutating func follow(
+    _ event: StoreEvent?, now: Instant, _ effects: inout [IngressCore.Effect]
+  ) {
+    switch feed.take(event, now: now, asking: { effects.append(.store($0)) }) {
     case .listed(let values):
-      requests += 1
-      let watch = StoreWatchID(requests)
-      effects.append(.store(.watch(watch, informer.follow(watch))))
       records = [:]
-      apply(values.map { Informer.Change(key: $0.key, value: $0) })
+      apply(values)
     case .changed(let changes): if !changes.isEmpty { apply(changes) }
-    case .requestProgress(let watch): effects.append(.store(.requestProgress(watch)))
     // The proxy's feed tells that the store is away.
-    case .pause: break
+    case .paused: break
     }
   }
 
   /// A value that is no JSON counts as removed.
   private mutating func apply(_ changes: [Informer.Change]) {
-    revision = informer.revision
+    revision = feed.informer.revision
     for change in changes {
-      let name = change.key[informer.prefix.count..<change.key.count].text
+      let name = change.key[feed.informer.prefix.count..<change.key.count].text
       do {
         records[name] = try change.value.map { IngressRecord(try JSONValue(parsing: $0.value)) }
       } catch {

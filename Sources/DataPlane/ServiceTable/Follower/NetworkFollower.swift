@@ -9,12 +9,9 @@ import NetworkRecords
 ///
 /// Its reader never learns that a watch broke: a later list arrives as the changes that it means.
 public struct NetworkFollower: Core, Sendable {
-  private var informer = Informer(NetworkKey.prefix)
+  private var feed: PrefixFeed
   private var known = KnownRecords()
   private var balancers: [IPAddress: BalancerRecord] = [:]
-  private var random: PRNG
-  /// Numbers calls and watches. Only one of either is under way at a time.
-  private var requests: UInt64 = 0
 
   public enum Event: CoreEvent, Sendable {
     case start
@@ -30,47 +27,36 @@ public struct NetworkFollower: Core, Sendable {
   }
 
   public init(entropy: UInt64) {
-    random = PRNG(seed: entropy)
+    feed = PrefixFeed(NetworkKey.prefix, entropy: entropy)
   }
 
   public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
     for event in events {
-      if let next = take(event, now: moment.instant) { follow(next, &effects) }
+      switch event {
+      case .start: feed.start { effects.append(.store($0)) }
+      case .tick: follow(nil, now: moment.instant, &effects)
+      case .store(let event): follow(event, now: moment.instant, &effects)
+      }
     }
-    if let due = informer.nextDue { effects.append(.wake(due)) }
+    if let due = feed.informer.nextDue { effects.append(.wake(due)) }
   }
 
-  private mutating func take(_ event: Event, now: Instant) -> Informer.Next? {
-    switch event {
-    case .start: informer.beginListing()
-    case .tick: informer.due(now: now)
-    case .store(.answered(_, let answer)): informer.take(answer, now: now, random: &random)
-    case .store(.delivered(_, let delivery)): informer.take(delivery, now: now, random: &random)
-    }
-  }
-
-  private mutating func follow(_ next: Informer.Next, _ effects: inout [Effect]) {
-    switch next {
-    case .list(let request):
-      requests += 1
-      effects.append(.store(.call(StoreCallID(requests), .range(request))))
+  private mutating func follow(_ event: StoreEvent?, now: Instant, _ effects: inout [Effect]) {
+    switch feed.take(event, now: now, asking: { effects.append(.store($0)) }) {
     case .listed(let values):
       let formerBalancers = balancers
       balancers = [:]
-      var batch = decode(values.map { Informer.Change(key: $0.key, value: $0) }, &effects)
+      var batch = decode(values, &effects)
       batch.changes = known.replace(with: batch.changes)
       batch.balancers = balancers == formerBalancers ? nil : balancers
-      requests += 1
-      let watch = StoreWatchID(requests)
-      effects += [.store(.watch(watch, informer.follow(watch))), .deliver(batch)]
+      effects.append(.deliver(batch))
     case .changed(let changes):
       let batch = decode(changes, &effects)
       for change in batch.changes { known.take(change) }
       if !batch.changes.isEmpty || batch.wantsAcknowledgement || batch.balancers != nil {
         effects.append(.deliver(batch))
       }
-    case .requestProgress(let watch): effects.append(.store(.requestProgress(watch)))
-    case .pause(let status):
+    case .paused(let status):
       let fields = [["reason", status?.text ?? "the store does not answer"]]
       effects.append(.note(Note(isWarning: true, text: "cannot follow /network/", fields: fields)))
     }
@@ -79,7 +65,7 @@ public struct NetworkFollower: Core, Sendable {
   private mutating func decode(_ changes: [Informer.Change], _ effects: inout [Effect])
     -> NetworkBatch
   {
-    var batch = NetworkBatch([], revision: informer.revision)
+    var batch = NetworkBatch([], revision: feed.informer.revision)
     for change in changes {
       if let key = NetworkKey(change.key) {
         batch.changes.append(Self.decode(change.value?.value, at: key, &effects))
