@@ -13,7 +13,7 @@ struct PolicyCosts {
 
   private static let pods = 1000
   private static let policies = 200
-  private static let rounds = 9
+  private static let rounds = 31
 
   func measure() throws {
     try PolicyCluster.with(node) { cluster in
@@ -21,22 +21,36 @@ struct PolicyCosts {
       guard let server = IPAddress(try cluster.startPod("server")) else {
         throw BenchError.refused("the pod server has no address")
       }
-      try fill(cluster)
+      try addPods(to: cluster)
+      let bare = try (
+        peer: bareCost(of: "pod-0", in: cluster), subject: bareCost(of: "client", in: cluster)
+      )
+      try addPolicies(to: cluster)
       say("policies: \(Self.policies) in force on one node, among \(Self.pods) pods")
       try compareStreams(in: cluster, to: IPEndpoint(server, port: BenchService.targetPort))
-      try changeLabels(in: cluster)
+      try changeLabels(in: cluster, bare: bare)
     }
   }
 
   /// The names sort as their numbers do.
   private static func team(_ number: Int) -> String { "team-\(1000 + number % policies)" }
 
-  private func fill(_ cluster: PolicyCluster) throws {
+  private func addPods(to cluster: PolicyCluster) throws {
     for number in 0..<Self.pods {
       let address = "10.244.\(100 + number / 250).\(1 + number % 250)"
       try cluster.addDistantPod("pod-\(number)", at: address)
       try cluster.label("pod-\(number)", "team", Self.team(number))
     }
+  }
+
+  /// Returns the CPU time of all processes for a changed label, in a cluster without policies.
+  private func bareCost(of pod: String, in cluster: PolicyCluster) throws -> Duration {
+    let before = try cluster.cpu().all
+    for turn in 0..<node.plan.changes { try cluster.label(pod, "turn", "\(turn)") }
+    return try (cluster.cpu().all - before) / node.plan.changes
+  }
+
+  private func addPolicies(to cluster: PolicyCluster) throws {
     let ports: JSONValue = [["port": .number(JSONNumber(Int64(BenchService.targetPort)))]]
     for team in (0..<Self.policies).map(Self.team) {
       let peers: JSONValue = [["podSelector": ["matchLabels": ["team": .string(team)]]]]
@@ -63,29 +77,34 @@ struct PolicyCosts {
   private func compareStreams(in cluster: PolicyCluster, to server: IPEndpoint) throws {
     func rate(guarded: Bool) throws -> Double {
       try setGuarded(guarded, in: cluster)
-      return try Throughput(node: node).rate(to: server)
+      return try Throughput(node: node, sharesCore: true).rate(to: server)
     }
     let rates = try (0..<Self.rounds).map { _ in
       try (open: rate(guarded: false), guarded: rate(guarded: true))
     }
-    let (open, guarded) = (rates.map(\.open).sorted(), rates.map(\.guarded).sorted())
-    var table = Table(["iperf3 between pods", "Gbit/s, median", "least", "most", "ratio"])
-    let middle = Self.rounds / 2
-    for (name, own) in [("without a policy", open), ("both isolated", guarded)] {
-      let figures = [middle, 0, Self.rounds - 1].map { decimal(own[$0] / 1e9) }
-      table.add([name] + figures + [decimal(own[middle] / open[middle], 3)])
+    let rows = [
+      ("without a policy, Gbit/s", rates.map { $0.open / 1e9 }),
+      ("both isolated, Gbit/s", rates.map { $0.guarded / 1e9 }),
+      ("ratio within a round", rates.map { $0.guarded / $0.open }),
+    ]
+    var table = Table(["iperf3 between pods", "first quartile", "median", "third quartile"])
+    for (name, figures) in rows {
+      table.add([name] + (1...3).map { decimal(figures.sorted()[Self.rounds * $0 / 4], 3) })
     }
     table.show()
   }
 
-  private func changeLabels(in cluster: PolicyCluster) throws {
+  private func changeLabels(in cluster: PolicyCluster, bare: (peer: Duration, subject: Duration))
+    throws
+  {
     var table = Table([
-      "a changed label", "agent, ms CPU", "all processes", "API to kernel, ms p50", "p99",
+      "a changed label", "agent, ms CPU", "all processes", "of that for policies",
+      "API to kernel, ms p50", "p99",
     ])
-    let peer = try costs(in: cluster) { turn in
+    let peer = try costs(in: cluster, bare: bare.peer) { turn in
       try cluster.label("pod-\(turn % Self.pods)", "team", Self.team(turn + 1 + turn / Self.pods))
     }
-    let subject = try costs(in: cluster) {
+    let subject = try costs(in: cluster, bare: bare.subject) {
       try cluster.label("client", "guarded", "\($0 % 2 == 1)")
     }
     table.add(["moves a peer to another policy"] + peer)
@@ -94,7 +113,8 @@ struct PolicyCosts {
   }
 
   /// Makes one change after the other, each as soon as the kernel has the last.
-  private func costs(in cluster: PolicyCluster, of change: (Int) throws -> Void) throws -> [String]
+  private func costs(in cluster: PolicyCluster, bare: Duration, of change: (Int) throws -> Void)
+    throws -> [String]
   {
     let commits = try CommitWatch(loop: node.loop)
     defer { commits.close() }
@@ -108,8 +128,8 @@ struct PolicyCosts {
       return committed - sent
     }.sorted()
     let (after, count) = (try cluster.cpu(), delays.count)
-    let cpu: [Duration] = [after.agent - before.agent, after.all - before.all]
-    let times = cpu.map { $0 / count } + [delays[count / 2], delays[count * 99 / 100]]
+    let (agent, all) = ((after.agent - before.agent) / count, (after.all - before.all) / count)
+    let times: [Duration] = [agent, all, all - bare, delays[count / 2], delays[count * 99 / 100]]
     return times.map { decimal(seconds($0) * 1e3) }
   }
 }

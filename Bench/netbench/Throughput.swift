@@ -6,6 +6,8 @@ import Linux
 /// Compares one TCP stream from pod to pod with the same stream through a Service of a full table.
 struct Throughput {
   let node: BenchNode
+  /// With both ends on one core, the rate tells CPU time and not where the scheduler has put them.
+  var sharesCore = false
 
   private static let rounds = 3
 
@@ -45,13 +47,16 @@ struct Throughput {
   /// Returns the bits that the server has received in a second.
   func rate(to target: IPEndpoint) throws -> Double {
     let iperf = try Tool.iperf3.path()
+    let pinning = sharesCore ? ["taskset", "--cpu-list", "0"] : []
     let serve = [
       iperf, "--server", "--one-off", "--forceflush", "--port=\(BenchService.targetPort)",
     ]
     let server = try node.start(
-      .init("iperf3", Tool.ip.path(), ["netns", "exec", "server"] + serve), until: "listening")
+      .init("iperf3", Tool.ip.path(), ["netns", "exec", "server"] + pinning + serve),
+      until: "listening")
     let report = try node.run(
-      .ip, "netns exec client", iperf, "--client=\(target.address)", "--port=\(target.port)",
+      .ip, (["netns", "exec", "client"] + pinning).joined(separator: " "), iperf,
+      "--client=\(target.address)", "--port=\(target.port)",
       "--time=\(node.plan.seconds)", "--json")
     let received = try JSONValue(parsing: report)["end"]?["sum_received"]
     guard case .number(let number) = received?["bits_per_second"], let rate = number.double else {
