@@ -45,7 +45,7 @@ class TruthTable(Scene):
         self.report(times, "cases")
         # A case's time includes up to six calls of the API, which replace the policies.
         if lab.WHOLE:
-            self.assertLess(statistics.median(times), 1)
+            self.assertLess(max(times), 1)
 
     def test_changed_labels_count_at_once(self):
         peer = {"namespaceSelector": labels(trusted="yes"), "podSelector": labels(role="client")}
