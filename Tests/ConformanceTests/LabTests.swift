@@ -2,8 +2,8 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// The Python tests of `Fixtures/containers`, `network`, `hosts` and `workloads`. Each
-  /// script runs them in namespaces of its own, without a way out.
+  /// The Python tests of `Fixtures/containers`, `network`, `hosts`, `workloads` and `addons`.
+  /// Each script runs them in namespaces of its own, without a way out.
   @Suite struct `Real containers and networks` {
     /// A script's path and its arguments.
     private typealias Script = [String]
@@ -22,6 +22,10 @@ extension Conformance {
 
     @Test func `hollow workloads look to kubectl as recorded from Kubernetes`() async throws {
       try await Self.run(["\(KubectlScript.fixtures())/workloads/replay.py"])
+    }
+
+    @Test func `add-ons, the page and the demos work on a real cluster`() async throws {
+      try await Self.run(["\(KubectlScript.fixtures())/addons/addon_lab.py"])
     }
 
     /// Lanes run side by side, since scripts wait much of their time for probes and back-offs.
