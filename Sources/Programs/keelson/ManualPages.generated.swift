@@ -57,6 +57,7 @@ writes lies in its folder:
 | `images` | the images of all nodes |
 | `registries.yaml` | mirrors and credentials of registries, if you write it: `keelson help images` |
 | `scheduler.yaml` | profiles and weights, if you write it: `keelson help scheduler` |
+| `addons` | the settings and the data of add-ons: `keelson help addons` |
 | `logs` | what the processes say |
 | `cluster.json` | members, nodes, ports, and the settings of nodes and network |
 | `client.json` | where `keelson store`, `apply`, `get`, `delete` and `why` find the store and their certificate |
@@ -449,7 +450,8 @@ containers.
 5. At the end come `preStop`, the stop signal, and SIGKILL after the grace period. The hook's time counts against
    that period; one that outlasts it is cut off, and the container gets 2 s more. Sidecars end last, in reverse order,
    and do not keep a pod from succeeding. A deleted pod first leaves its Services, as told below.
-6. Network, volumes and sandbox are removed. Logs stay until the pod is deleted.
+6. Network, volumes and sandbox are removed. Logs stay until the pod is deleted, and their last lines for a day
+   more: `keelson help gone`.
 
 ## Why a container waits
 
@@ -514,7 +516,7 @@ image does not, and a reboot does not repeat their init containers.
 
 ## Limits
 
-- `resourceClaims` and other runtime handlers are refused by name. There are no static pods.
+- `resourceClaims` and other runtime handlers are refused by name.
 - A pod with a service account token, as most have, starts only while an API server answers.
 
 """#),
@@ -535,7 +537,7 @@ batch/report scales from 3 to 2, or with a request of 1400m cpu, or if n2 is unc
 
 It reads the store, as `keelson get` does, and changes nothing. It runs the scheduler's filters and the admission of pods
 itself, so it needs neither an API server nor a reconciler. It ends with 0 whenever it has an answer, also that all is
-well, and with 1 for an object that does not exist.
+well, and with 1 for an object that does not exist. For a missing pod it points to `keelson gone`.
 
 | asked about | it follows |
 |---|---|
@@ -572,6 +574,274 @@ each node's scores as if the pod were placed now; `NodeAffinity*2` is a score wi
 - Kubernetes does not record whose a finalizer is. `why` takes the manager that wrote it, and looks for a pod of that name.
 - A clock's jump shows only where a time lies more than a minute ahead of the clock of the host that asks.
 - It reads all pods and nodes, and needs a certificate that may.
+
+"""#),
+  ManualPage(topic: "page", title: "The page", text: #"""
+# The page
+
+Every API server serves one web page that shows the cluster live. It is part of the program, and loads nothing from any other host.
+
+```sh
+keelson page                          # prints a link that signs one browser in
+xdg-open "$(keelson page)"
+keelson page --kubeconfig ada.yaml    # as another user
+```
+
+| key | view | shows |
+|---|---|---|
+| `1` | Topology | who calls whom as arrows, and within each workload's box what it owns |
+| `2` | Pods | each node's pods, coloured by state, CPU or memory |
+| `3` | Rollouts | the pods of the latest rollout on a time axis; what each revision changed; events |
+| `4` | Logs | a container's log as it is written; last lines, exits and peaks of pods that are gone |
+| `5` | Why | all that is stuck, with the answer of `keelson why` |
+| `6` | Metrics | alerts and four charts, with the add-on `monitoring` |
+| `7` | Store | the members with role, term and lag |
+| `8` | Certificates | the certificates and CAs of the API server's host, with their days left |
+
+Arrow keys move, Enter opens an object's details, `/` filters, `n` chooses a namespace, and `?` lists the keys. The details let you
+scale and restart a workload and delete a pod. The address holds all that you have chosen, so it can be bookmarked or sent to a colleague.
+The page follows your system's dark mode.
+
+Objects come by watches, which resume after a broken connection. Until then a banner says since when the page is stale. What has no watch
+is asked for again while it is shown: usage every 5 s, alerts every 2 s, and the members three times a second.
+
+## Reaching it
+
+The API server of `keelson up` listens only on its own host. From another machine, open a tunnel and then the same link:
+
+```sh
+ssh -N -L 6443:127.0.0.1:6443 HOST
+```
+
+The browser warns, because it does not know the cluster's CA. Go on if the SHA-256 fingerprint that it shows is this one:
+
+```sh
+openssl x509 -noout -fingerprint -sha256 -in /var/lib/keelson/pki/api/apiserver-1.crt
+```
+
+Importing `pki/api-ca.crt` ends the warnings, but lets that CA vouch for any site: use a browser profile of its own for that. If the browser offers
+to send a client certificate, cancel.
+
+## Where the arrows come from
+
+They are read from the objects. No traffic is measured, and names in ConfigMaps, Secrets or images are not seen.
+
+| arrow | means |
+|---|---|
+| solid | an Ingress has the Service as a backend, or the Service selects the workload's pods |
+| dashed | `env`, `command` or `args` name the Service: `http://api`, `db:5432`, `db.shop.svc`, `DB_HOST=db` |
+| dotted | a NetworkPolicy admits the one workload to the other by a `podSelector` |
+
+## Who sees what
+
+The page acts with the credentials that asked for the link, under RBAC and in the audit log. A user with the role `view` in one namespace gets
+that namespace, and no buttons. Why then answers from what that user may list: for a pod that fits nowhere it repeats the scheduler's message.
+
+Metrics needs `get` on `services/proxy` in `keelson-monitoring`. Store and Certificates need this role:
+
+```sh
+kubectl create clusterrole page-health --verb=get --non-resource-url=/page/api/store,/page/api/certificates
+```
+
+## Sessions
+
+- A link works once, at any API server, within 5 minutes. A session lasts 12 hours, and no longer than its certificate or token.
+  Your name at the top signs out. `keelson store del /page/ --prefix` signs everybody out, which is due after a CA was replaced in a hurry.
+- Half of a session's secret is a cookie (HttpOnly, Secure, SameSite=Strict). The other half is the header `Keelson-Page-Key`, which other sites can neither
+  learn nor send. Every read and write needs both, so the cookie alone opens no `exec` and no `proxy`.
+- Neither half is passed on to pods or extension servers, logged, audited or stored. What such a server answers to a session or to an anonymous user gets
+  `Content-Security-Policy: sandbox`, and so cannot reach the page.
+
+## Changing it
+
+The page is plain HTML, CSS and JavaScript modules in `Sources/AddOns/PageFiles/Web`. After a change, run `generate.py` beside that folder and build.
+
+```sh
+PAGE_PICTURES=/tmp/pictures python3 Fixtures/addons/addon_lab.py test_page    # each view on a desktop, on a phone and in the dark
+KEELSON_WHOLE=1 python3 Fixtures/addons/addon_lab.py test_page_load           # frames and updates with 1,000 pods
+```
+
+## Limits
+
+- It needs a browser of mid-2024 or later, and HTTP/2 all the way. It is tested in Chromium only.
+- It draws 5,000 pods, 150 boxes and 20 stuck objects, and says how many more there are. A log starts with 500 lines and keeps 2,000, of 4,000 characters each.
+- The timeline shows deleted pods only if the page was open when they went, and knows only the last change of a pod's readiness.
+  Ages go by the browser's clock.
+- A connection that dies without a word is noticed after 35 s.
+- A cluster holds 4,096 sessions and as many unused links. Signing in needs a majority of the store.
+- An API server without `--cluster-dir` lists only the certificates of its own flags. Its role in the store has to be that of `keelson help roles`.
+
+"""#),
+  ManualPage(topic: "gone", title: "Pods that are gone", text: #"""
+# Pods that are gone
+
+A node keeps the last lines, exits, peaks of use and events of each pod for a day after the pod has left it.
+
+```sh
+keelson gone                      # those of the namespace; -n or -A for others
+keelson gone deploy/web           # those of one owner, which may be gone too
+keelson gone -l app=web -o json
+keelson gone web-5dc566f68c-52h9d # all that is kept of one
+```
+
+```text
+NAME                   END         RESTARTS   PEAK-CPU   PEAK-MEMORY   GONE   NODE   OWNER
+web-df47d696b-f7vbz    Completed   0          13m        2Mi           6s     n1     Deployment/web
+web-5dc566f68c-52h9d   Error:1     1          13m        2.2Mi         6s     n1     Deployment/web
+```
+
+A list has the newest 500 pods, and a name the last 5 that bore it. `--limit` raises these up to 5,000 and 20. The exit code
+is 1 if nothing is kept of a named pod. `kubectl logs` answers `NotFound` for such pods, as in Kubernetes.
+
+| kept of | is |
+|---|---|
+| the pod | node, owner, labels, and the reason of an eviction, a preemption or a deadline |
+| each container's last two attempts | exit code, reason, message and times; the last 200 lines, up to 64 KiB each and 256 KiB for the pod |
+| memory | each container's peak as the kernel counted it, with cached files |
+| CPU | each container's highest mean over 5 to 15 s, or over a whole attempt |
+| events | up to 50 different ones of the node, with their counts |
+
+A list adds up the peaks of a pod's containers. Control characters are printed as `\x1b`; `-o json` has them as they were.
+
+## Who may read it
+
+Whoever may `get` `pods/log`, there and by that name. A right from a RoleBinding does not reach the pods of an earlier namespace of
+the same name. One from a ClusterRoleBinding does, and reaches deleted namespaces too.
+
+```sh
+kubectl get --raw '/apis/history.keelson.dev/v1/gonepods?owner=Deployment/web&labelSelector=app&limit=10'
+kubectl get --raw /apis/history.keelson.dev/v1/namespaces/shop/gonepods/db-0     # also ?uid=
+```
+
+## Where it lies
+
+Each pod is one file under `gone/pods` in its node's folder, and nothing of it enters the store. To forget a pod early, as after it has
+printed a password, remove the file whose name ends in its uid. A deletion does not wait for the file: the agent renames the pod's
+folder, and reads it afterwards.
+
+A node keeps 256 MiB and 16,384 pods at most. Past that, the namespace that takes the most room loses its oldest pods.
+
+## Limits
+
+- Events of the scheduler and the controllers are shown only while the store has them, which is an hour. A pod that never got a
+  node leaves nothing else.
+- The API server asks the ready nodes, 32 at a time and for 5 s each. One that is silent is named, and its pods are missing.
+- An agent that is killed loses up to 10 s of events and samples. A full disk or a loss of power can lose the newest pods.
+- Static pods, and pods that a release without `keelson gone` has handled, are readable by a ClusterRoleBinding only, and have no owner.
+- Without control groups, or with their version 2 before Linux 5.19, the peak of memory is that of samples taken every 10 s.
+
+"""#),
+  ManualPage(topic: "top", title: "What is requested, used and free", text: #"""
+# What is requested, used and free
+
+```sh
+keelson top pool                          # all nodes as one
+keelson top nodes --sort-by=memory.free   # the largest first
+keelson top pods -A -l app=web --sort-by=cpu -o json
+```
+
+```text
+RESOURCE   TOTAL    REQUESTED   USED          FREE     PHYSICAL
+cpu        4        2m (0%)     1993m (99%)   3998m    2
+memory     47.1Gi   8Mi (0%)    1.4Gi (5%)    47.1Gi   23.5Gi
+pods       220      2 (0%)      2 (0%)        218      220
+storage    504Gi    0 (0%)      181Gi (71%)   504Gi    252Gi
+FREE is what further pods can request, whatever is used.
+n1, n2 share one host: each offers all of it, and its use counts once.
+```
+
+| column | means |
+|---|---|
+| total | what the nodes offer: their `allocatable` |
+| requested | the requests of the pods that are bound and have not ended, with init containers and overhead as the scheduler counts them |
+| used | what is measured on the whole host, also outside of pods; for `pods`, those that are Running; `-` if it is not known |
+| free | total less requested, node by node |
+| physical | the total with each host counted once; it appears where nodes share a host, and the share of `used` refers to it |
+
+In `top nodes` the column under a resource's name is its total. In `top pods` it is the use, and request and limit follow.
+`--sort-by=memory` sorts by use; `memory.total`, `.requested`, `.free` and `.limit` name the other columns.
+
+`keelson help autoscaling` tells how CPU and memory are measured. Storage is the disk of the node's folder. A pod uses it for its
+logs, its emptyDirs and what its containers write; a node counts all that is not available as used.
+
+`top` asks the API server, by `--kubeconfig` or `--dir`. Pool and nodes need the right to list nodes and all pods. Use needs
+`metrics.k8s.io`, and that of storage `nodes/proxy`.
+
+## A node's own metrics
+
+Agents serve these pages with the kubelet's names and labels, and read the counters anew for each request.
+
+```sh
+kubectl get --raw /api/v1/nodes/n1/proxy/metrics/cadvisor
+```
+
+| page | holds |
+|---|---|
+| `metrics` | running pods and containers, `kubelet_pod_start_duration_seconds`, and the agent's process |
+| `metrics/resource` | CPU time and working set of the node, of each pod and of each container |
+| `metrics/cadvisor` | each container's CPU time, throttling, memory, memory limit and OOM kills; each pod's traffic; the machine's size |
+| `stats/summary` | JSON with the use of CPU, memory and disk, of the node and each pod |
+| `metrics/proxy`, `/dns`, `/scheduler`, `/controller-manager` | the metrics of that process, where it listens on its default port of the node's loopback |
+| `healthz` | `ok` |
+
+The right is `get` on `nodes/proxy`. Unlike in Kubernetes it gives no more than these pages: neither logs nor `exec`.
+
+## Limits
+
+- Nodes that are cordoned, tainted or not ready count into the pool; `-l` selects others. One pod has to fit on one node.
+- Claims and extended resources are not shown. Two disks of one host that have the same size count as one.
+- A node has 5 s to walk through its pods' files. Hollow nodes serve none of the pages.
+- There are no series on file systems and disk I/O. A container's series end with it, so an OOM kill of its first process
+  shows in the pod's status and not in `container_oom_events_total`.
+- Discovery does not list `nodes/proxy`, and admission webhooks are not asked about it.
+
+"""#),
+  ManualPage(topic: "demo", title: "Demonstrations", text: #"""
+# Demonstrations
+
+`keelson demo NAME` shows one of the features that Kubernetes lists for itself, on this host's cluster and in a few seconds.
+
+```sh
+keelson demo                      # lists them
+keelson demo self-healing
+keelson demo rollouts --keep      # leaves its namespace, to look around in it
+```
+
+```text
+One of them is deleted.
+  $ kubectl delete pod web-69f78598d6-kp6xk
+   0.6 s  web-69f78598d6-k7wrk has taken its place, and is ready on n2
+```
+
+Each step says what it does, how kubectl would do it, and what a watch then saw. If something else happens, or nothing within
+45 s, the demo says what it found and ends with exit code 1.
+
+| name | shows |
+|---|---|
+| `bin-packing` | pods are spread or packed by their requests, and one that is too large waits; best with two nodes or more |
+| `self-healing` | a deleted pod is replaced, and a crashed container is restarted |
+| `scaling` | a Deployment goes from one pod to six, and to two |
+| `discovery` | a client finds a Service by its name and reaches both pods; needs containers |
+| `rollouts` | three pods stay ready through a new version, a broken one and the way back |
+| `configuration` | a ConfigMap and a Secret as variables; with containers also a file that changes under a running pod |
+| `storage` | a claim's file outlives the pod that wrote it; needs containers |
+| `batch` | an indexed Job divides a sum among four pods |
+
+No registry is asked: the image is packed from this host's busybox (`apt-get install busybox-static`). Pods that are processes need none.
+
+A demo works in a new namespace with the label `keelson.dev/demo`, so several can run at once. Its pods have a PriorityClass of
+their own, by which they displace nobody and give way to other pods. Both are deleted at the end, also after a failure or Ctrl-C.
+After a second Ctrl-C or a kill, this does it: `kubectl delete namespace -l keelson.dev/demo`.
+
+`keelson up --demo` shows the control plane instead, by killing its leaders.
+
+## Limits
+
+- A demo acts as the administrator of the cluster in `--dir`, whatever `$KUBECONFIG` says. It uses the nodes of this host that are
+  ready, uncordoned and untainted.
+- The files that `kubectl apply -f` lines name are not written. With `--keep`, `kubectl get -o yaml` shows the objects.
+- `bin-packing` needs the built-in profile `most-allocated`, which a `scheduler.yaml` replaces.
+- The image `keelson-demo-busybox:1` stays until `keelson image rm`, and `keelson gone -A` lists the pods for a day.
 
 """#),
   ManualPage(topic: "scheduler", title: "The scheduler", text: #"""
@@ -1019,7 +1289,8 @@ A Job from `--from` counts for the history, but `concurrencyPolicy` does not see
   ManualPage(topic: "autoscaling", title: "Usage and autoscaling", text: #"""
 # Usage and autoscaling
 
-The API server serves `metrics.k8s.io/v1beta1` itself: no metrics-server is needed.
+The API server serves `metrics.k8s.io/v1beta1` itself: no metrics-server is needed. `keelson help top` sets use
+beside requests, and lists the agents' own pages of metrics.
 
 ```sh
 kubectl top node
@@ -1087,7 +1358,7 @@ keelson agent --hollow 100 --cacert client-ca.crt --cert clients/root.crt --key 
 
 Metrics of the types `Pods`, `Object` and `External` fail, and the autoscaler says so. A custom resource is a
 target if its scale subresource has a `labelSelectorPath`. Recommendations live in the leader's memory: a new leader waits a whole window before it scales down, and
-begins the periods of policies anew. Agents serve neither `/stats/summary` nor `/metrics/resource`.
+begins the periods of policies anew.
 
 As in Kubernetes, the target's selector decides which pods count, whoever made them. Give the pods of Jobs other labels:
 even a completed one stops scaling by `Utilization` if it lacks the request.
@@ -1161,6 +1432,7 @@ keelson image rm nginx
   image that has no name. `save` writes one file that is both.
 - Give a built or loaded image a tag other than `latest`: for that tag a pod's `imagePullPolicy` is `Always`
   unless it says otherwise.
+- `push` copies an image to the registry of a running cluster: `keelson help registry`.
 - `rm` takes a name or an ID, and refuses an image that a pod uses.
 
 ## Mirrors and passwords
@@ -1214,6 +1486,371 @@ stay as long as they have a tag.
 - Blobs are shared by digest: whoever knows a private image's digests, and runs a registry that names them,
   can get it from the node.
 - A pull runs to its end even if its pod is deleted.
+
+"""#),
+  ManualPage(topic: "addons", title: "Add-ons", text: #"""
+# Add-ons
+
+An add-on is an optional part of the cluster, such as its own registry. Each has a page of its name.
+
+```sh
+keelson addon list                              # versions and health; exit code 1 if one is unwell
+keelson addon list registry                     # its settings too
+keelson addon enable registry --set size=50Gi   # install or update, and wait until it is healthy
+keelson addon disable registry                  # remove it; its data stays
+keelson addon disable registry --purge          # remove its data too
+```
+
+The commands take `--dir D`. `enable` and `disable` wait for `--timeout` (2m), and then say what holds them up. Repeat
+either at any time, also after an interruption.
+
+## Enabling
+
+`enable` applies the add-on's objects with the label `keelson.dev/addon=NAME`, and removes those that only an older version
+had. It undoes your edits of the fields that it sets. Settings are remembered, and `--set KEY=` goes back to the default.
+
+It never takes over an object without that label. Your own namespace or CustomResourceDefinition of the same name is used as
+it is, and stays yours. Any other such object makes it refuse before it changes anything.
+
+An add-on may also have a process, `addon-NAME`. The host's supervisor runs it, `keelson status` shows it, and `keelson upgrade`
+replaces it. It calls the API as the user `keelson:addon:NAME`. After an upgrade, `enable` updates the objects and the image.
+
+| where | holds |
+|---|---|
+| the ConfigMap `kube-system/keelson-addon-NAME` | version, settings, and the list of objects |
+| `D/addons/NAME` | the host's copy of the settings, the process's kubeconfig, and its `data` |
+| `D/pki/addons/NAME` | certificates, which are renewed like all others |
+| `D/logs/addon-NAME.log` | what the process says |
+
+## Disabling
+
+`disable` removes the process, the objects, the image, the certificates and the files. It names all that it keeps:
+
+| kept | until |
+|---|---|
+| claims, and `D/addons/NAME/data` | `disable --purge`; `enable` goes on with them |
+| a namespace with objects of yours, and a definition whose kind has objects | you delete these objects, and `disable` again |
+
+## Several hosts
+
+Run the commands on a control host. The add-on's process, image and data lie on the host that enabled it, and only that
+host changes it. If the host is lost, `keelson hosts remove` it; then another one can `disable --purge` and `enable`.
+
+## Limits
+
+- The add-ons are built in. A new one is a file in `Sources/AddOns/AddOnBundles/Catalog`.
+- An add-on does not fail over to another host, and a backup of the store does not have its data.
+- Events, Endpoints and Leases of yours do not keep an add-on's namespace.
+- Disable the add-ons before you go back to a version of Keelson that does not have them.
+
+"""#),
+  ManualPage(topic: "monitoring", title: "Monitoring", text: #"""
+# Monitoring
+
+```sh
+keelson addon enable monitoring
+kubectl annotate pod web prometheus.io/scrape=true prometheus.io/port=8080
+promtool query instant http://127.0.0.1:9090 'sum by (job) (up)'
+curl 127.0.0.1:9090/api/v1/targets                  # each target, and why it is down
+```
+
+One process on the enabling host scrapes the cluster and your pods, keeps the samples in `D/addons/monitoring/data`, and serves
+Prometheus' HTTP API. It needs neither root nor an image, and no sample goes into the store.
+
+| `--set` | means | default |
+|---|---|---|
+| `interval` | the time between scrapes of a target that names none; from 1s | 15s |
+| `retention` | how long samples are kept | 336h |
+| `max-size` | beyond this the oldest samples go early | 16Gi |
+| `max-series` | how many series are in memory; a target with further ones counts as down | 500000 |
+
+## Who may ask
+
+| from | at |
+|---|---|
+| the host | `http://127.0.0.1:9090`, or the next free port, which `enable` prints |
+| pods, such as Grafana | `http://prometheus.keelson-monitoring:9090` |
+| anywhere, under RBAC | the API server's `/api/v1/namespaces/keelson-monitoring/services/prometheus:9090/proxy/` |
+
+The port asks for no credentials: every pod, and every user of the cluster's hosts, reads all metrics. Other addresses get 403, unless
+you expose the Service. To let a user in: `kubectl -n keelson-monitoring create rolebinding ann --role metrics-reader --user ann`.
+
+## What is scraped
+
+| job | is |
+|---|---|
+| `kube-etcd`, `apiserver`, `kube-controller-manager`, `kube-scheduler` | the store's members and the control plane |
+| `kubelet`, `kube-proxy`, `coredns` | each node's agent with its containers' usage, its proxy and its name server |
+| `kube-state-metrics` | the usual `kube_*` series of pods, nodes, namespaces, Deployments, the three kinds of sets, and Jobs |
+| `prometheus` | the monitor itself |
+| `kubernetes-pods`, `kubernetes-service-endpoints` | pods and Services with `prometheus.io/scrape: "true"` |
+
+The further annotations are `prometheus.io/port` (a number or a name; else every declared port), `path`, `scheme`, `interval` and
+`param_NAME`. PodMonitors and ServiceMonitors of all namespaces work too, and give the labels that prometheus-operator gives:
+
+```yaml
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata: {name: web}
+spec:
+  selector: {matchLabels: {app: web}}
+  podMetricsEndpoints: [{port: metrics, interval: 1s}]
+```
+
+| in | these fields count |
+|---|---|
+| `spec` | `selector`, `namespaceSelector`, `jobLabel`, `targetLabels`, `podTargetLabels`, `sampleLimit` |
+| an endpoint | `port`, `portNumber`, `targetPort`, `scheme`, `path`, `params`, `interval`, `scrapeTimeout`, `honorLabels`, `honorTimestamps`, `relabelings`, `metricRelabelings`, `basicAuth`, `authorization`, `bearerTokenSecret` |
+| its `tlsConfig` | `ca`, `cert`, `keySecret`, `serverName`, `insecureSkipVerify` |
+
+`kubectl describe` shows an Event for any other field, and for a wrong port, time or pattern. Credentials come from the monitor's own
+namespace, so whoever may write a monitor there can have its Secrets sent to a pod. The process may list all Secrets, and asks for
+the named ones alone.
+
+## The files
+
+Samples reach a log every 2 s, so a kill loses no more. After two hours or 32 MiB, and at a start, the log becomes a block, and
+series that have ended leave the memory. A scrape that is late by under a twentieth of its interval gets its planned time.
+
+A constant takes a bit a sample, counters and gauges with few decimals about a byte, and a value with 17 changing digits up to 7 bytes.
+`Bench/metricsbench.py` measures a mix of them beside Prometheus.
+
+| trouble | then |
+|---|---|
+| a log is torn or damaged | its samples up to there are kept, and `D/logs/addon-monitoring.log` tells of the rest |
+| a block is damaged | queries leave that part out, and name the file in `warnings`; you may delete it |
+| the disk is full | `keelson_monitor_disk_failing` is 1, and the last three blocks wait in memory |
+
+## By hand
+
+```sh
+keelson monitor --data-dir metrics --target web=127.0.0.1:8080 --target db=https://db:9187/metrics --job-tls db=ca.crt
+```
+
+The settings above are flags here. `--kubeconfig` adds a cluster's targets. Other hosts need both `--listen ADDRESS:PORT` and
+`--allow RANGE`.
+
+## Limits
+
+- There is one copy of the samples. Of several hosts, enable it on one that is also a node, or it reaches no pods, and open TCP 9090
+  between them. The scheduler and controller manager of another host are scraped only if that host is a node.
+- There may be 10,000 targets. A page may have 16 MiB and 200,000 samples, and a series 128 labels and 16 KiB. A sample's own time
+  may be an hour old or ten minutes ahead. Four queries run at a time, and 500 may wait.
+- Pages are Prometheus' text or OpenMetrics. Exemplars, native histograms, quoted names, redirects and remote write are not supported.
+- A relabeling cannot be `hashmod`, and can turn `__address__` only to another port, or to the pod's node.
+- A network policy has to let the monitor's host in, by an `ipBlock`.
+
+"""#),
+  ManualPage(topic: "promql", title: "PromQL and Prometheus' API", text: #"""
+# PromQL and Prometheus' API
+
+```sh
+keelson addon enable monitoring
+promtool query instant http://127.0.0.1:9090 'sum by (namespace) (rate(container_cpu_usage_seconds_total[5m]))'
+curl 127.0.0.1:9090/api/v1/label/__name__/values      # which metrics there are
+```
+
+Queries mean what they do in Prometheus 2.42: selectors, `offset`, `@`, subqueries, and all of its operators,
+aggregations and functions. A selector looks back five minutes, unless the series has ended. A range includes both of
+its ends, and a subquery's default step is one minute. `keelson help monitoring` tells how Grafana reaches the API.
+
+From Prometheus 3 come names in quotes (`{"http.requests", "k8s.pod"="web"}`), numbers and durations in each other's
+place (`[300]`, `> 1h`), and `double_exponential_smoothing`.
+
+| path | parameters |
+|---|---|
+| `/api/v1/query` | `query`, `time` |
+| `/api/v1/query_range` | `query`, `start`, `end`, `step` |
+| `/api/v1/series`, `/api/v1/labels`, `/api/v1/label/NAME/values` | `match[]`, `start`, `end`, `limit` |
+| `/federate` | `match[]` |
+| `/api/v1/status/buildinfo` | none; it names 2.42.0, since Grafana chooses its requests by the version |
+
+A wrong parameter or query gets 400, and a query that cannot be evaluated 422.
+
+## How it is checked
+
+```sh
+ONLY_TARGETS=PrometheusTests swift test
+KEELSON_QUERY_SEED=1000 KEELSON_QUERIES=5000 ONLY_TARGETS=PrometheusTests swift test --filter generated
+```
+
+Debian's prometheus gets the same samples and questions: all queries of `ceph-grafana-dashboards` and 500 generated ones,
+each at an instant and over a range. Statuses, labels and times must be equal. Values may differ by a billionth of
+their size, or of 1 if they are smaller. Other seeds may find rounding beyond that, as in the `stddev` of timestamps.
+
+## Differences and limits
+
+- Native histograms and exemplars are not stored, so `histogram_count` and `/api/v1/query_exemplars` find nothing.
+- In `predict_linear` a window with `@` stays in place. Prometheus 2.42 lets it slide off its samples.
+- `timestamp(x @ 100 offset 1m)` heeds the offset, which Prometheus 2.42 overlooks. Generated queries avoid these two cases.
+- `topk` keeps the first of equal values, where Prometheus keeps any.
+- A function of dates gives NaN for a value that is more than 31,000 years from 1970.
+- `timeout` is ignored: work is counted instead. `rate`, `increase` and `delta` look at each sample once, while
+  `avg_over_time` and its like look at each window's samples at each step.
+
+| one query | at most |
+|---|---|
+| text | 256 KiB, nested 200 deep |
+| steps | 11,000 |
+| samples in operands and results at once | 20 million; stored samples are read one series at a time and do not count |
+| samples in the answer | 5 million |
+| work | that of reading a billion stored samples |
+
+"""#),
+  ManualPage(topic: "alerts", title: "Alerts", text: #"""
+# Alerts
+
+With the add-on `monitoring`, `kubectl apply` of these two objects calls a webhook once when the queue has been long
+for five minutes, and once when it is short again:
+
+```yaml
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata: {name: shop}
+spec:
+  groups:
+  - name: orders
+    rules:
+    - {record: "shop:queue", expr: sum(queue_length)}
+    - alert: LongQueue
+      expr: shop:queue > 100
+      for: 5m
+      annotations: {summary: "{{ $value | humanize }} orders wait"}
+---
+apiVersion: monitoring.coreos.com/v1alpha1
+kind: AlertmanagerConfig
+metadata: {name: shop}
+spec:
+  route: {receiver: team}
+  receivers:
+  - name: team
+    webhookConfigs: [{url: "http://pager.default.svc/hook"}]
+```
+
+```sh
+curl 127.0.0.1:9090/api/v1/alerts            # what is pending or firing; also the metric ALERTS
+curl 127.0.0.1:9090/api/v1/rules             # each rule's health and last error
+kubectl describe promrule,amcfg shop         # Events tell of wrong rules and of webhooks that fail
+kubectl get promrule keelson -n keelson-monitoring -o yaml     # the cluster's own alerts
+```
+
+## Rules
+
+A group has `interval` (30s, at least 1s), `labels`, `limit` and `query_offset`. Its rules run in order, and each sees
+what those before it have recorded. An alerting rule has `for`, `keep_firing_for`, `labels` and `annotations`.
+A rule that is wrong or fails keeps its alerts as they were, and stops no other.
+
+Labels and annotations are Go templates with `$labels`, `$value`, variables, `if`, `with`, `range`, `printf`, comparisons,
+and Prometheus' functions such as `humanize`, `reReplaceAll` and `query`.
+
+## Webhooks
+
+An AlertmanagerConfig gets the alerts whose label `namespace` names its namespace, and those of its namespace's rules.
+One in `keelson-monitoring` gets all.
+
+| in | fields |
+|---|---|
+| `route` | `receiver`, `matchers`, `routes`, `continue`, `groupBy`, `repeatInterval` |
+| `webhookConfigs` | `url` or `urlSecret`, `sendResolved` (true), `maxAlerts`, `httpConfig` |
+| `httpConfig` | `authorization`, `basicAuth`, `bearerTokenSecret`, `tlsConfig` |
+
+Messages have Alertmanager's format, version 4. Without `groupBy` each alert has its own; with it, each change sends the
+whole group. Nothing is repeated without `repeatInterval`. A Service's name leads to one of its ready endpoints.
+
+A post that fails or takes 10 s is tried again after 1 s, then twice as late each time, up to a minute. Later messages wait
+behind it. One that is answered 400, 413 or 422 is dropped. Alerts and waiting messages lie in `alerts.json` beside the
+samples, so a restart repeats nothing, and a firing alert then waits two minutes for new samples. A message can come twice
+if its answer is lost, or if the monitor is killed before it has noted the answer.
+
+## Limits
+
+- There are no silences, inhibitions, time intervals, or receivers but webhooks. `groupWait` and `groupInterval` are
+  ignored. For these run an Alertmanager: a `url` that ends in `/api/v2/alerts` gets the alerts in its format, each minute.
+- A rule reads the series of all namespaces. A webhook is called from the monitor's host, at any address that this host
+  reaches, its loopback too. Give the right to write these two kinds accordingly.
+- Templates lack `define`, `template`, `break`, `continue`, `slice` and `toTime`, and make at most 64 KiB.
+- A rule gives at most 10,000 alerts or 100,000 series. New series beyond the add-on's `max-series` are not stored.
+- Once 16 MiB wait for a webhook, alerts that come and go are not queued.
+
+"""#),
+  ManualPage(topic: "registry", title: "The cluster's own registry", text: #"""
+# The cluster's own registry
+
+The add-on `registry` runs Debian's docker-registry as a pod, with its images on a claim. Every node pulls from it without
+any setup or pull secret, also one that joins later.
+
+```sh
+apt-get install -y docker-registry apache2-utils
+keelson addon enable registry
+keelson image build app:1 --from-host busybox
+keelson image push app:1
+kubectl run app --image registry.keelson-registry.svc/app:1 -- sleep 3600
+```
+
+| `--set` | means | default |
+|---|---|---|
+| `size` | the claim's size, which can only grow | 20Gi |
+| `collect-every` | the time between garbage collections, or `never` | 1h |
+| `keep-untagged` | how long an image without a tag stays after its last push, pull or tag, or `forever` | forever |
+| `push-window` | how long a blob waits for the manifest of its push | 6h |
+
+## Who may pull and push
+
+Whoever has the password of the user `keelson` may pull, push and delete. It stands in the Secret `keelson-registry/registry`, and
+in `D/addons/registry/auth.json`. Whoever has a client certificate of the API may pull at port 5001, as nodes do. So every pod
+can run every image.
+
+The API's CA signs the registry's certificate, and nodes trust that CA for no other registry. Hosts do not resolve the
+names of Services, so there the registry goes by its address:
+
+```sh
+R=/var/lib/keelson/addons/registry
+skopeo copy --authfile $R/auth.json --dest-cert-dir $R docker-archive:app.tar docker://10.96.0.11/app:2
+skopeo list-tags --authfile $R/auth.json --cert-dir $R docker://10.96.0.11/app
+
+mkdir -p /etc/docker/certs.d/10.96.0.11 && ln -s $R/ca.crt /etc/docker/certs.d/10.96.0.11/
+kubectl -n keelson-registry get secret registry -o jsonpath='{.data.password}' | base64 -d |
+  docker login 10.96.0.11 --username keelson --password-stdin
+```
+
+With the line `10.96.0.11 registry.keelson-registry.svc` in `/etc/hosts` the name works there too. A pod has the name and the CA
+already, and needs only the password:
+
+```sh
+kubectl create secret generic push --from-file $R/auth.json      # mount it at /push; then, in the pod:
+buildah push --authfile /push/auth.json --cert-dir /var/run/secrets/kubernetes.io/serviceaccount \
+  app registry.keelson-registry.svc/app:3
+```
+
+## Garbage
+
+```sh
+skopeo delete --authfile $R/auth.json --cert-dir $R docker://10.96.0.11/app:2
+keelson registry collect        # now, instead of at the next scheduled time
+```
+
+A collection keeps what a tag leads to, with all platforms of an index, and untagged images as `keep-untagged` says. It also keeps
+each blob that a client has uploaded or asked for within `push-window`, so a deleted image's room comes back only after that time.
+Pushes wait during a collection and then go on. Nodes' pulls do not wait.
+
+## Restarts
+
+A push that has succeeded outlives any kill of the pod; one that was under way has to be repeated. A new pod first mends the
+files that the kill has torn. Its own image is built on the host and never collected there, so it starts without any registry.
+`keelson addon enable registry` builds it again from the host's present packages.
+
+## Limits
+
+- It needs containers and Services, and runs on the first node of the control host that enabled it. While that node is down or
+  drained, nothing is pushed or pulled.
+- Only the cluster's pods and nodes reach it. From elsewhere, use `kubectl port-forward`, and give its name to 127.0.0.1.
+- There is one password. `disable` and `enable` make a new one, and keep the images.
+- `keep-untagged` does not look at pods: an image that they name by digest goes if no node has pulled it for that long.
+  With `forever`, the platforms of a deleted index stay until you delete them too.
+- A push that takes longer than `push-window` may be refused at its manifest. Unfinished uploads go after a day.
+- When its certificate is renewed, the registry gives open requests 10 s and refuses new ones meanwhile.
+- The catalog goes on listing a repository whose images are all deleted.
+- `keelson image push` sends this host's platform only.
 
 """#),
   ManualPage(topic: "volumes", title: "Volumes and configuration", text: #"""
@@ -2199,7 +2836,10 @@ With `kubectl proxy` a browser reaches the same path at `http://127.0.0.1:8001`.
 - The pod is not told the client's credentials. Its certificate is not checked, since no authority vouches for it.
 - Redirects, and links in pages of HTML up to 4 MiB, are changed to lead through the proxy.
 - The API server connects to the pod's IPv4 address itself, so its host needs a route there, as it has after
-  `keelson up`. Loopback and link-local addresses are refused. A request's body may have 3 MiB. Nodes have no `proxy`.
+  `keelson up`. Loopback and link-local addresses are refused. A request's body may have 3 MiB. A node's `proxy` serves
+  only its metrics: `keelson help top`.
+- A Service's `proxy` leads only to pods. For a process of a host, make the ConfigMap `host-service.NAMESPACE.SERVICE` in `kube-system`,
+  with the port's name as the key and `ADDRESS:PORT` as the value. That address may be the loopback.
 
 ## Limits
 
@@ -2688,7 +3328,7 @@ So whoever signs nodes' certificates cannot make an administrator. A store witho
 | `node` | `/nodes/{cn}/`, `/network/`, `/cluster/`, what it is granted | `/nodes/{cn}/actual/`, `/nodes/{cn}/heartbeat` |
 | `controller-manager` | `/election/` and what it writes | every kind of `/registry/`, `/nodes/`, `/network/`, `/allocations/`, its reconcilers' keys below `/election/` |
 | `scheduler` | `/election/`, nodes, namespaces, LimitRanges, ResourceQuotas, the priority, runtime and storage classes, webhook configurations, admission policies and their bindings, and what it writes | pods, claims, volumes, disruption budgets, events, the schedulers' keys below `/election/` |
-| `apiserver` | `/election/` and what it writes | `/registry/`, `/allocations/` |
+| `apiserver` | `/election/`, `/nodes/`, `/network/policy/` and what it writes | `/registry/`, `/allocations/`, `/page/` |
 
 """#),
   ManualPage(topic: "pki", title: "The cluster's own certificates", text: #"""
@@ -2851,7 +3491,7 @@ What is wanted and what is so are keys of the store. Every component watches som
 |---|---|---|---|
 | `/registry/<plural>/[<namespace>/]<name>` | an API object, as JSON | API servers, `keelson apply`, the reconcilers | everybody |
 | `/registry/<group>/<plural>/[<namespace>/]<name>` | a custom object, as JSON | API servers, the reconcilers | they |
-| `/nodes/<node>/desired/pods/<uid>` | a pod that the node must run, with its Services, claims and runtime handler | the dispatcher | the node's agent |
+| `/nodes/<node>/desired/pods/<uid>` | a pod that the node must run, with its Services, claims, runtime handler, owner and namespace's uid | the dispatcher | the node's agent |
 | `/nodes/<node>/grants<key>` | the pods for which the node may read `<key>` | the dispatcher | the store, by the node's role |
 | `/nodes/<node>/actual/pods/<uid>` | the status of a pod on the node; of a static pod also its manifest | the node's agent | `pod-status`, `mirror-pods` |
 | `/nodes/<node>/desired/volumes/<name>` | the order to make, keep or delete a local volume; without one its data stays | `local-provisioner` | the node's agent |
@@ -2873,6 +3513,7 @@ What is wanted and what is so are keys of the store. Every component watches som
 | `/cluster/hosts/<name>` | a host's address, roles and pod range | `init`, `join` and control hosts' keepers | every keeper |
 | `/cluster/authorities` | the CAs, with their keys sealed | control hosts | every keeper |
 | `/join-tokens/<id>` | leased: a token's roles and the hash of its secret | `keelson token` | control hosts' keepers |
+| `/page/{links,sessions}/<hash>` | leased: the credentials behind a link or a session of the page, sealed by its secret | API servers | they |
 | `/allocations/<pool>/<name>` | the Service that has this address or port | API servers, the reconcilers | they |
 
 The values that `network` writes are binary, because every node reads all of them. They say nothing that
@@ -2924,6 +3565,7 @@ started.
 | `--audit-policy-file`, `--audit-log-*` | `audit` |
 | `--max-requests-inflight`, `--max-mutating-requests-inflight` | `fairness` |
 | `--proxy-client-cert-file`, `--proxy-client-key-file` | `aggregation` |
+| `--cluster-dir` | `page` |
 
 `keelson up` and `keelson init` hand the first three rows on as `--apiserver-flag NAME=VALUE`, and so also
 `--request-timeout`, `--service-account-issuer`, `--api-audiences` and `--log-level`. The flags are kept until others are
@@ -3742,7 +4384,7 @@ to 3 s.
 
 ## The pod's folder
 
-It is `pods/<uid>` in the node's folder, and goes with the pod.
+It is `pods/<uid>` in the node's folder, and goes with the pod; `keelson help gone` tells what stays.
 
 | name | holds |
 |---|---|
@@ -3814,8 +4456,9 @@ upward and impure edges; `Tests/TidyTests` refuse what it cannot see.
 | Protocols | `JSON`, `Protobuf`, `Deflate`, `HTTP` (HTTP/1.1, HTTP/2, HPACK, gRPC), `WebSocket`, `SPDY`, `DNS`, `Regex` (RE2's syntax); `Crypto` (TLS, X.509) |
 | Runtime | `EventLoop` epoll loop, disk thread, workers, logs, metrics; `Transport` servers and clients |
 | Store | `Raft`, `WAL`, `EtcdAPI`, `Bolt` the file format of backups, `KVStore`, `Member`, `StoreCalls` the store's client as a value (pure); `StoreServer` and `StoreClient` their shells; `StoreCommands` the command line |
-| ControlPlane | `NetworkRecords` the values under `/network/`; `Balancing` pools and who announces an address; `IngressRecords` an Ingress as a node gets it; `Objects` kinds, schema, quantities, patches; `NetworkPolicies` what a NetworkPolicy allows; `CEL` Kubernetes' expressions; `CustomSchemas` the schemas of custom kinds; `AdmissionControl` webhooks and policies, compiled; `Definitions` the API's types, as custom kinds change them; `FieldOwnership` managed fields; `Tables` what `get` prints; `Planning` the reconciler's contract: view, intents, plan; `ObjectRules` each kind's defaults and validation; `Registry` intents to transactions; `Reconcilers`; `Informers` local copies of key ranges; `Component` queues, elections, the fence; `API` an API server as a value; `PKI` the times of renewals and rollovers; `Hosts` who may join, the API's address, a fleet's changes (all pure); `ReconcilerRuntime` and `APIServer` their shells |
+| ControlPlane | `NetworkRecords` the values under `/network/`; `Balancing` pools and who announces an address; `IngressRecords` an Ingress as a node gets it; `Objects` kinds, schema, quantities, patches; `NetworkPolicies` what a NetworkPolicy allows; `GonePods` what stays of a pod, and for how long; `CEL` Kubernetes' expressions; `CustomSchemas` the schemas of custom kinds; `AdmissionControl` webhooks and policies, compiled; `Definitions` the API's types, as custom kinds change them; `FieldOwnership` managed fields; `Tables` what `get` prints; `Planning` the reconciler's contract: view, intents, plan; `ObjectRules` each kind's defaults and validation; `Registry` intents to transactions; `Reconcilers`; `Informers` local copies of key ranges; `Component` queues, elections, the fence; `API` an API server as a value; `PKI` the times of renewals and rollovers; `Hosts` who may join, the API's address, a fleet's changes (all pure); `ReconcilerRuntime` and `APIServer` their shells |
 | DataPlane | `Node` the cores of agent and pod supervisor, `Images` names, manifests and pulls, `PodStreams` exec, attach and port-forward, `ServiceTable` the proxy's table and plans, `IngressTable` haproxy's routes and files, `PolicyTable` a node's rules for network policies, `NetworkCheck` the walk of `net check`, `Announcing` load balancers' addresses, `ClusterNames` the name server (all pure); `NodeAgent`, `ImageStore`, `ServiceProxy`, `IngressServer`, `NodeBalancer`, `ClusterDNS` and `NetworkSource` their shells |
+| AddOns | `AddOnBundles` the add-ons, and the plans that enable them; `ImageRegistry` the garbage of the registry (both pure); `ImageRegistryServer` its pod and its client; `PromQL` the query language, `QueryAPI` Prometheus' HTTP API, `Alerting` rules and their notifications, `Series` labels and samples, `SeriesStorage` their files, `Scraping` pages of metrics, `TargetDiscovery` what to scrape (all pure); `Monitor` their shell; `UsageReports` the figures and texts of `top` and `gone` (pure); `Demos` the scripts of `demo`; `PageFiles` the page, embedded (pure); `PageServer` its sessions and routes, within an API server |
 | Simulation | `Simulator` |
 | Programs | `keelson`; `simulate`, the simulator alone |
 
@@ -3910,6 +4553,10 @@ is whole. The changes that led there are read afterwards, for watches that resum
 - **The API's address does without the store.** Its lease could lapse only after the store's own election, and the two waits would add up.
 - **A member that has forgotten gets a new id.** Catching up under the old one would not bring back its votes, so one whose
   disk is older than its peers remember is replaced like one whose disk is lost.
+- **The registry's garbage is collected by Keelson.** docker-registry's own collector needs the server stopped, takes the blobs of
+  unfinished pushes, and breaks indexes. Ours learns from the server's log what clients count on, and pauses it while it removes.
+- **A session of the page lends credentials, and holds no identity.** Each request is authenticated anew by the certificate or token that asked for
+  the link, so expiry and revocation need no second implementation.
 
 """#),
   ManualPage(topic: "extending", title: "Adding a kind", text: #"""
@@ -3987,6 +4634,7 @@ hundred kills, the package, thousands of seeds and optimized tests, which takes 
   their CAs over. With `KEELSON_WHOLE=1` there are six, over a Debian from debootstrap, and `test_fleet` reaches them by sshd.
 - What RE2, CEL for C++ and Kubernetes 1.33 answered to patterns and expressions: `Fixtures/expressions/`, whose scripts record more.
 - Public definitions and their samples, and the kopf operator of PyPI's `dask-kubernetes` while API servers are killed: `Fixtures/extensions/`.
+- Debian's prometheus, over the same samples, and promtool, on the templates of alerts: `keelson help promql`.
 - etcdctl, and folders that released versions wrote (`Fixtures/released/`).
 - etcd, by the scripts of `Fixtures/store/`:
 
