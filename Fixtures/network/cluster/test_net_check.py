@@ -136,7 +136,8 @@ class Faults:
         self.ends("client unready", "service", "no ready endpoint")
         self.ends("client local", "service", "internalTrafficPolicy Local, and no endpoint on n2")
         self.ends("outside svc/web", "service", "only from pods and nodes")
-        self.ends("outside 10.243.0.2:81", "process", "nothing in node/n2 listens")
+        node = "[fd00:10:243::2]" if self.family == V6 else "10.243.0.2"
+        self.ends(f"outside {node}:81", "process", "nothing in node/n2 listens")
 
     def test_policies(self):
         with self.policy("web", "Ingress", {"from": [{"podSelector": labels(pod="other")}]}):
