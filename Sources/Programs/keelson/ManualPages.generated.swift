@@ -4458,7 +4458,7 @@ upward and impure edges; `Tests/TidyTests` refuse what it cannot see.
 | Store | `Raft`, `WAL`, `EtcdAPI`, `Bolt` the file format of backups, `KVStore`, `Member`, `StoreCalls` the store's client as a value (pure); `StoreServer` and `StoreClient` their shells; `StoreCommands` the command line |
 | ControlPlane | `NetworkRecords` the values under `/network/`; `Balancing` pools and who announces an address; `IngressRecords` an Ingress as a node gets it; `Objects` kinds, schema, quantities, patches; `NetworkPolicies` what a NetworkPolicy allows; `GonePods` what stays of a pod, and for how long; `CEL` Kubernetes' expressions; `CustomSchemas` the schemas of custom kinds; `AdmissionControl` webhooks and policies, compiled; `Definitions` the API's types, as custom kinds change them; `FieldOwnership` managed fields; `Tables` what `get` prints; `Planning` the reconciler's contract: view, intents, plan; `ObjectRules` each kind's defaults and validation; `Registry` intents to transactions; `Reconcilers`; `Informers` local copies of key ranges; `Component` queues, elections, the fence; `API` an API server as a value; `PKI` the times of renewals and rollovers; `Hosts` who may join, the API's address, a fleet's changes (all pure); `ReconcilerRuntime` and `APIServer` their shells |
 | DataPlane | `Node` the cores of agent and pod supervisor, `Images` names, manifests and pulls, `PodStreams` exec, attach and port-forward, `ServiceTable` the proxy's table and plans, `IngressTable` haproxy's routes and files, `PolicyTable` a node's rules for network policies, `NetworkCheck` the walk of `net check`, `Announcing` load balancers' addresses, `ClusterNames` the name server (all pure); `NodeAgent`, `ImageStore`, `ServiceProxy`, `IngressServer`, `NodeBalancer`, `ClusterDNS` and `NetworkSource` their shells |
-| AddOns | `AddOnBundles` the add-ons, and the plans that enable them; `ImageRegistry` the garbage of the registry (both pure); `ImageRegistryServer` its pod and its client; `PromQL` the query language, `QueryAPI` Prometheus' HTTP API, `Alerting` rules and their notifications, `Series` labels and samples, `SeriesStorage` their files, `Scraping` pages of metrics, `TargetDiscovery` what to scrape (all pure); `Monitor` their shell; `UsageReports` the figures and texts of `top` and `gone` (pure); `Demos` the scripts of `demo`; `PageFiles` the page, embedded (pure); `PageServer` its sessions and routes, within an API server |
+| AddOns | `APICalls` kubeconfigs and watches of the Kubernetes API; `AddOnBundles` the add-ons, and the plans that enable them; `ImageRegistry` the registry's garbage; `Series` labels and samples, `SeriesStorage` their files, `Scraping` pages of metrics, `TargetDiscovery` what to scrape, `PromQL`, `QueryAPI` Prometheus' HTTP API, `Alerting` rules and notifications; `UsageReports` the texts of `top` and `gone`; `PageFiles` the page (all pure); `APIClient`, `ImageRegistryServer`, `Monitor` and `PageServer` their shells; `Demos` the scripts of `demo` |
 | Simulation | `Simulator` |
 | Programs | `keelson`; `simulate`, the simulator alone |
 
@@ -4813,6 +4813,19 @@ nftables and the name server. One run:
 A change in the number of endpoints rewrites rules, and is not in that figure. Throughput through a Service is 1.01 times
 the direct one. The name server gives 59,647 answers for a second of CPU. Under an emulated kernel
 (`Fixtures/network/second_kernel.py .build/release/netbench --parts ipvs`) loading IPVS takes 6.7 s, where `ipvsadm -R` takes 117 s.
+
+## Network policies
+
+As root, `swift run -c release netbench --parts policies --seconds 1 --changes 300` puts 200 policies in force on one node, among 1,000
+pods that have addresses and do not run. One run, in milliseconds:
+
+| a changed label | CPU of all processes | of that, added by policies | from the API to the kernel, p50 |
+|---|---|---|---|
+| moves a peer to another policy | 3.3 | 1.8 | 2.9 |
+| moves a pod into or out of all 200 | 11.6 | 8.4 | 10.6 |
+
+A stream between two isolated pods has 0.95 times the throughput of one without policies. That is the median of 31 rounds, which
+scatter by more than the difference: their quartiles are 0.88 and 1.11.
 
 ## API servers
 
