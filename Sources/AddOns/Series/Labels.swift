@@ -14,7 +14,7 @@ public struct Labels: Hashable, Comparable, Sendable {
     public var value: String
   }
 
-  /// Of two pairs with one name the later counts.
+  /// If two pairs have the same name, the later one counts.
   public init(_ pairs: some Sequence<(String, String)>) {
     for (name, value) in pairs { self[name] = value }
   }

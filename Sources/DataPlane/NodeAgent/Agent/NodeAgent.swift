@@ -98,7 +98,7 @@ public final class NodeAgent {
     }
     host.carryOut { [weak self] in self?.perform($0) }
     host.onStep = { [weak self] _ in
-      // Who follows a log hears of its container's end.
+      // A client that follows a log learns that its container has ended.
       self?.agentPort?.recordsChanged()
       self?.metrics.stepped()
     }

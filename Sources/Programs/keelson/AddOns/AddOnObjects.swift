@@ -23,7 +23,7 @@ struct AddOnObjects {
     try await api.get(recordAddress.path).map { try AddOnRecord(addOn, configMap: $0) }
   }
 
-  /// Of two hosts that write a new record at once, one fails here.
+  /// If two hosts write a new record at once, one of them fails here.
   func save(_ record: AddOnRecord, isNew: Bool = false) async throws {
     guard isNew else { return try await apply(record.configMap, at: recordAddress) }
     try await api.create(record.configMap, in: recordAddress.collectionPath)
