@@ -223,7 +223,7 @@ let table = [
     "ClusterDNS", "DataPlane", .shell,
     ["Base", "IP", "Linux", "DNS", "EventLoop", "NetworkRecords", "ClusterNames"]),
 
-  Row("AddOnBundles", "AddOns", .pure, ["Base", "JSON", "Images", "ImageRegistry"]),
+  Row("AddOnBundles", "AddOns", .pure, ["Base", "JSON", "Images", "ImageRegistry", "APICalls"]),
   Row("ImageRegistry", "AddOns", .pure, ["Base", "JSON", "Images"]),
   Row(
     "ImageRegistryServer", "AddOns", .shell,
@@ -345,7 +345,7 @@ let tests: [(name: String, imports: [String])] = [
       "Reconcilers",
     ]
   ),
-  ("AddOnBundlesTests", ["JSON", "AddOnBundles"]),
+  ("AddOnBundlesTests", ["JSON", "APICalls", "AddOnBundles"]),
   ("AlertingTests", ["Base", "JSON", "Series", "PromQL", "Alerting"]),
   ("AnnouncingTests", ["Base", "IP", "NetworkRecords", "Balancing", "Announcing"]),
   ("BaseTests", ["Base"]),

@@ -85,6 +85,33 @@ public struct APIClient: Sendable {
     try await callIfFound("DELETE", path) != nil
   }
 
+  /// Makes the write, and returns the object as it was stored. A deletion returns nil.
+  @discardableResult
+  public func perform(_ write: APIWrite) async throws(APIFailure) -> JSONValue? {
+    let isDeletion = write.method == "DELETE"
+    do {
+      let object = try await call(
+        Bytes(write.method), write.path, sending: write.body, as: write.contentType)
+      return isDeletion ? .none : .some(object)
+    } catch {
+      guard isDeletion, error.status == 404 else { throw error }
+      return .none
+    }
+  }
+
+  func answer(_ question: APIQuestion) async -> Result<Bytes, APIFailure> {
+    do {
+      let answer = try await send("GET", question.path, timeout: question.timeout)
+      let status = Int(answer.status.rawValue)
+      guard (200..<300).contains(status) else {
+        return .failure(APIFailure(status: status, body: answer.body))
+      }
+      return .success(answer.body)
+    } catch {
+      return .failure(error)
+    }
+  }
+
   private func call(_ method: Bytes, _ path: String, sending body: JSONValue, as type: String)
     async throws(APIFailure) -> JSONValue
   {

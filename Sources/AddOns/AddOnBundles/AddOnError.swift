@@ -1,3 +1,5 @@
+public import APICalls
+
 /// The reasons for which an add-on is refused before anything is changed.
 public enum AddOnError: Error, Hashable, CustomStringConvertible {
   case unknownAddOn(String, known: [String])

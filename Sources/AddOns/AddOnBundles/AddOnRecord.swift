@@ -1,3 +1,4 @@
+public import APICalls
 import Base
 public import JSON
 

@@ -1,3 +1,4 @@
+public import APICalls
 public import JSON
 
 /// The changes that lead from the objects of a cluster to those of a bundle.

@@ -1,3 +1,4 @@
+public import APICalls
 public import JSON
 
 extension ObjectAddress {

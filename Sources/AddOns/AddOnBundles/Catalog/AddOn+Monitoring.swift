@@ -1,3 +1,4 @@
+import APICalls
 import Base
 import JSON
 
@@ -99,21 +100,13 @@ private struct MonitoringBundle {
   // MARK: - Rights
 
   private var roles: [JSONValue] {
-    let (group, user) = ("rbac.authorization.k8s.io", AddOn.user(of: "monitoring"))
     let reading: JSONValue = [
       "apiGroups": [""], "resources": ["services/proxy"], "resourceNames": ["prometheus:9090"],
       "verbs": ["get", "create"],
     ]
-    return [
-      ObjectAddress(group + "/v1", "ClusterRole", name: user).object(["rules": rules]),
-      ObjectAddress(group + "/v1", "ClusterRoleBinding", name: user).object([
-        "roleRef": ["apiGroup": .string(group), "kind": "ClusterRole", "name": .string(user)],
-        "subjects": [["apiGroup": .string(group), "kind": "User", "name": .string(user)]],
-      ]),
-      ObjectAddress(group + "/v1", "Role", namespace: namespace, name: "metrics-reader").object([
-        "rules": [reading]
-      ]),
-    ]
+    let reader = ObjectAddress(
+      "rbac.authorization.k8s.io/v1", "Role", namespace: namespace, name: "metrics-reader")
+    return AddOn.rights(of: "monitoring", rules) + [reader.object(["rules": [reading]])]
   }
 
   private var rules: JSONValue {

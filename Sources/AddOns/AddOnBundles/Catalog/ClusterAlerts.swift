@@ -1,3 +1,4 @@
+import APICalls
 import JSON
 
 /// The alerts that the add-on `monitoring` brings for the cluster itself.

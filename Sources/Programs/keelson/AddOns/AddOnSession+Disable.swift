@@ -1,3 +1,4 @@
+import APICalls
 import AddOnBundles
 import EventLoop
 import Linux

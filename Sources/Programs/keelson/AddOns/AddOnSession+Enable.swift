@@ -1,3 +1,4 @@
+import APICalls
 import APIClient
 import AddOnBundles
 import JSON

@@ -1,8 +1,8 @@
-import JSON
+public import JSON
 
 /// Names one object, and says where the API serves it.
 public struct ObjectAddress: Hashable, Sendable, CustomStringConvertible {
-  let apiVersion: String
+  public let apiVersion: String
   public let kind: String
   public let namespace: String?
   public let name: String
@@ -15,7 +15,7 @@ public struct ObjectAddress: Hashable, Sendable, CustomStringConvertible {
   }
 
   /// Fails if the object lacks its API version, kind or name.
-  init?(of object: JSONValue) {
+  public init?(of object: JSONValue) {
     guard let apiVersion = object["apiVersion"]?.string, let kind = object["kind"]?.string,
       let name = object["metadata"]?["name"]?.string
     else { return nil }
@@ -23,7 +23,7 @@ public struct ObjectAddress: Hashable, Sendable, CustomStringConvertible {
   }
 
   /// Returns an object of this kind and name that has these further fields.
-  func object(_ fields: JSONValue = [:]) -> JSONValue {
+  public func object(_ fields: JSONValue = [:]) -> JSONValue {
     var metadata = JSONObject()
     metadata["name"] = .string(name)
     metadata["namespace"] = namespace.map(JSONValue.string)
@@ -51,7 +51,7 @@ public struct ObjectAddress: Hashable, Sendable, CustomStringConvertible {
   }
 
   /// Tells whether both name one object, though perhaps in different versions of its group.
-  func isSameObject(as other: ObjectAddress) -> Bool {
+  public func isSameObject(as other: ObjectAddress) -> Bool {
     (group, kind, namespace, name) == (other.group, other.kind, other.namespace, other.name)
   }
 
@@ -60,8 +60,8 @@ public struct ObjectAddress: Hashable, Sendable, CustomStringConvertible {
 
   private var group: String { apiVersion.split(separator: "/").dropLast().joined() }
 
-  /// The kinds of a bundle are expected to form their plurals as the built-in ones do.
-  private var plural: String {
+  /// Custom kinds are expected to form their plurals as the built-in ones do.
+  public var plural: String {
     let singular = kind.lowercased()
     if singular == "endpoints" { return singular }
     if singular.hasSuffix("y") { return singular.dropLast() + "ies" }

@@ -1,0 +1,34 @@
+import JSON
+
+/// The objects of one kind that a controller follows.
+public struct FollowedCollection: Hashable, Sendable {
+  let apiVersion: String
+  let kind: String
+  private let namespace: String?
+  private let label: String?
+
+  /// A namespace narrows the collection, and so does the key of a label that the objects must have.
+  public init(_ apiVersion: String, _ kind: String, namespace: String? = nil, label: String? = nil)
+  {
+    self.apiVersion = apiVersion
+    self.kind = kind
+    self.namespace = namespace
+    self.label = label
+  }
+
+  public var path: String {
+    address(of: "").collectionPath + (label.map { "?labelSelector=\($0)" } ?? "")
+  }
+
+  /// The namespace is the collection's own unless one is given.
+  public func address(of name: String, in namespace: String? = nil) -> ObjectAddress {
+    ObjectAddress(apiVersion, kind, namespace: namespace ?? self.namespace, name: name)
+  }
+
+  func selects(_ object: JSONValue) -> Bool {
+    guard let found = ObjectAddress(of: object),
+      found == address(of: found.name, in: namespace ?? found.namespace)
+    else { return false }
+    return label.map { object["metadata"]?["labels"]?[$0]?.string != nil } ?? true
+  }
+}

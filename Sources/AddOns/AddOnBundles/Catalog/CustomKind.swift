@@ -1,0 +1,43 @@
+import APICalls
+import JSON
+
+/// A namespaced kind that an add-on defines.
+struct CustomKind: SchemaParts {
+  var group = "keelson.dev"
+  var version = "v1"
+  let kind: String
+  var shortNames: JSONValue = []
+  var categories: JSONValue = []
+  let spec: JSONValue
+  /// With this schema the kind has the subresource `status`.
+  var status: JSONValue?
+  /// These further fields of the version, such as `additionalPrinterColumns`, are merged in.
+  var more: JSONValue = [:]
+
+  /// The CustomResourceDefinition.
+  var definition: JSONValue {
+    let plural = ObjectAddress(group, kind, name: "").plural
+    let names: JSONValue = [
+      "kind": .string(kind), "plural": .string(plural), "shortNames": shortNames,
+      "categories": categories,
+    ]
+    let address = ObjectAddress(
+      "apiextensions.k8s.io/v1", "CustomResourceDefinition", name: "\(plural).\(group)")
+    return address.object([
+      "spec": [
+        "group": .string(group), "scope": "Namespaced", "names": names, "versions": [served],
+      ]
+    ])
+  }
+
+  private var served: JSONValue {
+    // Merging leaves out what is null.
+    let schema = Self.object(["spec": spec, "status": status ?? .null], required: ["spec"])
+    let fields: JSONValue = [
+      "name": .string(version), "served": true, "storage": true,
+      "schema": ["openAPIV3Schema": schema],
+      "subresources": status.map { _ in ["status": [:]] } ?? .null,
+    ]
+    return JSONMergePatch.apply(fields, to: more)
+  }
+}
