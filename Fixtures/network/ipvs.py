@@ -62,7 +62,7 @@ class Endpoints(Case):
         self.serve(rig.c)
         unfinished = self.enterContext(rig.connect(rig.client, self.address))
         self.serve(rig.a, rig.b)
-        for scheduler in ("lc", "wlc", "sed", "nq", "sh", "mh", "wrr", "rr"):
+        for scheduler in ("lc", "wlc", "sed", "nq", "sh", "mh", "rr", "wrr"):
             with self.subTest(scheduler):
                 self.restart(f"--ipvs-scheduler={scheduler}")
                 self.assertIn(f"-A -t {self.address}:80 -s {scheduler} ", str(rules.ipvs_lines()))
@@ -89,7 +89,7 @@ class Endpoints(Case):
     def test_affinity_is_persistence_for_the_stated_time(self):
         self.serve(rig.a, sessionAffinity="ClientIP",
                    sessionAffinityConfig={"clientIP": {"timeoutSeconds": 77}})
-        self.assertIn(f"-A -t {self.address}:80 -s rr -p 77 -b flag-3", rules.ipvs_lines())
+        self.assertIn(f"-A -t {self.address}:80 -s wrr -p 77 -b flag-3", rules.ipvs_lines())
 
     def test_sctp_reaches_its_endpoint(self):
         objects = service("web", self.address, [rig.a])

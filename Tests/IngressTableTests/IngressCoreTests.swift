@@ -29,7 +29,7 @@ import Testing
     core.step([event], at: Moment(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
     var step = Step()
     for case .serve(let order) in effects {
-      step.endpoints = (order.endpoints[web] ?? []).sorted().map(\.address.description)
+      step.endpoints = (order.endpoints[web] ?? [:]).keys.sorted().map(\.address.description)
     }
     for case .followed(let revision) in effects { step.followed = revision }
     for case .store(.call(let call, .txn)) in effects { step.write = call }

@@ -9,6 +9,8 @@ public struct EndpointsRecord: Hashable, Sendable {
 
   /// The label by which a slice names its Service.
   public static let serviceLabel = "kubernetes.io/service-name"
+  /// This annotation of a slice names the group of each endpoint, in order and between commas.
+  public static let groupsAnnotation = "keelson.dev/endpoint-groups"
 
   public struct Endpoint: Hashable, Sendable {
     public var address: IPAddress
@@ -16,6 +18,8 @@ public struct EndpointsRecord: Hashable, Sendable {
     public var node: String?
     public var zone: String?
     public var hostname: String?
+    /// The pod's value of the label that the Service's `TrafficWeights` name.
+    public var group: String?
 
     public init(
       _ address: IPAddress, state: State = .ready, node: String? = nil, zone: String? = nil,
@@ -50,8 +54,14 @@ extension EndpointsRecord {
   public init(_ slice: JSONObject) {
     let slice = JSONValue.object(slice)
     ports = slice.list("ports").compactMap(NamedPort.init)
-    endpoints =
-      slice["addressType"] == "FQDN" ? [] : slice.list("endpoints").compactMap(Endpoint.init)
+    let listed = slice["addressType"] == "FQDN" ? [] : slice.list("endpoints")
+    let groups = (slice["metadata"]?["annotations"]?[Self.groupsAnnotation]?.string ?? "")
+      .split(separator: ",", omittingEmptySubsequences: false)
+    endpoints = listed.enumerated().compactMap { index, json in
+      var endpoint = Endpoint(json)
+      if index < groups.count, !groups[index].isEmpty { endpoint?.group = String(groups[index]) }
+      return endpoint
+    }
   }
 }
 
@@ -71,15 +81,21 @@ extension EndpointsRecord.Endpoint {
 
 // MARK: - In the store
 
+/// The groups stand behind the fields that every release reads, and only if there are any.
 extension EndpointsRecord: RecordField {
   init(from reader: inout RecordReader) throws(RecordError) {
     ports = try reader.read()
     endpoints = try reader.read()
+    guard reader.hasMore else { return }
+    let groups: [String?] = try reader.read()
+    for (index, group) in zip(endpoints.indices, groups) { endpoints[index].group = group }
   }
 
   func write(to writer: inout RecordWriter) {
     writer.write(ports)
     writer.write(endpoints)
+    guard endpoints.contains(where: { $0.group != nil }) else { return }
+    writer.write(endpoints.map(\.group))
   }
 }
 

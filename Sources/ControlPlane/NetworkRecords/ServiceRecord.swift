@@ -26,6 +26,8 @@ public struct ServiceRecord: Hashable, Sendable {
   public var isProxied = true
   /// The time of creation in seconds since 1970. The older Service keeps a contested address.
   public var creationSeconds: UInt64 = 0
+  /// Without weights all endpoints are equally likely.
+  public var weights: TrafficWeights?
 
   public enum TrafficPolicy: UInt8, Sendable {
     case cluster = 0
@@ -80,6 +82,7 @@ extension ServiceRecord {
     }
     let meta = service["metadata"]
     isProxied = meta?["labels"]?["service.kubernetes.io/service-proxy-name"]?.string == nil
+    weights = meta?["annotations"]?[TrafficWeights.annotation]?.string.flatMap(TrafficWeights.init)
     if let time = meta?["creationTimestamp"]?.string.flatMap(WallTime.init(rfc3339:)) {
       creationSeconds = UInt64(clamping: time.milliseconds / 1000)
     }
@@ -109,8 +112,8 @@ extension ServiceRecord {
 
 // MARK: - In the store
 
-/// IPv6 and load balancers stand behind the fields that every release reads. So a proxy that cannot
-/// filter by source never learns of a restricted address.
+/// IPv6, load balancers and weights stand behind the fields that every release reads. So a proxy
+/// that cannot filter by source never learns of a restricted address.
 extension ServiceRecord: RecordField {
   init(from reader: inout RecordReader) throws(RecordError) {
     clusterIPs = try (reader.read() as IPv4Address?).map { [.v4($0)] } ?? []
@@ -129,6 +132,7 @@ extension ServiceRecord: RecordField {
     restrictedAddresses = try reader.read()
     sourceRanges = try reader.read()
     healthCheckPort = try reader.read()
+    if reader.hasMore { weights = try reader.read() }
   }
 
   func write(to writer: inout RecordWriter) {
@@ -145,13 +149,14 @@ extension ServiceRecord: RecordField {
     // Most records end here, so an upgrade does not rewrite them.
     guard
       (clusterIPs + externalAddresses).first(of: .v6) != nil || !restrictedAddresses.isEmpty
-        || !sourceRanges.isEmpty || healthCheckPort != nil
+        || !sourceRanges.isEmpty || healthCheckPort != nil || weights != nil
     else { return }
     writer.write(clusterIPs.first(of: .v6)?.ipv6)
     writer.write(externalAddresses.compactMap(\.ipv6))
     writer.write(restrictedAddresses)
     writer.write(sourceRanges)
     writer.write(healthCheckPort)
+    if weights != nil { writer.write(weights) }
   }
 }
 

@@ -135,7 +135,7 @@ public struct HAProxyFiles {
 
   private var backends: [String] {
     table.backends.map(ServerList.init).sorted { $0.name < $1.name }.map {
-      $0.section(with: endpoints[$0.backend] ?? [])
+      $0.section(with: endpoints[$0.backend] ?? [:])
     }
   }
 

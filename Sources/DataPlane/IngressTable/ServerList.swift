@@ -18,50 +18,59 @@ public struct ServerList {
   /// haproxy answers this command with the `listing` that the functions below take.
   public var question: String { "show servers state \(name)" }
 
-  func section(with endpoints: Set<IPEndpoint>) -> String {
-    "backend \(name)" + endpoints.sorted().map { "\n  server \(definition(of: $0))" }.joined()
+  func section(with endpoints: [IPEndpoint: Int]) -> String {
+    let servers = endpoints.sorted(by: <).map { "\n  server \(definition(of: $0, weight: $1))" }
+    return "backend \(name)" + servers.joined()
   }
 
   /// New servers come first, so that the backend is never empty in between. haproxy refuses to
   /// delete a server that has connections; that one stays disabled until a later change.
-  public func commands(from listing: String, to endpoints: Set<IPEndpoint>) -> [String] {
-    var isEnabled = Self.servers(in: listing)
+  public func commands(from listing: String, to endpoints: [IPEndpoint: Int]) -> [String] {
+    var present = Self.servers(in: listing)
     var commands: [String] = []
-    for endpoint in endpoints.sorted() {
-      let state = isEnabled.removeValue(forKey: Self.name(of: endpoint))
-      if state == nil { commands.append("add server \(name)/\(definition(of: endpoint))") }
-      if state != true { commands.append("enable server \(name)/\(Self.name(of: endpoint))") }
+    for (endpoint, weight) in endpoints.sorted(by: <) {
+      let server = Self.name(of: endpoint)
+      let state = present.removeValue(forKey: server)
+      if state == nil {
+        commands.append("add server \(name)/\(definition(of: endpoint, weight: weight))")
+      } else if state?.weight != weight {
+        commands.append("set weight \(name)/\(server) \(weight)")
+      }
+      if state?.isEnabled != true { commands.append("enable server \(name)/\(server)") }
     }
-    for server in isEnabled.keys.sorted() {
+    for server in present.keys.sorted() {
       commands += ["disable server \(name)/\(server)", "del server \(name)/\(server)"]
     }
     return commands
   }
 
-  /// Tells whether exactly these endpoints get requests.
-  public static func shows(_ endpoints: Set<IPEndpoint>, in listing: String) -> Bool {
-    Set(servers(in: listing).filter(\.value).keys) == Set(endpoints.map(name))
+  /// Tells whether exactly these endpoints get requests, by these weights.
+  public static func shows(_ endpoints: [IPEndpoint: Int], in listing: String) -> Bool {
+    let enabled = servers(in: listing).filter(\.value.isEnabled)
+    return enabled.count == endpoints.count
+      && endpoints.allSatisfy { enabled[name(of: $0)]?.weight == $1 }
   }
 
-  /// Returns for each server whether it is enabled. The fourth column has its name, and the seventh
-  /// the reasons for which it is in maintenance.
-  private static func servers(in listing: String) -> [String: Bool] {
+  /// The fourth column has a server's name, the seventh the reasons for which it is in maintenance,
+  /// and the eighth its weight.
+  private static func servers(in listing: String) -> [String: (isEnabled: Bool, weight: Int?)] {
     let rows = listing.split(separator: "\n").map { $0.split(separator: " ") }
-      .filter { $0.count > 6 && Int($0[0]) != nil }
-    return Dictionary(rows.map { (String($0[3]), $0[6] == "0") }) { first, _ in first }
+      .filter { $0.count > 7 && Int($0[0]) != nil }
+    return rows.reduce(into: [:]) { $0[String($1[3])] = ($1[6] == "0", Int($1[7])) }
   }
 
   private static func name(of endpoint: IPEndpoint) -> String {
     "\(endpoint.address)_\(endpoint.port)"
   }
 
-  private func definition(of endpoint: IPEndpoint) -> String {
+  private func definition(of endpoint: IPEndpoint, weight: Int) -> String {
     let options =
       switch backend.scheme {
       case .http: ""
       case .h2c: " proto h2"
       }
     // A server that is added by a command lacks these defaults, and would reuse no connection.
-    return "\(Self.name(of: endpoint)) \(endpoint) pool-max-conn -1 pool-purge-delay 5s\(options)"
+    let pooling = "pool-max-conn -1 pool-purge-delay 5s"
+    return "\(Self.name(of: endpoint)) \(endpoint) weight \(weight) \(pooling)\(options)"
   }
 }

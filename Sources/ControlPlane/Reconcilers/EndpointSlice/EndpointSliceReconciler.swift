@@ -67,7 +67,8 @@ public struct EndpointSliceReconciler: Reconciler {
       return Plan(own.map { Step([.delete($0, DeleteOptions())]) })
     }
     let owner = SlicePacking.Owner(
-      object: service, key: pods.key, labels: pods.labels([]), manager: Self.manager)
+      object: service, key: pods.key, labels: pods.labels([]), manager: Self.manager,
+      groups: pods.groups(in: view))
     var steps: [Step] = []
     for family in pods.families {
       let wanted = Self.wanted(pods, family, in: view)

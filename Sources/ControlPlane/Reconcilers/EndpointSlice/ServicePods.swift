@@ -1,4 +1,5 @@
 import JSON
+import NetworkRecords
 import Objects
 import Planning
 
@@ -46,6 +47,13 @@ struct ServicePods {
       guard selects(pod.meta.labels), let facts = pod.pod, !facts.hasEnded else { return false }
       return !Self.addresses(of: pod).isEmpty
     }
+  }
+
+  /// Returns the group of each pod by its uid, if the Service weighs groups of pods.
+  func groups(in view: ClusterView) -> [String: String] {
+    let text = service.meta.annotations[TrafficWeights.annotation]
+    guard let weights = text.flatMap(TrafficWeights.init) else { return [:] }
+    return pods(in: view).reduce(into: [:]) { $0[$1.meta.uid] = $1.meta.labels[weights.label] }
   }
 
   static func addresses(of pod: StoredObject) -> [String] {

@@ -1,5 +1,6 @@
 import Base
 import JSON
+import NetworkRecords
 import Objects
 import Planning
 
@@ -18,6 +19,8 @@ struct SlicePacking {
     let labels: JSONObject
     /// The name by which their reconciler knows the slices as its own.
     let manager: String
+    /// The group of each pod by its uid, for a Service with `TrafficWeights`.
+    var groups: [String: String] = [:]
   }
 
   private let owner: Owner
@@ -160,7 +163,7 @@ struct SlicePacking {
     return Step([.create(.endpointSlice, described(json))], guards: [.exists(owner.object)])
   }
 
-  /// With the labels and the owner that it is to have.
+  /// Gives a slice the labels, the owner and the groups that it is to have.
   private func described(_ json: JSONObject) -> JSONObject {
     var json = json
     var labels = owner.labels
@@ -171,6 +174,13 @@ struct SlicePacking {
     json.edit("metadata") { meta in
       if meta["labels"]?.object != labels { meta["labels"] = .object(labels) }
     }
+    json.annotate(EndpointsRecord.groupsAnnotation, groups(in: json))
     return json
+  }
+
+  private func groups(in slice: JSONObject) -> String? {
+    guard !owner.groups.isEmpty else { return nil }
+    let uids = (slice["endpoints"]?.array ?? []).map { $0["targetRef"]?["uid"]?.string ?? "" }
+    return uids.map { owner.groups[$0] ?? "" }.joined(separator: ",")
   }
 }

@@ -8,7 +8,7 @@ public struct ProxySettings: Sendable {
   public var networks: [NodeNetwork]
   /// Nil chooses IPVS where the kernel has it, and else nftables.
   public var mode: ProxyMode?
-  public var scheduler = IPVSScheduler.rr
+  public var scheduler = IPVSScheduler.wrr
   public var overlay = Overlay.hostRoutes
   /// This is false where a CNI plugin routes to the pods of other nodes.
   public var routesPods = true

@@ -5,7 +5,7 @@ public import Netlink
 /// Turns a node's table into commands for IPVS, and keeps track of the endpoints that drain.
 ///
 ///                 leaves its row                no connection is left,
-///     weight 1  ------------------>  weight 0  ------------------------>  deleted
+///     weight n  ------------------>  weight 0  ------------------------>  deleted
 ///               <------------------             or `drainTimeMax` is over
 ///                   comes back
 ///
@@ -78,7 +78,7 @@ public struct IPVSPlan: Sendable {
     for change in changes {
       let key = change.frontend.key
       if let row = change.new {
-        let serving = backends(of: change.old).map { IPVSDestination($0, weight: 1) }
+        let serving = backends(of: change.old)
         let draining = (drains[key] ?? [:]).keys.sorted().map { IPVSDestination($0, weight: 0) }
         move(from: change.old.map { service(key, $0) }, to: service(key, row), &commands)
         move(key, from: serving + draining, to: backends(of: row), now: now, &commands)
@@ -113,12 +113,17 @@ public struct IPVSPlan: Sendable {
     return commands
   }
 
-  private func backends(of row: VirtualService?) -> [IPEndpoint] {
-    row?.backends.filter { !broadcasts.contains($0.address) } ?? []
+  private func backends(of row: VirtualService?) -> [IPVSDestination] {
+    guard let row else { return [] }
+    return row.backends.filter { !broadcasts.contains($0.address) }.map {
+      IPVSDestination($0, weight: UInt32(row.weight(of: $0)))
+    }
   }
 
   private func service(_ key: IPVSService.Key, _ row: VirtualService) -> IPVSService {
-    IPVSService(
+    // No other scheduler gives each endpoint the share of its weight.
+    let scheduler = row.weights.contains { $0.value > 1 } ? .wrr : scheduler
+    return IPVSService(
       key, scheduler: scheduler.rawValue, flags: scheduler.flags.union(Self.ownFlag),
       persistenceSeconds: row.affinitySeconds)
   }
@@ -129,17 +134,17 @@ public struct IPVSPlan: Sendable {
 
   /// Packets pass between two commands, so the new endpoints come before the old ones go.
   private mutating func move(
-    _ key: IPVSService.Key, from present: [IPVSDestination], to backends: [IPEndpoint],
+    _ key: IPVSService.Key, from present: [IPVSDestination], to backends: [IPVSDestination],
     now: Instant, _ commands: inout [IPVSCommand]
   ) {
     var unwanted = Dictionary(present.lazy.map { ($0.endpoint, $0) }) { first, _ in first }
     for backend in backends {
-      guard let found = unwanted.removeValue(forKey: backend) else {
-        commands.append(.addDestination(key, backend, weight: 1))
+      guard let found = unwanted.removeValue(forKey: backend.endpoint) else {
+        commands.append(.addDestination(key, backend.endpoint, weight: backend.weight))
         continue
       }
-      if found.weight != 1 || !found.isTranslated {
-        commands.append(.setDestination(key, backend, weight: 1))
+      if found.weight != backend.weight || !found.isTranslated {
+        commands.append(.setDestination(key, backend.endpoint, weight: backend.weight))
       }
     }
     let deadlines = drains.removeValue(forKey: key)

@@ -4,8 +4,8 @@ import Netlink
 ///
 /// A frontend's endpoints fill the slots `0..<count` of one map. There is a rule for each count
 /// that occurs, the highest first, which draws a slot below that count. A draw either finds one of
-/// the endpoints, each as likely as the others, or misses and leaves the packet to the next rule.
-/// The rule of the frontend's own count cannot miss.
+/// the slots, each as likely as the others, or misses and leaves the packet to the next rule.
+/// The rule of the frontend's own count cannot miss. An endpoint of weight n fills n slots.
 ///
 /// A map of verdicts could lead straight to that rule, but the kernel checks all of such a map for
 /// loops whenever it gains an element, so that one change would cost the table's size.

@@ -116,6 +116,9 @@ public struct NFTablesPlan: Sendable {
         NFTElement(key.and($0.address), $0.tuple)
       }
     }
+    if !service.weights.isEmpty {
+      backends = backends.flatMap { repeatElement($0, count: service.weight(of: $0)) }
+    }
     endpointCounts.add(sign, of: UInt32(backends.count))
     enter(BalancingRules.served)
     elements[BalancingRules.endpoints.name, default: []] += backends.enumerated().lazy.map {

@@ -96,6 +96,7 @@ struct Viewpoint {
   private struct Candidate {
     let backend: IPEndpoint
     let isReady: Bool
+    let group: String?
     /// Each of these is nil if the slice does not say where the endpoint is.
     let isOnNode: Bool?
     let isInZone: Bool?
@@ -114,7 +115,7 @@ struct Viewpoint {
         candidates.append(
           Candidate(
             backend: IPEndpoint(endpoint.address, port: target.number),
-            isReady: endpoint.state == .ready,
+            isReady: endpoint.state == .ready, group: endpoint.group,
             isOnNode: endpoint.node.map { $0 == node || housemates.contains($0) },
             isInZone: endpoint.zone.map { $0 == zone }))
       }
@@ -153,19 +154,32 @@ struct Viewpoint {
   ) -> VirtualService {
     var chosen = policy == .local ? candidates.filter { $0.isOnNode == true } : candidates
     // Without a ready endpoint, the terminating ones are the last resort.
-    if chosen.contains(where: \.isReady) {
-      chosen.removeAll { !$0.isReady }
-      if policy == .cluster { chosen = Self.nearest(chosen, by: service.distribution) }
+    let hasReady = chosen.contains(where: \.isReady)
+    if hasReady { chosen.removeAll { !$0.isReady } }
+    let distribution = hasReady && policy == .cluster ? service.distribution : .anywhere
+    var row = VirtualService(
+      kind, backends: [], affinitySeconds: service.affinitySeconds,
+      keepsClientAddress: kind != .clusterIP && policy == .local)
+    if let weights = service.weights {
+      // Nearness counts within each group, so that it cannot change the groups' shares.
+      let groups = Dictionary(grouping: chosen, by: \.group)
+      row.weights = weights.spread(
+        over: groups.mapValues { Set(Self.nearest($0, by: distribution).map(\.backend)) })
+      row.backends = row.weights.keys.sorted()
+    } else {
+      row.backends = Self.backends(of: Self.nearest(chosen, by: distribution))
     }
+    return row
+  }
+
+  private static func backends(of chosen: [Candidate]) -> [IPEndpoint] {
     var backends: [IPEndpoint] = []
     backends.reserveCapacity(chosen.count)
     // An endpoint on its way from one slice to another is in both for a moment.
     for candidate in chosen where candidate.backend != backends.last {
       backends.append(candidate.backend)
     }
-    return VirtualService(
-      kind, backends: backends, affinitySeconds: service.affinitySeconds,
-      keepsClientAddress: kind != .clusterIP && policy == .local)
+    return backends
   }
 
   private static func nearest(

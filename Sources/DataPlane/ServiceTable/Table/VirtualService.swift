@@ -37,6 +37,8 @@ public struct VirtualService: Hashable, Sendable {
   /// The endpoints that get new connections, sorted and each once. Without any, new connections
   /// are refused at once. An endpoint that leaves this list keeps its open TCP connections.
   public var backends: [IPEndpoint]
+  /// Each backend's weight, 1...256. It is empty if the Service has no weights.
+  public var weights: [IPEndpoint: Int] = [:]
   /// The time for which a client stays with its endpoint, 1...86,400; nil without affinity.
   public var affinitySeconds: UInt32?
   /// Tells whether endpoints see the address of a client outside the cluster, as with
@@ -54,6 +56,8 @@ public struct VirtualService: Hashable, Sendable {
     self.affinitySeconds = affinitySeconds
     self.keepsClientAddress = keepsClientAddress
   }
+
+  func weight(of backend: IPEndpoint) -> Int { weights[backend] ?? 1 }
 }
 
 /// A row of the flat table that was added (`old` is nil), changed or removed (`new` is nil).

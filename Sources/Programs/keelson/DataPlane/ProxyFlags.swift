@@ -28,7 +28,7 @@ struct ProxyFlags {
     flags.declare(
       "proxy-mode", .text, default: "auto",
       help: "ipvs, nftables, or auto: IPVS where the kernel has it")
-    flags.declare("ipvs-scheduler", .text, default: "rr", help: "one of \(schedulers)")
+    flags.declare("ipvs-scheduler", .text, default: "wrr", help: "one of \(schedulers)")
     flags.declare(
       "overlay", .text, default: "none",
       help: "how the pods of other nodes are reached: none (by host routes) or vxlan")

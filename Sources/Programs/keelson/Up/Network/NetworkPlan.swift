@@ -16,7 +16,7 @@ struct NetworkPlan: Hashable, Sendable {
   var overlay = Overlay.hostRoutes
   /// Nil leaves the choice to each proxy.
   var proxyMode: ProxyMode?
-  var scheduler = IPVSScheduler.rr
+  var scheduler = IPVSScheduler.wrr
   var enforcesPolicies = true
 
   /// Leaves room for `ClusterPlan.nodesMax` nodes.

@@ -16,7 +16,7 @@ struct NetworkWishes {
     flags.declare(
       "proxy-mode", .text,
       help: "auto, ipvs or nftables (default auto: IPVS where the kernel has it)")
-    flags.declare("ipvs-scheduler", .text, help: "how IPVS picks an endpoint (default rr)")
+    flags.declare("ipvs-scheduler", .text, help: "how IPVS picks an endpoint (default wrr)")
     flags.declare(
       "policy", .text, help: "on or off: whether nodes enforce network policies (default on)")
   }
