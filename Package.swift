@@ -99,6 +99,7 @@ let table = [
   Row("GonePods", "ControlPlane", .pure, ["Base", "JSON", "HTTP", "Objects"]),
   Row("IngressRecords", "ControlPlane", .pure, ["JSON", "NetworkRecords"]),
   Row("Balancing", "ControlPlane", .pure, ["Base", "IP", "JSON", "NetworkRecords"]),
+  Row("Steering", "ControlPlane", .pure, ["Base", "JSON"]),
   Row("CEL", "ControlPlane", .pure, ["Base", "IP", "JSON", "Regex", "Objects"]),
   Row("AdmissionControl", "ControlPlane", .pure, ["Base", "JSON", "Objects", "CEL"]),
   Row("CustomSchemas", "ControlPlane", .pure, ["Base", "JSON", "Regex", "CEL", "Objects"]),
@@ -127,6 +128,7 @@ let table = [
     [
       "Base", "JSON", "Objects", "Definitions", "Tables", "Planning", "ObjectRules", "Registry",
       "NetworkRecords", "IP", "AdmissionControl", "NetworkPolicies", "IngressRecords", "Balancing",
+      "Steering",
     ]),
   Row(
     "Component", "ControlPlane", .pure,
@@ -146,7 +148,7 @@ let table = [
     [
       "Base", "IP", "JSON", "Protobuf", "HTTP", "EtcdAPI", "Informers", "Objects", "Definitions",
       "FieldOwnership", "Tables", "Planning", "ObjectRules", "Registry", "Component",
-      "CustomSchemas", "CEL", "AdmissionControl", "GonePods",
+      "CustomSchemas", "CEL", "AdmissionControl", "GonePods", "NetworkRecords", "Steering",
     ]),
   Row(
     "APIServer", "ControlPlane", .shell,

@@ -10,7 +10,7 @@ public import Planning
 ///                    ReplicaSets of older templates      shrink, and are kept for rollbacks
 ///
 /// Stricter than Kubernetes: at every revision of the store the pods of all its ReplicaSets that
-/// are not on their way out are at most `replicas` and the surge.
+/// are not on their way out are at most `replicas` and the surge, unless it is steered.
 public struct DeploymentReconciler: WorkloadController {
   public let name = "deployment"
   public let kind = Kind.deployment
@@ -29,6 +29,9 @@ public struct DeploymentReconciler: WorkloadController {
   ) -> [StoredObject] {
     guard let object = new ?? old, let key = object.objectKey else { return [] }
     if key.kind == .pod { return owners(ofPod: old, new, in: view) }
+    if key == Rollout.steeringSwitch {
+      return view.objects(.deployment).filter { RolloutWishes(of: $0).isSteered }
+    }
     let readers = view.objects(.deployment, in: key.namespace).filter { deployment in
       RolloutWishes(of: deployment).rollsOnChange
         && ConfigurationPins.sources(of: deployment.json["spec"]?["template"] ?? .null)
@@ -121,6 +124,10 @@ public struct DeploymentReconciler: WorkloadController {
     {
       return Plan([step])
     }
+    if rollout.isSteered {
+      let lacksSet = rollout.newest == nil && !rollout.spec.isPaused
+      return lacksSet ? create(rollout) : finish(rollout, rollout.steering(), .steered)
+    }
     if let news = rollout.pauseNews {
       return Plan([rollout.report(.counts, news: news).step].compactMap { $0 })
     }
@@ -139,6 +146,8 @@ public struct DeploymentReconciler: WorkloadController {
     let collisions = rollout.deployment.json["status"]?.count("collisionCount") ?? 0
     switch rollout.creation(collisions: collisions) {
     case .make(let step, let key):
+      // The steering controller trusts the revision of a Deployment whose status is up to date.
+      if rollout.isSteered { return Plan([step]) }
       return finish(rollout, [step], .rollout, news: rollout.createdNews(key))
     case .collision:
       let report = rollout.report(.rollout, collisions: collisions + 1)

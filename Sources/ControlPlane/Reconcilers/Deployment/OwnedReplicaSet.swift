@@ -1,6 +1,7 @@
 import Base
 import JSON
 import Objects
+import Steering
 
 /// A ReplicaSet of a Deployment, with what a rollout asks of it.
 struct OwnedReplicaSet {
@@ -40,6 +41,7 @@ struct OwnedReplicaSet {
   }
 
   var name: String { key.name }
+  var hash: String { object.meta.labels[TemplateHash.label] ?? "" }
   var template: JSONValue { object.json["spec"]?["template"] ?? .null }
   var isBeingDeleted: Bool { object.meta.isBeingDeleted }
   /// It asks for pods, and gets them: one on its way out gets none.
@@ -88,7 +90,7 @@ enum RolloutAnnotation {
   /// Those of a Deployment that its ReplicaSets do not get.
   static let kept: Set<String> = [
     revision, revisionHistory, desiredReplicas, maxReplicas, fallback,
-    RestartOnChange.noteAnnotation,
+    RestartOnChange.noteAnnotation, SteeringOrder.annotation,
     "kubectl.kubernetes.io/last-applied-configuration",
     "deprecated.deployment.rollback.to",
   ]

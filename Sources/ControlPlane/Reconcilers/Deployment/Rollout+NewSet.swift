@@ -18,7 +18,7 @@ extension Rollout {
     let setKey = ObjectKey(.replicaSet, namespace: key.namespace, name: "\(base)-\(hash)")
     guard view[setKey] == nil else { return .collision }
     // Where nobody can say how many fit, the set begins empty and grows.
-    let wanted = min(growthMax, room(for: nil) ?? 0)
+    let wanted = isSteered ? 0 : min(growthMax, room(for: nil) ?? 0)
     var event: EventNote?
     if wanted > 0 {
       event = EventNote(

@@ -5,7 +5,7 @@ import Planning
 
 /// What a Deployment says of its rollout (apps/v1 DeploymentStatus).
 extension Rollout {
-  private static let progressing = "Progressing"
+  static let progressing = "Progressing"
 
   private struct Counts: Hashable {
     var replicas: Int64
@@ -71,7 +71,7 @@ extension Rollout {
     if spec.isPaused, reason != "DeploymentPaused" {
       return .init(Self.progressing, "Unknown", "DeploymentPaused", "Deployment is paused")
     }
-    if !spec.isPaused, reason == "DeploymentPaused" {
+    if !spec.isPaused, reason == "DeploymentPaused" || reason == Self.steeredReason {
       return .init(Self.progressing, "Unknown", "DeploymentResumed", "Deployment is resumed")
     }
     return nil
@@ -100,6 +100,8 @@ extension Rollout {
     case counts
     /// How far the rollout is too.
     case rollout
+    /// Another controller says how far the rollout is, and keeps its deadline.
+    case steered
   }
 
   /// The status as it should be, as a step where it is not, and when time alone will change it.
@@ -122,6 +124,10 @@ extension Rollout {
       note(counts, in: &conditions)
       noteFailure(in: &conditions)
       lookAgain = [deadline(conditions), canary?.remaining].compactMap(\.self).min()
+    } else if scope == .steered {
+      let news = steeringNews
+      conditions.set(news, isNews: progress?["message"]?.string != news.message, at: now)
+      noteFailure(in: &conditions)
     }
     let object = written(counts, conditions, collisions)
     let step =
