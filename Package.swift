@@ -225,7 +225,9 @@ let table = [
     "ClusterDNS", "DataPlane", .shell,
     ["Base", "IP", "Linux", "DNS", "EventLoop", "NetworkRecords", "ClusterNames"]),
 
-  Row("AddOnBundles", "AddOns", .pure, ["Base", "JSON", "Images", "ImageRegistry", "APICalls"]),
+  Row(
+    "AddOnBundles", "AddOns", .pure,
+    ["Base", "JSON", "Images", "ImageRegistry", "APICalls", "Rollouts", "Steering"]),
   Row("ImageRegistry", "AddOns", .pure, ["Base", "JSON", "Images"]),
   Row(
     "ImageRegistryServer", "AddOns", .shell,
@@ -246,6 +248,9 @@ let table = [
       "Base", "Linux", "JSON", "HTTP", "Transport", "Objects", "APICalls", "APIClient",
       "UsageReports",
     ]),
+
+  Row(
+    "Rollouts", "AddOns", .pure, ["Base", "JSON", "HTTP", "NetworkRecords", "Steering", "APICalls"]),
 
   Row("Series", "AddOns", .pure, ["Base", "Regex"]),
   Row("PromQL", "AddOns", .pure, ["Base", "Regex", "Series"]),
@@ -291,6 +296,7 @@ let table = [
       "ClusterDNS", "ServiceTable", "NetworkSource", "ServiceProxy", "NetworkRecords", "PKI",
       "Hosts", "Simulator", "IngressServer", "NetworkCheck", "Balancing", "APICalls", "APIClient",
       "PageServer",
+      "Rollouts", "Steering",
       "SeriesStorage", "Scraping", "TargetDiscovery", "Monitor",
       "GonePods", "UsageReports", "Demos",
       "AddOnBundles", "ImageRegistry", "ImageRegistryServer",
@@ -427,6 +433,7 @@ let tests: [(name: String, imports: [String])] = [
   ),
   ("SPDYTests", ["Base", "Deflate", "HTTP", "SPDY"]),
   ("ScrapingTests", ["Base", "HTTP", "Series", "SeriesStorage", "Scraping"]),
+  ("RolloutsTests", ["Base", "JSON", "APICalls", "Steering", "Rollouts"]),
   ("SeriesStorageTests", ["Base", "Series", "SeriesStorage"]),
   ("ServiceTableTests", ["Base", "IP", "EtcdAPI", "Netlink", "NetworkRecords", "ServiceTable"]),
   ("SimulationTests", ["Base", "EtcdAPI", "JSON", "Objects", "Raft", "Planning", "Simulator"]),

@@ -1,3 +1,5 @@
+public import APICalls
+
 /// An optional part of a cluster, which `keelson addon` enables and disables.
 ///
 /// To add one, define it in a file of the folder `Catalog` and list it in `AddOn.all`.
@@ -11,8 +13,15 @@ public struct AddOn: Sendable {
   public var packedPrograms: [PackedProgram] = []
   /// The add-on's process listens at this port, or at a free one if this one is taken.
   public var preferredPort: UInt16?
+  public var withdrawal: Withdrawal?
   /// Says what the add-on consists of in one cluster.
   public let bundle: @Sendable (AddOnContext) -> AddOnBundle
+
+  /// Undoes what the add-on's process has written into the user's objects, once it has ended.
+  public struct Withdrawal: Sendable {
+    public let collections: [FollowedCollection]
+    public let writes: @Sendable (ObjectCache) -> [APIWrite]
+  }
 
   /// A program of the host, and the Debian package that has it.
   public struct PackedProgram: Sendable {
@@ -20,7 +29,7 @@ public struct AddOn: Sendable {
     public let package: String
   }
 
-  public static let all: [AddOn] = [.monitoring, .registry]
+  public static let all: [AddOn] = [.monitoring, .registry, .rollouts]
 
   /// Every object that an add-on has made carries this label, with the add-on's name as its value.
   public static let label = "keelson.dev/addon"

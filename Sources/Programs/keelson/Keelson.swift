@@ -38,6 +38,7 @@ enum Keelson {
       .page,
       .gone,
       .top,
+      .rollout,
       .demo,
       .net,
       .image,

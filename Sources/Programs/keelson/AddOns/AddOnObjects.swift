@@ -49,6 +49,19 @@ struct AddOnObjects {
 
   // MARK: - Removal
 
+  func carryOut(_ withdrawal: AddOn.Withdrawal) async throws {
+    var cache = ObjectCache()
+    for collection in withdrawal.collections {
+      do {
+        cache.apply(.listed(try await api.list(collection.path)), to: collection)
+      } catch {
+        // An earlier run may have removed the definition of the kind.
+        guard error.status == 404 else { throw error }
+      }
+    }
+    for write in withdrawal.writes(cache) { _ = try await api.perform(write) }
+  }
+
   /// Removes those of the objects that are the add-on's own, the last one first, and returns those
   /// that have to stay. Only a purge takes claims.
   func remove(_ addresses: [ObjectAddress], purges: Bool) async throws -> [Kept] {

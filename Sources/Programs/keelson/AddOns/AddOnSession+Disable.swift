@@ -16,6 +16,7 @@ extension AddOnSession {
 
     try host.withdraw()
     try processes.stop(host.processName)
+    if let withdrawal = addOn.withdrawal { try await objects.carryOut(withdrawal) }
     let kept = try await objects.remove(record.objects, purges: purges)
     try await removeImages()
     try host.removeFiles(purges: purges)

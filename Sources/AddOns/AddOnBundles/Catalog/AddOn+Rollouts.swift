@@ -1,0 +1,78 @@
+import APICalls
+import JSON
+import Rollouts
+import Steering
+
+extension AddOn {
+  static let rollouts = AddOn(
+    name: "rollouts", version: 1, summary: "Blue-green and canary rollouts, with gates",
+    withdrawal: Withdrawal(
+      collections: FollowedCollection.ofRollouts, writes: RolloutController.withdrawal)
+  ) { context in
+    let steering = ObjectAddress(
+      "v1", "ConfigMap", namespace: SteeringOrder.switchNamespace, name: SteeringOrder.switchName)
+    return AddOnBundle(
+      objects: [RolloutParts.kind.definition, RolloutParts.editorsRole, steering.object()]
+        + rights(of: "rollouts", RolloutParts.rules),
+      process: AddOnProcess(
+        arguments: ["rollout", "controller", "--kubeconfig", context.kubeconfig]),
+      hints: [
+        "Try it:           kubectl annotate deployment NAME keelson.dev/strategy=canary",
+        "Steps and gates:  keelson help canaries",
+      ])
+  }
+}
+
+private enum RolloutParts: SchemaParts {
+  static var kind: CustomKind {
+    let scale: JSONValue = [
+      "specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.replicas",
+      "labelSelectorPath": ".status.selector",
+    ]
+    let spec = object([
+      "replicas": ["type": "integer", "minimum": 0, "default": 1], "selector": openObject(),
+      "template": openObject(), "strategy": openObject(), "workloadRef": openObject(),
+      "paused": truth, "minReadySeconds": integer, "revisionHistoryLimit": integer,
+      "progressDeadlineSeconds": integer,
+    ])
+    return CustomKind(
+      kind: "Rollout", shortNames: ["ro"], spec: spec, status: openObject(),
+      more: ["subresources": ["scale": scale], "additionalPrinterColumns": columns])
+  }
+
+  private static let columns: JSONValue = [
+    ["name": "Phase", "type": "string", "jsonPath": ".status.phase"],
+    ["name": "Available", "type": "integer", "jsonPath": ".status.availableReplicas"],
+    ["name": "Age", "type": "date", "jsonPath": ".metadata.creationTimestamp"],
+    ["name": "Message", "type": "string", "jsonPath": ".status.message"],
+  ]
+
+  private static let allOfRollouts: JSONValue = [
+    "apiGroups": ["keelson.dev"], "resources": ["rollouts", "rollouts/status", "rollouts/scale"],
+    "verbs": ["get", "list", "watch", "create", "update", "patch", "delete"],
+  ]
+
+  /// Whoever may edit a namespace's Deployments may also write and promote its Rollouts.
+  static var editorsRole: JSONValue {
+    let group = "rbac.authorization.k8s.io"
+    return ObjectAddress(group + "/v1", "ClusterRole", name: "keelson:rollouts:edit").object([
+      "metadata": ["labels": [group + "/aggregate-to-edit": "true"]], "rules": [allOfRollouts],
+    ])
+  }
+
+  static var rules: JSONValue {
+    func following(_ group: JSONValue, _ resource: JSONValue, and verbs: [JSONValue]) -> JSONValue {
+      ["apiGroups": [group], "resources": [resource], "verbs": .array(["list", "watch"] + verbs)]
+    }
+    return [
+      allOfRollouts, following("apps", "deployments", and: ["create", "patch"]),
+      following("apps", "replicasets", and: []), following("", "services", and: ["patch"]),
+      following("batch", "jobs", and: ["create", "delete"]),
+      ["apiGroups": [""], "resources": ["events"], "verbs": ["create"]],
+      [
+        "apiGroups": [""], "resources": ["services/proxy"], "resourceNames": ["prometheus:9090"],
+        "verbs": ["get"],
+      ],
+    ]
+  }
+}

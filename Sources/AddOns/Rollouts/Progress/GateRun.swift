@@ -1,0 +1,38 @@
+import Base
+
+/// The outcome of one query or Job, with a text for the user.
+enum Measurement: Hashable {
+  case good(String)
+  case bad(String)
+}
+
+/// One gate of an attempt, and how its measurements have gone.
+struct GateRun: Hashable {
+  let gate: Gate
+  /// The next measurement is taken at this time.
+  var due: WallTime
+  var passes = 0
+  var failures = 0
+  var lastResult = ""
+
+  var hasPassed: Bool { passes >= gate.count }
+  var hasFailed: Bool { failures > gate.failureLimit }
+
+  static func start(_ gates: [Gate], at now: WallTime) -> [GateRun] {
+    gates.map { GateRun(gate: $0, due: now.adding($0.initialDelay)) }
+  }
+
+  mutating func take(_ measurement: Measurement, at now: WallTime) {
+    switch measurement {
+    case .good(let text): (passes, lastResult) = (passes + 1, text)
+    case .bad(let text): (failures, lastResult) = (failures + 1, text)
+    }
+    due = now.adding(gate.interval)
+  }
+}
+
+extension WallTime {
+  func adding(_ time: Duration) -> WallTime {
+    WallTime(milliseconds: milliseconds + time.milliseconds)
+  }
+}

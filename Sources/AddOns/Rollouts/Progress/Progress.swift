@@ -1,0 +1,100 @@
+import Base
+
+/// Says which version of a Deployment serves, and which is being tried. A version is named by the
+/// hash of its template.
+///
+///                  a new template             the last step
+///     stable only ----------------> attempt ----------------> the previous version stands by
+///          ^                           | a gate fails, or abort               | its time is over
+///          +--- template put back -----+--------------------------------------+
+///
+/// This is all the state that there is. It lies in a Rollout's status, and weights, sizes and Jobs
+/// follow from it.
+struct Progress: Hashable {
+  /// This version keeps all its pods, so that it can take all connections back at any moment.
+  var stable: String
+  var attempt: Attempt?
+  /// This version was stable before, and `undo` returns to it.
+  var previous: String?
+  /// The previous version keeps its pods until then.
+  var standbyEnd: WallTime?
+  /// The Deployment still has this version's template, and is to get that of `wanted` back.
+  var withdrawn: String?
+  /// The reason why the last attempt was taken back.
+  var failure: String?
+
+  var wanted: String { attempt?.candidate ?? stable }
+
+  /// The size of each version in percent of the replicas.
+  var percents: [String: Int64] {
+    var percents: [String: Int64] = [stable: 100]
+    if let attempt { percents[attempt.candidate] = Int64(attempt.percent) }
+    if let previous, standbyEnd != nil { percents[previous] = 100 }
+    return percents
+  }
+
+  /// Tells whether the stable version is alone, so that neither weights nor sizes are needed.
+  func isSettled(in workload: Workload) -> Bool {
+    attempt == nil && withdrawn == nil && standbyEnd == nil
+      && workload.sets.allSatisfy { $0.hash == stable || !$0.hasPods }
+  }
+
+  /// Returns the weight of each version that has pods or may get some, at the named Service.
+  func weights(at service: String, in workload: Workload) -> [String: UInt8] {
+    var weights: [String: UInt8] = [:]
+    for set in workload.sets where set.hasPods { weights[set.hash] = 0 }
+    let share = attempt.map { $0.strategy.previewService == service ? 100 : $0.weight } ?? 0
+    weights[wanted] = UInt8(share)
+    weights[stable] = UInt8(100 - share)
+    return weights
+  }
+
+  // MARK: - Moving on
+
+  /// Follows the Deployment's template, the gates and the clock.
+  mutating func advance(_ workload: Workload, now: WallTime) {
+    if let end = standbyEnd, end <= now { standbyEnd = nil }
+    if let target = workload.target, target != withdrawn {
+      withdrawn = nil
+      if target != wanted { turn(to: target, in: workload, now: now) }
+    }
+    switch attempt?.advance(workload, now: now) {
+    case nil, .underWay: break
+    case .failed(let reason): takeBack(because: reason, in: workload)
+    case .succeeded:
+      standbyEnd = attempt.map { now.adding($0.strategy.standby) }
+      (previous, stable, attempt) = (stable, wanted, nil)
+    }
+  }
+
+  mutating func grant(_ request: RolloutRequest, in workload: Workload, now: WallTime) {
+    switch request {
+    case .promote:
+      attempt?.endPause()
+      failure = nil
+    case .promoteFully: attempt?.skipToEnd()
+    case .abort: takeBack(because: "it was aborted", in: workload)
+    case .undo:
+      guard let goal = attempt == nil ? previous : stable, workload[goal] != nil else { return }
+      let left = wanted
+      turn(to: goal, in: workload, now: now)
+      attempt?.skipToEnd()
+      if wanted != left { withdrawn = left }
+    }
+  }
+
+  private mutating func turn(to version: String, in workload: Workload, now: WallTime) {
+    (attempt, failure) = (nil, nil)
+    guard version != stable, case .success(let strategy) = workload.strategy else { return }
+    attempt = Attempt(candidate: version, strategy: strategy, startTime: now)
+    // The way back has to be quick, and a stable version that serves nobody needs no protection.
+    let standsBy = version == previous && standbyEnd != nil
+    if standsBy || workload[stable]?.available == 0 { attempt?.skipToEnd() }
+  }
+
+  private mutating func takeBack(because reason: String, in workload: Workload) {
+    guard let candidate = attempt.take()?.candidate else { return }
+    withdrawn = candidate
+    failure = "\(workload.name(of: candidate)) was taken back: \(reason)"
+  }
+}

@@ -1,0 +1,78 @@
+import JSON
+
+/// A check that a new version has to pass. Argo Rollouts calls it a metric.
+struct Gate: Hashable {
+  let name: String
+  let check: Check
+  let initialDelay: Duration
+  let interval: Duration
+  /// The gate has passed after so many good measurements.
+  let count: Int
+  /// The gate has failed after more bad measurements than these.
+  let failureLimit: Int
+
+  enum Check: Hashable {
+    case query(String, SuccessCondition)
+    /// A Job with this spec has to complete. It runs once.
+    case job(JSONValue)
+  }
+
+  /// Reads the gates of an analysis, which may have these other fields.
+  static func all(in analysis: StrategyField, beside others: [String] = [])
+    throws(StrategyError) -> [Gate]
+  {
+    if analysis["templates"].isGiven {
+      throw analysis["templates"].mistake("write the template's list `metrics` in its place")
+    }
+    try analysis.allow(["metrics"] + others)
+    let gates = try analysis["metrics"].elements().map(Gate.init)
+    guard !gates.isEmpty else { throw analysis["metrics"].mistake("expected at least one gate") }
+    return gates
+  }
+
+  private init(_ field: StrategyField) throws(StrategyError) {
+    let (provider, shared) = (field["provider"], ["name", "provider", "initialDelay"])
+    if try provider.choice(among: ["prometheus", "job"]) == "job" {
+      try field.allow(shared)
+      try provider["job"].allow(["spec"])
+      let spec = provider["job"]["spec"]
+      guard spec["template"].isGiven else { throw spec.mistake("expected the spec of a Job") }
+      check = .job(spec.value)
+    } else {
+      try field.allow(shared + ["successCondition", "interval", "count", "failureLimit"])
+      try provider["prometheus"].allow(["query"])
+      let query = provider["prometheus"]["query"]
+      guard try !Placeholders().fill(query.text()).contains("{{") else {
+        throw query.mistake("the placeholders are {{canary}}, {{stable}} and {{namespace}}")
+      }
+      check = try .query(query.text(), SuccessCondition(field["successCondition"]))
+    }
+    name = try field["name"].text()
+    initialDelay = try field["initialDelay"].duration() ?? .zero
+    interval = try field["interval"].duration() ?? .seconds(5)
+    guard interval >= .seconds(1) else { throw field["interval"].mistake("expected at least 1s") }
+    count = try field["count"].number(in: 1...100_000, or: 1)
+    failureLimit = try field["failureLimit"].number(in: 0...100_000, or: 0)
+  }
+}
+
+/// The names that a gate's query or Job may use between double braces.
+struct Placeholders {
+  /// These two are names of ReplicaSets, with which the names of their pods begin.
+  var canary = ""
+  var stable = ""
+  var namespace = ""
+
+  func fill(_ text: String) -> String {
+    text.replacing("{{canary}}", with: canary).replacing("{{stable}}", with: stable)
+      .replacing("{{namespace}}", with: namespace)
+  }
+
+  func fill(within json: JSONValue) -> JSONValue {
+    if let text = json.string { return .string(fill(text)) }
+    if let elements = json.array { return .array(elements.map(fill(within:))) }
+    guard var object = json.object else { return json }
+    for member in object.members { object[member.name] = fill(within: member.value) }
+    return .object(object)
+  }
+}
