@@ -18,6 +18,12 @@ extension Inquiry {
       !isServing($0) || $0.pod?.untilAvailable(minReadySeconds: minReady, now: now) != .zero
     }
     let available = active.count - unavailable.count
+    let progress = Conditions(status)["Progressing"]
+    if progress?["reason"]?.string == Rollout.steeredReason, unavailable.isEmpty,
+      !Conditions(status).holds("ReplicaFailure"), let message = progress?["message"]?.string
+    {
+      return Explanation("\(workload.title) follows its strategy (\(message))")
+    }
     let updated = kind == .deployment ? status?["updatedReplicas"]?.int64 ?? 0 : wanted
     var state = "has \(available) of \(counted(wanted, "pod")) available"
     if available >= wanted {
