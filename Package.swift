@@ -227,7 +227,7 @@ let table = [
 
   Row(
     "AddOnBundles", "AddOns", .pure,
-    ["Base", "JSON", "Images", "ImageRegistry", "APICalls", "Rollouts", "Steering"]),
+    ["Base", "JSON", "Images", "ImageRegistry", "APICalls", "Rollouts"]),
   Row("ImageRegistry", "AddOns", .pure, ["Base", "JSON", "Images"]),
   Row(
     "ImageRegistryServer", "AddOns", .shell,
@@ -250,7 +250,8 @@ let table = [
     ]),
 
   Row(
-    "Rollouts", "AddOns", .pure, ["Base", "JSON", "HTTP", "NetworkRecords", "Steering", "APICalls"]),
+    "Rollouts", "AddOns", .pure,
+    ["Base", "JSON", "HTTP", "NetworkRecords", "Steering", "APICalls"]),
 
   Row("Series", "AddOns", .pure, ["Base", "Regex"]),
   Row("PromQL", "AddOns", .pure, ["Base", "Regex", "Series"]),
@@ -433,7 +434,7 @@ let tests: [(name: String, imports: [String])] = [
   ),
   ("SPDYTests", ["Base", "Deflate", "HTTP", "SPDY"]),
   ("ScrapingTests", ["Base", "HTTP", "Series", "SeriesStorage", "Scraping"]),
-  ("RolloutsTests", ["Base", "JSON", "APICalls", "Steering", "Rollouts"]),
+  ("RolloutsTests", ["Base", "JSON", "APICalls", "Rollouts"]),
   ("SeriesStorageTests", ["Base", "Series", "SeriesStorage"]),
   ("ServiceTableTests", ["Base", "IP", "EtcdAPI", "Netlink", "NetworkRecords", "ServiceTable"]),
   ("SimulationTests", ["Base", "EtcdAPI", "JSON", "Objects", "Raft", "Planning", "Simulator"]),

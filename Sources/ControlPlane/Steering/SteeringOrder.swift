@@ -5,7 +5,7 @@ import JSON
 ///
 /// This is the contract between the core and a controller of rollouts outside of it. A Deployment
 /// is steered while it has `strategyAnnotation` and the ConfigMap `switchName` exists. A new
-/// template then gets a ReplicaSet, but no pod until an order says so. When either goes, an ordinary
+/// template then gets a ReplicaSet, but no pod until an order says so. When either goes, a plain
 /// rolling update takes over from wherever the rollout stands.
 public struct SteeringOrder: Hashable, Sendable {
   /// The size of each set in percent of `spec.replicas`, by its `pod-template-hash`. So scaling

@@ -1,7 +1,6 @@
 import APICalls
 import JSON
 import Rollouts
-import Steering
 
 extension AddOn {
   static let rollouts = AddOn(
@@ -9,10 +8,9 @@ extension AddOn {
     withdrawal: Withdrawal(
       collections: FollowedCollection.ofRollouts, writes: RolloutController.withdrawal)
   ) { context in
-    let steering = ObjectAddress(
-      "v1", "ConfigMap", namespace: SteeringOrder.switchNamespace, name: SteeringOrder.switchName)
+    let steering = ObjectAddress.steeringSwitch.object()
     return AddOnBundle(
-      objects: [RolloutParts.kind.definition, RolloutParts.editorsRole, steering.object()]
+      objects: [RolloutParts.kind.definition, RolloutParts.editorsRole, steering]
         + rights(of: "rollouts", RolloutParts.rules),
       process: AddOnProcess(
         arguments: ["rollout", "controller", "--kubeconfig", context.kubeconfig]),

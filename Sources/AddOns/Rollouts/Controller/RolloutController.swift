@@ -60,8 +60,9 @@ public struct RolloutController: Controller {
   }
 
   public mutating func planEnded(for subject: String, failure: APIFailure?) {
-    // Any other failure passes by itself.
-    let isRefusal = [400, 403, 422].contains(failure?.status)
+    // The API answers 500 to an apply with a misspelled field. Other failures pass by themselves.
+    let isMisspelled = failure?.description.contains("failed to create typed patch") == true
+    let isRefusal = isMisspelled || [400, 403, 422].contains(failure?.status)
     replies.refusals[subject] = isRefusal ? failure?.description : nil
   }
 

@@ -22,6 +22,16 @@ struct ServiceWeights {
       let neighbours = byNamespace[service.namespace] ?? []
       weigh(service, for: neighbours.filter { $0.workload?.isBehind(service) == true })
     }
+    for pair in busy { checkPreview(of: pair, in: cache) }
+  }
+
+  /// With a misspelled name the real preview would lead to the stable version, and pass any gate.
+  private mutating func checkPreview(of pair: RolloutPair, in cache: ObjectCache) {
+    guard let name = pair.progress?.attempt?.strategy.previewService else { return }
+    let service = cache.object(of: .services, named: name, in: pair.rollout.namespace)
+    guard pair.workload?.isBehind(service ?? .null) == false else { return }
+    obstacles[pair.rollout.uid] =
+      "no Service \(name) selects the pods; create it, or abort and mend the strategy"
   }
 
   private mutating func weigh(_ service: JSONValue, for pairs: [RolloutPair]) {

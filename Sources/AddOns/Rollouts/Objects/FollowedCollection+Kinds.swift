@@ -1,5 +1,12 @@
 public import APICalls
 import JSON
+import Steering
+
+extension ObjectAddress {
+  /// Deployments wait for orders while this object exists.
+  public static let steeringSwitch = Self(
+    "v1", "ConfigMap", namespace: SteeringOrder.switchNamespace, name: SteeringOrder.switchName)
+}
 
 /// The collections that rollouts are made of.
 extension FollowedCollection {

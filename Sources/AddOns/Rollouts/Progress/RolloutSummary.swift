@@ -19,11 +19,12 @@ public struct RolloutSummary: Hashable, Sendable {
   }
 
   /// Reads a Rollout's status. Returns nil while the controller has not yet seen its request, its
-  /// spec, or this generation of its Deployment.
+  /// spec, or this generation of its Deployment, and while it is putting a template back.
   public init?(of rollout: JSONValue, deploymentGeneration: Int64) {
     guard let status = rollout["status"], status["request"]?.string == nil, rollout.isObserved,
       status["workloadObservedGeneration"]?.int64 ?? 0 >= deploymentGeneration,
-      let phase = status["phase"]?.string.flatMap(Phase.init)
+      let phase = status["phase"]?.string.flatMap(Phase.init),
+      phase == .degraded || status["withdrawnRS"]?.string == nil
     else { return nil }
     self.init(phase, status["message"]?.string ?? "")
   }

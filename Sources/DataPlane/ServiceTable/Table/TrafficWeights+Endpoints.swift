@@ -1,7 +1,7 @@
 public import IP
 public import NetworkRecords
 
-/// Turns the weights of groups into weights of endpoints, which nftables, IPVS and haproxy all take.
+/// Turns the weights of groups into weights of endpoints, for nftables, IPVS and haproxy alike.
 extension TrafficWeights {
   /// haproxy takes no greater weight.
   private static let endpointWeightMax = 256

@@ -6,6 +6,7 @@ import HTTP
 import JSON
 import Rollouts
 import Steering
+import Transport
 
 /// The calls of one `keelson rollout` command about one Rollout.
 struct RolloutSession {
@@ -33,7 +34,9 @@ struct RolloutSession {
     let metadata = try await api.get(deployment.path)?["metadata"]
     generation = metadata?["generation"]?.int64 ?? 0
 
-    guard let found = try await api.get(address.watchPath)?["items"]?.array else {
+    // The kind outlives the add-on if it has objects. Not every user may read the switch.
+    let isOff = try await api.send("GET", ObjectAddress.steeringSwitch.path).status.rawValue == 404
+    guard !isOff, let found = try await api.get(address.watchPath)?["items"]?.array else {
       throw UpFailure("the add-on is not enabled", advice: "keelson addon enable rollouts")
     }
     if found.isEmpty, metadata?["annotations"]?[SteeringOrder.strategyAnnotation]?.string == nil {
