@@ -231,6 +231,29 @@ class Choice(Case):
         self.assertEqual(self.reached(rig.client, self.address), {rig.a})
 
 
+class Weights(Case):
+    def weigh(self, stable, canary):
+        front, pods = self.service(rig.a, rig.b, rig.c)
+        weights = f"track: stable={stable}, canary={canary}"
+        front["metadata"]["annotations"] = {"keelson.dev/weights": weights}
+        pods["metadata"]["annotations"] = {"keelson.dev/endpoint-groups": "stable,stable,canary"}
+        proxy.load([front, pods])
+
+    def test_a_group_gets_the_share_of_its_weight(self):
+        self.weigh(stable=20, canary=80)
+        hosts = [rig.ask(rig.client, self.address, 80).host for _ in range(300)]
+        # Random draws miss this bound once in 10^7 times.
+        self.assertAlmostEqual(hosts.count(rig.c), 240, delta=39)
+        self.assertEqual(set(hosts), {rig.a, rig.b, rig.c})
+
+    def test_a_group_of_weight_0_gets_no_new_connection_and_keeps_its_old_ones(self):
+        self.weigh(stable=0, canary=100)
+        with rig.connect(rig.client, self.address) as connection:
+            self.weigh(stable=100, canary=0)
+            self.assertEqual(self.reached(rig.client, self.address, 80), {rig.a, rig.b})
+            self.assertEqual(connection.exchange().host, rig.c)
+
+
 class Changes(Case):
     def test_no_connection_fails_while_a_deployment_rolls(self):
         # The tables are those of `maxSurge: 1`. A pod listens only while it may get traffic.

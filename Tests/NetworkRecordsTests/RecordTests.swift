@@ -85,7 +85,21 @@ import Testing
     (balanced.restrictedAddresses, balanced.healthCheckPort) = ([address], 5)
     balanced.sourceRanges = [IPRange(only: address)]
     let dual = NodeRecord(addresses: [second], podRanges: [IPRange(second, prefixLength: 64)])
+    var (weighted, grouped) = (service, slice)
+    weighted.weights = TrafficWeights("l: b=5, a=95")
+    grouped.endpoints[0].group = "a"
     let cases: [(NetworkChange, Bytes, [UInt8])] = [
+      (
+        .service(web, weighted), "/network/services/default/web",
+        [
+          1, 1, 9, 0, 1, 1, 112, 17, 172, 2, 0, 0, 0, 1, 0, 2, 1, 7, 0, 0, 0, 0, 0, 1, 1, 108, 2, 1,
+          97, 1, 98, 95, 5,
+        ]
+      ),
+      (
+        .endpoints(web, slice: "s", grouped), "/network/endpoints/default/web/s",
+        [1, 0, 1, 0, 9, 0, 1, 1, 110, 0, 0, 1, 1, 1, 97]
+      ),
       (
         .service(web, balanced), "/network/services/default/web",
         [1, 1, 9, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1, 3, 4, 0, 1, 0, 9, 1, 0, 9, 32, 1, 5]

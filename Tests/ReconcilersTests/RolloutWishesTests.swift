@@ -85,6 +85,33 @@ private struct Painters {
   let red = "v1 red AAAA"
 
   @Test(arguments: 1...2 as ClosedRange<UInt64>)
+  func `a steered template gets pods by order alone, until the switch goes`(seed: UInt64) throws {
+    var app = Painters(seed, wishes: ["strategy"])
+    if app.world.truth[ObjectKey(.namespace, name: "kube-system")] == nil {
+      app.world.create([
+        "apiVersion": "v1", "kind": "Namespace", "metadata": ["name": "kube-system"],
+      ])
+    }
+    app.world.create([
+      "apiVersion": "v1", "kind": "ConfigMap",
+      "metadata": ["name": "deployment-steering", "namespace": "kube-system"],
+    ])
+    app.wish("steering", #"{"version": 1, "percents": {"of-another-cluster": 100}}"#)
+    #expect(app.pods() == [red: 3])
+    app.set(image: "v2")
+    #expect(app.pods() == [red: 3])
+    let sizes = app.world.truth.objects(.replicaSet).compactMap(OwnedReplicaSet.init)
+      .map { #""\#($0.hash)": \#($0.isActive ? 100 : 25)"# }.joined(separator: ",")
+    app.wish("steering", .string(#"{"version": 1, "percents": {\#(sizes)}}"#))
+    #expect(app.pods(after: 1000) == [red: 3, "v2 red AAAA": 1])
+    app.world.edit(Painters.web, ["spec", "replicas"], 5)
+    #expect(app.pods() == [red: 5, "v2 red AAAA": 2])
+    let steering = try #require(app.world.truth[Rollout.steeringSwitch])
+    app.world.apply(Step([.delete(steering, DeleteOptions())]))
+    #expect(app.pods() == ["v2 red AAAA": 5])
+  }
+
+  @Test(arguments: 1...2 as ClosedRange<UInt64>)
   func `configuration goes to a canary, then to all, and comes back with its revision`(seed: UInt64)
   {
     var app = Painters(seed, wishes: [rolls])
