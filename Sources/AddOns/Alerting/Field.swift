@@ -41,6 +41,28 @@ struct Field {
     }
   }
 
+  /// Returns a duration, or nil if there is none or a wrong one, which is added to `mistakes`.
+  func milliseconds(atLeast least: Int64 = 0, mistakes: inout [Mistake]) -> Int64? {
+    do {
+      return try milliseconds(atLeast: least)
+    } catch {
+      mistakes.append(error.causing("The default is used"))
+      return nil
+    }
+  }
+
+  /// Returns a mistake for each member that is not among the known ones.
+  func unsupported(beside known: [String]) -> [Mistake] {
+    names.filter { !known.contains($0) }.map {
+      self[$0].mistake("is not supported; these are: \(known.joined(separator: ", "))")
+    }
+  }
+
+  /// Tells the author that the members which are not among the known ones have no effect.
+  func ignored(beside known: [String]) -> [Mistake] {
+    unsupported(beside: known).map { $0.causing("The field is ignored") }
+  }
+
   func mistake(_ reason: String) -> Mistake { Mistake(path: path, reason: reason) }
 }
 
@@ -50,4 +72,9 @@ public struct Mistake: Error, Equatable, Sendable, CustomStringConvertible {
   let reason: String
 
   public var description: String { "\(path): \(reason)" }
+
+  /// Adds a sentence that says what the monitor does about the mistake.
+  func causing(_ consequence: String) -> Mistake {
+    Mistake(path: path, reason: "\(reason). \(consequence).")
+  }
 }

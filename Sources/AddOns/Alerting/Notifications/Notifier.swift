@@ -39,7 +39,8 @@ struct Notifier: Sendable {
         groups[webhook.key, default: [:]][labels, default: empty].alerts[alert.labels] = alert
       }
     }
-    let changes = webhooks.map {
+    // A configuration whose top route is wrong gets no alerts, which must not read as resolved.
+    let changes = routings.filter(\.hasRoutes).flatMap(\.webhooks).map {
       outboxes[$0.key, default: Outbox()].update(to: groups[$0.key] ?? [:], for: $0, now: now)
     }
     return changes.contains(true)

@@ -1,4 +1,3 @@
-import Base
 import JSON
 import Series
 
@@ -15,15 +14,17 @@ struct Routing: Sendable {
   init(_ object: JSONValue, mistakes: inout [Mistake]) {
     origin = Origin(object)
     let spec = Field(path: "spec", value: object["spec"] ?? .null)
-    mistakes += spec.unsupported(beside: ["route", "receivers"])
+    mistakes += spec.ignored(beside: ["route", "receivers"])
     for receiver in spec["receivers"].elements { add(receiver, mistakes: &mistakes) }
     do {
-      root = try Route(spec["route"], below: nil, receivers: Set(receivers.keys))
+      root = try Route(
+        spec["route"], below: nil, receivers: Set(receivers.keys), mistakes: &mistakes)
     } catch {
-      mistakes.append(error)
+      mistakes.append(error.causing("This AlertmanagerConfig notifies nobody"))
     }
   }
 
+  var hasRoutes: Bool { root != nil }
   var webhooks: [Webhook] { receivers.valuesByKey.flatMap { $0 } }
 
   /// Lists where an alert goes. A namespace hears of the alerts about it, and of its own rules.
@@ -38,87 +39,18 @@ struct Routing: Sendable {
   private mutating func add(_ receiver: Field, mistakes: inout [Mistake]) {
     let name = receiver["name"].text
     var webhooks: [Webhook] = []
-    mistakes += receiver.unsupported(beside: ["name", "webhookConfigs"])
+    mistakes += receiver.ignored(beside: ["name", "webhookConfigs"])
     for (index, field) in receiver["webhookConfigs"].elements.enumerated() {
+      mistakes += field.ignored(beside: Webhook.fields)
       do {
         webhooks.append(try Webhook(field, origin: origin, receiver: name, index: index))
       } catch {
-        mistakes.append(error)
+        mistakes.append(error.causing("This webhook is not called"))
       }
     }
     if receivers.updateValue(webhooks, forKey: name) != nil {
-      mistakes.append(receiver["name"].mistake("each receiver needs a name of its own"))
-    }
-  }
-}
-
-/// One node of the tree. It inherits from its parent all but the matchers and `continue`.
-struct Route: Sendable {
-  let receiver: String
-  let repeatMilliseconds: Int64?
-  private let groupBy: [String]
-  private let matchers: [LabelMatcher]
-  private let continues: Bool
-  private var children: [Route] = []
-
-  /// In `groupBy` this stands for all labels, so that each alert is a group by itself.
-  private static let allLabels = "..."
-  private static let fields = [
-    "receiver", "matchers", "routes", "continue", "groupBy", "groupWait", "groupInterval",
-    "repeatInterval", "muteTimeIntervals", "activeTimeIntervals",
-  ]
-
-  init(_ field: Field, below parent: Route?, receivers: Set<String>) throws(Mistake) {
-    receiver = field["receiver"].value.string ?? parent?.receiver ?? ""
-    guard receivers.contains(receiver) else {
-      throw field["receiver"].mistake("\(GoText.quoted(receiver)) is not among spec.receivers")
-    }
-    repeatMilliseconds =
-      try field["repeatInterval"].milliseconds(atLeast: 1000) ?? parent?.repeatMilliseconds
-    let inherited = parent?.groupBy ?? [Self.allLabels]
-    groupBy = field["groupBy"].isSet ? field["groupBy"].elements.map(\.text) : inherited
-    matchers = try field["matchers"].elements.map(Self.matcher)
-    // A route that overlooked a misspelt `matchers` would take every alert.
-    if let mistake = field.unsupported(beside: Self.fields).first { throw mistake }
-    continues = field["continue"].value == true
-    for child in field["routes"].elements {
-      children.append(try Route(child, below: self, receivers: receivers))
-    }
-  }
-
-  /// An alert goes to the first child that matches, and stays here if none does.
-  func ends(for labels: Labels) -> [Route] {
-    guard matchers.allSatisfy({ $0.accepts(labels[$0.name]) }) else { return [] }
-    var found: [Route] = []
-    for child in children {
-      let ends = child.ends(for: labels)
-      found += ends
-      if !ends.isEmpty, !child.continues { break }
-    }
-    return found.isEmpty ? [self] : found
-  }
-
-  func groupLabels(of labels: Labels) -> Labels {
-    groupBy.contains(Self.allLabels) ? labels : Labels(groupBy.map { ($0, labels[$0]) })
-  }
-
-  private static func matcher(_ field: Field) throws(Mistake) -> LabelMatcher {
-    guard field["name"].isSet else {
-      throw field.mistake("write a matcher as {name: ..., value: ...}")
-    }
-    let sign = field["matchType"].value.string ?? (field["regex"].value == true ? "=~" : "=")
-    guard let relation = LabelMatcher.Relation(rawValue: sign) else {
-      throw field["matchType"].mistake("must be one of =, !=, =~ and !~")
-    }
-    return try field["value"].parsed { try LabelMatcher(field["name"].text, relation, $0) }
-  }
-}
-
-extension Field {
-  /// Names each member that is not among the known ones, lest its author count on it.
-  func unsupported(beside known: [String]) -> [Mistake] {
-    names.filter { !known.contains($0) }.map {
-      self[$0].mistake("is not supported; these are: \(known.joined(separator: ", "))")
+      let mistake = receiver["name"].mistake("each receiver needs a name of its own")
+      mistakes.append(mistake.causing("The earlier one is not called"))
     }
   }
 }

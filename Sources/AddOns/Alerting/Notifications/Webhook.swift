@@ -15,6 +15,8 @@ public struct Webhook: Sendable {
   /// The URL is that of an Alertmanager's own API, which takes a plain list of alerts.
   let isAlertmanager: Bool
 
+  static let fields = ["url", "urlSecret", "sendResolved", "maxAlerts", "httpConfig"]
+
   /// A post ends in one of these ways.
   public enum Answer: Sendable {
     case status(Int)

@@ -25,6 +25,10 @@ struct Rule: Sendable {
     var annotations: [(name: String, template: Template)] = []
   }
 
+  static let fields = [
+    "record", "alert", "expr", "for", "keep_firing_for", "labels", "annotations",
+  ]
+
   init(_ rule: Field, in group: Field) {
     isAlerting = rule["record"].text.isEmpty
     name = rule[isAlerting ? "alert" : "record"].text

@@ -11,33 +11,37 @@ struct RuleGroup: Sendable {
   let limit: Int
   private(set) var rules: [Rule] = []
 
+  private static let fields = ["name", "interval", "labels", "limit", "query_offset", "rules"]
+
   var key: String { "\(origin)/\(name)" }
 
-  /// Reads a PrometheusRule. A group with a mistake in its own fields is left out.
+  /// Reads a PrometheusRule. A wrong interval does not end a group, since that would resolve its
+  /// alerts.
   static func groups(in object: JSONValue, mistakes: inout [Mistake]) -> [RuleGroup] {
     var groups: [RuleGroup] = []
     var names: Set = [""]
     for field in Field(path: "spec", value: object["spec"] ?? .null)["groups"].elements {
-      do throws(Mistake) {
-        guard names.insert(field["name"].text).inserted else {
-          throw field["name"].mistake("each group needs a name of its own")
-        }
-        groups.append(try RuleGroup(field, origin: Origin(object)))
-      } catch {
-        mistakes.append(error)
+      if names.insert(field["name"].text).inserted {
+        groups.append(RuleGroup(field, origin: Origin(object), mistakes: &mistakes))
+      } else {
+        let mistake = field["name"].mistake("each group needs a name of its own")
+        mistakes.append(mistake.causing("This group is not evaluated"))
       }
     }
     return groups
   }
 
-  private init(_ group: Field, origin: Origin) throws(Mistake) {
+  private init(_ group: Field, origin: Origin, mistakes: inout [Mistake]) {
+    mistakes += group.ignored(beside: Self.fields)
     self.origin = origin
     name = group["name"].text
-    intervalMilliseconds = try group["interval"].milliseconds(atLeast: 1000) ?? 30_000
-    offsetMilliseconds = try group["query_offset"].milliseconds() ?? 0
+    intervalMilliseconds =
+      group["interval"].milliseconds(atLeast: 1000, mistakes: &mistakes) ?? 30_000
+    offsetMilliseconds = group["query_offset"].milliseconds(mistakes: &mistakes) ?? 0
     limit = Int(group["limit"].value.int64 ?? 0)
     var counts: [String: Int] = [:]
     for field in group["rules"].elements {
+      mistakes += field.ignored(beside: Rule.fields)
       var rule = Rule(field, in: group)
       let earlier = counts[rule.key] ?? 0
       counts[rule.key] = earlier + 1
