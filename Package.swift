@@ -440,7 +440,7 @@ let tests: [(name: String, imports: [String])] = [
     "StoreServerTests",
     ["Base", "Linux", "Crypto", "EventLoop", "EtcdAPI", "KVStore", "Member", "StoreServer"]
   ),
-  ("TargetDiscoveryTests", ["Base", "JSON", "Series", "Scraping", "TargetDiscovery"]),
+  ("TargetDiscoveryTests", ["Base", "IP", "JSON", "Series", "Scraping", "TargetDiscovery"]),
   ("TidyTests", []),
   ("TransportTests", ["Base", "Linux", "HTTP", "Crypto", "EventLoop", "Transport"]),
   ("UsageReportsTests", ["Base", "JSON", "GonePods", "UsageReports"]),

@@ -14,6 +14,8 @@ from test_monitor import query
 
 PROXY = "/api/v1/namespaces/keelson-monitoring/services/prometheus:9090/proxy"
 SERVER = "http://127.0.0.1:9090"
+# The laboratory's host has this address on the bridge of its nodes.
+HOST = "10.243.0.1"
 # The pod offers a metric, and is a webhook that adds what it gets to a file.
 SHOP = r"""
 mkdir -p /tmp/www/cgi-bin && cd /tmp/www && touch /tmp/heard
@@ -32,10 +34,11 @@ RULES = [
 
 
 class Pager(http.server.BaseHTTPRequestHandler):
-    """Keeps the messages that come with the right token."""
+    """Keeps the paths of all posts, and the messages that come with the right token."""
 
     def do_POST(self):
         message = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        self.server.paths.append(self.path)
         is_known = self.headers["Authorization"] == "Bearer sesame"
         if is_known:
             self.server.messages.append(message)
@@ -61,11 +64,11 @@ class Alerts(lab.Case):
     def until(self, holds):
         return lab.until(holds, lambda: "alerts:\n" + self.cluster.log("addon-monitoring"))
 
-    def apply(self, version, kind, **spec):
+    def apply(self, version, kind, *flags, **spec):
         manifest = {"apiVersion": f"monitoring.coreos.com/{version}", "kind": kind,
                     "metadata": {"name": "shop"}, "spec": spec}
-        self.kubectl("apply", "-f-", input=json.dumps(manifest))
-        self.addCleanup(self.kubectl, "delete", kind, "shop")
+        self.kubectl("apply", "-f-", *flags, input=json.dumps(manifest))
+        self.addCleanup(self.kubectl, "delete", kind, "shop", *flags)
 
     def await_event(self, kind, words):
         self.until(lambda: words in self.kubectl("describe", kind, "shop").stdout)
@@ -76,20 +79,25 @@ class Alerts(lab.Case):
     def heard_by_shop(self):
         return [json.loads(line) for line in self.in_shop("cat /tmp/heard").splitlines()]
 
+    def serve(self, address, tls=None):
+        server = self.enterContext(http.server.HTTPServer((address, 0), Pager))
+        if tls:
+            server.socket = tls.wrap_socket(server.socket, server_side=True)
+        server.messages, server.paths = [], []
+        threading.Thread(target=server.serve_forever, args=[0.05]).start()
+        self.addCleanup(server.shutdown)
+        return server
+
     def start_pager(self):
         """Serves HTTPS, puts the way there into a Secret, and returns the list of messages."""
         folder = Path(self.enterContext(tempfile.TemporaryDirectory(dir=lab.SCRATCH)))
         lab.run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=pager",
-                "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", "key", "-out", "crt",
+                "-addext", f"subjectAltName=IP:{HOST}", "-keyout", "key", "-out", "crt",
                 cwd=folder)
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(folder / "crt", folder / "key")
-        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Pager))
-        server.socket = tls.wrap_socket(server.socket, server_side=True)
-        server.messages = []
-        threading.Thread(target=server.serve_forever, args=[0.05]).start()
-        self.addCleanup(server.shutdown)
-        data = {"url": f"https://127.0.0.1:{server.server_port}/\n", "token": "wrong",
+        server = self.serve(HOST, tls)
+        data = {"url": f"https://{HOST}:{server.server_port}/\n", "token": "wrong",
                 "ca": (folder / "crt").read_text()}
         self.create({"kind": "Secret", "metadata": {"name": "pager"}, "stringData": data})
         return server.messages
@@ -127,6 +135,21 @@ class Alerts(lab.Case):
         self.assertEqual(self.heard_by_shop(), paged)
         self.assertEqual(paged[0]["commonAnnotations"], {"summary": "1.5k orders wait"})
         self.assertEqual(query(SERVER, 'ALERTS{alertname="LongQueue"}'), [])
+
+    def test_only_the_namespace_of_the_add_on_may_call_the_loopback(self):
+        pager = self.serve("127.0.0.1")
+        for namespace in self.namespace, "keelson-monitoring":
+            webhooks = [{"url": f"http://{host}:{pager.server_port}/{namespace}"}
+                        for host in ("127.0.0.1", "localhost")]
+            self.apply("v1alpha1", "AlertmanagerConfig", f"--namespace={namespace}",
+                       route={"receiver": "team"},
+                       receivers=[{"name": "team", "webhookConfigs": webhooks}])
+        rule = {"alert": "Always", "expr": "vector(1)"}
+        self.apply("v1", "PrometheusRule", groups=[{"name": "a", "rules": [rule]}])
+        for index in 0, 1:
+            self.await_event("amcfg", f"webhookConfigs[{index}]: 127.0.0.1 is local")
+        self.until(lambda: pager.paths)
+        self.assertEqual(set(pager.paths), {"/keelson-monitoring"})
 
     def test_the_rules_of_the_cluster_are_healthy_and_find_their_metrics(self):
         def healths():

@@ -17,6 +17,10 @@ public struct Origin: Equatable, Sendable, CustomStringConvertible {
     ]
   }
 
+  /// Tells whether the object lies in the add-on's own namespace. A configuration there gets the
+  /// alerts of the whole cluster, and may call any address.
+  public var isPrivileged: Bool { namespace == "keelson-monitoring" }
+
   public var description: String { "\(namespace)/\(name)" }
 }
 

@@ -17,8 +17,6 @@ struct TargetTemplate {
   var relabelings: [Relabeling] = []
 
   private static let parameterPrefix = "__param_"
-  /// Clouds serve a host's credentials at these addresses.
-  private static let metadataRanges = ["169.254.0.0/16", "fd00:ec2::/32"].compactMap { IPRange($0) }
 
   /// Returns nil if a relabeling drops the candidate.
   func target(for candidate: Candidate, labels given: Labels) throws(Objection) -> ScrapeTarget? {
@@ -60,8 +58,7 @@ struct TargetTemplate {
     else { throw Objection("__address__ may name the endpoint or its node, but not \(host)") }
     // Pods that are processes have the loopback's address.
     let isOwnLoopback = address.isLoopback && host == status.text("podIP")
-    guard isOwnLoopback || address.isUnicast,
-      !metadataRanges.contains(where: { $0.contains(address) })
+    guard isOwnLoopback || address.isOpenToAllNamespaces
     else { throw Objection("\(host) is no address of a pod or a server") }
   }
 }

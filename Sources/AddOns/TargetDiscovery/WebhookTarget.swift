@@ -1,4 +1,5 @@
 public import HTTP
+public import IP
 public import JSON
 public import Scraping
 
@@ -15,6 +16,15 @@ public struct WebhookTarget: Sendable {
     /// Search again once the collection at this path has been listed.
     case needs(path: String)
     case failed(reason: String)
+  }
+
+  /// Returns the reason why an ordinary namespace's webhook must not be called, or nil if it may.
+  /// The addresses are all that its host's name resolves to.
+  public static func refusal(of addresses: [IPAddress]) -> String? {
+    addresses.first { !$0.isOpenToAllNamespaces }.map {
+      "\($0) is local to the monitor's host: "
+        + "only an AlertmanagerConfig in keelson-monitoring may call it"
+    }
   }
 
   /// Finds the target of an entry of `webhookConfigs`.

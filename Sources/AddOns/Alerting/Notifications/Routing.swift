@@ -7,9 +7,6 @@ struct Routing: Sendable {
   private var receivers: [String: [Webhook]] = [:]
   private var root: Route?
 
-  /// A configuration in this namespace gets the alerts of the whole cluster.
-  private static let clusterNamespace = "keelson-monitoring"
-
   /// Reads what works, and adds the rest to `mistakes`.
   init(_ object: JSONValue, mistakes: inout [Mistake]) {
     origin = Origin(object)
@@ -29,8 +26,8 @@ struct Routing: Sendable {
 
   /// Lists where an alert goes. A namespace hears of the alerts about it, and of its own rules.
   func destinations(of labels: Labels, from rule: Origin) -> [(webhook: Webhook, route: Route)] {
-    let audience = [Self.clusterNamespace, labels["namespace"], rule.namespace]
-    guard let root, audience.contains(origin.namespace) else { return [] }
+    let audience = [labels["namespace"], rule.namespace]
+    guard let root, origin.isPrivileged || audience.contains(origin.namespace) else { return [] }
     return root.ends(for: labels).flatMap { route in
       receivers[route.receiver, default: []].map { ($0, route) }
     }

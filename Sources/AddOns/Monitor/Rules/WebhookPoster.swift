@@ -3,6 +3,7 @@ import Alerting
 import Base
 import EventLoop
 import HTTP
+import IP
 import JSON
 import Linux
 import Scraping
@@ -35,7 +36,10 @@ final class WebhookPoster {
     switch WebhookTarget.search(webhook.configuration, in: webhook.origin.namespace, among: objects)
     {
     case .failed(let reason): completion(.failure(reason: reason))
-    case .found(let target): send(body, to: target, completion: completion)
+    case .found(let target):
+      resolve(target, of: webhook, orFail: completion) { [self] addresses in
+        send(body, to: target, at: addresses[...], completion: completion)
+      }
     case .needs(let path):
       list(path, orFail: completion) { [self] objects in
         post(
@@ -59,7 +63,33 @@ final class WebhookPoster {
     }
   }
 
-  private func send(_ body: String, to target: WebhookTarget, completion: @escaping Completion) {
+  /// The post goes to the very addresses that were checked, since a second look-up may differ.
+  private func resolve(
+    _ target: WebhookTarget, of webhook: Webhook, orFail fail: @escaping Completion,
+    then proceed: @escaping ([SocketAddress]) -> Void
+  ) {
+    let (host, port) = target.address
+    loop.offload(to: dialers) {
+      Result { () throws(ResolveError) in try Resolver.resolve(host, port: port) }
+    } completion: { outcome in
+      switch outcome {
+      case .failure(let error): fail(.failure(reason: "\(DialError.unresolved(error))"))
+      case .success(let addresses):
+        let refusal = WebhookTarget.refusal(of: addresses.map(\.host.address))
+        if let refusal, !webhook.origin.isPrivileged { return fail(.failure(reason: refusal)) }
+        proceed(addresses)
+      }
+    }
+  }
+
+  /// Tries the addresses in order until one takes the connection.
+  private func send(
+    _ body: String, to target: WebhookTarget, at addresses: ArraySlice<SocketAddress>,
+    completion: @escaping Completion
+  ) {
+    guard let address = addresses.first else {
+      return completion(.failure(reason: "\(target.address.host) has no address"))
+    }
     let tls: TargetTLS?
     do {
       tls = target.url.scheme == "https" ? try TargetTLS(target.tls) : nil
@@ -72,13 +102,15 @@ final class WebhookPoster {
     request.body = Bytes(body)
     request.fields = ["content-type": "application/json", "user-agent": "keelson-monitor"]
     if let value = target.authorization { request.fields.append("authorization", Bytes(value)) }
-    let endpoint = Endpoint(host: target.address.host, port: target.address.port)
+    let endpoint = Endpoint(host: address.host.description, port: address.port)
     let server = PooledHTTPClient.Server(endpoint, named: target.tls.serverName ?? target.url.host)
     let connection = PooledHTTPClient(loop: loop, settings: channel)
-    connection.send(request, to: server, timeout: Self.timeout) { [loop] outcome in
+    connection.send(request, to: server, timeout: Self.timeout) { [self] outcome in
       loop.submitLocally { withExtendedLifetime(tls) { connection.close() } }
       switch outcome {
       case .success(let response): completion(.status(Int(response.status.rawValue)))
+      case .failure(.unreachable) where addresses.count > 1:
+        send(body, to: target, at: addresses.dropFirst(), completion: completion)
       case .failure(let error): completion(.failure(reason: "\(error)"))
       }
     }
