@@ -16,6 +16,12 @@ public struct ClusterObjects: Sendable {
     case statefulSets = "/apis/apps/v1/statefulsets"
     case daemonSets = "/apis/apps/v1/daemonsets"
     case jobs = "/apis/batch/v1/jobs"
+    case cronJobs = "/apis/batch/v1/cronjobs"
+    case autoscalers = "/apis/autoscaling/v2/horizontalpodautoscalers"
+    case disruptionBudgets = "/apis/policy/v1/poddisruptionbudgets"
+    case quotas = "/api/v1/resourcequotas"
+    case claims = "/api/v1/persistentvolumeclaims"
+    case volumes = "/api/v1/persistentvolumes"
     case podMonitors = "/apis/monitoring.coreos.com/v1/podmonitors"
     case serviceMonitors = "/apis/monitoring.coreos.com/v1/servicemonitors"
   }

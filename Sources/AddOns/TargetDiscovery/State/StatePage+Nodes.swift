@@ -18,6 +18,10 @@ extension StatePage {
       ("pod_cidr", node.spec.text("podCIDR")), ("internal_ip", address?.text("address") ?? ""),
     ]
     add("info", facts)
+    let rolePrefix = "node-role.kubernetes.io/"
+    for label in node.labels.keys.sorted() where label.hasPrefix(rolePrefix) {
+      add("role", [("role", String(label.dropFirst(rolePrefix.count)))])
+    }
     add("spec_unschedulable", holds: node.spec["unschedulable"]?.bool == true)
     for taint in node.spec.list("taints") {
       add("spec_taint", ["key", "value", "effect"].map { ($0, taint.text($0)) })

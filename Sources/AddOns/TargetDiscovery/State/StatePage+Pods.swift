@@ -23,6 +23,8 @@ extension StatePage {
       guard let status = pod.condition(type) else { continue }
       add(name, label: ("condition", status), among: Self.truths)
     }
+    if pod.condition("PodScheduled") == "false" { add("status_unschedulable") }
+    if let reason = pod.status["reason"]?.string { add("status_reason", [("reason", reason)]) }
     for container in pod.spec.list("containers") {
       let labels = [("container", container.text("name")), node]
       add("container_resource_requests", labels, resources: container["resources"]?["requests"])

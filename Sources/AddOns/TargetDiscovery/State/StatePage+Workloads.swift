@@ -61,13 +61,32 @@ extension StatePage {
     add("metadata_generation", count: object.json["metadata"]?["generation"])
     if workload.collection == .deployments { addConditions(of: object) }
     if workload.collection == .replicaSets { addOwners(of: object) }
+    if workload.collection == .statefulSets { addRevisions(of: object) }
+  }
+
+  private mutating func addRevisions(of statefulSet: ClusterObject) {
+    add("status_current_revision", [("revision", statefulSet.status.text("currentRevision"))])
+    add("status_update_revision", [("revision", statefulSet.status.text("updateRevision"))])
   }
 
   private mutating func addOutcome(ofJob job: ClusterObject) {
     addOwners(of: job)
+    add("status_start_time", time: job.status.text("startTime"))
+    add("status_completion_time", time: job.status.text("completionTime"))
     for type in ["Complete", "Failed"] {
       guard let status = job.condition(type) else { continue }
       add(type.lowercased(), label: ("condition", status), among: Self.truths)
     }
+  }
+
+  mutating func add(cronJob: ClusterObject) {
+    let (spec, status) = (cronJob.spec, cronJob.status)
+    begin(cronJob, kind: "cronjob")
+    let policy = ("concurrency_policy", spec.text("concurrencyPolicy"))
+    add("info", [("schedule", spec.text("schedule")), policy])
+    add("spec_suspend", holds: spec["suspend"]?.bool == true)
+    add("status_active", value: Double(status.list("active").count))
+    add("status_last_schedule_time", time: status.text("lastScheduleTime"))
+    add("status_last_successful_time", time: status.text("lastSuccessfulTime"))
   }
 }

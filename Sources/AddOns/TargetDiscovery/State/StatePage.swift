@@ -18,18 +18,30 @@ public struct StatePage {
     for node in objects[.nodes] { state.add(node: node) }
     for pod in objects[.pods] { state.add(pod: pod) }
     state.addWorkloads(of: objects)
+    for cronJob in objects[.cronJobs] { state.add(cronJob: cronJob) }
+    for autoscaler in objects[.autoscalers] { state.add(autoscaler: autoscaler) }
+    for budget in objects[.disruptionBudgets] { state.add(disruptionBudget: budget) }
+    for quota in objects[.quotas] { state.add(quota: quota) }
+    for claim in objects[.claims] { state.add(claim: claim) }
+    for volume in objects[.volumes] { state.add(volume: volume) }
     return state.page.take()
   }
 
   /// Begins the series of one object, with the time of its making.
   mutating func begin(_ object: ClusterObject, kind: String, identity: Pairs) {
-    prefix = "kube_\(kind)_"
+    prefix = "kube_\(kind)"
     self.identity = identity
     add("created", time: object.json.text("metadata", "creationTimestamp"))
   }
 
+  /// Begins the series of an object whose name is in the label that is called like its kind.
+  mutating func begin(_ object: ClusterObject, kind: String) {
+    begin(object, kind: kind, identity: [("namespace", object.namespace), (kind, object.name)])
+  }
+
+  /// Adds the series `kube_KIND_NAME`, or `kube_KIND` for an empty name.
   mutating func add(_ name: String, _ labels: Pairs = [], value: Double = 1) {
-    page.write(prefix + name + "{")
+    page.write(name.isEmpty ? "\(prefix){" : "\(prefix)_\(name){")
     for (name, text) in identity + labels where !text.isEmpty {
       page.write("\(name)=\"\(text.escapedAsLabelValue)\",")
     }
@@ -60,15 +72,23 @@ public struct StatePage {
     }
   }
 
+  /// Adds a quantity such as `250m` or `1Gi`, if there is one.
+  mutating func add(_ name: String, _ labels: Pairs = [], quantity json: JSONValue?) {
+    guard let json, let quantity = Quantity(json: json) else { return }
+    let fitsInThousandths = quantity.value < Int64.max / 1000
+    let value = fitsInThousandths ? Double(quantity.milliValue) / 1000 : Double(quantity.value)
+    add(name, labels, value: value)
+  }
+
   mutating func add(_ name: String, _ labels: Pairs = [], resources: JSONValue?) {
     for member in resources?.object?.members ?? [] {
-      guard let quantity = Quantity(json: member.value) else { continue }
       let isBytes = ["memory", "ephemeral-storage", "hugepages-"].contains {
         member.name.hasPrefix($0)
       }
       let unit = member.name == "cpu" ? "core" : isBytes ? "byte" : "integer"
-      let value = unit == "core" ? Double(quantity.milliValue) / 1000 : Double(quantity.value)
-      add(name, labels + [("resource", member.name.asLabelName), ("unit", unit)], value: value)
+      add(
+        name, labels + [("resource", member.name.asLabelName), ("unit", unit)],
+        quantity: member.value)
     }
   }
 
