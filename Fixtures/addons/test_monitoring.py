@@ -26,11 +26,21 @@ def exporter(name, **annotations):
     return lab.pod(name, EXPORTER, main={"ports": ports}, metadata=metadata, nodeName="n2")
 
 
+def claim_with_pod():
+    """Returns the claim `data`, and the pod `keeper`, which prints the size of its volume."""
+    spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "32Mi"}}}
+    pod = lab.pod("keeper", "echo $(($(stat -fc '%b * %S' /data))) bytes; exec sleep 3600",
+                  main={"volumeMounts": [{"name": "files", "mountPath": "/data"}]},
+                  volumes=[{"name": "files", "persistentVolumeClaim": {"claimName": "data"}}])
+    return {"kind": "PersistentVolumeClaim", "metadata": {"name": "data"}, "spec": spec}, pod
+
+
 class Monitoring(lab.Case):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
         cls.create(exporter("annotated", scrape="true", interval="1s"), exporter("shop"))
+        cls.create(*claim_with_pod())
         cls.addClassCleanup(cls.cluster.keelson, "addon", "disable", "monitoring", "--purge")
         cls.cluster.keelson("addon", "enable", "monitoring", "--set=interval=2s")
 
@@ -95,6 +105,20 @@ class Monitoring(lab.Case):
             "__name__": "orders_total", "job": "shop", "instance": f"{address}:8080",
             "namespace": self.namespace, "service": "shop", "pod": "shop", "exported_pod": "own",
             "container": "main", "endpoint": "http"})
+
+    def test_the_api_server_tells_its_latency_by_scope(self):
+        self.get("shop")
+        self.get("")
+        for scope, verb, seconds in ("resource", "GET", 1), ("namespace", "LIST", 5):
+            self.await_labels("sum(apiserver_request_sli_duration_seconds_bucket"
+                              f'{{resource="pods",scope="{scope}",verb="{verb}",le="{seconds}"}})')
+
+    def test_a_claim_has_the_room_that_its_pod_sees(self):
+        size = self.wait_log("keeper", "bytes").split()[0]
+        room = f'kubelet_volume_stats_capacity_bytes{{namespace="{self.namespace}"}} == {size}'
+        claim = 'kube_persistentvolumeclaim_status_phase{phase="Bound"} == 1'
+        labels = self.await_labels(f"{room} and on (namespace, persistentvolumeclaim) {claim}")
+        self.assertEqual(labels["persistentvolumeclaim"], "data")
 
     def test_pods_ask_by_the_name_of_the_service(self):
         script = ("until wget -qO- --post-data 'query=6*7' "

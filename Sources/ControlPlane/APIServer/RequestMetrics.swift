@@ -35,6 +35,18 @@ final class RequestMetrics {
     /// It is nil for a path without a resource, and for a resource that is not served.
     let resource: ResourceName?
     let subresource: String
+    /// It is nil for a path without a resource.
+    let scope: Scope?
+  }
+
+  /// Kubernetes' objectives allow a request more time the more objects it may concern.
+  private enum Scope: String {
+    case resource, namespace, cluster
+
+    init(_ request: RequestInfo.ResourceRequest, verb: RequestInfo.Verb?) {
+      let isOfOneObject = !request.name.isEmpty || verb == .create
+      self = isOfOneObject ? .resource : request.namespace.isEmpty ? .cluster : .namespace
+    }
   }
 
   private enum ResourceName: Hashable {
@@ -50,8 +62,10 @@ final class RequestMetrics {
     let version: String
     let resource: String
     let subresource: String
+    let scope: String
     var counters: [(code: UInt16, counter: Counter)] = []
     var duration: Histogram?
+    var indicator: Histogram?
 
     init(_ key: Key, _ request: RequestInfo.ResourceRequest?) {
       verb = key.verb.map(RequestMetrics.text) ?? "OTHER"
@@ -60,6 +74,7 @@ final class RequestMetrics {
       version = isKnown ? request?.version ?? "" : ""
       resource = isKnown ? request?.plural ?? "" : ""
       subresource = key.subresource
+      scope = key.scope?.rawValue ?? ""
     }
   }
 
@@ -70,6 +85,9 @@ final class RequestMetrics {
       0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1.0, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30,
       45, 60,
     ]
+
+  /// The objectives are 1, 5 and 30 seconds, so rules ask for these very buckets.
+  private static let indicatorBounds = [0.001, 0.005, 0.025, 0.1, 0.4, 1, 5, 30]
 
   init(_ registry: MetricsRegistry) {
     self.registry = registry
@@ -105,7 +123,9 @@ final class RequestMetrics {
     counter(series, facts.status.rawValue).increment()
     // What lasts as long as the client likes would say nothing.
     guard !facts.isStreaming else { return }
-    duration(series).observe(Machine.now() - facts.arrived)
+    let elapsed = Machine.now() - facts.arrived
+    duration(series).observe(elapsed)
+    indicator(series).observe(elapsed)
   }
 
   private func count(_ method: String, _ change: Int) {
@@ -120,8 +140,9 @@ final class RequestMetrics {
     let subresource = resource == nil ? "" : request?.subresource ?? ""
     let key = Key(
       verb: facts.info?.verb, resource: resource,
-      subresource: subresource.isEmpty || Self.subresources.contains(subresource) ? subresource : ""
-    )
+      subresource: subresource.isEmpty || Self.subresources.contains(subresource)
+        ? subresource : "",
+      scope: request.map { Scope($0, verb: facts.info?.verb) })
     if let known = series[key] { return known }
     let made = Series(key, request)
     series[key] = made
@@ -159,6 +180,20 @@ final class RequestMetrics {
         "verb": series.verb, "version": series.version,
       ], bounds: Self.bounds)
     series.duration = histogram
+    return histogram
+  }
+
+  /// Returns the service level indicator, from which kube-prometheus computes the availability.
+  private func indicator(_ series: Series) -> Histogram {
+    if let known = series.indicator { return known }
+    let histogram = registry.histogram(
+      "apiserver_request_sli_duration_seconds",
+      help: "Response latency in seconds by scope, including the time in webhooks and queues.",
+      labels: [
+        "group": series.group, "resource": series.resource, "scope": series.scope,
+        "subresource": series.subresource, "verb": series.verb, "version": series.version,
+      ], bounds: Self.indicatorBounds)
+    series.indicator = histogram
     return histogram
   }
 

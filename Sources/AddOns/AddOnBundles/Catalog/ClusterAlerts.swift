@@ -39,6 +39,13 @@ enum ClusterAlerts {
     alert(
       "PodPending", #"kube_pod_status_phase{phase="Pending"} == 1"#, for: "15m",
       summary: "A pod waits. See: keelson why -n {{ $labels.namespace }} pod/{{ $labels.pod }}"),
+    alert(
+      "VolumeAlmostFull",
+      "kubelet_volume_stats_used_bytes / kubelet_volume_stats_capacity_bytes > 0.9", for: "5m",
+      summary: "{{ $labels.persistentvolumeclaim }} is {{ $value | humanizePercentage }} full."),
+    alert(
+      "MonitorCannotWrite", "keelson_monitor_disk_failing == 1", for: "1m",
+      summary: "New samples are in memory only. See: keelson help monitoring"),
   ]
 
   private static func alert(

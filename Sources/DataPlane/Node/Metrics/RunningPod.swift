@@ -5,6 +5,8 @@ public struct RunningPod: Sendable {
   /// The keys are the containers' names.
   public let images: [String: String]
   public let hasOwnNetwork: Bool
+  /// The pod's claims have their files at these paths of the host. The keys are their names.
+  public let claimPaths: [String: String]
 }
 
 extension AgentCore {
@@ -15,7 +17,8 @@ extension AgentCore {
       guard let containers = running[uid], let pod = pods[uid]?.pod else { return nil }
       return RunningPod(
         name: pod.apiName, containers: containers, images: pod.traits.mapValues(\.image),
-        hasOwnNetwork: pods[uid]?.orders?.sandbox?.network != nil)
+        hasOwnNetwork: pods[uid]?.orders?.sandbox?.network != nil,
+        claimPaths: pod.setup?.volumes.claimPaths ?? [:])
     }
   }
 

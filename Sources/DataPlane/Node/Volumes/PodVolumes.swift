@@ -16,6 +16,8 @@ struct PodVolumes: Hashable, Sendable {
   private struct Volume: Hashable, Sendable {
     let name: String
     let source: VolumeSource
+    /// It is nil for a volume that no PersistentVolumeClaim stands for.
+    let claim: String?
     /// No container may write it, whatever its mount says.
     let isReadOnly: Bool
 
@@ -35,11 +37,22 @@ struct PodVolumes: Hashable, Sendable {
         throw .invalid(field: reader.path + ".name", expected: "an RFC 1123 label")
       }
       source = try VolumeSource(reader, of: pod, name: podName)
+      let isEphemeral = reader.member("ephemeral") != nil
+      let named = reader.value["persistentVolumeClaim"]?["claimName"]?.string
+      claim = isEphemeral ? "\(podName.name)-\(name)" : named
       switch source {
       case .projected: isReadOnly = true
       case .fixed, .pending:
         isReadOnly = reader.value["persistentVolumeClaim"]?["readOnly"]?.bool == true
       }
+    }
+  }
+
+  /// The bound claims have their files at these paths of the host. The keys are their names.
+  var claimPaths: [String: String] {
+    volumes.reduce(into: [:]) { paths, volume in
+      guard let claim = volume.claim, case .fixed(.host(let host)) = volume.source else { return }
+      paths[claim] = host.path
     }
   }
 

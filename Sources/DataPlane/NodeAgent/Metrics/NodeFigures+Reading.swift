@@ -27,6 +27,20 @@ extension NodeFigures {
   }
 }
 
+extension VolumeFigures {
+  /// Asks the file system at the path, which may block. Returns nil if it gives no answer.
+  static func read(at path: String) -> VolumeFigures? {
+    do {
+      let space = try Files.space(path)
+      return VolumeFigures(
+        bytes: (Int64(clamping: space.totalBytes), Int64(clamping: space.availableBytes)),
+        inodes: (Int64(clamping: space.totalInodes), Int64(clamping: space.freeInodes)))
+    } catch {
+      return nil
+    }
+  }
+}
+
 extension StatsSummary {
   /// Walks through the pods' folders, which blocks the thread.
   static func read(_ pods: [PodName], node: String, podsFolder: String) throws(Errno) -> Self {

@@ -25,6 +25,7 @@ final class NodePages {
   private let archive: PodArchive
   private let figures: SharedReading<NodeFigures>
   private let disks: SharedReading<StatsSummary>
+  private let volumes: SharedReading<String>
 
   init(
     _ configuration: AgentConfiguration, host: CoreHost<AgentCore>, metrics: AgentMetrics,
@@ -37,13 +38,20 @@ final class NodePages {
     self.archive = archive
     figures = try SharedReading(loop: loop)
     disks = try SharedReading(loop: loop)
+    volumes = try SharedReading(loop: loop)
     usage = try UsageSampler(podsFolder: podsFolder, loop: loop, logger: logger) {
       host.core.runningContainers
     }
     usage.onUsage = { archive.note($0) }
   }
 
-  func own(_ reply: Reply) { reply(.success(Page(metrics: metrics.page()))) }
+  func own(_ reply: @escaping Reply) {
+    volumes.read { [pods = host.core.runningPods] () throws(Errno) in
+      VolumeFigures.page(of: pods, measure: VolumeFigures.read)
+    } completion: { [metrics] result in
+      reply(result.map { Page(metrics: metrics.page() + $0) })
+    }
+  }
 
   /// Reads the kernel's counters anew, so that a rate is right at any interval of scraping.
   func containers(as text: @escaping (NodeFigures) -> String, _ reply: @escaping Reply) {
