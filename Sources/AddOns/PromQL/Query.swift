@@ -16,6 +16,9 @@ public struct Query: Sendable {
 
   public var type: ValueType { expression.type }
 
+  /// This is the query in Prometheus' layout, without comments and needless parentheses.
+  public var formatted: String { expression.layout.lines.joined(separator: "\n") }
+
   /// Reads a selector such as `up{job="api"}`, which has neither a range nor an offset.
   public static func matchers(ofSelector text: String) throws(ParseError) -> [LabelMatcher] {
     var parser = try Parser(text)

@@ -27,6 +27,7 @@ public enum QueryAPI {
       case "/api/v1/query": (200, try request.instantQuery())
       case "/api/v1/query_range": (200, try request.rangeQuery())
       case "/api/v1/query_exemplars": success(try request.exemplars())
+      case "/api/v1/format_query": success(.string(try request.query().formatted))
       case "/api/v1/series": success(try request.series())
       case "/api/v1/labels": success(try request.labelNames())
       case "/api/v1/status/buildinfo": success(buildInformation)

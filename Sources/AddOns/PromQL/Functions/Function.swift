@@ -1,5 +1,6 @@
 /// A function of PromQL: its types, and how it is evaluated.
 struct Function: Sendable {
+  private(set) var name = ""
   /// The last parameter's type is also that of any further arguments.
   let parameters: [ValueType]
   let argumentCounts: ClosedRange<Int>
@@ -51,7 +52,15 @@ struct Function: Sendable {
   }
 
   static let named = Dictionary(
-    uniqueKeysWithValues: [ofVectors, ofNumbers, ofDates, ofWindows].joined().map { ($0, $1) })
+    uniqueKeysWithValues: [ofVectors, ofNumbers, ofDates, ofWindows].joined().map {
+      ($0, $1.called($0))
+    })
+
+  private func called(_ name: String) -> Function {
+    var function = self
+    function.name = name
+    return function
+  }
 
   private static let ofVectors: [String: Function] = [
     "time": Function([], result: .scalar, .time),

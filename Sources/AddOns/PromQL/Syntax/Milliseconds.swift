@@ -24,6 +24,17 @@ public enum Milliseconds {
     return total
   }
 
+  /// Writes a duration that is not negative. Years and weeks are used only if they leave no rest.
+  public static func text(ofDuration milliseconds: Int64) -> String {
+    var (text, rest) = ("", milliseconds)
+    for unit in units where rest >= unit.milliseconds {
+      if ["y", "w"].contains(unit.name), !rest.isMultiple(of: unit.milliseconds) { continue }
+      text += "\(rest / unit.milliseconds)\(unit.name)"
+      rest %= unit.milliseconds
+    }
+    return text.isEmpty ? "0s" : text
+  }
+
   /// Rounds seconds to milliseconds. Returns nil outside of `QueryLimits.times`.
   public static func ofSeconds(_ seconds: Double) -> Int64? {
     Int64(exactly: (seconds * 1000).rounded()).flatMap { QueryLimits.times.contains($0) ? $0 : nil }

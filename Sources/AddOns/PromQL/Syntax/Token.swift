@@ -15,7 +15,7 @@ struct Token: CustomStringConvertible {
     case invalid(String)
   }
 
-  private static let keywords: Set = [
+  static let keywords: Set = [
     "bool", "by", "group_left", "group_right", "ignoring", "offset", "on", "without",
   ]
 
