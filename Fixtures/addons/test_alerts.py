@@ -124,6 +124,7 @@ class Alerts(lab.Case):
         self.patch("pager", {"stringData": {"token": "sesame"}}, "secrets")
         self.until(lambda: paged and self.heard_by_shop())
         self.await_evaluations()
+        self.assertIn('"1500"', lab.run("curl", paged[0]["alerts"][0]["generatorURL"]).stdout)
 
         os.kill(self.cluster.pid("addon-monitoring"), signal.SIGKILL)
         self.until(lambda: lab.run("curl", "-f", f"{SERVER}/-/ready", check=False).returncode == 0)

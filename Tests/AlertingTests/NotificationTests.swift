@@ -90,4 +90,19 @@ import Testing
   func `is not restored from a damaged file`(text: String) {
     #expect(throws: (any Error).self) { try SavedAlerts(Bytes(text)) }
   }
+
+  @Test func `links to the monitor, also after a restart`() throws {
+    let rig = try RulerRig(rules: "{alert: A, expr: load > 1, labels: {at: '{{ externalURL }}'}}")
+    try rig.pass(1, load: ["a": 2])
+    try rig.pass(0, load: [:])
+    try rig.restart(after: 998)
+    try rig.pass(130)
+    #expect(rig.posts.count == 2)
+    for (_, message) in rig.posts {
+      let link = message["alerts"]?[0]?["generatorURL"]?.string
+      #expect(link == "http://monitor/graph?g0.expr=load+%3E+1&g0.tab=1")
+      #expect(message["externalURL"]?.string == "http://monitor")
+      #expect(message["commonLabels"]?["at"]?.string == "http://monitor")
+    }
+  }
 }

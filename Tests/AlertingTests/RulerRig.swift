@@ -6,7 +6,7 @@ import Series
 
 /// A shell for a `Ruler`, in memory. It scrapes the metric `load` each second.
 final class RulerRig {
-  private(set) var ruler = Ruler()
+  private(set) var ruler = Ruler(externalURL: "http://monitor")
   /// The metric has these values, by the label `host`.
   var load: [String: Double] = [:]
   var answer = Webhook.Answer.status(200)
@@ -65,7 +65,7 @@ final class RulerRig {
 
   func restart(after seconds: Int64 = 0) throws {
     second += seconds
-    (ruler, alarm) = (Ruler(restoring: try SavedAlerts(file)), nil)
+    (ruler, alarm) = (Ruler(externalURL: "http://monitor", restoring: try SavedAlerts(file)), nil)
     try objects.forEach(take)
   }
 

@@ -34,6 +34,7 @@ public struct Ruler: Core {
   }
 
   private(set) var groups: [String: ScheduledGroup] = [:]
+  private let externalURL: String
   private var notifier: Notifier
   private var ruleObjects = ParsedObjects<[RuleGroup]>()
   private var configurations = ParsedObjects<Routing>()
@@ -43,9 +44,11 @@ public struct Ruler: Core {
   private var needsSaving = false
   private var isSaving = false
 
-  public init(restoring saved: SavedAlerts = SavedAlerts()) {
+  /// The links in notifications begin with `externalURL`, which has no slash at its end.
+  public init(externalURL: String, restoring saved: SavedAlerts = SavedAlerts()) {
+    self.externalURL = externalURL
     restored = saved
-    notifier = Notifier(outboxes: saved.outboxes)
+    notifier = Notifier(outboxes: saved.outboxes, externalURL: externalURL)
   }
 
   public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
@@ -54,7 +57,9 @@ public struct Ruler: Core {
     // Before the rules are known, every alert would seem to have resolved.
     guard restored == nil else { return }
     for key in groups.keys.sorted() {
-      if let evaluation = groups[key]?.begin(now: now) { effects.append(.evaluate(evaluation)) }
+      if let evaluation = groups[key]?.begin(now: now, externalURL: externalURL) {
+        effects.append(.evaluate(evaluation))
+      }
     }
     if needsRouting { route(now: now) }
     if needsSaving, !isSaving {

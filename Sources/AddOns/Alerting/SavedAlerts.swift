@@ -58,7 +58,8 @@ extension Alert {
   fileprivate init(saved field: Field) throws(Mistake) {
     self.init(
       labels: field["labels"].labels, annotations: field["annotations"].labels,
-      value: Double(field["value"].text) ?? .nan, activeSince: try field["activeSince"].time(),
+      value: Double(field["value"].text) ?? .nan, generatorURL: field["generatorURL"].text,
+      activeSince: try field["activeSince"].time(),
       firingSince: field["firingSince"].isSet ? try field["firingSince"].time() : nil)
   }
 
@@ -67,6 +68,7 @@ extension Alert {
       "labels": JSONValue(labels: labels), "annotations": JSONValue(labels: annotations),
       "value": .string(String(value)), "activeSince": JSONValue(time: activeSince),
       "firingSince": isFiring ? JSONValue(time: firingSince) : .null,
+      "generatorURL": .string(generatorURL),
     ]
   }
 }

@@ -27,6 +27,7 @@ public final class Monitor {
     storage = try StorageHost(settings, registry: registry, loop: loop, logger: logger)
     pool = try ScrapePool(storage: storage, client: client, loop: loop, logger: logger)
     port = try QueryPort(settings, storage: storage, registry: registry, loop: loop, logger: logger)
+    let externalURL = settings.externalURL ?? port.localURL
     port.pages["/api/v1/targets"] = { [pool] in TargetPages(pool.scrapers, parameters: $0).targets }
     port.pages["/api/v1/metadata"] = { [pool] in TargetPages(pool.scrapers, parameters: $0).metadata
     }
@@ -46,7 +47,8 @@ public final class Monitor {
     }
     self.cluster = cluster
     ruler = try RulerHost(
-      folder: settings.folder, storage: storage, client: client, loop: loop, logger: logger)
+      folder: settings.folder, externalURL: externalURL, storage: storage, client: client,
+      loop: loop, logger: logger)
     ruler?.serve(on: port)
   }
 

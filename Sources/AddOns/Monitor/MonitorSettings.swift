@@ -14,6 +14,8 @@ public struct MonitorSettings: Sendable {
   public var addresses: [SocketAddress] = []
   /// Clients of these ranges are served, beside those on the loopback and on the cluster's nodes.
   public var allowedClients: [IPRange] = []
+  /// The links in alerts begin with this. With nil they lead to the first of the addresses.
+  public var externalURL: String?
   public var staticTargets: [ScrapeTarget] = []
   /// These pages of each node are scraped beside the agent's own.
   public var nodePages: [NodePage] = []

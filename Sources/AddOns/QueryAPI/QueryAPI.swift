@@ -31,6 +31,7 @@ public enum QueryAPI {
       case "/api/v1/series": success(try request.series())
       case "/api/v1/labels": success(try request.labelNames())
       case "/api/v1/status/buildinfo": success(buildInformation)
+      case "/graph": (200, try request.linkedQuery())
       case "/federate": (200, try request.federation())
       default: try labelName(in: path).map { success(try request.values(ofLabel: $0)) }
       }

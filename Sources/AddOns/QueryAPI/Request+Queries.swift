@@ -13,6 +13,11 @@ extension Request {
     return try Self.body(of: try query().evaluate(at: time, over: source), at: time)
   }
 
+  /// Answers the link in an alert. Prometheus draws a page there; this gives the values as JSON.
+  func linkedQuery() throws -> Bytes {
+    try Request(parameters: [("query", self["g0.expr"])], now: now, source: source).instantQuery()
+  }
+
   func rangeQuery() throws -> Bytes {
     let (start, end) = (try time("start"), try time("end"))
     guard start <= end else {

@@ -18,6 +18,9 @@ extension AddOn {
       AddOnSetting(
         name: "max-series", defaultValue: "500000", help: "how many series are in memory",
         format: .seriesCount),
+      AddOnSetting(
+        name: "external-url", defaultValue: "auto", help: "how the links in alerts begin",
+        format: .url.or("auto")),
     ],
     preferredPort: 9090
   ) { MonitoringBundle(context: $0).bundle }
@@ -27,6 +30,10 @@ extension AddOnSetting.Format {
   fileprivate static let interval = Self(description: "a time from 1s to 24h, such as 30s") {
     guard let time = Duration(goText: $0) else { return false }
     return time >= .seconds(1) && time <= .seconds(86_400)
+  }
+
+  fileprivate static let url = Self(description: "a URL such as https://metrics.example") {
+    $0.hasPrefix("http://") || $0.hasPrefix("https://")
   }
 
   fileprivate static let seriesCount = Self(description: "a number from 1 to 100000000") {

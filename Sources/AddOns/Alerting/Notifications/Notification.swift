@@ -12,7 +12,7 @@ struct Notification {
   let time: Int64
 
   /// Writes version 4 of Alertmanager's webhook message, or the list that its own API takes.
-  func body(for webhook: Webhook) -> String {
+  func body(for webhook: Webhook, externalURL: String) -> String {
     let alerts = firing.map { json($0, end: nil) } + resolved.map { json($0, end: time) }
     if webhook.isAlertmanager { return JSONValue.array(alerts).text() }
     let shown = alerts.prefix(webhook.alertsMax ?? alerts.count)
@@ -23,7 +23,7 @@ struct Notification {
       "groupLabels": JSONValue(labels: groupLabels),
       "commonLabels": common(\.labels),
       "commonAnnotations": common(\.annotations),
-      "externalURL": "",
+      "externalURL": .string(externalURL),
       "version": "4",
       "groupKey": .string("\(webhook.receiver):\(groupLabels.fingerprint)"),
       "truncatedAlerts": .number(JSONNumber(Int64(alerts.count - shown.count))),
@@ -38,7 +38,7 @@ struct Notification {
       "annotations": JSONValue(labels: alert.annotations),
       "startsAt": JSONValue(time: alert.firingSince),
       "endsAt": JSONValue(time: end),
-      "generatorURL": "",
+      "generatorURL": .string(alert.generatorURL),
       "fingerprint": .string(alert.labels.fingerprint),
     ]
   }

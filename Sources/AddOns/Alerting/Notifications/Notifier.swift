@@ -4,6 +4,7 @@ import Series
 struct Notifier: Sendable {
   /// The keys are those of the webhooks.
   private(set) var outboxes: [String: Outbox]
+  private let externalURL: String
   private var routings: [Routing] = []
   private var webhooks: [Webhook] = []
 
@@ -12,7 +13,8 @@ struct Notifier: Sendable {
   /// These statuses refuse the message itself, so that no later attempt could do better.
   private static let finalStatuses = [400, 413, 422]
 
-  init(outboxes: [String: Outbox]) {
+  init(outboxes: [String: Outbox], externalURL: String) {
+    self.externalURL = externalURL
     self.outboxes = outboxes
   }
 
@@ -41,7 +43,8 @@ struct Notifier: Sendable {
     }
     // A configuration whose top route is wrong gets no alerts, which must not read as resolved.
     let changes = routings.filter(\.hasRoutes).flatMap(\.webhooks).map {
-      outboxes[$0.key, default: Outbox()].update(to: groups[$0.key] ?? [:], for: $0, now: now)
+      outboxes[$0.key, default: Outbox()].update(
+        to: groups[$0.key] ?? [:], for: $0, externalURL: externalURL, now: now)
     }
     return changes.contains(true)
   }

@@ -34,7 +34,9 @@ struct Outbox: Sendable {
 
   /// Queues a message for each group that differs from what was told, or is to be repeated.
   /// Returns whether anything has changed that a restart must know.
-  mutating func update(to present: [Labels: Group], for webhook: Webhook, now: Int64) -> Bool {
+  mutating func update(
+    to present: [Labels: Group], for webhook: Webhook, externalURL: String, now: Int64
+  ) -> Bool {
     // A webhook that is down would only collect repetitions.
     let mayRepeat = messages.isEmpty
     var hasChanged = false
@@ -49,7 +51,7 @@ struct Outbox: Sendable {
       if hasNews || isRepeated {
         let news = Notification(
           groupLabels: labels, firing: new.alerts.valuesByKey, resolved: resolved, time: now)
-        queue(news.body(for: webhook))
+        queue(news.body(for: webhook, externalURL: externalURL))
         new.toldAt = now
       }
       groups[labels] = new.alerts.isEmpty ? nil : new

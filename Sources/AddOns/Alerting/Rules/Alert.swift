@@ -8,6 +8,8 @@ struct Alert: Equatable, Sendable {
   let labels: Labels
   var annotations: Labels
   var value: Double
+  /// The link leads to the value of the rule's expression.
+  let generatorURL: String
   var activeSince: Int64
   var firingSince: Int64?
   /// The alert fires until then, although its expression does not hold.

@@ -7,6 +7,7 @@ public struct GroupEvaluation: Sendable {
   let before: GroupState
   /// The time counts milliseconds since 1970.
   let time: Int64
+  let externalURL: String
 
   /// The result of an evaluation, which goes back to the `Ruler`.
   public struct Outcome: Sendable {
@@ -69,14 +70,15 @@ public struct GroupEvaluation: Sendable {
     let value = series.samples[0].value
     func expand(_ templates: [(name: String, template: Template)], over base: Labels) -> Labels {
       templates.reduce(into: base) {
-        $0[$1.name] = $1.template.expand(labels: series.labels, value: value, query: query)
+        $0[$1.name] = $1.template.expand(
+          labels: series.labels, value: value, externalURL: externalURL, query: query)
       }
     }
     var labels = expand(rule.labels, over: series.labels.withoutName)
     labels["alertname"] = name
     return Alert(
       labels: labels, annotations: expand(rule.annotations, over: [:]), value: value,
-      activeSince: time)
+      generatorURL: externalURL + rule.link, activeSince: time)
   }
 
   /// The templates of one rule share a number of queries, since they may ask within loops.

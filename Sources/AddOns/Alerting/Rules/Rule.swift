@@ -18,6 +18,8 @@ struct Rule: Sendable {
 
   struct Compiled {
     let query: Query
+    /// The monitor shows the value of the query at this path.
+    let link: String
     let forMilliseconds: Int64
     let keepFiringMilliseconds: Int64
     /// Only an alerting rule has templates. Of two with one name the later counts.
@@ -45,6 +47,7 @@ struct Rule: Sendable {
     }
     var compiled = Compiled(
       query: try rule["expr"].parsed { try Query($0) },
+      link: TemplateFunction.tableLink(to: rule["expr"].text),
       forMilliseconds: try rule["for"].milliseconds() ?? 0,
       keepFiringMilliseconds: try rule["keep_firing_for"].milliseconds() ?? 0)
     guard [.scalar, .vector].contains(compiled.query.type) else {

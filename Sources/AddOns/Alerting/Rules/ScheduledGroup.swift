@@ -24,14 +24,14 @@ struct ScheduledGroup: Sendable {
   }
 
   /// Evaluations lie whole intervals apart even if the timer is late, which keeps `for` exact.
-  mutating func begin(now: Int64) -> GroupEvaluation? {
+  mutating func begin(now: Int64, externalURL: String) -> GroupEvaluation? {
     let interval = group.intervalMilliseconds
     let isClockSetBack = next - now > interval
     if isClockSetBack { next = now }
     guard let due, due <= now else { return nil }
     let time = now - (now - due) % interval
     (next, runningSince) = (time + interval, now)
-    return GroupEvaluation(group: group, before: state, time: time)
+    return GroupEvaluation(group: group, before: state, time: time, externalURL: externalURL)
   }
 
   /// Takes an evaluation's result, and returns a complaint for each rule that has begun to fail.

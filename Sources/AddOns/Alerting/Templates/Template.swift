@@ -48,10 +48,12 @@ struct Template: Sendable {
   }
 
   /// As in Prometheus, an error takes the text's place, so that the alert fires all the same.
-  func expand(labels: Labels, value: Double, query: @escaping Querier) -> String {
+  func expand(labels: Labels, value: Double, externalURL: String = "", query: @escaping Querier)
+    -> String
+  {
     let fields: [String: TemplateValue] = [
       "Labels": .labels(labels), "Value": .number(value), "ExternalLabels": .labels([:]),
-      "ExternalURL": .text(""),
+      "ExternalURL": .text(externalURL),
     ]
     var expansion = TemplateExpansion(fields: fields, query: query)
     do {

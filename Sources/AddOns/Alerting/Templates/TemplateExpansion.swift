@@ -89,6 +89,7 @@ struct TemplateExpansion {
   {
     switch function.body {
     case .plain(let body): return try body(try terms.map { try evaluate($0, dot: dot) })
+    case .externalURL: return try evaluate(.variable("$externalURL"), dot: dot)
     case .query:
       let text = try evaluate(terms[0], dot: dot).asText()
       return .list(try query(text).map(TemplateValue.init(sample:)))

@@ -11,7 +11,7 @@ struct TemplateFunction: Sendable {
 
   enum Body {
     case plain(Plain)
-    case query
+    case query, externalURL
     /// Gives the first argument of this truth, or the last, and evaluates none behind it.
     case first(isTrue: Bool)
   }
@@ -63,9 +63,14 @@ struct TemplateFunction: Sendable {
       .text(try replacing($0[0].asText(), with: $0[1].asText(), in: $0[2].asText()))
     },
     "graphLink": ofText { "/graph?g0.expr=\(queryEscaped($0))&g0.tab=0" },
-    "tableLink": ofText { "/graph?g0.expr=\(queryEscaped($0))&g0.tab=1" },
-    "externalURL": taking(0) { _ in .text("") },
+    "tableLink": ofText(tableLink),
+    "externalURL": TemplateFunction(argumentCounts: 0...0, body: .externalURL),
   ]
+
+  /// Returns the path at which the monitor shows the present value of a query.
+  static func tableLink(to query: String) -> String {
+    "/graph?g0.expr=\(queryEscaped(query))&g0.tab=1"
+  }
 
   private static func taking(_ count: Int, _ body: @escaping Plain) -> TemplateFunction {
     TemplateFunction(argumentCounts: count...count, body: .plain(body))

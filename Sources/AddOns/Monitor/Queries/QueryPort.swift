@@ -41,6 +41,8 @@ final class QueryPort: HTTPServerDelegate {
     }
   }
 
+  var localURL: String { addresses.first.map { "http://\($0)" } ?? "" }
+
   func close() { server?.close() }
 
   func received(_ request: HTTPRequest, on stream: HTTPStreamID) {

@@ -25,11 +25,15 @@ final class RulerHost {
 
   private static let stopTimeMax = Duration.seconds(3)
 
-  init(folder: String, storage: StorageHost, client: APIClient, loop: EventLoop, logger: Logger)
+  init(
+    folder: String, externalURL: String, storage: StorageHost, client: APIClient, loop: EventLoop,
+    logger: Logger
+  )
     throws(Errno)
   {
     file = folder + "/alerts.json"
-    host = CoreHost(Ruler(restoring: Self.restore(file, logger: logger)), on: loop)
+    let saved = Self.restore(file, logger: logger)
+    host = CoreHost(Ruler(externalURL: externalURL, restoring: saved), on: loop)
     evaluators = try WorkerPool(threads: 2)
     writer = try WorkerPool(threads: 1)
     poster = try WebhookPoster(client: client, loop: loop)
@@ -49,7 +53,7 @@ final class RulerHost {
     }
   }
 
-  /// Runs the loop until the posts under way are noted in the file, lest they be made again.
+  /// Runs the loop until the posts under way are noted in the file, so that none is repeated.
   func stop() {
     for watch in watches { watch.cancel() }
     _ = loop.run(atMost: Self.stopTimeMax, until: { unfinishedCount == 0 })

@@ -18,6 +18,7 @@ struct MonitorFlags {
       "listen", .text, default: "127.0.0.1:9090",
       help: "where Prometheus' API is served, with commas; port 0 takes a free one")
     flags.declare("allow", .repeated, help: "ranges of clients to serve beside loopback and nodes")
+    flags.declare("external-url", .text, default: "auto", help: "how the links in alerts begin")
     flags.declare("kubeconfig", .text, help: "find targets and rules in this cluster")
     flags.declare("target", .repeated, help: "pages to scrape, as JOB=URL or JOB=HOST:PORT")
     flags.declare("job-tls", .repeated, help: "the files for a job's HTTPS, as JOB=CA[,CERT,KEY]")
@@ -41,6 +42,7 @@ struct MonitorFlags {
     }
     var settings = MonitorSettings(folder: folder, interval: interval)
     settings.limits = try limits()
+    settings.externalURL = try externalURL()
     settings.staticTargets = try targets(every: interval)
     settings.nodePages = try byJob("node-target", like: "JOB=/PATH[,LABEL]") { job, text in
       let words = Self.words(text)
@@ -55,6 +57,15 @@ struct MonitorFlags {
       IPRange($0) ?? IPAddress($0).map(IPRange.init(only:))
     }
     return settings
+  }
+
+  private func externalURL() throws(BadFlag) -> String? {
+    let text = values.text("external-url")
+    if text == "auto" { return nil }
+    guard text.hasPrefix("http://") || text.hasPrefix("https://") else {
+      throw BadFlag("--external-url: expected a URL such as https://metrics.example, or auto")
+    }
+    return text.hasSuffix("/") ? String(text.dropLast()) : text
   }
 
   private func limits() throws(BadFlag) -> StorageLimits {
