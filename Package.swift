@@ -245,10 +245,10 @@ let table = [
       "UsageReports",
     ]),
 
-  Row("Series", "AddOns", .pure, ["Base", "Regex"]),
+  Row("Series", "AddOns", .pure, ["Base", "JSON", "Regex"]),
   Row("PromQL", "AddOns", .pure, ["Base", "Regex", "Series"]),
   Row("QueryAPI", "AddOns", .pure, ["Base", "JSON", "Series", "PromQL"]),
-  Row("Alerting", "AddOns", .pure, ["Base", "JSON", "Regex", "Series", "PromQL", "QueryAPI"]),
+  Row("Alerting", "AddOns", .pure, ["Base", "JSON", "Regex", "Series", "PromQL"]),
   Row("SeriesStorage", "AddOns", .pure, ["Base", "Deflate", "Series"]),
   Row(
     "Scraping", "AddOns", .pure,
@@ -260,7 +260,8 @@ let table = [
     "Monitor", "AddOns", .shell,
     [
       "Base", "IP", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "APICalls",
-      "APIClient", "Series", "QueryAPI", "Alerting", "SeriesStorage", "Scraping", "TargetDiscovery",
+      "APIClient", "Series", "PromQL", "QueryAPI", "Alerting", "SeriesStorage", "Scraping",
+      "TargetDiscovery",
     ]),
 
   Row("PageFiles", "AddOns", .pure, ["Base", "HTTP"], excluded: ["Web", "generate.py"]),

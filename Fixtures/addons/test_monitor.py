@@ -34,6 +34,11 @@ def query(server, expression):
     return json.loads(lab.run("promtool", "query", "-ojson", "instant", server, expression).stdout)
 
 
+def page(path, server=SERVER):
+    """Returns the data of a page of the API."""
+    return json.loads(lab.run("curl", "-fg", f"{server}/api/v1/{path}").stdout)["data"]
+
+
 class QuietFiles(http.server.SimpleHTTPRequestHandler):
     def log_message(self, *_):
         pass
@@ -117,6 +122,20 @@ class ByHand(MonitorCase):
         self.start(self.command())
         self.assertEqual(self.samples()[:len(before)], before)
 
+    def test_the_monitor_tells_of_itself(self):
+        (self.folder / "metrics").write_text(PAGE + "ancient 1 1000\n")
+        target = self.serve()
+        self.start(self.command(f"--target=web={target}", "--retention=36h"))
+        self.await_result("prometheus_target_scrapes_sample_out_of_bounds_total > 0")
+        self.await_result("prometheus_sd_discovered_targets == 2")
+        self.assertEqual(page("status/config"), {"yaml": "global:\n  scrape_interval: 1s\n"})
+        self.assertEqual(page("status/flags")["web.external-url"], SERVER)
+        self.assertEqual(page("status/runtimeinfo")["storageRetention"], "1d12h")
+        self.assertIn({"name": "files", "value": 2}, page("status/tsdb")["seriesCountByMetricName"])
+        self.assertEqual(page('targets/metadata?match_target={job="web"}'), [{
+            "target": {"job": "web", "instance": target}, "metric": "files", "type": "gauge",
+            "help": "Open files.", "unit": ""}])
+
     def test_what_cannot_work_is_refused(self):
         self.start(self.command())
         refusals = {"--interval=10ms": "from 1s", "--target=127.0.0.1:1": "such as web=",
@@ -145,6 +164,10 @@ class AtLength(MonitorCase):
 
         self.assertEqual(len(series(SERVER)), 10)
         self.assertCountEqual(series(SERVER), series(f"http://{other}"))
+        for path in 'targets/metadata?match_target={job="web"}', "targets/metadata?metric=files":
+            self.assertEqual(page(path), page(path, f"http://{other}"))
+        for path in "status/tsdb", "status/config", "status/flags", "status/runtimeinfo":
+            self.assertLessEqual(page(path).keys(), page(path, f"http://{other}").keys())
 
     def test_a_full_disk_is_told_and_survived(self):
         self.data.mkdir()

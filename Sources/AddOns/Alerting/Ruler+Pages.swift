@@ -1,6 +1,5 @@
 public import JSON
 import PromQL
-import QueryAPI
 import Series
 
 /// Shows rules and alerts as the `data` of Prometheus' `/api/v1/rules` and `/api/v1/alerts`.

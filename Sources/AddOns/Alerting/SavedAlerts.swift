@@ -1,6 +1,5 @@
 public import Base
 import JSON
-import QueryAPI
 import Series
 
 /// The alerts and the outboxes, as they are kept in a file of JSON across a restart.

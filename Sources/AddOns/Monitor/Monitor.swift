@@ -2,8 +2,11 @@ public import APIClient
 import Base
 public import EventLoop
 public import Linux
+import PromQL
+import QueryAPI
 import Scraping
 import Series
+import SeriesStorage
 import TargetDiscovery
 
 /// Scrapes targets, keeps their samples, and serves Prometheus' API. All of it runs on one loop,
@@ -24,13 +27,17 @@ public final class Monitor {
   {
     let registry = MetricsRegistry()
     registry.addProcessMetrics()
+    registry.gauge(
+      "prometheus_build_info", help: "The version of Keelson that runs the monitor.",
+      labels: ["version": "keelson-" + ProductVersion.text]
+    ).set(1)
     storage = try StorageHost(settings, registry: registry, loop: loop, logger: logger)
-    pool = try ScrapePool(storage: storage, client: client, loop: loop, logger: logger)
+    pool = try ScrapePool(
+      storage: storage, registry: registry, client: client, loop: loop, logger: logger)
     port = try QueryPort(settings, storage: storage, registry: registry, loop: loop, logger: logger)
     let externalURL = settings.externalURL ?? port.localURL
-    port.pages["/api/v1/targets"] = { [pool] in TargetPages(pool.scrapers, parameters: $0).targets }
-    port.pages["/api/v1/metadata"] = { [pool] in TargetPages(pool.scrapers, parameters: $0).metadata
-    }
+    serveTargets()
+    serveStatus(settings, externalURL: externalURL)
 
     let own = builtInTarget(job: "prometheus", every: settings.interval) { completion in
       completion(.success(ScrapedPage(Bytes(registry.render()))))
@@ -62,6 +69,26 @@ public final class Monitor {
     pool.stop()
     port.close()
     storage.close()
+  }
+
+  private func serveTargets() {
+    let pages = { [pool] in TargetPages(pool.scrapers, parameters: $0) }
+    port.pages["/api/v1/targets"] = { pages($0).targets }
+    port.pages["/api/v1/metadata"] = { pages($0).metadata }
+    port.pages["/api/v1/targets/metadata"] = { parameters in
+      let selector = parameters.first { $0.0 == "match_target" }?.1 ?? ""
+      let matchers = selector.isEmpty ? [] : try Query.matchers(ofSelector: selector)
+      return pages(parameters).metadata(ofTargets: matchers)
+    }
+  }
+
+  private func serveStatus(_ settings: MonitorSettings, externalURL: String) {
+    let status = StatusPages(
+      start: Machine.wallTime(), interval: settings.interval, retention: settings.limits.retention,
+      bytesMax: settings.limits.bytesMax, externalURL: externalURL)
+    port.pages["/api/v1/status/config"] = { _ in status.configuration }
+    port.pages["/api/v1/status/flags"] = { _ in status.flags }
+    port.pages["/api/v1/status/runtimeinfo"] = { _ in status.runtime }
   }
 
   private func builtInTarget(

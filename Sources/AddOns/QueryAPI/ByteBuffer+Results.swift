@@ -1,7 +1,7 @@
 import Base
-public import JSON
+import JSON
 import PromQL
-public import Series
+import Series
 
 /// Writes a query's result as JSON. It may have millions of samples, so no tree is built of it.
 extension ByteBuffer {
@@ -68,13 +68,5 @@ extension ByteBuffer {
       writeElement(&self, element)
     }
     write("]")
-  }
-}
-
-extension JSONValue {
-  /// Makes an object with one member for each label.
-  public init(labels: Labels) {
-    let members = labels.pairs.map { JSONObject.Member(name: $0.name, value: .string($0.value)) }
-    self = .object(JSONObject(distinct: members))
   }
 }

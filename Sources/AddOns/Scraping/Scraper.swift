@@ -18,8 +18,10 @@ public struct Scraper: Sendable {
     public let time: Int64
     public let seconds: Double
     public fileprivate(set) var failure: ScrapeFailure?
-    /// This many samples were out of order, or more than an hour old, or ten minutes ahead.
-    public fileprivate(set) var refusedCount = 0
+    /// This many samples were no later than the last one of their series.
+    public fileprivate(set) var outOfOrderCount = 0
+    /// This many samples were more than an hour old, or ten minutes ahead.
+    public fileprivate(set) var outOfBoundsCount = 0
     fileprivate var scrapedCount = 0
     fileprivate var keptCount = 0
     fileprivate var addedCount = 0
@@ -28,6 +30,8 @@ public struct Scraper: Sendable {
       "up", "scrape_duration_seconds", "scrape_samples_scraped",
       "scrape_samples_post_metric_relabeling", "scrape_series_added",
     ]
+
+    public var refusedCount: Int { outOfOrderCount + outOfBoundsCount }
 
     fileprivate var values: [Double] {
       [
@@ -129,12 +133,12 @@ public struct Scraper: Sendable {
       let ownTime = target.settings.honorsTimestamps ? reading.ownTime : nil
       let sample = Sample(time: ownTime ?? report.time, value: reading.value)
       guard Self.timeOffsets.contains(sample.time - report.time) else {
-        report.refusedCount += 1
+        report.outOfBoundsCount += 1
         continue
       }
       switch cache.append(sample, at: reading.place, hasOwnTime: ownTime != nil, to: &writer) {
       case .stored, nil: break
-      case .outOfOrder: report.refusedCount += 1
+      case .outOfOrder: report.outOfOrderCount += 1
       case .tooManySeries: report.failure = .tooManySeries(limit: writer.seriesMax)
       }
     }

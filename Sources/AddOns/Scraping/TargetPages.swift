@@ -1,11 +1,14 @@
 import Base
 public import JSON
-import Series
+public import Series
 
 /// The `data` of the pages of Prometheus' API that tell of targets.
 public struct TargetPages {
   private let scrapers: [Scraper]
   private let parameters: [String: String]
+
+  /// A list of metadata ends after this many entries.
+  private static let entriesMax = 100_000
 
   public init(_ scrapers: [Scraper], parameters: [(String, String)]) {
     self.scrapers = scrapers.sorted {
@@ -30,26 +33,45 @@ public struct TargetPages {
         if found[name]?.contains(entry) != true { found[name, default: []].append(entry) }
       }
     }
-    let limit = parameters["limit"].flatMap { UInt32($0) } ?? .max
-    let members = found.sorted { $0.key < $1.key }.prefix(Int(limit)).map { name, entries in
-      JSONObject.Member(name: name, value: .array(entries.map(Self.entry)))
+    let members = found.sorted { $0.key < $1.key }.prefix(limit).map { name, entries in
+      JSONObject.Member(name: name, value: .array(entries.map { .object(Self.fields(of: $0)) }))
     }
     return .object(JSONObject(distinct: members))
   }
 
-  private static func entry(_ metadata: MetricMetadata) -> JSONValue {
-    [
-      "type": .string(metadata.type), "help": .string(metadata.help),
-      "unit": .string(metadata.unit),
-    ]
+  /// Returns `/api/v1/targets/metadata` for the targets whose labels all matchers accept.
+  public func metadata(ofTargets matchers: [LabelMatcher]) -> JSONValue {
+    var entries: [JSONValue] = []
+    for scraper in scrapers where entries.count < limit {
+      let labels = scraper.target.labels
+      guard matchers.allSatisfy({ $0.accepts(labels[$0.name]) }) else { continue }
+      let target = JSONValue(labels: labels)
+      let wanted = scraper.metadata.filter { [nil, $0.key].contains(parameters["metric"]) }
+      for (name, metadata) in wanted.sorted(by: { $0.key < $1.key }) {
+        var entry = Self.fields(of: metadata)
+        entry["target"] = target
+        if parameters["metric"] == nil { entry["metric"] = .string(name) }
+        entries.append(.object(entry))
+      }
+    }
+    return .array(Array(entries.prefix(limit)))
+  }
+
+  private var limit: Int {
+    min(Int(parameters["limit"].flatMap { UInt32($0) } ?? .max), Self.entriesMax)
+  }
+
+  private static func fields(of metadata: MetricMetadata) -> JSONObject {
+    var fields = JSONObject()
+    fields["type"] = .string(metadata.type)
+    fields["help"] = .string(metadata.help)
+    fields["unit"] = .string(metadata.unit)
+    return fields
   }
 
   private static func entry(_ scraper: Scraper) -> JSONValue {
     let (target, last) = (scraper.target, scraper.lastScrape)
-    let members = target.labels.pairs.map {
-      JSONObject.Member(name: $0.name, value: .string($0.value))
-    }
-    let labels = JSONValue.object(JSONObject(distinct: members))
+    let labels = JSONValue(labels: target.labels)
     let url = JSONValue.string(target.source.description)
     let health = last.map { $0.failure == nil ? "up" : "down" } ?? "unknown"
     let time = last.map { WallTime(milliseconds: $0.time).rfc3339Micro } ?? "0001-01-01T00:00:00Z"

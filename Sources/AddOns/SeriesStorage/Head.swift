@@ -21,6 +21,8 @@ struct Head {
     fileprivate var fullChunks: [Bytes] = []
     fileprivate var openChunk = Chunk()
 
+    var chunkCount: Int { fullChunks.count + (openChunk.isEmpty ? 0 : 1) }
+
     /// These bytes are for `Chunk.read`.
     var chunks: Bytes {
       var buffer = ByteBuffer()

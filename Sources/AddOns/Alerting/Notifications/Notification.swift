@@ -1,6 +1,5 @@
 import Base
 import JSON
-import QueryAPI
 import Series
 
 /// The news about one group of alerts for one webhook.

@@ -12,8 +12,9 @@ import Transport
 final class QueryPort: HTTPServerDelegate {
   typealias Parameters = [(String, String)]
 
-  /// These make the `data` of the answers at their paths, on the loop.
-  var pages: [String: (Parameters) -> JSONValue] = [:]
+  /// These make the `data` of the answers at their paths, on the loop. They throw for a wrong
+  /// parameter.
+  var pages: [String: (Parameters) throws -> JSONValue] = [:]
   var nodeAddresses: Set<IPAddress> = []
   private(set) var addresses: [SocketAddress] = []
   private let allowedClients: [IPRange]
@@ -28,7 +29,7 @@ final class QueryPort: HTTPServerDelegate {
     logger: Logger
   ) throws {
     allowedClients = settings.allowedClients
-    queries = try QueryQueue(storage: storage, loop: loop, logger: logger)
+    queries = try QueryQueue(storage: storage, registry: registry, loop: loop, logger: logger)
     self.registry = registry
     let server = HTTPServer(loop: loop, delegate: self, logger: logger)
     self.server = server
@@ -72,14 +73,18 @@ final class QueryPort: HTTPServerDelegate {
     guard let parameters = Self.parameters(of: request) else {
       return send(QueryAPI.badRequest("a parameter is not percent-encoded UTF-8"), on: stream)
     }
-    if let page = pages[path] { return send(QueryAPI.success(page(parameters)), on: stream) }
+    do {
+      if let page = pages[path] { return send(QueryAPI.success(try page(parameters)), on: stream) }
+    } catch {
+      return send(QueryAPI.badRequest("\(error)"), on: stream)
+    }
     queries.submit(path, parameters, for: stream) { [self] answer in
       guard let answer else { return say(.notFound, "404 page not found\n", on: stream) }
       send(answer, as: QueryAPI.contentType(of: path), on: stream)
     }
   }
 
-  /// Those of a posted form come first, as in Go.
+  /// Reads the parameters of a posted form and then those of the URL, as Go does.
   private static func parameters(of request: HTTPRequest) -> Parameters? {
     let isForm = request.fields["content-type"]?.hasPrefix("application/x-www-form-urlencoded")
     let text = Bytes(joining: [isForm == true ? request.body : Bytes(), "&", request.query]).array

@@ -2,6 +2,7 @@ import Base
 import EventLoop
 import Linux
 import QueryAPI
+import Series
 import SeriesStorage
 import Transport
 
@@ -11,6 +12,7 @@ final class QueryQueue {
   private var runningCount = 0
   /// The log has heard of these damaged parts.
   private var toldFailures: Set<String> = []
+  private let durations: Histogram
   private let workers: WorkerPool
   private let storage: StorageHost
   private let loop: EventLoop
@@ -26,8 +28,13 @@ final class QueryQueue {
   private static let runningMax = 4
   private static let waitingMax = 500
 
-  init(storage: StorageHost, loop: EventLoop, logger: Logger) throws(Errno) {
+  init(storage: StorageHost, registry: MetricsRegistry, loop: EventLoop, logger: Logger)
+    throws(Errno)
+  {
     workers = try WorkerPool(threads: Self.runningMax)
+    durations = registry.histogram(
+      "prometheus_engine_query_duration_seconds", help: "Time to evaluate and write an answer.",
+      labels: ["slice": "inner_eval"])
     self.storage = storage
     self.loop = loop
     self.logger = logger
@@ -57,9 +64,13 @@ final class QueryQueue {
     let query = waiting.removeFirst()
     let (path, parameters) = (query.path, query.parameters)
     let (snapshot, now) = (storage.snapshot(), Machine.wallTime().milliseconds)
+    let start = Machine.now()
     loop.offload(to: workers) {
-      QueryAPI.answer(path: path, parameters: parameters, now: now, source: snapshot)
+      path == "/api/v1/status/tsdb"
+        ? QueryAPI.success(StatusPages.storage(snapshot.headContents()))
+        : QueryAPI.answer(path: path, parameters: parameters, now: now, source: snapshot)
     } completion: { [self] answer in
+      if path.hasPrefix("/api/v1/query") { durations.observe(Machine.now() - start) }
       let warnings = snapshot.failures.map { "samples are left out: \($0)" }
       for warning in warnings where toldFailures.insert(warning).inserted { logger.warn(warning) }
       query.completion(answer.map { QueryAPI.adding(warnings, to: $0) })

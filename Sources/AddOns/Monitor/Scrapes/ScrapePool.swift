@@ -8,6 +8,7 @@ import Scraping
 final class ScrapePool {
   let fetcher: PageFetcher
   private var running: [ScrapeTarget.Identity: Running] = [:]
+  private let figures: ScrapeFigures
   private let storage: StorageHost
   private let loop: EventLoop
   private let logger: Logger
@@ -25,8 +26,12 @@ final class ScrapePool {
     }
   }
 
-  init(storage: StorageHost, client: APIClient?, loop: EventLoop, logger: Logger) throws(Errno) {
+  init(
+    storage: StorageHost, registry: MetricsRegistry, client: APIClient?, loop: EventLoop,
+    logger: Logger
+  ) throws(Errno) {
     fetcher = try PageFetcher(client: client, loop: loop)
+    figures = ScrapeFigures(registry)
     self.storage = storage
     self.loop = loop
     self.logger = logger
@@ -48,6 +53,7 @@ final class ScrapePool {
       running[identity] = new
       plan(new, at: new.schedule.first(after: now))
     }
+    figures.targets.set(running.count)
     fetcher.forgetTLS(but: Set(targets.map(\.settings.tls)))
   }
 
@@ -78,6 +84,7 @@ final class ScrapePool {
   ) {
     let last = target.scraper.lastScrape
     let report = storage.write { target.scraper.store(outcome, at: time, took: took, into: &$0) }
+    figures.count(report)
     let source = target.scraper.target.source
     switch (last?.failure, report.failure) {
     case (nil, let failure?): logger.warn("target is down", ["target": source, "reason": failure])

@@ -24,6 +24,7 @@ struct Chunk {
   /// Samples have times from 1970 until this one, which lies some 35,000 years later.
   static let timeMax = 1 << 50
 
+  var isEmpty: Bool { count == 0 }
   var isFull: Bool { count == Self.samplesMax }
 
   /// Adds a sample that is later than the last one, and returns the code of its value.

@@ -29,6 +29,15 @@ public struct StorageSnapshot: SeriesSource, Sendable {
     reader.failures.with { $0 }.sorted { $0.key < $1.key }.map(\.value)
   }
 
+  /// Lists what the head that takes the new samples holds.
+  public func headContents() -> HeadContents {
+    let head = heads[heads.count - 1]
+    let rows = (0..<head.count).map { head[$0] }
+    return HeadContents(
+      series: rows.map(\.labels), chunkCount: rows.reduce(0) { $0 + $1.chunkCount },
+      times: head.times)
+  }
+
   public func forEachSeries(
     matching matchers: [LabelMatcher], in times: ClosedRange<Int64>,
     _ visit: (Labels, [Sample]) throws -> Void

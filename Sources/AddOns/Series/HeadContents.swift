@@ -1,0 +1,13 @@
+/// Describes the latest samples of a storage, which it holds in memory.
+public struct HeadContents: Sendable {
+  public let series: [Labels]
+  public let chunkCount: Int
+  /// The times count milliseconds since 1970. They are nil while there is no sample.
+  public let times: ClosedRange<Int64>?
+
+  public init(series: [Labels], chunkCount: Int, times: ClosedRange<Int64>?) {
+    self.series = series
+    self.chunkCount = chunkCount
+    self.times = times
+  }
+}
