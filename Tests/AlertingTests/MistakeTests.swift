@@ -53,4 +53,17 @@ import Testing
     try rig.take(.rules([try RulerRig.object(edited)]))
     #expect(rig.news == ["1: a firing"] && rig.complaints.count == 1)
   }
+
+  @Test(arguments: ["{alert: A, expr: '('}", "{alert: A, expr: none, four: 5m}"])
+  func `that is made many times brings only some Events`(rule: String) throws {
+    let rig = try RulerRig(rules: Array(repeating: rule, count: 50).joined(separator: ","))
+    #expect(rig.complaints.count == 20)
+  }
+
+  @Test func `that would fill the memory with annotations fails its rule`() throws {
+    let text = String(repeating: "x", count: 60_000)
+    let rig = try RulerRig(rules: "{alert: A, expr: load, annotations: {a: \(text)}}")
+    try rig.pass(1, load: Dictionary(uniqueKeysWithValues: (0..<1200).map { ("\($0)", 1.0) }))
+    #expect(rig.complaints.map { $0.contains("more than 64 MiB") } == [true])
+  }
 }

@@ -76,6 +76,26 @@ import Testing
   {
     var step = try Relabeling(action, regex: regex)
     (step.sourceLabels, step.targetLabel) = (["x", "y"], "z")
-    #expect((["x": "1", "y": "Ab"] as Labels).relabeled(by: [step]) == result)
+    #expect(try (["x": "1", "y": "Ab"] as Labels).relabeled(by: [step]) == result)
+  }
+
+  @Test(arguments: [Relabeling.Action.uppercase, .labelMap])
+  func `refuses relabelings that double the labels again and again`(action: Relabeling.Action)
+    throws
+  {
+    let steps = try (0..<64).map { number in
+      var step = try Relabeling(action)
+      (step.sourceLabels, step.targetLabel) = (["job", "job"], "job")
+      step.replacement = "${1}_\(number)"
+      return step
+    }
+    let rig = ScrapeRig { $0.metricRelabelings = steps }
+    #expect(rig.scrape("a 1\n").failure == .syntax(.tooLong, line: 1))
+  }
+
+  @Test func `keeps a bounded amount of metadata`() {
+    let rig = ScrapeRig()
+    rig.scrape(Bytes("# HELP a b\n" + String(repeating: "#\n", count: 30_000) + "# HELP c d\na 1"))
+    #expect(Array(rig.scraper.metadata.keys) == ["a"])
   }
 }

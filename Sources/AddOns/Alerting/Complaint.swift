@@ -30,6 +30,9 @@ public struct Complaint: Equatable, Sendable {
   public let reason: Reason
   public let message: String
 
+  /// An edit or an evaluation makes this many complaints at most, since each becomes an Event.
+  static let countMax = 20
+
   public enum Reason: String, Sendable {
     case invalid = "InvalidConfiguration"
     case ruleFailed = "RuleFailed"

@@ -26,7 +26,10 @@ struct ParsedObjects<Value> {
       let value = parse(object, &mistakes)
       entries[origin.description] = (origin, object["spec"], value)
       changed.append(value)
-      complaints += mistakes.map { Complaint(origin: origin, reason: .invalid, message: "\($0)") }
+      // The last ones are kept, since the mistake that silences a whole configuration comes last.
+      complaints += mistakes.suffix(Complaint.countMax).map {
+        Complaint(origin: origin, reason: .invalid, message: "\($0)")
+      }
     }
     return (changed, complaints)
   }

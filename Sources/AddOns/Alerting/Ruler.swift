@@ -8,7 +8,8 @@ public import Series
 ///                                      '--> alerts --> outboxes --> post
 ///     AlertmanagerConfigs --> routes ---------------------^
 ///
-/// Alerts and outboxes are saved after each change, so a restart neither repeats nor loses news.
+/// Alerts and outboxes are saved after each change, so a restart goes on where they were. A post
+/// does not wait for the file, since a disk that hangs is just what an alert may be about.
 public struct Ruler: Core {
   public enum Event: CoreEvent {
     case tick
@@ -124,7 +125,8 @@ public struct Ruler: Core {
       needsSaving = true
     }
     effects.append(.append(outcome.samples))
-    effects += group.finish(with: outcome.state, now: now).map(Effect.complain)
+    let complaints = group.finish(with: outcome.state, now: now)
+    effects += complaints.prefix(Complaint.countMax).map(Effect.complain)
     groups[outcome.groupKey] = group
   }
 

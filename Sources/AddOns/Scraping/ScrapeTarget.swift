@@ -53,7 +53,7 @@ public struct ScrapeTarget: Equatable, Sendable {
   public var identity: Identity { Identity(source: source, labels: labels) }
 
   /// Returns the labels under which an exposed series is stored, or nil if it is dropped.
-  func storedLabels(for exposed: Labels) -> Labels? {
+  func storedLabels(for exposed: Labels) throws(SyntaxProblem) -> Labels? {
     var merged = exposed
     for pair in labels.pairs {
       let own = exposed[pair.name]
@@ -65,8 +65,11 @@ public struct ScrapeTarget: Equatable, Sendable {
       }
       merged[pair.name] = pair.value
     }
-    let stored = merged.relabeled(by: settings.metricRelabelings)
-    return stored?[Labels.metricName].isEmpty == false ? stored : nil
+    let stored: Labels?
+    do { stored = try merged.relabeled(by: settings.metricRelabelings) } catch { throw .tooLong }
+    guard let stored, !stored[Labels.metricName].isEmpty else { return nil }
+    guard stored.byteCount <= SeriesText.bytesMax else { throw .tooLong }
+    return stored
   }
 }
 

@@ -50,6 +50,9 @@ public struct Scraper: Sendable {
   /// A sample's own time may be this far from the scrape's. One far ahead would block its series.
   private static let timeOffsets: ClosedRange<Int64> = -3_600_000...600_000
 
+  /// Metadata is taken from this many comments of a page. A metric usually has two.
+  private static let commentsMax = 30_000
+
   public init(_ target: ScrapeTarget) {
     self.target = target
     reportSeries = Report.metrics.map { name in
@@ -102,7 +105,7 @@ public struct Scraper: Sendable {
     do {
       while report.scrapedCount <= ScrapeSettings.linesMax, let line = try reader.next() {
         switch line {
-        case .comment(let range): comments.append(range)
+        case .comment(let range): if comments.count < Self.commentsMax { comments.append(range) }
         case .sample(let series, let value, let time):
           report.scrapedCount += 1
           let knownCount = cache.count

@@ -29,6 +29,9 @@ public struct Labels: Hashable, Comparable, Sendable {
     }
   }
 
+  /// All names and values together have this many bytes.
+  public var byteCount: Int { pairs.reduce(0) { $0 + $1.name.utf8.count + $1.value.utf8.count } }
+
   /// Orders series as Prometheus lists them.
   public static func < (left: Labels, right: Labels) -> Bool {
     left.pairs.lexicographicallyPrecedes(right.pairs) { ($0.name, $0.value) < ($1.name, $1.value) }

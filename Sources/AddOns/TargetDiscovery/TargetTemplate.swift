@@ -28,12 +28,16 @@ struct TargetTemplate {
     if !relabelings.isEmpty {
       for (name, value) in candidate.metaLabels { all[name] = value }
     }
-    guard var labels = all.relabeled(by: relabelings) else { return nil }
+    guard var labels = try relabeled(all) else { return nil }
     let url = try url(from: labels)
     try Self.check(url.host, belongsTo: candidate)
     if labels["instance"].isEmpty { labels["instance"] = url.authority }
     for pair in labels.pairs where pair.name.hasPrefix("__") { labels[pair.name] = "" }
     return ScrapeTarget(pool: pool, source: .url(url), labels: labels, settings: settings)
+  }
+
+  private func relabeled(_ labels: Labels) throws(Objection) -> Labels? {
+    do { return try labels.relabeled(by: relabelings) } catch { throw Objection(error.description) }
   }
 
   private func url(from labels: Labels) throws(Objection) -> URL {

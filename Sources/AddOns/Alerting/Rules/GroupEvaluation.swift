@@ -50,14 +50,18 @@ public struct GroupEvaluation: Sendable {
     let most = rule.isAlerting ? Self.alertsMax : Self.recordedSeriesMax
     let limit = group.limit > 0 ? min(group.limit, most) : most
     guard vector.count <= limit else { throw RuleFailure.tooMany(vector.count, limit: limit) }
+    var room = Room()
     guard rule.isAlerting else {
       let added = rule.labels.overridden(by: [Labels.metricName: rule.name])
       let values = vector.map { ($0.labels.overridden(by: added), $0.samples[0].value) }
+      for (labels, _) in values { try room.take(labels.byteCount) }
       try Self.checkDistinct(values.map(\.0))
       return values
     }
     let query = querier(over: source)
-    let found = vector.map { alert(named: rule.name, compiled, for: $0, query: query) }
+    let found = try vector.map {
+      try alert(named: rule.name, compiled, for: $0, query: query, room: &room)
+    }
     try Self.checkDistinct(found.map(\.labels))
     alerts = Alert.advance(alerts, found: found, by: compiled, at: time)
     return alerts.map { ($0.series, 1) }
@@ -65,19 +69,24 @@ public struct GroupEvaluation: Sendable {
 
   private func alert(
     named name: String, _ rule: Rule.Compiled, for series: TimeSeries,
-    query: @escaping Template.Querier
-  ) -> Alert {
+    query: @escaping Template.Querier, room: inout Room
+  ) throws -> Alert {
+    try room.take(series.labels.byteCount + name.utf8.count + rule.link.utf8.count)
     let value = series.samples[0].value
-    func expand(_ templates: [(name: String, template: Template)], over base: Labels) -> Labels {
-      templates.reduce(into: base) {
-        $0[$1.name] = $1.template.expand(
+    func expand(_ templates: [(name: String, template: Template)], over base: Labels) throws
+      -> Labels
+    {
+      try templates.reduce(into: base) { labels, label in
+        let text = label.template.expand(
           labels: series.labels, value: value, externalURL: externalURL, query: query)
+        try room.take(label.name.utf8.count + text.utf8.count)
+        labels[label.name] = text
       }
     }
-    var labels = expand(rule.labels, over: series.labels.withoutName)
+    var labels = try expand(rule.labels, over: series.labels.withoutName)
     labels["alertname"] = name
     return Alert(
-      labels: labels, annotations: expand(rule.annotations, over: [:]), value: value,
+      labels: labels, annotations: try expand(rule.annotations, over: [:]), value: value,
       generatorURL: externalURL + rule.link, activeSince: time)
   }
 
@@ -105,17 +114,29 @@ public struct GroupEvaluation: Sendable {
   }
 }
 
+/// Counts down the bytes that the labels, annotations and links of one rule's results may have.
+private struct Room {
+  private var bytesLeft = RuleFailure.mebibytesMax << 20
+
+  mutating func take(_ bytes: Int) throws(RuleFailure) {
+    bytesLeft -= bytes
+    guard bytesLeft >= 0 else { throw .tooLarge }
+  }
+}
+
 /// Says why a rule's result cannot be used.
 private enum RuleFailure: Error, CustomStringConvertible {
   case tooMany(Int, limit: Int)
-  case sameLabels, noVector, tooManyQueries
+  case sameLabels, noVector, tooManyQueries, tooLarge
 
+  static let mebibytesMax = 64
   static let queriesMax = 1000
 
   var description: String {
     switch self {
     case .tooMany(let count, let limit): "exceeded limit of \(limit) with \(count) series"
     case .sameLabels: "vector contains metrics with the same labelset after applying rule labels"
+    case .tooLarge: "the labels and annotations have more than \(Self.mebibytesMax) MiB together"
     case .noVector: "rule result is not a vector or scalar"
     case .tooManyQueries: "the rule's templates make more than \(Self.queriesMax) queries"
     }

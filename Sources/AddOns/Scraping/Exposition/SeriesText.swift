@@ -4,7 +4,7 @@ import Series
 struct SeriesText {
   private var rest: ArraySlice<UInt8>
 
-  private static let bytesMax = 16 << 10
+  static let bytesMax = 16 << 10
   private static let labelsMax = 128
 
   static func labels(in text: ArraySlice<UInt8>) throws(SyntaxProblem) -> Labels {
