@@ -1,16 +1,23 @@
 """The add-on `monitoring`, as promtool, kubectl and a pod see it."""
 
+import functools
+import http.server
 import json
 import os
 import shutil
+import ssl
 import tempfile
+import threading
 import unittest
+from pathlib import Path
 
 import lab
-from test_monitor import query
+from test_monitor import QuietFiles, query
 
 PROXY = "/api/v1/namespaces/keelson-monitoring/services/prometheus:9090/proxy"
 SERVER = "http://127.0.0.1:9090"
+# The laboratory's host has this address on the bridge of its nodes.
+HOST = "10.243.0.1"
 EXPORTER = """
 mkdir -p /tmp/www/private
 printf 'orders_total{pod="own"} 7\\nnoise 1\\n' | tee /tmp/www/metrics > /tmp/www/private/metrics
@@ -106,6 +113,61 @@ class Monitoring(lab.Case):
             "namespace": self.namespace, "service": "shop", "pod": "shop", "exported_pod": "own",
             "container": "main", "endpoint": "http"})
 
+    def start_vault(self):
+        """Serves a page to clients with a certificate, behind the Service `vault`. Returns the
+        folder of both sides' certificates and keys."""
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory(dir=lab.SCRATCH)))
+        (folder / "metrics").write_text("gold 3\n")
+        for name in "vault", "client":
+            lab.run("openssl", "req", "-x509", "-newkey=ed25519", "-nodes", f"-subj=/CN={name}",
+                    f"-addext=subjectAltName=DNS:{name}", f"-out={name}.crt", f"-keyout={name}.key",
+                    cwd=folder)
+        lab.run("openssl", "pkey", "-in=client.key", "-aes128", "-passout=pass:sesame",
+                "-out=locked.key", cwd=folder)
+        tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=folder / "client.crt")
+        tls.verify_mode = ssl.CERT_REQUIRED
+        tls.load_cert_chain(folder / "vault.crt", folder / "vault.key")
+        files = functools.partial(QuietFiles, directory=folder)
+        server = self.enterContext(http.server.ThreadingHTTPServer((HOST, 0), files))
+        server.socket = tls.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, args=[0.05]).start()
+        self.addCleanup(server.shutdown)
+        ports = [{"name": "https", "port": server.server_port}]
+        self.create({"kind": "Service", "metadata": {"name": "vault", "labels": {"app": "vault"}},
+                     "spec": {"ports": ports}})
+        self.kubectl("create", "-f-", input=json.dumps({
+            "apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice", "addressType": "IPv4",
+            "metadata": {"name": "vault", "labels": {"kubernetes.io/service-name": "vault"}},
+            "ports": ports, "endpoints": [{"addresses": [HOST]}]}))
+        return folder
+
+    def test_both_sides_of_a_scrape_are_checked_by_certificates_from_a_secret(self):
+        def entry(key):
+            return {"name": "vault", "key": key}
+
+        folder = self.start_vault()
+        self.kubectl("create", "secret", "generic", "vault", f"--from-file={folder}")
+        anonymous = {"ca": {"secret": entry("vault.crt")}, "serverName": "vault"}
+        right = anonymous | {"cert": {"secret": entry("client.crt")},
+                             "keySecret": entry("client.key")}
+        jobs = {"right": right, "anonymous": anonymous,
+                "other-name": right | {"serverName": "bank"},
+                "other-authority": right | {"ca": {"secret": entry("client.crt")}},
+                "no-authority": right | {"ca": {"secret": entry("metrics")}},
+                "other-key": right | {"keySecret": entry("vault.key")},
+                "locked-key": right | {"keySecret": entry("locked.key")}}
+        endpoints = [{"port": "https", "scheme": "https", "tlsConfig": tls,
+                      "relabelings": [{"targetLabel": "job", "replacement": job}]}
+                     for job, tls in jobs.items()]
+        self.apply_monitor("ServiceMonitor", selector={"matchLabels": {"app": "vault"}},
+                           endpoints=endpoints)
+        self.await_labels('count(up{service="vault"} == 0) == 6')
+        self.assertEqual(self.await_labels("gold == 3")["job"], "right")
+        errors = {each["labels"]["job"]: each["lastError"] for each in self.targets()}
+        self.assertIn("hostname mismatch", errors["other-name"])
+        for job in "other-key", "locked-key":
+            self.assertIn("cert and keySecret must be", errors[job])
+
     def test_the_api_server_tells_its_latency_by_scope(self):
         self.get("shop")
         self.get("")
@@ -131,7 +193,7 @@ class Monitoring(lab.Case):
     def test_others_need_a_role(self):
         lab.run("ip", "address", "add", "192.0.2.7/32", "dev", "lo")
         self.addCleanup(lab.run, "ip", "address", "delete", "192.0.2.7/32", "dev", "lo")
-        outside = lab.run("curl", "--interface", "192.0.2.7", "10.243.0.1:9090/api/v1/labels")
+        outside = lab.run("curl", "--interface", "192.0.2.7", f"{HOST}:9090/api/v1/labels")
         self.assertIn("192.0.2.7 is outside the cluster", outside.stdout)
 
         ask = ("get", "--raw", f"{PROXY}/api/v1/labels", "--as=ann")

@@ -39,6 +39,10 @@ final class TargetTLS {
   /// OpenSSL reads keys from files. A key from a Secret lies in this one, which is in memory alone.
   private let keyFile: FileDescriptor
 
+  private struct UnusableIdentity: Error, CustomStringConvertible {
+    let description = "cert and keySecret must be a certificate and its unencrypted key, as PEM"
+  }
+
   init(_ wanted: ScrapeTLS) throws {
     var settings = TLSSettings.client(trustedFile: nil, protocols: ["http/1.1"])
     switch wanted.trust {
@@ -49,15 +53,20 @@ final class TargetTLS {
     }
     let text = if case .pem(let text) = wanted.identity { text } else { Bytes() }
     let keyFile = try Files.seal(text, named: "credentials")
+    let path = "/proc/self/fd/\(keyFile.rawValue)"
     switch wanted.identity {
     case nil: break
     case .files(let certificate, let key):
       settings.credentials = TLSCredentials(certificateFile: certificate, privateKeyFile: key)
-    case .pem:
-      let path = "/proc/self/fd/\(keyFile.rawValue)"
-      settings.credentials = TLSCredentials(certificateFile: path, privateKeyFile: path)
+    case .pem: settings.credentials = TLSCredentials(certificateFile: path, privateKeyFile: path)
     }
-    context = try TLSContext(settings)
+    do {
+      context = try TLSContext(settings)
+    } catch {
+      // The path means nothing to the author of the Secret.
+      guard "\(error)".contains(path) else { throw error }
+      throw UnusableIdentity()
+    }
     self.keyFile = keyFile
   }
 }
