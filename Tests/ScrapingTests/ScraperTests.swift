@@ -98,4 +98,10 @@ import Testing
     rig.scrape(Bytes("# HELP a b\n" + String(repeating: "#\n", count: 30_000) + "# HELP c d\na 1"))
     #expect(Array(rig.scraper.metadata.keys) == ["a"])
   }
+
+  @Test func `is down early if its labels are very long`() {
+    let (rig, long) = (ScrapeRig(seriesMax: 20), String(repeating: "x", count: 15_000))
+    let failures = (1...3).map { rig.scrape(Bytes("a{b=\"\(long)\($0)\"} 1\n")).failure }
+    #expect(failures == [nil, nil, .tooManySeries(limit: 20)])
+  }
 }

@@ -48,7 +48,7 @@ public enum ScrapeFailure: Error, Equatable, Sendable, CustomStringConvertible {
     case .syntax(let problem, let line): "line \(line): \(problem.rawValue)"
     case .tooManySamples(let limit): "sample limit exceeded: the page has more than \(limit)"
     case .tooManySeries(let limit):
-      "the monitor holds its limit of \(limit) series, and new ones are left out"
+      "the monitor holds its limit of \(limit) series or KiB of labels, and new ones are left out"
     }
   }
 }

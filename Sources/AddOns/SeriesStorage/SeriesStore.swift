@@ -106,7 +106,7 @@ public struct SeriesStore: Core {
   private func isHeadDue(at moment: Moment) -> Bool {
     guard let headStart else { return false }
     let age = moment.instant - headStart.instant
-    let isCrowded = writer.seriesCount >= limits.seriesMax && age >= StorageLimits.crowdedHeadAge
+    let isCrowded = writer.isFull && age >= StorageLimits.crowdedHeadAge
     // The head would refuse every sample until the clock has caught up.
     let wallAge = Duration.milliseconds(moment.wall.milliseconds - headStart.wall.milliseconds)
     let isClockSetBack = wallAge < age - .seconds(10)

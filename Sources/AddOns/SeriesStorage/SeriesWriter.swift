@@ -19,6 +19,7 @@ public struct SeriesWriter: Sendable {
   private(set) var head: Head
   private var batch = LogBatch()
   private var rows: [Labels: Int] = [:]
+  private var labelBytes = 0
   /// A head takes no more series than this.
   public let seriesMax: Int
   /// This many samples were stored since the process began.
@@ -40,6 +41,9 @@ public struct SeriesWriter: Sendable {
   /// The present head has this many series.
   public var seriesCount: Int { head.count }
 
+  /// Tells whether the head refuses further series. Very long labels fill it early.
+  var isFull: Bool { max(head.count, labelBytes / StorageLimits.labelBytesPerSeries) >= seriesMax }
+
   @discardableResult
   public mutating func append(_ sample: Sample, to series: inout SeriesHandle) -> Outcome {
     if series.head != head.number {
@@ -53,8 +57,9 @@ public struct SeriesWriter: Sendable {
   }
 
   private mutating func add(_ series: SeriesHandle) -> Int? {
-    guard head.count < seriesMax || series.ignoresLimit else { return nil }
+    guard !isFull || series.ignoresLimit else { return nil }
     let row = head.add(series.labels)
+    labelBytes += series.labels.byteCount
     rows[series.labels] = row
     batch.newSeries.append(series.labels)
     return row
@@ -70,6 +75,7 @@ public struct SeriesWriter: Sendable {
   /// Begins the next head, and returns the present one.
   mutating func takeHead() -> Head {
     precondition(batch.isEmpty, "the log has all samples of a head that ends")
+    labelBytes = 0
     defer { (head, rows, batch) = (Head(number: head.number + 1), [:], LogBatch()) }
     return head
   }

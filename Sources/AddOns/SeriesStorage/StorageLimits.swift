@@ -7,6 +7,8 @@ public struct StorageLimits: Sendable {
   /// One head takes this many series.
   public var seriesMax = 500_000
 
+  /// A head has room for this many bytes of labels for each series that it may take.
+  static let labelBytesPerSeries = 1024
   /// The log is written this often, so a kill loses the samples of this time at most.
   static let logInterval = Duration.seconds(2)
   /// A disk that has failed is tried again after this time.
