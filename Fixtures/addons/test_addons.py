@@ -32,8 +32,12 @@ class AddOnCase(lab.Case):
 
     def tearDown(self):
         self.assertIn("nothing of it is left", self.addon("disable", "--purge").stdout)
-        lab.until(lambda: self.traces() == self.before,
-                  lambda: f"no difference: {sorted(self.traces() ^ self.before)}", 20)
+        lab.until(lambda: not self.difference(), lambda: f"no difference: {self.difference()}", 20)
+
+    def difference(self):
+        # The holds of earlier tests' pods on their images may go at any time.
+        holds = {path for path in self.before if "/images/holds/" in path}
+        return sorted((self.traces() ^ self.before) - holds)
 
     def traces(self):
         keys = self.cluster.keelson("store", "get", "/", "--prefix", "--keys-only").stdout
@@ -120,6 +124,9 @@ class Setbacks(AddOnCase):
     def test_an_interrupted_enabling_is_removed(self):
         self.interrupt(["enable"], when=self.record)
         self.assertIn("has not finished", self.refusal("list"))
+
+    def test_an_image_that_was_half_packed_is_removed(self):
+        self.interrupt(["enable"], when=lambda: os.listdir(f"{self.cluster.folder}/images/work"))
 
 
 class Processes(AddOnCase):

@@ -16,6 +16,12 @@ extension ImageFolder {
     }
   }
 
+  /// Removes the files that interrupted pulls and builds have left.
+  public func removeLeftovers() throws(ImageError) {
+    guard Files.exists(work) else { return }
+    try trying(to: "remove leftovers") { try sweep() }
+  }
+
   /// Removes leftovers, and where the disk is too full the images that have been idle longest.
   /// Answers those images. An urgent collection takes all that are idle.
   func collectGarbage(isUrgent: Bool) throws(ImageError) -> [StoredImage] {

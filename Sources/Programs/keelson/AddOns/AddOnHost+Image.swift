@@ -46,6 +46,8 @@ extension AddOnHost {
         return false
       }
     }
+    // An enabling that was interrupted may have packed half an image.
+    if !addOn.packedPrograms.isEmpty { try images.removeLeftovers() }
     return true
   }
 }
