@@ -101,6 +101,11 @@ class Page(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     wbufsize = 1 << 16
 
+    def handle(self):
+        # A scraper that is ended does not close its connections.
+        with contextlib.suppress(ConnectionError):
+            super().handle()
+
     def do_GET(self):
         scraper = "keelson" if "keelson" in self.headers["User-Agent"] else "prometheus"
         values = self.server.next_page(scraper)

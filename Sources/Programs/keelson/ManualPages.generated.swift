@@ -725,6 +725,7 @@ A node keeps 256 MiB and 16,384 pods at most. Past that, the namespace that take
 
 - Events of the scheduler and the controllers are shown only while the store has them, which is an hour. A pod that never got a
   node leaves nothing else.
+- `cronjob/NAME` finds Jobs by the names that a schedule gives them. Ask for one of `kubectl create job --from` as `job/NAME`.
 - The API server asks the ready nodes, 32 at a time and for 5 s each. One that is silent is named, and its pods are missing.
 - An agent that is killed loses up to 10 s of events and samples. A full disk or a loss of power can lose the newest pods.
 - Static pods, and pods that a release without `keelson gone` has handled, are readable by a ClusterRoleBinding only, and have no owner.
@@ -777,7 +778,7 @@ kubectl get --raw /api/v1/nodes/n1/proxy/metrics/cadvisor
 
 | page | holds |
 |---|---|
-| `metrics` | running pods and containers, `kubelet_pod_start_duration_seconds`, and the agent's process |
+| `metrics` | running pods and containers, `kubelet_pod_start_duration_seconds`, `kubelet_volume_stats_*`, and the agent's process |
 | `metrics/resource` | CPU time and working set of the node, of each pod and of each container |
 | `metrics/cadvisor` | each container's CPU time, throttling, memory, memory limit and OOM kills; each pod's traffic; the machine's size |
 | `stats/summary` | JSON with the use of CPU, memory and disk, of the node and each pod |
@@ -789,6 +790,7 @@ The right is `get` on `nodes/proxy`. Unlike in Kubernetes it gives no more than 
 ## Limits
 
 - Nodes that are cordoned, tainted or not ready count into the pool; `-l` selects others. One pod has to fit on one node.
+- A pod is shown as a whole. `kubectl top pods --containers` has the use of each container.
 - Claims and extended resources are not shown. Two disks of one host that have the same size count as one.
 - A node has 5 s to walk through its pods' files. Hollow nodes serve none of the pages.
 - There are no series on file systems and disk I/O. A container's series end with it, so an OOM kill of its first process
@@ -1562,7 +1564,8 @@ Prometheus' HTTP API. It needs neither root nor an image, and no sample goes int
 | `interval` | the time between scrapes of a target that names none; from 1s | 15s |
 | `retention` | how long samples are kept | 336h |
 | `max-size` | beyond this the oldest samples go early | 16Gi |
-| `max-series` | how many series are in memory; a target with further ones counts as down | 500000 |
+| `max-series` | how many series are in memory, and KiB of their labels; a target with further ones counts as down | 500000 |
+| `external-url` | how the links in alerts begin, if you expose the API | auto: the host's own URL below |
 
 ## Who may ask
 
@@ -1581,7 +1584,7 @@ you expose the Service. To let a user in: `kubectl -n keelson-monitoring create 
 |---|---|
 | `kube-etcd`, `apiserver`, `kube-controller-manager`, `kube-scheduler` | the store's members and the control plane |
 | `kubelet`, `kube-proxy`, `coredns` | each node's agent with its containers' usage, its proxy and its name server |
-| `kube-state-metrics` | the usual `kube_*` series of pods, nodes, namespaces, Deployments, the three kinds of sets, and Jobs |
+| `kube-state-metrics` | the usual `kube_*` series of pods, nodes, namespaces, workloads, autoscalers, disruption budgets, quotas, claims and volumes |
 | `prometheus` | the monitor itself |
 | `kubernetes-pods`, `kubernetes-service-endpoints` | pods and Services with `prometheus.io/scrape: "true"` |
 
@@ -1613,7 +1616,7 @@ Samples reach a log every 2 s, so a kill loses no more. After two hours or 32 Mi
 series that have ended leave the memory. A scrape that is late by under a twentieth of its interval gets its planned time.
 
 A constant takes a bit a sample, counters and gauges with few decimals about a byte, and a value with 17 changing digits up to 7 bytes.
-`Bench/metricsbench.py` measures a mix of them beside Prometheus.
+`keelson help figures` has a mix of them beside Prometheus.
 
 | trouble | then |
 |---|---|
@@ -1637,7 +1640,20 @@ The settings above are flags here. `--kubeconfig` adds a cluster's targets. Othe
 - There may be 10,000 targets. A page may have 16 MiB and 200,000 samples, and a series 128 labels and 16 KiB. A sample's own time
   may be an hour old or ten minutes ahead. Four queries run at a time, and 500 may wait.
 - Pages are Prometheus' text or OpenMetrics. Exemplars, native histograms, quoted names, redirects and remote write are not supported.
-- A relabeling cannot be `hashmod`, and can turn `__address__` only to another port, or to the pod's node.
+- A relabeling cannot be `hashmod`, works on 1,000 labels and 1 MiB at most,
+  and can turn `__address__` only to another port, or to the pod's node.
+- The dashboards of kube-prometheus need its PrometheusRules too. Their panels for these metrics stay empty:
+
+  | metrics | because |
+  |---|---|
+  | `go_*`, `rest_client_*`, `kubelet_pleg_*`, the API server's `workqueue_*` | Keelson has no such parts |
+  | `scheduler_*` | pods are placed in batches and not timed singly; see `keelson_component_step_seconds` and `kube_pod_status_unschedulable` |
+  | the kubelet's runtime, storage and cgroup operations, pod workers and counts of volumes | they are not measured |
+  | Prometheus' chunks, syncs, intervals, body sizes, duplicates and quantiles of queries | they are not measured |
+  | `node_*` | they come from node-exporter, which you run yourself |
+
+- There are no `kube_*_labels` and no `kube_cronjob_next_schedule_time`. `apiserver_request_sli_duration_seconds` includes the time in
+  webhooks and queues. For a volume that is a plain folder, `kubelet_volume_stats_*` tell of its whole disk.
 - A network policy has to let the monitor's host in, by an `ipBlock`.
 
 """#),
@@ -1662,7 +1678,11 @@ place (`[300]`, `> 1h`), and `double_exponential_smoothing`.
 | `/api/v1/query` | `query`, `time` |
 | `/api/v1/query_range` | `query`, `start`, `end`, `step` |
 | `/api/v1/series`, `/api/v1/labels`, `/api/v1/label/NAME/values` | `match[]`, `start`, `end`, `limit` |
+| `/api/v1/format_query` | `query`; unlike Prometheus it drops needless parentheses and sorts lists of labels |
 | `/federate` | `match[]` |
+| `/api/v1/metadata`, `/api/v1/targets/metadata` | `metric`, `limit` (100,000 at most), and for the second `match_target` |
+| `/api/v1/status/tsdb` | none; it ranks the metrics and labels that have the most series |
+| `/api/v1/status/config`, `flags`, `runtimeinfo` | none; they give the interval, the retention and other settings under Prometheus' names |
 | `/api/v1/status/buildinfo` | none; it names 2.42.0, since Grafana chooses its requests by the version |
 
 A wrong parameter or query gets 400, and a query that cannot be evaluated 422.
@@ -1746,30 +1766,38 @@ and Prometheus' functions such as `humanize`, `reReplaceAll` and `query`.
 ## Webhooks
 
 An AlertmanagerConfig gets the alerts whose label `namespace` names its namespace, and those of its namespace's rules.
-One in `keelson-monitoring` gets all.
+One in `keelson-monitoring` gets all. Only there may a webhook's name lead to a loopback, link-local or cloud metadata
+address; elsewhere it is not called, and an Event says so. Pods that are plain processes have a loopback address too.
 
 | in | fields |
 |---|---|
-| `route` | `receiver`, `matchers`, `routes`, `continue`, `groupBy`, `repeatInterval` |
+| `route` | `receiver`, `matchers` (or `match`, `match_re`), `routes`, `continue`, `groupBy`, `repeatInterval` |
 | `webhookConfigs` | `url` or `urlSecret`, `sendResolved` (true), `maxAlerts`, `httpConfig` |
 | `httpConfig` | `authorization`, `basicAuth`, `bearerTokenSecret`, `tlsConfig` |
 
 Messages have Alertmanager's format, version 4. Without `groupBy` each alert has its own; with it, each change sends the
 whole group. Nothing is repeated without `repeatInterval`. A Service's name leads to one of its ready endpoints.
+An alert's `generatorURL` gives the present value of its expression, as JSON.
+
+A route with a wrong matcher or receiver is passed over; if it is the top one, nobody is notified. An unknown field is
+ignored, and a wrong time gets its default. The Event says which of these happened.
 
 A post that fails or takes 10 s is tried again after 1 s, then twice as late each time, up to a minute. Later messages wait
 behind it. One that is answered 400, 413 or 422 is dropped. Alerts and waiting messages lie in `alerts.json` beside the
 samples, so a restart repeats nothing, and a firing alert then waits two minutes for new samples. A message can come twice
-if its answer is lost, or if the monitor is killed before it has noted the answer.
+if its answer is lost, or if the monitor is killed before it has noted the answer. A post does not wait for the file:
+after a kill in that instant, an alert that ends before the monitor is back is never told as resolved.
 
 ## Limits
 
 - There are no silences, inhibitions, time intervals, or receivers but webhooks. `groupWait` and `groupInterval` are
   ignored. For these run an Alertmanager: a `url` that ends in `/api/v2/alerts` gets the alerts in its format, each minute.
-- A rule reads the series of all namespaces. A webhook is called from the monitor's host, at any address that this host
-  reaches, its loopback too. Give the right to write these two kinds accordingly.
+- A rule reads the series of all namespaces. A webhook is called from the monitor's host, so it reaches that host's
+  networks and outer addresses. Give the right to write these two kinds accordingly.
 - Templates lack `define`, `template`, `break`, `continue`, `slice` and `toTime`, and make at most 64 KiB.
-- A rule gives at most 10,000 alerts or 100,000 series. New series beyond the add-on's `max-series` are not stored.
+- A rule gives at most 10,000 alerts or 100,000 series, with 64 MiB of labels and annotations.
+  New series beyond the add-on's `max-series` are not stored.
+- An edit, or an evaluation of a group, brings 20 Events at most.
 - Once 16 MiB wait for a webhook, alerts that come and go are not queued.
 
 """#),
@@ -4634,6 +4662,7 @@ hundred kills, the package, thousands of seeds and optimized tests, which takes 
   their CAs over. With `KEELSON_WHOLE=1` there are six, over a Debian from debootstrap, and `test_fleet` reaches them by sshd.
 - What RE2, CEL for C++ and Kubernetes 1.33 answered to patterns and expressions: `Fixtures/expressions/`, whose scripts record more.
 - Public definitions and their samples, and the kopf operator of PyPI's `dask-kubernetes` while API servers are killed: `Fixtures/extensions/`.
+- Chromium, skopeo and webhooks, on the page and the add-ons: `python3 Fixtures/addons/addon_lab.py`.
 - Debian's prometheus, over the same samples, and promtool, on the templates of alerts: `keelson help promql`.
 - etcdctl, and folders that released versions wrote (`Fixtures/released/`).
 - etcd, by the scripts of `Fixtures/store/`:
@@ -4868,6 +4897,20 @@ As root, `KEELSON=.build/release/keelson python3 Bench/hostbench.py 20` runs on 
 |---|---|---|
 | `keelson join`, until the node is Ready | 0.43 s | 0.73 s |
 | `keelson up` on a folder with data | 0.60 s | 1.88 s |
+
+## Metrics and the page
+
+`KEELSON=.build/release/keelson python3 Bench/metricsbench.py 120` has both programs scrape 10,000 samples a second, and reads all back.
+
+| | of one core | memory | bytes a sample |
+|---|---|---|---|
+| `keelson monitor` | 1.06 % | 33 MiB | 1.10 |
+| Prometheus 2.42 | 4.61 % | 84 MiB | 12.52 |
+
+Both still had their samples in logs. Prometheus packs them into far smaller blocks after three hours.
+
+With 1,000 pods the page's longest frame took 57 ms, and a change showed within 81 ms (`KEELSON_WHOLE=1 python3 Fixtures/addons/addon_lab.py
+test_page_load`, in Chromium without a GPU). While a compiler took both cores, frames took up to 131 ms.
 
 ## Memory and idle time
 
