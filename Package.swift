@@ -254,9 +254,10 @@ let table = [
     ["Base", "JSON", "HTTP", "NetworkRecords", "Steering", "APICalls"]),
 
   Row("Series", "AddOns", .pure, ["Base", "Regex"]),
+  Row("Series", "AddOns", .pure, ["Base", "JSON", "Regex"]),
   Row("PromQL", "AddOns", .pure, ["Base", "Regex", "Series"]),
   Row("QueryAPI", "AddOns", .pure, ["Base", "JSON", "Series", "PromQL"]),
-  Row("Alerting", "AddOns", .pure, ["Base", "JSON", "Regex", "Series", "PromQL", "QueryAPI"]),
+  Row("Alerting", "AddOns", .pure, ["Base", "JSON", "Regex", "Series", "PromQL"]),
   Row("SeriesStorage", "AddOns", .pure, ["Base", "Deflate", "Series"]),
   Row(
     "Scraping", "AddOns", .pure,
@@ -268,7 +269,8 @@ let table = [
     "Monitor", "AddOns", .shell,
     [
       "Base", "IP", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "APICalls",
-      "APIClient", "Series", "QueryAPI", "Alerting", "SeriesStorage", "Scraping", "TargetDiscovery",
+      "APIClient", "Series", "PromQL", "QueryAPI", "Alerting", "SeriesStorage", "Scraping",
+      "TargetDiscovery",
     ]),
 
   Row("PageFiles", "AddOns", .pure, ["Base", "HTTP"], excluded: ["Web", "generate.py"]),
@@ -450,7 +452,7 @@ let tests: [(name: String, imports: [String])] = [
     "StoreServerTests",
     ["Base", "Linux", "Crypto", "EventLoop", "EtcdAPI", "KVStore", "Member", "StoreServer"]
   ),
-  ("TargetDiscoveryTests", ["Base", "JSON", "Series", "Scraping", "TargetDiscovery"]),
+  ("TargetDiscoveryTests", ["Base", "IP", "JSON", "Series", "Scraping", "TargetDiscovery"]),
   ("TidyTests", []),
   ("TransportTests", ["Base", "Linux", "HTTP", "Crypto", "EventLoop", "Transport"]),
   ("UsageReportsTests", ["Base", "JSON", "GonePods", "UsageReports"]),

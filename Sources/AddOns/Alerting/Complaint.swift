@@ -17,6 +17,10 @@ public struct Origin: Equatable, Sendable, CustomStringConvertible {
     ]
   }
 
+  /// Tells whether the object lies in the add-on's own namespace. A configuration there gets the
+  /// alerts of the whole cluster, and may call any address.
+  public var isPrivileged: Bool { namespace == "keelson-monitoring" }
+
   public var description: String { "\(namespace)/\(name)" }
 }
 
@@ -25,6 +29,9 @@ public struct Complaint: Equatable, Sendable {
   public let origin: Origin
   public let reason: Reason
   public let message: String
+
+  /// An edit or an evaluation makes this many complaints at most, since each becomes an Event.
+  static let countMax = 20
 
   public enum Reason: String, Sendable {
     case invalid = "InvalidConfiguration"

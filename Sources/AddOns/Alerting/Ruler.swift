@@ -8,7 +8,8 @@ public import Series
 ///                                      '--> alerts --> outboxes --> post
 ///     AlertmanagerConfigs --> routes ---------------------^
 ///
-/// Alerts and outboxes are saved after each change, so a restart neither repeats nor loses news.
+/// Alerts and outboxes are saved after each change, so a restart goes on where they were. A post
+/// does not wait for the file, since a disk that hangs is just what an alert may be about.
 public struct Ruler: Core {
   public enum Event: CoreEvent {
     case tick
@@ -34,6 +35,7 @@ public struct Ruler: Core {
   }
 
   private(set) var groups: [String: ScheduledGroup] = [:]
+  private let externalURL: String
   private var notifier: Notifier
   private var ruleObjects = ParsedObjects<[RuleGroup]>()
   private var configurations = ParsedObjects<Routing>()
@@ -43,9 +45,11 @@ public struct Ruler: Core {
   private var needsSaving = false
   private var isSaving = false
 
-  public init(restoring saved: SavedAlerts = SavedAlerts()) {
+  /// The links in notifications begin with `externalURL`, which has no slash at its end.
+  public init(externalURL: String, restoring saved: SavedAlerts = SavedAlerts()) {
+    self.externalURL = externalURL
     restored = saved
-    notifier = Notifier(outboxes: saved.outboxes)
+    notifier = Notifier(outboxes: saved.outboxes, externalURL: externalURL)
   }
 
   public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
@@ -54,7 +58,9 @@ public struct Ruler: Core {
     // Before the rules are known, every alert would seem to have resolved.
     guard restored == nil else { return }
     for key in groups.keys.sorted() {
-      if let evaluation = groups[key]?.begin(now: now) { effects.append(.evaluate(evaluation)) }
+      if let evaluation = groups[key]?.begin(now: now, externalURL: externalURL) {
+        effects.append(.evaluate(evaluation))
+      }
     }
     if needsRouting { route(now: now) }
     if needsSaving, !isSaving {
@@ -119,7 +125,8 @@ public struct Ruler: Core {
       needsSaving = true
     }
     effects.append(.append(outcome.samples))
-    effects += group.finish(with: outcome.state, now: now).map(Effect.complain)
+    let complaints = group.finish(with: outcome.state, now: now)
+    effects += complaints.prefix(Complaint.countMax).map(Effect.complain)
     groups[outcome.groupKey] = group
   }
 

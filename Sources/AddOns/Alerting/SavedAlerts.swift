@@ -1,6 +1,5 @@
 public import Base
 import JSON
-import QueryAPI
 import Series
 
 /// The alerts and the outboxes, as they are kept in a file of JSON across a restart.
@@ -58,7 +57,8 @@ extension Alert {
   fileprivate init(saved field: Field) throws(Mistake) {
     self.init(
       labels: field["labels"].labels, annotations: field["annotations"].labels,
-      value: Double(field["value"].text) ?? .nan, activeSince: try field["activeSince"].time(),
+      value: Double(field["value"].text) ?? .nan, generatorURL: field["generatorURL"].text,
+      activeSince: try field["activeSince"].time(),
       firingSince: field["firingSince"].isSet ? try field["firingSince"].time() : nil)
   }
 
@@ -67,6 +67,7 @@ extension Alert {
       "labels": JSONValue(labels: labels), "annotations": JSONValue(labels: annotations),
       "value": .string(String(value)), "activeSince": JSONValue(time: activeSince),
       "firingSince": isFiring ? JSONValue(time: firingSince) : .null,
+      "generatorURL": .string(generatorURL),
     ]
   }
 }

@@ -18,8 +18,10 @@ public struct Scraper: Sendable {
     public let time: Int64
     public let seconds: Double
     public fileprivate(set) var failure: ScrapeFailure?
-    /// This many samples were out of order, or more than an hour old, or ten minutes ahead.
-    public fileprivate(set) var refusedCount = 0
+    /// This many samples were no later than the last one of their series.
+    public fileprivate(set) var outOfOrderCount = 0
+    /// This many samples were more than an hour old, or ten minutes ahead.
+    public fileprivate(set) var outOfBoundsCount = 0
     fileprivate var scrapedCount = 0
     fileprivate var keptCount = 0
     fileprivate var addedCount = 0
@@ -28,6 +30,8 @@ public struct Scraper: Sendable {
       "up", "scrape_duration_seconds", "scrape_samples_scraped",
       "scrape_samples_post_metric_relabeling", "scrape_series_added",
     ]
+
+    public var refusedCount: Int { outOfOrderCount + outOfBoundsCount }
 
     fileprivate var values: [Double] {
       [
@@ -45,6 +49,9 @@ public struct Scraper: Sendable {
 
   /// A sample's own time may be this far from the scrape's. One far ahead would block its series.
   private static let timeOffsets: ClosedRange<Int64> = -3_600_000...600_000
+
+  /// Metadata is taken from this many comments of a page. A metric usually has two.
+  private static let commentsMax = 30_000
 
   public init(_ target: ScrapeTarget) {
     self.target = target
@@ -98,7 +105,7 @@ public struct Scraper: Sendable {
     do {
       while report.scrapedCount <= ScrapeSettings.linesMax, let line = try reader.next() {
         switch line {
-        case .comment(let range): comments.append(range)
+        case .comment(let range): if comments.count < Self.commentsMax { comments.append(range) }
         case .sample(let series, let value, let time):
           report.scrapedCount += 1
           let knownCount = cache.count
@@ -129,12 +136,12 @@ public struct Scraper: Sendable {
       let ownTime = target.settings.honorsTimestamps ? reading.ownTime : nil
       let sample = Sample(time: ownTime ?? report.time, value: reading.value)
       guard Self.timeOffsets.contains(sample.time - report.time) else {
-        report.refusedCount += 1
+        report.outOfBoundsCount += 1
         continue
       }
       switch cache.append(sample, at: reading.place, hasOwnTime: ownTime != nil, to: &writer) {
       case .stored, nil: break
-      case .outOfOrder: report.refusedCount += 1
+      case .outOfOrder: report.outOfOrderCount += 1
       case .tooManySeries: report.failure = .tooManySeries(limit: writer.seriesMax)
       }
     }
