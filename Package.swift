@@ -223,7 +223,8 @@ let table = [
     "ClusterDNS", "DataPlane", .shell,
     ["Base", "IP", "Linux", "DNS", "EventLoop", "NetworkRecords", "ClusterNames"]),
 
-  Row("AddOnBundles", "AddOns", .pure, ["Base", "JSON", "Images", "ImageRegistry", "APICalls"]),
+  Row(
+    "AddOnBundles", "AddOns", .pure, ["Base", "IP", "JSON", "Images", "ImageRegistry", "APICalls"]),
   Row("ImageRegistry", "AddOns", .pure, ["Base", "JSON", "Images"]),
   Row(
     "ImageRegistryServer", "AddOns", .shell,
@@ -236,6 +237,9 @@ let table = [
   Row(
     "APIClient", "AddOns", .shell,
     ["Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "APICalls"]),
+  Row(
+    "FrontDoor", "AddOns", .shell,
+    ["Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "APICalls", "APIClient"]),
 
   Row("UsageReports", "AddOns", .pure, ["Base", "JSON", "Objects", "Tables", "GonePods"]),
   Row(
@@ -289,6 +293,7 @@ let table = [
       "ClusterDNS", "ServiceTable", "NetworkSource", "ServiceProxy", "NetworkRecords", "PKI",
       "Hosts", "Simulator", "IngressServer", "NetworkCheck", "Balancing", "APICalls", "APIClient",
       "PageServer",
+      "FrontDoor",
       "SeriesStorage", "Scraping", "TargetDiscovery", "Monitor",
       "GonePods", "UsageReports", "Demos",
       "AddOnBundles", "ImageRegistry", "ImageRegistryServer",
