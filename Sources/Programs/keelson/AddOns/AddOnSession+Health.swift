@@ -2,6 +2,7 @@ import APICalls
 import APIClient
 import AddOnBundles
 import Base
+import Crypto
 import EventLoop
 import HTTP
 import JSON
@@ -50,7 +51,7 @@ extension AddOnSession {
   }
 
   private func troubleOfProcess(_ record: AddOnRecord) async throws -> String? {
-    if record.host == hostName, let trouble = try troubleOnHost() { return trouble }
+    if record.host == hostName, let trouble = try await troubleOnHost() { return trouble }
     guard let path = record.healthPath else { return nil }
     do {
       let answer = try await objects.api.send("GET", path, timeout: .seconds(3))
@@ -60,12 +61,25 @@ extension AddOnSession {
     }
   }
 
-  private func troubleOnHost() throws -> String? {
+  private func troubleOnHost() async throws -> String? {
     let enabled = AddOnHost.enabled(plan, in: folder).first { $0.host.addOn.name == addOn.name }
     guard let bundle = enabled?.bundle else {
       return "\(host.path) is missing or damaged; disable the add-on, and enable it again"
     }
     let process = try ClusterProcesses(folder: folder).process(host.processName)
-    return bundle.process != nil && process == nil ? "\(host.processName) does not run" : nil
+    if bundle.process != nil, process == nil { return "\(host.processName) does not run" }
+    guard let url = bundle.process?.healthURL else { return nil }
+    return await trouble(at: url)
+  }
+
+  private func trouble(at url: String) async -> String? {
+    do {
+      let tls = try TLSContext(.client(trustedFile: host.path + "/ca.crt", protocols: ["http/1.1"]))
+      let client = AsyncHTTPClient(loop: loop, settings: ChannelSettings(tls: tls))
+      let answer = try await client.send("GET", URL(url), timeout: .seconds(3))
+      return answer.status == .ok ? nil : "\(url) answers \(answer.status.rawValue)"
+    } catch {
+      return "\(url): \(error)"
+    }
   }
 }
