@@ -21,8 +21,8 @@ public struct AddOnProcess: Hashable, Sendable {
   /// The process is healthy while a GET of this path of the API answers 200. Without one it is
   /// healthy while it runs.
   public var healthPath: String?
-  /// On its own host the process is healthy only while a GET of this URL answers 200. The cluster's
-  /// CA has certified that server.
+  /// On its own host the process is healthy only while a GET of this URL answers 200. The
+  /// cluster's CA has certified that server.
   public var healthURL: String?
   /// The process gets a certificate that the store's members accept, and that has no role there.
   public var callsStore = false

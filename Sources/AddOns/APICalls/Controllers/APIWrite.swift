@@ -10,6 +10,12 @@ public struct APIWrite: Hashable, Sendable, CustomStringConvertible {
 
   public var description: String { "\(method) \(path)" }
 
+  /// The server checks this write as it would the real one, but stores nothing.
+  public var dryRun: APIWrite {
+    let path = path + (path.contains("?") ? "&" : "?") + "dryRun=All"
+    return APIWrite(method: method, path: path, body: body, contentType: contentType)
+  }
+
   /// Fails with 409 if the object exists.
   public static func create(_ address: ObjectAddress, _ fields: JSONValue) -> APIWrite {
     APIWrite(method: "POST", path: address.collectionPath, body: address.object(fields))
