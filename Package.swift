@@ -267,6 +267,14 @@ let table = [
       "APIClient", "Series", "QueryAPI", "Alerting", "SeriesStorage", "Scraping", "TargetDiscovery",
     ]),
 
+  Row("MarathonAPI", "AddOns", .pure, ["Base", "JSON", "HTTP", "APICalls"]),
+  Row(
+    "MarathonServer", "AddOns", .shell,
+    [
+      "Base", "Linux", "JSON", "HTTP", "EventLoop", "Transport", "APICalls", "APIClient",
+      "FrontDoor", "MarathonAPI",
+    ]),
+
   Row("PageFiles", "AddOns", .pure, ["Base", "HTTP"], excluded: ["Web", "generate.py"]),
   Row(
     "PageServer", "AddOns", .shell,
@@ -295,6 +303,7 @@ let table = [
       "PageServer",
       "FrontDoor",
       "SeriesStorage", "Scraping", "TargetDiscovery", "Monitor",
+      "MarathonServer",
       "GonePods", "UsageReports", "Demos",
       "AddOnBundles", "ImageRegistry", "ImageRegistryServer",
     ],
@@ -395,6 +404,7 @@ let tests: [(name: String, imports: [String])] = [
   ("JSONTests", ["Base", "JSON"]),
   ("KVStoreTests", ["Base", "Protobuf", "EtcdAPI", "Bolt", "KVStore"]),
   ("LinuxTests", ["Base", "Linux", "Netlink"]),
+  ("MarathonAPITests", ["Base", "JSON", "HTTP", "APICalls", "MarathonAPI"]),
   ("MemberTests", ["Base", "Protobuf", "Raft", "WAL", "EtcdAPI", "KVStore", "Member"]),
   ("NetlinkTests", ["Base", "IP", "Netlink"]),
   ("NetworkCheckTests", ["Base", "IP", "JSON", "HTTP", "Objects", "NetworkCheck"]),

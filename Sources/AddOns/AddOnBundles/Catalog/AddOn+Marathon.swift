@@ -1,0 +1,101 @@
+import APICalls
+import JSON
+
+extension AddOn {
+  static let marathon = AddOn(
+    name: "marathon", version: 1, summary: "Marathon's API for apps, groups and deployments",
+    settings: [
+      .address,
+      AddOnSetting(
+        name: "image", defaultValue: "docker.io/library/alpine:3",
+        help: "the image that fetches, and runs apps that name none",
+        format: .init(description: "the name of an image") { !$0.contains(where: \.isWhitespace) }),
+    ],
+    preferredPort: 8443
+  ) { MarathonBundle(context: $0).bundle }
+}
+
+private struct MarathonBundle: SchemaParts {
+  let context: AddOnContext
+
+  private let namespace = "marathon"
+
+  var bundle: AddOnBundle {
+    let door = FrontDoorParts(addOn: "marathon", context: context)
+    let objects = [
+      [ObjectAddress("v1", "Namespace", name: namespace).object(), Self.deployment.definition],
+      door.objects, AddOn.rights(of: "marathon", in: namespace, processRules),
+      account("viewer", [deployments(["get", "list", "watch"])]),
+      account(
+        "operator",
+        [deployments(["get", "list", "watch", "create"]), rule("", ["pods"], ["create"])]),
+    ]
+    return AddOnBundle(
+      objects: objects.flatMap(\.self),
+      process: AddOnProcess(
+        arguments: ["marathon-server", "--image", context["image"]] + door.arguments,
+        healthURL: door.url + "/ping"),
+      serverNames: door.serverNames,
+      hints: [
+        "Get a token:  TOKEN=$(kubectl -n \(namespace) create token operator)",
+        "Call it:      curl --cacert \(door.authorityFile) -u :$TOKEN \(door.url)/v2/apps",
+        "Run an app:   keelson help marathon",
+      ])
+  }
+
+  private static var deployment: CustomKind {
+    func column(_ name: JSONValue, _ path: JSONValue) -> JSONValue {
+      ["name": name, "type": "string", "jsonPath": path]
+    }
+    let spec: JSONValue = [
+      "version": text, "user": text, "address": text, "method": text, "path": text,
+      "apps": list(of: object(["id": text, "taskVersion": text, "definition": openObject()])),
+      "groups": list(of: object(["id": text, "dependencies": list(of: text)])),
+      "steps": list(of: object(["actions": list(of: object(["action": text, "app": text]))])),
+      "cancels": list(of: text), "kills": list(of: text),
+    ]
+    let columns: JSONValue = [
+      column("Version", ".spec.version"), column("Phase", ".status.phase"),
+      column("Method", ".spec.method"), column("Path", ".spec.path"), column("User", ".spec.user"),
+    ]
+    return CustomKind(
+      kind: "MarathonDeployment", spec: object(spec, required: ["version"]),
+      status: object(["phase": text, "stepsDone": integer]),
+      more: ["additionalPrinterColumns": columns])
+  }
+
+  private var processRules: JSONValue {
+    let keeping: JSONValue = ["list", "watch", "create", "patch", "delete"]
+    return [
+      deployments(["list", "watch", "create", "delete"]),
+      rule("keelson.dev", ["marathondeployments/status"], ["update"]),
+      rule("apps", ["deployments"], keeping),
+      rule("", ["services", "persistentvolumeclaims"], keeping),
+      rule("", ["pods"], ["list", "watch", "patch", "delete"]),
+    ]
+  }
+
+  /// Returns a role, and a service account of the same name that has it.
+  private func account(_ name: String, _ rules: JSONValue) -> [JSONValue] {
+    let group = "rbac.authorization.k8s.io"
+    return [
+      ObjectAddress("v1", "ServiceAccount", namespace: namespace, name: name).object(),
+      ObjectAddress(group + "/v1", "Role", namespace: namespace, name: name).object(["rules": rules]
+      ),
+      ObjectAddress(group + "/v1", "RoleBinding", namespace: namespace, name: name).object([
+        "roleRef": ["apiGroup": .string(group), "kind": "Role", "name": .string(name)],
+        "subjects": [
+          ["kind": "ServiceAccount", "namespace": .string(namespace), "name": .string(name)]
+        ],
+      ]),
+    ]
+  }
+
+  private func deployments(_ verbs: JSONValue) -> JSONValue {
+    rule("keelson.dev", ["marathondeployments"], verbs)
+  }
+
+  private func rule(_ group: JSONValue, _ resources: JSONValue, _ verbs: JSONValue) -> JSONValue {
+    ["apiGroups": [group], "resources": resources, "verbs": verbs]
+  }
+}

@@ -1,0 +1,94 @@
+import Base
+import HTTP
+import JSON
+
+extension Call {
+  func answerApps(_ route: Route) throws(Refusal) -> Answer {
+    let id = route.id
+    switch (method, route.verb, route.argument) {
+    case ("GET", nil, _) where id == .root, ("GET", "*", nil): return try listApps(within: id)
+    case ("POST", nil, _) where id == .root: return try createApp()
+    case ("PUT", nil, _), ("PATCH", nil, _): return try id == .root ? updateApps() : updateApp(id)
+    case ("GET", "tasks", nil) where view.tree.groups[id] != nil: return listTasks(within: id)
+    default: return try answer(route, about: view.tree.app(id))
+    }
+  }
+
+  private func answer(_ route: Route, about app: App) throws(Refusal) -> Answer {
+    switch (method, route.verb, route.argument) {
+    case ("GET", nil, _):
+      return Answer(["app": report.app(app, embedding: request.embedded.union(["failures"]))])
+    case ("DELETE", nil, _):
+      var draft = history.draft(at: now)
+      draft.remove(app.id)
+      return try deploy(draft)
+    case ("POST", "restart", nil):
+      var draft = history.draft(at: now)
+      try draft.restart(app.id)
+      return try deploy(draft)
+    case ("GET", "versions", nil):
+      return Answer(["versions": .array(history.versions(ofApp: app.id).map { .time($0.version) })])
+    case ("GET", "versions", let version?): return Answer(try history.app(app.id, at: version).json)
+    case ("GET", "tasks", nil): return listTasks(within: app.id)
+    case ("DELETE", "tasks", nil): return try killTasks(of: app.id)
+    case ("DELETE", "tasks", let task?): return try killTask(task, of: app.id)
+    default: throw noSuchCall
+    }
+  }
+
+  private func listApps(within group: PathID) throws(Refusal) -> Answer {
+    let selector = try LabelSelector(request.query["label"] ?? "")
+    func has(_ name: String, _ app: App) -> Bool {
+      guard let part = request.query[name]?.lowercased(), !part.isEmpty else { return true }
+      return app.definition.json[name]?.string?.lowercased().contains(part) == true
+    }
+    let apps = view.tree.apps(within: group).filter {
+      has("id", $0) && has("cmd", $0) && selector.matches($0.definition.json["labels"] ?? [:])
+    }
+    return Answer(["apps": .array(apps.map { report.app($0, embedding: request.embedded) })])
+  }
+
+  private func createApp() throws(Refusal) -> Answer {
+    let body = try request.object()
+    let id = try Draft.id(of: Field(body), within: .root)
+    guard view.tree.apps[id] == nil else {
+      throw Refusal(.conflict, "An app with id [\(id)] already exists.")
+    }
+    var draft = history.draft(at: now)
+    try draft.putApp(id, body, isPartial: false)
+    var answer = try deploy(draft, creating: "/v2/apps\(id)")
+    answer.json = report.app(try draft.tree.app(id), embedding: ["tasks"])
+      .replacing(["deployments": [["id": answer.json["deploymentId"] ?? .null]]])
+    return answer
+  }
+
+  private func updateApp(_ id: PathID) throws(Refusal) -> Answer {
+    var draft = history.draft(at: now)
+    try update(id, by: Field(request.object()), in: &draft)
+    return try deploy(draft, creating: view.tree.apps[id] == nil ? "/v2/apps\(id)" : nil)
+  }
+
+  private func updateApps() throws(Refusal) -> Answer {
+    let list = Field(try request.json())
+    var draft = history.draft(at: now)
+    for (id, app) in try Draft.members(list, of: .root) { try update(id, by: app, in: &draft) }
+    try list.finish()
+    return try deploy(draft)
+  }
+
+  private func update(_ id: PathID, by body: Field, in draft: inout Draft) throws(Refusal) {
+    if let version = body.value.rollbackVersion {
+      return try draft.place(history.app(id, at: version))
+    }
+    if method == "PATCH" { _ = try view.tree.app(id) }
+    let isPartial = method == "PATCH" || request.flag("partialUpdate") != false
+    try draft.putApp(id, body.value, isPartial: isPartial, at: body.path)
+  }
+}
+
+extension JSONValue {
+  /// An update asks for an earlier version if it has nothing else to say.
+  var rollbackVersion: String? {
+    replacing(["id": .null]).object?.count == 1 ? self["version"]?.string : nil
+  }
+}

@@ -1,0 +1,33 @@
+/// A file that is fetched into a task's sandbox. The task's own pod does that, never this process.
+struct Artifact: Equatable {
+  /// These lines of a shell script fetch the file into the working folder.
+  let commands: [String]
+
+  private static let unpackers = [
+    (".tar", "tar -xf"), (".tar.gz", "tar -xzf"), (".tgz", "tar -xzf"), (".tar.bz2", "tar -xjf"),
+    (".tbz2", "tar -xjf"), (".tar.xz", "tar -xJf"), (".txz", "tar -xJf"), (".zip", "unzip -oq"),
+    (".gz", "gunzip -f"),
+  ]
+
+  init(_ artifact: Field) {
+    artifact.allow("cache")
+    let uri = artifact["uri"].required.text ?? ""
+    if !["http://", "https://", "ftp://"].contains(where: uri.hasPrefix) {
+      artifact["uri"].refuse(
+        "must be http, https or ftp: mount a node's file as a volume, and log in by pullConfig")
+    }
+    let lastSegment = uri.prefix { $0 != "?" }.split(separator: "/").last ?? ""
+    let name = artifact["destPath"].text ?? String(lastSegment)
+    let file = Self.quoted("./" + name)
+    let unpacker =
+      artifact["extract"].truth == false ? nil : Self.unpackers.first { name.hasSuffix($0.0) }?.1
+    let treatment = artifact["executable"].truth == true ? "chmod +x" : unpacker
+    commands =
+      ["mkdir -p \"$(dirname \(file))\"", "wget -O \(file) \(Self.quoted(uri))"]
+      + (treatment.map { ["\($0) \(file)"] } ?? [])
+  }
+
+  private static func quoted(_ word: String) -> String {
+    "'" + word.unicodeScalars.map { $0 == "'" ? #"'\''"# : String($0) }.joined() + "'"
+  }
+}

@@ -1,0 +1,66 @@
+import Base
+
+/// The absolute id of an app or a group, such as `/shop/web`.
+struct PathID: Hashable, Comparable, CustomStringConvertible {
+  let description: String
+
+  static let root = PathID(segments: [])
+  static let rule =
+    "must be a path of lowercase letters, digits, hyphens and dots, "
+    + "of at most \(MarathonLimits.idBytesMax) characters"
+
+  private init(segments: [Substring]) { description = "/" + segments.joined(separator: "/") }
+
+  /// Resolves a path that may be relative to `base`. Fails if it breaks the `rule`.
+  init?(_ text: String, in base: PathID = .root) {
+    var segments = text.hasPrefix("/") ? [] : base.segments
+    for segment in text.split(separator: "/") where segment != "." {
+      if segment == ".." {
+        guard segments.popLast() != nil else { return nil }
+      } else {
+        guard Self.isValid(segment) else { return nil }
+        segments.append(segment)
+      }
+    }
+    self.init(segments: segments)
+    guard description.utf8.count <= MarathonLimits.idBytesMax else { return nil }
+  }
+
+  static func < (left: PathID, right: PathID) -> Bool { left.description < right.description }
+
+  var segments: [Substring] { description.split(separator: "/") }
+
+  /// The root is its own parent.
+  var parent: PathID { PathID(segments: segments.dropLast()) }
+
+  /// These are the groups around this id, innermost first.
+  var ancestors: [PathID] { self == .root ? [] : [parent] + parent.ancestors }
+
+  /// Tells whether `other` is this id or lies below it.
+  func contains(_ other: PathID) -> Bool {
+    self == .root || self == other || other.description.hasPrefix(description + "/")
+  }
+
+  /// The app's objects are named as Mesos-DNS names the app: `/shop/web` gives `web-shop`.
+  var objectName: String {
+    var name = segments.reversed().flatMap { $0.split(separator: ".") }.joined(separator: "-")
+    if name.first?.isLetter != true { name = "app-" + name }
+    guard name.count > 63 else { return name }
+    return "\(name.prefix(54))-\(description.digest)"
+  }
+
+  /// The id of each of the app's tasks is this text and then the name of its pod.
+  var taskPrefix: String { segments.joined(separator: "_") + "." }
+
+  private static func isValid(_ segment: Substring) -> Bool {
+    segment.split(separator: ".", omittingEmptySubsequences: false).allSatisfy { word in
+      !word.isEmpty && word.first != "-" && word.last != "-"
+        && word.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "-") }
+    }
+  }
+}
+
+extension String {
+  /// Up to eight hexadecimal digits tell this text from others.
+  var digest: String { String(CRC32C.checksum(Bytes(self)), radix: 16) }
+}
