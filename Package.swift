@@ -228,6 +228,7 @@ let table = [
   Row(
     "AddOnBundles", "AddOns", .pure,
     ["Base", "JSON", "Images", "ImageRegistry", "APICalls", "Rollouts"]),
+    "AddOnBundles", "AddOns", .pure, ["Base", "IP", "JSON", "Images", "ImageRegistry", "APICalls"]),
   Row("ImageRegistry", "AddOns", .pure, ["Base", "JSON", "Images"]),
   Row(
     "ImageRegistryServer", "AddOns", .shell,
@@ -240,6 +241,9 @@ let table = [
   Row(
     "APIClient", "AddOns", .shell,
     ["Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "APICalls"]),
+  Row(
+    "FrontDoor", "AddOns", .shell,
+    ["Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "APICalls", "APIClient"]),
 
   Row("UsageReports", "AddOns", .pure, ["Base", "JSON", "Objects", "Tables", "GonePods"]),
   Row(
@@ -273,6 +277,14 @@ let table = [
       "TargetDiscovery",
     ]),
 
+  Row("MarathonAPI", "AddOns", .pure, ["Base", "JSON", "HTTP", "APICalls"]),
+  Row(
+    "MarathonServer", "AddOns", .shell,
+    [
+      "Base", "Linux", "JSON", "HTTP", "EventLoop", "Transport", "APICalls", "APIClient",
+      "FrontDoor", "MarathonAPI",
+    ]),
+
   Row("PageFiles", "AddOns", .pure, ["Base", "HTTP"], excluded: ["Web", "generate.py"]),
   Row(
     "PageServer", "AddOns", .shell,
@@ -300,7 +312,9 @@ let table = [
       "Hosts", "Simulator", "IngressServer", "NetworkCheck", "Balancing", "APICalls", "APIClient",
       "PageServer",
       "Rollouts", "Steering",
+      "FrontDoor",
       "SeriesStorage", "Scraping", "TargetDiscovery", "Monitor",
+      "MarathonServer",
       "GonePods", "UsageReports", "Demos",
       "AddOnBundles", "ImageRegistry", "ImageRegistryServer",
     ],
@@ -401,6 +415,7 @@ let tests: [(name: String, imports: [String])] = [
   ("JSONTests", ["Base", "JSON"]),
   ("KVStoreTests", ["Base", "Protobuf", "EtcdAPI", "Bolt", "KVStore"]),
   ("LinuxTests", ["Base", "Linux", "Netlink"]),
+  ("MarathonAPITests", ["Base", "JSON", "HTTP", "APICalls", "MarathonAPI"]),
   ("MemberTests", ["Base", "Protobuf", "Raft", "WAL", "EtcdAPI", "KVStore", "Member"]),
   ("NetlinkTests", ["Base", "IP", "Netlink"]),
   ("NetworkCheckTests", ["Base", "IP", "JSON", "HTTP", "Objects", "NetworkCheck"]),
