@@ -224,7 +224,8 @@ let table = [
     ["Base", "IP", "Linux", "DNS", "EventLoop", "NetworkRecords", "ClusterNames"]),
 
   Row(
-    "AddOnBundles", "AddOns", .pure, ["Base", "IP", "JSON", "Images", "ImageRegistry", "APICalls"]),
+    "AddOnBundles", "AddOns", .pure,
+    ["Base", "IP", "JSON", "Images", "ImageRegistry", "APICalls", "Offers"]),
   Row("ImageRegistry", "AddOns", .pure, ["Base", "JSON", "Images"]),
   Row(
     "ImageRegistryServer", "AddOns", .shell,
@@ -248,6 +249,11 @@ let table = [
       "Base", "Linux", "JSON", "HTTP", "Transport", "Objects", "APICalls", "APIClient",
       "UsageReports",
     ]),
+
+  Row("Offers", "AddOns", .pure, ["Base", "JSON", "Objects", "APICalls"]),
+  Row(
+    "OffersServer", "AddOns", .shell,
+    ["Base", "Linux", "HTTP", "EventLoop", "Transport", "APIClient", "FrontDoor", "Offers"]),
 
   Row("Series", "AddOns", .pure, ["Base", "Regex"]),
   Row("PromQL", "AddOns", .pure, ["Base", "Regex", "Series"]),
@@ -293,6 +299,7 @@ let table = [
       "ClusterDNS", "ServiceTable", "NetworkSource", "ServiceProxy", "NetworkRecords", "PKI",
       "Hosts", "Simulator", "IngressServer", "NetworkCheck", "Balancing", "APICalls", "APIClient",
       "PageServer",
+      "OffersServer",
       "FrontDoor",
       "SeriesStorage", "Scraping", "TargetDiscovery", "Monitor",
       "GonePods", "UsageReports", "Demos",
@@ -402,6 +409,7 @@ let tests: [(name: String, imports: [String])] = [
   ("NodeAgentTests", ["Base", "Linux", "JSON", "EventLoop", "Images", "Node", "NodeAgent"]),
   ("NodeTests", ["Base", "IP", "JSON", "DNS", "EtcdAPI", "Objects", "Images", "Node"]),
   ("ObjectsTests", ["Base", "JSON", "Protobuf", "Objects"]),
+  ("OffersTests", ["Base", "JSON", "APICalls", "Offers"]),
   ("PKITests", ["Base", "PKI"]),
   ("PodStreamsTests", ["Base", "JSON", "HTTP", "WebSocket", "SPDY", "Node", "PodStreams"]),
   (

@@ -20,7 +20,7 @@ public struct AddOn: Sendable {
     public let package: String
   }
 
-  public static let all: [AddOn] = [.monitoring, .registry]
+  public static let all: [AddOn] = [.monitoring, .offers, .registry]
 
   /// Every object that an add-on has made carries this label, with the add-on's name as its value.
   public static let label = "keelson.dev/addon"

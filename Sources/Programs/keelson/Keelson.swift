@@ -50,6 +50,7 @@ enum Keelson {
       .node,
       .proxy,
       .dns,
+      .offers,
       .monitor,
       .supervise, .keeper, .recorded,
       .podSupervisor, .supervisorTemplate, .probeRunner,

@@ -1,0 +1,79 @@
+import APICalls
+import JSON
+import Offers
+
+extension AddOn {
+  static let offers = AddOn(
+    name: "offers", version: 1, summary: "Resource offers for frameworks of Mesos",
+    settings: [
+      .address,
+      AddOnSetting(
+        name: "image", defaultValue: "busybox", help: "the image of a task that names none",
+        format: .init(description: "the name of an image") { !$0.contains(where: \.isWhitespace) }),
+    ],
+    preferredPort: 5050
+  ) { OffersBundle(context: $0).bundle }
+}
+
+private struct OffersBundle {
+  let context: AddOnContext
+
+  private let own = OfferNames.ownNamespace
+  private let tasks = OfferNames.taskNamespace
+  private let podRule: JSONValue = [
+    "apiGroups": [""], "resources": ["pods"], "verbs": ["create", "delete"],
+  ]
+
+  var bundle: AddOnBundle {
+    let door = FrontDoorParts(addOn: "offers", context: context)
+    let namespaces = [own, tasks].map { ObjectAddress("v1", "Namespace", name: $0).object() }
+    return AddOnBundle(
+      objects: namespaces + priorityClasses + door.objects + rights + account,
+      process: AddOnProcess(arguments: ["offers", "--image=\(context["image"])"] + door.arguments),
+      serverNames: door.serverNames,
+      hints: [
+        "The master:   \(door.url)", "Its CA:       \(door.authorityFile)",
+        "A token:      kubectl -n \(tasks) create token framework --duration=720h",
+        "An example:   keelson help offers",
+      ])
+  }
+
+  /// A reservation waits its turn among ordinary pods. A task comes before all of them, so that
+  /// none takes its room when the reservation goes. Neither displaces a pod.
+  private var priorityClasses: [JSONValue] {
+    let classes: [(String, JSONValue)] = [
+      (OfferNames.offerPriorityClass, 0), (OfferNames.taskPriorityClass, 1_000_000_000),
+    ]
+    return classes.map { name, value in
+      ObjectAddress("scheduling.k8s.io/v1", "PriorityClass", name: name)
+        .object(["value": value, "preemptionPolicy": "Never"])
+    }
+  }
+
+  private var rights: [JSONValue] {
+    let reading: JSONValue = [
+      "apiGroups": [""], "resources": ["namespaces", "nodes", "pods"], "verbs": ["list", "watch"],
+    ]
+    let records: JSONValue = [
+      "apiGroups": [""], "resources": ["configmaps"],
+      "verbs": ["list", "watch", "create", "patch", "delete"],
+    ]
+    return AddOn.rights(of: "offers", [reading])
+      + AddOn.rights(of: "offers", in: own, [podRule, records])
+      + AddOn.rights(of: "offers", in: tasks, [podRule])
+  }
+
+  /// The tokens of this service account have the rights that a framework needs.
+  private var account: [JSONValue] {
+    let group = "rbac.authorization.k8s.io"
+    return [
+      ObjectAddress("v1", "ServiceAccount", namespace: tasks, name: "framework").object(),
+      ObjectAddress(group + "/v1", "Role", namespace: tasks, name: "framework")
+        .object(["rules": [podRule]]),
+      ObjectAddress(group + "/v1", "RoleBinding", namespace: tasks, name: "framework").object([
+        "roleRef": ["apiGroup": .string(group), "kind": "Role", "name": "framework"],
+        "subjects": [["kind": "ServiceAccount", "namespace": .string(tasks), "name": "framework"]],
+      ]),
+    ]
+  }
+}

@@ -1,0 +1,19 @@
+import JSON
+
+/// A framework is recorded as the data of a ConfigMap.
+extension FrameworkInfo {
+  /// Fails for data of another version, and for data that is damaged.
+  init?(recordData data: JSONValue) {
+    guard data["version"] == "1", let name = data["name"]?.string, let user = data["user"]?.string,
+      let role = data["role"]?.string, let seconds = UInt32(data["failoverSeconds"]?.string ?? "")
+    else { return nil }
+    self.init(name: name, user: user, role: role, failoverSeconds: Int64(seconds))
+  }
+
+  var recordData: JSONValue {
+    [
+      "version": "1", "name": .string(name), "user": .string(user), "role": .string(role),
+      "failoverSeconds": .string("\(failoverSeconds)"),
+    ]
+  }
+}

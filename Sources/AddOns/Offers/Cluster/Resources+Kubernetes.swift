@@ -1,0 +1,22 @@
+import JSON
+import Objects
+
+extension Resources {
+  init(_ amounts: ResourceAmounts) {
+    self.init(
+      cpuMilli: min(amounts.cpuMilli, OfferLimits.amountMax),
+      memoryBytes: min(amounts.memoryBytes, OfferLimits.amountMax),
+      diskBytes: min(amounts.ephemeralStorageBytes, OfferLimits.amountMax))
+  }
+
+  /// These are the amounts as a container's requests or limits, without those that are zero.
+  var quantities: JSONValue {
+    let all = [
+      ("cpu", Quantity(milli: cpuMilli)), ("memory", Quantity(memoryBytes, format: .binarySI)),
+      ("ephemeral-storage", Quantity(diskBytes, format: .binarySI)),
+    ]
+    var list = JSONObject()
+    for (name, amount) in all where !amount.isZero { list[name] = .string(amount.description) }
+    return .object(list)
+  }
+}

@@ -1,0 +1,105 @@
+import Base
+import Objects
+
+/// A framework's calls change only its value. The next decision makes the cluster follow.
+extension Framework {
+  mutating func perform(_ action: SchedulerCall.Action, now: WallTime) {
+    switch action {
+    case .accept(let offers, let tasks, let seconds):
+      isIdle = false
+      accept(offers, launching: tasks, refuseSeconds: seconds, now: now)
+    case .revive:
+      isSuppressed = false
+      filters = [:]
+    case .suppress:
+      isSuppressed = true
+      offers.removeAll { $0.stage == .reserving }
+    case .kill(let task):
+      if tasks[task] == nil { reconcile(task) }
+      tasks[task]?.isKillWanted = true
+    case .acknowledge(let task, let uuid):
+      tasks[task]?.acknowledge(uuid)
+      if tasks[task]?.isOver == true { tasks[task] = nil }
+    case .reconcile(let named):
+      for task in named.isEmpty ? tasks.keys.sorted() : named { reconcile(task) }
+    case .request: break
+    }
+  }
+
+  /// Keeps the resources from this framework for at least a second, so that others get a turn.
+  mutating func refuse(_ offer: Offer, seconds: Int64, now: WallTime) {
+    filters[offer.node] = (offer.resources, now.adding(seconds: max(seconds, 1)))
+  }
+
+  private mutating func accept(
+    _ ids: [String], launching wanted: [TaskInfo], refuseSeconds: Int64, now: WallTime
+  ) {
+    let named = Set(ids)
+    let isTaken = { (offer: Offer) in
+      named.contains(offer.id) && offer.stage == .open && now < offer.expiry
+    }
+    let taken = offers.filter(isTaken)
+    offers.removeAll(where: isTaken)
+    let launched = launch(wanted, on: taken.count == ids.count ? taken : [], now: now)
+    guard let node = launched.first?.node else {
+      for offer in taken { refuse(offer, seconds: refuseSeconds, now: now) }
+      return
+    }
+    for var offer in taken {
+      offer.stage = .accepted(tasks: launched.map(\.id))
+      offers.append(offer)
+    }
+    let unused = launched.map(\.resources).reduce(taken.map(\.resources).reduce(.zero, +), -)
+    filters[node] = (unused, now.adding(seconds: refuseSeconds))
+  }
+
+  /// Returns the tasks that the offers have room for, and tells the framework of each other one.
+  private mutating func launch(_ wanted: [TaskInfo], on taken: [Offer], now: WallTime)
+    -> [MesosTask]
+  {
+    guard let node = taken.first?.node, taken.allSatisfy({ $0.node == node }) else {
+      let status = TaskStatus(
+        state: .lost, reason: .invalidOffers, message: "the offers must be open, and of one agent")
+      events += wanted.map { .update(task: $0.id, status) }
+      return []
+    }
+    var left = taken.map(\.resources).reduce(.zero, +)
+    var launched: [MesosTask] = []
+    for info in wanted {
+      do {
+        let spec = try admitted(info, within: left, on: node)
+        let task = MesosTask(info.id, launching: spec, on: node, now: now, random: &random)
+        tasks[task.id] = task
+        launched.append(task)
+        left -= task.resources
+      } catch {
+        let status = TaskStatus(state: .error, reason: .invalidTask, message: error.message)
+        events.append(.update(task: info.id, status, node: node))
+      }
+    }
+    return launched
+  }
+
+  private func admitted(_ task: TaskInfo, within left: Resources, on node: String)
+    throws(CallError) -> TaskSpec
+  {
+    let spec = try task.spec.get()
+    guard tasks[task.id] == nil else { throw CallError("another task has this ID") }
+    guard spec.node ?? node == node else {
+      throw CallError("agent_id must be the offer's: \(node)")
+    }
+    guard left.covers(spec.resources) else {
+      throw CallError("the task asks for \(spec.resources), but the offer has \(left) left")
+    }
+    guard tasks.count < OfferLimits.tasksMax else {
+      throw CallError("a framework may have \(OfferLimits.tasksMax) tasks; acknowledge ended ones")
+    }
+    return spec
+  }
+
+  private mutating func reconcile(_ task: String) {
+    var status = tasks[task]?.status ?? TaskStatus(state: .lost, message: "the task is unknown")
+    status.reason = .reconciliation
+    events.append(.update(task: task, status, node: tasks[task]?.node))
+  }
+}

@@ -1,0 +1,88 @@
+import Base
+import Objects
+
+/// A task, from its launch until the framework has acknowledged its end.
+///
+/// Its status follows its pod, which stays that long, so that a restart can tell of the end again.
+struct MesosTask {
+  let id: String
+  let podName: String
+  let node: String
+  let resources: Resources
+  let placementDeadline: WallTime
+  /// The pod is still to be made from this.
+  var launch: TaskSpec?
+  var isKillWanted = false
+  var status = TaskStatus(state: .staging)
+  /// No further update is sent while this one is not acknowledged.
+  var update: Update?
+  var acknowledged = TaskStatus.State.staging
+
+  struct Update {
+    let status: TaskStatus
+    let uuid: String
+    var sendTime: WallTime
+  }
+
+  var isOver: Bool { status.isTerminal && acknowledged == status.state }
+
+  /// Takes the task's pod as it is now. A terminal status is final.
+  mutating func observe(_ pod: ObservedPod?, now: WallTime) {
+    guard !status.isTerminal else { return }
+    if let pod {
+      launch = nil
+      status = pod.taskStatus
+    } else if launch == nil {
+      return end(TaskStatus(state: isKillWanted ? .killed : .lost, message: "its pod was deleted"))
+    }
+    if pod?.isBound != true, now >= placementDeadline {
+      end(TaskStatus(state: .lost, message: pod?.refusal ?? "its pod was not placed in time"))
+    }
+  }
+
+  private mutating func end(_ last: TaskStatus) {
+    status = last
+    launch = nil
+  }
+
+  /// Tells whether the pod has to go now. One that could not start must not start later.
+  func mustStop(_ pod: ObservedPod) -> Bool {
+    (isKillWanted || status.isTerminal) && !pod.facts.hasEnded && !pod.meta.isBeingDeleted
+  }
+
+  /// Returns the update that is to be sent now, for the first time or again.
+  mutating func dueUpdate(now: WallTime, random: inout PRNG) -> SchedulerEvent? {
+    if update == nil, status.state != acknowledged, status.state != .staging {
+      let uuid = Base64.encode(Bytes(Hex.digits(random.next())))
+      update = Update(status: status, uuid: uuid, sendTime: now)
+    }
+    guard let due = update, due.sendTime <= now else { return nil }
+    update?.sendTime = now.adding(seconds: OfferLimits.resendSeconds)
+    return .update(task: id, due.status, node: node, uuid: due.uuid)
+  }
+
+  mutating func acknowledge(_ uuid: String) {
+    guard let sent = update, sent.uuid == uuid else { return }
+    acknowledged = sent.status.state
+    update = nil
+  }
+}
+
+extension MesosTask {
+  init(_ id: String, launching spec: TaskSpec, on node: String, now: WallTime, random: inout PRNG) {
+    self.init(
+      id: id, podName: random.name(after: id), node: node, resources: spec.resources,
+      placementDeadline: now.adding(seconds: OfferLimits.placementSeconds), launch: spec)
+  }
+
+  /// Fails for a pod that is not a task's.
+  init?(recovering pod: ObservedPod, now: WallTime) {
+    guard let id = pod.meta.annotations[OfferNames.taskAnnotation],
+      let node = pod.facts.demands.pinnedNode
+    else { return nil }
+    self.init(
+      id: id, podName: pod.meta.name, node: node, resources: pod.requests,
+      placementDeadline: now.adding(seconds: OfferLimits.placementSeconds),
+      isKillWanted: pod.meta.isBeingDeleted)
+  }
+}

@@ -1,0 +1,20 @@
+/// The facts of a framework that outlive its connection and the add-on's process.
+struct FrameworkInfo: Equatable {
+  let name: String
+  /// This user of the cluster has subscribed, and no other may act for the framework.
+  let user: String
+  /// The role is repeated in offers, and has no bearing on shares.
+  var role = "*"
+  /// The framework is torn down when it has been disconnected for this long.
+  var failoverSeconds: Int64 = 0
+}
+
+extension FrameworkInfo {
+  init(_ info: MessageField, user: String) throws(CallError) {
+    let roles = try info["roles"].elements() + [info["role"]]
+    self.init(
+      name: try info["name"].name(), user: user,
+      role: try roles.first(where: \.isSet)?.name() ?? "*",
+      failoverSeconds: try info["failover_timeout"].seconds(default: 0))
+  }
+}

@@ -1,0 +1,69 @@
+import JSON
+
+/// A part of a Mesos message in JSON. It knows its path, so that an error can say where it lies.
+struct MessageField {
+  let value: JSONValue
+  var path = ""
+
+  subscript(name: String) -> MessageField {
+    MessageField(value: value[name] ?? .null, path: path.isEmpty ? name : "\(path).\(name)")
+  }
+
+  /// Many clients send the empty value of a field that they do not use.
+  var isSet: Bool { !Self.emptyValues.contains(value) }
+
+  private static let emptyValues: [JSONValue] = [.null, false, "", [], [:], ["value": ""]]
+
+  func error(_ complaint: String) -> CallError { CallError("\(path) \(complaint)") }
+
+  func text() throws(CallError) -> String {
+    guard let text = value.string else { throw error("must be a string") }
+    return text
+  }
+
+  func name() throws(CallError) -> String {
+    guard let text = value.string, (1...OfferLimits.nameBytesMax).contains(text.utf8.count) else {
+      throw error("must be a string of 1 to \(OfferLimits.nameBytesMax) bytes")
+    }
+    return text
+  }
+
+  /// Reads an identifier, which Mesos writes as `{"value": "..."}`.
+  func id() throws(CallError) -> String { try self["value"].name() }
+
+  /// Protobuf's JSON allows a number to be written as a string.
+  func number() throws(CallError) -> Double {
+    guard let number = Double(value.string ?? value.text()), number.isFinite, number >= 0 else {
+      throw error("must be a number that is not negative")
+    }
+    return number
+  }
+
+  /// Reads a time, and rounds it up to whole seconds.
+  func seconds(default fallback: Int64) throws(CallError) -> Int64 {
+    guard isSet else { return fallback }
+    return Int64(min(try number(), Double(OfferLimits.secondsMax)).rounded(.up))
+  }
+
+  /// A list that is absent is empty.
+  func elements() throws(CallError) -> [MessageField] {
+    guard isSet else { return [] }
+    guard let list = value.array else { throw error("must be a list") }
+    return list.enumerated().map { MessageField(value: $1, path: "\(path)[\($0)]") }
+  }
+}
+
+extension JSONValue {
+  static func id(_ text: String) -> JSONValue { ["value": .string(text)] }
+
+  static func whole(_ number: Int64) -> JSONValue { .number(JSONNumber(number)) }
+
+  static func ratio(_ amount: Int64, per unit: Int64) -> JSONValue {
+    JSONNumber(Double(amount) / Double(unit)).map { .number($0) } ?? .null
+  }
+
+  /// Returns the value if there is one, and otherwise a null for `withoutNulls` to remove.
+  static func optional(_ text: String?) -> JSONValue { text.map(JSONValue.string) ?? .null }
+
+  var withoutNulls: JSONValue { JSONMergePatch.apply(self, to: [:]) }
+}

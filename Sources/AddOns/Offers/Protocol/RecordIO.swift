@@ -1,0 +1,18 @@
+public import Base
+public import JSON
+
+/// Mesos' framing of a stream: each record follows its length in decimal and a line feed.
+public enum RecordIO {
+  /// The records are ASCII, because the client `mesoshttp` takes the length to count characters.
+  public static func encode(_ records: [JSONValue]) -> Bytes {
+    let texts = records.map { escaped($0.text()) }
+    return Bytes(texts.map { "\($0.utf8.count)\n\($0)" }.joined())
+  }
+
+  private static func escaped(_ json: String) -> String {
+    json.utf16.reduce(into: "") { text, unit in
+      guard unit >= 0x80 else { return text.unicodeScalars.append(Unicode.Scalar(UInt8(unit))) }
+      text += "\\u" + ("00" + String(unit, radix: 16)).suffix(4)
+    }
+  }
+}

@@ -1,0 +1,43 @@
+import JSON
+
+/// Mesos counts cores and mebibytes, in a list of named scalars.
+extension Resources: CustomStringConvertible {
+  private typealias Scalar = (name: String, amount: WritableKeyPath<Resources, Int64>, unit: Int64)
+
+  private static var scalars: [Scalar] {
+    [("cpus", \.cpuMilli, 1000), ("mem", \.memoryBytes, 1 << 20), ("disk", \.diskBytes, 1 << 20)]
+  }
+
+  init(list: MessageField) throws(CallError) {
+    self.init()
+    for entry in try list.elements() {
+      let name = try entry["name"].name()
+      guard let scalar = Self.scalars.first(where: { $0.name == name }) else {
+        if entry["scalar"]["value"].value.int64 == 0 { continue }
+        throw entry.error("asks for \(name), but only cpus, mem and disk are offered")
+      }
+      let asked = try entry["scalar"]["value"].number() * Double(scalar.unit)
+      let sum = asked.rounded() + Double(self[keyPath: scalar.amount])
+      guard sum <= Double(OfferLimits.amountMax) else { throw entry.error("is too large") }
+      self[keyPath: scalar.amount] = Int64(sum)
+    }
+  }
+
+  func list(allocatedTo role: String) -> JSONValue {
+    .array(
+      Self.scalars.map { scalar in
+        [
+          "name": .string(scalar.name), "type": "SCALAR", "scalar": ["value": value(of: scalar)],
+          "role": "*", "allocation_info": ["role": .string(role)],
+        ]
+      })
+  }
+
+  var description: String {
+    Self.scalars.map { "\($0.name):\(value(of: $0).text())" }.joined(separator: "; ")
+  }
+
+  private func value(of scalar: Scalar) -> JSONValue {
+    .ratio(self[keyPath: scalar.amount], per: scalar.unit)
+  }
+}

@@ -1,0 +1,78 @@
+import Base
+import JSON
+
+/// A call of Mesos' v1 scheduler API.
+enum SchedulerCall {
+  /// A framework that fails over names its identifier.
+  case subscribe(FrameworkInfo, id: String?, isSuppressed: Bool)
+  case teardown(framework: String)
+  case act(Action, framework: String)
+
+  /// A call that concerns the offers and tasks of one framework.
+  enum Action {
+    /// A DECLINE is an ACCEPT without tasks.
+    case accept(offers: [String], tasks: [TaskInfo], refuseSeconds: Int64)
+    case revive
+    case suppress
+    case kill(task: String)
+    case acknowledge(task: String, uuid: String)
+    /// An empty list asks about all tasks.
+    case reconcile(tasks: [String])
+    /// A REQUEST is a hint that an allocator is free to ignore.
+    case request
+  }
+
+  init(parsing body: Bytes, from user: String) throws(CallError) {
+    let call: MessageField
+    do {
+      call = MessageField(value: try JSONValue(parsing: body))
+    } catch {
+      throw CallError("the body is not JSON: \(error)")
+    }
+    switch try call["type"].name() {
+    case "SUBSCRIBE":
+      let info = call["subscribe"]["framework_info"]
+      self = .subscribe(
+        try FrameworkInfo(info, user: user),
+        id: try [info["id"], call["framework_id"]].first(where: \.isSet)?.id(),
+        isSuppressed: call["subscribe"]["suppressed_roles"].isSet)
+    case "TEARDOWN": self = .teardown(framework: try call["framework_id"].id())
+    case let type:
+      self = .act(
+        try Action(type, call[type.lowercased()]), framework: try call["framework_id"].id())
+    }
+  }
+}
+
+extension SchedulerCall.Action {
+  fileprivate init(_ type: String, _ body: MessageField) throws(CallError) {
+    switch type {
+    case "ACCEPT", "DECLINE":
+      self = .accept(
+        offers: try body["offer_ids"].elements().map { id throws(CallError) in try id.id() },
+        tasks: try Self.tasks(of: body["operations"]),
+        refuseSeconds: try body["filters"]["refuse_seconds"].seconds(default: 5))
+    case "REVIVE": self = .revive
+    case "SUPPRESS": self = .suppress
+    case "KILL": self = .kill(task: try body["task_id"].id())
+    case "ACKNOWLEDGE":
+      self = .acknowledge(task: try body["task_id"].id(), uuid: try body["uuid"].text())
+    case "RECONCILE":
+      let tasks = try body["tasks"].elements()
+      self = .reconcile(tasks: try tasks.map { task throws(CallError) in try task["task_id"].id() })
+    case "REQUEST": self = .request
+    default: throw CallError("the call \(type) is not supported; see keelson help offers")
+    }
+  }
+
+  private static func tasks(of operations: MessageField) throws(CallError) -> [TaskInfo] {
+    var tasks: [TaskInfo] = []
+    for operation in try operations.elements() {
+      guard operation["type"].value == "LAUNCH" else {
+        throw operation["type"].error("must be LAUNCH; no other operation is supported")
+      }
+      tasks += try operation["launch"]["task_infos"].elements().map(TaskInfo.init)
+    }
+    return tasks
+  }
+}
