@@ -21,11 +21,6 @@ def token(account="framework"):
     return lab.cluster.call("POST", path, request)["status"]["token"]
 
 
-def post(body, **options):
-    return requests.post(f"{lab.cluster.master}/api/v1/scheduler", json=body,
-                         verify=lab.cluster.master_ca, timeout=lab.DEADLINE_SECONDS, **options)
-
-
 def task(name, script=ENDLESS, cpus=0.1, mem=32, **fields):
     resources = [{"name": resource, "type": "SCALAR", "scalar": {"value": amount}}
                  for resource, amount in (("cpus", cpus), ("mem", mem))]
@@ -83,16 +78,19 @@ class Framework:
         """Makes a call without a body, and returns the answer, which `mesoshttp` hides."""
         usual = {"auth": self.client.requests_auth,
                  "headers": {"Mesos-Stream-Id": self.client.streamId}}
-        return post({"type": kind, "framework_id": {"value": self.id}}, **usual | options)
+        return requests.post(
+            f"{lab.cluster.master}/api/v1/scheduler",
+            json={"type": kind, "framework_id": {"value": self.id}},
+            verify=lab.cluster.master_ca, timeout=lab.DEADLINE_SECONDS, **usual | options)
 
 
 def await_master():
-    def refuses_an_empty_call():
+    def is_healthy():
         try:
-            return post({}, auth=("", token())).status_code == 400
+            return requests.get(f"{lab.cluster.master}/health", verify=lab.cluster.master_ca).ok
         except requests.ConnectionError:
             return False
-    lab.until(refuses_an_empty_call, lambda: f"the master\n{lab.cluster.log('addon-offers')}")
+    lab.until(is_healthy, lambda: f"the master\n{lab.cluster.log('addon-offers')}")
 
 
 class OffersCase(lab.Case):

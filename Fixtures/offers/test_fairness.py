@@ -83,7 +83,7 @@ class Fairness(OffersCase):
 
         means = [round(statistics.mean(shares), 3) for shares in zip(*samples)]
         worst = max(abs(share - 2 / 3) for shares in samples for share in shares)
-        print(f"{len(offers)} offers, mean shares {means}, at most {worst:.3f} from 2/3", flush=True)
+        print(f"{len(offers)} offers, mean shares {means}, at most {worst:.3f} from 2/3")
         self.assertLessEqual(worst, STEP, samples)
         self.assert_reserved(offers, ledger)
         self.assertEqual(ledger.faults, [])

@@ -1,11 +1,16 @@
 """The calls and events of Mesos' scheduler API, as `mesoshttp` makes and reads them."""
 
 import os
+import re
 import signal
+import sys
+from pathlib import Path
 
 import lab
 from frameworks import Framework, OffersCase, amounts, await_master, refusing, task, token
 from pod_ledger import pods_in
+
+MANUAL = Path(__file__).resolve().parents[2] / "Sources/Programs/keelson/Manual/offers.md"
 
 
 class Tasks(OffersCase):
@@ -25,7 +30,9 @@ class Tasks(OffersCase):
         self.assertIn("but the offer has", framework.status("greedy", "TASK_ERROR")["message"])
         self.assertIn("[5].command.uris", framework.status("fetching", "TASK_ERROR")["message"])
         offer.accept([task("again")])
-        self.assertEqual(framework.status("again", "TASK_LOST")["reason"], "REASON_INVALID_OFFERS")
+        lost = framework.status("again", "TASK_LOST")
+        self.assertEqual(lost["reason"], "REASON_INVALID_OFFERS")
+        self.assertEqual(lost["agent_id"], {"value": "n1"})
         framework.status("endless", "TASK_RUNNING")
         framework.driver.kill("n1", "endless")
         framework.status("endless", "TASK_KILLED")
@@ -50,6 +57,14 @@ class Tasks(OffersCase):
         third.driver.tearDown()
         lab.until(lambda: not pods_in("mesos"), "the end of the tasks")
         self.assertEqual(Framework("lasting", first.id).errors, ["Framework has been removed"])
+
+    if lab.WHOLE:
+        def test_the_example_of_the_manual(self):
+            script = re.search(r"```python\n(.*?)```", MANUAL.read_text(), re.DOTALL)[1]
+            variables = {"MASTER": self.cluster.master, "CA": self.cluster.master_ca,
+                         "TOKEN": token(), "PYTHONPATH": os.pathsep.join(sys.path)}
+            said = lab.run(sys.executable, "-c", script, env=variables).stdout
+            self.assertEqual(said.split(), ["TASK_RUNNING", "TASK_FINISHED"])
 
 
 class Calls(OffersCase):

@@ -43,7 +43,6 @@ import Testing
   @Test mutating func `an update is repeated, and holds the next back, until acknowledged`() {
     rig.call("ACCEPT", rig.acceptance)
     rig.settle()
-    rig.setPhase("Running")
     rig.setPhase("Succeeded")
     rig.settle(after: 10)
     #expect(rig.states == ["TASK_RUNNING", "TASK_RUNNING"])

@@ -23,10 +23,14 @@ public final class OffersServer: FrontService {
 
   /// A framework does nothing with its tasks that its user could not do with kubectl.
   public func rights(for request: HTTPRequest) -> [AccessRight] {
-    ["create", "delete"].map { AccessRight($0, "pods", in: OfferNames.taskNamespace) }
+    guard request.path != "/health" else { return [] }
+    return ["create", "delete"].map { AccessRight($0, "pods", in: OfferNames.taskNamespace) }
   }
 
   public func serve(_ call: FrontCall) {
+    guard call.request.path != "/health" else {
+      return call.respond(controller.decisions.hasRecovered ? .ok : .serviceUnavailable)
+    }
     if let (status, message) = call.request.refusal { return call.respond(status, text: message) }
     lastCall += 1
     calls[lastCall] = call

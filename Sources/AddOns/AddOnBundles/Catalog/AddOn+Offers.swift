@@ -29,7 +29,9 @@ private struct OffersBundle {
     let namespaces = [own, tasks].map { ObjectAddress("v1", "Namespace", name: $0).object() }
     return AddOnBundle(
       objects: namespaces + priorityClasses + door.objects + rights + account,
-      process: AddOnProcess(arguments: ["offers", "--image=\(context["image"])"] + door.arguments),
+      process: AddOnProcess(
+        arguments: ["offers", "--image=\(context["image"])"] + door.arguments,
+        healthURL: door.url + "/health"),
       serverNames: door.serverNames,
       hints: [
         "The master:   \(door.url)", "Its CA:       \(door.authorityFile)",

@@ -43,7 +43,9 @@ struct ObservedPod {
     guard let waiting = container["waiting"],
       Self.launchFailures.contains(waiting["reason"]?.string ?? "")
     else { return TaskStatus(state: .staging) }
-    return TaskStatus(state: .failed, reason: .launchFailed, message: waiting["message"]?.string)
+    let parts = [status["containerStatuses"]?[0]?["image"], waiting["reason"], waiting["message"]]
+    let message = parts.compactMap { $0?.string }.joined(separator: ": ")
+    return TaskStatus(state: .failed, reason: .launchFailed, message: message)
   }
 
   private func endStatus(exit: JSONValue) -> TaskStatus {

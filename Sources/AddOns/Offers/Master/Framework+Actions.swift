@@ -15,13 +15,14 @@ extension Framework {
       isSuppressed = true
       offers.removeAll { $0.stage == .reserving }
     case .kill(let task):
-      if tasks[task] == nil { reconcile(task) }
-      tasks[task]?.isKillWanted = true
+      if tasks[task.id] == nil { reconcile(task) }
+      tasks[task.id]?.isKillWanted = true
     case .acknowledge(let task, let uuid):
       tasks[task]?.acknowledge(uuid)
       if tasks[task]?.isOver == true { tasks[task] = nil }
     case .reconcile(let named):
-      for task in named.isEmpty ? tasks.keys.sorted() : named { reconcile(task) }
+      let asked = named.isEmpty ? tasks.keys.sorted().map { TaskReference(id: $0) } : named
+      for task in asked { reconcile(task) }
     case .request: break
     }
   }
@@ -60,7 +61,7 @@ extension Framework {
     guard let node = taken.first?.node, taken.allSatisfy({ $0.node == node }) else {
       let status = TaskStatus(
         state: .lost, reason: .invalidOffers, message: "the offers must be open, and of one agent")
-      events += wanted.map { .update(task: $0.id, status) }
+      events += wanted.map { .update(task: $0.reference.id, status, node: $0.reference.node) }
       return []
     }
     var left = taken.map(\.resources).reduce(.zero, +)
@@ -68,13 +69,14 @@ extension Framework {
     for info in wanted {
       do {
         let spec = try admitted(info, within: left, on: node)
-        let task = MesosTask(info.id, launching: spec, on: node, now: now, random: &random)
+        let task = MesosTask(
+          info.reference.id, launching: spec, on: node, now: now, random: &random)
         tasks[task.id] = task
         launched.append(task)
         left -= task.resources
       } catch {
         let status = TaskStatus(state: .error, reason: .invalidTask, message: error.message)
-        events.append(.update(task: info.id, status, node: node))
+        events.append(.update(task: info.reference.id, status, node: node))
       }
     }
     return launched
@@ -84,8 +86,8 @@ extension Framework {
     throws(CallError) -> TaskSpec
   {
     let spec = try task.spec.get()
-    guard tasks[task.id] == nil else { throw CallError("another task has this ID") }
-    guard spec.node ?? node == node else {
+    guard tasks[task.reference.id] == nil else { throw CallError("another task has this ID") }
+    guard task.reference.node ?? node == node else {
       throw CallError("agent_id must be the offer's: \(node)")
     }
     guard left.covers(spec.resources) else {
@@ -97,9 +99,9 @@ extension Framework {
     return spec
   }
 
-  private mutating func reconcile(_ task: String) {
-    var status = tasks[task]?.status ?? TaskStatus(state: .lost, message: "the task is unknown")
+  private mutating func reconcile(_ task: TaskReference) {
+    var status = tasks[task.id]?.status ?? TaskStatus(state: .lost, message: "the task is unknown")
     status.reason = .reconciliation
-    events.append(.update(task: task, status, node: tasks[task]?.node))
+    events.append(.update(task: task.id, status, node: tasks[task.id]?.node ?? task.node))
   }
 }

@@ -17,7 +17,8 @@ public struct Master: Controller {
   var unanswered: [(call: CallID, framework: String, deadline: WallTime)] = []
   var effects: [Effect] = []
   var random: PRNG
-  private(set) var hasRecovered = false
+  /// Calls are refused until the frameworks and tasks have been read.
+  public private(set) var hasRecovered = false
   private let defaultImage: String
 
   public enum Effect: Equatable {

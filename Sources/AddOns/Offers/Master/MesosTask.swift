@@ -54,7 +54,10 @@ struct MesosTask {
   mutating func dueUpdate(now: WallTime, random: inout PRNG) -> SchedulerEvent? {
     if update == nil, status.state != acknowledged, status.state != .staging {
       let uuid = Base64.encode(Bytes(Hex.digits(random.next())))
-      update = Update(status: status, uuid: uuid, sendTime: now)
+      // Frameworks count running tasks, also those that were too short to be seen running.
+      let wasMissed = status.state == .finished && acknowledged == .staging
+      update = Update(
+        status: wasMissed ? TaskStatus(state: .running) : status, uuid: uuid, sendTime: now)
     }
     guard let due = update, due.sendTime <= now else { return nil }
     update?.sendTime = now.adding(seconds: OfferLimits.resendSeconds)

@@ -14,10 +14,10 @@ enum SchedulerCall {
     case accept(offers: [String], tasks: [TaskInfo], refuseSeconds: Int64)
     case revive
     case suppress
-    case kill(task: String)
+    case kill(TaskReference)
     case acknowledge(task: String, uuid: String)
     /// An empty list asks about all tasks.
-    case reconcile(tasks: [String])
+    case reconcile([TaskReference])
     /// A REQUEST is a hint that an allocator is free to ignore.
     case request
   }
@@ -54,12 +54,10 @@ extension SchedulerCall.Action {
         refuseSeconds: try body["filters"]["refuse_seconds"].seconds(default: 5))
     case "REVIVE": self = .revive
     case "SUPPRESS": self = .suppress
-    case "KILL": self = .kill(task: try body["task_id"].id())
+    case "KILL": self = .kill(try TaskReference(body))
     case "ACKNOWLEDGE":
       self = .acknowledge(task: try body["task_id"].id(), uuid: try body["uuid"].text())
-    case "RECONCILE":
-      let tasks = try body["tasks"].elements()
-      self = .reconcile(tasks: try tasks.map { task throws(CallError) in try task["task_id"].id() })
+    case "RECONCILE": self = .reconcile(try body["tasks"].elements().map(TaskReference.init))
     case "REQUEST": self = .request
     default: throw CallError("the call \(type) is not supported; see keelson help offers")
     }

@@ -7,7 +7,7 @@ enum SchedulerEvent {
   case offers([Offer], role: String)
   case rescind(offer: String)
   /// An update with a `uuid` must be acknowledged.
-  case update(task: String, TaskStatus, node: String? = nil, uuid: String? = nil)
+  case update(task: String, TaskStatus, node: String?, uuid: String? = nil)
   case error(String)
   case heartbeat
 

@@ -1,78 +1,24 @@
-import JSON
+/// A task as a call names it. Frameworks expect the agent back, even for a task that is unknown.
+struct TaskReference {
+  let id: String
+  var node: String?
+}
+
+extension TaskReference {
+  init(_ task: MessageField) throws(CallError) {
+    id = try task["task_id"].id()
+    node = try [task["agent_id"], task["slave_id"]].first(where: \.isSet)?.id()
+  }
+}
 
 /// A task that a framework asks to launch.
 struct TaskInfo {
-  let id: String
+  let reference: TaskReference
   /// A task that cannot be run gets TASK_ERROR, and does not spoil the others of its call.
   let spec: Result<TaskSpec, CallError>
 
   init(_ task: MessageField) throws(CallError) {
-    id = try task["task_id"].id()
+    reference = try TaskReference(task)
     spec = Result { () throws(CallError) in try TaskSpec(task) }
-  }
-}
-
-/// The program of a task, and the resources that it gets.
-struct TaskSpec {
-  let node: String?
-  let resources: Resources
-  let image: String?
-  let alwaysPulls: Bool
-  /// If this is empty, the image's entry point runs.
-  let command: [String]
-  let arguments: [String]
-  let environment: [(name: String, value: String)]
-  let graceSeconds: Int64
-
-  /// A task with one of these fields would not run as its author means it to.
-  private static let unsupported = [
-    "executor", "health_check", "check", "max_completion_time", "limits", "command.uris",
-    "container.volumes", "container.linux_info", "container.rlimit_info",
-    "container.docker.port_mappings", "container.docker.privileged", "container.docker.parameters",
-    "container.mesos.image.appc",
-  ]
-
-  init(_ task: MessageField) throws(CallError) {
-    try Self.checkSupport(of: task)
-    node = try [task["agent_id"], task["slave_id"]].first(where: \.isSet)?.id()
-    resources = try Resources(list: task["resources"])
-    guard resources != .zero else { throw task["resources"].error("must ask for cpus or mem") }
-
-    let docker = task["container"]["docker"]
-    let images = [docker["image"], task["container"]["mesos"]["image"]["docker"]["name"]]
-    image = try images.first(where: \.isSet)?.text()
-    alwaysPulls = docker["force_pull_image"].isSet
-    (command, arguments) = try Self.commandLine(task["command"], isDocker: docker.isSet)
-    environment = try task["command"]["environment"]["variables"].elements().map {
-      variable throws(CallError) in (try variable["name"].name(), try variable["value"].text())
-    }
-    let grace = task["kill_policy"]["grace_period"]["nanoseconds"]
-    let seconds = grace.isSet ? try grace.number() / 1e9 : 3
-    // Without any grace, a pod's room would count as free while it still runs.
-    graceSeconds = Int64(min(max(seconds.rounded(.up), 1), Double(OfferLimits.secondsMax)))
-  }
-
-  private static func checkSupport(of task: MessageField) throws(CallError) {
-    for path in unsupported {
-      let field = path.split(separator: ".").reduce(task) { $0[String($1)] }
-      if field.isSet { throw field.error("is not supported; see keelson help offers") }
-    }
-    let user = task["command"]["user"]
-    if user.isSet, user.value != "root" {
-      throw user.error("is not supported; set it in the image")
-    }
-  }
-
-  private static func commandLine(_ command: MessageField, isDocker: Bool) throws(CallError)
-    -> ([String], [String])
-  {
-    let program = command["value"]
-    guard command["shell"].value == false else { return (["sh", "-c", try program.text()], []) }
-    let words = try command["arguments"].elements().map { word throws(CallError) in try word.text()
-    }
-    guard program.isSet else { return ([], words) }
-    // Docker hands everything to the entry point. Mesos' own containers take the words as argv.
-    return isDocker
-      ? ([], [try program.text()] + words) : ([try program.text()], Array(words.dropFirst()))
   }
 }
