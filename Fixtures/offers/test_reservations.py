@@ -23,7 +23,9 @@ class Reservations(OffersCase):
     def test_the_room_passes_to_the_task_and_then_to_the_waiting_pod(self):
         framework = Framework("holder")
         offer = framework.take_offer()
-        self.assertIn("Insufficient cpu", self.rival(offer)["status"]["conditions"][0]["message"])
+        self.kubectl("create", "priorityclass", "patient", "--value=9", "--preemption-policy=Never")
+        rival = self.rival(offer, priorityClassName="patient")
+        self.assertIn("Insufficient cpu", rival["status"]["conditions"][0]["message"])
         half = amounts(offer)["cpus"] / 2
         offer.accept([task("one", cpus=half), task("two", cpus=half)])
         for name in ("one", "two"):
