@@ -227,8 +227,7 @@ let table = [
 
   Row(
     "AddOnBundles", "AddOns", .pure,
-    ["Base", "JSON", "Images", "ImageRegistry", "APICalls", "Rollouts"]),
-    "AddOnBundles", "AddOns", .pure, ["Base", "IP", "JSON", "Images", "ImageRegistry", "APICalls"]),
+    ["Base", "IP", "JSON", "Images", "ImageRegistry", "APICalls", "Offers", "Rollouts"]),
   Row("ImageRegistry", "AddOns", .pure, ["Base", "JSON", "Images"]),
   Row(
     "ImageRegistryServer", "AddOns", .shell,
@@ -256,8 +255,11 @@ let table = [
   Row(
     "Rollouts", "AddOns", .pure,
     ["Base", "JSON", "HTTP", "NetworkRecords", "Steering", "APICalls"]),
+  Row("Offers", "AddOns", .pure, ["Base", "JSON", "Objects", "APICalls"]),
+  Row(
+    "OffersServer", "AddOns", .shell,
+    ["Base", "Linux", "HTTP", "EventLoop", "Transport", "APIClient", "FrontDoor", "Offers"]),
 
-  Row("Series", "AddOns", .pure, ["Base", "Regex"]),
   Row("Series", "AddOns", .pure, ["Base", "JSON", "Regex"]),
   Row("PromQL", "AddOns", .pure, ["Base", "Regex", "Series"]),
   Row("QueryAPI", "AddOns", .pure, ["Base", "JSON", "Series", "PromQL"]),
@@ -312,6 +314,7 @@ let table = [
       "Hosts", "Simulator", "IngressServer", "NetworkCheck", "Balancing", "APICalls", "APIClient",
       "PageServer",
       "Rollouts", "Steering",
+      "OffersServer",
       "FrontDoor",
       "SeriesStorage", "Scraping", "TargetDiscovery", "Monitor",
       "MarathonServer",
@@ -423,6 +426,7 @@ let tests: [(name: String, imports: [String])] = [
   ("NodeAgentTests", ["Base", "Linux", "JSON", "EventLoop", "Images", "Node", "NodeAgent"]),
   ("NodeTests", ["Base", "IP", "JSON", "DNS", "EtcdAPI", "Objects", "Images", "Node"]),
   ("ObjectsTests", ["Base", "JSON", "Protobuf", "Objects"]),
+  ("OffersTests", ["Base", "JSON", "APICalls", "Offers"]),
   ("PKITests", ["Base", "PKI"]),
   ("PodStreamsTests", ["Base", "JSON", "HTTP", "WebSocket", "SPDY", "Node", "PodStreams"]),
   (

@@ -29,7 +29,7 @@ public struct AddOn: Sendable {
     public let package: String
   }
 
-  public static let all: [AddOn] = [.marathon, .monitoring, .registry, .rollouts]
+  public static let all: [AddOn] = [.marathon, .monitoring, .offers, .registry, .rollouts]
 
   /// Every object that an add-on has made carries this label, with the add-on's name as its value.
   public static let label = "keelson.dev/addon"

@@ -52,6 +52,7 @@ enum Keelson {
       .proxy,
       .dns,
       .marathon,
+      .offers,
       .monitor,
       .supervise, .keeper, .recorded,
       .podSupervisor, .supervisorTemplate, .probeRunner,
