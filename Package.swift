@@ -248,7 +248,9 @@ let table = [
   Row("Series", "AddOns", .pure, ["Base", "Regex"]),
   Row("PromQL", "AddOns", .pure, ["Base", "Regex", "Series"]),
   Row("QueryAPI", "AddOns", .pure, ["Base", "JSON", "Series", "PromQL"]),
-  Row("Alerting", "AddOns", .pure, ["Base", "JSON", "Regex", "Series", "PromQL", "QueryAPI"]),
+  Row("GoTemplates", "AddOns", .pure, ["Base", "JSON", "Regex", "Series", "PromQL"]),
+  Row(
+    "Alerting", "AddOns", .pure, ["Base", "JSON", "GoTemplates", "Series", "PromQL", "QueryAPI"]),
   Row("SeriesStorage", "AddOns", .pure, ["Base", "Deflate", "Series"]),
   Row(
     "Scraping", "AddOns", .pure,
@@ -407,7 +409,7 @@ let tests: [(name: String, imports: [String])] = [
     ]
   ),
   ("PromQLTests", ["Base", "Series", "PromQL"]),
-  ("PrometheusTests", ["Base", "JSON", "Series", "PromQL", "QueryAPI", "Alerting"]),
+  ("PrometheusTests", ["Base", "JSON", "Series", "PromQL", "QueryAPI", "GoTemplates", "Alerting"]),
   ("ProtobufTests", ["Base", "Protobuf"]),
   ("QueryAPITests", ["Base", "Series", "PromQL", "QueryAPI"]),
   ("RaftTests", ["Base", "Raft"]),

@@ -1,5 +1,6 @@
 import Base
 import Foundation
+import GoTemplates
 import JSON
 import PromQL
 import Series

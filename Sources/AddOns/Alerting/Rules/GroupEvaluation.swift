@@ -1,3 +1,4 @@
+import GoTemplates
 import PromQL
 public import Series
 

@@ -1,4 +1,5 @@
 import Base
+import GoTemplates
 import PromQL
 import Series
 

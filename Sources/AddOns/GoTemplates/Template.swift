@@ -1,11 +1,12 @@
-import PromQL
-import Series
+public import JSON
+public import PromQL
+public import Series
 
-/// A label or annotation of an alerting rule, in the language of Go's `text/template`.
+/// A text in the language of Go's `text/template`, as in alerting rules and Docker's `--format`.
 ///
-/// It has pipelines, variables, `if`, `with` and `range`, and Prometheus' functions. It lacks
+/// It has pipelines, variables, `if`, `with` and `range`, and the functions of both. It lacks
 /// `define`, `template`, `block`, `break` and `continue`.
-struct Template: Sendable {
+public struct Template: Sendable {
   let nodes: [Node]
 
   enum Node: Sendable {
@@ -33,7 +34,7 @@ struct Template: Sendable {
   }
 
   /// Evaluates PromQL for the function `query`.
-  typealias Querier = (String) throws -> [TimeSeries]
+  public typealias Querier = (String) throws -> [TimeSeries]
 
   /// Prometheus defines these variables as the fields of the template's data.
   static let predefined: [(variable: String, field: String)] = [
@@ -41,14 +42,24 @@ struct Template: Sendable {
     ("$externalLabels", "ExternalLabels"), ("$externalURL", "ExternalURL"),
   ]
 
-  init(_ text: String) throws(TemplateError) {
+  public init(_ text: String) throws(TemplateError) {
     var lexer = TemplateLexer(text)
     var parser = TemplateParser(try lexer.tokens())
     nodes = try parser.parse()
   }
 
+  /// Expands the template with a JSON object as its data.
+  public func expand(_ object: JSONValue) throws -> String {
+    let fields = TemplateValue.fields(of: object)
+    var expansion = TemplateExpansion(fields: fields) { _ in
+      throw TemplateError.undefinedFunction("query")
+    }
+    try expansion.run(nodes, dot: .json(object))
+    return expansion.output
+  }
+
   /// As in Prometheus, an error takes the text's place, so that the alert fires all the same.
-  func expand(labels: Labels, value: Double, query: @escaping Querier) -> String {
+  public func expand(labels: Labels, value: Double, query: @escaping Querier) -> String {
     let fields: [String: TemplateValue] = [
       "Labels": .labels(labels), "Value": .number(value), "ExternalLabels": .labels([:]),
       "ExternalURL": .text(""),
@@ -64,7 +75,7 @@ struct Template: Sendable {
 }
 
 /// Says why a template cannot be read or expanded.
-enum TemplateError: Error, Equatable, CustomStringConvertible {
+public enum TemplateError: Error, Equatable, CustomStringConvertible {
   case unclosed(String)
   case unexpected(String)
   case undefinedFunction(String)
@@ -79,7 +90,7 @@ enum TemplateError: Error, Equatable, CustomStringConvertible {
   /// The output has at most so many bytes, and so has each text on the way to it.
   static let bytesMax = 64 << 10
 
-  var description: String {
+  public var description: String {
     switch self {
     case .unclosed(let part): "unclosed \(part)"
     case .unexpected(let part): "unexpected \(part)"

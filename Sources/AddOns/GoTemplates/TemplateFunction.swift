@@ -1,4 +1,5 @@
 import Base
+import JSON
 import PromQL
 import Regex
 
@@ -16,7 +17,7 @@ struct TemplateFunction: Sendable {
     case first(isTrue: Bool)
   }
 
-  static let named = ofGo.merging(ofPrometheus) { first, _ in first }
+  static let named = ofGo.merging(ofPrometheus) { $1 }.merging(ofDocker) { $1 }
 
   private static let argumentsMax = 100
 
@@ -65,6 +66,20 @@ struct TemplateFunction: Sendable {
     "graphLink": ofText { "/graph?g0.expr=\(queryEscaped($0))&g0.tab=0" },
     "tableLink": ofText { "/graph?g0.expr=\(queryEscaped($0))&g0.tab=1" },
     "externalURL": taking(0) { _ in .text("") },
+  ]
+
+  private static let ofDocker: [String: TemplateFunction] = [
+    "json": taking(1) { .text($0[0].asJSON.text()) },
+    "join": taking(2) {
+      .text(try $0[0].elements().map(\.element.description).joined(separator: $0[1].asText()))
+    },
+    "split": taking(2) {
+      let parts = try $0[0].asText().split(
+        separator: $0[1].asText(), omittingEmptySubsequences: false)
+      return .list(parts.map { .text(String($0)) })
+    },
+    "upper": ofText { $0.uppercased() },
+    "lower": ofText { $0.lowercased() },
   ]
 
   private static func taking(_ count: Int, _ body: @escaping Plain) -> TemplateFunction {

@@ -1,3 +1,4 @@
+import JSON
 import PromQL
 import Series
 
@@ -11,6 +12,8 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
   case list([TemplateValue])
   /// The template's data, or a sample. Both have the fields `Labels` and `Value`.
   case record([String: TemplateValue])
+  /// An object of JSON, or null. Its other values become the cases above.
+  case json(JSONValue)
 
   init(sample series: TimeSeries) {
     self = .record(["Labels": .labels(series.labels), "Value": .number(series.samples[0].value)])
@@ -26,6 +29,8 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
     case .labels(let labels):
       "map[\(labels.pairs.map { "\($0.name):\($0.value)" }.joined(separator: " "))]"
     case .list(let list): "[\(list.map(\.description).joined(separator: " "))]"
+    case .json(.null): "<no value>"
+    case .json: "map[\(members.map { "\($0):\($1)" }.joined(separator: " "))]"
     case .record(let fields):
       "{\(["Labels", "Value"].compactMap { fields[$0]?.description }.joined(separator: " "))}"
     }
@@ -40,12 +45,14 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
     case .labels: "map[string]string"
     case .list: "list"
     case .record: "struct"
+    case .json: "map"
     }
   }
 
   /// Zero and all that is empty are false.
   var isTrue: Bool {
     ![.bool(false), .integer(0), .number(0), .text(""), .labels([:]), .list([])].contains(self)
+      && self != .json(.null) && self != .json([:])
   }
 
   var isText: Bool {
@@ -69,6 +76,7 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
   /// A missing label is the empty text.
   func field(_ name: String) throws(TemplateError) -> TemplateValue {
     if case .labels(let labels) = self { return .text(labels[name]) }
+    if case .json(let object) = self { return TemplateValue(object[name] ?? .null) }
     guard case .record(let fields) = self, let value = fields[name] else {
       throw .noField(name, type: typeName)
     }
@@ -78,6 +86,7 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
   /// Returns a list's elements with their indices, or labels with their names.
   func elements() throws(TemplateError) -> [(key: TemplateValue, element: TemplateValue)] {
     if case .list(let list) = self { return list.enumerated().map { (.integer($0), $1) } }
+    if case .json = self { return members }
     guard case .labels(let labels) = self else { throw .wrongType(expected: "list", got: typeName) }
     return labels.pairs.map { (.text($0.name), .text($0.value)) }
   }

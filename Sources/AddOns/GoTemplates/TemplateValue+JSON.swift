@@ -1,0 +1,34 @@
+import JSON
+
+extension TemplateValue {
+  init(_ json: JSONValue) {
+    switch json {
+    case .bool(let flag): self = .bool(flag)
+    case .number(let number):
+      self = number.int64.map { .integer(Int($0)) } ?? .number(number.double ?? .nan)
+    case .string(let text): self = .text(text)
+    case .array(let elements): self = .list(elements.map { TemplateValue($0) })
+    case .object, .null: self = .json(json)
+    }
+  }
+
+  static func fields(of object: JSONValue) -> [String: TemplateValue] {
+    Dictionary((object.object?.members ?? []).map { ($0.name, TemplateValue($0.value)) }) { $1 }
+  }
+
+  /// These are the members of a JSON object, ordered by their keys as Go ranges over a map.
+  var members: [(key: TemplateValue, element: TemplateValue)] {
+    Self.fields(of: asJSON).sorted { $0.key < $1.key }.map { (.text($0), $1) }
+  }
+
+  var asJSON: JSONValue {
+    switch self {
+    case .bool(let flag): .bool(flag)
+    case .integer(let integer): .number(JSONNumber(Int64(integer)))
+    case .number(let number): JSONNumber(number).map(JSONValue.number) ?? .null
+    case .text, .labels, .record: .string(description)
+    case .list(let list): .array(list.map(\.asJSON))
+    case .json(let value): value
+    }
+  }
+}
