@@ -237,6 +237,8 @@ let table = [
     "APIClient", "AddOns", .shell,
     ["Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "APICalls"]),
 
+  Row("Compose", "AddOns", .pure, ["Base", "JSON", "APICalls"]),
+
   Row("UsageReports", "AddOns", .pure, ["Base", "JSON", "Objects", "Tables", "GonePods"]),
   Row(
     "Demos", "AddOns", .shell,

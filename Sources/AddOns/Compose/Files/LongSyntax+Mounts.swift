@@ -1,0 +1,40 @@
+import JSON
+
+extension LongSyntax {
+  func mount(_ written: Field) throws(Finding) -> Field {
+    var mount = written.isMapping ? written : try Self.mount(short: written)
+    if try mount["type"]?.text() == "bind" { try mount.edit("source", path) }
+    let target = try mount.required("target")
+    mount["target"] = target.with(.string(FilePath.resolve(try target.text(), in: "/")))
+    return mount
+  }
+
+  /// Any other source is the name of a volume.
+  static func isPath(_ source: String) -> Bool { source.first.map { "./~".contains($0) } ?? false }
+
+  /// Reads `[SOURCE:]TARGET[:OPTIONS]`.
+  private static func mount(short written: Field) throws(Finding) -> Field {
+    let text = try written.text()
+    let parts = text.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
+    guard parts.count <= 3, !parts.contains("") else {
+      throw written.expected("[SOURCE:]TARGET[:OPTIONS]")
+    }
+    if parts.count == 1 { return written.with(["type": "volume", "target": .string(text)]) }
+    var mount = written.with([
+      "type": isPath(parts[0]) ? "bind" : "volume", "source": .string(parts[0]),
+      "target": .string(parts[1]),
+    ])
+    for option in parts.dropFirst(2).joined().split(separator: ",") {
+      switch option {
+      case "ro": mount["read_only"] = written.with(true)
+      case "nocopy": mount["volume"] = written.with(["nocopy": true])
+      case "shared", "rshared", "slave", "rslave", "private", "rprivate":
+        mount["bind"] = written.with(["propagation": .string(String(option))])
+      // These matter only on macOS, or to containers that SELinux confines.
+      case "rw", "z", "Z", "cached", "delegated", "consistent": break
+      default: throw written.refusal("`\(option)` is no option of a mount, such as ro")
+      }
+    }
+    return mount
+  }
+}

@@ -1,0 +1,135 @@
+import Base
+import JSON
+
+extension ProjectLoader {
+  /// A longer chain of `extends` or `include` is taken for a circle.
+  private static let depthMax = 16
+  private static let parsedMax = 2000
+
+  /// Lays the files over each other. The relative paths of all of them start at `base`.
+  mutating func merge(_ paths: [String], base: String, depth: Int) throws(Finding) -> Field {
+    var merged = Field([:], name: "the file") { _ in shown(paths.first ?? base) }
+    for path in paths {
+      let written = try document(at: path, base: base)
+      var layer = written
+      for service in written["services"]?.members ?? [] {
+        layer["services"]?[service.name] = try extended(service, in: written, base: base, depth: 0)
+      }
+      for entry in try written["include"]?.list() ?? [] {
+        merged = merged.merging(try included(entry, base: base, depth: depth))
+      }
+      layer["include"] = nil
+      merged = merged.merging(layer)
+    }
+    merged = merged.withoutResets
+    for service in merged["services"]?.members ?? [] {
+      merged["services"]?[service.name] = try completed(service, base: base)
+    }
+    return merged
+  }
+
+  mutating func parse(_ path: String, for field: Field? = nil) throws(Finding) -> Field {
+    let (text, file) = (try bytes(ofRequired: path, for: field), shown(path))
+    parsedCount += 1
+    guard parsedCount <= Self.parsedMax else {
+      throw Finding(at: file, "a project may read \(Self.parsedMax) files at most")
+    }
+    let options = YAMLOptions(depthMax: 32, bytesMax: 4 << 20, valuesMax: 200_000)
+    let documents: [YAMLDocument]
+    do {
+      documents = try YAMLDocument.documents(in: text, options: options).filter { !$0.value.isNull }
+    } catch {
+      throw Finding(at: "\(file):\(error.position.line)", error.reason.text)
+    }
+    guard let document = documents.first else { return Field([:], name: "the file") { _ in file } }
+    if documents.count > 1 {
+      let line = documents[1].positions.position(of: "").line
+      throw Finding(at: "\(file):\(line)", "give this second YAML document a file of its own")
+    }
+    for key in document.duplicateKeys {
+      let message = "\(key.name): replaces the same key on line \(key.first.line)"
+      variables.warnings.append(
+        Finding(at: "\(file):\(key.position.line)", message, isRefusal: false))
+    }
+    return Field(document.value, name: "the file") {
+      "\(file):\(document.positions.position(of: $0).line)"
+    }
+  }
+
+  private mutating func document(at path: String, base: String, for field: Field? = nil)
+    throws(Finding) -> Field
+  {
+    let written = try parse(path, for: field)
+    let syntax = LongSyntax(folder: base, home: variables.values["HOME"])
+    return try syntax.document(variables.interpolate(written))
+  }
+
+  private mutating func extended(_ service: Field, in own: Field, base: String, depth: Int)
+    throws(Finding) -> Field
+  {
+    guard let written = service["extends"] else { return service }
+    guard depth < Self.depthMax else { throw written.refusal("the services extend each other") }
+    var (source, base) = (own, base)
+    if let file = written["file"] {
+      let path = FilePath.resolve(try file.text(), in: base)
+      base = FilePath.folder(of: path)
+      source = try document(at: path, base: base, for: file)
+    }
+    let name = try LongSyntax.wrapped(written, in: "service").required("service").text()
+    guard let parent = source["services"]?[name] else {
+      throw written.refusal("there is no service \(name)")
+    }
+    var merged = try extended(parent, in: source, base: base, depth: depth + 1).merging(service)
+    merged["extends"] = nil
+    return service.with(content: merged.content)
+  }
+
+  /// An included file is a project of its own, with its own folder and `.env`.
+  private mutating func included(_ written: Field, base: String, depth: Int) throws(Finding)
+    -> Field
+  {
+    guard depth < Self.depthMax else { throw written.refusal("the files include each other") }
+    let entry = LongSyntax.wrapped(written, in: "path")
+    func paths(_ key: String) throws(Finding) -> [String] {
+      try entry[key]?.texts().map { FilePath.resolve($0, in: base) } ?? []
+    }
+    guard let first = try paths("path").first else { throw entry.refusal("`path` is missing") }
+    _ = try bytes(ofRequired: first, for: entry)
+    let ownBase = try paths("project_directory").first ?? FilePath.folder(of: first)
+    let outer = variables.values
+    defer { variables.values = outer }
+    try takeVariables(from: paths("env_file"), orIn: ownBase)
+    return try merge(paths("path"), base: ownBase, depth: depth + 1)
+  }
+
+  /// Fills in what the service takes from its `env_file`s, the caller's variables and its folder.
+  private mutating func completed(_ written: Field, base: String) throws(Finding) -> Field {
+    var service = written
+    var environment = service.with([:])
+    for entry in try service["env_file"]?.list() ?? [] {
+      let path = try entry.required("path").text()
+      if try entry["required"]?.boolean() == false, try bytes(of: path) == nil { continue }
+      var file = try EnvironmentFile(bytes(ofRequired: path, for: entry), name: shown(path))
+      let entries = try file.entries(outer: &variables, isRaw: entry["format"]?.text() == "raw")
+      for (key, value) in entries.sorted(by: <) { environment[key] = entry.with(.string(value)) }
+    }
+    service["env_file"] = nil
+    if let own = service["environment"] { environment = environment.merging(inheriting(own)) }
+    if !environment.members.isEmpty { service["environment"] = environment }
+    if var build = service["build"] {
+      build["args"] = build["args"].map(inheriting)
+      build["context"] = build["context"] ?? build.with(.string(base))
+      service["build"] = build
+    }
+    return service
+  }
+
+  /// Gives each key without a value that of the caller's variable.
+  private func inheriting(_ mapping: Field) -> Field {
+    let members = mapping.members.map { member in
+      guard member.isNull, let value = variables.values[member.name] else { return member }
+      return member.with(.string(value))
+    }
+    return mapping.with(content: .mapping(members))
+  }
+}

@@ -1,0 +1,39 @@
+extension StringProtocol where SubSequence == Substring {
+  var trimmed: Substring {
+    var rest = drop(while: \.isWhitespace)
+    while rest.last?.isWhitespace == true { rest.removeLast() }
+    return rest
+  }
+
+  /// Splits at the first separator. The tail is nil if there is none.
+  func cut(at separator: Character) -> (head: String, tail: String?) {
+    guard let found = firstIndex(of: separator) else { return (String(self), nil) }
+    return (String(self[..<found]), String(self[index(after: found)...]))
+  }
+}
+
+/// Joins paths without asking the file system.
+enum FilePath {
+  /// Returns an absolute path without `.` and `..`. The folder must be absolute.
+  static func resolve(_ path: String, in folder: String) -> String {
+    var parts: [Substring] = []
+    for part in (path.hasPrefix("/") ? path : "\(folder)/\(path)").split(separator: "/") {
+      if part == ".." {
+        _ = parts.popLast()
+      } else if part != "." {
+        parts.append(part)
+      }
+    }
+    return "/" + parts.joined(separator: "/")
+  }
+
+  static func folder(of path: String) -> String { resolve("..", in: path) }
+}
+
+extension Sequence {
+  /// Keeps the first element of each key, in order.
+  func distinct<Key: Hashable>(by key: (Element) -> Key) -> [Element] {
+    var seen: Set<Key> = []
+    return filter { seen.insert(key($0)).inserted }
+  }
+}

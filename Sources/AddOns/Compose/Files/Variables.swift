@@ -1,0 +1,98 @@
+import JSON
+
+/// Replaces `$NAME` and `${NAME:-default}` (Compose specification, "Interpolation").
+struct Variables {
+  var values: [String: String]
+  /// These tell of variables that were used and not set.
+  var warnings: [Finding] = []
+
+  private static let depthMax = 32
+  /// Variables that are made of each other could otherwise double in length on every line.
+  private static let bytesMax = 1 << 20
+
+  /// Interpolates all values within the field. Keys stay as they are.
+  mutating func interpolate(_ field: Field) throws(Finding) -> Field {
+    switch field.content {
+    case .scalar(let value):
+      guard let text = value.string else { return field }
+      return field.with(.string(try expand(text[...], at: field.place)))
+    case .list(var children), .mapping(var children):
+      for index in children.indices { children[index] = try interpolate(children[index]) }
+      return field.with(content: field.isMapping ? .mapping(children) : .list(children))
+    }
+  }
+
+  mutating func expand(_ text: Substring, at place: String, depth: Int = 0) throws(Finding)
+    -> String
+  {
+    var (result, rest) = ("", text)
+    while let character = rest.popFirst() {
+      if character != "$" {
+        result.append(character)
+      } else if rest.first == "{" {
+        result += try evaluate(Self.takeBraces(&rest, at: place), at: place, depth: depth + 1)
+      } else if let name = Self.takeName(&rest) {
+        result += value(of: name, at: place)
+      } else {
+        if rest.first == "$" { rest.removeFirst() }
+        result.append("$")
+      }
+      guard result.utf8.count <= Self.bytesMax else {
+        throw Finding(at: place, "a value may have 1 MiB at most")
+      }
+    }
+    return result
+  }
+
+  private mutating func evaluate(_ expression: Substring, at place: String, depth: Int)
+    throws(Finding) -> String
+  {
+    guard depth <= Self.depthMax else {
+      throw Finding(at: place, "variables may be nested \(Self.depthMax) deep at most")
+    }
+    let malformed = Finding(at: place, "${\(expression)} is no variable: write $$ for a plain $")
+    var rest = expression
+    guard let name = Self.takeName(&rest) else { throw malformed }
+    if rest.isEmpty { return value(of: name, at: place) }
+    var found = values[name]
+    if rest.first == ":" {
+      rest.removeFirst()
+      if found == "" { found = nil }
+    }
+    switch (rest.popFirst(), found) {
+    case ("-", let value?), ("?", let value?): return value
+    case ("-", nil), ("+", .some): return try expand(rest, at: place, depth: depth)
+    case ("+", nil): return ""
+    case ("?", nil):
+      throw Finding(at: place, "set the variable \(name)" + (rest.isEmpty ? "" : ": \(rest)"))
+    default: throw malformed
+    }
+  }
+
+  private mutating func value(of name: String, at place: String) -> String {
+    if let value = values[name] { return value }
+    warnings.append(Finding(at: place, "$\(name) is not set, and stays empty", isRefusal: false))
+    return ""
+  }
+
+  private static func takeName(_ rest: inout Substring) -> String? {
+    let name = rest.prefix { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }
+    guard name.first?.isNumber == false else { return nil }
+    rest = rest[name.endIndex...]
+    return String(name)
+  }
+
+  private static func takeBraces(_ rest: inout Substring, at place: String) throws(Finding)
+    -> Substring
+  {
+    var open = 0
+    for index in rest.indices {
+      if rest[index] == "{" { open += 1 }
+      if rest[index] == "}" { open -= 1 }
+      guard open == 0 else { continue }
+      defer { rest = rest[index...].dropFirst() }
+      return rest[..<index].dropFirst()
+    }
+    throw Finding(at: place, "${ is never closed: write $$ for a plain $")
+  }
+}

@@ -1,0 +1,18 @@
+/// Says how a service's image is built.
+public struct Build: Hashable, Sendable {
+  /// This is an absolute path.
+  public let context: String
+  public let dockerfile: String
+  public let arguments: [String: String]
+  public let target: String?
+
+  init(_ field: Field) throws(Finding) {
+    context = try field.required("context").text()
+    guard context.hasPrefix("/") else {
+      throw field.unsupported("the context must be a folder: clone \(context)")
+    }
+    dockerfile = try field["dockerfile"]?.text() ?? "Dockerfile"
+    arguments = try field["args"]?.dictionary() ?? [:]
+    target = try field["target"]?.text()
+  }
+}

@@ -1,0 +1,46 @@
+/// Says that a service starts only after another one.
+public struct Dependency: Sendable {
+  public let service: String
+  let field: Field
+  var condition = Condition.started
+  /// A dependency that is not required may be absent or fail.
+  var isRequired = true
+  /// A link may give the other service a further name.
+  var alias: String?
+
+  enum Condition: String {
+    case started = "service_started"
+    case healthy = "service_healthy"
+    case completed = "service_completed_successfully"
+  }
+
+  /// Reads a service's `depends_on`, `links` and `volumes_from`.
+  static func all(of service: Field) throws(Finding) -> [Dependency] {
+    var all: [Dependency] = []
+    for entry in service["depends_on"]?.members ?? [] {
+      var dependency = Dependency(service: entry.name, field: entry)
+      if let written = entry["condition"] {
+        guard let condition = Condition(rawValue: try written.text()) else {
+          throw written.expected(
+            "service_started, service_healthy or service_completed_successfully")
+        }
+        dependency.condition = condition
+      }
+      dependency.isRequired = try entry["required"]?.boolean() ?? true
+      all.append(dependency)
+    }
+    for entry in try service["links"]?.list() ?? [] {
+      let (name, alias) = try entry.text().cut(at: ":")
+      all.append(Dependency(service: name, field: entry, alias: alias))
+    }
+    for entry in try service["volumes_from"]?.list() ?? [] {
+      let text = try entry.text()
+      guard !text.hasPrefix("container:") else {
+        throw entry.unsupported("only a service of this project can lend its volumes")
+      }
+      all.append(
+        Dependency(service: text.trimmingPrefix("service:").cut(at: ":").head, field: entry))
+    }
+    return all
+  }
+}

@@ -1,0 +1,34 @@
+/// A port of a container, and where the host offers it.
+public struct Port: Hashable, Sendable {
+  public let target: Int
+  /// Nil leaves the choice to the cluster. Of a range this is the first port.
+  public let published: Int?
+  /// Nil stands for all of the host's addresses.
+  public let hostAddress: String?
+  /// This is `TCP`, `UDP` or `SCTP`.
+  public let transport: String
+  /// Swarm knows the modes `ingress` and `host`.
+  public let mode: String?
+
+  init(_ field: Field) throws(Finding) {
+    target = try field.required("target").integer(in: 1...65535)
+    let outer = try field["published"]?.text() ?? ""
+    published = ["", "0"].contains(outer) ? nil : try LongSyntax.portRange(outer, in: field).first
+    let address = try field["host_ip"]?.text()
+    hostAddress = address == "0.0.0.0" ? nil : address
+    transport = try field["protocol"]?.text().uppercased() ?? "TCP"
+    mode = try field["mode"]?.text()
+    guard ["TCP", "UDP", "SCTP"].contains(transport) else {
+      throw field.refusal("the protocol must be tcp, udp or sctp")
+    }
+    // A node port would be open at all addresses.
+    if published == nil, let hostAddress {
+      throw field.unsupported("name the port that is to be published at \(hostAddress)")
+    }
+  }
+
+  func collides(with other: Port) -> Bool {
+    published == other.published && transport == other.transport
+      && (hostAddress == nil || other.hostAddress == nil || hostAddress == other.hostAddress)
+  }
+}

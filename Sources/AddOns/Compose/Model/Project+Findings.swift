@@ -1,0 +1,51 @@
+import JSON
+
+extension Project {
+  /// These name every key that is unknown, refused or without effect.
+  public var findings: [Finding] {
+    var all = Vocabulary.project.findings(in: document)
+    for network in document["networks"]?.members ?? [] {
+      guard let driver = network["driver"], driver.json != "bridge", driver.json != "overlay"
+      else { continue }
+      all.append(driver.warning("has no effect: all pods lie in the cluster's network"))
+    }
+    for service in services {
+      all += Vocabulary.service.findings(in: service.field)
+      all += service.findings + nameFindings(of: service)
+    }
+    return all.distinct(by: \.self)
+  }
+
+  /// These name what a stack on several nodes can have, and a project on one host cannot.
+  public var swarmOnlyFindings: [Finding] {
+    let keys = ["mode", "placement", "update_config", "rollback_config", "endpoint_mode", "labels"]
+    var all: [Finding] = []
+    var taken: [Port] = []
+    for service in services {
+      let fields = keys.compactMap { service.field["deploy"]?[$0] }
+      all += fields.filter { $0.json != "replicated" }.map {
+        $0.warning("has no effect: it is for `keelson stack deploy`")
+      }
+      guard let field = service.field["ports"], service.replicas > 0 else { continue }
+      for port in service.ports {
+        guard let number = port.published else { continue }
+        if service.replicas > 1 || taken.contains(where: port.collides) {
+          all.append(field.refusal("only one container can have the host's port \(number)"))
+        }
+      }
+      taken += service.ports
+    }
+    return all.distinct(by: \.self)
+  }
+
+  private func nameFindings(of service: Service) -> [Finding] {
+    hostNames(of: service).compactMap { name in
+      let advice = "call it as \(service.objectName)"
+      guard ObjectName.resolves(name) else {
+        return service.field.warning("the name \(name) does not resolve: \(advice)")
+      }
+      guard let owner = owner(ofHostName: name), owner.name != service.name else { return nil }
+      return service.field.warning("the name \(name) leads to \(owner.name): \(advice)")
+    }
+  }
+}

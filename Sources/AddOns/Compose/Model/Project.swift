@@ -1,0 +1,97 @@
+public import JSON
+
+/// The services of a compose file that are to run, with all references between them checked.
+public struct Project: Sendable {
+  public let name: String
+  /// A service comes after those that it depends on.
+  public var services: [Service] = []
+  public let document: Field
+
+  private static let servicesMax = 500
+
+  /// Takes the `wanted` services, or else those of no profile and of the given ones. What they
+  /// depend on comes with them.
+  public init(_ document: Field, profiles: [String] = [], wanted: [String] = []) throws(Finding) {
+    self.document = document
+    name = try document.required("name").text()
+    let all = document["services"]?.members ?? []
+    guard all.count <= Self.servicesMax else {
+      throw document.refusal("a project may have \(Self.servicesMax) services at most")
+    }
+    for field in all where wanted.isEmpty {
+      let own = try field["profiles"]?.texts() ?? []
+      guard own.isEmpty || (own + ["*"]).contains(where: profiles.contains) else { continue }
+      try add(field.name, namedBy: field)
+    }
+    for name in wanted { try add(name, namedBy: document["services"] ?? document) }
+  }
+
+  /// Reads a document that comes from no file. Findings name `source` as their place.
+  public init(json: JSONValue, source: String) throws(Finding) {
+    let written = Field(json, name: "the project") { _ in source }
+    try self.init(LongSyntax(folder: "/", home: nil).document(written))
+  }
+
+  public func service(named name: String) -> Service? { services.first { $0.name == name } }
+
+  private mutating func add(_ name: String, namedBy reference: Field, path: [String] = [])
+    throws(Finding)
+  {
+    guard service(named: name) == nil else { return }
+    guard let field = document["services"]?[name] else {
+      throw reference.refusal("there is no service \(name)")
+    }
+    let chain = path + [name]
+    guard !path.contains(name) else {
+      throw reference.refusal("the services wait for each other: \(chain.joined(separator: ", "))")
+    }
+    var added = try Service(field, in: document)
+    for dependency in added.dependencies {
+      let other = document["services"]?[dependency.service]
+      guard dependency.isRequired || other != nil && other?["profiles"] == nil else { continue }
+      try add(dependency.service, namedBy: dependency.field, path: chain)
+    }
+    for entry in try field["volumes_from"]?.texts() ?? [] {
+      let (lender, mode) = entry.trimmingPrefix("service:").cut(at: ":")
+      for var mount in service(named: lender)?.mounts ?? [] {
+        if mode == "ro" { mount.isReadOnly = true }
+        added.mounts.append(mount)
+      }
+    }
+    added.mounts = added.mounts.distinct(by: \.target)
+    if let twin = services.first(where: { $0.objectName == added.objectName }) {
+      throw field.refusal("it and \(twin.name) would both be named \(added.objectName): rename one")
+    }
+    services.append(added)
+  }
+
+  /// Returns the names by which other services call this one, as they are written.
+  func hostNames(of service: Service) -> [String] {
+    let links = services.flatMap(\.dependencies).filter { $0.service == service.name }
+    return [service.name] + service.aliases + links.compactMap(\.alias)
+  }
+
+  /// A name leads to one service: to that of this name, or else to the first that has the alias.
+  func owner(ofHostName name: String) -> Service? {
+    let label = ObjectName.label(name)
+    return services.first { $0.objectName == label }
+      ?? services.first { hostNames(of: $0).contains { ObjectName.label($0) == label } }
+  }
+
+  /// Tells whether the service runs to its end, as a Job, instead of being kept running.
+  ///
+  /// Docker restarts nothing unless it is told to, and a second run of a script may do harm. So
+  /// without `restart` only a service that is plainly a server is kept running.
+  public func isJob(_ service: Service) -> Bool {
+    let waiting = services.flatMap(\.dependencies).filter { $0.service == service.name }
+    if waiting.contains(where: { $0.condition == .completed }) { return true }
+    switch service.restart {
+    case .always: return false
+    case .never, .onFailure(retries: .some): return true
+    case .onFailure(retries: nil), nil:
+      let listens = !(service.ports + service.exposed).isEmpty || service.healthCheck != nil
+      let isStock = service.build == nil && service.command == nil && service.entrypoint == nil
+      return !listens && !(isStock && !waiting.isEmpty)
+    }
+  }
+}

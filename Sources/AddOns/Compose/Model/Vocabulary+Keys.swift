@@ -1,0 +1,106 @@
+extension Vocabulary {
+  /// Services are checked apart, since only those that start count.
+  static let project = Vocabulary(
+    honoured: "name services", refused: ["models": "run the model as a service"],
+    nested: [
+      "networks": each(network), "volumes": each(volume), "secrets": each(file),
+      "configs": each(file),
+    ])
+
+  static let service = Vocabulary(
+    honoured: """
+      annotations cap_add cap_drop command container_name cpus devices dns dns_opt dns_search \
+      entrypoint env_file environment expose extends extra_hosts group_add hostname image ipc \
+      labels links mem_limit mem_reservation network_mode pid privileged profiles pull_policy \
+      read_only restart scale security_opt shm_size stdin_open stop_grace_period stop_signal \
+      sysctls tmpfs tty user volumes_from working_dir init
+      """,
+    ignored: [
+      "logging attach": "the node keeps and rotates all logs",
+      "ulimits pids_limit": "containers have the node's limits",
+      "cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period cpu_rt_runtime cpu_shares cpuset":
+        "use `cpus`",
+      "mem_swappiness memswap_limit oom_kill_disable oom_score_adj": "use `mem_limit`",
+      "blkio_config cgroup cgroup_parent isolation platform storage_opt userns_mode uts":
+        "the node decides this",
+      "domainname mac_address": "the cluster chooses it",
+      "external_links": "call a service of another project as SERVICE.PROJECT",
+      "develop": "there is no `compose watch`", "label_file": "use `labels`",
+    ],
+    refused: [
+      "gpus device_cgroup_rules": devices, "volume_driver": "volumes lie on the node's disk",
+      "post_start pre_stop": "put the hook into the command",
+      "credential_spec models provider runtime use_api_socket": "it needs Docker's engine",
+    ],
+    nested: [
+      "build": build, "deploy": deploy, "volumes": mount, "secrets": fileMount,
+      "configs": fileMount, "networks": each(attachment),
+      "ports": Vocabulary(honoured: "target published host_ip protocol mode name app_protocol"),
+      "healthcheck": Vocabulary(
+        honoured: "test interval timeout retries start_period start_interval disable"),
+      "depends_on": each(
+        Vocabulary(
+          honoured: "condition required",
+          ignored: ["restart": "only services that have changed are restarted"])),
+    ])
+
+  private static let devices = "only a service with `privileged: true` gets devices"
+  private static let oneNetwork = "all pods get their addresses from the cluster's network"
+
+  private static func each(_ entry: Vocabulary) -> Vocabulary { Vocabulary(nested: ["*": entry]) }
+
+  private static let build = Vocabulary(
+    honoured: "context dockerfile args target",
+    ignored: [
+      """
+      cache_from cache_to extra_hosts isolation labels network no_cache platforms provenance pull \
+      sbom shm_size tags ulimits
+      """: "a build takes context, dockerfile, args and target"
+    ],
+    refused: [
+      "additional_contexts dockerfile_inline entitlements privileged secrets ssh":
+        "build the image elsewhere, and name it in `image`"
+    ])
+
+  private static let deploy = Vocabulary(
+    honoured: "replicas mode placement update_config rollback_config endpoint_mode labels",
+    nested: [
+      "resources": Vocabulary(nested: ["limits": resources, "reservations": resources]),
+      "restart_policy": Vocabulary(
+        honoured: "condition max_attempts", ignored: ["delay window": "the node paces restarts"]),
+    ])
+
+  private static let resources = Vocabulary(
+    honoured: "cpus memory", ignored: ["pids": "containers have the node's limits"],
+    refused: ["devices generic_resources": devices])
+
+  private static let mount = Vocabulary(
+    honoured: "type source target read_only consistency",
+    nested: [
+      "bind": Vocabulary(honoured: "propagation create_host_path selinux"),
+      "volume": Vocabulary(honoured: "nocopy subpath"),
+      "tmpfs": Vocabulary(honoured: "size", ignored: ["mode": "every user may write"]),
+    ])
+
+  private static let fileMount = Vocabulary(
+    honoured: "source target mode", ignored: ["uid gid": "root owns the file, and all may read it"])
+
+  private static let attachment = Vocabulary(
+    honoured: "aliases",
+    ignored: ["driver_opts gw_priority interface_name mac_address priority": oneNetwork],
+    refused: ["ipv4_address ipv6_address link_local_ips": "call the service by its name"])
+
+  private static let network = Vocabulary(
+    honoured: "name internal attachable driver",
+    ignored: [
+      "driver_opts enable_ipv4 enable_ipv6 ipam": oneNetwork, "labels": "a network is no object",
+      "external": "call a service of another project as SERVICE.PROJECT",
+    ])
+
+  private static let volume = Vocabulary(honoured: "name external driver driver_opts labels")
+
+  private static let file = Vocabulary(
+    honoured: "name external file environment content",
+    ignored: ["labels": "only services and volumes keep their labels"],
+    refused: ["driver driver_opts template_driver": "give the content as a file"])
+}

@@ -1,0 +1,18 @@
+/// The labels and annotations by which a project's objects are found again.
+public enum Mark {
+  /// Every object of a project has this label.
+  public static let project = "compose.keelson.dev/project"
+  public static let service = "compose.keelson.dev/service"
+  /// This label of a workload and its pods changes whenever the pods must be replaced.
+  static let version = "compose.keelson.dev/version"
+  /// This label is on the claims of volumes without a name.
+  static let anonymous = "compose.keelson.dev/anonymous"
+  /// A claim gets this annotation once an image's files were offered to it.
+  public static let seeded = "compose.keelson.dev/seeded"
+  /// This annotation of a pod is a digest of its secrets and configs.
+  static let files = "compose.keelson.dev/files"
+
+  static func network(_ name: String) -> String {
+    "network.compose.keelson.dev/\(ObjectName.label(name))"
+  }
+}

@@ -1,0 +1,34 @@
+import Base
+
+/// Turns the names of a compose file into those that Kubernetes takes.
+public enum ObjectName {
+  /// Returns a DNS label (RFC 1035): `My_db` becomes `my-db`.
+  public static func label(_ name: String) -> String {
+    var label = String(name.lowercased().map { isAlphanumeric($0) ? $0 : "-" }.drop { $0 == "-" })
+    while label.last == "-" { label.removeLast() }
+    if label.first?.isLetter != true { label = "x-" + (label.isEmpty ? digest(name) : label) }
+    return label.count <= 63 ? label : "\(label.prefix(54))-\(digest(name))"
+  }
+
+  /// Tells whether the name leads to the Service of its label. The cluster's name server takes an
+  /// underscore for a hyphen.
+  static func resolves(_ name: String) -> Bool {
+    label(name) == name.lowercased().replacing("_", with: "-")
+  }
+
+  /// Returns up to eight hexadecimal digits that tell texts apart.
+  static func digest(_ text: String) -> String { String(CRC32C.checksum(Bytes(text)), radix: 16) }
+
+  static func isAnnotationKey(_ key: String) -> Bool {
+    let parts = key.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
+    return parts.allSatisfy { part in
+      guard let first = part.first, let last = part.last, part.count <= 63 else { return false }
+      return isAlphanumeric(first) && isAlphanumeric(last)
+        && part.allSatisfy { isAlphanumeric($0) || "-_.".contains($0) }
+    }
+  }
+
+  private static func isAlphanumeric(_ character: Character) -> Bool {
+    character.isASCII && (character.isLetter || character.isNumber)
+  }
+}
