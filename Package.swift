@@ -247,6 +247,8 @@ let table = [
       "UsageReports",
     ]),
 
+  Row("Swarm", "AddOns", .pure, ["Base", "JSON", "Objects", "APICalls", "GoTemplates", "Compose"]),
+
   Row("Series", "AddOns", .pure, ["Base", "Regex"]),
   Row("PromQL", "AddOns", .pure, ["Base", "Regex", "Series"]),
   Row("QueryAPI", "AddOns", .pure, ["Base", "JSON", "Series", "PromQL"]),
@@ -444,6 +446,7 @@ let tests: [(name: String, imports: [String])] = [
     "StoreServerTests",
     ["Base", "Linux", "Crypto", "EventLoop", "EtcdAPI", "KVStore", "Member", "StoreServer"]
   ),
+  ("SwarmTests", ["Base", "JSON", "APICalls", "Compose", "Swarm"]),
   ("TargetDiscoveryTests", ["Base", "JSON", "Series", "Scraping", "TargetDiscovery"]),
   ("TidyTests", []),
   ("TransportTests", ["Base", "Linux", "HTTP", "Crypto", "EventLoop", "Transport"]),

@@ -93,7 +93,7 @@ public struct Field: Sendable {
     Finding(at: place, "\(name): \(message)", isRefusal: false)
   }
 
-  func expected(_ form: String) -> Finding {
+  public func expected(_ form: String) -> Finding {
     refusal("expected \(form), not \(json.text().prefix(60))")
   }
 }

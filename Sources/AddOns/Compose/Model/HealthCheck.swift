@@ -3,10 +3,10 @@ import JSON
 /// A command that tells whether a container is healthy. The defaults are Docker's.
 public struct HealthCheck: Hashable, Sendable {
   let command: [String]
-  let intervalSeconds: Int
+  public let intervalSeconds: Int
   let timeoutSeconds: Int
   let retries: Int
-  let startPeriodSeconds: Int
+  public let startPeriodSeconds: Int
 
   /// Returns nil if the check is disabled, or names no command.
   init?(_ field: Field) throws(Finding) {

@@ -38,5 +38,12 @@ struct Vocabulary {
 }
 
 extension Field {
-  func unsupported(_ reason: String) -> Finding { refusal("not supported: \(reason)") }
+  /// Names the keys of this mapping that are unknown, or ignored for the given reasons.
+  public func findings(honouring keys: String, ignoring reasons: [String: String] = [:])
+    -> [Finding]
+  {
+    Vocabulary(honoured: keys, ignored: reasons).findings(in: self)
+  }
+
+  public func unsupported(_ reason: String) -> Finding { refusal("not supported: \(reason)") }
 }

@@ -1,0 +1,32 @@
+public import JSON
+
+/// Tells how far a service's tasks have come towards its spec.
+public struct Convergence: Sendable {
+  public let outcome: Outcome
+  /// These lines tell the user the progress, and what holds tasks up.
+  public let lines: [String]
+
+  public enum Outcome: Hashable, Sendable {
+    case underWay, converged
+    /// The cluster has taken the update back.
+    case reverted
+    case failing(task: String, reason: String)
+  }
+
+  public init(of service: SwarmService, pods: [JSONValue]) {
+    let tasks = SwarmTask.all(of: service, among: pods).filter { !$0.hasEnded && !$0.isLeaving }
+    let current = tasks.filter { $0.version == SwarmService.version(of: service.object) }
+    let readyCount = current.count(where: \.isReady)
+    lines =
+      ["overall progress: \(readyCount) out of \(service.desiredCount) tasks"]
+      + current.compactMap { task in task.error.map { "\(task.name): \($0)" } }
+    if service.isReverted {
+      outcome = .reverted
+    } else if let task = current.first(where: { $0.failure != nil }), let reason = task.failure {
+      outcome = .failing(task: task.name, reason: reason)
+    } else {
+      let isWhole = readyCount == service.desiredCount && tasks.count == readyCount
+      outcome = service.isRolledOut && isWhole ? .converged : .underWay
+    }
+  }
+}

@@ -1,0 +1,43 @@
+/// A verb cannot do what was asked. Where Docker has the same error, the text is Docker's.
+public enum SwarmError: Error, Hashable, Sendable, CustomStringConvertible {
+  case notFound(noun: String, name: String)
+  case ambiguous(noun: String, prefix: String)
+  case exists(noun: String, name: String)
+  case invalid(what: String, value: String, expected: String)
+  case inUse(noun: String, name: String, services: [String])
+  case portInUse(Int, by: String)
+  case foreignNamespace(String)
+  case nodeIsUp(String)
+  case modeChange(service: String)
+  case noPreviousSpec(service: String)
+  case unreadableRecord(workload: String)
+  case updateFailed(task: String, reason: String, isRolledBack: Bool)
+  case reverted(service: String)
+  case notConverged(service: String)
+
+  public var description: String {
+    switch self {
+    case .notFound(let noun, let name): "no such \(noun): \(name)"
+    case .ambiguous(let noun, let prefix): "\(noun) \(prefix) is ambiguous: give more of its ID"
+    case .exists(let noun, let name): "\(noun) \(name) already exists"
+    case .invalid(let what, let value, let expected):
+      "invalid \(what) \"\(value)\": expected \(expected)"
+    case .inUse(let noun, let name, let services):
+      "\(noun) '\(name)' is in use by the following services: \(services.joined(separator: ", "))"
+    case .portInUse(let port, let user): "port '\(port)' is already in use by \(user)"
+    case .foreignNamespace(let name):
+      "the namespace \(name) is used for something else: remove it, or choose another stack name"
+    case .nodeIsUp(let name):
+      "node \(name) is not down and can't be removed: run `keelson reset` there, or give --force"
+    case .modeChange(let service): "service mode change is not allowed: remove \(service) first"
+    case .noPreviousSpec(let service): "service \(service) does not have a previous spec"
+    case .unreadableRecord(let workload):
+      "\(workload) was made by a newer Keelson, or edited: upgrade, or delete it with kubectl"
+    case .updateFailed(let task, let reason, let isRolledBack):
+      "update \(isRolledBack ? "rolled back" : "paused") due to failure of task \(task): \(reason)"
+    case .reverted(let service): "the update of \(service) made no progress, and was rolled back"
+    case .notConverged(let service):
+      "\(service) has not converged yet, and goes on trying: see `keelson service ps \(service)`"
+    }
+  }
+}
