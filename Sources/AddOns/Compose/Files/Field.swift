@@ -72,7 +72,7 @@ public struct Field: Sendable {
   var isNull: Bool { scalar?.isNull == true }
 
   /// Returns a field at the same place with another value.
-  func with(_ value: JSONValue) -> Field {
+  public func with(_ value: JSONValue) -> Field {
     with(content: Field(value, name: name) { _ in place }.content)
   }
 
@@ -93,7 +93,7 @@ public struct Field: Sendable {
     Finding(at: place, "\(name): \(message)", isRefusal: false)
   }
 
-  func expected(_ form: String) -> Finding {
+  public func expected(_ form: String) -> Finding {
     refusal("expected \(form), not \(json.text().prefix(60))")
   }
 }

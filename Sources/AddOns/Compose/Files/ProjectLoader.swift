@@ -37,6 +37,19 @@ public struct ProjectLoader {
   public var warnings: [Finding] { variables.warnings.distinct(by: \.message) }
 
   public mutating func load() throws(Finding) -> Field {
+    let (name, paths, base) = try locate()
+    var document = try merge(paths, base: base, depth: 0)
+    document["name"] = document.with(.string(name))
+    return document
+  }
+
+  /// Finds the name alone, so that a project can be removed though its variables are not set.
+  public mutating func projectName() throws(Finding) -> String {
+    if let name { return ObjectName.label(name) }
+    return try locate().name
+  }
+
+  private mutating func locate() throws(Finding) -> (name: String, paths: [String], base: String) {
     let paths = try findFiles()
     let base = projectFolder.map(absolute) ?? FilePath.folder(of: paths[0])
     try takeVariables(from: environmentFiles.map(absolute), orIn: base)
@@ -45,9 +58,7 @@ public struct ProjectLoader {
     let chosen = name ?? setting("COMPOSE_PROJECT_NAME", separator: " ").first ?? written
     let project = ObjectName.label(chosen ?? String(base.split(separator: "/").last ?? "root"))
     variables.values["COMPOSE_PROJECT_NAME"] = chosen ?? project
-    var document = try merge(paths, base: base, depth: 0)
-    document["name"] = document.with(.string(project))
-    return document
+    return (project, paths, base)
   }
 
   /// Reads the secrets and configs that the project's services use, except external ones.

@@ -6,7 +6,7 @@ extension StringProtocol where SubSequence == Substring {
   }
 
   /// Splits at the first separator. The tail is nil if there is none.
-  func cut(at separator: Character) -> (head: String, tail: String?) {
+  public func cut(at separator: Character) -> (head: String, tail: String?) {
     guard let found = firstIndex(of: separator) else { return (String(self), nil) }
     return (String(self[..<found]), String(self[index(after: found)...]))
   }
@@ -32,7 +32,7 @@ enum FilePath {
 
 extension Sequence {
   /// Keeps the first element of each key, in order.
-  func distinct<Key: Hashable>(by key: (Element) -> Key) -> [Element] {
+  public func distinct<Key: Hashable>(by key: (Element) -> Key) -> [Element] {
     var seen: Set<Key> = []
     return filter { seen.insert(key($0)).inserted }
   }

@@ -22,6 +22,16 @@ struct Variables {
     }
   }
 
+  /// Returns the field whose interpolation gives this one.
+  static func escaping(_ field: Field) -> Field {
+    switch field.content {
+    case .scalar(let value):
+      value.string.map { field.with(.string($0.replacing("$", with: "$$"))) } ?? field
+    case .list(let elements): field.with(content: .list(elements.map(escaping)))
+    case .mapping(let members): field.with(content: .mapping(members.map(escaping)))
+    }
+  }
+
   mutating func expand(_ text: Substring, at place: String, depth: Int = 0) throws(Finding)
     -> String
   {

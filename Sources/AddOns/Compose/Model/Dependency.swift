@@ -2,13 +2,13 @@
 public struct Dependency: Sendable {
   public let service: String
   let field: Field
-  var condition = Condition.started
+  public var condition = Condition.started
   /// A dependency that is not required may be absent or fail.
-  var isRequired = true
+  public var isRequired = true
   /// A link may give the other service a further name.
   var alias: String?
 
-  enum Condition: String {
+  public enum Condition: String, Sendable {
     case started = "service_started"
     case healthy = "service_healthy"
     case completed = "service_completed_successfully"

@@ -3,10 +3,10 @@ import JSON
 /// A command that tells whether a container is healthy. The defaults are Docker's.
 public struct HealthCheck: Hashable, Sendable {
   let command: [String]
-  let intervalSeconds: Int
-  let timeoutSeconds: Int
-  let retries: Int
-  let startPeriodSeconds: Int
+  public let intervalSeconds: Int
+  public let timeoutSeconds: Int
+  public let retries: Int
+  public let startPeriodSeconds: Int
 
   /// Returns nil if the check is disabled, or names no command.
   init?(_ field: Field) throws(Finding) {
@@ -25,5 +25,7 @@ public struct HealthCheck: Hashable, Sendable {
   }
 
   /// By this time Docker would have called a container unhealthy that never passed.
-  var patienceSeconds: Int { startPeriodSeconds + retries * (intervalSeconds + timeoutSeconds) }
+  public var patienceSeconds: Int {
+    startPeriodSeconds + retries * (intervalSeconds + timeoutSeconds)
+  }
 }

@@ -1,3 +1,5 @@
+import JSON
+
 /// A port of a container, and where the host offers it.
 public struct Port: Hashable, Sendable {
   public let target: Int
@@ -25,6 +27,15 @@ public struct Port: Hashable, Sendable {
     if published == nil, let hostAddress {
       throw field.unsupported("name the port that is to be published at \(hostAddress)")
     }
+  }
+
+  /// Reads an entry of a container's `ports`.
+  init(ofContainer port: JSONValue) {
+    target = Int(port["containerPort"]?.int64 ?? 0)
+    published = port["hostPort"]?.int64.map { Int($0) }
+    hostAddress = port["hostIP"] == "0.0.0.0" ? nil : port["hostIP"]?.string
+    transport = port["protocol"]?.string ?? "TCP"
+    mode = nil
   }
 
   func collides(with other: Port) -> Bool {

@@ -38,6 +38,19 @@ extension Project {
     return all.distinct(by: \.self)
   }
 
+  /// These name what `up` does, and manifests alone do not.
+  public var manifestFindings: [Finding] {
+    services.flatMap { service in
+      let field = service.field
+      let hasGateway = service.settings.hosts.contains { $0.address == "host-gateway" }
+      return [
+        field["build"]?.warning("nothing is built: put your image into the manifest"),
+        field["depends_on"]?.warning("manifests have no order of starts"),
+        hasGateway ? field["extra_hosts"]?.warning("host-gateway is left out") : nil,
+      ].compactMap(\.self)
+    }
+  }
+
   private func nameFindings(of service: Service) -> [Finding] {
     hostNames(of: service).compactMap { name in
       let advice = "call it as \(service.objectName)"

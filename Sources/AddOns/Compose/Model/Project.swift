@@ -32,7 +32,20 @@ public struct Project: Sendable {
     try self.init(LongSyntax(folder: "/", home: nil).document(written))
   }
 
+  /// This is one compose file that says the same of these services as all the files together.
+  public var file: JSONValue {
+    var file = document
+    file["services"] = document.with(content: .mapping(services.map(\.field)))
+    return Variables.escaping(file).json
+  }
+
   public func service(named name: String) -> Service? { services.first { $0.name == name } }
+
+  /// Returns the services that wait for no others than these.
+  public func services(after started: Set<String>) -> [Service] {
+    let outstanding = Set(services.map(\.name)).subtracting(started)
+    return services.filter { outstanding.isDisjoint(with: $0.dependencies.map(\.service)) }
+  }
 
   private mutating func add(_ name: String, namedBy reference: Field, path: [String] = [])
     throws(Finding)

@@ -41,6 +41,16 @@ public struct Service: Sendable {
 
   public var name: String { field.name }
   public var objectName: String { ObjectName.label(name) }
+  public var isAlwaysBuilt: Bool { field["pull_policy"]?.json == "build" }
+
+  /// A failed run is repeated this often, or without end if this is nil.
+  var retries: Int? {
+    switch restart {
+    case .never, nil: 0
+    case .always: nil
+    case .onFailure(let retries): retries
+    }
+  }
 
   init(_ field: Field, in document: Field) throws(Finding) {
     self.field = field

@@ -35,7 +35,8 @@ extension Vocabulary {
     nested: [
       "build": build, "deploy": deploy, "volumes": mount, "secrets": fileMount,
       "configs": fileMount, "networks": each(attachment),
-      "ports": Vocabulary(honoured: "target published host_ip protocol mode name app_protocol"),
+      "ports": Vocabulary(
+        honoured: "target published host_ip protocol mode name app_protocol", isListed: true),
       "healthcheck": Vocabulary(
         honoured: "test interval timeout retries start_period start_interval disable"),
       "depends_on": each(
@@ -80,10 +81,11 @@ extension Vocabulary {
       "bind": Vocabulary(honoured: "propagation create_host_path selinux"),
       "volume": Vocabulary(honoured: "nocopy subpath"),
       "tmpfs": Vocabulary(honoured: "size", ignored: ["mode": "every user may write"]),
-    ])
+    ], isListed: true)
 
   private static let fileMount = Vocabulary(
-    honoured: "source target mode", ignored: ["uid gid": "root owns the file, and all may read it"])
+    honoured: "source target mode", ignored: ["uid gid": "root owns the file, and all may read it"],
+    isListed: true)
 
   private static let attachment = Vocabulary(
     honoured: "aliases",

@@ -2,19 +2,34 @@ import Base
 import JSON
 
 /// The keys that a mapping may have, and what becomes of each. No key is dropped in silence.
-struct Vocabulary {
+public struct Vocabulary: Sendable {
   /// Keys are separated by spaces, here and below.
-  var honoured = ""
+  private let honoured: String
   /// The service runs without these, and the user is told why.
-  var ignored: [String: String] = [:]
+  private let ignored: [String: String]
   /// The service would not work without these.
-  var refused: [String: String] = [:]
+  private let refused: [String: String]
   /// These keys hold mappings, or lists of them. `*` stands for any key.
-  var nested: [String: Vocabulary] = [:]
+  private let nested: [String: Vocabulary]
 
-  func findings(in field: Field) -> [Finding] {
+  /// Such mappings are the elements of a list.
+  private let isListed: Bool
+
+  public init(
+    honoured: String = "", ignored: [String: String] = [:], refused: [String: String] = [:],
+    nested: [String: Vocabulary] = [:], isListed: Bool = false
+  ) {
+    self.honoured = honoured
+    self.ignored = ignored
+    self.refused = refused
+    self.nested = nested
+    self.isListed = isListed
+  }
+
+  public func findings(in field: Field) -> [Finding] {
     switch field.content {
-    case .list(let elements): elements.flatMap(findings(in:))
+    case .list(let elements):
+      isListed || elements.isEmpty ? elements.flatMap(findings(in:)) : [field.expected("a mapping")]
     case .mapping(let members): members.flatMap(findings(ofMember:))
     case .scalar(let value): value.isNull ? [] : [field.expected("a mapping")]
     }
@@ -38,5 +53,5 @@ struct Vocabulary {
 }
 
 extension Field {
-  func unsupported(_ reason: String) -> Finding { refusal("not supported: \(reason)") }
+  public func unsupported(_ reason: String) -> Finding { refusal("not supported: \(reason)") }
 }

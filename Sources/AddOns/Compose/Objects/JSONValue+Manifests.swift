@@ -1,30 +1,30 @@
-import JSON
+public import JSON
 
 // An absent value is written as null, and `filled` leaves it out.
 extension JSONValue {
-  static func whole(_ number: Int) -> JSONValue { .number(JSONNumber(Int64(number))) }
+  public static func whole(_ number: Int) -> JSONValue { .number(JSONNumber(Int64(number))) }
 
-  static func text(_ text: String?) -> JSONValue { text.map(JSONValue.string) ?? .null }
+  public static func text(_ text: String?) -> JSONValue { text.map(JSONValue.string) ?? .null }
 
-  static func texts(_ texts: [String]) -> JSONValue { .array(texts.map(JSONValue.string)) }
+  public static func texts(_ texts: [String]) -> JSONValue { .array(texts.map(JSONValue.string)) }
 
-  static func flag(_ isSet: Bool?) -> JSONValue { isSet == true ? true : .null }
+  public static func flag(_ isSet: Bool?) -> JSONValue { isSet == true ? true : .null }
 
-  static func quantity(bytes: Int) -> JSONValue {
+  public static func quantity(bytes: Int) -> JSONValue {
     .string(bytes.isMultiple(of: 1 << 20) ? "\(bytes >> 20)Mi" : "\(bytes)")
   }
 
-  static func dictionary(_ entries: [String: String]) -> JSONValue {
+  public static func dictionary(_ entries: [String: String]) -> JSONValue {
     let members = entries.sorted(by: <).map { JSONObject.Member(name: $0, value: .string($1)) }
     return .object(JSONObject(members))
   }
 
-  static func namedValues(_ entries: [String: String]) -> JSONValue {
+  public static func namedValues(_ entries: [String: String]) -> JSONValue {
     .array(entries.sorted(by: <).map { ["name": .string($0), "value": .string($1)] })
   }
 
   /// Joins two objects with different keys, without the members that are null or empty collections.
-  static func filled(_ object: JSONValue, and more: JSONObject = JSONObject()) -> JSONValue {
+  public static func filled(_ object: JSONValue, and more: JSONObject = JSONObject()) -> JSONValue {
     let empty: [JSONValue] = [.null, [], [:]]
     let members = (object.object?.members ?? []) + more.members
     return .object(JSONObject(members.filter { !empty.contains($0.value) }))

@@ -17,7 +17,9 @@ public enum ObjectName {
   }
 
   /// Returns up to eight hexadecimal digits that tell texts apart.
-  static func digest(_ text: String) -> String { String(CRC32C.checksum(Bytes(text)), radix: 16) }
+  public static func digest(_ text: String) -> String {
+    String(CRC32C.checksum(Bytes(text)), radix: 16)
+  }
 
   static func isAnnotationKey(_ key: String) -> Bool {
     let parts = key.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)

@@ -65,12 +65,14 @@ public struct Translation: Sendable {
   }
 
   private func jobSpec(of service: Service, _ template: JSONValue) -> JSONValue {
-    var retries = 0
-    if case .onFailure(let limit) = service.restart { retries = limit ?? Int(Int32.max) }
-    let restarts: JSONValue = ["spec": ["restartPolicy": retries > 0 ? "OnFailure" : "Never"]]
+    // Counted retries get a pod each, since a Job that gives up deletes a restarting pod and its log.
+    let restarts: JSONValue = [
+      "spec": ["restartPolicy": service.retries == nil ? "OnFailure" : "Never"]
+    ]
     return [
       "parallelism": .whole(service.replicas), "completions": .whole(service.replicas),
-      "backoffLimit": .whole(retries), "template": JSONMergePatch.apply(restarts, to: template),
+      "backoffLimit": .whole(service.retries ?? Int(Int32.max)),
+      "template": JSONMergePatch.apply(restarts, to: template),
     ]
   }
 
