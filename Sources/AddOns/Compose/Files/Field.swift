@@ -72,7 +72,7 @@ public struct Field: Sendable {
   var isNull: Bool { scalar?.isNull == true }
 
   /// Returns a field at the same place with another value.
-  func with(_ value: JSONValue) -> Field {
+  public func with(_ value: JSONValue) -> Field {
     with(content: Field(value, name: name) { _ in place }.content)
   }
 

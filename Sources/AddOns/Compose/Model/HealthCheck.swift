@@ -4,8 +4,8 @@ import JSON
 public struct HealthCheck: Hashable, Sendable {
   let command: [String]
   public let intervalSeconds: Int
-  let timeoutSeconds: Int
-  let retries: Int
+  public let timeoutSeconds: Int
+  public let retries: Int
   public let startPeriodSeconds: Int
 
   /// Returns nil if the check is disabled, or names no command.
@@ -25,5 +25,7 @@ public struct HealthCheck: Hashable, Sendable {
   }
 
   /// By this time Docker would have called a container unhealthy that never passed.
-  var patienceSeconds: Int { startPeriodSeconds + retries * (intervalSeconds + timeoutSeconds) }
+  public var patienceSeconds: Int {
+    startPeriodSeconds + retries * (intervalSeconds + timeoutSeconds)
+  }
 }

@@ -8,9 +8,9 @@ extension JSONValue {
 
   public static func texts(_ texts: [String]) -> JSONValue { .array(texts.map(JSONValue.string)) }
 
-  static func flag(_ isSet: Bool?) -> JSONValue { isSet == true ? true : .null }
+  public static func flag(_ isSet: Bool?) -> JSONValue { isSet == true ? true : .null }
 
-  static func quantity(bytes: Int) -> JSONValue {
+  public static func quantity(bytes: Int) -> JSONValue {
     .string(bytes.isMultiple(of: 1 << 20) ? "\(bytes >> 20)Mi" : "\(bytes)")
   }
 
@@ -19,7 +19,7 @@ extension JSONValue {
     return .object(JSONObject(members))
   }
 
-  static func namedValues(_ entries: [String: String]) -> JSONValue {
+  public static func namedValues(_ entries: [String: String]) -> JSONValue {
     .array(entries.sorted(by: <).map { ["name": .string($0), "value": .string($1)] })
   }
 

@@ -9,10 +9,11 @@ struct Placement {
   private let isOnePerNode: Bool
   private(set) var findings: [Finding]
 
-  private static let keys = "constraints preferences max_replicas_per_node"
+  private static let vocabulary = Vocabulary(
+    honoured: "constraints preferences max_replicas_per_node")
 
   init(_ field: Field?) throws(Finding) {
-    findings = field?.findings(honouring: Self.keys) ?? []
+    findings = field.map(Self.vocabulary.findings(in:)) ?? []
     constraints = try field?["constraints"]?.list().map(Constraint.init) ?? []
     let limit = field?["max_replicas_per_node"]
     isOnePerNode = try limit?.integer() == 1

@@ -10,11 +10,12 @@ struct UpdatePolicy {
   let readySeconds: Int
   private(set) var findings: [Finding]
 
-  private static let keys = "parallelism delay monitor order failure_action"
-  private static let ignored = ["max_failure_ratio": "every task that fails holds the update up"]
+  private static let vocabulary = Vocabulary(
+    honoured: "parallelism delay monitor order failure_action",
+    ignored: ["max_failure_ratio": "every task that fails holds the update up"])
 
   init(_ field: Field?) throws(Finding) {
-    findings = field?.findings(honouring: Self.keys, ignoring: Self.ignored) ?? []
+    findings = field.map(Self.vocabulary.findings(in:)) ?? []
     parallelism = try field?["parallelism"]?.integer() ?? 1
     startsFirst = try field?["order"]?.choice(of: "stop-first", "start-first") == "start-first"
     // Without a check even a task that crashes at once is ready for a moment.
