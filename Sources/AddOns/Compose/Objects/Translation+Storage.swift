@@ -55,7 +55,7 @@ extension Translation {
     ]
     let spec: JSONValue = [
       "containers": [container], "volumes": .array(storage.volumes), "restartPolicy": "Never",
-      "nodeSelector": nodeSelector, "automountServiceAccountToken": false,
+      "nodeSelector": nodeSelector, "automountServiceAccountToken": false, "affinity": seedAffinity,
     ]
     return object(
       "v1", "Pod", named: "\(service.objectName)-seed", labels: projectLabels, ["spec": spec])

@@ -11,6 +11,8 @@ public struct Translation: Sendable {
   /// All pods go to this node, which has the files of bind mounts and gets the published ports.
   public var node: HostNode?
   public var volumeSize = "10Gi"
+  /// A volume is made where its seeding pod runs, and this pod affinity says where that may be.
+  public var seedAffinity = JSONValue.null
 
   public init(_ project: Project) {
     self.project = project

@@ -8,7 +8,7 @@ public struct ServicePlan: Sendable {
   public private(set) var spec: ServiceSpec
   public let existing: SwarmService?
   public let isRollback: Bool
-  public let translation: Translation
+  public private(set) var translation: Translation
   /// These are deleted first.
   public private(set) var obsolete: [ObjectAddress] = []
   /// These must be there before the first pod starts.
@@ -40,6 +40,9 @@ public struct ServicePlan: Sendable {
     if !spec.isGlobal { spec.replicas = .whole(service.replicas) }
     try planNetwork(in: state)
     planWorkload(nodes: state.nodes)
+    translation.seedAffinity = [
+      "nodeAffinity": workload[at: "spec.template.spec.affinity.nodeAffinity"]
+    ]
   }
 
   /// This tells whether tasks that exist are replaced.
