@@ -32,6 +32,10 @@ import Testing
     #expect(throws: SwarmError.self) { try found.filtered(by: ["colour=red"]) }
   }
 
+  @Test func `a field that rows do not have is an error`() {
+    #expect(throws: SwarmError.self) { try listing.lines(format: "{{.Nme}}") }
+  }
+
   @Test func `the beginning of an ID must be unique`() throws {
     #expect(try Scene.nodes(2).find("node", "abc2").name == "n2")
     #expect(throws: SwarmError.ambiguous(noun: "node", prefix: "abc")) {

@@ -41,6 +41,7 @@ import Testing
     ("-p 127.0.0.1:80:80", "on all nodes"), ("--mode replicated-job", "kept running"),
     ("--mode global --mount src=data,dst=/data", "one node"), ("--secret key", "no such secret"),
     ("--mount dst=/data,sorce=data", "did you mean `source`"), ("--replicas -1", "whole number"),
+    ("--mount src=data,dst=/data --constraint node.labels.disk==ssd", "no node"),
   ])
   mutating func `a wish that cannot be met is refused`(flags: String, complaint: String) {
     let error = #expect(throws: (any Error).self) { try scene.run(flags) }
@@ -99,7 +100,9 @@ import Testing
   @Test func `all that follows the image is its command`() {
     var flags = FlagSet(command: "create")
     ServiceSpec.declareFlags(in: &flags, forUpdate: false)
-    let split = flags.splitCommand(off: ["-e", "A", "--init", "--user=1", "busybox", "ls", "-h"])
-    #expect(split.command == ["ls", "-h"])
+    let split = flags.split(
+      dockerArguments: ["-te", "A", "--init", "busybox", "ls", "-tl"], hasCommand: true)
+    #expect(split.own == ["-t", "-e", "A", "--init", "busybox"])
+    #expect(split.command == ["ls", "-tl"])
   }
 }

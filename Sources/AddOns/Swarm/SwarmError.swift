@@ -8,6 +8,7 @@ public enum SwarmError: Error, Hashable, Sendable, CustomStringConvertible {
   case portInUse(Int, by: String)
   case foreignNamespace(String)
   case nodeIsUp(String)
+  case noNodeForVolume(service: String)
   case modeChange(service: String)
   case noPreviousSpec(service: String)
   case unreadableRecord(workload: String)
@@ -28,7 +29,9 @@ public enum SwarmError: Error, Hashable, Sendable, CustomStringConvertible {
     case .foreignNamespace(let name):
       "the namespace \(name) is used for something else: remove it, or choose another stack name"
     case .nodeIsUp(let name):
-      "node \(name) is not down and can't be removed: run `keelson reset` there, or give --force"
+      "node \(name) is not down and can't be removed: run `keelson reset` there"
+    case .noNodeForVolume(let service):
+      "no node can take the volumes of \(service): make an active one meet its constraints first"
     case .modeChange(let service): "service mode change is not allowed: remove \(service) first"
     case .noPreviousSpec(let service): "service \(service) does not have a previous spec"
     case .unreadableRecord(let workload):

@@ -38,6 +38,12 @@ public struct ServicePlan: Sendable {
     translation = Translation(try spec.project())
     deploy = try DeploySettings(translation.project.services[0])
     if !spec.isGlobal { spec.replicas = .whole(service.replicas) }
+    // Tasks can wait for a node, but new volumes are filled before the command ends.
+    if existing == nil, service.replicas > 0, !translation.claims.isEmpty,
+      !deploy.placement.isPossible(among: state.nodes)
+    {
+      throw SwarmError.noNodeForVolume(service: spec.name)
+    }
     try planNetwork(in: state)
     planWorkload(nodes: state.nodes)
     translation.seedAffinity = [

@@ -33,6 +33,15 @@ public struct Listing: Sendable {
 
   /// The format is `table`, `json`, a Go template for each row, or `table` and such a template.
   public func lines(format: String) throws -> [String] {
+    let lines = try expand(format)
+    if let row = rows.first, lines.contains(where: { $0.contains("<no value>") }) {
+      let fields = row.keys.sorted().joined(separator: ", ")
+      throw SwarmError.invalid(what: "format", value: format, expected: "the fields \(fields)")
+    }
+    return lines
+  }
+
+  private func expand(_ format: String) throws -> [String] {
     let objects = rows.map(JSONValue.dictionary)
     let unescaped = format.replacing("\\t", with: "\t")
     guard format.hasPrefix("table") else { return try Self.lines(of: objects, format: unescaped) }

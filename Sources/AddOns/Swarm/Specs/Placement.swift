@@ -28,11 +28,20 @@ struct Placement {
     }
   }
 
+  /// Tells whether an active node meets all constraints.
+  func isPossible(among nodes: [SwarmNode]) -> Bool {
+    let requirements = constraints.map { $0.requirement(among: nodes) }
+    return nodes.contains { node in
+      node.availability == .active && requirements.allSatisfy { $0.holds(for: node) }
+    }
+  }
+
   /// Sets the affinities and spread constraints of a pod's spec. `selector` finds its siblings.
   func apply(to pod: inout JSONValue, selector: JSONValue, nodes: [SwarmNode]) {
     let required = "requiredDuringSchedulingIgnoredDuringExecution"
-    let undrained: JSONValue = ["key": .string(SwarmMark.drained), "operator": "DoesNotExist"]
-    let expressions = [undrained] + constraints.map { $0.expression(among: nodes) }
+    let undrained = Requirement(label: SwarmMark.drained, value: nil, isWanted: false)
+    let expressions = ([undrained] + constraints.map { $0.requirement(among: nodes) }).map(
+      \.expression)
     pod[at: "affinity.nodeAffinity.\(required).nodeSelectorTerms"] = [
       ["matchExpressions": .array(expressions)]
     ]
@@ -83,27 +92,42 @@ private struct Constraint {
     }
   }
 
-  func expression(among nodes: [SwarmNode]) -> JSONValue {
-    guard let label = Self.label(for: attribute) else { return roleExpression(among: nodes) }
+  func requirement(among nodes: [SwarmNode]) -> Requirement {
+    guard let label = Self.label(for: attribute) else { return roleRequirement(among: nodes) }
     let translated: String? =
       switch attribute {
       case "node.id": nodes.first { $0.id == value }?.name
       case "node.platform.arch": ["x86_64": "amd64", "aarch64": "arm64"][value]
       default: nil
       }
-    return Self.expression(label, isEqual: isEqual, to: translated ?? value)
+    return Requirement(label: label, value: translated ?? value, isWanted: isEqual)
   }
 
-  private func roleExpression(among nodes: [SwarmNode]) -> JSONValue {
+  private func roleRequirement(among nodes: [SwarmNode]) -> Requirement {
     let wantsManager = isEqual == (value == "manager")
     let label = SwarmNode.controlLabel
     if let standIn = nodes.first(where: { $0.isManager && $0.object.objectLabels[label] == nil }) {
-      return Self.expression(SwarmNode.nameLabel, isEqual: wantsManager, to: standIn.name)
+      return Requirement(label: SwarmNode.nameLabel, value: standIn.name, isWanted: wantsManager)
     }
-    return ["key": .string(label), "operator": wantsManager ? "Exists" : "DoesNotExist"]
+    return Requirement(label: label, value: nil, isWanted: wantsManager)
+  }
+}
+
+/// A label that a Node must have, or must not have.
+private struct Requirement {
+  let label: String
+  /// Nil stands for any value.
+  let value: String?
+  let isWanted: Bool
+
+  func holds(for node: SwarmNode) -> Bool {
+    let isPresent = node.object.objectLabels[label].map { value == nil || $0 == value } ?? false
+    return isPresent == isWanted
   }
 
-  private static func expression(_ label: String, isEqual: Bool, to value: String) -> JSONValue {
-    ["key": .string(label), "operator": isEqual ? "In" : "NotIn", "values": [.string(value)]]
+  var expression: JSONValue {
+    let key = JSONValue.string(label)
+    guard let value else { return ["key": key, "operator": isWanted ? "Exists" : "DoesNotExist"] }
+    return ["key": key, "operator": isWanted ? "In" : "NotIn", "values": [.string(value)]]
   }
 }

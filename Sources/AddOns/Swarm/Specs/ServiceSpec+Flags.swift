@@ -78,17 +78,3 @@ extension ServiceSpec {
     return try project.findings + DeploySettings(project.services[0]).findings
   }
 }
-
-extension FlagSet {
-  /// Splits the arguments behind the first operand: all that follows an image is its command.
-  public func splitCommand(off arguments: [String]) -> (own: [String], command: [String]) {
-    let takingValues = flags.filter { $0.kind != .boolean }
-    let names =
-      takingValues.map { "--\($0.name)" } + takingValues.compactMap(\.letter).map { "-\($0)" }
-    var rest = arguments[...]
-    while let argument = rest.popFirst(), argument.hasPrefix("-") {
-      if names.contains(argument) { rest = rest.dropFirst() }
-    }
-    return (arguments.dropLast(rest.count), Array(rest))
-  }
-}
