@@ -7,6 +7,9 @@ public struct APIFailure: Error, Hashable, Sendable, CustomStringConvertible {
   public let status: Int?
   public let description: String
 
+  /// Tells whether asking again would only get the same answer.
+  public var isRefusal: Bool { [400, 401, 403, 404].contains(status) }
+
   public init(_ description: String, status: Int? = nil) {
     self.status = status
     self.description = description

@@ -44,7 +44,7 @@ extension APIClient {
     var hasAnswered = false
     for await change in follow(path, for: limit) {
       if case .interrupted(let failure) = change {
-        guard hasAnswered, ![400, 401, 403, 404].contains(failure.status) else { throw failure }
+        guard hasAnswered, !failure.isRefusal else { throw failure }
         continue
       }
       hasAnswered = true

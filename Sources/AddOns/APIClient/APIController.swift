@@ -56,6 +56,10 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
 
   private func take(_ change: CollectionChange, of collection: FollowedCollection) {
     if case .interrupted(let failure) = change {
+      if collection.isOptional, failure.status == 404 {
+        if !cache.hasListed(collection) { take(.listed([]), of: collection) }
+        return
+      }
       return logger.warn("a watch failed", ["path": collection.path, "error": failure])
     }
     cache.apply(change, to: collection)

@@ -29,8 +29,11 @@ final class APIRoute: Sendable {
     self.embedded = embedded
   }
 
-  func target(_ path: String, contentType: String? = nil) -> HTTPStream.Target {
+  func target(_ path: String, contentType: String? = nil, fields more: HeaderFields = [:])
+    -> HTTPStream.Target
+  {
     var fields: HeaderFields = ["accept": "application/json, */*", "user-agent": "keelson"]
+    for field in more { fields.append(field) }
     if let token = context.token { fields.append("authorization", Bytes("Bearer \(token)")) }
     if let contentType { fields.append("content-type", Bytes(contentType)) }
     return HTTPStream.Target(

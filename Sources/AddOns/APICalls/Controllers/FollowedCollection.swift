@@ -6,6 +6,8 @@ public struct FollowedCollection: Hashable, Sendable {
   let kind: String
   private let namespace: String?
   private let label: String?
+  /// Such a collection counts as empty while its kind is not defined.
+  public private(set) var isOptional = false
 
   /// A namespace narrows the collection, and so does the key of a label that the objects must have.
   public init(_ apiVersion: String, _ kind: String, namespace: String? = nil, label: String? = nil)
@@ -14,6 +16,13 @@ public struct FollowedCollection: Hashable, Sendable {
     self.kind = kind
     self.namespace = namespace
     self.label = label
+  }
+
+  /// The same collection, for a kind that another add-on may or may not have defined.
+  public var optional: FollowedCollection {
+    var collection = self
+    collection.isOptional = true
+    return collection
   }
 
   public var path: String {
