@@ -223,8 +223,10 @@ let table = [
     "ClusterDNS", "DataPlane", .shell,
     ["Base", "IP", "Linux", "DNS", "EventLoop", "NetworkRecords", "ClusterNames"]),
 
-  Row("AddOnBundles", "AddOns", .pure, ["Base", "JSON", "Images", "ImageRegistry", "APICalls"]),
-  Row("ImageRegistry", "AddOns", .pure, ["Base", "JSON", "Images"]),
+  Row(
+    "AddOnBundles", "AddOns", .pure,
+    ["Base", "JSON", "Images", "ImageRegistry", "APICalls", "BuildJobs"]),
+  Row("ImageRegistry", "AddOns", .pure, ["Base", "JSON", "HTTP", "Images"]),
   Row(
     "ImageRegistryServer", "AddOns", .shell,
     [
@@ -243,6 +245,19 @@ let table = [
     [
       "Base", "Linux", "JSON", "HTTP", "Transport", "Objects", "APICalls", "APIClient",
       "UsageReports",
+    ]),
+
+  Row(
+    "BuildJobs", "AddOns", .pure, ["Base", "JSON", "Regex", "Images", "ImageRegistry", "APICalls"]),
+  Row("Pipelines", "AddOns", .pure, ["Base", "JSON", "APICalls", "BuildJobs"]),
+  Row(
+    "ImageBuilding", "AddOns", .shell,
+    ["Base", "Linux", "JSON", "Images", "APICalls", "APIClient", "BuildJobs"]),
+  Row(
+    "RegistryGateway", "AddOns", .shell,
+    [
+      "Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "Images",
+      "ImageRegistry", "APICalls", "APIClient",
     ]),
 
   Row("Series", "AddOns", .pure, ["Base", "Regex"]),
@@ -290,6 +305,7 @@ let table = [
       "Hosts", "Simulator", "IngressServer", "NetworkCheck", "Balancing", "APICalls", "APIClient",
       "PageServer",
       "SeriesStorage", "Scraping", "TargetDiscovery", "Monitor",
+      "BuildJobs", "Pipelines", "ImageBuilding", "RegistryGateway",
       "GonePods", "UsageReports", "Demos",
       "AddOnBundles", "ImageRegistry", "ImageRegistryServer",
     ],
@@ -350,6 +366,7 @@ let tests: [(name: String, imports: [String])] = [
   ("AnnouncingTests", ["Base", "IP", "NetworkRecords", "Balancing", "Announcing"]),
   ("BaseTests", ["Base"]),
   ("BoltTests", ["Base", "Bolt"]),
+  ("BuildJobsTests", ["Base", "BuildJobs"]),
   ("CELTests", ["Base", "JSON", "CEL"]),
   ("ClusterNamesTests", ["Base", "IP", "DNS", "NetworkRecords", "ClusterNames"]),
   (
@@ -377,7 +394,7 @@ let tests: [(name: String, imports: [String])] = [
   ("HTTPTests", ["Base", "HTTP"]),
   ("HostsTests", ["Base", "IP", "JSON", "Hosts"]),
   ("IPTests", ["IP"]),
-  ("ImageRegistryTests", ["Base", "Images", "ImageRegistry"]),
+  ("ImageRegistryTests", ["Base", "JSON", "HTTP", "Images", "ImageRegistry"]),
   ("ImagesTests", ["Base", "HTTP", "Images"]),
   ("InformersTests", ["Base", "EtcdAPI", "Informers"]),
   (
@@ -398,6 +415,7 @@ let tests: [(name: String, imports: [String])] = [
   ("NodeTests", ["Base", "IP", "JSON", "DNS", "EtcdAPI", "Objects", "Images", "Node"]),
   ("ObjectsTests", ["Base", "JSON", "Protobuf", "Objects"]),
   ("PKITests", ["Base", "PKI"]),
+  ("PipelinesTests", ["Base", "JSON", "APICalls", "BuildJobs", "Pipelines"]),
   ("PodStreamsTests", ["Base", "JSON", "HTTP", "WebSocket", "SPDY", "Node", "PodStreams"]),
   (
     "PolicyTableTests",

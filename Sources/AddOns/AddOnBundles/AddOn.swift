@@ -1,3 +1,5 @@
+public import APICalls
+
 /// An optional part of a cluster, which `keelson addon` enables and disables.
 ///
 /// To add one, define it in a file of the folder `Catalog` and list it in `AddOn.all`.
@@ -11,6 +13,10 @@ public struct AddOn: Sendable {
   public var packedPrograms: [PackedProgram] = []
   /// The add-on's process listens at this port, or at a free one if this one is taken.
   public var preferredPort: UInt16?
+  /// These add-ons are enabled first, and cannot be disabled before this one.
+  public var prerequisites: [AddOn] = []
+  /// The add-on makes these objects in users' namespaces as it works. They go when it is disabled.
+  public var offspring: [FollowedCollection] = []
   /// Says what the add-on consists of in one cluster.
   public let bundle: @Sendable (AddOnContext) -> AddOnBundle
 
@@ -20,7 +26,7 @@ public struct AddOn: Sendable {
     public let package: String
   }
 
-  public static let all: [AddOn] = [.monitoring, .registry]
+  public static let all: [AddOn] = [.monitoring, .pipelines, .registry]
 
   /// Every object that an add-on has made carries this label, with the add-on's name as its value.
   public static let label = "keelson.dev/addon"

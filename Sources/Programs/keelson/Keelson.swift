@@ -41,6 +41,8 @@ enum Keelson {
       .demo,
       .net,
       .image,
+      .app,
+      .pipeline,
       .addOn,
       .registry,
       .apiServer,

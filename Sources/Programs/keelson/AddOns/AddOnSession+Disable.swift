@@ -8,6 +8,7 @@ extension AddOnSession {
   /// whatever holds a user's objects. It may be cut short and repeated.
   func disable(purges: Bool) async throws {
     let lock = try await takeLock()
+    try await checkDependents()
     let earlier = try await ownRecord()
     // After the store was restored from a backup, the host may have more than the record says.
     var record = earlier ?? AddOnRecord(addOn, host: hostName)
@@ -16,6 +17,7 @@ extension AddOnSession {
 
     try host.withdraw()
     try processes.stop(host.processName)
+    for collection in addOn.offspring { try await objects.removeAll(of: collection) }
     let kept = try await objects.remove(record.objects, purges: purges)
     try await removeImages()
     try host.removeFiles(purges: purges)
@@ -33,6 +35,15 @@ extension AddOnSession {
       steps.done(addOn.name, "is disabled")
     }
     try lock.unlock()
+  }
+
+  private func checkDependents() async throws {
+    for other in AddOn.all where other.prerequisites.contains(where: { $0.name == addOn.name }) {
+      guard try await session(for: other).isEnabled() else { continue }
+      throw UpFailure(
+        "the add-on \(other.name) needs \(addOn.name)",
+        advice: "keelson addon disable \(other.name) comes first")
+    }
   }
 
   /// A node lets go of an image a moment after the pod has left the API.

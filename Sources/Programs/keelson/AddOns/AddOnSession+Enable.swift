@@ -8,9 +8,13 @@ extension AddOnSession {
   /// Makes the add-on what this version and the settings say, and waits until it is healthy. It
   /// goes by what it finds, so it may be cut short and repeated.
   func enable(assigning assignments: [String]) async throws {
+    let programs = try host.programsToPack()
+    _ = try addOn.choices(after: assignments, earlier: [:])
+    for other in try addOn.prerequisites.map(session) where try await !other.isEnabled() {
+      try await other.enable(assigning: [])
+    }
     let lock = try await takeLock()
     try checkProgram()
-    let programs = try host.programsToPack()
     let earlier = try await ownRecord()
     var record = earlier ?? AddOnRecord(addOn, host: hostName)
     var installation = try host.installation() ?? host.newInstallation()

@@ -31,6 +31,14 @@ struct AddOnSession {
     self.loop = loop
   }
 
+  /// Makes a session for another add-on, with the same deadline.
+  func session(for other: AddOn) throws -> AddOnSession {
+    let host = AddOnHost(addOn: other, plan: plan, folder: folder)
+    return try AddOnSession(host, timeout: objects.timeLeft, loop: loop)
+  }
+
+  func isEnabled() async throws -> Bool { try await objects.record()?.state == .enabled }
+
   /// Waits until no other command changes what runs on this host.
   func takeLock() async throws -> FileDescriptor {
     let lock = try Files.open(folder.upLock, [.write, .create], mode: 0o600)

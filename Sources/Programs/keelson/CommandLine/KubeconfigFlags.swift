@@ -22,7 +22,7 @@ extension FlagValues {
       kubeconfig: kubeconfigPath(), context: context.isEmpty ? nil : context, loop: loop)
   }
 
-  private func kubeconfigPath() throws -> String {
+  func kubeconfigPath() throws -> String {
     if !text("kubeconfig").isEmpty { return text("kubeconfig") }
     let clusters = try ClusterFolder(clusterPath(self)).kubeconfig
     if !text("dir").isEmpty { return clusters }

@@ -1,0 +1,121 @@
+import APICalls
+import BuildJobs
+import JSON
+
+extension AddOn {
+  public static let pipelines = AddOn(
+    name: "pipelines", version: 1, summary: "Builds, tests and deployments from git",
+    settings: [
+      AddOnSetting(
+        name: "mirror", defaultValue: "none",
+        help: "the registry that builds ask instead of Docker Hub", format: .mirror.or("none"))
+    ],
+    packedPrograms: [
+      PackedProgram(name: "busybox", package: "busybox-static"),
+      PackedProgram(name: "buildah", package: "buildah"),
+      PackedProgram(name: "curl", package: "curl"),
+      PackedProgram(name: "ssh", package: "openssh-client"),
+      PackedProgram(name: "git", package: "git"),
+      PackedProgram(name: "/usr/lib/git-core/git-remote-http", package: "git"),
+      PackedProgram(name: "/usr/lib/git-core/git-remote-https", package: "git"),
+    ],
+    preferredPort: 5443, prerequisites: [.registry],
+    offspring: [FollowedCollection("batch/v1", "Job", label: Toolbox.label)]
+  ) { PipelinesBundle(context: $0).bundle }
+}
+
+extension AddOnSetting.Format {
+  fileprivate static let mirror = Self(description: "a URL such as https://mirror.example") { url in
+    ["https://", "http://"].contains { url.hasPrefix($0) && url != $0 }
+      && url.allSatisfy { $0.isLetter || $0.isNumber || ":/.-_".contains($0) }
+  }
+}
+
+private struct PipelinesBundle {
+  let context: AddOnContext
+
+  private let namespace = Toolbox.namespace
+  private let rbac = "rbac.authorization.k8s.io/v1"
+  private var host: String { context.hostAddress ?? "127.0.0.1" }
+
+  var bundle: AddOnBundle {
+    let arguments = [
+      "pipeline", "serve", "--kubeconfig", context.kubeconfig,
+      "--listen", "\(host):\(context.port)", "--cert-dir", context.certificateFolder,
+    ]
+    return AddOnBundle(
+      objects: [ObjectAddress("v1", "Namespace", name: namespace).object()]
+        + PipelineKinds.definitions + processRights + userRights + gateway + [toolbox.configMap],
+      process: AddOnProcess(arguments: arguments), serverNames: [Toolbox.gateway],
+      hints: [
+        "Run a folder with a Dockerfile:  keelson app new DIR",
+        "Deploy each commit:              keelson help pipelines",
+      ])
+  }
+
+  private var toolbox: Toolbox {
+    let mirror = context["mirror"]
+    return Toolbox(
+      image: context.image.name, nodes: context.nodes, mirror: mirror == "none" ? nil : mirror)
+  }
+
+  private var gateway: [JSONValue] {
+    let service = ObjectAddress("v1", "Service", namespace: namespace, name: "gateway")
+    let slice = ObjectAddress(
+      "discovery.k8s.io/v1", "EndpointSlice", namespace: namespace, name: "gateway")
+    return [
+      service.object(["spec": ["ports": [["name": "https", "port": 443]]]]),
+      slice.object([
+        "metadata": ["labels": ["kubernetes.io/service-name": "gateway"]], "addressType": "IPv4",
+        "endpoints": [["addresses": [.string(host)], "conditions": ["ready": true]]],
+        "ports": [["name": "https", "port": JSONValue(integer: Int64(context.port))]],
+      ]),
+    ]
+  }
+
+  // MARK: - Rights
+
+  private var processRights: [JSONValue] {
+    let everywhere: JSONValue = [
+      rule("keelson.dev", ["pipelines"], ["list", "watch"]),
+      rule("keelson.dev", ["releases"], ["list", "watch", "create", "delete"]),
+      rule("keelson.dev", ["pipelines/status", "releases/status"], ["update"]),
+      rule("keelson.dev", ["rollouts"], ["list", "watch", "patch"]),
+      rule("apps", ["deployments"], ["list", "watch", "patch"]),
+      rule("batch", ["jobs"], ["list", "watch", "create", "delete"]),
+      rule("", ["pods"], ["list", "watch"]), rule("", ["events"], ["create"]),
+      rule("authentication.k8s.io", ["tokenreviews"], ["create"]),
+    ]
+    let secret = AddOn.registrySecret
+    let password = rule("", ["secrets"], ["get"]).merging(["resourceNames": [.string(secret.name)]])
+    return AddOn.rights(of: "pipelines", everywhere)
+      + AddOn.rights(of: "pipelines", in: secret.namespace, [password])
+  }
+
+  /// The roles `view` and `edit` cover the new kinds, and everybody may read the toolbox.
+  private var userRights: [JSONValue] {
+    let reading: JSONValue = ["get", "list", "watch"]
+    return [
+      addition(to: "view", reading),
+      addition(to: "edit", ["create", "update", "patch", "delete", "deletecollection"]),
+      ObjectAddress(rbac, "Role", namespace: namespace, name: "toolbox").object([
+        "rules": [rule("", ["configmaps"], reading)]
+      ]),
+      ObjectAddress(rbac, "RoleBinding", namespace: namespace, name: "toolbox").object([
+        "roleRef": ["apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": "toolbox"],
+        "subjects": [["kind": "Group", "name": "system:authenticated"]],
+      ]),
+    ]
+  }
+
+  private func addition(to role: String, _ verbs: JSONValue) -> JSONValue {
+    ObjectAddress(rbac, "ClusterRole", name: "keelson:pipelines:\(role)").object([
+      "metadata": ["labels": ["rbac.authorization.k8s.io/aggregate-to-\(role)": "true"]],
+      "rules": [rule("keelson.dev", ["pipelines", "releases"], verbs)],
+    ])
+  }
+
+  private func rule(_ group: JSONValue, _ resources: JSONValue, _ verbs: JSONValue) -> JSONValue {
+    ["apiGroups": [group], "resources": resources, "verbs": verbs]
+  }
+}

@@ -1,0 +1,78 @@
+import Base
+import Regex
+
+/// The patterns of a `.dockerignore`, which keep files out of a build.
+///
+/// A pattern starts at the folder's root, and takes all that lies below what it matches. The last
+/// one that matches decides, and one that begins with `!` brings files back.
+public struct IgnoreRules: Sendable {
+  private var rules: [(pattern: Pattern, isException: Bool)] = []
+  /// Each exception's text up to its first wildcard.
+  private var exceptionStems: [String] = []
+
+  /// A line is no pattern.
+  public struct Malformed: Error, Equatable, CustomStringConvertible {
+    let line: Int
+
+    public var description: String { "line \(line) is no pattern; check its [ ] and \\" }
+  }
+
+  public init(_ text: String) throws(Malformed) {
+    let lines = text.drop { $0 == "\u{FEFF}" }
+      .split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+    for (index, line) in lines.enumerated() where !line.hasPrefix("#") {
+      let isException = line.trimmed.hasPrefix("!")
+      let glob = line.trimmed.dropFirst(isException ? 1 : 0).trimmed
+        .split(separator: "/").filter { $0 != "." }.joined(separator: "/")
+      guard !glob.isEmpty else { continue }
+      do {
+        rules.append((try Pattern("(?s)^(\(Self.expression(of: glob)))(/|$)"), isException))
+      } catch {
+        throw Malformed(line: index + 1)
+      }
+      if isException { exceptionStems.append(String(glob.prefix { !"*?[\\".contains($0) })) }
+    }
+  }
+
+  /// Tells whether a path, which is relative to the folder, stays out.
+  public func ignores(_ path: String) -> Bool {
+    let bytes = Bytes(path)
+    return rules.last { $0.pattern.matches(in: bytes) }?.isException == false
+  }
+
+  /// Tells whether an ignored folder has to be searched all the same.
+  public func mayHaveExceptions(below folder: String) -> Bool {
+    exceptionStems.contains { $0.hasPrefix(folder + "/") || folder.hasPrefix($0) }
+  }
+
+  /// Translates a pattern into a regular expression.
+  private static func expression(of glob: String) -> String {
+    func literal(_ character: Character) -> String {
+      (#"\.+*?()|[]{}^$"#.contains(character) ? "\\" : "") + String(character)
+    }
+    var (rest, expression) = (glob[...], "")
+    while let character = rest.popFirst() {
+      switch character {
+      case "*" where rest.hasPrefix("*"):
+        let isWholePart = rest.hasPrefix("*/")
+        rest.removeFirst(isWholePart ? 2 : 1)
+        expression += isWholePart ? "(.*/)?" : ".*"
+      case "*": expression += "[^/]*"
+      case "?": expression += "[^/]"
+      case "[":
+        let members = rest.prefix(rest.prefix { $0 != "]" }.count + 1)
+        rest.removeFirst(members.count)
+        expression += "[" + members
+      case "\\": expression += rest.popFirst().map(literal) ?? "\\"
+      default: expression += literal(character)
+      }
+    }
+    return expression
+  }
+}
+
+extension Substring {
+  fileprivate var trimmed: Substring {
+    drop(while: \.isWhitespace).dropLast(reversed().prefix(while: \.isWhitespace).count)
+  }
+}

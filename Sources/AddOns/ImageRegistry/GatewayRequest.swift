@@ -1,0 +1,109 @@
+public import Base
+public import HTTP
+public import JSON
+
+/// A pod's request to the registry's gateway, which stands in for the registry's one password.
+///
+/// The pod proves its namespace by a token. It may pull every image, as it may run every image,
+/// and push to the repositories below `NAMESPACE/`. It may neither delete nor list repositories.
+public struct GatewayRequest: Sendable {
+  private let head: HTTP1RequestHead
+
+  /// A token for this audience is of no use at the API server.
+  public static let audience = "keelson.dev/registry"
+
+  private static let passedFields: Set<Bytes> = [
+    "host", "accept", "range", "content-type", "content-length", "content-range",
+    "transfer-encoding",
+  ]
+
+  /// The gateway answers a request by itself.
+  public struct Refusal: Error, Hashable, Sendable {
+    public let status: StatusCode
+    let message: String
+
+    public init(_ status: StatusCode, _ message: String) {
+      self.status = status
+      self.message = message
+    }
+
+    /// The whole answer, with an error as the OCI distribution specification has it.
+    public var encoded: Bytes {
+      let body: JSONValue = ["errors": [["code": "DENIED", "message": .string(message)]]]
+      let fields: HeaderFields = [
+        "content-type": "application/json", "www-authenticate": #"Basic realm="keelson""#,
+      ]
+      var answer = ByteBuffer()
+      HTTP1Writer.writeResponse(
+        status, fields, body: Bytes(body.text()), keepAlive: false, into: &answer)
+      return answer.take()
+    }
+  }
+
+  public init(_ head: HTTP1RequestHead) {
+    self.head = head
+  }
+
+  /// Returns the TokenReview that tells who is calling. The token comes as the password.
+  public func review() throws(Refusal) -> JSONValue {
+    let words = head.fields["authorization"]?.text.split(separator: " ") ?? []
+    guard words.count == 2, words[0] == "Basic", let login = Base64.decode(String(words[1])),
+      let token = login.text.split(separator: ":").last
+    else { throw Refusal(.unauthorized, "give a pod's token as the password") }
+    return [
+      "apiVersion": "authentication.k8s.io/v1", "kind": "TokenReview",
+      "spec": ["token": .string(String(token)), "audiences": [.string(Self.audience)]],
+    ]
+  }
+
+  /// Throws unless the answered review names a caller who may make this request.
+  public func authorize(by review: JSONValue) throws(Refusal) {
+    let status = review["status"]
+    let user = status?["user"]?["username"]?.string?.split(separator: ":") ?? []
+    guard status?["authenticated"] == true, status?["audiences"] == [.string(Self.audience)],
+      user.count == 4, user.starts(with: ["system", "serviceaccount"])
+    else { throw Refusal(.unauthorized, "the token is not valid for \(Self.audience)") }
+    let namespace = user[2]
+    let isAllowed =
+      switch head.method {
+      case "GET", "HEAD": head.target == "/v2/" || !repository.isEmpty
+      case "POST", "PATCH", "PUT": repository.count > 1 && repository[0] == namespace
+      default: false
+      }
+    guard isAllowed else {
+      throw Refusal(.forbidden, "this pod may only pull, and push below \(namespace)/")
+    }
+  }
+
+  /// Returns the head that goes to the registry, which then takes no further request.
+  public func forwardedHead(password: Bytes) -> Bytes {
+    var fields = HeaderFields(head.fields.filter { Self.passedFields.contains($0.name) })
+    let login = Base64.encode(Bytes("\(ServerRole.user):\(password.text)"))
+    fields.append("authorization", Bytes("Basic \(login)"))
+    fields.append("connection", "close")
+    var buffer = ByteBuffer()
+    HTTP1Writer.writeRequest(method: head.method, target: head.target, fields, into: &buffer)
+    return buffer.take()
+  }
+
+  /// Frames a part of the body as the head has announced it. Nil stands for the body's end.
+  public func write(_ part: Bytes?, into buffer: inout ByteBuffer) {
+    guard head.fields["transfer-encoding"] != nil else { return buffer.write(part ?? Bytes()) }
+    guard let part else { return HTTP1Writer.writeLastChunk(into: &buffer) }
+    HTTP1Writer.writeChunk(part, into: &buffer)
+  }
+
+  /// The parts of the repository's name. There are none if the registry might read the path in
+  /// another way than this code does.
+  private var repository: [Substring] {
+    let path = head.target.text.prefix { $0 != "?" }
+    let parts = path.split(separator: "/", omittingEmptySubsequences: false).dropFirst(2)
+    guard path.hasPrefix("/v2/"), !parts.dropLast().contains(""),
+      !parts.contains(where: { $0.hasPrefix(".") }),
+      path.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "/._-:".contains($0)) })
+    else { return [] }
+    let routes: [[Substring]] = [["blobs", "uploads"], ["blobs"], ["manifests"], ["tags"]]
+    let route = routes.first { parts.dropLast().suffix($0.count).elementsEqual($0) }
+    return route.map { Array(parts.dropLast($0.count + 1)) } ?? []
+  }
+}

@@ -1,0 +1,89 @@
+import APICalls
+import APIClient
+import HTTP
+import ImageBuilding
+import JSON
+import Pipelines
+
+/// The releases of one namespace, as `keelson pipeline` finds, changes and shows them.
+struct Releases {
+  let client: APIClient
+  let namespace: String
+
+  /// Returns the releases of the pipeline of this name, or else the one release of this name.
+  func named(_ name: String) async throws -> [Release] {
+    if let pipeline = try await get(name, of: Pipeline.collection) {
+      return try await releases(of: Pipeline(pipeline))
+    }
+    guard let release = try await get(name, of: Release.collection) else {
+      throw missing("pipeline or release \(name)")
+    }
+    return [Release(release)]
+  }
+
+  func start(_ name: String, revision: String?) async throws -> Release {
+    guard let pipeline = try await get(name, of: Pipeline.collection).map(Pipeline.init) else {
+      throw missing("pipeline \(name)")
+    }
+    for _ in 1...20 {
+      let write = pipeline.startRelease(of: revision, after: try await releases(of: pipeline))
+      do {
+        return Release(try await client.create(write.body, in: write.path))
+      } catch {
+        guard error.status == 409 else { throw error }
+      }
+    }
+    throw UpFailure("the next release's name is taken", advice: "see kubectl get releases")
+  }
+
+  func approve(_ name: String) async throws -> Release {
+    guard let release = try await named(name).last(where: { $0.status.phase == .awaitingApproval })
+    else {
+      throw UpFailure("\(name) does not wait for approval", advice: "keelson pipeline logs \(name)")
+    }
+    try await client.patch(release.address.path, merging: ["spec": ["approved": true]])
+    return release
+  }
+
+  /// Prints the stages as they go, until the release ends or waits for a person. Returns the
+  /// command's exit code.
+  func follow(_ release: Release, withLogs: Bool = true) async throws -> Int32 {
+    var told: Set<String> = []
+    func sayOnce(_ line: String) { if told.insert(line).inserted { say(line) } }
+    for try await objects in client.snapshots(of: [release.address.watchPath]) {
+      guard let release = objects[0].first.map(Release.init) else { break }
+      let status = release.status
+      for stage in status.stages {
+        if withLogs, let job = stage.job, told.insert(job).inserted {
+          let address = ObjectAddress("batch/v1", "Job", namespace: namespace, name: job)
+          try await client.followStep(address) { say("  \(stage.name) | \($0)") }
+        }
+        guard let duration = stage.duration else { continue }
+        sayOnce("\(stage.name): \(stage.phase.rawValue) after \(seconds(duration)) s")
+      }
+      if status.phase.isFinal || (status.phase == .awaitingApproval && !release.isApproved) {
+        say("\n" + release.report)
+        return [.failed, .superseded].contains(status.phase) ? 1 : 0
+      }
+      // A stage with a Job has told by itself what it waits for.
+      let isSilent = status.stages.contains { $0.phase == .running && $0.job == nil }
+      if isSilent || status.phase == .pending, let text = status.message { sayOnce("  " + text) }
+    }
+    throw UpFailure("\(release.name) was deleted")
+  }
+
+  private func releases(of pipeline: Pipeline) async throws -> [Release] {
+    let path = Release.collection.address(of: "", in: namespace).collectionPath
+    return pipeline.releases(among: try await client.list(path))
+  }
+
+  private func get(_ name: String, of collection: FollowedCollection) async throws -> JSONValue? {
+    try await client.get(collection.address(of: PercentEncoding.encoded(name), in: namespace).path)
+  }
+
+  private func missing(_ what: String) -> UpFailure {
+    UpFailure(
+      "there is no \(what) in the namespace \(namespace)",
+      advice: "kubectl get pipelines -A lists them")
+  }
+}
