@@ -10,10 +10,13 @@ final class InputSession: ChannelDelegate {
   private var parts: ArraySlice<APIClient.InputPart>
   private var continuation: CheckedContinuation<Void, any Error>?
   private var stream: HTTPStream?
+  private var lastBytes: [UInt8] = []
 
   /// In `v5.channel.k8s.io` a message's first byte names its stream, and 255 closes one.
   private static let input = Bytes([0])
   private static let endOfInput = Bytes([255, 0])
+  /// A close frame with the status 1000 (RFC 6455 §5.5.1).
+  private static let normalClosure: [UInt8] = [0x88, 2, 0x03, 0xE8]
 
   init(_ parts: [APIClient.InputPart], ending continuation: CheckedContinuation<Void, any Error>) {
     precondition(!parts.isEmpty, "the last part closes the input")
@@ -47,7 +50,10 @@ final class InputSession: ChannelDelegate {
   func peerClosed(_ channel: Channel) { channel.abort() }
 
   func received(_ bytes: Bytes, on channel: Channel) {
-    // The pod's status tells how the container has fared.
+    // No output was asked for, so only a status in JSON comes before the server's last frame. The
+    // server then waits for the client to hang up.
+    lastBytes = (lastBytes + bytes.array).suffix(Self.normalClosure.count)
+    if lastBytes == Self.normalClosure { channel.abort() }
   }
 
   func closed(_ channel: Channel, because reason: ChannelCloseReason) {

@@ -39,8 +39,8 @@ extension Toolbox {
       "build", script: Self.buildScript, variables: variables, volumes: [.work, .layers, .registry])
     return builder.merging([
       "args": .array(recipe.flags.map(JSONValue.verbatim)),
-      // With these, buildah maps the pod's users into a user namespace of its own.
-      "securityContext": ["capabilities": ["add": ["SETUID", "SETGID", "SETFCAP"]]],
+      // With these, buildah maps the pod's users into a user namespace, and enters the image.
+      "securityContext": ["capabilities": ["add": ["SETUID", "SETGID", "SETFCAP", "SYS_CHROOT"]]],
     ])
   }
 
@@ -63,10 +63,12 @@ extension Toolbox {
   }
 
   /// The token is read anew for the push, since a long build outlasts it. Docker's format keeps
-  /// `SHELL` and `ONBUILD`, which OCI's lacks.
+  /// `SHELL` and `ONBUILD`, which OCI's lacks. `--link` is a hint for BuildKit's cache, which
+  /// Debian 12's buildah would refuse.
   private static let buildScript = #"""
     cd "$FOLDER"
     [ -f "$DOCKERFILE" ] || { echo "there is no $DOCKERFILE in $PWD"; exit 1; }
+    sed -i -E '/^(COPY|ADD) /s/ --link(=true)? / /' "$DOCKERFILE"
     etc=/etc/containers
     mkdir -p $etc/certs.d/\#(gateway) /var/tmp
     ln -s /registry/ca.crt $etc/certs.d/\#(gateway)/
@@ -81,7 +83,8 @@ extension Toolbox {
       buildah --root /layers --storage-driver vfs "$@" 2>&1
     }
     run_buildah build --isolation chroot --format docker --file "$DOCKERFILE" --tag built "$@" .
-    run_buildah push --quiet --digestfile /tmp/digest built "\#(gateway)/$REPOSITORY:$TAG"
+    run_buildah push --quiet --retry 10 --digestfile /tmp/digest \
+      built "\#(gateway)/$REPOSITORY:$TAG"
     printf %s "\#(ClusterRegistry.name)/$REPOSITORY@$(cat /tmp/digest)" >$RESULT
     """#
 }
