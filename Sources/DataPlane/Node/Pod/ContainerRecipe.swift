@@ -10,6 +10,9 @@ struct ContainerRecipe: Sendable {
   let resources: ContainerResources
   private let reader: PodReader
 
+  /// This annotation of a pod takes the place of its images' `USER`.
+  private static let userKey = "keelson.dev/image-user"
+
   /// The search path of an image that names none, as Docker and containerd have it.
   private static let searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
@@ -40,6 +43,9 @@ struct ContainerRecipe: Sendable {
     try ContainerFields.check(container: reader)
     let fields = setup.fields(for: reading)
     let own = try fields.environment(of: reader, over: ServiceVariables.of(fields.pod))
+    var image = image
+    // `runAsUser` takes no names. It still overrules this, and `runAsNonRoot` still judges it.
+    image.user = fields.pod["metadata"]?["annotations"]?[Self.userKey]?.string ?? image.user
     var oci = try container(image: image, pod: PodReader(fields.pod["spec"], path: "spec"))
     oci.mounts = try setup.volumes.mounts(of: reader, environment: own)
     do throws(HostFailure) {
