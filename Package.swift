@@ -240,6 +240,12 @@ let table = [
     ["Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "APICalls"]),
 
   Row("Compose", "AddOns", .pure, ["Base", "JSON", "APICalls"]),
+  Row(
+    "ComposeClient", "AddOns", .shell,
+    [
+      "Base", "Linux", "JSON", "HTTP", "Transport", "APICalls", "APIClient", "BuildJobs",
+      "ImageBuilding", "Compose",
+    ]),
 
   Row("UsageReports", "AddOns", .pure, ["Base", "JSON", "Objects", "Tables", "GonePods"]),
   Row(
@@ -306,6 +312,7 @@ let table = [
       "ClusterDNS", "ServiceTable", "NetworkSource", "ServiceProxy", "NetworkRecords", "PKI",
       "Hosts", "Simulator", "IngressServer", "NetworkCheck", "Balancing", "APICalls", "APIClient",
       "PageServer",
+      "Compose", "ComposeClient",
       "SeriesStorage", "Scraping", "TargetDiscovery", "Monitor",
       "BuildJobs", "Pipelines", "ImageBuilding", "RegistryGateway",
       "GonePods", "UsageReports", "Demos",
@@ -385,6 +392,7 @@ let tests: [(name: String, imports: [String])] = [
       "NodeAgent", "API", "APIServer",
     ]
   ),
+  ("ComposeTests", ["Base", "JSON", "APICalls", "Compose"]),
   ("CryptoTests", ["Base", "Linux", "JSON", "Crypto"]),
   ("CustomSchemasTests", ["Base", "JSON", "CEL", "Objects", "CustomSchemas"]),
   ("DNSTests", ["Base", "IP", "DNS"]),

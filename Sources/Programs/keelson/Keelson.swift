@@ -35,6 +35,7 @@ enum Keelson {
       .delete,
       .get,
       .why,
+      .compose,
       .page,
       .gone,
       .top,

@@ -81,7 +81,8 @@ struct AddOnObjects {
     guard object["metadata"]?["deletionTimestamp"]?.string == nil else { return nil }
     switch address.kind {
     case "PersistentVolumeClaim": return purges ? nil : "it has data; --purge deletes that"
-    case "Namespace": return try await occupant(ofNamespace: address.name).map { "it has \($0)" }
+    case "Namespace":
+      return try await api.occupant(ofNamespace: address.name).map { "it has \($0)" }
     case "CustomResourceDefinition":
       return try await hasObjects(definition: object) ? "there are objects of its kind" : nil
     default: return nil
@@ -113,18 +114,20 @@ struct AddOnObjects {
     let path = "/apis/" + parts.compactMap { $0?.string }.joined(separator: "/")
     return try await api.get(path + "?limit=1")?["items"]?[0] != nil
   }
+}
 
+extension APIClient {
   /// Names an object of any kind that would be lost with the namespace.
-  private func occupant(ofNamespace namespace: String) async throws -> String? {
-    let groups = try await api.get("/apis")?["groups"]?.array ?? []
+  func occupant(ofNamespace namespace: String) async throws -> String? {
+    let groups = try await get("/apis")?["groups"]?.array ?? []
     let versions = ["v1"] + groups.compactMap { $0["preferredVersion"]?["groupVersion"]?.string }
     for root in versions.map(ObjectAddress.root(of:)) {
-      for resource in try await api.get(root)?["resources"]?.array ?? [] {
+      for resource in try await get(root)?["resources"]?.array ?? [] {
         guard let plural = resource["name"]?.string, let kind = resource["kind"]?.string,
           resource["namespaced"] == true,
           Set(resource["verbs"]?.array ?? []).isSuperset(of: ["list", "delete"])
         else { continue }
-        let objects = try await api.list("\(root)/namespaces/\(namespace)/\(plural)")
+        let objects = try await list("\(root)/namespaces/\(namespace)/\(plural)")
         let occupant = objects.first { $0.keepsNamespace(asKind: kind) }
         if let name = occupant?["metadata"]?["name"]?.string { return "the \(kind) \(name)" }
       }

@@ -24,7 +24,8 @@ extension Command {
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments) { values in
-      onLoop { loop in
+      if let code = composeApp(values, flags: flags) { return code }
+      return onLoop { loop in
         let folder = try values.optionalOperand()
         guard !folder.isEmpty else { throw BadFlag("name a folder: keelson app new .") }
         try await DockerfileApp(folder: folder, values: values, loop: loop).launch()

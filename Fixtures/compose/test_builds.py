@@ -1,0 +1,34 @@
+"""Services whose images are built in the cluster."""
+
+import lab
+from compose_rig import ProjectCase, builds, page
+
+
+class Builds(ProjectCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.enterClassContext(builds())
+
+    def test_an_image_is_built_once_and_again_on_request(self):
+        self.write("compose.yaml", """
+            services:
+              web:
+                build: {context: web, args: [WORD=version]}
+                init: true
+                ports: ["18082:80"]
+            """)
+        self.write("web/Dockerfile", """
+            FROM busybox
+            ARG WORD
+            COPY number /
+            RUN mkdir /site && echo $WORD $(cat /number) > /site/index.html
+            CMD ["httpd", "-f", "-h", "/site"]
+            """)
+        self.write("web/number", "1")
+        lab.cluster.keelson("app", "new", str(self.folder))
+        self.write("web/number", "2")
+        self.compose("up", "-d")
+        self.assertEqual(page("127.0.0.1:18082"), "version 1\n")
+        self.compose("build")
+        self.compose("up", "-d")
+        self.assertEqual(page("127.0.0.1:18082"), "version 2\n")

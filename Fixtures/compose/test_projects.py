@@ -1,0 +1,115 @@
+"""`keelson compose` on real containers."""
+
+import re
+import signal
+import socket
+import subprocess
+
+import lab
+from compose_rig import ProjectCase, objects, page
+
+SHOP = """
+    x-quick: &quick {image: busybox, init: true}
+    services:
+      my_db:
+        <<: *quick
+        command: sh -c 'sleep 0.5; echo rows > /tmp/index.html; exec httpd -f -p 5432 -h /tmp'
+        healthcheck: {test: "wget -qO- 127.0.0.1:5432"}
+        networks: {back: {aliases: [store]}}
+      migrate:
+        <<: *quick
+        command: sh -c 'wget -qO- my_db:5432 >> /data/log'
+        volumes: ["data:/data"]
+        networks: [back]
+        depends_on: {my_db: {condition: service_healthy}}
+      web:
+        <<: *quick
+        command: sh -c 'cat /data/log && exec httpd -f -p 8000 -h /site'
+        user: www-data
+        ports: ["${PORT}:8000"]
+        volumes: ["./site:/site:ro", "data:/data"]
+        environment: {PRICE: "$$$$5 $$(HOME)"}
+        secrets: [api_key]
+        networks: [front, back]
+        depends_on: {migrate: {condition: service_completed_successfully}}
+      proxy:
+        image: nginx
+        ports: [80]
+        volumes: [/usr/share/nginx/html]
+        networks: [front]
+    networks: {front: , back: }
+    volumes: {data: }
+    secrets: {api_key: {file: key.txt}}
+    """
+
+
+class Projects(ProjectCase):
+    def test_life_of_a_project(self):
+        self.write("compose.yaml", SHOP)
+        self.write(".env", "PORT=18080\r\n")
+        self.write("key.txt", "first")
+        self.write("site/index.html", "welcome")
+        table = self.compose("up", "--wait").stdout
+        self.assertEqual(page("127.0.0.1:18080"), "welcome")
+        self.assertIn("nginx-ok", page(re.search(r"(\S+)->80/tcp", table)[1]))
+        self.assertRegex(self.compose("logs", "web").stdout, r"^web-\S+ \| rows\n$")
+        script = "echo $PRICE $(id -u) $(cat /run/secrets/api_key) $(wget -qO- store:5432)"
+        self.assertEqual(self.shell("web", script), "$$5 $(HOME) 33 first rows")
+        script = "wget -qO- web:8000; timeout 1 wget -qO- store:5432 || echo ' alone'"
+        self.assertEqual(self.shell("proxy", script), "welcome alone")
+
+        database = self.pod("my_db")
+        self.write("key.txt", "second")
+        self.compose("up", "-d")
+        self.assertEqual(self.pod("my_db"), database)
+        self.assertEqual(self.shell("web", "cat /run/secrets/api_key"), "second")
+
+        self.compose("down")
+        left = self.kubectl("get", "all,netpol,secrets,pvc", "-o", "name").stdout
+        self.assertEqual(left, "persistentvolumeclaim/data\n")
+        self.compose("up", "-d", "--no-deps", "web")
+        self.assertEqual(self.shell("web", "cat /data/log"), "rows\nrows")
+
+    def test_failed_dependency_holds_its_dependent_back(self):
+        self.write("compose.yaml", """
+            services:
+              setup: {image: busybox, command: sh -c 'exit 3'}
+              web:
+                image: nginx
+                depends_on: {setup: {condition: service_completed_successfully}}
+            """)
+        self.assertIn("compose.yaml:2: setup: not completed: exited (3)", self.refusal("up", "-d"))
+        self.assertEqual(self.pod("web"), "")
+
+    def test_foreground_ends_with_the_containers_or_an_interrupt(self):
+        self.write("compose.yaml", """
+            services:
+              once: {image: busybox, command: echo hello}
+              ever: {image: busybox, command: sh -c 'echo here; exec sleep 600', init: true}
+            """)
+        self.assertEqual(self.compose("up", "once").stdout.count("| hello"), 1)
+        command = ["timeout", "--foreground", "60", lab.KEELSON, "compose", "up", "ever"]
+        with subprocess.Popen(command, cwd=self.folder, env=lab.cluster.environment, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as up:
+            self.assertIn("| here", up.stdout.readline())
+            up.send_signal(signal.SIGINT)
+            self.assertEqual(up.wait(), 130)
+        self.assertEqual(self.pod("ever"), "")
+
+    def test_nothing_of_others_is_taken(self):
+        self.write("compose.yaml", "services: {web: {image: nginx, ports: ['18081:80']}}")
+        self.kubectl("create", "namespace", "shop")
+        self.kubectl("create", "service", "clusterip", "web", "--tcp=80")
+        with socket.create_server(("127.0.0.1", 18081)):
+            said = self.refusal("up", "-d")
+        self.assertIn("Service shop/web: it is not this project's", said)
+        self.assertIn("compose.yaml:1: ports: a program of this host has the port 18081", said)
+        self.compose("down", "-v")
+        self.assertEqual(len(objects("shop", "services")), 1)
+        self.kubectl("delete", "namespace", "shop")
+
+    def test_kubectl_runs_the_manifests(self):
+        self.write("compose.yaml", "services: {web: {image: nginx, expose: [80]}}")
+        self.kubectl("apply", "-f", "-", input=self.compose("--dry-run", "up").stdout)
+        self.kubectl("rollout", "status", "deploy/web")
+        self.assertEqual(self.shell("web", "wget -qO- web"), "nginx-ok")

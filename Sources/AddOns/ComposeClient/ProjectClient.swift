@@ -1,0 +1,63 @@
+public import APICalls
+public import APIClient
+import Base
+public import Compose
+import HTTP
+public import JSON
+import Transport
+
+/// Reads and changes the objects of one project, whose namespace has the project's name.
+public struct ProjectClient: Sendable {
+  public let client: APIClient
+  public let name: String
+  /// This bounds each single wait, such as that for an image and its container's start.
+  public var timeout = Duration.seconds(600)
+  let tell: @Sendable (String) -> Void
+
+  /// `tell` gets lines of progress and warnings.
+  public init(_ client: APIClient, name: String, tell: @escaping @Sendable (String) -> Void) {
+    self.client = client
+    self.name = name
+    self.tell = tell
+  }
+
+  var namespace: ObjectAddress { ObjectAddress("v1", "Namespace", name: name) }
+
+  /// Returns the path of these services' pods or Services, or with no names of all the project's.
+  func path(_ plural: String, of services: [String]) -> String {
+    let choice = services.isEmpty ? "" : "%20in%20(\(services.joined(separator: ",")))"
+    return
+      "\(namespace.path)/\(plural)?labelSelector=\(Mark.project)%3D\(name),\(Mark.service)\(choice)"
+  }
+
+  /// Returns the table of `compose ps`, with its heading.
+  public func table(of services: [String] = []) async throws -> [[String]] {
+    let containers = try await client.list(path("pods", of: services)).map(Container.init)
+    return Container.table(
+      containers, services: try await client.list(path("services", of: services)))
+  }
+
+  func inventory() async throws -> Inventory {
+    var inventory = Inventory(project: name)
+    for collection in inventory.collections {
+      inventory.take(try await client.list(collection.collectionPath), of: collection)
+    }
+    return inventory
+  }
+
+  /// A namespace that exists is used as it is, and stays its owner's.
+  public func makeNamespace(for translation: Translation) async throws {
+    if try await client.get(namespace.path)?.object != nil { return }
+    try await apply(translation.namespaceObject)
+  }
+
+  /// With `isTrial` the server only says whether it would take the object.
+  public func apply(_ object: JSONValue, isTrial: Bool = false) async throws(APIFailure) {
+    guard let address = ObjectAddress(of: object) else { preconditionFailure("a nameless object") }
+    let write = APIWrite.apply(address, [:], manager: "keelson-compose")
+    let answer = try await client.send(
+      "PATCH", write.path + (isTrial ? "&dryRun=All" : ""), contentType: write.contentType,
+      body: Bytes(object.text()))
+    _ = try JSONValue(answer: answer.body, status: Int(answer.status.rawValue))
+  }
+}

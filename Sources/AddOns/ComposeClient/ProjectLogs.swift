@@ -1,0 +1,64 @@
+import APICalls
+import APIClient
+public import Compose
+
+/// Prints the logs of a project's containers, each line behind its pod's name.
+public struct ProjectLogs: Sendable {
+  /// Each log begins this many lines before its end.
+  public var tailLines: Int?
+  public var showsTimes = false
+  /// Lines before this time, in UTC by RFC 3339, are left out.
+  public var sinceTime: String?
+  public var prefix: @Sendable (Container) -> String = { "\($0.pod) | " }
+
+  private let access: ProjectClient
+  private let pods: String
+  private let output: @Sendable (String) -> Void
+
+  /// No names stand for all services.
+  public init(
+    of services: [String], by access: ProjectClient, output: @escaping @Sendable (String) -> Void
+  ) {
+    self.access = access
+    self.output = output
+    pods = access.path("pods", of: services)
+  }
+
+  public func show() async throws {
+    for container in try await access.client.list(pods).map(Container.init) where container.hasRun {
+      await copy(container, follows: false)
+    }
+  }
+
+  /// Follows new pods and restarts too, until all containers have ended or the task is cancelled.
+  public func follow() async throws {
+    try await withThrowingDiscardingTaskGroup { group in
+      var followedRuns: [String: Int] = [:]
+      for try await lists in access.client.snapshots(of: [pods]) {
+        let containers = lists[0].map(Container.init)
+        for container in containers where container.hasRun {
+          let followed = followedRuns.updateValue(container.restarts, forKey: container.pod)
+          if followed != container.restarts {
+            group.addTask { await copy(container, follows: true) }
+          }
+        }
+        guard containers.allSatisfy(\.isFinished) else { continue }
+        // A Deployment has no pod for a moment while it replaces one.
+        if try await !access.inventory().hasDeployment { return }
+      }
+    }
+  }
+
+  private func copy(_ container: Container, follows: Bool) async {
+    var query = "follow=\(follows)&timestamps=\(showsTimes)"
+    if let tailLines { query += "&tailLines=\(tailLines)" }
+    if let sinceTime { query += "&sinceTime=\(sinceTime)" }
+    let log = "\(access.namespace.path)/pods/\(container.pod)/log"
+    do {
+      let lines = access.client.lines(of: "\(log)?\(query)")
+      for try await line in lines { output(prefix(container) + line) }
+    } catch {
+      access.tell("warning: the log of \(container.pod) breaks off: \(error)")
+    }
+  }
+}
