@@ -223,8 +223,10 @@ let table = [
     "ClusterDNS", "DataPlane", .shell,
     ["Base", "IP", "Linux", "DNS", "EventLoop", "NetworkRecords", "ClusterNames"]),
 
-  Row("AddOnBundles", "AddOns", .pure, ["Base", "JSON", "Images", "ImageRegistry", "APICalls"]),
-  Row("ImageRegistry", "AddOns", .pure, ["Base", "JSON", "Images"]),
+  Row(
+    "AddOnBundles", "AddOns", .pure,
+    ["Base", "JSON", "Images", "ImageRegistry", "APICalls", "BuildJobs"]),
+  Row("ImageRegistry", "AddOns", .pure, ["Base", "JSON", "HTTP", "Images"]),
   Row(
     "ImageRegistryServer", "AddOns", .shell,
     [
@@ -238,6 +240,12 @@ let table = [
     ["Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "APICalls"]),
 
   Row("Compose", "AddOns", .pure, ["Base", "JSON", "APICalls"]),
+  Row(
+    "ComposeClient", "AddOns", .shell,
+    [
+      "Base", "Linux", "JSON", "HTTP", "Transport", "APICalls", "APIClient", "BuildJobs",
+      "ImageBuilding", "Compose",
+    ]),
 
   Row("UsageReports", "AddOns", .pure, ["Base", "JSON", "Objects", "Tables", "GonePods"]),
   Row(
@@ -248,6 +256,19 @@ let table = [
     ]),
 
   Row("Swarm", "AddOns", .pure, ["Base", "JSON", "Objects", "APICalls", "GoTemplates", "Compose"]),
+
+  Row(
+    "BuildJobs", "AddOns", .pure, ["Base", "JSON", "Regex", "Images", "ImageRegistry", "APICalls"]),
+  Row("Pipelines", "AddOns", .pure, ["Base", "JSON", "APICalls", "BuildJobs"]),
+  Row(
+    "ImageBuilding", "AddOns", .shell,
+    ["Base", "Linux", "JSON", "Images", "APICalls", "APIClient", "BuildJobs"]),
+  Row(
+    "RegistryGateway", "AddOns", .shell,
+    [
+      "Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "Images",
+      "ImageRegistry", "APICalls", "APIClient",
+    ]),
 
   Row("Series", "AddOns", .pure, ["Base", "Regex"]),
   Row("PromQL", "AddOns", .pure, ["Base", "Regex", "Series"]),
@@ -295,7 +316,9 @@ let table = [
       "ClusterDNS", "ServiceTable", "NetworkSource", "ServiceProxy", "NetworkRecords", "PKI",
       "Hosts", "Simulator", "IngressServer", "NetworkCheck", "Balancing", "APICalls", "APIClient",
       "PageServer",
+      "Compose", "ComposeClient",
       "SeriesStorage", "Scraping", "TargetDiscovery", "Monitor",
+      "BuildJobs", "Pipelines", "ImageBuilding", "RegistryGateway",
       "GonePods", "UsageReports", "Demos",
       "AddOnBundles", "ImageRegistry", "ImageRegistryServer",
     ],
@@ -356,6 +379,7 @@ let tests: [(name: String, imports: [String])] = [
   ("AnnouncingTests", ["Base", "IP", "NetworkRecords", "Balancing", "Announcing"]),
   ("BaseTests", ["Base"]),
   ("BoltTests", ["Base", "Bolt"]),
+  ("BuildJobsTests", ["Base", "BuildJobs"]),
   ("CELTests", ["Base", "JSON", "CEL"]),
   ("ClusterNamesTests", ["Base", "IP", "DNS", "NetworkRecords", "ClusterNames"]),
   (
@@ -372,6 +396,7 @@ let tests: [(name: String, imports: [String])] = [
       "NodeAgent", "API", "APIServer",
     ]
   ),
+  ("ComposeTests", ["Base", "JSON", "APICalls", "Compose"]),
   ("CryptoTests", ["Base", "Linux", "JSON", "Crypto"]),
   ("CustomSchemasTests", ["Base", "JSON", "CEL", "Objects", "CustomSchemas"]),
   ("DNSTests", ["Base", "IP", "DNS"]),
@@ -383,7 +408,7 @@ let tests: [(name: String, imports: [String])] = [
   ("HTTPTests", ["Base", "HTTP"]),
   ("HostsTests", ["Base", "IP", "JSON", "Hosts"]),
   ("IPTests", ["IP"]),
-  ("ImageRegistryTests", ["Base", "Images", "ImageRegistry"]),
+  ("ImageRegistryTests", ["Base", "JSON", "HTTP", "Images", "ImageRegistry"]),
   ("ImagesTests", ["Base", "HTTP", "Images"]),
   ("InformersTests", ["Base", "EtcdAPI", "Informers"]),
   (
@@ -404,6 +429,7 @@ let tests: [(name: String, imports: [String])] = [
   ("NodeTests", ["Base", "IP", "JSON", "DNS", "EtcdAPI", "Objects", "Images", "Node"]),
   ("ObjectsTests", ["Base", "JSON", "Protobuf", "Objects"]),
   ("PKITests", ["Base", "PKI"]),
+  ("PipelinesTests", ["Base", "JSON", "APICalls", "BuildJobs", "Pipelines"]),
   ("PodStreamsTests", ["Base", "JSON", "HTTP", "WebSocket", "SPDY", "Node", "PodStreams"]),
   (
     "PolicyTableTests",
