@@ -256,6 +256,9 @@ let table = [
     ]),
 
   Row("Swarm", "AddOns", .pure, ["Base", "JSON", "Objects", "APICalls", "GoTemplates", "Compose"]),
+  Row(
+    "SwarmClient", "AddOns", .shell,
+    ["JSON", "APICalls", "APIClient", "Compose", "ComposeClient", "Swarm"]),
 
   Row(
     "BuildJobs", "AddOns", .pure, ["Base", "JSON", "Regex", "Images", "ImageRegistry", "APICalls"]),
@@ -319,6 +322,7 @@ let table = [
       "Compose", "ComposeClient",
       "SeriesStorage", "Scraping", "TargetDiscovery", "Monitor",
       "BuildJobs", "Pipelines", "ImageBuilding", "RegistryGateway",
+      "Swarm", "SwarmClient",
       "GonePods", "UsageReports", "Demos",
       "AddOnBundles", "ImageRegistry", "ImageRegistryServer",
     ],

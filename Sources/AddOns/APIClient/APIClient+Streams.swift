@@ -54,13 +54,16 @@ extension APIClient {
 
   /// Watches several collections, and tells the objects of each after any change. A slow reader
   /// gets only the newest state. Fails if the server refuses a request, or has never answered.
-  public func snapshots(of paths: [String]) -> AsyncThrowingStream<[[JSONValue]], any Error> {
+  /// The stream ends after `limit`.
+  public func snapshots(of paths: [String], for limit: Duration? = nil) -> AsyncThrowingStream<
+    [[JSONValue]], any Error
+  > {
     let (snapshots, output) = AsyncThrowingStream.makeStream(
       of: [[JSONValue]].self, bufferingPolicy: .bufferingNewest(1))
     let copies = LoopBound(on: loop) { [String: CollectionCopy]() }
     let watches = paths.map { path in
       Task(executorPreference: loop) {
-        for await change in follow(path) {
+        for await change in follow(path, for: limit) {
           if case .interrupted(let failure) = change {
             if copies.value[path] == nil || failure.isRefusal { output.finish(throwing: failure) }
             continue
@@ -69,6 +72,7 @@ extension APIClient {
           let objects = paths.compactMap { copies.value[$0]?.objects }
           if objects.count == paths.count { output.yield(objects) }
         }
+        output.finish()
       }
     }
     output.onTermination = { _ in

@@ -7,6 +7,8 @@ public struct ProjectLogs: Sendable {
   /// Each log begins this many lines before its end.
   public var tailLines: Int?
   public var showsTimes = false
+  /// Following goes on when all containers have ended, since more may come.
+  public var awaitsMore = false
   /// Lines before this time, in UTC by RFC 3339, are left out.
   public var sinceTime: String?
   public var prefix: @Sendable (Container) -> String = { "\($0.pod) | " }
@@ -42,7 +44,7 @@ public struct ProjectLogs: Sendable {
             group.addTask { await copy(container, follows: true) }
           }
         }
-        guard containers.allSatisfy(\.isFinished) else { continue }
+        guard !awaitsMore, containers.allSatisfy(\.isFinished) else { continue }
         // A Deployment has no pod for a moment while it replaces one.
         if try await !access.inventory().hasDeployment { return }
       }

@@ -50,7 +50,7 @@ enum Keelson {
       .controllerManager,
       .scheduler,
       .agent,
-      .node,
+      .node, .service, .stack, .secret, .config,
       .proxy,
       .dns,
       .monitor,

@@ -7,8 +7,8 @@ import NodeAgent
 extension Command {
   static let node = Command(
     CommandTable(
-      program: "keelson node", summary: "End a node's pods before its host goes down.",
-      rows: [nodeShutdown, nodeResume]),
+      program: "keelson node", summary: "List, label and drain nodes, or shut one down.",
+      rows: swarmNodeVerbs + [nodeShutdown, nodeResume]),
     name: "node")
 
   private static let nodeShutdown = Command(

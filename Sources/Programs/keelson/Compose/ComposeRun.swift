@@ -70,12 +70,7 @@ struct ComposeRun: Sendable {
   }
 
   func loader() throws -> ProjectLoader {
-    var loader = ProjectLoader(folder: try resolvedFolder("."), environment: environmentVariables())
-    {
-      // A folder named .env is Python's, and holds no variables.
-      guard Files.exists($0), try Files.status($0).kind != .folder else { return nil }
-      return try Files.read($0)
-    }
+    var loader = try ProjectLoader.ofThisProcess()
     loader.files = values.repeated("file")
     loader.environmentFiles = values.repeated("env-file")
     loader.profiles = values.list("profile")

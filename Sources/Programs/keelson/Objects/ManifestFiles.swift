@@ -153,7 +153,7 @@ struct ManifestFiles {
     return found
   }
 
-  private static func standardInput() throws -> Bytes {
+  static func standardInput() throws -> Bytes {
     var all = ByteBuffer()
     while true {
       let part = try StandardStream.input.read(64 << 10)
