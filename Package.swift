@@ -227,8 +227,11 @@ let table = [
 
   Row(
     "AddOnBundles", "AddOns", .pure,
-    ["Base", "IP", "JSON", "Images", "ImageRegistry", "APICalls", "Offers", "Rollouts"]),
-  Row("ImageRegistry", "AddOns", .pure, ["Base", "JSON", "Images"]),
+    [
+      "Base", "IP", "JSON", "Images", "ImageRegistry", "APICalls", "BuildJobs", "Offers",
+      "Rollouts",
+    ]),
+  Row("ImageRegistry", "AddOns", .pure, ["Base", "JSON", "HTTP", "Images"]),
   Row(
     "ImageRegistryServer", "AddOns", .shell,
     [
@@ -243,6 +246,14 @@ let table = [
   Row(
     "FrontDoor", "AddOns", .shell,
     ["Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "APICalls", "APIClient"]),
+
+  Row("Compose", "AddOns", .pure, ["Base", "JSON", "APICalls"]),
+  Row(
+    "ComposeClient", "AddOns", .shell,
+    [
+      "Base", "Linux", "JSON", "HTTP", "Transport", "APICalls", "APIClient", "BuildJobs",
+      "ImageBuilding", "Compose",
+    ]),
 
   Row("UsageReports", "AddOns", .pure, ["Base", "JSON", "Objects", "Tables", "GonePods"]),
   Row(
@@ -260,10 +271,29 @@ let table = [
     "OffersServer", "AddOns", .shell,
     ["Base", "Linux", "HTTP", "EventLoop", "Transport", "APIClient", "FrontDoor", "Offers"]),
 
+  Row("Swarm", "AddOns", .pure, ["Base", "JSON", "Objects", "APICalls", "GoTemplates", "Compose"]),
+  Row(
+    "SwarmClient", "AddOns", .shell,
+    ["JSON", "APICalls", "APIClient", "Compose", "ComposeClient", "Swarm"]),
+
+  Row(
+    "BuildJobs", "AddOns", .pure, ["Base", "JSON", "Regex", "Images", "ImageRegistry", "APICalls"]),
+  Row("Pipelines", "AddOns", .pure, ["Base", "JSON", "APICalls", "BuildJobs"]),
+  Row(
+    "ImageBuilding", "AddOns", .shell,
+    ["Base", "Linux", "JSON", "Images", "APICalls", "APIClient", "BuildJobs"]),
+  Row(
+    "RegistryGateway", "AddOns", .shell,
+    [
+      "Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "Images",
+      "ImageRegistry", "APICalls", "APIClient",
+    ]),
+
   Row("Series", "AddOns", .pure, ["Base", "JSON", "Regex"]),
   Row("PromQL", "AddOns", .pure, ["Base", "Regex", "Series"]),
   Row("QueryAPI", "AddOns", .pure, ["Base", "JSON", "Series", "PromQL"]),
-  Row("Alerting", "AddOns", .pure, ["Base", "JSON", "Regex", "Series", "PromQL"]),
+  Row("GoTemplates", "AddOns", .pure, ["Base", "JSON", "Regex", "Series", "PromQL"]),
+  Row("Alerting", "AddOns", .pure, ["Base", "JSON", "GoTemplates", "Series", "PromQL"]),
   Row("SeriesStorage", "AddOns", .pure, ["Base", "Deflate", "Series"]),
   Row(
     "Scraping", "AddOns", .pure,
@@ -316,8 +346,11 @@ let table = [
       "Rollouts", "Steering",
       "OffersServer",
       "FrontDoor",
-      "SeriesStorage", "Scraping", "TargetDiscovery", "Monitor",
       "MarathonServer",
+      "Compose", "ComposeClient",
+      "SeriesStorage", "Scraping", "TargetDiscovery", "Monitor",
+      "BuildJobs", "Pipelines", "ImageBuilding", "RegistryGateway",
+      "Swarm", "SwarmClient",
       "GonePods", "UsageReports", "Demos",
       "AddOnBundles", "ImageRegistry", "ImageRegistryServer",
     ],
@@ -378,6 +411,7 @@ let tests: [(name: String, imports: [String])] = [
   ("AnnouncingTests", ["Base", "IP", "NetworkRecords", "Balancing", "Announcing"]),
   ("BaseTests", ["Base"]),
   ("BoltTests", ["Base", "Bolt"]),
+  ("BuildJobsTests", ["Base", "BuildJobs"]),
   ("CELTests", ["Base", "JSON", "CEL"]),
   ("ClusterNamesTests", ["Base", "IP", "DNS", "NetworkRecords", "ClusterNames"]),
   (
@@ -394,6 +428,7 @@ let tests: [(name: String, imports: [String])] = [
       "NodeAgent", "API", "APIServer",
     ]
   ),
+  ("ComposeTests", ["Base", "JSON", "APICalls", "Compose"]),
   ("CryptoTests", ["Base", "Linux", "JSON", "Crypto"]),
   ("CustomSchemasTests", ["Base", "JSON", "CEL", "Objects", "CustomSchemas"]),
   ("DNSTests", ["Base", "IP", "DNS"]),
@@ -405,7 +440,7 @@ let tests: [(name: String, imports: [String])] = [
   ("HTTPTests", ["Base", "HTTP"]),
   ("HostsTests", ["Base", "IP", "JSON", "Hosts"]),
   ("IPTests", ["IP"]),
-  ("ImageRegistryTests", ["Base", "Images", "ImageRegistry"]),
+  ("ImageRegistryTests", ["Base", "JSON", "HTTP", "Images", "ImageRegistry"]),
   ("ImagesTests", ["Base", "HTTP", "Images"]),
   ("InformersTests", ["Base", "EtcdAPI", "Informers"]),
   (
@@ -428,6 +463,7 @@ let tests: [(name: String, imports: [String])] = [
   ("ObjectsTests", ["Base", "JSON", "Protobuf", "Objects"]),
   ("OffersTests", ["Base", "JSON", "APICalls", "Offers"]),
   ("PKITests", ["Base", "PKI"]),
+  ("PipelinesTests", ["Base", "JSON", "APICalls", "BuildJobs", "Pipelines"]),
   ("PodStreamsTests", ["Base", "JSON", "HTTP", "WebSocket", "SPDY", "Node", "PodStreams"]),
   (
     "PolicyTableTests",
@@ -437,7 +473,7 @@ let tests: [(name: String, imports: [String])] = [
     ]
   ),
   ("PromQLTests", ["Base", "Series", "PromQL"]),
-  ("PrometheusTests", ["Base", "JSON", "Series", "PromQL", "QueryAPI", "Alerting"]),
+  ("PrometheusTests", ["Base", "JSON", "Series", "PromQL", "QueryAPI", "GoTemplates", "Alerting"]),
   ("ProtobufTests", ["Base", "Protobuf"]),
   ("QueryAPITests", ["Base", "Series", "PromQL", "QueryAPI"]),
   ("RaftTests", ["Base", "Raft"]),
@@ -471,6 +507,7 @@ let tests: [(name: String, imports: [String])] = [
     "StoreServerTests",
     ["Base", "Linux", "Crypto", "EventLoop", "EtcdAPI", "KVStore", "Member", "StoreServer"]
   ),
+  ("SwarmTests", ["Base", "JSON", "APICalls", "Compose", "Swarm"]),
   ("TargetDiscoveryTests", ["Base", "IP", "JSON", "Series", "Scraping", "TargetDiscovery"]),
   ("TidyTests", []),
   ("TransportTests", ["Base", "Linux", "HTTP", "Crypto", "EventLoop", "Transport"]),

@@ -14,6 +14,10 @@ public struct AddOn: Sendable {
   /// The add-on's process listens at this port, or at a free one if this one is taken.
   public var preferredPort: UInt16?
   public var withdrawal: Withdrawal?
+  /// These add-ons are enabled first, and cannot be disabled before this one.
+  public var prerequisites: [AddOn] = []
+  /// The add-on makes these objects in users' namespaces as it works. They go when it is disabled.
+  public var offspring: [FollowedCollection] = []
   /// Says what the add-on consists of in one cluster.
   public let bundle: @Sendable (AddOnContext) -> AddOnBundle
 
@@ -29,7 +33,9 @@ public struct AddOn: Sendable {
     public let package: String
   }
 
-  public static let all: [AddOn] = [.marathon, .monitoring, .offers, .registry, .rollouts]
+  public static let all: [AddOn] = [
+    .marathon, .monitoring, .offers, .pipelines, .registry, .rollouts,
+  ]
 
   /// Every object that an add-on has made carries this label, with the add-on's name as its value.
   public static let label = "keelson.dev/addon"

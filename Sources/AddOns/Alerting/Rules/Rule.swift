@@ -1,4 +1,5 @@
 import Base
+import GoTemplates
 import PromQL
 import Series
 
@@ -47,7 +48,7 @@ struct Rule: Sendable {
     }
     var compiled = Compiled(
       query: try rule["expr"].parsed { try Query($0) },
-      link: TemplateFunction.tableLink(to: rule["expr"].text),
+      link: Template.tableLink(to: rule["expr"].text),
       forMilliseconds: try rule["for"].milliseconds() ?? 0,
       keepFiringMilliseconds: try rule["keep_firing_for"].milliseconds() ?? 0)
     guard [.scalar, .vector].contains(compiled.query.type) else {

@@ -1,4 +1,5 @@
 import Base
+import JSON
 import PromQL
 import Regex
 
@@ -16,7 +17,7 @@ struct TemplateFunction: Sendable {
     case first(isTrue: Bool)
   }
 
-  static let named = ofGo.merging(ofPrometheus) { first, _ in first }
+  static let named = ofGo.merging(ofPrometheus) { $1 }.merging(ofDocker) { $1 }
 
   private static let argumentsMax = 100
 
@@ -63,14 +64,23 @@ struct TemplateFunction: Sendable {
       .text(try replacing($0[0].asText(), with: $0[1].asText(), in: $0[2].asText()))
     },
     "graphLink": ofText { "/graph?g0.expr=\(queryEscaped($0))&g0.tab=0" },
-    "tableLink": ofText(tableLink),
+    "tableLink": ofText(Template.tableLink),
     "externalURL": TemplateFunction(argumentCounts: 0...0, body: .externalURL),
   ]
 
-  /// Returns the path at which the monitor shows the present value of a query.
-  static func tableLink(to query: String) -> String {
-    "/graph?g0.expr=\(queryEscaped(query))&g0.tab=1"
-  }
+  private static let ofDocker: [String: TemplateFunction] = [
+    "json": taking(1) { .text($0[0].asJSON.text()) },
+    "join": taking(2) {
+      .text(try $0[0].elements().map(\.element.description).joined(separator: $0[1].asText()))
+    },
+    "split": taking(2) {
+      let parts = try $0[0].asText().split(
+        separator: $0[1].asText(), omittingEmptySubsequences: false)
+      return .list(parts.map { .text(String($0)) })
+    },
+    "upper": ofText { $0.uppercased() },
+    "lower": ofText { $0.lowercased() },
+  ]
 
   private static func taking(_ count: Int, _ body: @escaping Plain) -> TemplateFunction {
     TemplateFunction(argumentCounts: count...count, body: .plain(body))
@@ -127,7 +137,7 @@ struct TemplateFunction: Sendable {
     return try CapturingPattern(pattern).replacingMatches(in: text, with: template)
   }
 
-  private static func queryEscaped(_ text: String) -> String {
+  static func queryEscaped(_ text: String) -> String {
     text.utf8.map { byte in
       let character = Character(Unicode.Scalar(byte))
       let isKept = character.isLetter || character.isNumber || "-_.~".contains(character)
