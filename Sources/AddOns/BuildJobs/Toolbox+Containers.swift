@@ -64,7 +64,8 @@ extension Toolbox {
 
   /// The token is read anew for the push, since a long build outlasts it. Docker's format keeps
   /// `SHELL` and `ONBUILD`, which OCI's lacks. `--link` is a hint for BuildKit's cache, which
-  /// Debian 12's buildah would refuse.
+  /// Debian 12's buildah would refuse. On a base without a history, buildah would write one that is
+  /// too short, and nothing could be built on the result.
   private static let buildScript = #"""
     cd "$FOLDER"
     [ -f "$DOCKERFILE" ] || { echo "there is no $DOCKERFILE in $PWD"; exit 1; }
@@ -82,7 +83,8 @@ extension Toolbox {
       printf '{"auths": {"\#(gateway)": {"auth": "%s"}}}' "$login" >$REGISTRY_AUTH_FILE
       buildah --root /layers --storage-driver vfs "$@" 2>&1
     }
-    run_buildah build --isolation chroot --format docker --file "$DOCKERFILE" --tag built "$@" .
+    run_buildah build --isolation chroot --format docker --omit-history \
+      --file "$DOCKERFILE" --tag built "$@" .
     run_buildah push --quiet --retry 10 --digestfile /tmp/digest \
       built "\#(gateway)/$REPOSITORY:$TAG"
     printf %s "\#(ClusterRegistry.name)/$REPOSITORY@$(cat /tmp/digest)" >$RESULT

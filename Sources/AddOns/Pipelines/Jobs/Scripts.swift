@@ -73,7 +73,7 @@ enum Scripts {
     """#
 
   private static let curl =
-    "curl --silent --show-error --fail --max-time 30 --retry 6 --retry-connrefused"
+    "curl --silent --show-error --fail --max-time 30 --retry 6 --retry-all-errors"
 
   /// Tags an image by storing its manifest again under each tag.
   static let deliver = #"""
