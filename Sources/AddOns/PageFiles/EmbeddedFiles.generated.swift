@@ -886,6 +886,7 @@ export const KINDS = new Map([
   ["NetworkPolicy", { group: "networking.k8s.io", plural: "networkpolicies" }],
   ["Node", { group: "", plural: "nodes", isClusterWide: true }],
   ["PersistentVolumeClaim", { group: "", plural: "persistentvolumeclaims" }],
+  ["Pipeline", { group: "keelson.dev", plural: "pipelines" }],
   ["Pod", { group: "", plural: "pods" }],
   ["ReplicaSet", { group: "apps", plural: "replicasets" }],
   ["ReplicationController", { group: "", plural: "replicationcontrollers" }],
@@ -3035,6 +3036,13 @@ input, select, .button {
 .trouble header { display: flex; flex-direction: column; align-items: start; gap: 3px; }
 .trouble h2 { max-width: 100%; }
 
+/* Pipelines */
+
+.pipeline { display: grid; grid-template-columns: 100%; gap: 10px; padding: 14px 16px; }
+.pipeline p, .pipeline pre { overflow-wrap: anywhere; white-space: pre-wrap; }
+.stages { display: grid; grid-template-columns: repeat(auto-fit, minmax(120px, 1fr)); gap: 10px; }
+.stages > div { display: grid; gap: 3px; }
+
 /* Metrics */
 
 .alert { display: grid; grid-template-columns: 66px 1fr auto; align-items: baseline; gap: 12px; }
@@ -3159,6 +3167,7 @@ function timeLeft(milliseconds) {
 import { certificatesView } from "./certificates.js";
 import { logsView } from "./logs.js";
 import { metricsView } from "./metrics.js";
+import { pipelinesView } from "./pipelines.js";
 import { podsView } from "./pods.js";
 import { rolloutsView } from "./rollouts.js";
 import { storeView } from "./store.js";
@@ -3167,6 +3176,7 @@ import { whyView } from "./why.js";
 
 export const VIEWS = [
   topologyView, podsView, rolloutsView, logsView, whyView, metricsView, storeView, certificatesView,
+  pipelinesView,
 ];
 
 """##,
@@ -3395,6 +3405,65 @@ function chartPanel([title, query, write], seconds) {
   const source = reading(`${seconds} ${query}`, { seconds: step, ask });
   return h("section.card.panel", { key: title },
     h("h3", {}, title), placeholder(source) ?? chart(source.value, write));
+}
+
+"""##,
+  "/page/views/pipelines.js": ##"""
+// Shows each pipeline's newest release, stage by stage.
+
+import { h } from "../core/dom.js";
+import { passesFilter } from "../core/route.js";
+import { duration } from "../model/numbers.js";
+import { qualifiedName } from "../model/objects.js";
+import { badge, heading, meter, nothing, notice, omitted, placeholder } from "../parts/widgets.js";
+import { watch } from "../sources/watch.js";
+
+const SHOWN_MAX = 100;
+const TONES = { Running: "wait", AwaitingApproval: "wait", Succeeded: "good", Failed: "bad" };
+
+export const pipelinesView = {
+  id: "pipelines",
+  title: "Pipelines",
+  icon: "M2 7.5h5v5H2zM13 7.5h5v5h-5zM7 10h6",
+  draw() {
+    return [
+      heading("Pipelines", "The way of the newest commit, from its build to its deployment."),
+      content(watch("Pipeline")),
+    ];
+  },
+};
+
+function content(source) {
+  if (source.error?.status === 404) {
+    return notice("Pipelines are off", "They are an add-on.", "keelson addon enable pipelines");
+  }
+  if (!source.isLoaded) return placeholder(source);
+  const found = source.items.filter((pipeline) => {
+    return passesFilter(qualifiedName(pipeline), pipeline.status?.phase);
+  });
+  if (found.length === 0) return nothing("pipelines", "keelson help pipelines");
+  return [found.slice(0, SHOWN_MAX).map(card), omitted(found.length - SHOWN_MAX)];
+}
+
+function card(pipeline) {
+  const { release, phase = "Pending", commit, stages = [], message, lastLines } =
+    pipeline.status ?? {};
+  return h("section.pipeline.card", { key: pipeline.metadata.uid },
+    h("header.row", {},
+      h("h2", {}, qualifiedName(pipeline)),
+      badge({ tone: TONES[phase], word: phase }),
+      h("span.muted", {}, release)),
+    commit && h("p", {}, `${commit.id.slice(0, 12)} by ${commit.author}: ${commit.subject}`),
+    h("div.stages", {}, stages.map(stage)),
+    h("p.muted", {}, message),
+    lastLines && h("pre", {}, lastLines));
+}
+
+function stage({ name, phase, startTime, endTime }) {
+  const end = endTime ? Date.parse(endTime) : Date.now();
+  const note = startTime ? `${phase}, ${duration(end - Date.parse(startTime))}` : "Not begun";
+  return h("div", { key: name },
+    meter(startTime ? 1 : 0, TONES[phase]), h("strong", {}, name), h("small.muted", {}, note));
 }
 
 """##,

@@ -13,6 +13,7 @@ export const KINDS = new Map([
   ["NetworkPolicy", { group: "networking.k8s.io", plural: "networkpolicies" }],
   ["Node", { group: "", plural: "nodes", isClusterWide: true }],
   ["PersistentVolumeClaim", { group: "", plural: "persistentvolumeclaims" }],
+  ["Pipeline", { group: "keelson.dev", plural: "pipelines" }],
   ["Pod", { group: "", plural: "pods" }],
   ["ReplicaSet", { group: "apps", plural: "replicasets" }],
   ["ReplicationController", { group: "", plural: "replicationcontrollers" }],

@@ -6,6 +6,7 @@
 import { certificatesView } from "./certificates.js";
 import { logsView } from "./logs.js";
 import { metricsView } from "./metrics.js";
+import { pipelinesView } from "./pipelines.js";
 import { podsView } from "./pods.js";
 import { rolloutsView } from "./rollouts.js";
 import { storeView } from "./store.js";
@@ -14,4 +15,5 @@ import { whyView } from "./why.js";
 
 export const VIEWS = [
   topologyView, podsView, rolloutsView, logsView, whyView, metricsView, storeView, certificatesView,
+  pipelinesView,
 ];
