@@ -49,6 +49,15 @@ import Testing
     #expect(world.image == "old")
   }
 
+  @Test func `a Deployment that a Rollout owns is left alone`() {
+    var world = PipelineWorld()
+    world.change(.deployments, "web", ["metadata": ["ownerReferences": [["kind": "Rollout"]]]])
+    world.push("c1")
+    world.deliver("web-1")
+    #expect(world.releases[0].status.message?.hasSuffix("set deploy.kind to Rollout") == true)
+    #expect(world.image == "old")
+  }
+
   @Test func `a mended version overtakes a rollout that is stuck`() {
     var world = PipelineWorld()
     for number in 1...2 {

@@ -100,6 +100,9 @@ struct ReleasePlan {
     guard let workload = view.object(of: collection, named: address.name).map(Workload.init) else {
       return .running(waitingFor: "there is no \(address) yet")
     }
+    if let kind = workload.leadingKind {
+      return .failed(reason: "\(address) follows a \(kind); set deploy.kind to \(kind)")
+    }
     let names = workload.containerNames
     let container = target["container"]?.string ?? (names.count == 1 ? names[0] : "")
     guard let present = workload.image(of: container), let image = release.status.image else {

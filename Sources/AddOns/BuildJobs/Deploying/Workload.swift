@@ -8,6 +8,14 @@ public struct Workload: Sendable {
     self.object = object
   }
 
+  /// A canary has both a Deployment and a Rollout. This is the kind of the one that the user wrote,
+  /// if that is the other one.
+  public var leadingKind: String? {
+    if containers.isEmpty { return "Deployment" }
+    let owners = object.at("metadata", "ownerReferences").elements
+    return owners.contains { $0["kind"] == "Rollout" } ? "Rollout" : nil
+  }
+
   public var containerNames: [String] { containers.compactMap { $0["name"]?.string } }
 
   public func image(of container: String) -> String? {
