@@ -49,6 +49,7 @@ def mount(entry):
 def essence(service):
     """Returns a service without the differences of mere notation."""
     notations = {
+        "deploy": lambda deploy: json.loads(json.dumps(deploy), parse_float=str),
         "ports": lambda ports: sorted(map(port, ports)),
         "volumes": lambda mounts: sorted(map(mount, mounts)),
         "networks": lambda networks: {name: value or {} for name, value in networks.items()},
@@ -57,6 +58,7 @@ def essence(service):
             name: value.get("condition", "service_started") for name, value in others.items()},
     }
     kept = {key: value for key, value in service.items() if value != {}}
+    kept.setdefault("network_mode", "bridge")
     return {key: notations[key](value) if key in notations else value
             for key, value in kept.items()}
 

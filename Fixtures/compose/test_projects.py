@@ -26,7 +26,7 @@ SHOP = """
         <<: *quick
         command: sh -c 'cat /data/log && exec httpd -f -p 8000 -h /site'
         user: www-data
-        ports: ["${PORT}:8000"]
+        ports: ["${PORT}:8000", "127.0.0.1:18079:8000"]
         volumes: ["./site:/site:ro", "data:/data"]
         environment: {PRICE: "$$$$5 $$(HOME)"}
         secrets: [api_key]
@@ -51,6 +51,7 @@ class Projects(ProjectCase):
         self.write("site/index.html", "welcome")
         table = self.compose("up", "--wait").stdout
         self.assertEqual(page("127.0.0.1:18080"), "welcome")
+        self.assertEqual(page("127.0.0.1:18079"), "welcome")
         self.assertIn("nginx-ok", page(re.search(r"(\S+)->80/tcp", table)[1]))
         self.assertRegex(self.compose("logs", "web").stdout, r"^web-\S+ \| rows\n$")
         script = "echo $PRICE $(id -u) $(cat /run/secrets/api_key) $(wget -qO- store:5432)"

@@ -53,11 +53,33 @@ public struct ProjectClient: Sendable {
 
   /// With `isTrial` the server only says whether it would take the object.
   public func apply(_ object: JSONValue, isTrial: Bool = false) async throws(APIFailure) {
-    guard let address = ObjectAddress(of: object) else { preconditionFailure("a nameless object") }
-    let write = APIWrite.apply(address, [:], manager: "keelson-compose")
+    let write = APIWrite.apply(object.address, [:], manager: "keelson-compose")
     let answer = try await client.send(
       "PATCH", write.path + (isTrial ? "&dryRun=All" : ""), contentType: write.contentType,
       body: Bytes(object.text()))
     _ = try JSONValue(answer: answer.body, status: Int(answer.status.rawValue))
+  }
+
+  /// Creates the workload, or replaces a Deployment. Applying would refuse a container's port that
+  /// is published twice.
+  func write(workload: JSONValue) async throws(APIFailure) {
+    let address = workload.address
+    do {
+      try await client.create(workload, in: address.collectionPath)
+    } catch {
+      guard error.status == 409 else { throw error }
+      if address.kind == "Job" { return }
+      let answer = try await client.send(
+        "PUT", address.path, contentType: "application/json", body: Bytes(workload.text()))
+      _ = try JSONValue(answer: answer.body, status: Int(answer.status.rawValue))
+    }
+  }
+}
+
+extension JSONValue {
+  /// Every object of a `Translation` has an address.
+  var address: ObjectAddress {
+    guard let address = ObjectAddress(of: self) else { preconditionFailure("a nameless object") }
+    return address
   }
 }

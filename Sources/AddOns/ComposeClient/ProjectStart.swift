@@ -46,11 +46,11 @@ public struct ProjectStart: Sendable {
 
   /// Asks the server before anything that runs is touched.
   private func check(_ service: Service) async throws(Finding) {
-    // Under its own name, a changed Job would be refused for the change alone.
+    // Its own name may be taken by the version that runs.
     let renamed: JSONValue = ["metadata": ["name": "compose-trial"]]
     let trial = JSONMergePatch.apply(renamed, to: translation.workload(of: service))
     do {
-      try await access.apply(trial, isTrial: true)
+      try await access.client.create(trial, in: trial.address.collectionPath + "?dryRun=All")
     } catch {
       throw service.field.refusal("\(error)".replacing("compose-trial", with: service.objectName))
     }
@@ -83,7 +83,7 @@ public struct ProjectStart: Sendable {
         access.tell("warning: \(finding)")
       }
     }
-    try await access.apply(translation.workload(of: service))
+    try await access.write(workload: translation.workload(of: service))
     try await reach(.started, of: service)
   }
 
@@ -107,16 +107,15 @@ public struct ProjectStart: Sendable {
   private func seedVolumes(of service: Service) async throws {
     let mounts = inventory.unseededMounts(of: service)
     let pod = translation.seedPod(of: service, for: mounts)
-    guard !mounts.isEmpty, let address = ObjectAddress(of: pod) else { return }
+    if mounts.isEmpty { return }
     access.tell("\(service.name) prepares its volumes")
     try await access.apply(pod)
     var seeder = Container(pod: pod)
-    _ = try await access.client.wait(for: address.watchPath, within: access.timeout) { pods in
+    _ = try await access.client.wait(for: pod.address.watchPath, within: access.timeout) { pods in
       seeder = Container(pod: pods.first ?? pod)
-      if case .stuck = seeder.state { return true }
-      return seeder.isFinished
+      return seeder.isStuck || seeder.isFinished
     }
-    try await access.remove([address])
+    try await access.remove([pod.address])
     guard seeder.isFinished else {
       throw service.field.refusal("not started: \(seeder.statusText)")
     }

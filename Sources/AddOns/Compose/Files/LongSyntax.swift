@@ -37,6 +37,12 @@ struct LongSyntax {
       if let build = service["build"], let file = service["dockerfile"] {
         service["build"] = build.with(["context": build.json, "dockerfile": file.json])
       }
+      // Either of these takes the place of the other one in a service that is extended.
+      for (key, other) in [("image", "build"), ("build", "image")] where service[other] == nil {
+        guard var reset = service[key]?.with(.null) else { continue }
+        reset.replaces = true
+        service[other] = reset
+      }
       for (key, newKey) in [("log_driver", "driver"), ("log_opt", "options")] {
         guard let value = service[key] else { continue }
         service["logging"] = service["logging"] ?? value.with([:])

@@ -8,7 +8,7 @@ extension ProjectLoader {
 
   /// Lays the files over each other. The relative paths of all of them start at `base`.
   mutating func merge(_ paths: [String], base: String, depth: Int) throws(Finding) -> Field {
-    var merged = Field([:], name: "the file") { _ in shown(paths.first ?? base) }
+    var merged = Field([:], name: "the file") { _ in "\(shown(paths.first ?? base)):1" }
     for path in paths {
       let written = try document(at: path, base: base)
       var layer = written

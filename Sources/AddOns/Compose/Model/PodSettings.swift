@@ -73,10 +73,10 @@ struct PodSettings {
   private mutating func readNames(_ service: Field) throws(Finding) {
     if pod["hostNetwork"] == true {
       pod["dnsPolicy"] = "ClusterFirstWithHostNet"
-    } else if let name = try service["hostname"]?.text(), !name.isEmpty {
-      let labels = name.split(separator: ".").map { ObjectName.label(String($0)) }
-      pod[labels.count > 1 ? "hostnameOverride" : "hostname"] = .string(
-        labels.joined(separator: "."))
+    } else if let field = service["hostname"], field.json != "" {
+      let name = ObjectName.label(try field.text().cut(at: ".").head)
+      pod["hostname"] = .string(name)
+      if try name != field.text() { findings.append(field.warning("a pod can only be \(name)")) }
     }
     if let servers = service["dns"] {
       findings.append(servers.warning("has no effect: the cluster's name server asks the host's"))

@@ -61,6 +61,10 @@ public struct Container: Hashable, Sendable {
     cause["message"]?.string ?? cause["reason"]?.string ?? "Pending"
   }
 
+  public var isStuck: Bool {
+    if case .stuck = state { true } else { false }
+  }
+
   public var hasRun: Bool {
     switch state {
     case .running, .exited: true

@@ -61,17 +61,21 @@ public struct Inventory: Sendable {
   }
 
   /// Returns what must go before the services start: their objects that are no longer wanted, Jobs
-  /// that have changed or ended, and the seeding pods of an interrupted run.
+  /// that have changed or ended, stuck workloads, and the seeding pods of an interrupted run.
   public func stale(for translation: Translation, recreating: Bool) -> [ObjectAddress] {
     let services = Set(translation.project.services.map(\.objectName))
+    let pods = objects.filter { $0.key.kind == "Pod" }.map { Container(pod: $0.value) }
+    let containers = Dictionary(grouping: pods, by: \.service)
     let wanted = Dictionary(translation.objects.map { (ObjectAddress(of: $0), $0) }) { $1 }
     return owned { address, found in
       guard let service = found.label(Mark.service) else { return address.kind == "Pod" }
       guard services.contains(service) else { return false }
       guard let new = wanted[address] else { return true }
-      guard address.kind == "Job" else { return recreating && address.kind == "Deployment" }
-      let isActive = containers.contains { $0.service == service && !$0.isFinished }
-      return recreating || !isActive || new.label(Mark.version) != found.label(Mark.version)
+      guard ["Deployment", "Job"].contains(address.kind) else { return false }
+      let own = containers[service] ?? []
+      if recreating || own.contains(where: \.isStuck) { return true }
+      guard address.kind == "Job" else { return false }
+      return own.allSatisfy(\.isFinished) || new.label(Mark.version) != found.label(Mark.version)
     }
   }
 
@@ -100,10 +104,6 @@ public struct Inventory: Sendable {
 
   public func claim(of volume: Volume) -> ObjectAddress {
     ObjectAddress("v1", Self.claimKind, namespace: project, name: volume.claimName)
-  }
-
-  private var containers: [Container] {
-    objects.filter { $0.key.kind == "Pod" }.map { Container(pod: $0.value) }
   }
 
   /// The pods of a workload are left out, since they go with it.
