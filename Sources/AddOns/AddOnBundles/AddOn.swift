@@ -13,11 +13,9 @@ public struct AddOn: Sendable {
   public var packedPrograms: [PackedProgram] = []
   /// The add-on's process listens at this port, or at a free one if this one is taken.
   public var preferredPort: UInt16?
-  public var withdrawal: Withdrawal?
   /// These add-ons are enabled first, and cannot be disabled before this one.
   public var prerequisites: [AddOn] = []
-  /// The add-on makes these objects in users' namespaces as it works. They go when it is disabled.
-  public var offspring: [FollowedCollection] = []
+  public var withdrawal: Withdrawal?
   /// Says what the add-on consists of in one cluster.
   public let bundle: @Sendable (AddOnContext) -> AddOnBundle
 
@@ -25,6 +23,13 @@ public struct AddOn: Sendable {
   public struct Withdrawal: Sendable {
     public let collections: [FollowedCollection]
     public let writes: @Sendable (ObjectCache) -> [APIWrite]
+
+    /// Deletes the objects that the add-on has made in users' namespaces.
+    static func deleting(_ collection: FollowedCollection) -> Withdrawal {
+      Withdrawal(collections: [collection]) {
+        $0.objects(of: collection).compactMap(ObjectAddress.init).map(APIWrite.delete)
+      }
+    }
   }
 
   /// A program of the host, and the Debian package that has it.

@@ -1,3 +1,4 @@
+import APICalls
 import ImageRegistry
 public import JSON
 
@@ -52,7 +53,7 @@ public struct StepJob: Sendable {
   }
 
   private func deadline(plus seconds: Int64) -> JSONValue {
-    timeoutSeconds.map { JSONValue(integer: $0 + seconds) } ?? .null
+    timeoutSeconds.map { .whole($0 + seconds) } ?? .null
   }
 
   private func pod(on nodes: [String]) -> JSONValue {

@@ -1,3 +1,4 @@
+import APICalls
 import Images
 public import JSON
 

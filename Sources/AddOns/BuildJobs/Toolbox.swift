@@ -38,7 +38,7 @@ public struct Toolbox: Hashable, Sendable {
     Self.address.object([
       "data": [
         "format": "1", "image": .string(image), "nodes": .string(nodes.joined(separator: ",")),
-        "mirror": JSONValue(orNull: mirror),
+        "mirror": .text(mirror),
       ]
     ])
   }

@@ -1,3 +1,4 @@
+import APICalls
 public import JSON
 import Objects
 

@@ -1,3 +1,4 @@
+import APICalls
 import JSON
 import Objects
 
@@ -48,8 +49,6 @@ extension [SeenPod] {
 }
 
 extension JSONValue {
-  var name: String { self["metadata"]?["name"]?.string ?? "" }
-
   func condition(_ type: String, is status: String) -> JSONValue? {
     self["status"]?["conditions"]?.array?.first {
       $0["type"]?.string == type && $0["status"]?.string == status

@@ -1,28 +1,15 @@
+import APICalls
 import Base
 import JSON
 
 /// Short ways to write JSON. A missing value becomes null, which `canonical` leaves out.
 extension JSONValue {
-  static func whole(_ number: Int?) -> JSONValue {
-    number.map { .number(JSONNumber(Int64($0))) } ?? .null
-  }
-
   static func real(_ number: Double) -> JSONValue {
     if let exact = Int(exactly: number) { return .whole(exact) }
     return JSONNumber(number).map(JSONValue.number) ?? .null
   }
 
-  static func text(_ value: (some CustomStringConvertible)?) -> JSONValue {
-    value.map { .string($0.description) } ?? .null
-  }
-
-  static func texts(_ values: [some CustomStringConvertible]) -> JSONValue {
-    .array(values.map { .string($0.description) })
-  }
-
   static func time(_ time: WallTime?) -> JSONValue { .text(time?.marathonText) }
-
-  var time: WallTime? { string.flatMap { WallTime(rfc3339: $0) } }
 
   /// Returns the elements of the named member, or none if it is no array.
   func list(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }

@@ -106,11 +106,11 @@ struct PipelinePlan {
     let message = problem.map { "cannot watch the repository: \($0)" } ?? shown?.status.message
     return (shown?.status.json ?? .null).merging([
       "observedGeneration": pipeline.object.at("metadata", "generation"),
-      "release": JSONValue(orNull: shown?.name), "message": JSONValue(orNull: message),
-      "lastNumber": JSONValue(integer: pipeline.lastNumber(of: releases)),
+      "release": .text(shown?.name), "message": .text(message),
+      "lastNumber": .whole(pipeline.lastNumber(of: releases)),
       "watch": [
-        "round": JSONValue(integer: watch.round), "commit": JSONValue(orNull: watch.commit),
-        "failure": JSONValue(orNull: watch.failure),
+        "round": .whole(watch.round), "commit": .text(watch.commit),
+        "failure": .text(watch.failure),
       ],
     ])
   }

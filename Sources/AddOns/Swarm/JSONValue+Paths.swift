@@ -25,19 +25,12 @@ extension JSONValue {
   /// This is a text as it is, a number in digits, and nothing for null.
   var plainText: String { isNull ? "" : string ?? text() }
   var integer: Int { Int(plainText) ?? 0 }
-  var elements: [JSONValue] { array ?? [] }
 
   var entries: [String: String] {
     Dictionary((object?.members ?? []).map { ($0.name, $0.value.plainText) }) { $1 }
   }
 
-  var objectName: String { self[at: "metadata.name"].plainText }
-  var objectNamespace: String { self[at: "metadata.namespace"].plainText }
   var objectLabels: [String: String] { self[at: "metadata.labels"].entries }
-
-  func condition(_ type: JSONValue) -> JSONValue {
-    self[at: "status.conditions"].elements.first { $0[at: "type"] == type } ?? .null
-  }
 
   /// This is the object's `SwarmMark.record`, or null if that cannot be read.
   var record: JSONValue {

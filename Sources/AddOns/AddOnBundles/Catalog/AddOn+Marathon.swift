@@ -24,11 +24,11 @@ private struct MarathonBundle: SchemaParts {
     let door = FrontDoorParts(addOn: "marathon", context: context)
     let objects = [
       [ObjectAddress("v1", "Namespace", name: namespace).object(), Self.deployment.definition],
-      door.objects, AddOn.rights(of: "marathon", in: namespace, processRules),
-      account("viewer", [deployments(["get", "list", "watch"])]),
-      account(
-        "operator",
-        [deployments(["get", "list", "watch", "create"]), rule("", ["pods"], ["create"])]),
+      door.objects, RBAC.rights(of: "marathon", in: namespace, processRules),
+      RBAC.account("viewer", in: namespace, [deployments(["get", "list", "watch"])]),
+      RBAC.account(
+        "operator", in: namespace,
+        [deployments(["get", "list", "watch", "create"]), RBAC.rule("", ["pods"], ["create"])]),
     ]
     return AddOnBundle(
       objects: objects.flatMap(\.self),
@@ -44,9 +44,6 @@ private struct MarathonBundle: SchemaParts {
   }
 
   private static var deployment: CustomKind {
-    func column(_ name: JSONValue, _ path: JSONValue) -> JSONValue {
-      ["name": name, "type": "string", "jsonPath": path]
-    }
     let spec: JSONValue = [
       "version": text, "user": text, "address": text, "method": text, "path": text,
       "apps": list(of: object(["id": text, "taskVersion": text, "definition": openObject()])),
@@ -68,34 +65,14 @@ private struct MarathonBundle: SchemaParts {
     let keeping: JSONValue = ["list", "watch", "create", "patch", "delete"]
     return [
       deployments(["list", "watch", "create", "delete"]),
-      rule("keelson.dev", ["marathondeployments/status"], ["update"]),
-      rule("apps", ["deployments"], keeping),
-      rule("", ["services", "persistentvolumeclaims"], keeping),
-      rule("", ["pods"], ["list", "watch", "patch", "delete"]),
-    ]
-  }
-
-  /// Returns a role, and a service account of the same name that has it.
-  private func account(_ name: String, _ rules: JSONValue) -> [JSONValue] {
-    let group = "rbac.authorization.k8s.io"
-    return [
-      ObjectAddress("v1", "ServiceAccount", namespace: namespace, name: name).object(),
-      ObjectAddress(group + "/v1", "Role", namespace: namespace, name: name).object(["rules": rules]
-      ),
-      ObjectAddress(group + "/v1", "RoleBinding", namespace: namespace, name: name).object([
-        "roleRef": ["apiGroup": .string(group), "kind": "Role", "name": .string(name)],
-        "subjects": [
-          ["kind": "ServiceAccount", "namespace": .string(namespace), "name": .string(name)]
-        ],
-      ]),
+      RBAC.rule("keelson.dev", ["marathondeployments/status"], ["update"]),
+      RBAC.rule("apps", ["deployments"], keeping),
+      RBAC.rule("", ["services", "persistentvolumeclaims"], keeping),
+      RBAC.rule("", ["pods"], ["list", "watch", "patch", "delete"]),
     ]
   }
 
   private func deployments(_ verbs: JSONValue) -> JSONValue {
-    rule("keelson.dev", ["marathondeployments"], verbs)
-  }
-
-  private func rule(_ group: JSONValue, _ resources: JSONValue, _ verbs: JSONValue) -> JSONValue {
-    ["apiGroups": [group], "resources": resources, "verbs": verbs]
+    RBAC.rule("keelson.dev", ["marathondeployments"], verbs)
   }
 }

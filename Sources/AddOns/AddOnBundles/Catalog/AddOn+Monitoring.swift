@@ -113,7 +113,7 @@ private struct MonitoringBundle {
     ]
     let reader = ObjectAddress(
       "rbac.authorization.k8s.io/v1", "Role", namespace: namespace, name: "metrics-reader")
-    return AddOn.rights(of: "monitoring", rules) + [reader.object(["rules": [reading]])]
+    return RBAC.rights(of: "monitoring", rules) + [reader.object(["rules": [reading]])]
   }
 
   private var rules: JSONValue {

@@ -27,6 +27,7 @@ private struct OffersBundle {
   var bundle: AddOnBundle {
     let door = FrontDoorParts(addOn: "offers", context: context)
     let namespaces = [own, tasks].map { ObjectAddress("v1", "Namespace", name: $0).object() }
+    let account = RBAC.account("framework", in: tasks, [podRule])
     return AddOnBundle(
       objects: namespaces + priorityClasses + door.objects + rights + account,
       process: AddOnProcess(
@@ -60,22 +61,8 @@ private struct OffersBundle {
       "apiGroups": [""], "resources": ["configmaps"],
       "verbs": ["list", "watch", "create", "patch", "delete"],
     ]
-    return AddOn.rights(of: "offers", [reading])
-      + AddOn.rights(of: "offers", in: own, [podRule, records])
-      + AddOn.rights(of: "offers", in: tasks, [podRule])
-  }
-
-  /// The tokens of this service account have the rights that a framework needs.
-  private var account: [JSONValue] {
-    let group = "rbac.authorization.k8s.io"
-    return [
-      ObjectAddress("v1", "ServiceAccount", namespace: tasks, name: "framework").object(),
-      ObjectAddress(group + "/v1", "Role", namespace: tasks, name: "framework")
-        .object(["rules": [podRule]]),
-      ObjectAddress(group + "/v1", "RoleBinding", namespace: tasks, name: "framework").object([
-        "roleRef": ["apiGroup": .string(group), "kind": "Role", "name": "framework"],
-        "subjects": [["kind": "ServiceAccount", "namespace": .string(tasks), "name": "framework"]],
-      ]),
-    ]
+    return RBAC.rights(of: "offers", [reading])
+      + RBAC.rights(of: "offers", in: own, [podRule, records])
+      + RBAC.rights(of: "offers", in: tasks, [podRule])
   }
 }

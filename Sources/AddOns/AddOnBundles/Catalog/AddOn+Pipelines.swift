@@ -20,7 +20,7 @@ extension AddOn {
       PackedProgram(name: "/usr/lib/git-core/git-remote-https", package: "git"),
     ],
     preferredPort: 5443, prerequisites: [.registry],
-    offspring: [FollowedCollection("batch/v1", "Job", label: Toolbox.label)]
+    withdrawal: .deleting(FollowedCollection("batch/v1", "Job", label: Toolbox.label))
   ) { PipelinesBundle(context: $0).bundle }
 }
 
@@ -35,7 +35,6 @@ private struct PipelinesBundle {
   let context: AddOnContext
 
   private let namespace = Toolbox.namespace
-  private let rbac = "rbac.authorization.k8s.io/v1"
   private var host: String { context.hostAddress ?? "127.0.0.1" }
 
   var bundle: AddOnBundle {
@@ -68,7 +67,7 @@ private struct PipelinesBundle {
       slice.object([
         "metadata": ["labels": ["kubernetes.io/service-name": "gateway"]], "addressType": "IPv4",
         "endpoints": [["addresses": [.string(host)], "conditions": ["ready": true]]],
-        "ports": [["name": "https", "port": JSONValue(integer: Int64(context.port))]],
+        "ports": [["name": "https", "port": .whole(Int64(context.port))]],
       ]),
     ]
   }
@@ -77,45 +76,28 @@ private struct PipelinesBundle {
 
   private var processRights: [JSONValue] {
     let everywhere: JSONValue = [
-      rule("keelson.dev", ["pipelines"], ["list", "watch"]),
-      rule("keelson.dev", ["releases"], ["list", "watch", "create", "delete"]),
-      rule("keelson.dev", ["pipelines/status", "releases/status"], ["update"]),
-      rule("keelson.dev", ["rollouts"], ["list", "watch", "patch"]),
-      rule("apps", ["deployments"], ["list", "watch", "patch"]),
-      rule("batch", ["jobs"], ["list", "watch", "create", "delete"]),
-      rule("", ["pods"], ["list", "watch"]), rule("", ["events"], ["create"]),
-      rule("authentication.k8s.io", ["tokenreviews"], ["create"]),
+      RBAC.rule("keelson.dev", ["pipelines"], ["list", "watch"]),
+      RBAC.rule("keelson.dev", ["releases"], ["list", "watch", "create", "delete"]),
+      RBAC.rule("keelson.dev", ["pipelines/status", "releases/status"], ["update"]),
+      RBAC.rule("keelson.dev", ["rollouts"], ["list", "watch", "patch"]),
+      RBAC.rule("apps", ["deployments"], ["list", "watch", "patch"]),
+      RBAC.rule("batch", ["jobs"], ["list", "watch", "create", "delete"]),
+      RBAC.rule("", ["pods"], ["list", "watch"]), RBAC.rule("", ["events"], ["create"]),
+      RBAC.rule("authentication.k8s.io", ["tokenreviews"], ["create"]),
     ]
     let secret = AddOn.registrySecret
-    let password = rule("", ["secrets"], ["get"]).merging(["resourceNames": [.string(secret.name)]])
-    return AddOn.rights(of: "pipelines", everywhere)
-      + AddOn.rights(of: "pipelines", in: secret.namespace, [password])
+    let password = RBAC.rule("", ["secrets"], ["get"]).merging([
+      "resourceNames": [.string(secret.name)]
+    ])
+    return RBAC.rights(of: "pipelines", everywhere)
+      + RBAC.rights(of: "pipelines", in: secret.namespace, [password])
   }
 
   /// The roles `view` and `edit` cover the new kinds, and everybody may read the toolbox.
   private var userRights: [JSONValue] {
-    let reading: JSONValue = ["get", "list", "watch"]
-    return [
-      addition(to: "view", reading),
-      addition(to: "edit", ["create", "update", "patch", "delete", "deletecollection"]),
-      ObjectAddress(rbac, "Role", namespace: namespace, name: "toolbox").object([
-        "rules": [rule("", ["configmaps"], reading)]
-      ]),
-      ObjectAddress(rbac, "RoleBinding", namespace: namespace, name: "toolbox").object([
-        "roleRef": ["apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": "toolbox"],
-        "subjects": [["kind": "Group", "name": "system:authenticated"]],
-      ]),
-    ]
-  }
-
-  private func addition(to role: String, _ verbs: JSONValue) -> JSONValue {
-    ObjectAddress(rbac, "ClusterRole", name: "keelson:pipelines:\(role)").object([
-      "metadata": ["labels": ["rbac.authorization.k8s.io/aggregate-to-\(role)": "true"]],
-      "rules": [rule("keelson.dev", ["pipelines", "releases"], verbs)],
-    ])
-  }
-
-  private func rule(_ group: JSONValue, _ resources: JSONValue, _ verbs: JSONValue) -> JSONValue {
-    ["apiGroups": [group], "resources": resources, "verbs": verbs]
+    let reading = RBAC.rule("", ["configmaps"], ["get", "list", "watch"])
+    let everybody: JSONValue = ["kind": "Group", "name": "system:authenticated"]
+    return RBAC.userRoles(of: "pipelines", ["pipelines", "releases"])
+      + RBAC.role("toolbox", in: namespace, [reading], for: everybody)
   }
 }

@@ -10,8 +10,9 @@ extension AddOn {
   ) { context in
     let steering = ObjectAddress.steeringSwitch.object()
     return AddOnBundle(
-      objects: [RolloutParts.kind.definition, RolloutParts.editorsRole, steering]
-        + rights(of: "rollouts", RolloutParts.rules),
+      objects: [RolloutParts.kind.definition, steering]
+        + RBAC.userRoles(of: "rollouts", RolloutParts.resources)
+        + RBAC.rights(of: "rollouts", RolloutParts.rules),
       process: AddOnProcess(
         arguments: ["rollout", "controller", "--kubeconfig", context.kubeconfig]),
       hints: [
@@ -45,25 +46,17 @@ private enum RolloutParts: SchemaParts {
     ["name": "Message", "type": "string", "jsonPath": ".status.message"],
   ]
 
-  private static let allOfRollouts: JSONValue = [
-    "apiGroups": ["keelson.dev"], "resources": ["rollouts", "rollouts/status", "rollouts/scale"],
-    "verbs": ["get", "list", "watch", "create", "update", "patch", "delete"],
-  ]
-
-  /// Whoever may edit a namespace's Deployments may also write and promote its Rollouts.
-  static var editorsRole: JSONValue {
-    let group = "rbac.authorization.k8s.io"
-    return ObjectAddress(group + "/v1", "ClusterRole", name: "keelson:rollouts:edit").object([
-      "metadata": ["labels": [group + "/aggregate-to-edit": "true"]], "rules": [allOfRollouts],
-    ])
-  }
+  /// Promoting a Rollout is a write of its status, so editors need that too.
+  static let resources: JSONValue = ["rollouts", "rollouts/status", "rollouts/scale"]
 
   static var rules: JSONValue {
     func following(_ group: JSONValue, _ resource: JSONValue, and verbs: [JSONValue]) -> JSONValue {
       ["apiGroups": [group], "resources": [resource], "verbs": .array(["list", "watch"] + verbs)]
     }
     return [
-      allOfRollouts, following("apps", "deployments", and: ["create", "patch"]),
+      RBAC.rule(
+        "keelson.dev", resources, ["get", "list", "watch", "create", "update", "patch", "delete"]),
+      following("apps", "deployments", and: ["create", "patch"]),
       following("apps", "replicasets", and: []), following("", "services", and: ["patch"]),
       following("batch", "jobs", and: ["create", "delete"]),
       ["apiGroups": [""], "resources": ["events"], "verbs": ["create"]],

@@ -1,3 +1,4 @@
+import APICalls
 import BuildJobs
 import JSON
 
@@ -76,8 +77,8 @@ enum PipelineKinds: SchemaParts {
     -> JSONValue
   {
     integer.merging([
-      "minimum": JSONValue(integer: range.lowerBound),
-      "maximum": JSONValue(integer: range.upperBound), "default": value,
+      "minimum": .whole(range.lowerBound),
+      "maximum": .whole(range.upperBound), "default": value,
     ])
   }
 
@@ -85,10 +86,6 @@ enum PipelineKinds: SchemaParts {
     -> JSONValue
   {
     schema.merging(["x-kubernetes-validations": [["rule": rule, "message": message]]])
-  }
-
-  private static func column(_ name: JSONValue, _ path: JSONValue) -> JSONValue {
-    ["name": name, "type": "string", "jsonPath": path]
   }
 
   private static func version(nameLength: JSONValue, firstColumn: JSONValue) -> JSONValue {

@@ -19,6 +19,11 @@ extension SchemaParts {
       ["x-kubernetes-preserve-unknown-fields": true], to: object(properties, required: required))
   }
 
+  /// Describes a column of `kubectl get` that shows the text at this JSONPath.
+  static func column(_ name: JSONValue, _ path: JSONValue) -> JSONValue {
+    ["name": name, "type": "string", "jsonPath": path]
+  }
+
   static func list(of item: JSONValue) -> JSONValue { ["type": "array", "items": item] }
 
   static func map(of value: JSONValue) -> JSONValue {

@@ -61,7 +61,7 @@ public struct Application: Sendable {
     ]
     guard let port else { return container }
     return container.merging([
-      "ports": [["name": "http", "containerPort": JSONValue(integer: Int64(port))]],
+      "ports": [["name": "http", "containerPort": .whole(Int64(port))]],
       "readinessProbe": ["tcpSocket": ["port": "http"], "periodSeconds": 1],
     ])
   }

@@ -1,3 +1,4 @@
+import APICalls
 public import JSON
 
 /// A Deployment or a Rollout, as far as deploying an image to it goes.

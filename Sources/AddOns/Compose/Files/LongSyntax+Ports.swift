@@ -1,3 +1,4 @@
+import APICalls
 import JSON
 
 extension LongSyntax {

@@ -1,3 +1,4 @@
+import APICalls
 public import Base
 import JSON
 

@@ -1,3 +1,4 @@
+import APICalls
 import JSON
 
 /// A folder or file that is mounted into a service's containers.

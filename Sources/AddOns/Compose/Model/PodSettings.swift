@@ -1,3 +1,4 @@
+import APICalls
 import JSON
 
 /// The keys of a service that map straight to fields of its pod, and concern no other object.

@@ -1,3 +1,4 @@
+import APICalls
 public import JSON
 
 /// The services of a compose file that are to run, with all references between them checked.

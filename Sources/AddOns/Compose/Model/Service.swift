@@ -1,3 +1,4 @@
+import APICalls
 import JSON
 
 /// One service of a project: what runs, how often, and what it is given.

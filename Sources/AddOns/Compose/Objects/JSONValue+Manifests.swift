@@ -2,12 +2,6 @@ public import JSON
 
 // An absent value is written as null, and `filled` leaves it out.
 extension JSONValue {
-  public static func whole(_ number: Int) -> JSONValue { .number(JSONNumber(Int64(number))) }
-
-  public static func text(_ text: String?) -> JSONValue { text.map(JSONValue.string) ?? .null }
-
-  public static func texts(_ texts: [String]) -> JSONValue { .array(texts.map(JSONValue.string)) }
-
   public static func flag(_ isSet: Bool?) -> JSONValue { isSet == true ? true : .null }
 
   public static func quantity(bytes: Int) -> JSONValue {

@@ -1,3 +1,4 @@
+import APICalls
 import JSON
 
 /// The `volumes` of a service's pod, and the `volumeMounts` of its container.

@@ -1,3 +1,4 @@
+import APICalls
 public import JSON
 
 /// The one container of a service's pod, as its node reports it.
@@ -107,8 +108,4 @@ public struct Container: Hashable, Sendable {
       .compactMap { text($0, at: hostAddress, outer: "nodePort", inner: "port") }
     return fixed + chosen
   }
-}
-
-extension JSONValue {
-  func label(_ key: String) -> String? { self["metadata"]?["labels"]?[key]?.string }
 }

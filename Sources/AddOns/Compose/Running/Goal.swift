@@ -1,3 +1,4 @@
+import APICalls
 public import JSON
 
 /// A state of a service that `up` waits for.

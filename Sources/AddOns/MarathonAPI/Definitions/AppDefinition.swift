@@ -1,3 +1,4 @@
+import APICalls
 import JSON
 
 /// An app as its user has defined it, checked and with Marathon's defaults.

@@ -1,3 +1,4 @@
+import APICalls
 import JSON
 
 /// An app's health check and readiness check, as the probes of its container.

@@ -1,3 +1,4 @@
+import APICalls
 import JSON
 
 /// An app's constraints. An attribute of a Mesos agent is a label of a node here.

@@ -1,3 +1,4 @@
+import APICalls
 import JSON
 
 /// A port of an app. Each task has an address of its own, so all tasks use the same number.

@@ -1,3 +1,4 @@
+import APICalls
 import JSON
 
 /// The part of an app's definition that its tasks depend on. They are replaced when it changes.

@@ -1,3 +1,4 @@
+import APICalls
 import JSON
 
 /// A volume of an app, and the place where its tasks see it.

@@ -28,7 +28,7 @@ struct AppTask {
   var host: String? { pod["status"]?["podIP"]?.string }
   var stagedAt: WallTime? { pod["metadata"]?["creationTimestamp"]?.time }
   var startedAt: WallTime? { container["state"]?["running"]?["startedAt"]?.time }
-  var isReady: Bool { state == .running && pod.condition("Ready")?["status"] == "True" }
+  var isReady: Bool { state == .running && pod.condition("Ready")["status"] == "True" }
 
   var state: State { pod.isBeingDeleted ? .killing : startedAt == nil ? .staging : .running }
 
@@ -52,7 +52,7 @@ struct AppTask {
     return wasReady || now.milliseconds - startedAt.milliseconds > grace * 1000 ? false : nil
   }
 
-  var readinessChangedAt: WallTime? { pod.condition("Ready")?["lastTransitionTime"]?.time }
+  var readinessChangedAt: WallTime? { pod.condition("Ready")["lastTransitionTime"]?.time }
 
   // MARK: - Trouble
 
@@ -76,7 +76,7 @@ struct AppTask {
 
   /// This says what the scheduler or the agent waits for.
   var obstacle: String? {
-    (waiting["message"] ?? pod.condition("PodScheduled")?["message"])?.string
+    (waiting["message"] ?? pod.condition("PodScheduled")["message"])?.string
   }
 
   /// The agent is pausing between two attempts to start the task.
@@ -96,7 +96,7 @@ struct AppTask {
 
   /// This is the status of the task's container, or that of the fetcher once it has failed.
   private var container: JSONValue {
-    if pod.condition("Initialized")?["status"] == "False",
+    if pod.condition("Initialized")["status"] == "False",
       let fetcher = pod["status"]?["initContainerStatuses"]?[0], fetcher["state"]?["waiting"] != nil
     {
       return fetcher

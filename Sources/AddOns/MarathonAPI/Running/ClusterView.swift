@@ -67,15 +67,6 @@ extension FollowedCollection {
 
 /// The parts of a Kubernetes object.
 extension JSONValue {
-  var name: String { self["metadata"]?["name"]?.string ?? "" }
-  var isBeingDeleted: Bool { self["metadata"]?["deletionTimestamp"]?.string != nil }
-
   /// The object belongs to this app.
   var appID: PathID? { annotation(Workload.Mark.id).flatMap { PathID($0) } }
-
-  func annotation(_ key: String) -> String? { self["metadata"]?["annotations"]?[key]?.string }
-
-  func condition(_ type: String) -> JSONValue? {
-    self["status"]?.list("conditions").first { $0["type"]?.string == type }
-  }
 }

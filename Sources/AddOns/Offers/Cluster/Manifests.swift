@@ -60,7 +60,7 @@ struct Manifests {
     ]
     return [
       "labels": [OfferNames.frameworkLabel: .string(framework)], "ownerReferences": [owner],
-      "annotations": [OfferNames.taskAnnotation: .optional(task)],
+      "annotations": [OfferNames.taskAnnotation: .text(task)],
     ]
   }
 

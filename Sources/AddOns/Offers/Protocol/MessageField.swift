@@ -56,14 +56,9 @@ struct MessageField {
 extension JSONValue {
   static func id(_ text: String) -> JSONValue { ["value": .string(text)] }
 
-  static func whole(_ number: Int64) -> JSONValue { .number(JSONNumber(number)) }
-
   static func ratio(_ amount: Int64, per unit: Int64) -> JSONValue {
     JSONNumber(Double(amount) / Double(unit)).map { .number($0) } ?? .null
   }
-
-  /// Returns the value if there is one, and otherwise a null for `withoutNulls` to remove.
-  static func optional(_ text: String?) -> JSONValue { text.map(JSONValue.string) ?? .null }
 
   var withoutNulls: JSONValue { JSONMergePatch.apply(self, to: [:]) }
 }

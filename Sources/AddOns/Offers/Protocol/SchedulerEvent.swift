@@ -1,3 +1,4 @@
+import APICalls
 import Base
 import JSON
 
@@ -29,8 +30,8 @@ enum SchedulerEvent {
       }
       let fields: JSONValue = [
         "task_id": .id(task), "state": .string(status.state.rawValue),
-        "reason": .optional(status.reason?.rawValue), "message": .optional(status.message),
-        "source": uuid == nil ? "SOURCE_MASTER" : "SOURCE_EXECUTOR", "uuid": .optional(uuid),
+        "reason": .text(status.reason?.rawValue), "message": .text(status.message),
+        "source": uuid == nil ? "SOURCE_MASTER" : "SOURCE_EXECUTOR", "uuid": .text(uuid),
         "agent_id": node.map(JSONValue.id) ?? .null, "container_status": network ?? .null,
         "timestamp": .ratio(now.milliseconds, per: 1000),
       ]

@@ -1,3 +1,4 @@
+import APICalls
 import BuildJobs
 import JSON
 
@@ -31,7 +32,7 @@ struct PipelineJobs {
 
   /// A test runs in the built image, or in an image of its own and then in the source's folder.
   func test(_ test: JSONValue, of release: Release) -> StepJob {
-    let built = JSONValue(orNull: release.status.image)
+    let built = JSONValue.text(release.status.image)
     let fetcher = git("fetch", script: Scripts.fetchForTest, ["REVISION": revision(of: release)])
     let runner = test.merging([
       "name": "test", "image": test["image"] ?? built, "servePort": .null,

@@ -32,8 +32,8 @@ public struct Pipeline: Sendable {
 
   public init(_ object: JSONValue) {
     self.object = object
-    name = object.at("metadata", "name").string ?? ""
-    namespace = object.at("metadata", "namespace").string ?? ""
+    name = object.name
+    namespace = object.namespace
   }
 
   var address: ObjectAddress { Self.collection.address(of: name, in: namespace) }
@@ -77,7 +77,7 @@ public struct Pipeline: Sendable {
     return .create(
       Release.collection.address(of: next, in: namespace),
       object.ownership.merging([
-        "spec": ["pipeline": .string(name), "revision": JSONValue(orNull: revision)]
+        "spec": ["pipeline": .string(name), "revision": .text(revision)]
       ]))
   }
 
@@ -89,19 +89,10 @@ public struct Pipeline: Sendable {
 
 extension JSONValue {
   /// These fields make another object go with this one.
-  var ownership: JSONValue {
-    let owner: JSONValue = [
-      "apiVersion": at("apiVersion"), "kind": at("kind"), "name": at("metadata", "name"),
-      "uid": at("metadata", "uid"), "controller": true,
-    ]
-    return ["metadata": ["ownerReferences": [owner]]]
-  }
+  var ownership: JSONValue { ["metadata": ["ownerReferences": asOwner]] }
 
   /// Names a Job of this object. A part of the UID tells it from that of a deleted namesake.
   func jobName(for step: String) -> String {
-    let (name, uid) = (at("metadata", "name").string ?? "", at("metadata", "uid").string ?? "")
-    return "\(name)-\(step)-\(uid.prefix(5))"
+    "\(name)-\(step)-\(uid.prefix(5))"
   }
-
-  var isBeingDeleted: Bool { !at("metadata", "deletionTimestamp").isNull }
 }

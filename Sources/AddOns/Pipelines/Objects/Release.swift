@@ -13,7 +13,7 @@ public struct Release: Sendable {
   public init(_ object: JSONValue) {
     self.object = object
     address = Self.collection.address(
-      of: object.at("metadata", "name").string ?? "", in: object.at("metadata", "namespace").string)
+      of: object.name, in: object.at("metadata", "namespace").string)
     status = ReleaseStatus(object.at("status"))
   }
 
@@ -39,7 +39,7 @@ public struct Release: Sendable {
   /// The body of the webhook. Chat services show its `text`.
   var notice: JSONValue {
     status.json.merging([
-      "version": 1, "text": .string(report), "namespace": JSONValue(orNull: address.namespace),
+      "version": 1, "text": .string(report), "namespace": .text(address.namespace),
       "pipeline": .string(pipelineName), "release": .string(name), "notification": .null,
     ])
   }

@@ -1,3 +1,4 @@
+import APICalls
 import Base
 import BuildJobs
 import JSON
@@ -45,11 +46,11 @@ public struct ReleaseStatus: Hashable, Sendable {
 
   var json: JSONValue {
     JSONValue.null.merging([
-      "phase": .string(phase.rawValue), "message": JSONValue(orNull: message),
+      "phase": .string(phase.rawValue), "message": .text(message),
       "stages": .array(stages.map(\.json)), "commit": commit?.json ?? .null,
-      "image": JSONValue(orNull: image), "lastLines": JSONValue(orNull: lastLines),
+      "image": .text(image), "lastLines": .text(lastLines),
       "imageSet": isImageSet ? true : .null,
-      "notification": JSONValue(orNull: notification?.rawValue),
+      "notification": .text(notification?.rawValue),
     ])
   }
 
@@ -84,9 +85,9 @@ public struct StageRecord: Hashable, Sendable {
 
   var json: JSONValue {
     JSONValue.null.merging([
-      "name": .string(name), "phase": .string(phase.rawValue), "job": JSONValue(orNull: job),
-      "startTime": JSONValue(orNull: startTime?.rfc3339Micro),
-      "endTime": JSONValue(orNull: endTime?.rfc3339Micro),
+      "name": .string(name), "phase": .string(phase.rawValue), "job": .text(job),
+      "startTime": .text(startTime?.rfc3339Micro),
+      "endTime": .text(endTime?.rfc3339Micro),
     ])
   }
 }

@@ -76,8 +76,9 @@ struct GateChecks {
   }
 
   private static func outcome(of job: JSONValue) -> Measurement? {
-    if job.condition("Complete")?["status"] == "True" { return .good("job/\(job.name) completed") }
-    guard let failed = job.condition("Failed"), failed["status"] == "True" else { return nil }
+    if job.condition("Complete")["status"] == "True" { return .good("job/\(job.name) completed") }
+    let failed = job.condition("Failed")
+    guard failed["status"] == "True" else { return nil }
     return .bad("\(failed["reason"]?.string ?? "Failed"); see kubectl logs job/\(job.name)")
   }
 

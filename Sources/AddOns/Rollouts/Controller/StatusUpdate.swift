@@ -73,8 +73,8 @@ struct StatusUpdate {
     var status = JSONObject()
     status["phase"] = .string(summary.phase.rawValue)
     status["message"] = .string(summary.message)
-    status["request"] = .optional(request?.rawValue)
-    status["selector"] = .optional(
+    status["request"] = .text(request?.rawValue)
+    status["selector"] = .text(
       pair.deployment?["spec"]?["selector"].map(Self.text(ofSelector:)))
     for count in ["replicas", "updatedReplicas", "readyReplicas", "availableReplicas"] {
       status[count] = pair.deployment?["status"]?[count] ?? 0

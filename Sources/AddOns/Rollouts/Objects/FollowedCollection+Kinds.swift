@@ -26,7 +26,7 @@ extension FollowedCollection {
   /// Sets an annotation, or removes it for nil. There is no write if it is so already.
   func annotate(_ object: JSONValue, _ key: String, _ value: String?) -> [APIWrite] {
     guard object.annotation(key) != value else { return [] }
-    return [.patch(address(like: object), ["metadata": ["annotations": [key: .optional(value)]]])]
+    return [.patch(address(like: object), ["metadata": ["annotations": [key: .text(value)]]])]
   }
 
   /// Replaces the pod template, unless somebody has changed the object meanwhile.

@@ -1,3 +1,4 @@
+import APICalls
 import JSON
 import Steering
 
@@ -70,7 +71,7 @@ extension Workload {
     target = deployment.isObserved ? newest.map(ReplicaSet.init)?.hash : nil
     isPaused = spec?["paused"] == true
     if let seconds = spec?["progressDeadlineSeconds"]?.int { progressDeadline = .seconds(seconds) }
-    showsFailure = deployment.condition("Progressing")?["reason"] == "ProgressDeadlineExceeded"
+    showsFailure = deployment.condition("Progressing")["reason"] == "ProgressDeadlineExceeded"
   }
 }
 

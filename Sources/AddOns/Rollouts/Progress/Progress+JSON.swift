@@ -1,3 +1,4 @@
+import APICalls
 import Base
 import JSON
 
@@ -14,8 +15,8 @@ extension Progress {
   var json: JSONValue {
     [
       "stableRS": .string(stable), "attempt": attempt?.json ?? .null,
-      "previousRS": .optional(previous), "standbyEnd": .optional(standbyEnd?.rfc3339Micro),
-      "withdrawnRS": .optional(withdrawn), "failure": .optional(failure),
+      "previousRS": .text(previous), "standbyEnd": .text(standbyEnd?.rfc3339Micro),
+      "withdrawnRS": .text(withdrawn), "failure": .text(failure),
     ]
   }
 }
@@ -43,8 +44,8 @@ extension Attempt {
     [
       "candidateRS": .string(candidate), "strategy": .string(strategy.text),
       "startTime": .string(startTime.rfc3339Micro), "stepIndex": .whole(index),
-      "weight": .whole(weight), "waitingSince": .optional(waitingSince?.rfc3339Micro),
-      "stepStartTime": .optional(stepStartTime?.rfc3339Micro),
+      "weight": .whole(weight), "waitingSince": .text(waitingSince?.rfc3339Micro),
+      "stepStartTime": .text(stepStartTime?.rfc3339Micro),
       "stepGates": .array(stepRuns.map(\.json)),
       "backgroundGates": .array(backgroundRuns.map(\.json)),
     ]

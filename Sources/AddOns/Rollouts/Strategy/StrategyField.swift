@@ -80,3 +80,8 @@ struct StrategyField {
     return time
   }
 }
+
+extension JSONValue {
+  /// Only numbers of 32 bits count, so that no sum of them overflows.
+  var int: Int? { int64.flatMap(Int32.init(exactly:)).map(Int.init) }
+}

@@ -68,7 +68,7 @@ public struct RoutingMesh {
       guard taken.contains(where: { $0.number == number }) else { continue }
       let owner = state.services.first { $0.spec.owns(other) }?.name
       throw .portInUse(
-        number, by: "service '\(owner ?? "\(other.objectNamespace)/\(other.objectName)")'")
+        number, by: "service '\(owner ?? "\(other.namespace)/\(other.name)")'")
     }
   }
 }

@@ -145,8 +145,8 @@ extension ServiceSpec {
   /// Keeps the copies of secrets and configs that the spec names and that still exist. Returns new
   /// ones for the rest.
   fileprivate mutating func chooseCopies(in state: SwarmState) throws(SwarmError) -> [JSONValue] {
-    let present = state.supportingObjects.filter { $0.objectNamespace == namespace }.map(
-      \.objectName)
+    let present = state.supportingObjects.filter { $0.namespace == namespace }.map(
+      \.name)
     var made: [JSONValue] = []
     var chosen: JSONValue = [:]
     for kind in SwarmFile.Kind.allCases {
@@ -157,7 +157,7 @@ extension ServiceSpec {
           else { throw .notFound(noun: kind.rawValue, name: name) }
           let copy = original.copy(in: namespace)
           made.append(copy)
-          copyName = copy.objectName
+          copyName = copy.name
         }
         chosen[at: kind.section][key: name] = .string(copyName)
       }

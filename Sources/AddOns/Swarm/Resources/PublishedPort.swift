@@ -1,3 +1,4 @@
+import APICalls
 import Compose
 import JSON
 

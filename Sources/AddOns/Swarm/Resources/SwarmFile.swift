@@ -44,22 +44,22 @@ public struct SwarmFile: Resource {
     object.record = ["name": .string(name), "labels": .dictionary(Dictionary(pairs) { $1 })]
   }
 
-  public var name: String { object.record[at: "name"].string ?? object.objectName }
+  public var name: String { object.record[at: "name"].string ?? object.name }
   public var labels: [String: String] { object.record[at: "labels"].entries }
   public var stack: String? { labels[SwarmMark.stack] }
 
   public var address: ObjectAddress {
-    ObjectAddress("v1", kind.objectKind, namespace: SwarmMark.home, name: object.objectName)
+    ObjectAddress("v1", kind.objectKind, namespace: SwarmMark.home, name: object.name)
   }
 
   /// The copy is named by the original's revision, since a digest would help to guess a secret.
   func copy(in namespace: String) -> JSONValue {
-    let name = "\(object.objectName)-\(object[at: "metadata.resourceVersion"].plainText)"
+    let name = "\(object.name)-\(object[at: "metadata.resourceVersion"].plainText)"
     var copy = ObjectAddress(
       "v1", kind.objectKind, namespace: namespace, name: ObjectName.label(name)
     )
     .object(["immutable": true])
-    copy[at: "metadata.labels"] = [SwarmMark.copyOf: .string(object.objectName)]
+    copy[at: "metadata.labels"] = [SwarmMark.copyOf: .string(object.name)]
     copy[at: kind.contentPath] = object[at: kind.contentPath]
     return copy
   }

@@ -23,11 +23,11 @@ public struct SwarmNode: Resource {
   /// Control hosts are the managers. Where no node is one, as after `keelson up`, the first is.
   public static func all(_ objects: [JSONValue]) -> [SwarmNode] {
     let controls = objects.filter { $0.objectLabels[controlLabel] != nil }
-    let managers = (controls.isEmpty ? Array(objects.prefix(1)) : controls).map(\.objectName)
-    return objects.map { SwarmNode(object: $0, isManager: managers.contains($0.objectName)) }
+    let managers = (controls.isEmpty ? Array(objects.prefix(1)) : controls).map(\.name)
+    return objects.map { SwarmNode(object: $0, isManager: managers.contains($0.name)) }
   }
 
-  public var name: String { object.objectName }
+  public var name: String { object.name }
   public var address: ObjectAddress { ObjectAddress("v1", "Node", name: name) }
   public var isReady: Bool { object.condition("Ready")[at: "status"] == "True" }
   var role: String { isManager ? "manager" : "worker" }

@@ -1,3 +1,4 @@
+import APICalls
 public import Base
 import Compose
 public import JSON
@@ -15,7 +16,7 @@ public struct SwarmService: Resource {
   public init(_ workload: JSONValue, networkServices: [JSONValue] = []) throws(SwarmError) {
     let record = workload.record
     guard let written = ServiceSpec(record: record[at: "spec"]) else {
-      throw .unreadableRecord(workload: "\(workload.objectNamespace)/\(workload.objectName)")
+      throw .unreadableRecord(workload: "\(workload.namespace)/\(workload.name)")
     }
     object = workload
     ports = networkServices.filter(written.owns).flatMap(PublishedPort.all(of:))

@@ -16,7 +16,7 @@ public struct SwarmTask: Resource {
       let (deleted, created) = (
         metadata[at: "deletionTimestamp"], metadata[at: "creationTimestamp"]
       )
-      return (deleted.plainText, created.plainText, pod.objectName)
+      return (deleted.plainText, created.plainText, pod.name)
     }
     return pods.filter(service.spec.owns).sorted { rank($0) < rank($1) }.enumerated().map {
       index, pod in
@@ -28,7 +28,7 @@ public struct SwarmTask: Resource {
   public var node: String { object[at: "spec.nodeName"].plainText }
 
   public var address: ObjectAddress {
-    ObjectAddress("v1", "Pod", namespace: object.objectNamespace, name: object.objectName)
+    ObjectAddress("v1", "Pod", namespace: object.namespace, name: object.name)
   }
 
   var version: String { object[at: "metadata.annotations"][key: SwarmMark.version].plainText }

@@ -1,3 +1,4 @@
+import APICalls
 public import Base
 public import Compose
 import JSON

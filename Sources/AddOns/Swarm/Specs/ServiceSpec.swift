@@ -47,7 +47,7 @@ public struct ServiceSpec: Hashable, Sendable {
   public var selector: String { "\(Mark.service)=\(ObjectName.label(key))" }
 
   func owns(_ object: JSONValue) -> Bool {
-    object.objectNamespace == namespace
+    object.namespace == namespace
       && object.objectLabels[Mark.service] == ObjectName.label(key)
   }
 

@@ -80,14 +80,6 @@ struct AddOnObjects {
     return kept.reversed()
   }
 
-  /// Begins the deletion of a collection's objects, and of what they own.
-  func removeAll(of collection: FollowedCollection) async throws {
-    for metadata in try await api.list(collection.path).compactMap({ $0["metadata"] }) {
-      let (name, namespace) = (metadata["name"]?.string ?? "", metadata["namespace"]?.string)
-      try await api.perform(.delete(collection.address(of: name, in: namespace)))
-    }
-  }
-
   private func reasonToKeep(
     _ object: JSONValue, at address: ObjectAddress, purges: Bool
   ) async throws -> String? {

@@ -18,7 +18,6 @@ extension AddOnSession {
     try host.withdraw()
     try processes.stop(host.processName)
     if let withdrawal = addOn.withdrawal { try await objects.carryOut(withdrawal) }
-    for collection in addOn.offspring { try await objects.removeAll(of: collection) }
     let kept = try await objects.remove(record.objects, purges: purges)
     try await removeImages()
     try host.removeFiles(purges: purges)

@@ -1,0 +1,58 @@
+import APICalls
+import JSON
+
+/// The roles and bindings of add-ons.
+enum RBAC {
+  private static let group = "rbac.authorization.k8s.io"
+
+  static func rule(_ group: JSONValue, _ resources: JSONValue, _ verbs: JSONValue) -> JSONValue {
+    ["apiGroups": [group], "resources": resources, "verbs": verbs]
+  }
+
+  /// Gives these rights to the process of the named add-on, in one namespace or in all.
+  static func rights(of addOn: String, in namespace: String? = nil, _ rules: JSONValue)
+    -> [JSONValue]
+  {
+    let user = AddOn.user(of: addOn)
+    return role(
+      user, in: namespace, rules,
+      for: ["apiGroup": .string(group), "kind": "User", "name": .string(user)])
+  }
+
+  /// Returns a service account, and a role of the same name that it has.
+  static func account(_ name: String, in namespace: String, _ rules: JSONValue) -> [JSONValue] {
+    let subject: JSONValue = [
+      "kind": "ServiceAccount", "namespace": .string(namespace), "name": .string(name),
+    ]
+    return [ObjectAddress("v1", "ServiceAccount", namespace: namespace, name: name).object()]
+      + role(name, in: namespace, rules, for: subject)
+  }
+
+  /// Returns a role and its binding. Without a namespace they hold in the whole cluster.
+  static func role(
+    _ name: String, in namespace: String?, _ rules: JSONValue, for subject: JSONValue
+  ) -> [JSONValue] {
+    let kind = namespace == nil ? "ClusterRole" : "Role"
+    return [
+      ObjectAddress(group + "/v1", kind, namespace: namespace, name: name).object(["rules": rules]),
+      ObjectAddress(group + "/v1", kind + "Binding", namespace: namespace, name: name).object([
+        "roleRef": ["apiGroup": .string(group), "kind": .string(kind), "name": .string(name)],
+        "subjects": [subject],
+      ]),
+    ]
+  }
+
+  /// Lets the built-in roles `view` and `edit` cover an add-on's resources in `keelson.dev`.
+  static func userRoles(of addOn: String, _ resources: JSONValue) -> [JSONValue] {
+    let additions: [(role: String, verbs: JSONValue)] = [
+      ("view", ["get", "list", "watch"]),
+      ("edit", ["create", "update", "patch", "delete", "deletecollection"]),
+    ]
+    return additions.map { role, verbs in
+      ObjectAddress(group + "/v1", "ClusterRole", name: "keelson:\(addOn):\(role)").object([
+        "metadata": ["labels": ["\(group)/aggregate-to-\(role)": "true"]],
+        "rules": [rule("keelson.dev", resources, verbs)],
+      ])
+    }
+  }
+}
