@@ -43,7 +43,7 @@ import Testing
     var world = PipelineWorld(["deploy": ["kind": "Rollout"]])
     world.push("c1")
     world.deliver("web-1")
-    world.setImage("old", status: ["phase": "Degraded", "message": "too many errors"])
+    world.setImage("old", status: ["phase": "Progressing", "message": "too many errors"])
     #expect(world.phases == [.failed])
     #expect(world.releases[0].status.lastLines == "too many errors")
     #expect(world.image == "old")

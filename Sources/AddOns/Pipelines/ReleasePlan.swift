@@ -120,7 +120,7 @@ struct ReleasePlan {
     let rollout = view.object(of: .rollouts, named: address.name)?.at("status")
     return .failed(
       reason: "\(address) was taken back, or given another image",
-      lastLines: rollout?["phase"] == "Degraded" ? rollout?["message"]?.string : nil)
+      lastLines: rollout?["message"]?.string)
   }
 
   // MARK: - The end
