@@ -2,7 +2,7 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// The Python tests of `Fixtures/containers`, `network`, `hosts`, `workloads` and `addons`.
+  /// The Python tests of `Fixtures/containers`, `network`, `hosts`, `workloads` and the add-ons.
   /// Each script runs them in namespaces of its own, without a way out.
   @Suite struct `Real containers and networks` {
     /// A script's path and its arguments.
@@ -25,7 +25,7 @@ extension Conformance {
     }
 
     @Test func `add-ons, the page and the demos work on a real cluster`() async throws {
-      try await Self.run(["\(KubectlScript.fixtures())/addons/addon_lab.py"])
+      try await Self.run(lanes: Self.addOnLanes(in: KubectlScript.fixtures()))
     }
 
     /// Lanes run side by side, since scripts wait much of their time for probes and back-offs.
@@ -64,6 +64,18 @@ extension Conformance {
         script("cluster/three_nodes.py"),
       ]
       return [emulated, native]
+    }
+
+    private static func addOnLanes(in fixtures: String) -> [[Script]] {
+      let deliveryAndFronts = [
+        ["\(fixtures)/rollouts/rollout_lab.py", "test_strategies"],
+        ["\(fixtures)/pipelines/pipeline_lab.py", "test_push", "test_app.Gateway"],
+        ["\(fixtures)/compose/compose_lab.py", "test_projects"],
+        ["\(fixtures)/swarm/swarm_lab.py", "test_stack", "test_verbs"],
+        ["\(fixtures)/marathon/marathon_lab.py", "test_client"],
+        ["\(fixtures)/offers/offers_lab.py"],
+      ]
+      return [[["\(fixtures)/addons/addon_lab.py"]], deliveryAndFronts]
     }
 
     private static func run(_ script: Script) async throws {
