@@ -1004,98 +1004,6 @@ kubectl delete pvc data-database-0        # the data stays until you do this
 ```
 
 """#),
-  ManualPage(topic: "compose", title: "Compose files", text: #"""
-# Compose files
-
-`keelson compose` runs a project of Docker Compose on the cluster. It is a client only: nothing has to be enabled.
-
-```yaml
-# shop/compose.yaml
-services:
-  web:
-    image: nginx
-    ports: ["8080:80"]
-    volumes: ["./site:/usr/share/nginx/html:ro"]
-    depends_on: {cache: {condition: service_healthy}}
-  cache:
-    image: redis
-    volumes: ["data:/data"]
-    healthcheck: {test: redis-cli ping}
-volumes:
-  data:
-```
-
-```sh
-keelson compose up -d                       # start, or replace what has changed; --wait also waits for health
-curl localhost:8080
-keelson compose ps
-keelson compose logs -f web
-kubectl exec -n shop deploy/cache -- redis-cli ping
-keelson compose down                        # remove all but the named volumes; -v deletes them too
-keelson compose config                      # the files, merged and checked
-keelson compose up --dry-run > shop.yaml    # manifests, with the secrets in them; needs no cluster
-```
-
-Without `-d`, `up` follows the logs once all services have started, and Ctrl-C removes the services. After a failure, what
-has started stays for `logs` and `keelson why`. Repeat `up` at any time.
-
-## Files
-
-Formats 1, 2 and 3 and the Compose specification are read, with `extends`, `include`, anchors, `!reset` and `!override`.
-`-f`, `-p`, `--profile`, `--env-file`, `.env`, the override file, `COMPOSE_FILE`, `COMPOSE_PROJECT_NAME` and
-`COMPOSE_PROFILES` work as with Docker. A key that is not honoured is named. An error keeps anything from starting:
-
-```text
-warning: compose.yaml:7: ulimits: has no effect: containers have the node's limits
-Error: compose.yaml:12: ipv4_address: not supported: call the service by its name
-```
-
-## What becomes of it
-
-| in the file | in the cluster |
-|---|---|
-| the project | a namespace; `down` removes it if `up` made it and nothing else is in it |
-| Docker's one host | the node on this host, or `--node`; without either, any node, and no bind mounts |
-| a service | a Deployment or a Job, see below |
-| its name, `aliases`, `links`, `container_name`, `hostname` | headless Services: every port answers; `my_db` is the object `my-db`, and both resolve |
-| `ports` | host ports; without a number for the host, a node port, which `ps` shows |
-| `networks` | NetworkPolicies: only a service's networks reach its unpublished ports; `internal` has no way out |
-| `volumes` | claims of `--volume-size` (10Gi), which begin with the image's files; bind mounts are `hostPath`s |
-| `secrets`, `configs` | Secrets and ConfigMaps with the key `content`; new content replaces the pods |
-| `external: true` | a claim, Secret or ConfigMap of yours in the project's namespace; such a network admits everybody |
-| `healthcheck` | a readiness probe |
-| `depends_on` | the order in which `up` starts the services, by all three conditions |
-| `build` | an image in the cluster's registry (`keelson help builds`), built once, and again by `build` or `up --build` |
-| `labels` | annotations |
-
-The first row that fits decides how a service runs:
-
-| the service | is |
-|---|---|
-| is awaited by `service_completed_successfully`, or has `restart: "no"` or `on-failure:N` | a Job |
-| has `restart: always` or `unless-stopped` | a Deployment |
-| has `ports`, `expose` or a `healthcheck` | a Deployment |
-| is depended on, and has no `command`, `entrypoint` or `build` | a Deployment |
-| any other | a Job |
-
-A Job may run for ever. Once it has ended, only the next `up` starts it again.
-
-## Limits
-
-- Refused: Docker's socket, fixed addresses, sharing another container's network, PIDs or IPC, volume drivers, GPUs,
-  `devices` without `privileged`, groups by name in `group_add`, hooks, and builds from URLs or with secrets.
-- An image's own `HEALTHCHECK` is not run: without a `healthcheck`, a service is healthy once it runs. An image's
-  `VOLUME` that the file does not name goes with its container.
-- Order and the first files of volumes are the work of `up`. Manifests have neither, and after a reboot all services
-  start at once. Copying the files takes `sh` and `cp` in the image; otherwise `up` warns.
-- Most `sysctls` need the node's leave: `keelson up --agent-flag allowed-unsafe-sysctls=net.*`.
-- A name with a dot or a leading digit does not resolve. A name leads to one service, on all networks. Projects share
-  no volumes, and call each other as `SERVICE.PROJECT`.
-- `down` leaves built images in the registry, but forgets them: the next `up` builds again.
-- There is no `exec`, `run`, `restart` or `pull`: use kubectl, `up --force-recreate` and `pull_policy: always`.
-- A project may have 500 services, a file 4 MiB, a secret 1 MiB, and a range 2,000 ports.
-
-"""#),
   ManualPage(topic: "pod-security", title: "Pod Security", text: #"""
 # Pod Security
 
@@ -1214,129 +1122,6 @@ container's first process gets the signal after the new files are in place. `kub
   or Secret every file counts, a renewed token too.
 - A process that has no handler for the signal yet is spared only as process 1. With `shareProcessNamespace`, `hostPID`
   or the runtime class `process`, `SIGHUP` ends it.
-
-"""#),
-  ManualPage(topic: "canaries", title: "Canaries and blue-green", text: #"""
-# Canaries and blue-green
-
-The add-on `rollouts` moves traffic to a new version in steps, and takes it back when a gate fails. It needs no mesh and no second
-Service: it sets weights on every Service of the pods, and so on their Ingresses. For plain updates see `keelson help rollouts`.
-
-```sh
-keelson addon enable rollouts
-kubectl annotate deployment web keelson.dev/strategy=canary    # or blueGreen
-kubectl set image deployment/web web=shop:2    # a canary gets 10 % and green 0 %, until you promote
-kubectl get rollouts                           # shows when it waits for you
-keelson rollout promote web                    # ends the pause; --full skips all steps and gates
-keelson rollout status web                     # follows it to its end; exit code 1 if it was taken back
-keelson rollout undo web                       # returns to the previous version, without steps or gates
-```
-
-The stable version keeps all its pods throughout, and for `scaleDownDelaySeconds` (30) afterwards, so the way back needs no start.
-Open connections stay with their pod until it ends. A first version skips the steps, and so does one whose predecessor has no ready pod.
-
-## Strategies
-
-The annotation may hold a whole strategy, with the field names of Argo Rollouts:
-
-```yaml
-metadata:
-  annotations:
-    keelson.dev/strategy: |
-      canary:
-        steps:
-        - setWeight: 5
-        - pause: {duration: 5m}
-        - setWeight: 25
-        - pause: {}             # until you promote; 100 % follows the last step
-        analysis:
-          metrics:
-          - name: successes
-            initialDelay: 1m    # the time for the first scrapes
-            successCondition: result > 0.95
-            provider:
-              prometheus:
-                query: >
-                  sum(rate(http_requests_total{pod=~"{{canary}}-.*", code!~"5.."}[1m]))
-                  / sum(rate(http_requests_total{pod=~"{{canary}}-.*"}[1m]))
-```
-
-| `canary` | |
-|---|---|
-| `steps` | each is `setWeight`, `pause` or `analysis`; a weight is set once that percentage of `replicas` is ready |
-| `analysis` | gates that run alongside, from the first weight or from `startingStep` (counted from 0); they must pass before the end |
-| `canaryService` | a Service of yours that leads to the new version alone, once that is ready |
-
-| `blueGreen` | |
-|---|---|
-| `autoPromotionEnabled`, `autoPromotionSeconds` | `false` waits for you; otherwise the switch comes so long (0) after all of green is ready |
-| `prePromotionAnalysis`, `postPromotionAnalysis` | gates before and after the switch |
-| `previewService` | like `canaryService` |
-
-`activeService`, `stableService`, `trafficRouting`, `maxSurge` and `maxUnavailable` are accepted and have no effect. Any other field is a mistake,
-which `kubectl get rollouts` names; a new version waits until it is mended. A rollout under way keeps the strategy that it began with.
-
-## Gates
-
-A query goes to the add-on `monitoring`, and every value of its result must meet `successCondition`: one comparison with a number.
-**No data, NaN, and a monitor that does not answer in 4 s are failures.** It is asked every `interval` (5s). It has passed after `count` (1) good
-answers, and has failed after more than `failureLimit` (0) bad ones.
-
-A Job runs once and has to complete. By default it is not retried, and has `progressDeadlineSeconds`. Its log stays until the next rollout.
-In both, `{{canary}}` and `{{stable}}` stand for the ReplicaSets' names, and `{{namespace}}` for theirs.
-
-A failed gate, `keelson rollout abort`, or pods that are not ready within `progressDeadlineSeconds` **take the version back**: its weight is 0
-at once, and the stable template is written back. The phase stays `Degraded` until the next version, or `promote`. Applying the manifest again tries it again.
-
-## A Rollout
-
-```yaml
-apiVersion: keelson.dev/v1
-kind: Rollout
-metadata: {name: shop}
-spec:                           # as a Deployment's, but for the strategy
-  replicas: 3
-  selector: {matchLabels: {app: shop}}
-  template:
-    metadata: {labels: {app: shop}}
-    spec: {containers: [{name: shop, image: "shop:1"}]}
-  strategy:
-    blueGreen:
-      previewService: shop-preview
-      prePromotionAnalysis:
-        metrics:
-        - name: smoke
-          provider:
-            job:
-              spec:
-                template:
-                  spec: {containers: [{name: try, image: busybox, args: [wget, -O-, "http://shop-preview"]}]}
-```
-
-A Rollout owns a Deployment of its name, and an annotated Deployment owns a Rollout that has its status. Change and scale the one that you wrote.
-
-| kubectl, on an annotated Deployment | |
-|---|---|
-| `apply`, `set image` | a further version replaces the one being tried, from the first step |
-| `scale`, an autoscaler | both versions follow, and the weights stay; at 0 replicas the new version counts as stable |
-| `rollout pause` | holds the steps; the gates go on |
-| `rollout status` | waits until the old pods are gone, and fails if the version is taken back while it waits |
-| `rollout undo` | is immediate while that revision has its pods, and otherwise takes the steps |
-
-## Without the add-on
-
-While its process is down, weights stay, scaling a Deployment works, and new versions wait. Once it is disabled or the annotation is removed,
-updates are plain rolling ones **without gates**, and so is the rest of one under way: `abort` that first if you distrust it. A Rollout's Deployment goes on running, but no longer follows it.
-
-## Limits
-
-- Weights divide new connections, and at an Ingress requests. See `keelson help services` for where they do not hold.
-- There must be room for twice the pods. The strategy `Recreate` cannot be steered.
-- A Service that is created or replaced in mid-rollout has no weights for a moment.
-- A tool that applies your manifests in a loop retries a bad version in a loop.
-- `kubectl rollout undo` also restores the annotation as it was, or its absence.
-- A gate's query can read the metrics of all namespaces, as any pod can.
-- There are no AnalysisTemplates, experiments, routes by header, or `workloadRef` of your own. A list has at most 100 steps or gates.
 
 """#),
   ManualPage(topic: "statefulsets", title: "StatefulSets", text: #"""
@@ -1709,7 +1494,8 @@ stay as long as they have a tag.
   ManualPage(topic: "addons", title: "Add-ons", text: #"""
 # Add-ons
 
-An add-on is an optional part of the cluster, such as its own registry. Each has a page of its name.
+An add-on is an optional part of the cluster: `monitoring`, `registry`, `pipelines`, `marathon` or `offers`, each with a page of its
+name, or `rollouts`, whose page is `canaries`.
 
 ```sh
 keelson addon list                              # versions and health; exit code 1 if one is unwell
@@ -2098,6 +1884,530 @@ files that the kill has torn. Its own image is built on the host and never colle
 - `keelson image push` sends this host's platform only.
 
 """#),
+  ManualPage(topic: "builds", title: "Building images, and `app new`", text: #"""
+# Building images, and `app new`
+
+`keelson app new` builds a folder's Dockerfile in the cluster, runs the image, and prints the address at which it answers.
+
+```sh
+apt-get install -y buildah git curl openssh-client busybox-static docker-registry apache2-utils
+keelson app new ./web                        # a Deployment, and a Service with a node port
+keelson app new ./web --host web.example     # an Ingress instead: keelson help ingress
+kubectl delete deployment,service,ingress -l app=web
+```
+
+Repeat it to deploy a change. It never changes an object that it has not made. It needs the role `edit`, and the add-ons `registry` and
+`pipelines`, which it enables if you are the administrator on a control host.
+
+| flag | means | default |
+|---|---|---|
+| `--name`, `-n` | the objects' name and namespace | the folder's name, the context's namespace |
+| `--file` | the Dockerfile's path within the folder | `Dockerfile`, else `Containerfile` |
+| `--target`, `--build-arg NAME=VALUE` | the stage to build, and its `ARG`s | the last stage |
+| `--port` | the port that the program serves; without one there is no route | the first of the Dockerfile's own `EXPOSE` |
+| `--env NAME=VALUE` | a variable of the running program | |
+| `--timeout` | how long the pod may take to get ready | 2m |
+
+Files that `.dockerignore` names never leave your machine. For a build of each commit, see `keelson help pipelines`.
+
+## The build's pod
+
+A build is a Job in your namespace. It runs the host's buildah with `--isolation chroot` and the storage `vfs`, and meets the pod security level `baseline`:
+
+- It is not privileged, and has no device or folder of the host and no token for the API.
+- It has `hostUsers: false`, so its root is no user of the host. Within that it keeps `SETUID`, `SETGID` and `SETFCAP`, with which buildah makes
+  a further user namespace for `RUN`, and `SYS_CHROOT`.
+- It runs under the seccomp profile `RuntimeDefault`, with `allowPrivilegeEscalation: false`.
+
+## The registry's gateway
+
+No pod gets the registry's password. Jobs call `gateway.keelson-pipelines.svc`, which the add-on's process serves. Their password is a service account's token
+for the audience `keelson.dev/registry`. With it a pod may pull every image, and push below the name of its namespace: `shop/web` from `shop`. It may delete nothing.
+So whoever may create pods in a namespace can move its tags; deployments go by digest.
+
+`FROM` takes public images, and those of `registry.keelson-registry.svc`. Builds do not read `registries.yaml`. Name a mirror of Docker Hub that pods reach:
+
+```sh
+keelson addon enable pipelines --set mirror=https://mirror.example:5000
+```
+
+## Limits
+
+- Jobs run only on the nodes of the host that enabled the add-on, and need Linux 5.19. The level `restricted` refuses them, and a quota of CPU or memory needs a LimitRange.
+- Images have no `docker history`. Nothing is cached between builds, and `vfs` copies a base image once for each of its layers.
+- Debian 12's buildah 1.28 knows no here-documents, and `COPY --link` counts as `COPY`. There are no build secrets, no passwords or CAs for other registries, and no user IDs above 65535.
+- A folder may have 500,000 files and 8 GiB, and its build an hour. If you interrupt `app new`, the build goes on, and deploys nothing.
+
+"""#),
+  ManualPage(topic: "pipelines", title: "Pipelines", text: #"""
+# Pipelines
+
+A Pipeline watches a git repository. It builds each new commit, tests it, puts its image into the cluster's registry, and
+deploys it.
+
+```sh
+apt-get install -y buildah git curl openssh-client busybox-static docker-registry apache2-utils
+keelson addon enable pipelines       # and with it the add-on registry
+keelson app new ./web                # or any Deployment of yours
+kubectl apply -f - <<EOF
+apiVersion: keelson.dev/v1
+kind: Pipeline
+metadata: {name: web}
+spec:
+  source: {url: "https://git.example/shop/web.git", branch: main}
+  tests:
+  - {name: unit, command: [npm, test]}
+  deploy: {name: web}
+  notify: {url: "https://chat.example/hooks/builds"}
+EOF
+kubectl get pipelines,releases
+keelson pipeline logs web                    # the newest release, live; or name one: web-3
+keelson pipeline run web --revision v1.2     # any commit, tag or branch
+keelson pipeline approve web                 # with deploy.approval: Manual
+```
+
+The three commands follow the release until it ends or waits for approval. Their exit code is 1 if it has failed or was superseded.
+
+## Releases
+
+Each run is a Release, `web-1`, `web-2` and so on. Its status has the commit and its author, the image by digest, and the stages with their
+times. The Pipeline's status repeats that of the newest, and `keelson page` draws them. To cancel a release, delete it.
+
+| stage | does |
+|---|---|
+| `build` | builds the Dockerfile in a Job (`keelson help builds`), and pushes `registry.keelson-registry.svc/NAMESPACE/web:candidate` |
+| `test-NAME` | runs one test in a Job, with the commit's files in `/work/source` |
+| `deliver` | tags the image with the release's name and the commit's first 12 digits, in a Job |
+| `approve` | waits for the release's `spec.approved` |
+| `deploy` | sets the container's image by digest, and waits for the rollout; it fails if that times out or is taken back |
+
+One release builds and tests at a time. When one begins to deploy, older ones that still wait become `Superseded`.
+
+A failure stands in the status, in an Event of the Pipeline, and in the webhook, with up to 20 last lines:
+
+```text
+web-2: test-unit failed: test ended with code 1
+commit 3f9c0a17be42 by Ada Lovelace <ada@example.org>: Round prices down
+cart.test.js:12: expected 20, got 19
+```
+
+The webhook is a POST of the status as JSON, with `version` (1), `namespace`, `pipeline`, `release`, and these lines as `text`. It is tried for
+about a minute; then comes the Event `WebhookFailed`.
+
+## The spec
+
+| field | means | default |
+|---|---|---|
+| `source.url`, `.branch` | `https://`, `http://`, `git://`, `ssh://` or `USER@HOST:PATH`, as a pod reaches it | the repository's default branch |
+| `source.secretName` | a Secret with `username` and `password`, or `ssh-privatekey` and `known_hosts`; `ca.crt` for a CA of your own | |
+| `source.pollSeconds` | the time between looks; with 0 only `run` starts releases | 30 |
+| `build.context`, `.dockerfile` | a folder of the repository, and a path from there | `.`, `Dockerfile` |
+| `build.target`, `.args`, `.resources` | a stage, a map of `ARG`s, and the container's resources | |
+| `tests[].name`, `.command`, `.env`, `.resources` | as in a container | |
+| `tests[].image` | another image, which starts in `/work/source` | the built one |
+| `tests[].servePort` | the built image runs beside the test, which starts once this port is open and calls it at 127.0.0.1 | |
+| `deploy.name`, `.kind`, `.container` | a `Deployment` or a `Rollout` of this namespace; without `deploy` a release ends at `deliver` | `Deployment`, its only container |
+| `deploy.approval` | `Automatic` or `Manual` | `Automatic` |
+| `notify.url` or `.secretName` | the webhook, or a Secret that has it as `url` | |
+| `notify.phases` | any of `Failed`, `Succeeded` and `Superseded` | `[Failed]` |
+| `timeoutSeconds` | the time for each Job, a day at most | 1800 |
+| `historyLimit` | how many releases stay with their logs, 100 at most; the last success always stays | 10 |
+
+## Starting at the push
+
+On a git server of your own, put `keelson pipeline run web` into the repository's `hooks/post-receive`: `git push` then shows the release as it goes.
+For a forge, lead its webhook to the pod that watches. The request only makes that pod look at once, so it needs no secret.
+
+```sh
+kubectl create service clusterip web-hook --tcp 8080
+kubectl set selector service web-hook keelson.dev/watches=web
+kubectl create ingress web-hook --rule 'ci.example/cgi-bin/push=web-hook:8080'
+```
+
+## Rights
+
+Git, builds, tests and webhooks run in pods of the Pipeline's namespace, under its quotas and policies, without a token for the API. Only
+git's containers get the repository's Secret. The roles `edit` and `view` cover both kinds. Whoever may write a Pipeline can use the namespace's
+Secrets and change its Deployments' images, and whoever may write a Release can approve it.
+
+## Limits
+
+- Keelson hosts no repository. A Pipeline follows one branch, and of several commits between two looks it releases the last.
+- Submodules and Git LFS are not fetched, and mostly no history.
+- Tests run one after the other, 32 at most, and get no namespace of their own. Names have up to 30 characters, and those of tests 15.
+- A failed rollout is undone only if the workload asks for that: `keelson help rollouts`. To go back, `run` the older commit, which is built anew.
+  `kubectl apply` of the workload puts its file's image back.
+- Images stay in the registry when their Release goes. `keelson addon disable pipelines` deletes the Jobs and their logs, and keeps your objects.
+
+"""#),
+  ManualPage(topic: "canaries", title: "Canaries and blue-green", text: #"""
+# Canaries and blue-green
+
+The add-on `rollouts` moves traffic to a new version in steps, and takes it back when a gate fails. It needs no mesh and no second
+Service: it sets weights on every Service of the pods, and so on their Ingresses. For plain updates see `keelson help rollouts`.
+
+```sh
+keelson addon enable rollouts
+kubectl annotate deployment web keelson.dev/strategy=canary    # or blueGreen
+kubectl set image deployment/web web=shop:2    # a canary gets 10 % and green 0 %, until you promote
+kubectl get rollouts                           # shows when it waits for you
+keelson rollout promote web                    # ends the pause; --full skips all steps and gates
+keelson rollout status web                     # follows it to its end; exit code 1 if it was taken back
+keelson rollout undo web                       # returns to the previous version, without steps or gates
+```
+
+The stable version keeps all its pods throughout, and for `scaleDownDelaySeconds` (30) afterwards, so the way back needs no start.
+Open connections stay with their pod until it ends. A first version skips the steps, and so does one whose predecessor has no ready pod.
+
+## Strategies
+
+The annotation may hold a whole strategy, with the field names of Argo Rollouts:
+
+```yaml
+metadata:
+  annotations:
+    keelson.dev/strategy: |
+      canary:
+        steps:
+        - setWeight: 5
+        - pause: {duration: 5m}
+        - setWeight: 25
+        - pause: {}             # until you promote; 100 % follows the last step
+        analysis:
+          metrics:
+          - name: successes
+            initialDelay: 1m    # the time for the first scrapes
+            successCondition: result > 0.95
+            provider:
+              prometheus:
+                query: >
+                  sum(rate(http_requests_total{pod=~"{{canary}}-.*", code!~"5.."}[1m]))
+                  / sum(rate(http_requests_total{pod=~"{{canary}}-.*"}[1m]))
+```
+
+| `canary` | |
+|---|---|
+| `steps` | each is `setWeight`, `pause` or `analysis`; a weight is set once that percentage of `replicas` is ready |
+| `analysis` | gates that run alongside, from the first weight or from `startingStep` (counted from 0); they must pass before the end |
+| `canaryService` | a Service of yours that leads to the new version alone, once that is ready |
+
+| `blueGreen` | |
+|---|---|
+| `autoPromotionEnabled`, `autoPromotionSeconds` | `false` waits for you; otherwise the switch comes so long (0) after all of green is ready |
+| `prePromotionAnalysis`, `postPromotionAnalysis` | gates before and after the switch |
+| `previewService` | like `canaryService` |
+
+`activeService`, `stableService`, `trafficRouting`, `maxSurge` and `maxUnavailable` are accepted and have no effect. Any other field is a mistake,
+which `kubectl get rollouts` names; a new version waits until it is mended. A rollout under way keeps the strategy that it began with.
+
+## Gates
+
+A query goes to the add-on `monitoring`, and every value of its result must meet `successCondition`: one comparison with a number.
+**No data, NaN, and a monitor that does not answer in 4 s are failures.** It is asked every `interval` (5s). It has passed after `count` (1) good
+answers, and has failed after more than `failureLimit` (0) bad ones.
+
+A Job runs once and has to complete. By default it is not retried, and has `progressDeadlineSeconds`. Its log stays until the next rollout.
+In both, `{{canary}}` and `{{stable}}` stand for the ReplicaSets' names, and `{{namespace}}` for theirs.
+
+A failed gate, `keelson rollout abort`, or pods that are not ready within `progressDeadlineSeconds` **take the version back**: its weight is 0
+at once, and the stable template is written back. The phase stays `Degraded` until the next version, or `promote`. Applying the manifest again tries it again.
+
+## A Rollout
+
+```yaml
+apiVersion: keelson.dev/v1
+kind: Rollout
+metadata: {name: shop}
+spec:                           # as a Deployment's, but for the strategy
+  replicas: 3
+  selector: {matchLabels: {app: shop}}
+  template:
+    metadata: {labels: {app: shop}}
+    spec: {containers: [{name: shop, image: "shop:1"}]}
+  strategy:
+    blueGreen:
+      previewService: shop-preview
+      prePromotionAnalysis:
+        metrics:
+        - name: smoke
+          provider:
+            job:
+              spec:
+                template:
+                  spec: {containers: [{name: try, image: busybox, args: [wget, -O-, "http://shop-preview"]}]}
+```
+
+A Rollout owns a Deployment of its name, and an annotated Deployment owns a Rollout that has its status. Change and scale the one that you wrote.
+
+| kubectl, on an annotated Deployment | |
+|---|---|
+| `apply`, `set image` | a further version replaces the one being tried, from the first step |
+| `scale`, an autoscaler | both versions follow, and the weights stay; at 0 replicas the new version counts as stable |
+| `rollout pause` | holds the steps; the gates go on |
+| `rollout status` | waits until the old pods are gone, and fails if the version is taken back while it waits |
+| `rollout undo` | is immediate while that revision has its pods, and otherwise takes the steps |
+
+## Without the add-on
+
+While its process is down, weights stay, scaling a Deployment works, and new versions wait. Once it is disabled or the annotation is removed,
+updates are plain rolling ones **without gates**, and so is the rest of one under way: `abort` that first if you distrust it. A Rollout's Deployment goes on running, but no longer follows it.
+
+## Limits
+
+- Weights divide new connections, and at an Ingress requests. See `keelson help services` for where they do not hold.
+- There must be room for twice the pods. The strategy `Recreate` cannot be steered.
+- A Service that is created or replaced in mid-rollout has no weights for a moment.
+- A tool that applies your manifests in a loop retries a bad version in a loop.
+- `kubectl rollout undo` also restores the annotation as it was, or its absence.
+- A gate's query can read the metrics of all namespaces, as any pod can.
+- There are no AnalysisTemplates, experiments, routes by header, or `workloadRef` of your own. A list has at most 100 steps or gates.
+
+"""#),
+  ManualPage(topic: "orchestrators", title: "Coming from another orchestrator", text: #"""
+# Coming from another orchestrator
+
+Keelson takes the files, verbs and APIs of the orchestrators that came before Kubernetes. Each is a front of one core: it
+writes ordinary objects, so the same scheduler places all work, and `kubectl`, `keelson why` and `keelson top` see all of it.
+
+| you had | which | here | `keelson help` |
+|---|---|---|---|
+| Docker Compose | runs an application on one host | `keelson compose up` | `compose` |
+| Docker Swarm | makes one pool of many hosts | `keelson stack deploy`, `service`, `node` | `swarm` |
+| Docker Machine | prepares a host for the pool | `keelson fleet apply`, or `init` and `join` | `fleet`, `hosts` |
+| Mesos | offers a pool's room to frameworks | `keelson addon enable offers` | `offers` |
+| Marathon | is the framework that keeps apps running | `keelson addon enable marathon` | `marathon` |
+| Ansible, Puppet, Salt | bring hosts to a described state | `keelson fleet` for hosts, `keelson apply` for applications | `fleet`, `objects` |
+| Borg | runs Google's services and batch jobs in one pool | the core, with priorities and preemption | `scheduler` |
+
+Compose and Swarm are clients alone. Mesos and Marathon are add-ons, each with one process, and neither needs the other.
+Docker's three tools together become two commands:
+
+```sh
+keelson fleet apply hosts.yaml              # prepare the hosts, and join them into a pool
+keelson stack deploy -c compose.yaml shop   # with that cluster's kubeconfig; no host is named
+```
+
+## What maps to what
+
+| Keelson | Compose | Swarm | Marathon | Mesos | Borg |
+|---|---|---|---|---|---|
+| cluster | the host | swarm | cluster | cluster | cell |
+| node | the host | node | agent | agent | machine |
+| pod | container | task | task | task, offer | task, alloc |
+| Deployment | service | replicated service | app | | service job |
+| DaemonSet | | global service | | | |
+| Job | service that ends | | | | batch job |
+| namespace | project | stack | all in `marathon` | all in `mesos` | |
+| node labels, affinity | | constraints | constraints | attributes | constraints |
+| requests | reservations | reservations | `cpus`, `mem` | resources | resources |
+| Service | service name | service name, routing mesh | app's name | | name service |
+| host port | published port | `mode: host` | host port | | |
+
+Two pods that want one host port never share a node, whichever front made them. Change an object by the front that
+made it: Marathon undoes `kubectl scale` at once, and the clients undo edits of their fields at the next deployment.
+
+## What does not
+
+| of | Keelson lacks |
+|---|---|
+| Docker | the engine and its socket, plugins for volumes, networks and logs, and an image's own `HEALTHCHECK` |
+| Compose | `exec` and `run` (use kubectl), fixed addresses, and an order of starts after a reboot |
+| Swarm | job modes, task slots and history, a named volume on each node, and promoting a node |
+| Machine | drivers that create virtual machines: a host must exist, with SSH, runc and nftables |
+| Mesos | custom executors, offers of ports and GPUs, roles with weights, the operator API and ZooKeeper |
+| Marathon | its pods, its web page and event callbacks |
+| Ansible, Puppet, Salt | a reader of playbooks, manifests or states; it manages no packages or users of a host |
+| Borg | its language and API, which are not public, and the reclaiming of room that is reserved but unused |
+
+## Configuration tools
+
+These tools install, configure and start programs on named hosts. Containers come and go faster than such a run, and bring
+their own files, so here a reconciler watches and acts at once.
+
+| habit | here |
+|---|---|
+| an inventory, a dry run, a second run without changes | the file of `keelson fleet`, `fleet plan`, `fleet apply` |
+| a playbook with parameters | a folder of manifests or a kustomization, for `keelson apply` |
+| Puppet's agent undoes drift | reconcilers replace lost pods, and proxies restore their rules; a host's files wait for `fleet apply` |
+| Salt pushes to all minions | each node watches its keys in the store; a DaemonSet runs on all nodes |
+
+Keep your tool for the operating system, and let it call `keelson join`.
+
+## Where they came from
+
+Mesos began at Berkeley's AMPLab as an operating system for the data centre, and grew up at Twitter. Kubernetes was modelled on
+more than ten years of Borg, and became the common interface: Docker Enterprise added it beside Swarm, and CoreOS gave up
+its scheduler fleet for it. That is why Keelson's core speaks its API. `keelson fleet` shares only a name with CoreOS' fleet,
+and rkt's own images do not run.
+
+"""#),
+  ManualPage(topic: "compose", title: "Compose files", text: #"""
+# Compose files
+
+`keelson compose` runs a project of Docker Compose on the cluster. It is a client only: nothing has to be enabled.
+
+```yaml
+# shop/compose.yaml
+services:
+  web:
+    image: nginx
+    ports: ["8080:80"]
+    volumes: ["./site:/usr/share/nginx/html:ro"]
+    depends_on: {cache: {condition: service_healthy}}
+  cache:
+    image: redis
+    volumes: ["data:/data"]
+    healthcheck: {test: redis-cli ping}
+volumes:
+  data:
+```
+
+```sh
+keelson compose up -d                       # start, or replace what has changed; --wait also waits for health
+curl localhost:8080
+keelson compose ps
+keelson compose logs -f web
+kubectl exec -n shop deploy/cache -- redis-cli ping
+keelson compose down                        # remove all but the named volumes; -v deletes them too
+keelson compose config                      # the files, merged and checked
+keelson compose up --dry-run > shop.yaml    # manifests, with the secrets in them; needs no cluster
+```
+
+Without `-d`, `up` follows the logs once all services have started, and Ctrl-C removes the services. After a failure, what
+has started stays for `logs` and `keelson why`. Repeat `up` at any time.
+
+## Files
+
+Formats 1, 2 and 3 and the Compose specification are read, with `extends`, `include`, anchors, `!reset` and `!override`.
+`-f`, `-p`, `--profile`, `--env-file`, `.env`, the override file, `COMPOSE_FILE`, `COMPOSE_PROJECT_NAME` and
+`COMPOSE_PROFILES` work as with Docker. A key that is not honoured is named. An error keeps anything from starting:
+
+```text
+warning: compose.yaml:7: ulimits: has no effect: containers have the node's limits
+Error: compose.yaml:12: ipv4_address: not supported: call the service by its name
+```
+
+## What becomes of it
+
+| in the file | in the cluster |
+|---|---|
+| the project | a namespace; `down` removes it if `up` made it and nothing else is in it |
+| Docker's one host | the node on this host, or `--node`; without either, any node, and no bind mounts |
+| a service | a Deployment or a Job, see below |
+| its name, `aliases`, `links`, `container_name`, `hostname` | headless Services: every port answers; `my_db` is the object `my-db`, and both resolve |
+| `ports` | host ports; without a number for the host, a node port, which `ps` shows |
+| `networks` | NetworkPolicies: only a service's networks reach its unpublished ports; `internal` has no way out |
+| `volumes` | claims of `--volume-size` (10Gi), which begin with the image's files; bind mounts are `hostPath`s |
+| `secrets`, `configs` | Secrets and ConfigMaps with the key `content`; new content replaces the pods |
+| `external: true` | a claim, Secret or ConfigMap of yours in the project's namespace; such a network admits everybody |
+| `healthcheck` | a readiness probe |
+| `depends_on` | the order in which `up` starts the services, by all three conditions |
+| `build` | an image in the cluster's registry (`keelson help builds`), built once, and again by `build` or `up --build` |
+| `labels` | annotations |
+
+The first row that fits decides how a service runs:
+
+| the service | is |
+|---|---|
+| is awaited by `service_completed_successfully`, or has `restart: "no"` or `on-failure:N` | a Job |
+| has `restart: always` or `unless-stopped` | a Deployment |
+| has `ports`, `expose` or a `healthcheck` | a Deployment |
+| is depended on, and has no `command`, `entrypoint` or `build` | a Deployment |
+| any other | a Job |
+
+A Job may run for ever. Once it has ended, only the next `up` starts it again.
+
+## Limits
+
+- Refused: Docker's socket, fixed addresses, sharing another container's network, PIDs or IPC, volume drivers, GPUs,
+  `devices` without `privileged`, groups by name in `group_add`, hooks, and builds from URLs or with secrets.
+- An image's own `HEALTHCHECK` is not run: without a `healthcheck`, a service is healthy once it runs. An image's
+  `VOLUME` that the file does not name goes with its container.
+- Order and the first files of volumes are the work of `up`. Manifests have neither, and after a reboot all services
+  start at once. Copying the files takes `sh` and `cp` in the image; otherwise `up` warns.
+- Most `sysctls` need the node's leave: `keelson up --agent-flag allowed-unsafe-sysctls=net.*`.
+- A name with a dot or a leading digit does not resolve. A name leads to one service, on all networks. Projects share
+  no volumes, and call each other as `SERVICE.PROJECT`.
+- `down` leaves built images in the registry, but forgets them: the next `up` builds again.
+- There is no `exec`, `run`, `restart` or `pull`: use kubectl, `up --force-recreate` and `pull_policy: always`.
+- A project may have 500 services, a file 4 MiB, a secret 1 MiB, and a range 2,000 ports.
+
+"""#),
+  ManualPage(topic: "swarm", title: "Docker Swarm's verbs", text: #"""
+# Docker Swarm's verbs
+
+Write `keelson` where you wrote `docker`. The verbs are clients of the Kubernetes API: nothing has to be enabled, and no
+process runs for them.
+
+```sh
+keelson up --nodes 3                        # several hosts: keelson init and join, for swarm init and join
+keelson service create --name web --replicas 3 -p 8080:80 nginx:1.27
+curl http://10.243.0.2:8080                 # any node's address, but not localhost
+keelson service update --image nginx:1.28 --update-order start-first web
+keelson node update --availability drain n2
+printf sesame | keelson secret create db_password -
+keelson stack deploy -c stack.yaml shop
+```
+
+| command | verbs |
+|---|---|
+| `service` | `create`, `ls`, `ps`, `inspect`, `logs`, `scale`, `update`, `rollback`, `rm` |
+| `stack` | `deploy`, `ls`, `ps`, `services`, `rm` |
+| `node` | `ls`, `ps`, `inspect`, `update`, `rm` |
+| `secret`, `config` | `create`, `ls`, `inspect`, `rm` |
+
+`--help` lists each verb's flags. `--format` takes Go templates. A wrong flag gives the exit code 125, and any other failure 1.
+Stack files are read as `keelson help compose` tells, with `.env`. A key without effect gets a warning with its line.
+To prepare, join and remove hosts, see `keelson help hosts` and `fleet`.
+
+## What becomes of it
+
+| Swarm | Keelson |
+|---|---|
+| stack | a namespace of its name; other services lie in the namespace `swarm` |
+| replicated service, global service, task | Deployment, DaemonSet, pod |
+| constraints, preferences | node affinity, topology spread; `node.labels.KEY` is the Node's label |
+| manager | a node on a control host; if there is none, the first node |
+| `pause`, `drain` | a cordon; a drain also ends the node's tasks, but no other pods |
+| published port | a Service at all nodes' addresses; a node port if it is 30000 to 32767 or has no number; a host port with `mode: host` |
+| network | a network policy; it need not be created |
+| health check | a readiness and a liveness probe |
+| secret, config | a Secret or ConfigMap in `swarm`, and an immutable copy of each deployed version beside the pods, until `rm` |
+
+Within a stack, `web` and its aliases lead to the healthy tasks' own addresses, at every port. A client that remembers
+addresses, as nginx does, needs a virtual IP: list the service's ports under `expose`, or give `--expose`.
+
+## Updates
+
+No request is lost if the service has a health check, finishes its open requests at SIGTERM, and has two replicas or `start-first`.
+Unlike in Swarm, a stack's config or secret may change under its name: the tasks are replaced, and `rollback` brings the old content back.
+
+| in `update_config` and `rollback_config` | effect |
+|---|---|
+| `parallelism`, `order` | as in Swarm |
+| `delay`, `monitor` (2s) | each new task must stay ready for the longer of the two |
+| `failure_action: pause` | the update stands until the task is ready; a command that waits ends with 1 |
+| `failure_action: rollback` | a command that waits rolls back at the first failure; else the cluster puts a replicated service's tasks back after 5 minutes without progress |
+
+## Limits
+
+- A node that joins gets the published ports with the next `node update NAME`, or any deployment. Node ports come at once.
+- Ports are published at the nodes' addresses, which after `keelson up` only that host reaches. To add its public one:
+  `keelson node update --label-add keelson.dev/mesh-address=192.0.2.5 n1`. A published port hides a host's own server there, so
+  22 and the cluster's usual ports are refused.
+- A service of another stack is called `web.shop`, and admits the call only at published ports or if it has an external network.
+  `shop_web` and `tasks.web` do not resolve. Programs that ask Docker's socket, such as Traefik's provider, do not work.
+- A named volume lies on one node, and all its tasks go there. Global services need bind mounts. `stack rm` keeps the volumes and
+  their namespace; `kubectl delete namespace` removes them. A deployment waits until new volumes have their images' files.
+- Tasks restart in place and without end. Job modes and `condition: none` are refused. `ps` has no history (see `keelson help gone`),
+  and numbers the tasks by age. Templates such as `{{.Task.Slot}}` are not expanded.
+- Tags are not resolved to digests. A new task pulls `latest` anew, but an unchanged file starts none: use `service update --force`.
+- `max_replicas_per_node` is enforced only as 1. A paused node still takes global tasks. There is no `node promote` or `demote`.
+- `node rm` deletes the Node, which a running agent makes again. `keelson hosts remove` takes the host out for good.
+- `inspect` has the commonly read fields, and `--pretty` prints them as YAML. A secret or config has 1,000 KiB at most.
+- The verbs need an administrator's rights. Of two updates of one service at the same moment, the later wins.
+
+"""#),
   ManualPage(topic: "marathon", title: "Marathon's API", text: #"""
 # Marathon's API
 
@@ -2322,315 +2632,6 @@ container with a Docker image. Without one it runs in `busybox`, or the image of
 - A framework can do what its user can with pods, such as running a process of the host by the image `none`: see `keelson help pods`.
 - An offer has at least 0.01 cpus and 32 MiB. It holds one of the node's places for pods, not one for each task.
 - There may be 200 frameworks with 10,000 tasks each. Names and IDs have up to 255 bytes.
-
-"""#),
-  ManualPage(topic: "swarm", title: "Docker Swarm's verbs", text: #"""
-# Docker Swarm's verbs
-
-Write `keelson` where you wrote `docker`. The verbs are clients of the Kubernetes API: nothing has to be enabled, and no
-process runs for them.
-
-```sh
-keelson up --nodes 3                        # several hosts: keelson init and join, for swarm init and join
-keelson service create --name web --replicas 3 -p 8080:80 nginx:1.27
-curl http://10.243.0.2:8080                 # any node's address, but not localhost
-keelson service update --image nginx:1.28 --update-order start-first web
-keelson node update --availability drain n2
-printf sesame | keelson secret create db_password -
-keelson stack deploy -c stack.yaml shop
-```
-
-| command | verbs |
-|---|---|
-| `service` | `create`, `ls`, `ps`, `inspect`, `logs`, `scale`, `update`, `rollback`, `rm` |
-| `stack` | `deploy`, `ls`, `ps`, `services`, `rm` |
-| `node` | `ls`, `ps`, `inspect`, `update`, `rm` |
-| `secret`, `config` | `create`, `ls`, `inspect`, `rm` |
-
-`--help` lists each verb's flags. `--format` takes Go templates. A wrong flag gives the exit code 125, and any other failure 1.
-Stack files are read as `keelson help compose` tells, with `.env`. A key without effect gets a warning with its line.
-To prepare, join and remove hosts, see `keelson help hosts` and `fleet`.
-
-## What becomes of it
-
-| Swarm | Keelson |
-|---|---|
-| stack | a namespace of its name; other services lie in the namespace `swarm` |
-| replicated service, global service, task | Deployment, DaemonSet, pod |
-| constraints, preferences | node affinity, topology spread; `node.labels.KEY` is the Node's label |
-| manager | a node on a control host; if there is none, the first node |
-| `pause`, `drain` | a cordon; a drain also ends the node's tasks, but no other pods |
-| published port | a Service at all nodes' addresses; a node port if it is 30000 to 32767 or has no number; a host port with `mode: host` |
-| network | a network policy; it need not be created |
-| health check | a readiness and a liveness probe |
-| secret, config | a Secret or ConfigMap in `swarm`, and an immutable copy of each deployed version beside the pods, until `rm` |
-
-Within a stack, `web` and its aliases lead to the healthy tasks' own addresses, at every port. A client that remembers
-addresses, as nginx does, needs a virtual IP: list the service's ports under `expose`, or give `--expose`.
-
-## Updates
-
-No request is lost if the service has a health check, finishes its open requests at SIGTERM, and has two replicas or `start-first`.
-Unlike in Swarm, a stack's config or secret may change under its name: the tasks are replaced, and `rollback` brings the old content back.
-
-| in `update_config` and `rollback_config` | effect |
-|---|---|
-| `parallelism`, `order` | as in Swarm |
-| `delay`, `monitor` (2s) | each new task must stay ready for the longer of the two |
-| `failure_action: pause` | the update stands until the task is ready; a command that waits ends with 1 |
-| `failure_action: rollback` | a command that waits rolls back at the first failure; else the cluster puts a replicated service's tasks back after 5 minutes without progress |
-
-## Limits
-
-- A node that joins gets the published ports with the next `node update NAME`, or any deployment. Node ports come at once.
-- Ports are published at the nodes' addresses, which after `keelson up` only that host reaches. To add its public one:
-  `keelson node update --label-add keelson.dev/mesh-address=192.0.2.5 n1`. A published port hides a host's own server there, so
-  22 and the cluster's usual ports are refused.
-- A service of another stack is called `web.shop`, and admits the call only at published ports or if it has an external network.
-  `shop_web` and `tasks.web` do not resolve. Programs that ask Docker's socket, such as Traefik's provider, do not work.
-- A named volume lies on one node, and all its tasks go there. Global services need bind mounts. `stack rm` keeps the volumes and
-  their namespace; `kubectl delete namespace` removes them. A deployment waits until new volumes have their images' files.
-- Tasks restart in place and without end. Job modes and `condition: none` are refused. `ps` has no history (see `keelson help gone`),
-  and numbers the tasks by age. Templates such as `{{.Task.Slot}}` are not expanded.
-- Tags are not resolved to digests. A new task pulls `latest` anew, but an unchanged file starts none: use `service update --force`.
-- `max_replicas_per_node` is enforced only as 1. A paused node still takes global tasks. There is no `node promote` or `demote`.
-- `node rm` deletes the Node, which a running agent makes again. `keelson hosts remove` takes the host out for good.
-- `inspect` has the commonly read fields, and `--pretty` prints them as YAML. A secret or config has 1,000 KiB at most.
-- The verbs need an administrator's rights. Of two updates of one service at the same moment, the later wins.
-
-"""#),
-  ManualPage(topic: "orchestrators", title: "Coming from another orchestrator", text: #"""
-# Coming from another orchestrator
-
-Keelson takes the files, verbs and APIs of the orchestrators that came before Kubernetes. Each is a front of one core: it
-writes ordinary objects, so the same scheduler places all work, and `kubectl`, `keelson why` and `keelson top` see all of it.
-
-| you had | which | here | `keelson help` |
-|---|---|---|---|
-| Docker Compose | runs an application on one host | `keelson compose up` | `compose` |
-| Docker Swarm | makes one pool of many hosts | `keelson stack deploy`, `service`, `node` | `swarm` |
-| Docker Machine | prepares a host for the pool | `keelson fleet apply`, or `init` and `join` | `fleet`, `hosts` |
-| Mesos | offers a pool's room to frameworks | `keelson addon enable offers` | `offers` |
-| Marathon | is the framework that keeps apps running | `keelson addon enable marathon` | `marathon` |
-| Ansible, Puppet, Salt | bring hosts to a described state | `keelson fleet` for hosts, `keelson apply` for applications | `fleet`, `objects` |
-| Borg | runs Google's services and batch jobs in one pool | the core, with priorities and preemption | `scheduler` |
-
-Compose and Swarm are clients alone. Mesos and Marathon are add-ons, each with one process, and neither needs the other.
-Docker's three tools together become two commands:
-
-```sh
-keelson fleet apply hosts.yaml              # prepare the hosts, and join them into a pool
-keelson stack deploy -c compose.yaml shop   # with that cluster's kubeconfig; no host is named
-```
-
-## What maps to what
-
-| Keelson | Compose | Swarm | Marathon | Mesos | Borg |
-|---|---|---|---|---|---|
-| cluster | the host | swarm | cluster | cluster | cell |
-| node | the host | node | agent | agent | machine |
-| pod | container | task | task | task, offer | task, alloc |
-| Deployment | service | replicated service | app | | service job |
-| DaemonSet | | global service | | | |
-| Job | service that ends | | | | batch job |
-| namespace | project | stack | all in `marathon` | all in `mesos` | |
-| node labels, affinity | | constraints | constraints | attributes | constraints |
-| requests | reservations | reservations | `cpus`, `mem` | resources | resources |
-| Service | service name | service name, routing mesh | app's name | | name service |
-| host port | published port | `mode: host` | host port | | |
-
-Two pods that want one host port never share a node, whichever front made them. Change an object by the front that
-made it: Marathon undoes `kubectl scale` at once, and the clients undo edits of their fields at the next deployment.
-
-## What does not
-
-| of | Keelson lacks |
-|---|---|
-| Docker | the engine and its socket, plugins for volumes, networks and logs, and an image's own `HEALTHCHECK` |
-| Compose | `exec` and `run` (use kubectl), fixed addresses, and an order of starts after a reboot |
-| Swarm | job modes, task slots and history, a named volume on each node, and promoting a node |
-| Machine | drivers that create virtual machines: a host must exist, with SSH, runc and nftables |
-| Mesos | custom executors, offers of ports and GPUs, roles with weights, the operator API and ZooKeeper |
-| Marathon | its pods, its web page and event callbacks |
-| Ansible, Puppet, Salt | a reader of playbooks, manifests or states; it manages no packages or users of a host |
-| Borg | its language and API, which are not public, and the reclaiming of room that is reserved but unused |
-
-## Configuration tools
-
-These tools install, configure and start programs on named hosts. Containers come and go faster than such a run, and bring
-their own files, so here a reconciler watches and acts at once.
-
-| habit | here |
-|---|---|
-| an inventory, a dry run, a second run without changes | the file of `keelson fleet`, `fleet plan`, `fleet apply` |
-| a playbook with parameters | a folder of manifests or a kustomization, for `keelson apply` |
-| Puppet's agent undoes drift | reconcilers replace lost pods, and proxies restore their rules; a host's files wait for `fleet apply` |
-| Salt pushes to all minions | each node watches its keys in the store; a DaemonSet runs on all nodes |
-
-Keep your tool for the operating system, and let it call `keelson join`.
-
-## Where they came from
-
-Mesos began at Berkeley's AMPLab as an operating system for the data centre, and grew up at Twitter. Kubernetes was modelled on
-more than ten years of Borg, and became the common interface: Docker Enterprise added it beside Swarm, and CoreOS gave up
-its scheduler fleet for it. That is why Keelson's core speaks its API. `keelson fleet` shares only a name with CoreOS' fleet,
-and rkt's own images do not run.
-
-"""#),
-  ManualPage(topic: "builds", title: "Building images, and `app new`", text: #"""
-# Building images, and `app new`
-
-`keelson app new` builds a folder's Dockerfile in the cluster, runs the image, and prints the address at which it answers.
-
-```sh
-apt-get install -y buildah git curl openssh-client busybox-static docker-registry apache2-utils
-keelson app new ./web                        # a Deployment, and a Service with a node port
-keelson app new ./web --host web.example     # an Ingress instead: keelson help ingress
-kubectl delete deployment,service,ingress -l app=web
-```
-
-Repeat it to deploy a change. It never changes an object that it has not made. It needs the role `edit`, and the add-ons `registry` and
-`pipelines`, which it enables if you are the administrator on a control host.
-
-| flag | means | default |
-|---|---|---|
-| `--name`, `-n` | the objects' name and namespace | the folder's name, the context's namespace |
-| `--file` | the Dockerfile's path within the folder | `Dockerfile`, else `Containerfile` |
-| `--target`, `--build-arg NAME=VALUE` | the stage to build, and its `ARG`s | the last stage |
-| `--port` | the port that the program serves; without one there is no route | the first of the Dockerfile's own `EXPOSE` |
-| `--env NAME=VALUE` | a variable of the running program | |
-| `--timeout` | how long the pod may take to get ready | 2m |
-
-Files that `.dockerignore` names never leave your machine. For a build of each commit, see `keelson help pipelines`.
-
-## The build's pod
-
-A build is a Job in your namespace. It runs the host's buildah with `--isolation chroot` and the storage `vfs`, and meets the pod security level `baseline`:
-
-- It is not privileged, and has no device or folder of the host and no token for the API.
-- It has `hostUsers: false`, so its root is no user of the host. Within that it keeps `SETUID`, `SETGID` and `SETFCAP`, with which buildah makes
-  a further user namespace for `RUN`, and `SYS_CHROOT`.
-- It runs under the seccomp profile `RuntimeDefault`, with `allowPrivilegeEscalation: false`.
-
-## The registry's gateway
-
-No pod gets the registry's password. Jobs call `gateway.keelson-pipelines.svc`, which the add-on's process serves. Their password is a service account's token
-for the audience `keelson.dev/registry`. With it a pod may pull every image, and push below the name of its namespace: `shop/web` from `shop`. It may delete nothing.
-So whoever may create pods in a namespace can move its tags; deployments go by digest.
-
-`FROM` takes public images, and those of `registry.keelson-registry.svc`. Builds do not read `registries.yaml`. Name a mirror of Docker Hub that pods reach:
-
-```sh
-keelson addon enable pipelines --set mirror=https://mirror.example:5000
-```
-
-## Limits
-
-- Jobs run only on the nodes of the host that enabled the add-on, and need Linux 5.19. The level `restricted` refuses them, and a quota of CPU or memory needs a LimitRange.
-- Images have no `docker history`. Nothing is cached between builds, and `vfs` copies a base image once for each of its layers.
-- Debian 12's buildah 1.28 knows no here-documents, and `COPY --link` counts as `COPY`. There are no build secrets, no passwords or CAs for other registries, and no user IDs above 65535.
-- A folder may have 500,000 files and 8 GiB, and its build an hour. If you interrupt `app new`, the build goes on, and deploys nothing.
-
-"""#),
-  ManualPage(topic: "pipelines", title: "Pipelines", text: #"""
-# Pipelines
-
-A Pipeline watches a git repository. It builds each new commit, tests it, puts its image into the cluster's registry, and
-deploys it.
-
-```sh
-apt-get install -y buildah git curl openssh-client busybox-static docker-registry apache2-utils
-keelson addon enable pipelines       # and with it the add-on registry
-keelson app new ./web                # or any Deployment of yours
-kubectl apply -f - <<EOF
-apiVersion: keelson.dev/v1
-kind: Pipeline
-metadata: {name: web}
-spec:
-  source: {url: "https://git.example/shop/web.git", branch: main}
-  tests:
-  - {name: unit, command: [npm, test]}
-  deploy: {name: web}
-  notify: {url: "https://chat.example/hooks/builds"}
-EOF
-kubectl get pipelines,releases
-keelson pipeline logs web                    # the newest release, live; or name one: web-3
-keelson pipeline run web --revision v1.2     # any commit, tag or branch
-keelson pipeline approve web                 # with deploy.approval: Manual
-```
-
-The three commands follow the release until it ends or waits for approval. Their exit code is 1 if it has failed or was superseded.
-
-## Releases
-
-Each run is a Release, `web-1`, `web-2` and so on. Its status has the commit and its author, the image by digest, and the stages with their
-times. The Pipeline's status repeats that of the newest, and `keelson page` draws them. To cancel a release, delete it.
-
-| stage | does |
-|---|---|
-| `build` | builds the Dockerfile in a Job (`keelson help builds`), and pushes `registry.keelson-registry.svc/NAMESPACE/web:candidate` |
-| `test-NAME` | runs one test in a Job, with the commit's files in `/work/source` |
-| `deliver` | tags the image with the release's name and the commit's first 12 digits, in a Job |
-| `approve` | waits for the release's `spec.approved` |
-| `deploy` | sets the container's image by digest, and waits for the rollout; it fails if that times out or is taken back |
-
-One release builds and tests at a time. When one begins to deploy, older ones that still wait become `Superseded`.
-
-A failure stands in the status, in an Event of the Pipeline, and in the webhook, with up to 20 last lines:
-
-```text
-web-2: test-unit failed: test ended with code 1
-commit 3f9c0a17be42 by Ada Lovelace <ada@example.org>: Round prices down
-cart.test.js:12: expected 20, got 19
-```
-
-The webhook is a POST of the status as JSON, with `version` (1), `namespace`, `pipeline`, `release`, and these lines as `text`. It is tried for
-about a minute; then comes the Event `WebhookFailed`.
-
-## The spec
-
-| field | means | default |
-|---|---|---|
-| `source.url`, `.branch` | `https://`, `http://`, `git://`, `ssh://` or `USER@HOST:PATH`, as a pod reaches it | the repository's default branch |
-| `source.secretName` | a Secret with `username` and `password`, or `ssh-privatekey` and `known_hosts`; `ca.crt` for a CA of your own | |
-| `source.pollSeconds` | the time between looks; with 0 only `run` starts releases | 30 |
-| `build.context`, `.dockerfile` | a folder of the repository, and a path from there | `.`, `Dockerfile` |
-| `build.target`, `.args`, `.resources` | a stage, a map of `ARG`s, and the container's resources | |
-| `tests[].name`, `.command`, `.env`, `.resources` | as in a container | |
-| `tests[].image` | another image, which starts in `/work/source` | the built one |
-| `tests[].servePort` | the built image runs beside the test, which starts once this port is open and calls it at 127.0.0.1 | |
-| `deploy.name`, `.kind`, `.container` | a `Deployment` or a `Rollout` of this namespace; without `deploy` a release ends at `deliver` | `Deployment`, its only container |
-| `deploy.approval` | `Automatic` or `Manual` | `Automatic` |
-| `notify.url` or `.secretName` | the webhook, or a Secret that has it as `url` | |
-| `notify.phases` | any of `Failed`, `Succeeded` and `Superseded` | `[Failed]` |
-| `timeoutSeconds` | the time for each Job, a day at most | 1800 |
-| `historyLimit` | how many releases stay with their logs, 100 at most; the last success always stays | 10 |
-
-## Starting at the push
-
-On a git server of your own, put `keelson pipeline run web` into the repository's `hooks/post-receive`: `git push` then shows the release as it goes.
-For a forge, lead its webhook to the pod that watches. The request only makes that pod look at once, so it needs no secret.
-
-```sh
-kubectl create service clusterip web-hook --tcp 8080
-kubectl set selector service web-hook keelson.dev/watches=web
-kubectl create ingress web-hook --rule 'ci.example/cgi-bin/push=web-hook:8080'
-```
-
-## Rights
-
-Git, builds, tests and webhooks run in pods of the Pipeline's namespace, under its quotas and policies, without a token for the API. Only
-git's containers get the repository's Secret. The roles `edit` and `view` cover both kinds. Whoever may write a Pipeline can use the namespace's
-Secrets and change its Deployments' images, and whoever may write a Release can approve it.
-
-## Limits
-
-- Keelson hosts no repository. A Pipeline follows one branch, and of several commits between two looks it releases the last.
-- Submodules and Git LFS are not fetched, and mostly no history.
-- Tests run one after the other, 32 at most, and get no namespace of their own. Names have up to 30 characters, and those of tests 15.
-- A failed rollout is undone only if the workload asks for that: `keelson help rollouts`. To go back, `run` the older commit, which is built anew.
-  `kubectl apply` of the workload puts its file's image back.
-- Images stay in the registry when their Release goes. `keelson addon disable pipelines` deletes the Jobs and their logs, and keeps your objects.
 
 """#),
   ManualPage(topic: "volumes", title: "Volumes and configuration", text: #"""
@@ -5258,12 +5259,10 @@ upward and impure edges; `Tests/TidyTests` refuse what it cannot see.
 | Store | `Raft`, `WAL`, `EtcdAPI`, `Bolt` the file format of backups, `KVStore`, `Member`, `StoreCalls` the store's client as a value (pure); `StoreServer` and `StoreClient` their shells; `StoreCommands` the command line |
 | ControlPlane | `NetworkRecords` the values under `/network/`; `Balancing` pools and who announces an address; `IngressRecords` an Ingress as a node gets it; `Objects` kinds, schema, quantities, patches; `NetworkPolicies` what a NetworkPolicy allows; `GonePods` what stays of a pod, and for how long; `Steering` another controller's orders to a Deployment; `CEL` Kubernetes' expressions; `CustomSchemas` the schemas of custom kinds; `AdmissionControl` webhooks and policies, compiled; `Definitions` the API's types, as custom kinds change them; `FieldOwnership` managed fields; `Tables` what `get` prints; `Planning` the reconciler's contract: view, intents, plan; `ObjectRules` each kind's defaults and validation; `Registry` intents to transactions; `Reconcilers`; `Informers` local copies of key ranges; `Component` queues, elections, the fence; `API` an API server as a value; `PKI` the times of renewals and rollovers; `Hosts` who may join, the API's address, a fleet's changes (all pure); `ReconcilerRuntime` and `APIServer` their shells |
 | DataPlane | `Node` the cores of agent and pod supervisor, `Images` names, manifests and pulls, `PodStreams` exec, attach and port-forward, `ServiceTable` the proxy's table and plans, `IngressTable` haproxy's routes and files, `PolicyTable` a node's rules for network policies, `NetworkCheck` the walk of `net check`, `Announcing` load balancers' addresses, `ClusterNames` the name server (all pure); `NodeAgent`, `ImageStore`, `ServiceProxy`, `IngressServer`, `NodeBalancer`, `ClusterDNS` and `NetworkSource` their shells |
-| AddOns | `APICalls` kubeconfigs and watches of the Kubernetes API; `AddOnBundles` the add-ons, and the plans that enable them; `ImageRegistry` the registry's garbage; `Series` labels and samples, `SeriesStorage` their files, `Scraping` pages of metrics, `TargetDiscovery` what to scrape, `PromQL`, `QueryAPI` Prometheus' HTTP API, `Alerting` rules and notifications; `Rollouts` blue-green and canary; `UsageReports` the texts of `top` and `gone`; `PageFiles` the page (all pure); `APIClient`, `ImageRegistryServer`, `Monitor` and `PageServer` their shells; `Demos` the scripts of `demo` |
-| AddOns | `APICalls` kubeconfigs and watches of the Kubernetes API; `AddOnBundles` the add-ons, and the plans that enable them; `ImageRegistry` the registry's garbage; `Series` labels and samples, `SeriesStorage` their files, `Scraping` pages of metrics, `TargetDiscovery` what to scrape, `PromQL`, `QueryAPI` Prometheus' HTTP API, `Alerting` rules and notifications; `UsageReports` the texts of `top` and `gone`; `MarathonAPI` Marathon's apps and deployments; `PageFiles` the page (all pure); `APIClient`, `ImageRegistryServer`, `MarathonServer`, `Monitor` and `PageServer` their shells; `FrontDoor` an add-on's HTTPS port with its check of tokens; `Demos` the scripts of `demo` |
-| AddOns | `APICalls` kubeconfigs and watches of the Kubernetes API; `AddOnBundles` the add-ons, and the plans that enable them; `ImageRegistry` the registry's garbage; `Series` labels and samples, `SeriesStorage` their files, `Scraping` pages of metrics, `TargetDiscovery` what to scrape, `PromQL`, `QueryAPI` Prometheus' HTTP API, `Alerting` rules and notifications; `Offers` Mesos' master; `UsageReports` the texts of `top` and `gone`; `PageFiles` the page (all pure); `APIClient`, `ImageRegistryServer`, `OffersServer`, `Monitor` and `PageServer` their shells; `FrontDoor` an add-on's HTTPS port with its check of tokens; `Demos` the scripts of `demo` |
-| AddOns | `APICalls` kubeconfigs and watches of the Kubernetes API; `AddOnBundles` the add-ons, and the plans that enable them; `ImageRegistry` the registry's garbage; `Series` labels and samples, `SeriesStorage` their files, `Scraping` pages of metrics, `TargetDiscovery` what to scrape, `PromQL`, `QueryAPI` Prometheus' HTTP API, `Alerting` rules and notifications; `UsageReports` the texts of `top` and `gone`; `PageFiles` the page (all pure); `APIClient`, `ImageRegistryServer`, `Monitor` and `PageServer` their shells; `Demos` the scripts of `demo` |
-| | `Swarm` the plans and tables of Swarm's verbs, `GoTemplates` the templates of alerts and `--format` (pure); `SwarmClient` the shell |
-| AddOns | `APICalls` kubeconfigs and watches of the Kubernetes API; `AddOnBundles` the add-ons, and the plans that enable them; `ImageRegistry` the registry's garbage and its gateway's rules; `BuildJobs` the Jobs that build images, `Pipelines` their controller; `Series` labels and samples, `SeriesStorage` their files, `Scraping` pages of metrics, `TargetDiscovery` what to scrape, `PromQL`, `QueryAPI` Prometheus' HTTP API, `Alerting` rules and notifications; `UsageReports` the texts of `top` and `gone`; `PageFiles` the page (all pure); `APIClient`, `ImageRegistryServer`, `RegistryGateway`, `ImageBuilding`, `Monitor` and `PageServer` their shells; `Demos` the scripts of `demo` |
+| AddOns | `APICalls` calls, watches and controllers of the Kubernetes API; `AddOnBundles` the add-ons, and the plans that enable them; `GoTemplates` the templates of alerts and `--format` (all pure); `APIClient` the shell; `FrontDoor` an add-on's HTTPS port, with its check of tokens |
+| - for seeing | `Series` labels and samples, `SeriesStorage` their files, `Scraping` pages of metrics, `TargetDiscovery` what to scrape, `PromQL`, `QueryAPI` Prometheus' HTTP API, `Alerting` rules and notifications; `UsageReports` the texts of `top` and `gone`; `PageFiles` the page (all pure); `Monitor` and `PageServer` their shells; `Demos` the scripts of `demo` |
+| - for delivery | `ImageRegistry` the registry's garbage and its gateway's rules; `BuildJobs` the Jobs that build images; `Pipelines`; `Rollouts` blue-green and canary (all pure); `ImageRegistryServer`, `RegistryGateway` and `ImageBuilding` their shells |
+| - for other orchestrators | `Compose` compose files as objects; `Swarm` the plans and tables of Swarm's verbs; `MarathonAPI` apps and deployments; `Offers` Mesos' master (all pure); `ComposeClient`, `SwarmClient`, `MarathonServer` and `OffersServer` their shells |
 | Simulation | `Simulator` |
 | Programs | `keelson`; `simulate`, the simulator alone |
 
@@ -5360,6 +5359,8 @@ is whole. The changes that led there are read afterwards, for watches that resum
   disk is older than its peers remember is replaced like one whose disk is lost.
 - **The registry's garbage is collected by Keelson.** docker-registry's own collector needs the server stopped, takes the blobs of
   unfinished pushes, and breaks indexes. Ours learns from the server's log what clients count on, and pauses it while it removes.
+- **Add-ons are clients of the API.** The core cannot import them. Their controllers have the reconcilers' shape: a pure `Controller` decides,
+  and `APIController` watches and writes. So RBAC, admission and quotas bind them as they bind users.
 - **An offer of Mesos is a pod.** The scheduler stays the only one that gives room away, and the node ends the offer by the pod's deadline.
 - **A pipeline's pods tell their results by ending.** Commits, digests and last lines are termination messages, so no pod that runs a user's
   code has a right in the API, and the controller follows objects alone.
@@ -5444,6 +5445,8 @@ hundred kills, the package, thousands of seeds and optimized tests, which takes 
 - What RE2, CEL for C++ and Kubernetes 1.33 answered to patterns and expressions: `Fixtures/expressions/`, whose scripts record more.
 - Public definitions and their samples, and the kopf operator of PyPI's `dask-kubernetes` while API servers are killed: `Fixtures/extensions/`.
 - Chromium, skopeo and webhooks, on the page and the add-ons: `python3 Fixtures/addons/addon_lab.py`.
+- PyPI's `marathon` and `mesoshttp`: `python3 Fixtures/marathon/marathon_lab.py` and `Fixtures/offers/offers_lab.py`.
+- 200 services that call each other while their pods are killed: `python3 Fixtures/microservices/survival.py`.
 - Debian's prometheus, over the same samples, and promtool, on the templates of alerts: `keelson help promql`.
 - Requests to three nodes while a stack rolls, and each of Swarm's verbs: `python3 Fixtures/swarm/swarm_lab.py`.
 - git, buildah and skopeo, from a push to an answer: `python3 Fixtures/pipelines/pipeline_lab.py`.
