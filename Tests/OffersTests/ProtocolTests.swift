@@ -51,7 +51,9 @@ let sampleTask: JSONValue = [
   }
 
   private func damaged(_ value: JSONValue, _ random: inout PRNG) -> JSONValue {
-    let odd: [JSONValue] = [.null, -1, 5, "1e300", "nan", "", [], [[]], [:], true, .whole(.max)]
+    let odd: [JSONValue] = [
+      .null, -1, 5, "1e300", "nan", "", [], [[]], [:], true, .whole(Int64.max),
+    ]
     if random.chance(Ratio(1, in: 20)) { return odd[random.below(odd.count)] }
     if let list = value.array { return .array(list.map { damaged($0, &random) }) }
     guard var object = value.object else { return value }
