@@ -46,10 +46,28 @@ def mount(entry):
     return source, target.rstrip("/"), mode == "ro"
 
 
+def deploy(settings):
+    settings = json.loads(json.dumps(settings), parse_float=str)
+    if isinstance(settings.get("labels"), list):
+        settings["labels"] = dict(label.split("=", 1) for label in settings["labels"])
+    return settings
+
+
+def healthcheck(check):
+    if check.get("disable"):
+        return {"test": ["NONE"]}
+    if check.get("interval", "").endswith("ms"):
+        return check | {"interval": f"{int(check['interval'][:-2]) / 1000}s"}
+    return check
+
+
 def essence(service):
     """Returns a service without the differences of mere notation."""
     notations = {
-        "deploy": lambda deploy: json.loads(json.dumps(deploy), parse_float=str),
+        "deploy": deploy,
+        "healthcheck": healthcheck,
+        # Format 1 writes the first for the second. Keelson refuses both.
+        "network_mode": lambda mode: mode.replace("container:", "service:"),
         "ports": lambda ports: sorted(map(port, ports)),
         "volumes": lambda mounts: sorted(map(mount, mounts)),
         "networks": lambda networks: {name: value or {} for name, value in networks.items()},

@@ -3,6 +3,7 @@ import APIClient
 import BuildJobs
 public import Compose
 import ImageBuilding
+import Linux
 
 extension ProjectClient {
   public enum BuildChoice: Sendable {
@@ -20,6 +21,11 @@ extension ProjectClient {
       guard let build = service.build, !done.contains(build),
         choice == .all || service.isAlwaysBuilt || images[build] == nil
       else { continue }
+      // People copy a project's compose file without its sources, and Docker pulls the image then.
+      if choice == .missing, let image = service.image, !Files.exists(build.dockerfilePath) {
+        tell("\(service.name) uses \(image), since there is no \(build.dockerfilePath)")
+        continue
+      }
       if done.isEmpty { try await prepare() }
       images[build] = try await image(from: build, for: service)
       done.insert(build)

@@ -6,6 +6,8 @@ public struct Build: Hashable, Sendable {
   public let arguments: [String: String]
   public let target: String?
 
+  public var dockerfilePath: String { FilePath.resolve(dockerfile, in: context) }
+
   init(_ field: Field) throws(Finding) {
     context = try field.required("context").text()
     guard context.hasPrefix("/") else {

@@ -65,7 +65,7 @@ public struct Translation: Sendable {
   }
 
   private func jobSpec(of service: Service, _ template: JSONValue) -> JSONValue {
-    // Counted retries get a pod each, since a Job that gives up deletes a restarting pod and its log.
+    // Counted retries get a pod each: a Job that gives up deletes a restarting pod and its log.
     let restarts: JSONValue = [
       "spec": ["restartPolicy": service.retries == nil ? "OnFailure" : "Never"]
     ]

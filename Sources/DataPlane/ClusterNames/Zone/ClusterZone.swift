@@ -90,7 +90,7 @@ public struct ClusterZone: Sendable {
     var labels = labels
     guard let namespace = labels.popLast() else { return [] }
     guard let name = labels.popLast() else { return index.hasServices(in: namespace) ? [] : nil }
-    // The services of a compose file call each other by names such as `my_db`, which no Service has.
+    // Compose files have names such as `my_db`, which no Service can have.
     let label = name.utf8.contains(UInt8(ascii: "_")) ? name.replacing("_", with: "-") : name
     return names(of: ServiceName(namespace: namespace, name: label))?.records(at: labels, for: type)
   }
