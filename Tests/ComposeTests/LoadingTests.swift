@@ -42,6 +42,24 @@ import Testing
     #expect(web["volumes"] == [["type": "bind", "source": "/home/ada/b", "target": "/data"]])
   }
 
+  @Test func `plain words keep their spelling`() throws {
+    let web = try Folder(web: "environment: {EULA: Y, UMASK: 022, TAG: 8.0, N: no, ON: 1}").web()
+    #expect(web["environment"] == ["EULA": "Y", "UMASK": "022", "TAG": "8.0", "N": "no", "ON": 1])
+  }
+
+  @Test func `a key beats an anchor that is merged after it`() throws {
+    let folder = Folder("x-all: &all {image: a, user: b}\nservices: {web: {image: c, <<: *all}}")
+    #expect(try folder.web() == ["image": "c", "user": "b"])
+  }
+
+  @Test func `tags remove and replace what an earlier file says`() throws {
+    let override = "services: {web: {ports: !reset [], cap_add: !override [B]}, db: !reset null}"
+    let folder = Folder(
+      "services: {web: {image: a, ports: [80], cap_add: [A]}, db: {image: a}}",
+      beside: ["compose.override.yaml": override])
+    #expect(try folder.project().file["services"] == ["web": ["image": "a", "cap_add": ["B"]]])
+  }
+
   @Test func `extended and included files keep their folders and lines`() throws {
     let other = ["lib/base.yaml": "services:\n  base:\n    build: app\n    cpuset: '1'"]
     let extending = Folder(web: "extends: {file: lib/base.yaml, service: base}", beside: other)

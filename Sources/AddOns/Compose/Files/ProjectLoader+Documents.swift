@@ -34,7 +34,8 @@ extension ProjectLoader {
     guard parsedCount <= Self.parsedMax else {
       throw Finding(at: file, "a project may read \(Self.parsedMax) files at most")
     }
-    let options = YAMLOptions(depthMax: 32, bytesMax: 4 << 20, valuesMax: 200_000)
+    var options = YAMLOptions(depthMax: 32, bytesMax: 4 << 20, valuesMax: 200_000)
+    options.dialect = .compose
     let documents: [YAMLDocument]
     do {
       documents = try YAMLDocument.documents(in: text, options: options).filter { !$0.value.isNull }

@@ -1,6 +1,6 @@
 public import Base
 
-/// Bounds of a YAML reader.
+/// The bounds and the dialect of a YAML reader.
 public struct YAMLOptions: Hashable, Sendable {
   /// Sequences and mappings within each other: 1 allows a flat one.
   public var depthMax: Int
@@ -9,6 +9,15 @@ public struct YAMLOptions: Hashable, Sendable {
   /// Values of one document once its aliases are replaced by what they name: a bound against texts
   /// that grow without end.
   public var valuesMax: Int
+  public var dialect = Dialect.kubectl
+
+  public enum Dialect: Hashable, Sendable {
+    case kubectl
+    /// A plain word such as `Y`, `022` or `8.0` stays a text, since its value would be spelled
+    /// differently. A mapping's own keys beat those of `<<`, wherever they stand. A value behind
+    /// `!reset` or `!override` becomes the one member of an object, named as the tag.
+    case compose
+  }
 
   public init(depthMax: Int = 128, bytesMax: Int = 64 << 20, valuesMax: Int = 1 << 20) {
     self.depthMax = depthMax

@@ -145,20 +145,23 @@ struct YAMLParser {
       return value
     }
     var anchor: String?
-    var tag: YAMLTag?
+    var tag: String?
     properties: while true {
       switch token.content {
       case .anchor(let name) where anchor == nil:
         anchor = name
         // Within its own value the name means nothing, whatever it meant before.
         anchors[Bytes(name)] = nil
-      case .tag(let text) where tag == nil: tag = YAMLTag(text)
+      case .tag(let text) where tag == nil: tag = text
       default: break properties
       }
       next += 1
     }
     let hasProperties = anchor != nil || tag != nil
-    let value = try parseContent(place, tag, hasProperties: hasProperties)
+    var value = try parseContent(place, tag.map { YAMLTag($0) }, hasProperties: hasProperties)
+    if options.dialect == .compose, let tag, ["!reset", "!override"].contains(tag) {
+      value = Value(json: [tag: value.json], node: value.node, count: value.count)
+    }
     if let anchor { anchors[Bytes(anchor)] = value }
     return value
   }
@@ -170,7 +173,11 @@ struct YAMLParser {
     switch token.content {
     case .scalar(let text, let isPlain):
       next += 1
-      return try scalar(try YAMLTag.resolve(text, isPlain, tag, at: start), at: start)
+      let meant = try YAMLTag.resolve(text, isPlain, tag, at: start)
+      let staysText =
+        options.dialect == .compose && tag == nil && !meant.isNull
+        && meant.text() != text.lowercased()
+      return try scalar(staysText ? .string(text) : meant, at: start)
     case .flowSequenceStart, .blockSequenceStart, .blockEntry:
       guard place.allows(token.content) else { break }
       try descend()
@@ -377,13 +384,17 @@ struct YAMLParser {
     if case .array(let elements) = value.json {
       sources = Array(zip(elements, positions.nodes[value.node].elements)).reversed()
     }
+    let written = options.dialect == .compose ? mapping.object.members.map { Bytes($0.name) } : []
+    let kept = Set(written).subtracting(mapping.merged)
     for source in sources {
       guard case .object(let object) = source.json else { throw failure(.badMerge, at: place) }
-      for member in object.members {
+      for member in object.members where !kept.contains(Bytes(member.name)) {
         mapping.object[member.name] = member.value
         mapping.merged.insert(Bytes(member.name))
       }
-      positions.nodes[mapping.node].members += positions.nodes[source.node].members
+      positions.nodes[mapping.node].members += positions.nodes[source.node].members.filter {
+        !kept.contains(Bytes($0.name))
+      }
     }
   }
 
