@@ -2274,7 +2274,8 @@ keelson compose up --dry-run > shop.yaml    # manifests, with the secrets in the
 ```
 
 Without `-d`, `up` follows the logs once all services have started, and Ctrl-C removes the services. After a failure, what
-has started stays for `logs` and `keelson why`. Repeat `up` at any time.
+has started stays for `logs` and `keelson why`. Repeat `up` at any time. `keelson app new DIR` is `up --build --wait` where DIR
+has a compose file.
 
 ## Files
 
@@ -2302,7 +2303,7 @@ Error: compose.yaml:12: ipv4_address: not supported: call the service by its nam
 | `external: true` | a claim, Secret or ConfigMap of yours in the project's namespace; such a network admits everybody |
 | `healthcheck` | a readiness probe |
 | `depends_on` | the order in which `up` starts the services, by all three conditions |
-| `build` | an image in the cluster's registry (`keelson help builds`), built once, and again by `build` or `up --build` |
+| `build` | an image in the cluster's registry (`keelson help builds`), built once, and again by `build` or `up --build`; if the Dockerfile is missing, `image` is pulled |
 | `labels` | annotations |
 
 The first row that fits decides how a service runs:
@@ -5263,6 +5264,7 @@ upward and impure edges; `Tests/TidyTests` refuse what it cannot see.
 | - for seeing | `Series` labels and samples, `SeriesStorage` their files, `Scraping` pages of metrics, `TargetDiscovery` what to scrape, `PromQL`, `QueryAPI` Prometheus' HTTP API, `Alerting` rules and notifications; `UsageReports` the texts of `top` and `gone`; `PageFiles` the page (all pure); `Monitor` and `PageServer` their shells; `Demos` the scripts of `demo` |
 | - for delivery | `ImageRegistry` the registry's garbage and its gateway's rules; `BuildJobs` the Jobs that build images; `Pipelines`; `Rollouts` blue-green and canary (all pure); `ImageRegistryServer`, `RegistryGateway` and `ImageBuilding` their shells |
 | - for other orchestrators | `Compose` compose files as objects; `Swarm` the plans and tables of Swarm's verbs; `MarathonAPI` apps and deployments; `Offers` Mesos' master (all pure); `ComposeClient`, `SwarmClient`, `MarathonServer` and `OffersServer` their shells |
+| AddOns | `APICalls` kubeconfigs and watches of the Kubernetes API; `AddOnBundles` the add-ons, and the plans that enable them; `ImageRegistry` the registry's garbage; `Series` labels and samples, `SeriesStorage` their files, `Scraping` pages of metrics, `TargetDiscovery` what to scrape, `PromQL`, `QueryAPI` Prometheus' HTTP API, `Alerting` rules and notifications; `UsageReports` the texts of `top` and `gone`; `PageFiles` the page (all pure); `APIClient`, `ImageRegistryServer`, `Monitor` and `PageServer` their shells; `Demos` the scripts of `demo`; `Compose` compose files and their objects (pure), `ComposeClient` its shell |
 | Simulation | `Simulator` |
 | Programs | `keelson`; `simulate`, the simulator alone |
 
