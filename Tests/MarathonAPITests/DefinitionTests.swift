@@ -82,7 +82,7 @@ import Testing
       if let elements = value.array { return .array(elements.map { mutated($0, &random) }) }
     }
     let odd: [JSONValue] = [
-      .null, true, 0, -1, .whole(.max), .real(1e300), "", "é/..", [], [.null], [:], [[:]],
+      .null, true, 0, -1, .whole(Int.max), .real(1e300), "", "é/..", [], [.null], [:], [[:]],
     ]
     return odd[random.below(odd.count)]
   }
