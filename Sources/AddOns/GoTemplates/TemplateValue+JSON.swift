@@ -1,6 +1,8 @@
 import JSON
 
 extension TemplateValue {
+  // Swift 6.3.1's optimizer crashes when it inlines this into the evaluation of a template.
+  @inline(never)
   init(_ json: JSONValue) {
     switch json {
     case .bool(let flag): self = .bool(flag)

@@ -51,8 +51,16 @@ enum TemplateValue: Equatable, Sendable, CustomStringConvertible {
 
   /// Zero and all that is empty are false.
   var isTrue: Bool {
-    ![.bool(false), .integer(0), .number(0), .text(""), .labels([:]), .list([])].contains(self)
-      && self != .json(.null) && self != .json([:])
+    switch self {
+    case .bool(let flag): flag
+    case .integer(let integer): integer != 0
+    case .number(let number): number != 0
+    case .text(let text): !text.isEmpty
+    case .labels(let labels): !labels.pairs.isEmpty
+    case .list(let list): !list.isEmpty
+    case .record: true
+    case .json(let value): value.object?.isEmpty == false
+    }
   }
 
   var isText: Bool {
