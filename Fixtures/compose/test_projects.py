@@ -109,6 +109,14 @@ class Projects(ProjectCase):
         self.assertEqual(len(objects("shop", "services")), 1)
         self.kubectl("delete", "namespace", "shop")
 
+    def test_a_stack_of_the_same_name_is_left_alone(self):
+        self.write("compose.yaml", "services: {web: {image: nginx, deploy: {replicas: 0}}}")
+        lab.cluster.keelson("stack", "deploy", "-c", "compose.yaml", "shop", cwd=self.folder)
+        for command in (["up", "-d"], ["down", "-v"]):
+            self.assertIn("belongs to `keelson stack`", self.refusal(*command))
+        self.kubectl("get", "deploy/web")
+        self.kubectl("delete", "namespace", "shop")
+
     def test_kubectl_runs_the_manifests(self):
         self.write("compose.yaml", "services: {web: {image: nginx, expose: [80]}}")
         self.kubectl("apply", "-f", "-", input=self.compose("--dry-run", "up").stdout)

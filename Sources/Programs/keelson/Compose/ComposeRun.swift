@@ -1,3 +1,4 @@
+import APICalls
 import APIClient
 import Base
 import Compose
@@ -5,6 +6,7 @@ import ComposeClient
 import EventLoop
 import JSON
 import Linux
+import Swarm
 
 /// Gives one verb of `keelson compose` its files, its cluster and the terminal.
 struct ComposeRun: Sendable {
@@ -14,7 +16,7 @@ struct ComposeRun: Sendable {
   var services: [String] { values.operands.map(ObjectName.label) }
 
   func down() async throws {
-    let access = try access()
+    let access = try await writeAccess()
     try await access.down(services, withVolumes: values.boolean("volumes"))
     guard services.isEmpty else { return }
     try await access.removeNamespace { try await access.client.occupant(ofNamespace: access.name) }
@@ -49,7 +51,7 @@ struct ComposeRun: Sendable {
     guard project.services.contains(where: { $0.build != nil }) else {
       return say("No service has `build`.")
     }
-    let access = try access(to: project.name)
+    let access = try await writeAccess(to: project.name)
     try await access.makeNamespace(for: Translation(project))
     _ = try await access.build(project, .all) {
       try await values.enableBuilds(for: access.client, loop: loop)
@@ -98,6 +100,19 @@ struct ComposeRun: Sendable {
     var loader = try loader()
     let name = try name ?? loader.projectName()
     return ProjectClient(try values.apiClient(loop: loop), name: name) { complain($0) }
+  }
+
+  /// Refuses the name of a stack, whose objects and volumes have the same labels as a project's.
+  func writeAccess(to name: String? = nil) async throws -> ProjectClient {
+    let access = try access(to: name)
+    let address = ObjectAddress("v1", "Namespace", name: access.name)
+    let namespace = try await access.client.get(address.path)
+    guard namespace?["metadata"]?["labels"]?[SwarmMark.managed]?.string == nil else {
+      throw UpFailure(
+        "the namespace \(access.name) belongs to `keelson stack` and `keelson service`",
+        advice: "give this project another name by -p NAME")
+    }
+    return access
   }
 
   /// Prints all findings, and fails if one is a refusal.
