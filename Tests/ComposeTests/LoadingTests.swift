@@ -23,6 +23,15 @@ import Testing
     #expect(try folder.web()["environment"]?["A"]?.string == value)
   }
 
+  @Test func `relative paths may be written as on Windows`() throws {
+    let web = try Folder(
+      web: #"env_file: .\env\web"#, #"volumes: ['..\a\b:/a', '/mnt/a\b:/b']"#,
+      beside: ["env/web": "A=b"]
+    ).web()
+    #expect(web["environment"] == ["A": "b"])
+    #expect(web["volumes"]?.array?.map { $0["source"]?.string } == ["/srv/a/b", #"/mnt/a\b"#])
+  }
+
   @Test func `the shell beats .env, and environment beats env_file`() throws {
     var folder = Folder(
       web: "env_file: [.env, {path: none, required: false}]", "environment: [A, B=own]",
@@ -68,6 +77,8 @@ import Testing
     ("user: ${WHO:?ask Ada}", "WHO: ask Ada"), ("env_file: none", "no file none"),
     ("pid: 'container:a'", "not supported"), ("mem_limit: 99999999999999t", "a size"),
     ("networks: {default: {ipv4_address: 192.0.2.1}}", "not supported"),
+    (#"volumes: ['C:\a:/a']"#, "no drives"), ("volumes: ['C:/a:/a:ro']", "no drives"),
+    (#"env_file: C:\a"#, "no drives"), ("volumes: ['c:/a:ro']", "declare c"),
     ("deploy: [a]", "a mapping"), ("healthcheck: [{test: a}]", "a mapping"),
   ])
   func `a mistake is named with its line`(key: String, words: String) throws {

@@ -16,6 +16,9 @@ extension LongSyntax {
   private static func mount(short written: Field) throws(Finding) -> Field {
     let text = try written.text()
     let parts = text.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
+    if parts.count > 2, parts[0].count == 1, !isPath(parts[0]), parts[2].hasPrefix("/") {
+      throw driveRefusal(written)
+    }
     guard parts.count <= 3, !parts.contains("") else {
       throw written.expected("[SOURCE:]TARGET[:OPTIONS]")
     }

@@ -116,11 +116,20 @@ struct LongSyntax {
 
   func path(_ written: Field) throws(Finding) -> Field {
     var path = try written.text()
+    if path.dropFirst().hasPrefix(":\\") { throw Self.driveRefusal(written) }
+    // Files from Windows say `.\site`. Elsewhere a backslash may be part of a name.
+    if [".\\", "..\\", "~\\"].contains(where: { path.hasPrefix($0) }) {
+      path = path.replacing("\\", with: "/")
+    }
     if path == "~" || path.hasPrefix("~/") {
       guard let home else { throw written.refusal("~ needs the variable HOME") }
       path = home + path.dropFirst()
     }
     return written.with(.string(FilePath.resolve(path, in: folder)))
+  }
+
+  static func driveRefusal(_ written: Field) -> Finding {
+    written.refusal("there are no drives of Windows here: write a path such as ./data")
   }
 
   /// Makes a single value the only member of a mapping.
