@@ -117,6 +117,22 @@ class Projects(ProjectCase):
         self.kubectl("get", "deploy/web")
         self.kubectl("delete", "namespace", "shop")
 
+    def test_a_service_ends_the_run_with_its_code(self):
+        self.write("compose.yaml", """
+            services:
+              db: {image: busybox, command: sleep 600, init: true, restart: always}
+              setup: {image: busybox, command: "true"}
+              tests:
+                image: busybox
+                command: sh -c 'seq 2000; exit 3'
+                depends_on: {setup: {condition: service_completed_successfully}}
+            """)
+        for flag in ("--exit-code-from=tests", "--abort-on-container-exit"):
+            done = self.compose("up", flag, check=False)
+            self.assertEqual(done.returncode, 3, done.stderr)
+            self.assertIn("| 2000", done.stdout)
+            self.assertEqual(objects("shop", "pods"), [])
+
     def test_kubectl_runs_the_manifests(self):
         self.write("compose.yaml", "services: {web: {image: nginx, expose: [80]}}")
         self.kubectl("apply", "-f", "-", input=self.compose("--dry-run", "up").stdout)

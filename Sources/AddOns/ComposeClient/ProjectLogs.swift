@@ -33,21 +33,36 @@ public struct ProjectLogs: Sendable {
   }
 
   /// Follows new pods and restarts too, until all containers have ended or the task is cancelled.
-  public func follow() async throws {
-    try await withThrowingDiscardingTaskGroup { group in
+  ///
+  /// If a container of the `decisive` services exits first, its log is printed to the end and its
+  /// exit code is returned.
+  @discardableResult
+  public func follow(untilExitOf decisive: [String] = []) async throws -> Int? {
+    try await withThrowingTaskGroup(of: Container.self) { group -> Int? in
       var followedRuns: [String: Int] = [:]
       for try await lists in access.client.snapshots(of: [pods]) {
         let containers = lists[0].map(Container.init)
         for container in containers where container.hasRun {
           let followed = followedRuns.updateValue(container.restarts, forKey: container.pod)
           if followed != container.restarts {
-            group.addTask { await copy(container, follows: true) }
+            group.addTask {
+              await copy(container, follows: true)
+              return container
+            }
           }
+        }
+        for last in containers where decisive.contains(last.service) && !last.isLeaving {
+          guard case .exited(let code) = last.state else { continue }
+          while let copied = try await group.next() {
+            if (copied.pod, copied.restarts) == (last.pod, last.restarts) { group.cancelAll() }
+          }
+          return code
         }
         guard !awaitsMore, containers.allSatisfy(\.isFinished) else { continue }
         // A Deployment has no pod for a moment while it replaces one.
-        if try await !access.inventory().hasDeployment { return }
+        if try await !access.inventory().hasDeployment { break }
       }
+      return nil
     }
   }
 

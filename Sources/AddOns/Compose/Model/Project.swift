@@ -97,15 +97,23 @@ public struct Project: Sendable {
   /// Docker restarts nothing unless it is told to, and a second run of a script may do harm. So
   /// without `restart` only a service that is plainly a server is kept running.
   public func isJob(_ service: Service) -> Bool {
-    let waiting = services.flatMap(\.dependencies).filter { $0.service == service.name }
-    if waiting.contains(where: { $0.condition == .completed }) { return true }
+    if awaitsCompletion(of: service) { return true }
     switch service.restart {
     case .always: return false
     case .never, .onFailure(retries: .some): return true
     case .onFailure(retries: nil), nil:
       let listens = !(service.ports + service.exposed).isEmpty || service.healthCheck != nil
       let isStock = service.build == nil && service.command == nil && service.entrypoint == nil
-      return !listens && !(isStock && !waiting.isEmpty)
+      return !listens && !(isStock && !dependencies(on: service).isEmpty)
     }
+  }
+
+  /// Tells whether another service starts only once this one has ended well.
+  public func awaitsCompletion(of service: Service) -> Bool {
+    dependencies(on: service).contains { $0.condition == .completed }
+  }
+
+  private func dependencies(on service: Service) -> [Dependency] {
+    services.flatMap(\.dependencies).filter { $0.service == service.name }
   }
 }

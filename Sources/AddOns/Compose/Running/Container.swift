@@ -10,7 +10,7 @@ public struct Container: Hashable, Sendable {
   public let restarts: Int
   /// The pod has ended, and its container will not be started again.
   public let isFinished: Bool
-  let isLeaving: Bool
+  public let isLeaving: Bool
   let version: String?
   private let spec: JSONValue
   private let hostAddress: String

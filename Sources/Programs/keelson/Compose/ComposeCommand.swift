@@ -10,6 +10,9 @@ extension Command {
   private static let composeUp = composeVerb("up", "Start the services, or update them.") { flags in
     flags.declare("detach", letter: "d", .boolean, help: "return once all have started")
     flags.declare("wait", .boolean, help: "return once all are healthy")
+    flags.declare("abort-on-container-exit", .boolean, help: "remove all once a container exits")
+    flags.declare(
+      "exit-code-from", .text, help: "remove all once this service exits, with its code")
     flags.declare("dry-run", .boolean, help: "print the objects, and ask no cluster")
     flags.declare("build", .boolean, help: "build images even if they were built before")
     flags.declare("no-build", .boolean, help: "build no image")

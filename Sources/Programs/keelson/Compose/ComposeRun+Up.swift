@@ -10,6 +10,7 @@ extension ComposeRun {
 
   func up() async throws {
     var translation = try translation()
+    let decisive = try decisiveServices(of: translation.project).map(\.objectName)
     if values.boolean("dry-run") {
       try report(translation.project.manifestFindings)
       return say(translation.objects.map(\.yaml).joined(separator: "---\n"), terminator: "")
@@ -28,7 +29,7 @@ extension ComposeRun {
     start.awaitsHealth = values.boolean("wait")
     try await start.run()
     let started = translation.project.services.map(\.objectName)
-    if !values.boolean("detach"), !start.awaitsHealth { try await attach(to: started, by: access) }
+    if isAttached { try await attach(to: started, untilExitOf: decisive, by: access) }
     say(columns(try await access.table(of: started)), terminator: "")
   }
 
@@ -51,6 +52,20 @@ extension ComposeRun {
     return translation
   }
 
+  private var isAttached: Bool { !values.boolean("detach") && !values.boolean("wait") }
+
+  /// Returns the services whose exit ends the whole run.
+  private func decisiveServices(of project: Project) throws(BadFlag) -> [Service] {
+    let name = values.givenText("exit-code-from")
+    guard name != nil || values.boolean("abort-on-container-exit") else { return [] }
+    guard isAttached else { throw BadFlag("-d and --wait do not wait for an exit: leave them out") }
+    guard let name else { return project.services.filter { !project.awaitsCompletion(of: $0) } }
+    guard let service = project.service(named: name), service.replicas > 0 else {
+      throw BadFlag("--exit-code-from: no service \(name) is to start")
+    }
+    return [service]
+  }
+
   private var buildChoice: ProjectClient.BuildChoice {
     if values.boolean("no-build") { return .never }
     return values.boolean("build") ? .all : .missing
@@ -65,19 +80,22 @@ extension ComposeRun {
     return limit
   }
 
-  /// Follows the logs until all containers have ended. An interrupt removes the services.
-  private func attach(to services: [String], by access: ProjectClient) async throws {
+  /// Follows the logs until all containers have ended. An interrupt, or the exit of a decisive
+  /// service, removes the services and ends the program.
+  private func attach(
+    to services: [String], untilExitOf decisive: [String], by access: ProjectClient
+  ) async throws {
     let logs = ProjectLogs(of: services, by: access) { say($0) }
-    let following = Task(executorPreference: loop) { try await logs.follow() }
+    let following = Task(executorPreference: loop) { try await logs.follow(untilExitOf: decisive) }
     _ = try SignalSource([.interrupt, .terminate], loop: loop) { _ in
       // A second signal does not wait for the containers' end.
       if following.isCancelled { Machine.exit(Self.interruptedCode) }
       following.cancel()
     }
-    try await following.value
-    guard following.isCancelled else { return }
+    let code = try await following.value
+    guard following.isCancelled || !decisive.isEmpty else { return }
     complain("stopping")
     try await access.down(services)
-    Machine.exit(Self.interruptedCode)
+    Machine.exit(code.map { Int32(clamping: $0) } ?? Self.interruptedCode)
   }
 }

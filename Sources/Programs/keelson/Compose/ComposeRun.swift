@@ -41,7 +41,7 @@ struct ComposeRun: Sendable {
       throw UpFailure(
         "the project \(access.name) has no such container", advice: "keelson compose ps")
     }
-    try await values.boolean("follow") ? logs.follow() : logs.show()
+    if values.boolean("follow") { try await logs.follow() } else { try await logs.show() }
   }
 
   func build() async throws {
