@@ -133,6 +133,13 @@ class Projects(ProjectCase):
             self.assertIn("| 2000", done.stdout)
             self.assertEqual(objects("shop", "pods"), [])
 
+    def test_habits_from_docker_work_or_get_advice(self):
+        self.write("compose.yaml", "services: {web: {image: nginx}}")
+        self.compose("build", "--no-cache", "--pull")
+        self.compose("up", "--dry-run", "--quiet-pull")
+        self.assertIn("no such container", self.refusal("logs", "--no-color"))
+        self.assertIn("kubectl exec", self.compose("exec", "web", "sh", check=False).stderr)
+
     def test_kubectl_runs_the_manifests(self):
         self.write("compose.yaml", "services: {web: {image: nginx, expose: [80]}}")
         self.kubectl("apply", "-f", "-", input=self.compose("--dry-run", "up").stdout)

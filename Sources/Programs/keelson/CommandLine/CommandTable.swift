@@ -10,6 +10,8 @@ struct CommandTable: Sendable {
   var pages: [ManualPage] = []
   /// This command is meant where the arguments name none.
   var defaultVerb: String?
+  /// These say what to run in place of commands that users know from another tool.
+  var substitutes: [String: String] = [:]
 
   /// Exit codes: 0 for help, 2 where no such command exists, else the command's own.
   func run(_ arguments: [String]) -> Int32 {
@@ -27,7 +29,8 @@ struct CommandTable: Sendable {
     case "help", "--help", "-h": return help(on: rest.first)
     default:
       let names = rows.flatMap { [$0.name] + $0.aliases }
-      let hint = Spelling.nearest(to: name, among: names).map { "; did you mean \"\($0)\"?" } ?? ""
+      let guess = Spelling.nearest(to: name, among: names).map { "; did you mean \"\($0)\"?" }
+      let hint = substitutes[name].map { "; use \($0)" } ?? guess ?? ""
       complain("unknown command \"\(name)\" for \"\(program)\"\(hint)")
       complain("Run '\(program) help' for the list.")
       return 2

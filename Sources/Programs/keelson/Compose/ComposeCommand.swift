@@ -4,7 +4,14 @@ extension Command {
   static let compose = Command(
     CommandTable(
       program: "keelson compose", summary: "Run the services of a compose file.",
-      rows: [composeUp, composeDown, composeList, composeLogs, composeBuild, composeConfig]),
+      rows: [composeUp, composeDown, composeList, composeLogs, composeBuild, composeConfig],
+      substitutes: [
+        "exec": "`kubectl exec -it -n PROJECT $(keelson compose ps -q SERVICE) -- COMMAND`",
+        "run": "`up --exit-code-from SERVICE SERVICE`, or `kubectl exec` for another command",
+        "restart": "`up -d --force-recreate --no-deps SERVICE`",
+        "pull": "`pull_policy: always` in the file, and `up -d --force-recreate`",
+        "stop": "`down`, which keeps only named volumes and bind mounts", "start": "`up -d`",
+      ]),
     name: "compose", arrange: withVerbFirst)
 
   private static let composeUp = composeVerb("up", "Start the services, or update them.") { flags in
@@ -16,6 +23,7 @@ extension Command {
     flags.declare("dry-run", .boolean, help: "print the objects, and ask no cluster")
     flags.declare("build", .boolean, help: "build images even if they were built before")
     flags.declare("no-build", .boolean, help: "build no image")
+    flags.declare("quiet-pull", .boolean, help: "accepted: pulls print no progress")
     flags.declare("no-deps", .boolean, help: "leave out what the named services depend on")
     flags.declare("force-recreate", .boolean, help: "replace unchanged containers too")
     flags.declare("remove-orphans", .boolean, help: "remove services that the files no longer have")
@@ -45,12 +53,15 @@ extension Command {
     flags.declare("follow", letter: "f", .boolean, help: "go on until all containers have ended")
     flags.declare("tail", letter: "n", .text, default: "all", help: "the last lines of each log")
     flags.declare("timestamps", letter: "t", .boolean, help: "print each line's time")
+    flags.declare("no-color", .boolean, help: "accepted: there are no colours")
     flags.declare("no-log-prefix", .boolean, help: "leave the pods' names out")
   } run: {
     try await $0.logs()
   }
 
-  private static let composeBuild = composeVerb("build", "Build the services' images.") { _ in
+  private static let composeBuild = composeVerb("build", "Build the services' images.") { flags in
+    flags.declare("no-cache", .boolean, help: "accepted: builds have no cache")
+    flags.declare("pull", .boolean, help: "accepted: builds always pull their base images")
   } run: {
     try await $0.build()
   }
