@@ -109,6 +109,37 @@ class Projects(ProjectCase):
         self.assertEqual(len(objects("shop", "services")), 1)
         self.kubectl("delete", "namespace", "shop")
 
+    def test_a_stack_of_the_same_name_is_left_alone(self):
+        self.write("compose.yaml", "services: {web: {image: nginx, deploy: {replicas: 0}}}")
+        lab.cluster.keelson("stack", "deploy", "-c", "compose.yaml", "shop", cwd=self.folder)
+        for command in (["up", "-d"], ["down", "-v"]):
+            self.assertIn("belongs to `keelson stack`", self.refusal(*command))
+        self.kubectl("get", "deploy/web")
+        self.kubectl("delete", "namespace", "shop")
+
+    def test_a_service_ends_the_run_with_its_code(self):
+        self.write("compose.yaml", """
+            services:
+              db: {image: busybox, command: sleep 600, init: true, restart: always}
+              setup: {image: busybox, command: "true"}
+              tests:
+                image: busybox
+                command: sh -c 'seq 2000; exit 3'
+                depends_on: {setup: {condition: service_completed_successfully}}
+            """)
+        for flag in ("--exit-code-from=tests", "--abort-on-container-exit"):
+            done = self.compose("up", flag, check=False)
+            self.assertEqual(done.returncode, 3, done.stderr)
+            self.assertIn("| 2000", done.stdout)
+            self.assertEqual(objects("shop", "pods"), [])
+
+    def test_habits_from_docker_work_or_get_advice(self):
+        self.write("compose.yaml", "services: {web: {image: nginx}}")
+        self.compose("build", "--no-cache", "--pull")
+        self.compose("up", "--dry-run", "--quiet-pull")
+        self.assertIn("no such container", self.refusal("logs", "--no-color"))
+        self.assertIn("kubectl exec", self.compose("exec", "web", "sh", check=False).stderr)
+
     def test_kubectl_runs_the_manifests(self):
         self.write("compose.yaml", "services: {web: {image: nginx, expose: [80]}}")
         self.kubectl("apply", "-f", "-", input=self.compose("--dry-run", "up").stdout)

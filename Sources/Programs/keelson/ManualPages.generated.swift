@@ -2269,6 +2269,7 @@ keelson compose ps
 keelson compose logs -f web
 kubectl exec -n shop deploy/cache -- redis-cli ping
 keelson compose down                        # remove all but the named volumes; -v deletes them too
+keelson compose up --exit-code-from tests   # for CI: remove all once that service exits, and end with its code
 keelson compose config                      # the files, merged and checked
 keelson compose up --dry-run > shop.yaml    # manifests, with the secrets in them; needs no cluster
 ```
@@ -2281,7 +2282,8 @@ has a compose file.
 
 Formats 1, 2 and 3 and the Compose specification are read, with `extends`, `include`, anchors, `!reset` and `!override`.
 `-f`, `-p`, `--profile`, `--env-file`, `.env`, the override file, `COMPOSE_FILE`, `COMPOSE_PROJECT_NAME` and
-`COMPOSE_PROFILES` work as with Docker. A key that is not honoured is named. An error keeps anything from starting:
+`COMPOSE_PROFILES` work as with Docker. A mount, a context or an `env_file` may be written as on Windows: `.\site`.
+A key that is not honoured is named. An error keeps anything from starting:
 
 ```text
 warning: compose.yaml:7: ulimits: has no effect: containers have the node's limits
@@ -2292,7 +2294,7 @@ Error: compose.yaml:12: ipv4_address: not supported: call the service by its nam
 
 | in the file | in the cluster |
 |---|---|
-| the project | a namespace; `down` removes it if `up` made it and nothing else is in it |
+| the project | a namespace; `down` removes it if `up` made it and nothing else is in it; that of a stack is refused |
 | Docker's one host | the node on this host, or `--node`; without either, any node, and no bind mounts |
 | a service | a Deployment or a Job, see below |
 | its name, `aliases`, `links`, `container_name`, `hostname` | headless Services: every port answers; `my_db` is the object `my-db`, and both resolve |
@@ -2425,7 +2427,9 @@ kubectl -n marathon get pods,marathondeployments
 ```
 
 With PyPI's client that is `MarathonClient(url, username="any", password=token, verify=ca_file)`. Its `auth_token=` works too,
-but the client does not send it for `event_stream`. `keelson help marathon-apps` lists the fields of an app.
+but the client does not send it for `event_stream`. From Python 3.10 on it needs `collections.Iterable = collections.abc.Iterable`.
+Its `kill_tasks(batch_size=)` hangs or raises by faults of its own: use `restart_app`.
+`keelson help marathon-apps` lists the fields of an app.
 
 | setting | default | means |
 |---|---|---|
@@ -5264,7 +5268,6 @@ upward and impure edges; `Tests/TidyTests` refuse what it cannot see.
 | - for seeing | `Series` labels and samples, `SeriesStorage` their files, `Scraping` pages of metrics, `TargetDiscovery` what to scrape, `PromQL`, `QueryAPI` Prometheus' HTTP API, `Alerting` rules and notifications; `UsageReports` the texts of `top` and `gone`; `PageFiles` the page (all pure); `Monitor` and `PageServer` their shells; `Demos` the scripts of `demo` |
 | - for delivery | `ImageRegistry` the registry's garbage and its gateway's rules; `BuildJobs` the Jobs that build images; `Pipelines`; `Rollouts` blue-green and canary (all pure); `ImageRegistryServer`, `RegistryGateway` and `ImageBuilding` their shells |
 | - for other orchestrators | `Compose` compose files as objects; `Swarm` the plans and tables of Swarm's verbs; `MarathonAPI` apps and deployments; `Offers` Mesos' master (all pure); `ComposeClient`, `SwarmClient`, `MarathonServer` and `OffersServer` their shells |
-| AddOns | `APICalls` kubeconfigs and watches of the Kubernetes API; `AddOnBundles` the add-ons, and the plans that enable them; `ImageRegistry` the registry's garbage; `Series` labels and samples, `SeriesStorage` their files, `Scraping` pages of metrics, `TargetDiscovery` what to scrape, `PromQL`, `QueryAPI` Prometheus' HTTP API, `Alerting` rules and notifications; `UsageReports` the texts of `top` and `gone`; `PageFiles` the page (all pure); `APIClient`, `ImageRegistryServer`, `Monitor` and `PageServer` their shells; `Demos` the scripts of `demo`; `Compose` compose files and their objects (pure), `ComposeClient` its shell |
 | Simulation | `Simulator` |
 | Programs | `keelson`; `simulate`, the simulator alone |
 
