@@ -1,13 +1,13 @@
 import JSON
 
 extension TemplateValue {
-  // Swift 6.3.1's optimizer crashes when it inlines this into the evaluation of a template.
-  @inline(never)
   init(_ json: JSONValue) {
     switch json {
     case .bool(let flag): self = .bool(flag)
-    case .number(let number):
-      self = number.int64.map { .integer(Int($0)) } ?? .number(number.double ?? .nan)
+    case .number:
+      // Swift 6.3.1's optimizer crashes here on `int64` followed by `double`, so the text is read.
+      let digits = json.text()
+      self = Int(digits).map { .integer($0) } ?? .number(Double(digits) ?? .nan)
     case .string(let text): self = .text(text)
     case .array(let elements): self = .list(elements.map { TemplateValue($0) })
     case .object, .null: self = .json(json)
