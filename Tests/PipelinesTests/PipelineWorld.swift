@@ -106,7 +106,7 @@ struct PipelineWorld {
     let old =
       cache.object(of: kind, named: name, in: "shop") ?? kind.address(of: name, in: "shop").object()
     let raise: Int64 = fields.at("spec").isNull ? 0 : 1
-    let generation = .whole((old.at("metadata", "generation").int64 ?? 0) + raise)
+    let generation = JSONValue.whole((old.at("metadata", "generation").int64 ?? 0) + raise)
     let stamp: JSONValue = ["metadata": ["uid": .string(name), "generation": generation]]
     cache.apply(.changed(old.merging(fields).merging(stamp)), to: kind)
   }
