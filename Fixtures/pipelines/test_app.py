@@ -57,6 +57,15 @@ class Gateway(lab.Case):
 
 
 class MoreApps(AppCase):
+    def test_a_relative_mount_lies_in_the_working_folder(self):
+        dockerfile = DOCKERFILE.replace("busybox", "busybox AS base") + (
+            "USER 0\nENV TOP=/src\nWORKDIR $TOP\nFROM base\nWORKDIR app\r\n"
+            "RUN --mount=type=cache,target=/cache --mount=type=cache,target=.cache \\\r\n"
+            "    --mount=type=bind,source=version,target=lock cp /src/app/lock /www/both\n"
+            "RUN --mount=type=bind,target=. cat version >>/www/both\n")
+        url = self.new(self.folder("mounts", {"Dockerfile": dockerfile})).stdout.split()[-1]
+        lab.until(lambda: answer(url + "both") == "oneone", "the mounted files")
+
     def test_a_large_image_serves_as_the_base_of_another(self):
         base = self.folder("base", {"Dockerfile": DOCKERFILE + "COPY large /\n"})
         large = os.urandom(100 << 20)

@@ -64,13 +64,13 @@ extension Toolbox {
   }
 
   /// The token is read anew for the push, since a long build outlasts it. Docker's format keeps
-  /// `SHELL` and `ONBUILD`, which OCI's lacks. `--link` is a hint for BuildKit's cache, which
-  /// Debian 12's buildah would refuse. On a base without a history, buildah would write one that is
-  /// too short, and nothing could be built on the result.
+  /// `SHELL` and `ONBUILD`, which OCI's lacks. On a base without a history, buildah would write one
+  /// that is too short, and nothing could be built on the result.
   private static let buildScript = #"""
     cd "$FOLDER"
     [ -f "$DOCKERFILE" ] || { echo "there is no $DOCKERFILE in $PWD"; exit 1; }
-    sed -i -E '/^(COPY|ADD) /s/ --link(=true)? / /' "$DOCKERFILE"
+    adapted=$(awk '\#(Dockerfile.adaptation)' "$DOCKERFILE")
+    printf '%s\n' "$adapted" >"$DOCKERFILE"
     etc=/etc/containers
     mkdir -p $etc/certs.d/\#(gateway) /var/tmp
     ln -s /registry/ca.crt $etc/certs.d/\#(gateway)/
