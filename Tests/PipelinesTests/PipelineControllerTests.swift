@@ -43,9 +43,9 @@ import Testing
     var world = PipelineWorld(["deploy": ["kind": "Rollout"]])
     world.push("c1")
     world.deliver("web-1")
-    world.setImage("old", status: ["phase": "Progressing", "message": "too many errors"])
+    world.setImage("old", status: ["phase": "Progressing", "failure": "too many errors"])
     #expect(world.phases == [.failed])
-    #expect(world.releases[0].status.lastLines == "too many errors")
+    #expect(world.releases[0].status.message == "deploy failed: too many errors")
     #expect(world.image == "old")
   }
 

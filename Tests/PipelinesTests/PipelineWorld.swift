@@ -28,7 +28,7 @@ struct PipelineWorld {
     setImage("old")
   }
 
-  var image: String? { workload.map(Workload.init)?.image(of: "main") }
+  var image: String? { workload.map { Workload($0) }?.image(of: "main") }
   var releases: [Release] { cache.objects(of: Release.collection).map(Release.init) }
   var phases: [ReleasePhase] { releases.map(\.status.phase) }
   private var workload: JSONValue? { cache.objects(of: workloads).first }
@@ -106,7 +106,7 @@ struct PipelineWorld {
     let old =
       cache.object(of: kind, named: name, in: "shop") ?? kind.address(of: name, in: "shop").object()
     let raise: Int64 = fields.at("spec").isNull ? 0 : 1
-    let generation = .whole((old.at("metadata", "generation").int64 ?? 0) + raise)
+    let generation = JSONValue.whole((old.at("metadata", "generation").int64 ?? 0) + raise)
     let stamp: JSONValue = ["metadata": ["uid": .string(name), "generation": generation]]
     cache.apply(.changed(old.merging(fields).merging(stamp)), to: kind)
   }

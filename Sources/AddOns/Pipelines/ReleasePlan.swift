@@ -97,9 +97,10 @@ struct ReleasePlan {
     let target = view.pipeline.spec.at("deploy")
     let collection: FollowedCollection = target["kind"] == "Rollout" ? .rollouts : .deployments
     let address = collection.address(of: target["name"]?.string ?? "", in: view.pipeline.namespace)
-    guard let workload = view.object(of: collection, named: address.name).map(Workload.init) else {
+    guard let object = view.object(of: collection, named: address.name) else {
       return .running(waitingFor: "there is no \(address) yet")
     }
+    let workload = Workload(object, rollout: view.object(of: .rollouts, named: address.name))
     if let kind = workload.leadingKind {
       return .failed(reason: "\(address) follows a \(kind); set deploy.kind to \(kind)")
     }
@@ -108,19 +109,12 @@ struct ReleasePlan {
     guard let present = workload.image(of: container), let image = release.status.image else {
       return .failed(reason: "set deploy.container to one of: \(names.joined(separator: ", "))")
     }
-    if present == image {
-      release.status.isImageSet = true
-      return workload.outcome
-    }
+    if present == image { release.status.isImageSet = true }
     guard release.status.isImageSet else {
       let cause = "\(release.name), \(release.status.commit?.description ?? image)"
       return attempt(.patch(address, workload.patch(setting: image, of: container, cause: cause)))
     }
-    // A Deployment with a canary has a Rollout of its name, which knows why it was taken back.
-    let rollout = view.object(of: .rollouts, named: address.name)?.at("status")
-    return .failed(
-      reason: "\(address) was taken back, or given another image",
-      lastLines: rollout?["message"]?.string)
+    return workload.outcome(of: image, in: container)
   }
 
   // MARK: - The end

@@ -32,6 +32,8 @@ public struct Application: Sendable {
   }
 
   public var deployment: ObjectAddress { address("apps/v1", "Deployment") }
+  /// This exists only once the user has given the Deployment a strategy.
+  public var rollout: ObjectAddress { address("keelson.dev/v1", "Rollout") }
   public var service: ObjectAddress { address("v1", "Service") }
   public var ingress: ObjectAddress { address("networking.k8s.io/v1", "Ingress") }
 

@@ -4,9 +4,15 @@ public import JSON
 /// A Deployment or a Rollout, as far as deploying an image to it goes.
 public struct Workload: Sendable {
   private let object: JSONValue
+  /// The Rollout that steers the workload, which may be the workload itself.
+  private let rollout: JSONValue?
 
-  public init(_ object: JSONValue) {
+  /// `rollout` is the Rollout of the same name, if there is one.
+  public init(_ object: JSONValue, rollout: JSONValue? = nil) {
     self.object = object
+    let isSteered =
+      rollout?.controllerUID == object.uid && object.at("spec", "strategy", "type") != "Recreate"
+    self.rollout = isSteered || object["kind"] == "Rollout" ? rollout : nil
   }
 
   /// A canary has both a Deployment and a Rollout. This is the kind of the one that the user wrote,
@@ -38,13 +44,22 @@ public struct Workload: Sendable {
     ]
   }
 
-  /// Tells how far the rollout of the present template has come.
-  public var outcome: StepOutcome {
-    let status = object.at("status")
-    guard status["observedGeneration"] == object.at("metadata", "generation") else {
-      return .running(waitingFor: nil)
+  /// Tells how far the rollout of an image has come, once the container has been given it.
+  public func outcome(of image: String, in container: String) -> StepOutcome {
+    guard self.image(of: container) == image else {
+      let reason = rollout?.at("status", "failure").string
+      return .failed(reason: reason ?? "\(object.name) was taken back, or given another image")
     }
-    guard object["kind"] == "Rollout" else { return deploymentOutcome }
+    guard object.isObserved else { return .running(waitingFor: nil) }
+    return rollout.map { outcome(ofRollout: $0.at("status")) } ?? deploymentOutcome
+  }
+
+  /// A canary is done once it serves, however long the previous version's pods stand by.
+  private func outcome(ofRollout status: JSONValue) -> StepOutcome {
+    let observed = status["workloadObservedGeneration"]?.int64 ?? 0
+    guard object["kind"] == "Rollout" || observed >= object.generation else {
+      return .running(waitingFor: "waiting for the add-on rollouts")
+    }
     let message = status["message"]?.string
     return switch status["phase"]?.string {
     case "Healthy": .succeeded

@@ -49,7 +49,7 @@ public struct Pipeline: Sendable {
   var head: String { spec.at("source", "branch").string.map { "refs/heads/" + $0 } ?? "HEAD" }
 
   /// The time between two looks at the repository. With 0 it is not watched.
-  var pollSeconds: Int64 { spec.at("source", "pollSeconds").int64 ?? 0 }
+  public var pollSeconds: Int64 { spec.at("source", "pollSeconds").int64 ?? 0 }
 
   /// The image has the tag `candidate` until it has passed the tests.
   var recipe: BuildRecipe {

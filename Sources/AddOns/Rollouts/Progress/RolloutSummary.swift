@@ -14,6 +14,13 @@ public struct RolloutSummary: Hashable, Sendable {
     case degraded = "Degraded"
   }
 
+  fileprivate static let promotion = "for keelson rollout promote"
+
+  /// Tells whether a summary's message is that of a pause which only a person ends.
+  public static func asksForPromotion(_ message: String?) -> Bool {
+    message?.hasSuffix(promotion) == true
+  }
+
   init(_ phase: Phase, _ message: String) {
     self.phase = phase
     self.message = message
@@ -55,7 +62,7 @@ extension Attempt {
     if workload.isPaused { return .init(.paused, "\(head) while spec.paused is set") }
     guard let stepStartTime else { return .init(.progressing, "\(head) for its pods") }
     switch step {
-    case .pause(nil): return .init(.paused, "\(head) for keelson rollout promote")
+    case .pause(nil): return .init(.paused, "\(head) \(RolloutSummary.promotion)")
     case .pause(let time?):
       return .init(.paused, "\(head) until \(stepStartTime.adding(time).rfc3339)")
     case .weight, .analysis, .verdict:

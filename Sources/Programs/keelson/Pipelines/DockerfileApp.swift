@@ -7,6 +7,7 @@ import HTTP
 import ImageBuilding
 import JSON
 import Linux
+import Rollouts
 import Transport
 
 /// One run of `keelson app new` for a folder with a Dockerfile.
@@ -55,8 +56,8 @@ struct DockerfileApp {
     }
     steps.done("image", image)
     for write in application.writes(image: image) { try await client.perform(write) }
-    try await awaitRollout()
-    steps.done("running", "\(application.deployment)")
+    let isPaused = try await followRollout(of: image) != .succeeded
+    steps.done(isPaused ? "paused" : "running", "\(application.deployment)")
     steps.done("route", try await route())
   }
 
@@ -86,13 +87,31 @@ struct DockerfileApp {
     }
   }
 
-  private func awaitRollout() async throws {
-    let deployment = application.deployment
-    let done = try await client.wait(for: deployment.watchPath, within: values.duration("timeout"))
-    {
-      $0.first.map(Workload.init)?.outcome == .succeeded
+  /// Returns once the image serves or waits to be promoted, and prints the steps of a canary.
+  private func followRollout(of image: String) async throws -> StepOutcome {
+    let (deployment, rollout) = (application.deployment, application.rollout)
+    let isCanary = (try? await client.get(rollout.path)) != nil
+    let paths = [deployment.watchPath] + (isCanary ? [rollout.watchPath] : [])
+    var told: Set<String> = []
+    for try await found in client.snapshots(of: paths, for: values.duration("timeout")) {
+      guard let object = found[0].first else { throw UpFailure("\(deployment) was deleted") }
+      let workload = Workload(object, rollout: isCanary ? found[1].first : nil)
+      let outcome = workload.outcome(of: image, in: application.name)
+      switch outcome {
+      case .succeeded: return outcome
+      case .failed(let reason, _): throw UpFailure(reason, advice: deployment.whyCommand)
+      case .running(let step):
+        guard isCanary, let step, told.insert(step).inserted else { continue }
+        say("  rollout | \(step)")
+        if RolloutSummary.asksForPromotion(step) { return outcome }
+      }
     }
-    if done == nil { throw UpFailure("\(deployment) is not ready", advice: deployment.whyCommand) }
+    guard isCanary else {
+      throw UpFailure("\(deployment) is not ready", advice: deployment.whyCommand)
+    }
+    throw UpFailure(
+      "the rollout has not ended within --timeout, and goes on",
+      advice: "keelson rollout status \(application.name) -n \(application.namespace)")
   }
 
   private func route() async throws -> String {

@@ -34,10 +34,7 @@ extension Command {
     releaseFlags("logs")
   } run: { flags, arguments in
     withReleases(flags, arguments) { releases, name, _ in
-      guard let release = try await releases.named(name).last else {
-        throw UpFailure("\(name) has no release yet", advice: "kubectl get pipeline \(name)")
-      }
-      return try await releases.follow(release)
+      try await releases.follow(releases.newest(name))
     }
   }
 

@@ -1,9 +1,11 @@
 import APICalls
 import APIClient
+import Base
 import HTTP
 import ImageBuilding
 import JSON
 import Pipelines
+import Rollouts
 
 /// The releases of one namespace, as `keelson pipeline` finds, changes and shows them.
 struct Releases {
@@ -19,6 +21,18 @@ struct Releases {
       throw missing("pipeline or release \(name)")
     }
     return [Release(release)]
+  }
+
+  /// Returns the last of `named`. A new pipeline gets time for its first look at the repository.
+  func newest(_ name: String) async throws -> Release {
+    if let release = try await named(name).last { return release }
+    let address = Pipeline.collection.address(of: name, in: namespace)
+    let found = try await client.wait(for: address.watchPath, within: .seconds(30)) {
+      $0.allSatisfy { Pipeline($0).pollSeconds == 0 || !$0.at("status", "message").isNull }
+    }
+    if let release = try await named(name).last { return release }
+    let problem = found?.first?.at("status", "message").string
+    throw UpFailure("\(name) has no release yet", advice: problem ?? "keelson pipeline run \(name)")
   }
 
   func start(_ name: String, revision: String?) async throws -> Release {
@@ -37,9 +51,11 @@ struct Releases {
   }
 
   func approve(_ name: String) async throws -> Release {
-    guard let release = try await named(name).last(where: { $0.status.phase == .awaitingApproval })
-    else {
-      throw UpFailure("\(name) does not wait for approval", advice: "keelson pipeline logs \(name)")
+    let releases = try await named(name)
+    guard let release = releases.last(where: { $0.status.phase == .awaitingApproval }) else {
+      throw UpFailure(
+        "\(name) does not wait for approval",
+        advice: releases.last?.status.message ?? "keelson pipeline logs \(name)")
     }
     try await client.patch(release.address.path, merging: ["spec": ["approved": true]])
     return release
@@ -61,7 +77,8 @@ struct Releases {
         guard let duration = stage.duration else { continue }
         sayOnce("\(stage.name): \(stage.phase.rawValue) after \(seconds(duration)) s")
       }
-      if status.phase.isFinal || (status.phase == .awaitingApproval && !release.isApproved) {
+      let needsApproval = status.phase == .awaitingApproval && !release.isApproved
+      if status.phase.isFinal || needsApproval || RolloutSummary.asksForPromotion(status.message) {
         say("\n" + release.report)
         return [.failed, .superseded].contains(status.phase) ? 1 : 0
       }
