@@ -90,7 +90,8 @@ struct DockerfileApp {
   /// Returns once the image serves or waits to be promoted, and prints the steps of a canary.
   private func followRollout(of image: String) async throws -> StepOutcome {
     let (deployment, rollout) = (application.deployment, application.rollout)
-    let isCanary = (try? await client.get(rollout.path)) != nil
+    // Without the add-on, the role `edit` gets a refusal here.
+    let isCanary = try await client.send("GET", rollout.path).status.rawValue == 200
     let paths = [deployment.watchPath] + (isCanary ? [rollout.watchPath] : [])
     var told: Set<String> = []
     for try await found in client.snapshots(of: paths, for: values.duration("timeout")) {
