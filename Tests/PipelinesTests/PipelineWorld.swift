@@ -28,7 +28,7 @@ struct PipelineWorld {
     setImage("old")
   }
 
-  var image: String? { workload.map(Workload.init)?.image(of: "main") }
+  var image: String? { workload.map { Workload($0) }?.image(of: "main") }
   var releases: [Release] { cache.objects(of: Release.collection).map(Release.init) }
   var phases: [ReleasePhase] { releases.map(\.status.phase) }
   private var workload: JSONValue? { cache.objects(of: workloads).first }

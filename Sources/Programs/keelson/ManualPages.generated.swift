@@ -1897,7 +1897,8 @@ kubectl delete deployment,service,ingress -l app=web
 ```
 
 Repeat it to deploy a change. It never changes an object that it has not made. It needs the role `edit`, and the add-ons `registry` and
-`pipelines`, which it enables if you are the administrator on a control host.
+`pipelines`, which it enables if you are the administrator on a control host. If you give the Deployment a strategy (`keelson help canaries`), it follows the steps
+until they end or wait for you. Its exit code is 1 if the version is taken back.
 
 | flag | means | default |
 |---|---|---|
@@ -1906,7 +1907,7 @@ Repeat it to deploy a change. It never changes an object that it has not made. I
 | `--target`, `--build-arg NAME=VALUE` | the stage to build, and its `ARG`s | the last stage |
 | `--port` | the port that the program serves; without one there is no route | the first of the Dockerfile's own `EXPOSE` |
 | `--env NAME=VALUE` | a variable of the running program | |
-| `--timeout` | how long the pod may take to get ready | 2m |
+| `--timeout` | how long to wait for the pod, or for the steps | 2m |
 
 Files that `.dockerignore` names never leave your machine. For a build of each commit, see `keelson help pipelines`.
 
@@ -1936,6 +1937,7 @@ keelson addon enable pipelines --set mirror=https://mirror.example:5000
 - Jobs run only on the nodes of the host that enabled the add-on, and need Linux 5.19. The level `restricted` refuses them, and a quota of CPU or memory needs a LimitRange.
 - Images have no `docker history`. Nothing is cached between builds, and `vfs` copies a base image once for each of its layers.
 - Debian 12's buildah 1.28 knows no here-documents, and `COPY --link` counts as `COPY`. There are no build secrets, no passwords or CAs for other registries, and no user IDs above 65535.
+- That buildah drops what a `RUN` writes into an earlier `VOLUME`, so put `VOLUME` last. A relative `target` of `RUN --mount` needs a `WORKDIR` in the Dockerfile itself.
 - A folder may have 500,000 files and 8 GiB, and its build an hour. If you interrupt `app new`, the build goes on, and deploys nothing.
 
 """#),
@@ -1966,7 +1968,7 @@ keelson pipeline run web --revision v1.2     # any commit, tag or branch
 keelson pipeline approve web                 # with deploy.approval: Manual
 ```
 
-The three commands follow the release until it ends or waits for approval. Their exit code is 1 if it has failed or was superseded.
+The three commands follow the release until it ends or waits for you. Their exit code is 1 if it has failed or was superseded.
 
 ## Releases
 
@@ -2012,6 +2014,11 @@ about a minute; then comes the Event `WebhookFailed`.
 | `notify.phases` | any of `Failed`, `Succeeded` and `Superseded` | `[Failed]` |
 | `timeoutSeconds` | the time for each Job, a day at most | 1800 |
 | `historyLimit` | how many releases stay with their logs, 100 at most; the last success always stays | 10 |
+
+## Through a canary
+
+Give the Deployment a strategy, or name a Rollout with `deploy.kind` (`keelson help canaries`). The stage `deploy` then shows the steps, and succeeds once
+the new version has all traffic. If a gate takes it back, the release fails with the gate's reason. A pause ends by `keelson rollout promote`, not by `approve`.
 
 ## Starting at the push
 
