@@ -4,7 +4,7 @@ import JSON
 
 extension AddOn {
   static let monitoring = AddOn(
-    name: "monitoring", version: 1, summary: "Metrics and alerts behind Prometheus' API",
+    name: "monitoring", version: 2, summary: "Metrics and alerts behind Prometheus' API",
     settings: [
       AddOnSetting(
         name: "interval", defaultValue: "15s",
