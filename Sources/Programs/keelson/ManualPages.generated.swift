@@ -2166,6 +2166,7 @@ updates are plain rolling ones **without gates**, and so is the rest of one unde
 - A Service that is created or replaced in mid-rollout has no weights for a moment.
 - A tool that applies your manifests in a loop retries a bad version in a loop.
 - `kubectl rollout undo` also restores the annotation as it was, or its absence.
+- Whoever may annotate a Deployment can have a gate's Job made in its namespace.
 - A gate's query can read the metrics of all namespaces, as any pod can.
 - There are no AnalysisTemplates, experiments, routes by header, or `workloadRef` of your own. A list has at most 100 steps or gates.
 
@@ -5457,6 +5458,7 @@ hundred kills, the package, thousands of seeds and optimized tests, which takes 
 - What RE2, CEL for C++ and Kubernetes 1.33 answered to patterns and expressions: `Fixtures/expressions/`, whose scripts record more.
 - Public definitions and their samples, and the kopf operator of PyPI's `dask-kubernetes` while API servers are killed: `Fixtures/extensions/`.
 - Chromium, skopeo and webhooks, on the page and the add-ons: `python3 Fixtures/addons/addon_lab.py`.
+- Debian's docker-compose, and the files of its source package: `python3 Fixtures/compose/compose_lab.py`.
 - PyPI's `marathon` and `mesoshttp`: `python3 Fixtures/marathon/marathon_lab.py` and `Fixtures/offers/offers_lab.py`.
 - 200 services that call each other while their pods are killed: `python3 Fixtures/microservices/survival.py`.
 - Debian's prometheus, over the same samples, and promtool, on the templates of alerts: `keelson help promql`.
@@ -5709,6 +5711,20 @@ Both still had their samples in logs. Prometheus packs them into far smaller blo
 
 With 1,000 pods the page's longest frame took 57 ms, and a change showed within 81 ms (`KEELSON_WHOLE=1 python3 Fixtures/addons/addon_lab.py
 test_page_load`, in Chromium without a GPU). While a compiler took both cores, frames took up to 131 ms.
+
+## Delivery, and other orchestrators
+
+Each script lies in `Fixtures/`, and ran with `KEELSON_WHOLE=1 KEELSON=.build/release/keelson`, on nftables.
+
+| script | measured | result |
+|---|---|---|
+| `rollouts/rollout_lab.py test_figures` | from the request until a node has switched, over 95 switches in three runs | medians 6 to 9 ms, at most 20 ms; up to 201 ms while other tests took both cores |
+| | failed connections meanwhile | 0 of 30,635 |
+| | a canary's calls of 10,000, at the weights 5 and 25 | 522 and 2,512 |
+| | from a canary's first error to its last | 4.8 s |
+| `microservices/survival.py` | calls that succeed among 200 services, through 200 kills in ten minutes | 99.99 % |
+| `compose/compose_lab.py test_corpus` | valid files of Debian's docker-compose that come up, with busybox as their images | 96 of 116 |
+| `offers/offers_lab.py test_fairness` | dominant shares of two frameworks over 1,019 offers, where 2/3 is fair | 0.66 and 0.66 |
 
 ## Memory and idle time
 
