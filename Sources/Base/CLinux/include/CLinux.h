@@ -11,6 +11,7 @@
 #include <sys/types.h>
 
 #include "Confinement.h"
+#include "Crash.h"
 #include "FrameSocket.h"
 #include "Mount.h"
 #include "Supervision.h"

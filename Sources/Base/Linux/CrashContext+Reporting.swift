@@ -1,0 +1,12 @@
+public import Base
+internal import CLinux
+
+extension CrashContext {
+  /// Logs the description to standard error if the calling thread traps or overflows its stack, and
+  /// appends it as a line to the file at `path`. Call it once, on the thread that does the work.
+  public func reportCrashes(appendingTo path: String? = nil) {
+    // Safety: the extra reference keeps the buffer alive for the rest of the process.
+    _ = unsafe Unmanaged.passRetained(self)
+    unsafe clinux_report_crashes(buffer, path ?? "")
+  }
+}
