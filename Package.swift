@@ -97,7 +97,7 @@ let table = [
     excluded: ["schema"]),
   Row("NetworkPolicies", "ControlPlane", .pure, ["IP", "JSON", "NetworkRecords", "Objects"]),
   Row("GonePods", "ControlPlane", .pure, ["Base", "JSON", "HTTP", "Objects"]),
-  Row("IngressRecords", "ControlPlane", .pure, ["JSON", "NetworkRecords"]),
+  Row("IngressRecords", "ControlPlane", .pure, ["Base", "JSON", "NetworkRecords"]),
   Row("Balancing", "ControlPlane", .pure, ["Base", "IP", "JSON", "NetworkRecords"]),
   Row("Steering", "ControlPlane", .pure, ["Base", "JSON"]),
   Row("CEL", "ControlPlane", .pure, ["Base", "IP", "JSON", "Regex", "Objects"]),

@@ -87,6 +87,6 @@ public struct KubeconfigContext: Hashable, Sendable {
       return .text(text)
     }
     guard let path = entry[field]?.string, !path.isEmpty else { return nil }
-    return .file(path.hasPrefix("/") ? path : "\(folder)/\(path)")
+    return .file(path.hasPrefix(bytes: "/") ? path : "\(folder)/\(path)")
   }
 }

@@ -1,3 +1,4 @@
+import Base
 public import JSON
 
 /// Names one object, and says where the API serves it.
@@ -47,7 +48,7 @@ public struct ObjectAddress: Hashable, Sendable, CustomStringConvertible {
 
   /// Returns the path below which the API serves a version of a group.
   public static func root(of apiVersion: String) -> String {
-    (apiVersion.contains("/") ? "/apis/" : "/api/") + apiVersion
+    (apiVersion.contains(byte: "/") ? "/apis/" : "/api/") + apiVersion
   }
 
   /// Tells whether both name one object, though perhaps in different versions of its group.
@@ -58,7 +59,7 @@ public struct ObjectAddress: Hashable, Sendable, CustomStringConvertible {
   /// Deleting a namespace or the definition of a kind also deletes the objects within it.
   public var holdsObjects: Bool { kind == "Namespace" || kind == "CustomResourceDefinition" }
 
-  private var group: String { apiVersion.split(separator: "/").dropLast().joined() }
+  private var group: String { apiVersion.split(byte: "/").dropLast().joined() }
 
   /// Custom kinds are expected to form their plurals as the built-in ones do.
   public var plural: String {

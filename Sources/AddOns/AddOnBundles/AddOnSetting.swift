@@ -37,7 +37,7 @@ extension AddOn {
   ) throws(AddOnError) -> [String: String] {
     var choices = earlier.filter { setting($0.key)?.format.accepts($0.value) == true }
     for assignment in assignments {
-      let parts = assignment.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+      let parts = assignment.split(byte: "=", maxSplits: 1, omittingEmptySubsequences: false)
       guard parts.count == 2 else { throw .notAnAssignment(assignment) }
       let (key, value) = (String(parts[0]), String(parts[1]))
       guard let format = setting(key)?.format else {

@@ -1,3 +1,4 @@
+import Base
 import APICalls
 import Images
 public import JSON
@@ -58,7 +59,7 @@ extension Toolbox {
       \(own)
       [[registry]]
       prefix = "docker.io"
-      location = "\(mirror.split(separator: "/").dropFirst().joined(separator: "/"))"
+      location = "\(mirror.split(byte: "/").dropFirst().joined(separator: "/"))"
       insecure = \(mirror.hasPrefix("http://"))
       """
   }

@@ -1,3 +1,4 @@
+import Base
 public import APICalls
 public import JSON
 
@@ -29,7 +30,7 @@ public struct Toolbox: Hashable, Sendable {
   public init?(configMap: JSONValue) {
     let data = configMap.at("data")
     guard data["format"] == "1", let image = data["image"]?.string,
-      let nodes = data["nodes"]?.string?.split(separator: ",")
+      let nodes = data["nodes"]?.string?.split(byte: ",")
     else { return nil }
     self.init(image: image, nodes: nodes.map(String.init), mirror: data["mirror"]?.string)
   }

@@ -1,3 +1,4 @@
+import Base
 import APICalls
 import APIClient
 public import Compose
@@ -52,7 +53,8 @@ public struct ProjectStart: Sendable {
     do {
       try await access.client.create(trial, in: trial.address.collectionPath + "?dryRun=All")
     } catch {
-      throw service.field.refusal("\(error)".replacing("compose-trial", with: service.objectName))
+      throw service.field.refusal(
+        "\(error)".replacing(bytes: "compose-trial", with: service.objectName))
     }
   }
 

@@ -58,7 +58,7 @@ extension Stage {
     guard SeenPod(pod).hasSucceeded else {
       throw DemoFailure("\(SeenPod(pod).standing). It wrote:\n\(answer.body.text)")
     }
-    return answer.body.text.split(separator: "\n").map(String.init)
+    return answer.body.text.split(byte: "\n").map(String.init)
   }
 
   /// Waits for a pod's end, and tells what it wrote. Fails if that is not the expected line.

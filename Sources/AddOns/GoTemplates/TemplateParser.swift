@@ -100,7 +100,7 @@ struct TemplateParser {
       rest.removeFirst()
       return term
     }
-    if word().hasPrefix(".") { return try fields(of: .dot) }
+    if word().hasPrefix(bytes: ".") { return try fields(of: .dot) }
     let name = String(word().prefix { $0 != "." })
     if variables.contains(name) { return try fields(of: .variable(name)) }
     if name.hasPrefix("$") { throw .undefinedVariable(name) }
@@ -119,7 +119,7 @@ struct TemplateParser {
 
   /// Takes the next word, and the names behind its dots as fields.
   private mutating func fields(of term: Template.Term) throws(TemplateError) -> Template.Term {
-    let parts = word().split(separator: ".", omittingEmptySubsequences: false)
+    let parts = word().split(byte: ".", omittingEmptySubsequences: false)
     let names = parts.dropFirst().map(String.init)
     guard names.allSatisfy({ Labels.isPlain(name: $0) }) else { throw unexpected }
     rest.removeFirst()

@@ -18,7 +18,7 @@ struct BuildContext {
   private static let filesMax = 500_000
 
   init(folder: String, dockerfile: String) throws {
-    let dockerfile = dockerfile.hasPrefix("/") ? dockerfile : "\(folder)/\(dockerfile)"
+    let dockerfile = dockerfile.hasPrefix(bytes: "/") ? dockerfile : "\(folder)/\(dockerfile)"
     let status = try reading(dockerfile) { try Files.status($0) }
     let ignoreFiles = [
       dockerfile + ".dockerignore", folder + "/.containerignore", folder + "/.dockerignore",

@@ -46,9 +46,9 @@ public struct GatewayRequest: Sendable {
 
   /// Returns the TokenReview that tells who is calling. The token comes as the password.
   public func review() throws(Refusal) -> JSONValue {
-    let words = head.fields["authorization"]?.text.split(separator: " ") ?? []
+    let words = head.fields["authorization"]?.text.split(byte: " ") ?? []
     guard words.count == 2, words[0] == "Basic", let login = Base64.decode(String(words[1])),
-      let token = login.text.split(separator: ":").last
+      let token = login.text.split(byte: ":").last
     else { throw Refusal(.unauthorized, "give a pod's token as the password") }
     return [
       "apiVersion": "authentication.k8s.io/v1", "kind": "TokenReview",
@@ -59,7 +59,7 @@ public struct GatewayRequest: Sendable {
   /// Throws unless the answered review names a caller who may make this request.
   public func authorize(by review: JSONValue) throws(Refusal) {
     let status = review["status"]
-    let user = status?["user"]?["username"]?.string?.split(separator: ":") ?? []
+    let user = status?["user"]?["username"]?.string?.split(byte: ":") ?? []
     guard status?["authenticated"] == true, status?["audiences"] == [.string(Self.audience)],
       user.count == 4, user.starts(with: ["system", "serviceaccount"])
     else { throw Refusal(.unauthorized, "the token is not valid for \(Self.audience)") }
@@ -97,9 +97,9 @@ public struct GatewayRequest: Sendable {
   /// another way than this code does.
   private var repository: [Substring] {
     let path = head.target.text.prefix { $0 != "?" }
-    let parts = path.split(separator: "/", omittingEmptySubsequences: false).dropFirst(2)
+    let parts = path.split(byte: "/", omittingEmptySubsequences: false).dropFirst(2)
     guard path.hasPrefix("/v2/"), !parts.dropLast().contains(""),
-      !parts.contains(where: { $0.hasPrefix(".") }),
+      !parts.contains(where: { $0.hasPrefix(bytes: ".") }),
       path.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "/._-:".contains($0)) })
     else { return [] }
     let routes: [[Substring]] = [["blobs", "uploads"], ["blobs"], ["manifests"], ["tags"]]

@@ -27,7 +27,7 @@ public struct RequestLog: Sendable {
     var path: Substring { target.prefix { $0 != "?" } }
     var reads: Bool { method == "GET" || method == "HEAD" }
     var changesManifest: Bool {
-      !reads && path.split(separator: "/").dropLast().last == "manifests"
+      !reads && path.split(byte: "/").dropLast().last == "manifests"
     }
 
     /// A digest ends the path, or is the value of `digest` or `mount`. Its colon may be escaped.

@@ -30,7 +30,7 @@ public struct PageFile: Sendable {
   /// Finds the file of a request's path, such as `/page/main.js`.
   public init?(path: String) {
     let path = path == "/page/" ? "/page/index.html" : path
-    guard let text = embeddedFiles[path], let suffix = path.split(separator: ".").last,
+    guard let text = embeddedFiles[path], let suffix = path.split(byte: ".").last,
       let type = Self.contentTypes[suffix]
     else { return nil }
     contentType = type

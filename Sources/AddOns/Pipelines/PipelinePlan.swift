@@ -63,7 +63,7 @@ struct PipelinePlan {
       watch.commit = commit
       nextRound(failure: nil)
     case .failed(let reason, let lastLines):
-      let failure = (lastLines ?? reason).split(separator: "\n").joined(separator: " ")
+      let failure = (lastLines ?? reason).split(byte: "\n").joined(separator: " ")
       if watch.failure == nil {
         writes.append(view.event("WatchFailed", failure, isWarning: true))
       } else if view.now < retryTime {

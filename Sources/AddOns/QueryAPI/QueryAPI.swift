@@ -78,7 +78,7 @@ public enum QueryAPI {
   }
 
   private static func labelName(in path: String) -> String? {
-    let parts = path.split(separator: "/")
+    let parts = path.split(byte: "/")
     guard parts.count == 5, parts.starts(with: ["api", "v1", "label"]), parts[4] == "values" else {
       return nil
     }

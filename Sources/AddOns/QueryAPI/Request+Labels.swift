@@ -1,3 +1,4 @@
+import Base
 import JSON
 import PromQL
 import Series
@@ -36,7 +37,7 @@ extension Request {
   /// Clients of Prometheus 3 write the name `a.b_c` in a path as `U__a_2e_b__c`.
   private static func unescaped(_ name: String) -> String? {
     guard name.hasPrefix("U__") else { return nil }
-    let parts = name.dropFirst(3).split(separator: "_", omittingEmptySubsequences: false)
+    let parts = name.dropFirst(3).split(byte: "_", omittingEmptySubsequences: false)
     var result = ""
     for (index, part) in parts.enumerated() {
       if index.isMultiple(of: 2) {

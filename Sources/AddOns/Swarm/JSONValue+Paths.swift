@@ -5,7 +5,7 @@ import JSON
 extension JSONValue {
   /// Reads or writes the value at a path such as `spec.replicas`. An absent value is null.
   subscript(at path: String) -> JSONValue {
-    get { path.split(separator: ".").reduce(self) { $0[key: String($1)] } }
+    get { path.split(byte: ".").reduce(self) { $0[key: String($1)] } }
     set {
       let (head, tail) = path.cut(at: ".")
       if let tail { self[key: head][at: tail] = newValue } else { self[key: head] = newValue }

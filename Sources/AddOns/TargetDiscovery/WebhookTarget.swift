@@ -1,3 +1,4 @@
+import Base
 public import HTTP
 public import IP
 public import JSON
@@ -63,7 +64,7 @@ private struct ServiceName {
   private let slicesPath: String
 
   init?(_ host: String, seenFrom own: String) {
-    let parts = host.split(separator: ".")
+    let parts = host.split(byte: ".")
     guard let name = parts.first, !host.contains(":"), parts.count < 3 || parts[2] == "svc" else {
       return nil
     }

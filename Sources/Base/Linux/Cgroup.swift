@@ -46,9 +46,11 @@ public struct CgroupHierarchy: Hashable, Sendable {
   /// the other: a group has only what its parent's cgroup.subtree_control names (cgroups(7)).
   /// Answers those that did not get there.
   public func delegate(_ controllers: [String], below folder: String) -> [Undelegated] {
-    guard let root = unifiedMount, folder == root || folder.hasPrefix(root + "/") else { return [] }
+    guard let root = unifiedMount, folder == root || folder.hasPrefix(bytes: root + "/") else {
+      return []
+    }
     var levels = [root]
-    for name in folder.dropFirst(root.count).split(separator: "/") {
+    for name in folder.dropFirst(root.count).split(byte: "/") {
       levels.append("\(levels[levels.count - 1])/\(name)")
     }
     return controllers.compactMap { controller in
@@ -92,10 +94,10 @@ public struct CgroupHierarchy: Hashable, Sendable {
   public init(mountInfo: String, groups: String, unifiedControllers: String) {
     var own: [String: String] = [:]
     var known: Set<String> = []
-    for line in groups.split(separator: "\n") {
-      let parts = line.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false)
+    for line in groups.split(byte: "\n") {
+      let parts = line.split(byte: ":", maxSplits: 2, omittingEmptySubsequences: false)
       guard parts.count == 3 else { continue }
-      for controller in parts[1].split(separator: ",", omittingEmptySubsequences: false) {
+      for controller in parts[1].split(byte: ",", omittingEmptySubsequences: false) {
         own[String(controller)] = String(parts[2])
         known.insert(String(controller))
       }
@@ -120,14 +122,14 @@ public struct CgroupHierarchy: Hashable, Sendable {
   private static func mounts(
     in mountInfo: String
   ) -> [(type: String, folder: String, options: [String])] {
-    mountInfo.split(separator: "\n").compactMap { line in
-      let fields = line.split(separator: " ")
+    mountInfo.split(byte: "\n").compactMap { line in
+      let fields = line.split(byte: " ")
       guard let dash = fields.firstIndex(of: "-"), dash >= 6, fields.count > dash + 3 else {
         return nil
       }
       return (
         String(fields[dash + 1]), String(fields[4]),
-        fields[dash + 3].split(separator: ",").map(String.init)
+        fields[dash + 3].split(byte: ",").map(String.init)
       )
     }
   }

@@ -229,8 +229,8 @@ public enum Files {
 
   /// The folder part of a path: `.` where it has none.
   public static func folder(of path: String) -> String {
-    guard let slash = path.lastIndex(of: "/") else { return "." }
-    return slash == path.startIndex ? "/" : String(path[..<slash])
+    guard let directory = path.split(atLast: "/")?.before else { return "." }
+    return directory.isEmpty ? "/" : String(directory)
   }
 
   private static func names(_ folder: Int32, _ path: String) throws(Errno) -> [String] {

@@ -29,7 +29,7 @@ public enum Machine {
   /// machine.
   public static func bootName() throws(Errno) -> String {
     let text = try Files.read("/proc/sys/kernel/random/boot_id").text
-    return String(text.split(separator: "\n").first ?? "")
+    return String(text.split(byte: "\n").first ?? "")
   }
 
   public static func randomWord() -> UInt64 {

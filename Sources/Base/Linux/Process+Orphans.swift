@@ -24,7 +24,7 @@ extension Process {
     do throws(Errno) {
       let line = try Files.read("/proc/\(pid)/stat").text
       guard let found = ProcessStatus.parse(line), found.isZombie, found.startTicks == startTicks,
-        let fields = line.split(separator: ")").last?.split(whereSeparator: \.isWhitespace)
+        let fields = line.split(byte: ")").last?.split(whereSeparator: \.isWhitespace)
       else { return nil }
       // It is field 52 of proc_pid_stat(5), and field 3 is the first behind the command.
       return fields.dropFirst(52 - 3).first.flatMap { Int32($0) }.map(ProcessExit.init(status:))

@@ -1,3 +1,4 @@
+import Base
 internal import CLinux
 
 /// How a process ended.
@@ -184,8 +185,8 @@ public struct Process: Sendable, Hashable {
 
   /// The file that a command's name stands for: itself where it has a `/`, else searched in `path`.
   public static func find(_ command: String, path: String) -> String? {
-    if command.contains("/") { return Files.exists(command) ? command : nil }
-    for folder in path.split(separator: ":") {
+    if command.contains(byte: "/") { return Files.exists(command) ? command : nil }
+    for folder in path.split(byte: ":") {
       let candidate = folder + "/" + command
       do {
         let status = try Files.status(candidate)

@@ -1,3 +1,4 @@
+import Base
 internal import CLinux
 
 // Safety: the calls read their texts and keep no pointer.
@@ -18,7 +19,7 @@ extension Socket {
   /// An address holds 107 bytes, so the path's folder is named by a descriptor.
   private static func open(_ path: String, by call: (String) -> Int32) throws(Errno) -> Socket {
     let folder = try Files.open(Files.folder(of: path), [.read, .folder])
-    let outcome = call("\(folder.procPath)/\(path.split(separator: "/").last ?? "")")
+    let outcome = call("\(folder.procPath)/\(path.split(byte: "/").last ?? "")")
     return Socket(owning: try check(outcome))
   }
 

@@ -22,7 +22,7 @@ public struct AuditFile: Sendable {
   }
 
   private var folder: String { Files.folder(of: path) }
-  private var name: String { String(path.split(separator: "/").last ?? "") }
+  private var name: String { String(path.split(byte: "/").last ?? "") }
 
   /// Appends whole lines, and sets the file aside whenever the next one does not fit.
   public func append(_ lines: [Bytes]) throws(Errno) {

@@ -1,3 +1,4 @@
+import Base
 public import IP
 
 /// The addresses that load balancers may get, written `192.0.2.16/28,192.0.2.40-192.0.2.49`.
@@ -34,7 +35,7 @@ public struct AddressPool: Hashable, Sendable {
 
   private static func span(_ text: String) -> ClosedRange<IPAddress>? {
     if let range = IPRange(text) { return range.first...range.last }
-    let ends = text.split(separator: "-", maxSplits: 1, omittingEmptySubsequences: false)
+    let ends = text.split(byte: "-", maxSplits: 1, omittingEmptySubsequences: false)
     guard let first = IPAddress(String(ends[0])),
       let last = IPAddress(String(ends[ends.count - 1])),
       first.family == last.family, first <= last

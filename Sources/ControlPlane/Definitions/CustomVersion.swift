@@ -1,3 +1,4 @@
+import Base
 import CustomSchemas
 public import JSON
 public import Objects
@@ -33,7 +34,7 @@ public final class CustomVersion: KindDefinition {
 
   /// Returns a stored object with the defaults and the pruning of its own version.
   public func read(_ stored: JSONObject) -> JSONObject {
-    let name = stored["apiVersion"]?.string?.split(separator: "/").last ?? ""
+    let name = stored["apiVersion"]?.string?.split(byte: "/").last ?? ""
     let own = definition.versions.first { $0.name == name } ?? definition.storage ?? version
     return own.normalized(stored)
   }

@@ -1,3 +1,4 @@
+import Base
 public import JSON
 import Objects
 
@@ -9,7 +10,7 @@ public struct MemberPath: Hashable, Sendable {
   /// The first dot may be left out.
   public init(_ text: String) {
     self.text = text
-    names = text.split(separator: ".").map(String.init)
+    names = text.split(byte: ".").map(String.init)
   }
 
   public func value(in object: JSONObject) -> JSONValue? {

@@ -80,7 +80,7 @@ extension ManagedFields {
     ) throws(ApplyFailure) {
       let apiVersion = configuration["apiVersion"]?.string ?? ""
       let name = configuration["kind"]?.string ?? ""
-      let type = "\(apiVersion.contains("/") ? "" : "/")\(apiVersion), Kind=\(name)"
+      let type = "\(apiVersion.contains(byte: "/") ? "" : "/")\(apiVersion), Kind=\(name)"
       guard apiVersion == kind.apiVersion, name == kind.name else {
         throw .badRequest("invalid object type: \(type)")
       }

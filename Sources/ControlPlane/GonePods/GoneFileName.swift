@@ -16,7 +16,7 @@ public struct GoneFileName: Hashable, Comparable, Sendable {
 
   /// Returns nil for the name of any other file.
   public init?(_ text: String) {
-    let parts = text.split(separator: "_", maxSplits: 2)
+    let parts = text.split(byte: "_", maxSplits: 2)
     guard parts.count == 3, let time = Int64(parts[0]), !text.utf8.contains(UInt8(ascii: "/"))
     else { return nil }
     self.text = text

@@ -1,3 +1,4 @@
+import Base
 public import HTTP
 import Objects
 
@@ -28,7 +29,7 @@ public struct GoneQuery: Hashable, Sendable {
     self.name = name
     uid = parameter("uid") ?? ""
     owner = parameter("owner") ?? ""
-    guard owner.isEmpty || owner.split(separator: "/").count == 2 else {
+    guard owner.isEmpty || owner.split(byte: "/").count == 2 else {
       throw Invalid(message: "owner: expected KIND/NAME, such as Deployment/web")
     }
     selectorText = parameter("labelSelector") ?? ""

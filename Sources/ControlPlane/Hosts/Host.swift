@@ -1,3 +1,4 @@
+import Base
 public import IP
 public import JSON
 
@@ -32,7 +33,7 @@ public struct Host: Hashable, Sendable {
 
   /// Says why no host can have this name or address; nil if one can.
   public var objection: String? {
-    let isName = name.split(separator: ".", omittingEmptySubsequences: false).allSatisfy { label in
+    let isName = name.split(byte: ".", omittingEmptySubsequences: false).allSatisfy { label in
       !label.isEmpty && label.first != "-" && label.last != "-"
         && label.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "-") }
     }

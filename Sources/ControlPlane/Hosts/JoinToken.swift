@@ -26,7 +26,7 @@ public struct JoinToken: Hashable, Sendable, LosslessStringConvertible {
   /// Reads a token as people paste it, with spaces or line ends around or within it.
   public init?(_ text: String) {
     let parts = text.lowercased().filter { !$0.isWhitespace }
-      .split(separator: ".", omittingEmptySubsequences: false).map(String.init)
+      .split(byte: ".", omittingEmptySubsequences: false).map(String.init)
     guard parts.map(\.count) == [Self.lengths.id, Self.lengths.secret, Self.lengths.pin],
       parts.allSatisfy({ Hex.decode($0) != nil })
     else { return nil }

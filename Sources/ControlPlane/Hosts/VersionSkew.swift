@@ -1,3 +1,5 @@
+import Base
+
 /// Says which versions of Keelson work together. A version is `MAJOR.MINOR.PATCH`, and patches do
 /// not count.
 public enum VersionSkew {
@@ -21,7 +23,7 @@ public enum VersionSkew {
   }
 
   private static func release(_ text: String) -> (major: Int, minor: Int)? {
-    let numbers = text.split(separator: ".").prefix(2).compactMap { UInt16($0) }
+    let numbers = text.split(byte: ".").prefix(2).compactMap { UInt16($0) }
     return numbers.count == 2 ? (Int(numbers[0]), Int(numbers[1])) : nil
   }
 }

@@ -1,3 +1,4 @@
+import Base
 public import JSON
 
 /// All that a node needs to serve one Ingress. Rules and certificates share one value, so that a
@@ -32,7 +33,7 @@ public struct IngressRecord: Hashable, Sendable {
     public init() {}
 
     public init?(_ text: String) {
-      let numbers = text.split(separator: ",").map { UInt16($0) ?? 0 }
+      let numbers = text.split(byte: ",").map { UInt16($0) ?? 0 }
       guard numbers.count == 2, !numbers.contains(0), numbers[0] != numbers[1] else { return nil }
       (http, https) = (numbers[0], numbers[1])
     }

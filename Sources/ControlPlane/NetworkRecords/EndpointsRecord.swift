@@ -1,3 +1,4 @@
+import Base
 public import IP
 public import JSON
 
@@ -56,7 +57,7 @@ extension EndpointsRecord {
     ports = slice.list("ports").compactMap(NamedPort.init)
     let listed = slice["addressType"] == "FQDN" ? [] : slice.list("endpoints")
     let groups = (slice["metadata"]?["annotations"]?[Self.groupsAnnotation]?.string ?? "")
-      .split(separator: ",", omittingEmptySubsequences: false)
+      .split(byte: ",", omittingEmptySubsequences: false)
     endpoints = listed.enumerated().compactMap { index, json in
       var endpoint = Endpoint(json)
       if index < groups.count, !groups[index].isEmpty { endpoint?.group = String(groups[index]) }

@@ -16,7 +16,7 @@ public enum PolicyKey: Hashable, Sendable {
     guard bytes.hasPrefix(Self.prefix), let rest = bytes.dropFirst(Self.prefix.count).utf8 else {
       return nil
     }
-    let parts = rest.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
+    let parts = rest.split(byte: "/", omittingEmptySubsequences: false).map(String.init)
     guard !parts.contains("") else { return nil }
     switch (parts[0], parts.count) {
     case ("policies", 3): self = .policy(namespace: parts[1], name: parts[2])

@@ -1,3 +1,5 @@
+import Base
+
 /// Divides a Service's new connections among groups of its pods, however many pods each has.
 ///
 /// A Service asks for this by an annotation such as `track: stable=95, canary=5`. The weights lie
@@ -17,11 +19,11 @@ public struct TrafficWeights: Hashable, Sendable, CustomStringConvertible {
 
   /// Reads the annotation's value. Returns nil if it has a mistake.
   public init?(_ text: String) {
-    let halves = text.filter { !$0.isWhitespace }.split(separator: ":")
+    let halves = text.filter { !$0.isWhitespace }.split(byte: ":")
     guard halves.count == 2 else { return nil }
     self.init(label: String(halves[0]), byGroup: [:])
-    for entry in halves[1].split(separator: ",") {
-      let sides = entry.split(separator: "=")
+    for entry in halves[1].split(byte: ",") {
+      let sides = entry.split(byte: "=")
       guard sides.count == 2, let weight = UInt8(sides[1]), weight <= 100,
         byGroup.updateValue(weight, forKey: String(sides[0])) == nil
       else { return nil }

@@ -1,3 +1,5 @@
+import Base
+
 /// One collection that the API serves, and how users name it. An object, as every request is handed
 /// one.
 public final class Resource: Sendable {
@@ -58,7 +60,7 @@ public final class Resource: Sendable {
       let (name, value) = SchemaReader.option(word)
       if name == "kept" { isKept = true } else { texts[name] = value }
     }
-    let version = SchemaReader.string(words[1]).split(separator: "/")
+    let version = SchemaReader.string(words[1]).split(byte: "/")
     kind = Kind(
       group: version.count == 2 ? String(version[0]) : "",
       version: String(version[version.count - 1]),
@@ -97,7 +99,7 @@ public struct ResourceTable: Sendable {
   /// `deployments.v1.apps`. Upper and lower case are the same, a group may be cut short
   /// (RESTMapper, shortcut expansion).
   public func resource(named text: String) -> Resource? {
-    let parts = text.lowercased().split(separator: ".", omittingEmptySubsequences: false)
+    let parts = text.lowercased().split(byte: ".", omittingEmptySubsequences: false)
     guard let name = parts.first, !name.isEmpty else { return nil }
     let named = resources.filter { $0.isNamed(String(name)) }
     guard parts.count > 1 else { return named.first { $0.isKept } ?? named.first }

@@ -16,6 +16,14 @@ public struct ObjectKey: Hashable, Sendable {
   }
 }
 
+extension ObjectKey {
+  /// Compares bytes, as the store does: the names of RBAC objects need not be ASCII.
+  public static func == (left: Self, right: Self) -> Bool {
+    left.name.hasBytes(of: right.name) && left.namespace.hasBytes(of: right.namespace)
+      && left.kind == right.kind
+  }
+}
+
 /// A key of the store that the control plane knows, by what it means. The manual has the table of
 /// who writes and who reads which.
 public enum StoreKey: Hashable, Sendable {

@@ -112,7 +112,7 @@ extension ObjectRegistry {
   /// The key of a custom object tells neither its version nor its kind's name.
   private static func resource(_ kind: Kind, of object: JSONObject) -> Kind {
     guard kind.isCustom else { return kind }
-    let version = (object["apiVersion"]?.string ?? "").split(separator: "/").last ?? ""
+    let version = (object["apiVersion"]?.string ?? "").split(byte: "/").last ?? ""
     return Kind(
       customGroup: kind.group, version: String(version), name: object["kind"]?.string ?? "",
       plural: kind.plural, isNamespaced: kind.isNamespaced)

@@ -76,7 +76,7 @@ extension TableRows {
     .init("Revision", "Which one: a later one has a higher number."), .age,
   ]) { row in
     let owner = row.object.meta.controller.map { owner in
-      let group = owner.apiVersion.split(separator: "/").dropLast().first.map { ".\($0)" } ?? ""
+      let group = owner.apiVersion.split(byte: "/").dropLast().first.map { ".\($0)" } ?? ""
       return "\(owner.kind.lowercased())\(group)/\(owner.name)"
     }
     return [row.name, Absent.orNone(owner), .number(row.json["revision"]?.int64 ?? 0), row.age]

@@ -46,6 +46,6 @@ struct HostProgram {
   func lines(_ arguments: String...) throws -> [Substring] {
     var output = ByteBuffer()
     let complaint = try run(arguments) { output.write($0) }
-    return complaint == nil ? output.take().utf8?.split(separator: "\n") ?? [] : []
+    return complaint == nil ? output.take().utf8?.split(byte: "\n") ?? [] : []
   }
 }

@@ -76,7 +76,7 @@ struct HostTree {
       guard !line.hasSuffix("not found") else {
         throw ImageError.host(action: "pack \(program.path)", reason: "\(words[0]) is missing")
       }
-      return words.first { $0.hasPrefix("/") }.map(String.init)
+      return words.first { $0.hasPrefix(bytes: "/") }.map(String.init)
     }
   }
 

@@ -75,7 +75,7 @@ extension ImageFolder {
         if try Files.open(path, [.read, .folder]).tryLock(exclusive: false) {
           found.abandoned.append(path)
         } else if let claims = try Files.read(path + "/" + Workspace.claimsName).utf8 {
-          found.claims.formUnion(claims.split(separator: "\n").map(String.init))
+          found.claims.formUnion(claims.split(byte: "\n").map(String.init))
         }
       } catch {
         // It has claimed nothing yet, or it is being removed.

@@ -190,6 +190,6 @@ public final class ImageService {
   }
 
   private static func absolute(_ path: String) throws(Errno) -> String {
-    path.hasPrefix("/") ? path : try Files.linkTarget("/proc/self/cwd") + "/" + path
+    path.hasPrefix(bytes: "/") ? path : try Files.linkTarget("/proc/self/cwd") + "/" + path
   }
 }

@@ -1,3 +1,4 @@
+import Base
 import HTTP
 
 /// An image's name in full. `nginx` stands for `docker.io/library/nginx:latest`.
@@ -30,7 +31,7 @@ public struct ImageReference: Hashable, Sendable, CustomStringConvertible {
     let (name, digestText) = text.cut(at: "@")
     let (host, rest) = Self.splitRegistry(name)
     let (path, tag) = rest.cut(at: ":")
-    let parts = path.split(separator: "/", omittingEmptySubsequences: false)
+    let parts = path.split(byte: "/", omittingEmptySubsequences: false)
     let digest = digestText.flatMap { ContentDigest($0) }
     try require(Self.isHost(host), "\(host) is no host")
     try require(path == path.lowercased(), "the repository name must be lowercase")
@@ -73,7 +74,7 @@ public struct ImageReference: Hashable, Sendable, CustomStringConvertible {
       return false
     }
     return host.hasPrefix("[")
-      || url.host.split(separator: ".", omittingEmptySubsequences: false).allSatisfy(isPathPart)
+      || url.host.split(byte: ".", omittingEmptySubsequences: false).allSatisfy(isPathPart)
   }
 
   private static func isPathPart(_ part: Substring) -> Bool {

@@ -107,7 +107,7 @@ struct HAProxy: Sendable {
     try log.close()
     if exit == .exited(code: 0) { return nil }
     // An alert begins with the pid, which would make each attempt's failure look new.
-    let lines = try Files.read(path("start.log")).text.split(separator: "\n")
+    let lines = try Files.read(path("start.log")).text.split(byte: "\n")
     let alert = lines.first { $0.hasPrefix("[ALERT]") }?.drop { $0 != ":" }.dropFirst(2)
     return alert.map(String.init) ?? "it ended with \(exit.shellCode)"
   }
@@ -118,7 +118,7 @@ struct HAProxy: Sendable {
     let own = try ProcessStatus.all().filter { process in
       guard process.command == "haproxy" else { return false }
       do throws(Errno) {
-        let words = try Files.read("/proc/\(process.pid)/cmdline").text.split(separator: "\0")
+        let words = try Files.read("/proc/\(process.pid)/cmdline").text.split(byte: "\0")
         return words.dropFirst().map(String.init).starts(with: signature)
       } catch {
         // It has ended meanwhile.

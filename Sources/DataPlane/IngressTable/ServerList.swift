@@ -1,3 +1,4 @@
+import Base
 public import IP
 public import IngressRecords
 import NetworkRecords
@@ -54,7 +55,7 @@ public struct ServerList {
   /// The fourth column has a server's name, the seventh the reasons for which it is in maintenance,
   /// and the eighth its weight.
   private static func servers(in listing: String) -> [String: (isEnabled: Bool, weight: Int?)] {
-    let rows = listing.split(separator: "\n").map { $0.split(separator: " ") }
+    let rows = listing.split(byte: "\n").map { $0.split(byte: " ") }
       .filter { $0.count > 7 && Int($0[0]) != nil }
     return rows.reduce(into: [:]) { $0[String($1[3])] = ($1[6] == "0", Int($1[7])) }
   }

@@ -1,3 +1,4 @@
+import Base
 public import IP
 
 /// Reads a file such as /proc/net/tcp or /proc/net/udp6.
@@ -6,10 +7,10 @@ public enum ListeningSockets {
   public static func endpoints(in text: String, of transport: IPProtocol) -> [IPEndpoint] {
     // The kernel calls a UDP socket without a peer "closed".
     let waiting = transport == .tcp ? "0A" : "07"
-    return text.split(separator: "\n").dropFirst().compactMap { line in
-      let words = line.split(separator: " ")
+    return text.split(byte: "\n").dropFirst().compactMap { line in
+      let words = line.split(byte: " ")
       guard words.count > 3, words[3] == waiting else { return nil }
-      let parts = words[1].split(separator: ":")
+      let parts = words[1].split(byte: ":")
       guard parts.count == 2, let address = address(parts[0]),
         let port = UInt16(parts[1], radix: 16)
       else { return nil }

@@ -43,7 +43,7 @@ extension NetworkWalk {
 
   /// Returns the Service that the client would mean by `web`, `web.shop` or `web.shop.svc...`.
   func serviceName(in name: String) -> NamespacedName? {
-    let labels = name.lowercased().split(separator: ".").map(String.init)
+    let labels = name.lowercased().split(byte: ".").map(String.init)
     guard case .pod(let client) = ends.client, let first = labels.first,
       labels.count <= 2 || labels[2] == "svc"
     else { return nil }

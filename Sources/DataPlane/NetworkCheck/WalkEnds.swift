@@ -1,3 +1,4 @@
+import Base
 public import IP
 
 /// The two ends of a walk, as a user has named them.
@@ -71,7 +72,7 @@ public struct WalkEnds: Sendable {
   }
 
   private static func target(_ text: String, in namespace: String) -> Target? {
-    let parts = text.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
+    let parts = text.split(byte: "/", omittingEmptySubsequences: false).map(String.init)
     guard let last = parts.last, parts.count <= 3, !parts.contains("") else { return nil }
     guard parts.count > 1 else { return IPAddress(text).map(Target.address) ?? .name(text) }
     let name = NamespacedName(namespace: parts.count == 3 ? parts[1] : namespace, name: last)

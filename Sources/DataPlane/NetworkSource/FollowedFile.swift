@@ -38,7 +38,7 @@ final class FollowedFile {
   }
 
   private func folderChanged(_ changes: [FolderWatchSource.Change]) {
-    let name = path.split(separator: "/").last ?? ""
+    let name = path.split(byte: "/").last ?? ""
     guard changes.contains(where: { $0.folder == nil || $0.name == name }) else { return }
     do {
       try read()

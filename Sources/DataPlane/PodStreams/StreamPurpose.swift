@@ -1,3 +1,4 @@
+import Base
 public import HTTP
 public import Node
 
@@ -37,7 +38,7 @@ public enum StreamPurpose: Hashable, Sendable {
 
   public static func forward(_ query: URLQuery) throws(StreamRefusal) -> Self {
     var ports: [UInt16] = []
-    for text in query.values(of: "port").flatMap({ $0.split(separator: ",") }) {
+    for text in query.values(of: "port").flatMap({ $0.split(byte: ",") }) {
       guard let port = UInt16(text), port > 0 else {
         throw StreamRefusal(.badRequest, "unable to parse \"\(text)\" as a port")
       }

@@ -98,9 +98,8 @@ func complain(_ message: String) {
 func environmentVariables() -> [String: String] {
   var variables: [String: String] = [:]
   for assignment in Machine.environment {
-    guard let equals = assignment.firstIndex(of: "=") else { continue }
-    variables[String(assignment[..<equals])] = String(
-      assignment[assignment.index(after: equals)...])
+    guard let (name, value) = assignment.split(atFirst: "=") else { continue }
+    variables[String(name)] = String(value)
   }
   return variables
 }

@@ -59,7 +59,7 @@ public struct TokenVerifier: Sendable {
   /// The claims of a token whose signature is good, unjudged: neither times nor audiences.
   public func claims(of token: String) throws(TokenError) -> Bytes {
     guard token.utf8.count <= Self.bytesMax else { throw .malformed }
-    let parts = token.split(separator: ".", omittingEmptySubsequences: false)
+    let parts = token.split(byte: ".", omittingEmptySubsequences: false)
     guard parts.count == 3, let head = Base64.decodeURL(String(parts[0])),
       let claims = Base64.decodeURL(String(parts[1])),
       let signature = Base64.decodeURL(String(parts[2])), let header = Self.object(head),

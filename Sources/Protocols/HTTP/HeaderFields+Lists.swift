@@ -18,7 +18,7 @@ extension HeaderFields {
   /// Whether a request names gzip as a coding, with a weight above zero (RFC 9110 §12.5.3).
   public var acceptsGzip: Bool {
     list("accept-encoding").contains { member in
-      let parts = member.lowercased().filter { $0 != " " }.split(separator: ";")
+      let parts = member.lowercased().filter { $0 != " " }.split(byte: ";")
       return parts.first == "gzip"
         && !parts.contains { $0.hasPrefix("q=") && Double($0.dropFirst(2)) == 0 }
     }

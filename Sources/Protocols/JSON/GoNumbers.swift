@@ -1,3 +1,5 @@
+import Base
+
 /// How Go's strconv and encoding/json write numbers, to the byte: other programs compare such
 /// texts.
 enum GoNumber {
@@ -28,9 +30,9 @@ enum GoNumber {
 
     /// `text` is what Swift prints for a finite number that is not negative.
     init(_ text: String) {
-      let parts = text.split(separator: "e", omittingEmptySubsequences: false)
+      let parts = text.split(byte: "e", omittingEmptySubsequences: false)
       let exponent = parts.count > 1 ? Int(parts[1]) ?? 0 : 0
-      let mantissa = parts[0].split(separator: ".", omittingEmptySubsequences: false)
+      let mantissa = parts[0].split(byte: ".", omittingEmptySubsequences: false)
       let whole = mantissa[0]
       let fraction = mantissa.count > 1 ? mantissa[1] : ""
       let all = whole + fraction

@@ -1,10 +1,12 @@
+import Base
+
 /// These are Unicode's scripts, such as `Greek` and `Han` (UAX #24).
 enum Scripts {
   static let ranges: [String: CharacterClass.Ranges] = {
     var ranges: [String: CharacterClass.Ranges] = [:]
     var name = ""
     for word in text.split(whereSeparator: \.isWhitespace) {
-      let ends = word.split(separator: "-").compactMap { UInt32($0, radix: 16) }
+      let ends = word.split(byte: "-").compactMap { UInt32($0, radix: 16) }
       if ends.count == 2 {
         ranges[name, default: []].append(ends[0]...ends[1])
       } else {

@@ -82,7 +82,7 @@ struct DiskFolder: ~Copyable {
 
   private func makeFolder(_ path: FilePath) throws(DiskError) {
     var partial = ""
-    for part in path.text.split(separator: "/") {
+    for part in path.text.split(byte: "/") {
       partial += partial.isEmpty ? String(part) : "/" + part
       do {
         try Files.makeFolder(partial, in: root)

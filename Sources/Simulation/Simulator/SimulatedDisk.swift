@@ -272,7 +272,7 @@ final class SimulatedDisk: Disk {
     let prefix = folder.map { "\($0.text)/" } ?? ""
     for other in folders.keys where other.hasPrefix(prefix) && other != folder?.text ?? "" {
       let rest = other.dropFirst(prefix.count)
-      if !rest.isEmpty, !rest.contains("/") { names.append(String(rest)) }
+      if !rest.isEmpty, !rest.contains(byte: "/") { names.append(String(rest)) }
     }
     return names.sorted()
   }

@@ -1,3 +1,5 @@
+import Base
+
 /// Why a text names no endpoint.
 public enum EndpointError: Error, Hashable, Sendable {
   case noEndpoints
@@ -39,7 +41,7 @@ public struct StoreEndpoint: Hashable, Sendable {
     } else {
       isSecure = nil
     }
-    if rest.hasSuffix("/") { rest = rest.dropLast() }
+    if rest.hasSuffix(bytes: "/") { rest = rest.dropLast() }
     guard let colon = rest.lastIndex(of: ":") else { throw bad("has no port") }
     var host = rest[..<colon]
     if host.hasPrefix("[") && host.hasSuffix("]") {

@@ -110,12 +110,12 @@ public struct ClientFile: Hashable, Sendable {
     }
     endpoints = list.compactMap(\.string)
     guard endpoints.count == list.count else { throw failure("endpoints must be texts") }
-    let folder = path.lastIndex(of: "/").map { String(path[...$0]) } ?? ""
+    let folder = path.split(atLast: "/").map { "\($0.before)/" } ?? ""
     func file(_ name: String) throws(CommandFailure) -> String? {
       guard let member = value[name], !member.isNull else { return nil }
       guard let text = member.string else { throw failure("\"\(name)\" must be a path") }
       if text.isEmpty { return nil }
-      return text.hasPrefix("/") ? text : folder + text
+      return text.hasPrefix(bytes: "/") ? text : folder + text
     }
     trustedCAs = try file("cacert")
     certificate = try file("cert")

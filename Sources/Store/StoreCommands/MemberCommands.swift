@@ -117,7 +117,7 @@ extension StoreCommand {
   }
 
   private static func peerURLs(_ values: FlagValues) throws(CommandFailure) -> [String] {
-    let urls = values.text("peer-urls").split(separator: ",").map(String.init)
+    let urls = values.text("peer-urls").split(byte: ",").map(String.init)
     guard !urls.isEmpty else {
       throw CommandFailure(
         .badArguments, "member peer urls not provided", hint: "Add --peer-urls http://HOST:2380.")

@@ -45,7 +45,7 @@ public struct StoreCommand: Sendable {
     var rest = arguments[...]
     while let flag = rest.first, flag.hasPrefix("-"), flag != "--", flag != "--help", flag != "-h" {
       leading.append(rest.removeFirst())
-      let wantsValue = !flag.contains("=") && !shared.isBoolean(flag)
+      let wantsValue = !flag.contains(byte: "=") && !shared.isBoolean(flag)
       if wantsValue, let value = rest.popFirst() { leading.append(value) }
     }
     if leading.isEmpty { return arguments }

@@ -293,7 +293,7 @@ final class ClientPort: HTTPServerDelegate {
     switch path {
     case "/version":
       guard isGet(request, on: stream), let version = owner?.version else { return }
-      let cluster = version.split(separator: ".").prefix(2).joined(separator: ".") + ".0"
+      let cluster = version.split(byte: ".").prefix(2).joined(separator: ".") + ".0"
       let body =
         "{\"etcdserver\":\"\(version)\",\"etcdcluster\":\"\(cluster)\",\"storage\":\"\(cluster)\"}"
       respond(PlainAnswer(status: 200, contentType: PlainAnswer.json, body: body), on: stream)

@@ -1,3 +1,4 @@
+import Base
 public import EtcdAPI
 
 /// One of the checks that `/livez` and `/readyz` are made of; names are etcd's.
@@ -41,7 +42,7 @@ public enum HealthRequest: Hashable, Sendable {
         self = .checks(checks.filter { !excluded.contains($0.rawValue) }, verbose: isVerbose)
         return
       }
-      if path.hasPrefix(root + "/"),
+      if path.hasPrefix(bytes: root + "/"),
         let check = checks.first(where: { $0.rawValue == path.dropFirst(root.count + 1) })
       {
         self = .checks([check], verbose: isVerbose)
@@ -65,7 +66,7 @@ public enum HealthRequest: Hashable, Sendable {
 
   /// Percent escapes are left as they are: no name or value that counts has any.
   private static func parameters(_ query: String) -> [(name: Substring, value: String)] {
-    query.split(separator: "&").map { part in
+    query.split(byte: "&").map { part in
       guard let equals = part.firstIndex(of: "=") else { return (part, "") }
       return (part[..<equals], String(part[part.index(after: equals)...]))
     }

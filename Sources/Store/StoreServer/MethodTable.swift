@@ -25,7 +25,7 @@ public struct MethodTable: Sendable {
       calls[path.count].append((path, call))
     }
     services = Set(
-      MethodPath.allCases.compactMap { $0.rawValue.split(separator: "/").first })
+      MethodPath.allCases.compactMap { $0.rawValue.split(byte: "/").first })
   }
 
   public subscript(path: Bytes) -> StoreCall {
@@ -40,13 +40,13 @@ public struct MethodTable: Sendable {
     guard let path = served.first(where: { $0.value == .core(method) })?.key.rawValue else {
       preconditionFailure("\(method) has a path")
     }
-    let parts = path.split(separator: "/")
+    let parts = path.split(byte: "/")
     return (String(parts[0]), String(parts[1]))
   }
 
   /// grpc-go's words, which clients match when they fall back to older calls.
   private func unknown(_ path: Bytes) -> EtcdStatus {
-    let parts = path.text.split(separator: "/", omittingEmptySubsequences: false)
+    let parts = path.text.split(byte: "/", omittingEmptySubsequences: false)
     guard parts.count == 3, parts[0].isEmpty else {
       return EtcdStatus(code: 12, text: "malformed method name: \"\(path.text)\"")
     }

@@ -76,7 +76,7 @@ final class StoreMetrics: Sendable {
       "etcd_server_version", help: "Which version is running. 1 for 'server_version' label.",
       labels: ["server_version": version]
     ).set(1)
-    let cluster = version.split(separator: ".").prefix(2).joined(separator: ".")
+    let cluster = version.split(byte: ".").prefix(2).joined(separator: ".")
     registry.gauge(
       "etcd_cluster_version",
       help: "Which version is running. 1 for 'cluster_version' label with current cluster version",

@@ -1,3 +1,5 @@
+import Base
+
 /// Reads from a Dockerfile the one thing that is needed before the build: the port.
 public enum Dockerfile {
   /// Returns the first TCP port that the recipe's stage exposes, itself or through the earlier
@@ -13,10 +15,10 @@ public enum Dockerfile {
       case "FROM" where !operands.isEmpty && !operands.contains("import"):
         stage = operands.count == 3 ? operands[2].lowercased() : ""
         ports[stage] = ports[operands[0].lowercased()]
-      case "ENV" where operands.count == 2 && !operands[0].contains("="):
+      case "ENV" where operands.count == 2 && !operands[0].contains(byte: "="):
         variables[operands[0]] = value(of: operands[1], with: variables)
       case let keyword where keyword == "ARG" || keyword == "ENV":
-        for parts in operands.map({ $0.split(separator: "=").map(String.init) }) {
+        for parts in operands.map({ $0.split(byte: "=").map(String.init) }) {
           guard let name = parts.first else { continue }
           if parts.count > 1 { variables[name] = value(of: parts[1], with: variables) }
           if keyword == "ARG", let given = recipe.arguments[name] { variables[name] = given }

@@ -23,7 +23,7 @@ public struct IgnoreRules: Sendable {
     for (index, line) in lines.enumerated() where !line.hasPrefix("#") {
       let isException = line.trimmed.hasPrefix("!")
       let glob = line.trimmed.dropFirst(isException ? 1 : 0).trimmed
-        .split(separator: "/").filter { $0 != "." }.joined(separator: "/")
+        .split(byte: "/").filter { $0 != "." }.joined(separator: "/")
       guard !glob.isEmpty else { continue }
       do {
         rules.append((try Pattern("(?s)^(\(Self.expression(of: glob)))(/|$)"), isException))
@@ -42,7 +42,7 @@ public struct IgnoreRules: Sendable {
 
   /// Tells whether an ignored folder has to be searched all the same.
   public func mayHaveExceptions(below folder: String) -> Bool {
-    exceptionStems.contains { $0.hasPrefix(folder + "/") || folder.hasPrefix($0) }
+    exceptionStems.contains { $0.hasPrefix(bytes: folder + "/") || folder.hasPrefix($0) }
   }
 
   /// Translates a pattern into a regular expression.

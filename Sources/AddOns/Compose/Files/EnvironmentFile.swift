@@ -10,7 +10,7 @@ struct EnvironmentFile {
   init(_ bytes: Bytes, name: String) throws(Finding) {
     self.name = name
     do {
-      rest = try YAMLEncoding.utf8(bytes).text.replacing("\r\n", with: "\n")[...]
+      rest = try YAMLEncoding.utf8(bytes).text.replacing(bytes: "\r\n", with: "\n")[...]
     } catch {
       throw Finding(at: "\(name):\(error.position.line)", error.reason.text)
     }

@@ -55,7 +55,8 @@ extension Field {
   /// A text is read as octal. A number is what YAML has made of `0440`.
   func fileMode() throws(Finding) -> Int {
     guard let written = scalar?.string else { return try integer(in: 0...0o777) }
-    guard let mode = Int(written.replacing("0o", with: ""), radix: 8), (0...0o777).contains(mode)
+    guard let mode = Int(written.replacing(bytes: "0o", with: ""), radix: 8),
+      (0...0o777).contains(mode)
     else { throw expected("a mode such as 0440") }
     return mode
   }

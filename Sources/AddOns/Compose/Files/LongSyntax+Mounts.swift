@@ -1,3 +1,4 @@
+import Base
 import JSON
 
 extension LongSyntax {
@@ -15,8 +16,8 @@ extension LongSyntax {
   /// Reads `[SOURCE:]TARGET[:OPTIONS]`.
   private static func mount(short written: Field) throws(Finding) -> Field {
     let text = try written.text()
-    let parts = text.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
-    if parts.count > 2, parts[0].count == 1, !isPath(parts[0]), parts[2].hasPrefix("/") {
+    let parts = text.split(byte: ":", omittingEmptySubsequences: false).map(String.init)
+    if parts.count > 2, parts[0].count == 1, !isPath(parts[0]), parts[2].hasPrefix(bytes: "/") {
       throw driveRefusal(written)
     }
     guard parts.count <= 3, !parts.contains("") else {
@@ -27,7 +28,7 @@ extension LongSyntax {
       "type": isPath(parts[0]) ? "bind" : "volume", "source": .string(parts[0]),
       "target": .string(parts[1]),
     ])
-    for option in parts.dropFirst(2).joined().split(separator: ",") {
+    for option in parts.dropFirst(2).joined().split(byte: ",") {
       switch option {
       case "ro": mount["read_only"] = written.with(true)
       case "nocopy": mount["volume"] = written.with(["nocopy": true])

@@ -1,3 +1,4 @@
+import Base
 import APICalls
 import JSON
 
@@ -9,7 +10,7 @@ extension LongSyntax {
   static func ports(_ written: Field) throws(Finding) -> [Field] {
     if written.isMapping { return [written] }
     let (numbers, transport) = try written.text().cut(at: "/")
-    var parts = numbers.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
+    var parts = numbers.split(byte: ":", omittingEmptySubsequences: false).map(String.init)
     let targets = try portRange(parts.removeLast(), in: written)
     let outer = parts.popLast() ?? ""
     let published = ["", "0"].contains(outer) ? nil : try portRange(outer, in: written)

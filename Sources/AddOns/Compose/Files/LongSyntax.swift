@@ -1,3 +1,4 @@
+import Base
 import JSON
 
 /// Rewrites a file so that each setting has one form, and each path is absolute.
@@ -119,7 +120,7 @@ struct LongSyntax {
     if path.dropFirst().hasPrefix(":\\") { throw Self.driveRefusal(written) }
     // Files from Windows say `.\site`. Elsewhere a backslash may be part of a name.
     if [".\\", "..\\", "~\\"].contains(where: { path.hasPrefix($0) }) {
-      path = path.replacing("\\", with: "/")
+      path = path.replacing(bytes: "\\", with: "/")
     }
     if path == "~" || path.hasPrefix("~/") {
       guard let home else { throw written.refusal("~ needs the variable HOME") }
@@ -161,7 +162,8 @@ struct LongSyntax {
     var mapping = written.with([:])
     for entry in try written.list() {
       let text = try entry.text()
-      guard case (let host, let address?) = text.cut(at: text.contains("=") ? "=" : ":") else {
+      guard case (let host, let address?) = text.cut(at: text.contains(byte: "=") ? "=" : ":")
+      else {
         throw entry.expected("HOST:ADDRESS")
       }
       mapping[host] = entry.with(.array((mapping[host]?.json.array ?? []) + [.string(address)]))

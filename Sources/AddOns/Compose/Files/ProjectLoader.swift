@@ -57,7 +57,7 @@ public struct ProjectLoader {
     if profiles.isEmpty { profiles = setting("COMPOSE_PROFILES", separator: ",") }
     let written = try name(in: paths)
     let chosen = name ?? setting("COMPOSE_PROJECT_NAME", separator: " ").first ?? written
-    let project = ObjectName.label(chosen ?? String(base.split(separator: "/").last ?? "root"))
+    let project = ObjectName.label(chosen ?? String(base.split(byte: "/").last ?? "root"))
     variables.values["COMPOSE_PROJECT_NAME"] = chosen ?? project
     return (project, paths, base)
   }
@@ -95,7 +95,7 @@ public struct ProjectLoader {
     if !listed.isEmpty { return listed.map(absolute) }
     while true {
       if let main = try first(of: Self.usualNames, in: place) {
-        let overrides = Self.usualNames.map { $0.replacing(".", with: ".override.") }
+        let overrides = Self.usualNames.map { $0.replacing(bytes: ".", with: ".override.") }
         return [main, try first(of: overrides, in: place)].compactMap(\.self)
       }
       guard place != "/" else {

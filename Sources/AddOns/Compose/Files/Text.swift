@@ -1,3 +1,5 @@
+import Base
+
 extension StringProtocol where SubSequence == Substring {
   var trimmed: Substring {
     var rest = drop(while: \.isWhitespace)
@@ -6,9 +8,9 @@ extension StringProtocol where SubSequence == Substring {
   }
 
   /// Splits at the first separator. The tail is nil if there is none.
-  public func cut(at separator: Character) -> (head: String, tail: String?) {
-    guard let found = firstIndex(of: separator) else { return (String(self), nil) }
-    return (String(self[..<found]), String(self[index(after: found)...]))
+  public func cut(at separator: Unicode.Scalar) -> (head: String, tail: String?) {
+    guard let (head, tail) = split(atFirst: separator) else { return (String(self), nil) }
+    return (String(head), String(tail))
   }
 }
 
@@ -17,7 +19,7 @@ enum FilePath {
   /// Returns an absolute path without `.` and `..`. The folder must be absolute.
   static func resolve(_ path: String, in folder: String) -> String {
     var parts: [Substring] = []
-    for part in (path.hasPrefix("/") ? path : "\(folder)/\(path)").split(separator: "/") {
+    for part in (path.hasPrefix(bytes: "/") ? path : "\(folder)/\(path)").split(byte: "/") {
       if part == ".." {
         _ = parts.popLast()
       } else if part != "." {

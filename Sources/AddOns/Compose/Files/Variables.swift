@@ -1,3 +1,4 @@
+import Base
 import JSON
 
 /// Replaces `$NAME` and `${NAME:-default}` (Compose specification, "Interpolation").
@@ -26,7 +27,7 @@ struct Variables {
   static func escaping(_ field: Field) -> Field {
     switch field.content {
     case .scalar(let value):
-      value.string.map { field.with(.string($0.replacing("$", with: "$$"))) } ?? field
+      value.string.map { field.with(.string($0.replacing(bytes: "$", with: "$$"))) } ?? field
     case .list(let elements): field.with(content: .list(elements.map(escaping)))
     case .mapping(let members): field.with(content: .mapping(members.map(escaping)))
     }

@@ -1,3 +1,5 @@
+import Base
+
 /// Says how a service's image is built.
 public struct Build: Hashable, Sendable {
   /// This is an absolute path.
@@ -10,7 +12,7 @@ public struct Build: Hashable, Sendable {
 
   init(_ field: Field) throws(Finding) {
     context = try field.required("context").text()
-    guard context.hasPrefix("/") else {
+    guard context.hasPrefix(bytes: "/") else {
       throw field.unsupported("the context must be a folder: clone \(context)")
     }
     dockerfile = try field["dockerfile"]?.text() ?? "Dockerfile"

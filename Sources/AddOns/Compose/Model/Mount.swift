@@ -1,3 +1,4 @@
+import Base
 import APICalls
 import JSON
 
@@ -68,7 +69,7 @@ extension Mount {
   }
 
   private static func memory(options: String, in field: Field) throws(Finding) -> Source {
-    let size = options.split(separator: ",").first { $0.hasPrefix("size=") }?.cut(at: "=").tail
+    let size = options.split(byte: ",").first { $0.hasPrefix("size=") }?.cut(at: "=").tail
     return .memory(bytesMax: try size.map { field.with(.string($0)) }?.bytes())
   }
 
@@ -81,7 +82,7 @@ extension Mount {
       let options = try field.dictionary()
       if options["type"] == "tmpfs" { return try memory(options: options["o"] ?? "", in: field) }
       guard options["o"]?.contains("bind") == true, let path = options["device"],
-        path.hasPrefix("/")
+        path.hasPrefix(bytes: "/")
       else { throw field.unsupported(advice) }
       return .host(path: path, mustExist: true)
     }

@@ -1,3 +1,4 @@
+import Base
 import APICalls
 import JSON
 
@@ -106,7 +107,7 @@ struct PodSettings {
     // Docker filters system calls unless it is told not to.
     context["seccompProfile"] = ["type": "RuntimeDefault"]
     for option in try service["security_opt"]?.list() ?? [] {
-      switch try option.text().replacing("=", with: ":").cut(at: ":") {
+      switch try option.text().replacing(bytes: "=", with: ":").cut(at: ":") {
       case ("no-new-privileges", let value):
         context["allowPrivilegeEscalation"] = .bool(value == "false")
       case ("seccomp", "unconfined"): context["seccompProfile"] = ["type": "Unconfined"]
@@ -129,7 +130,7 @@ struct PodSettings {
   /// Kubernetes takes only numbers. Names are left to the node, which has the image's accounts.
   private mutating func user(_ written: String) -> JSONObject {
     var context = JSONObject()
-    for (key, part) in zip(["runAsUser", "runAsGroup"], written.split(separator: ":")) {
+    for (key, part) in zip(["runAsUser", "runAsGroup"], written.split(byte: ":")) {
       guard let number = part == "root" ? 0 : Int(part) else {
         annotations["keelson.dev/image-user"] = written
         return JSONObject()

@@ -36,7 +36,7 @@ public struct Vocabulary: Sendable {
   }
 
   private func findings(ofMember member: Field) -> [Finding] {
-    func names(_ keys: String) -> Bool { keys.split(separator: " ").contains(member.name[...]) }
+    func names(_ keys: String) -> Bool { keys.split(byte: " ").contains(member.name[...]) }
     if let inner = nested[member.name] ?? nested["*"] { return inner.findings(in: member) }
     if names(honoured) || member.name.hasPrefix("x-") { return [] }
     let asksNothing = ([.null, false, "", [], [:]] as [JSONValue]).contains(member.json)
@@ -46,7 +46,7 @@ public struct Vocabulary: Sendable {
     if let reason = refused.first(where: { names($0.key) })?.value {
       return asksNothing ? [] : [member.unsupported(reason)]
     }
-    let known = honoured.split(separator: " ").map(String.init) + nested.keys.sorted()
+    let known = honoured.split(byte: " ").map(String.init) + nested.keys.sorted()
     let hint = Spelling.nearest(to: member.name, among: known).map { "did you mean `\($0)`?" }
     return [member.refusal("unknown key; \(hint ?? "check its spelling and indentation")")]
   }

@@ -13,7 +13,7 @@ public enum ObjectName {
   /// Tells whether the name leads to the Service of its label. The cluster's name server takes an
   /// underscore for a hyphen.
   static func resolves(_ name: String) -> Bool {
-    label(name) == name.lowercased().replacing("_", with: "-")
+    label(name) == name.lowercased().replacing(bytes: "_", with: "-")
   }
 
   /// Returns up to eight hexadecimal digits that tell texts apart.
@@ -22,7 +22,7 @@ public enum ObjectName {
   }
 
   static func isAnnotationKey(_ key: String) -> Bool {
-    let parts = key.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
+    let parts = key.split(byte: "/", maxSplits: 1, omittingEmptySubsequences: false)
     return parts.allSatisfy { part in
       guard let first = part.first, let last = part.last, part.count <= 63 else { return false }
       return isAlphanumeric(first) && isAlphanumeric(last)

@@ -1,3 +1,4 @@
+import Base
 import APICalls
 import JSON
 
@@ -34,7 +35,7 @@ struct PodVolumes {
   }
 
   private static func name(for target: String) -> String {
-    ObjectName.label("\(target.split(separator: "/").last ?? "root")-\(ObjectName.digest(target))")
+    ObjectName.label("\(target.split(byte: "/").last ?? "root")-\(ObjectName.digest(target))")
   }
 
   private static func source(_ source: Mount.Source) -> JSONValue {

@@ -51,7 +51,8 @@ extension Translation {
 
   /// Keeps Kubernetes from expanding `$(NAME)` and from halving `$$`.
   static func literal(_ text: String) -> String {
-    text.contains("$(") || text.contains("$$") ? text.replacing("$", with: "$$") : text
+    text.contains(bytes: "$(") || text.contains(bytes: "$$")
+      ? text.replacing(bytes: "$", with: "$$") : text
   }
 
   private func containerPorts(of service: Service) -> JSONValue {

@@ -18,7 +18,7 @@ struct Call {
   }
 
   func answer() throws(Refusal) -> Answer {
-    let segments = request.caller.path.split(separator: "/").map(String.init)
+    let segments = request.caller.path.split(byte: "/").map(String.init)
     let rest = Array(segments.dropFirst(2))
     switch (method, segments.prefix(2).joined(separator: "/"), rest.count) {
     case (_, "v2/apps", _): return try answerApps(Route(rest, verbs: Route.appVerbs))
@@ -40,7 +40,7 @@ struct Call {
   }
 
   private var info: JSONValue {
-    let port = request.authority.split(separator: ":").last.flatMap { Int($0) }
+    let port = request.authority.split(byte: ":").last.flatMap { Int($0) }
     return [
       // Clients choose the form of their requests by this version.
       "name": "marathon", "version": "1.5.0", "buildref": .string("keelson-\(ProductVersion.text)"),

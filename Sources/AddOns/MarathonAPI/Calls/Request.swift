@@ -38,7 +38,7 @@ public struct Request: Sendable {
 
   /// `embed=apps.tasks`, `app.tasks` and `group.apps.tasks` all give `tasks`.
   var embedded: Set<String> {
-    Set(query.values(of: "embed").compactMap { $0.split(separator: ".").last.map(String.init) })
+    Set(query.values(of: "embed").compactMap { $0.split(byte: ".").last.map(String.init) })
   }
 
   /// Reads the body. As for Marathon, a null is a missing field, and of two the last one counts.

@@ -1,3 +1,5 @@
+import Base
+
 /// A file that is fetched into a task's sandbox. The task's own pod does that, never this process.
 struct Artifact: Equatable {
   /// These lines of a shell script fetch the file into the working folder.
@@ -16,7 +18,7 @@ struct Artifact: Equatable {
       artifact["uri"].refuse(
         "must be http, https or ftp: mount a node's file as a volume, and log in by pullConfig")
     }
-    let lastSegment = uri.prefix { $0 != "?" }.split(separator: "/").last ?? ""
+    let lastSegment = uri.prefix { $0 != "?" }.split(byte: "/").last ?? ""
     let name = artifact["destPath"].text ?? String(lastSegment)
     let file = Self.quoted("./" + name)
     let unpacker =

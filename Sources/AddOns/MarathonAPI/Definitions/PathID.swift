@@ -13,8 +13,8 @@ struct PathID: Hashable, Comparable, CustomStringConvertible {
 
   /// Resolves a path that may be relative to `base`. Fails if it breaks the `rule`.
   init?(_ text: String, in base: PathID = .root) {
-    var segments = text.hasPrefix("/") ? [] : base.segments
-    for segment in text.split(separator: "/") where segment != "." {
+    var segments = text.hasPrefix(bytes: "/") ? [] : base.segments
+    for segment in text.split(byte: "/") where segment != "." {
       if segment == ".." {
         guard segments.popLast() != nil else { return nil }
       } else {
@@ -28,7 +28,7 @@ struct PathID: Hashable, Comparable, CustomStringConvertible {
 
   static func < (left: PathID, right: PathID) -> Bool { left.description < right.description }
 
-  var segments: [Substring] { description.split(separator: "/") }
+  var segments: [Substring] { description.split(byte: "/") }
 
   /// The root is its own parent.
   var parent: PathID { PathID(segments: segments.dropLast()) }
@@ -38,12 +38,12 @@ struct PathID: Hashable, Comparable, CustomStringConvertible {
 
   /// Tells whether `other` is this id or lies below it.
   func contains(_ other: PathID) -> Bool {
-    self == .root || self == other || other.description.hasPrefix(description + "/")
+    self == .root || self == other || other.description.hasPrefix(bytes: description + "/")
   }
 
   /// The app's objects are named as Mesos-DNS names the app: `/shop/web` gives `web-shop`.
   var objectName: String {
-    var name = segments.reversed().flatMap { $0.split(separator: ".") }.joined(separator: "-")
+    var name = segments.reversed().flatMap { $0.split(byte: ".") }.joined(separator: "-")
     if name.first?.isLetter != true { name = "app-" + name }
     guard name.count > 63 else { return name }
     return "\(name.prefix(54))-\(description.digest)"
@@ -53,7 +53,7 @@ struct PathID: Hashable, Comparable, CustomStringConvertible {
   var taskPrefix: String { segments.joined(separator: "_") + "." }
 
   private static func isValid(_ segment: Substring) -> Bool {
-    segment.split(separator: ".", omittingEmptySubsequences: false).allSatisfy { word in
+    segment.split(byte: ".", omittingEmptySubsequences: false).allSatisfy { word in
       !word.isEmpty && word.first != "-" && word.last != "-"
         && word.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "-") }
     }

@@ -1,3 +1,4 @@
+import Base
 import APICalls
 import JSON
 
@@ -70,6 +71,6 @@ struct Placement: Equatable {
     var list = pattern.split(separator: "\\.").joined(separator: ".")[...]
     if list.hasPrefix("("), list.hasSuffix(")") { list = list.dropFirst().dropLast() }
     guard list.allSatisfy({ $0.isLetter || $0.isNumber || "|.-_".contains($0) }) else { return nil }
-    return list.split(separator: "|").map(String.init)
+    return list.split(byte: "|").map(String.init)
   }
 }

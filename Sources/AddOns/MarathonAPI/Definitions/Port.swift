@@ -1,3 +1,4 @@
+import Base
 import APICalls
 import JSON
 
@@ -41,7 +42,7 @@ struct Port: Equatable {
     port.allow("labels")
     name = port["name"].text
     let names = port["protocol"].choice("tcp", "udp", "udp,tcp", "tcp,udp") ?? "tcp"
-    protocols = names.split(separator: ",").map { $0.uppercased() }
+    protocols = names.split(byte: ",").map { $0.uppercased() }
     self.service = number(service) ?? 0
     self.host = number(host)
     self.container = number(container) ?? self.host ?? self.service

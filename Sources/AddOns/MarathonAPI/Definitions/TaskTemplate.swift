@@ -1,3 +1,4 @@
+import Base
 import APICalls
 import JSON
 
@@ -177,8 +178,8 @@ extension String {
   }
 
   /// Splits the text at the first separator. Without one, all of it is `before`.
-  func cut(at separator: Character) -> (before: String, after: String) {
-    (String(prefix { $0 != separator }), String(drop { $0 != separator }.dropFirst()))
+  func cut(at separator: Unicode.Scalar) -> (before: String, after: String) {
+    split(atFirst: separator).map { (String($0.before), String($0.after)) } ?? (self, "")
   }
 
   fileprivate var variableName: String {

@@ -1,3 +1,4 @@
+import Base
 import APICalls
 import JSON
 
@@ -33,7 +34,7 @@ struct Volume: Equatable {
       let path = volume["containerPath"].required.text ?? ""
       return Volume(
         source: persistent[path] ?? source(of: volume, in: app, persistent: persistent),
-        mountPath: path.hasPrefix("/") ? path : "\(sandbox)/\(path)",
+        mountPath: path.hasPrefix(bytes: "/") ? path : "\(sandbox)/\(path)",
         isReadOnly: volume["mode"].choice("RO", "RW") == "RO")
     }
   }
@@ -44,7 +45,7 @@ struct Volume: Equatable {
     if let name = app.secretName(volume["secret"]) { return .secret(name: name) }
     let path = volume["external"].isGiven ? "" : volume["hostPath"].required.text ?? ""
     // A relative path lies in the sandbox, where it may be a persistent volume.
-    return path.hasPrefix("/") ? .host(path: path) : persistent[path] ?? .sandbox(path: path)
+    return path.hasPrefix(bytes: "/") ? .host(path: path) : persistent[path] ?? .sandbox(path: path)
   }
 
   /// Volumes of the same source have the same name in the pod.

@@ -38,7 +38,7 @@ struct AppTask {
   }
 
   var ports: [Int] {
-    (pod.annotation(Workload.Mark.ports) ?? "").split(separator: ",").compactMap { Int($0) }
+    (pod.annotation(Workload.Mark.ports) ?? "").split(byte: ",").compactMap { Int($0) }
   }
 
   /// Returns nil without a health check, and while its failures do not count yet.
@@ -86,7 +86,7 @@ struct AppTask {
 
   /// The agent names the length of its pause only in words, such as "back-off 20s restarting".
   func delaySeconds(after now: WallTime) -> Int {
-    let words = (waiting["message"]?.string ?? "").split(separator: " ")
+    let words = (waiting["message"]?.string ?? "").split(byte: " ")
     guard isDelayed, let failure, words.count > 1, let pause = Duration(goText: String(words[1]))
     else { return 0 }
     return Int(max(failure.time.milliseconds + pause.milliseconds - now.milliseconds, 0) / 1000)

@@ -1,3 +1,4 @@
+import Base
 import JSON
 
 /// The program of a task, and the resources that it gets.
@@ -40,7 +41,7 @@ struct TaskSpec {
 
   private static func checkSupport(of task: MessageField) throws(CallError) {
     for path in unsupported {
-      let field = path.split(separator: ".").reduce(task) { $0[String($1)] }
+      let field = path.split(byte: ".").reduce(task) { $0[String($1)] }
       if field.isSet { throw field.error("is not supported; see keelson help offers") }
     }
     let user = task["command"]["user"]

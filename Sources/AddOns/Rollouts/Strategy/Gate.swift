@@ -1,3 +1,4 @@
+import Base
 import JSON
 
 /// A check that a new version has to pass. Argo Rollouts calls it a metric.
@@ -64,8 +65,8 @@ struct Placeholders {
   var namespace = ""
 
   func fill(_ text: String) -> String {
-    text.replacing("{{canary}}", with: canary).replacing("{{stable}}", with: stable)
-      .replacing("{{namespace}}", with: namespace)
+    text.replacing(bytes: "{{canary}}", with: canary).replacing(bytes: "{{stable}}", with: stable)
+      .replacing(bytes: "{{namespace}}", with: namespace)
   }
 
   func fill(within json: JSONValue) -> JSONValue {

@@ -51,7 +51,7 @@ struct Block: Equatable {
 extension Block {
   /// Returns nil if no block has such a name.
   init?(name: String) {
-    let numbers = name.prefix { $0 != "." }.split(separator: "-").compactMap { Int64($0) }
+    let numbers = name.prefix { $0 != "." }.split(byte: "-").compactMap { Int64($0) }
     guard numbers.count == 3, numbers[0] < Int32.max, numbers[1] <= numbers[2] else { return nil }
     self.init(number: Int(numbers[0]), times: numbers[1]...numbers[2])
     guard path.text == name else { return nil }

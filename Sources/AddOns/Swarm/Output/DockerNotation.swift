@@ -37,7 +37,7 @@ extension String {
   var capitalized: String { prefix(1).uppercased() + dropFirst() }
 
   var withImageTag: String {
-    split(separator: "/").last?.contains(":") == true ? self : self + ":latest"
+    split(byte: "/").last?.contains(":") == true ? self : self + ":latest"
   }
 
   func checkAsName(of noun: String) throws(SwarmError) {

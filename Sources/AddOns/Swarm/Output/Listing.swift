@@ -1,3 +1,4 @@
+import Base
 import Compose
 import GoTemplates
 public import JSON
@@ -43,7 +44,7 @@ public struct Listing: Sendable {
 
   private func expand(_ format: String) throws -> [String] {
     let objects = rows.map(JSONValue.dictionary)
-    let unescaped = format.replacing("\\t", with: "\t")
+    let unescaped = format.replacing(bytes: "\\t", with: "\t")
     guard format.hasPrefix("table") else { return try Self.lines(of: objects, format: unescaped) }
     var cells = String(unescaped.trimmingPrefix("table").drop { $0 == " " })
     if cells.isEmpty { cells = columns.map { "{{.\($0.key)}}" }.joined(separator: "\t") }
@@ -65,7 +66,7 @@ public struct Listing: Sendable {
 
   /// Docker's columns are at least 10 characters wide, and 3 apart.
   private static func aligned(_ lines: [String]) -> [String] {
-    let table = lines.map { $0.split(separator: "\t", omittingEmptySubsequences: false) }
+    let table = lines.map { $0.split(byte: "\t", omittingEmptySubsequences: false) }
     var widths: [Int: Int] = [:]
     for (column, cell) in table.flatMap({ $0.enumerated() }) {
       widths[column] = max(widths[column] ?? 10, cell.count + 3)

@@ -1,3 +1,4 @@
+import Base
 import APICalls
 import Compose
 import JSON
@@ -40,7 +41,8 @@ enum CollectionSyntax {
     switch self {
     case .assignments, .networks: collection[key: value.cut(at: "=").head] = .null
     case .hosts: collection[key: value.cut(at: ":").head] = .null
-    case .texts: drop { $0.plainText.replacing(" ", with: "") == value.replacing(" ", with: "") }
+    case .texts:
+      drop { $0.plainText.replacing(bytes: " ", with: "") == value.replacing(bytes: " ", with: "") }
     case .preferences: drop { $0 == entry(value) }
     case .mounts: drop { $0[at: "target"].plainText == value }
     case .files: drop { $0[at: "source"].plainText == value }
@@ -50,12 +52,12 @@ enum CollectionSyntax {
 
   /// Reads `KEY=VALUE,KEY=VALUE`, or the short form. The compose model checks the keys.
   private func entry(_ value: String) -> JSONValue {
-    guard self != .texts, value.contains("=") else {
+    guard self != .texts, value.contains(byte: "=") else {
       let key = [Self.files: "source", .networks: "name"][self]
       return key.map { [$0: .string(value)] } ?? .string(value)
     }
     var entry: JSONValue = [:]
-    for (key, text) in value.split(separator: ",").map({ $0.cut(at: "=") }) {
+    for (key, text) in value.split(byte: ",").map({ $0.cut(at: "=") }) {
       entry[at: Self.synonyms[key] ?? key] = .string(text ?? "true")
     }
     return entry
@@ -65,6 +67,6 @@ enum CollectionSyntax {
     guard let (numbers, transport) = port.string?.cut(at: "/") else {
       return [port[at: "target"].plainText, port[at: "protocol"].string ?? "tcp"]
     }
-    return [String(numbers.split(separator: ":").last ?? ""), transport ?? "tcp"]
+    return [String(numbers.split(byte: ":").last ?? ""), transport ?? "tcp"]
   }
 }

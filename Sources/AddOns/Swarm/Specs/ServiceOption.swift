@@ -1,3 +1,5 @@
+import Base
+
 /// A flag of `service create` and `service update`, and the key of a compose file that it sets.
 struct ServiceOption {
   let flag: String
@@ -91,7 +93,8 @@ struct ServiceOption {
     ]
     return keys.map { key, help in
       Self(
-        "\(verb)-\(key.replacing("_", with: "-"))", at: "deploy.\(verb)_config.\(key)", help: help)
+        "\(verb)-\(key.replacing(bytes: "_", with: "-"))", at: "deploy.\(verb)_config.\(key)",
+        help: help)
     }
   }
 }

@@ -1,3 +1,5 @@
+import Base
+
 /// Orders the rows of `keelson top` by one column, the largest first.
 public struct TopOrder: Sendable {
   private let measure: Measure
@@ -10,7 +12,7 @@ public struct TopOrder: Sendable {
   /// Reads `memory`, which means its use, or `memory.requested`. Returns nil for a column that the
   /// table of pods, or that of nodes, does not have.
   public init?(_ text: String, ofPods: Bool) {
-    let words = text.split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false)
+    let words = text.split(byte: ".", maxSplits: 1, omittingEmptySubsequences: false)
     guard let measure = Measure(rawValue: String(words[0])),
       let column = words.count == 1 ? .used : Column(rawValue: String(words[1]))
     else { return nil }

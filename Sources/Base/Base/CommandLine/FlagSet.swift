@@ -139,15 +139,9 @@ public struct FlagSet: Sendable {
   private func resolve(_ argument: String) throws(FlagError) -> (Flag, String?) {
     let dashes = argument.hasPrefix("--") ? 2 : 1
     let body = argument.dropFirst(dashes)
-    let name: Substring
-    let attached: String?
-    if let equals = body.firstIndex(of: "=") {
-      name = body[..<equals]
-      attached = String(body[body.index(after: equals)...])
-    } else {
-      name = body
-      attached = nil
-    }
+    let parts = body.split(atFirst: "=")
+    let name = parts?.before ?? body
+    let attached = parts.map { String($0.after) }
     if dashes == 1, let letter = name.first, let flag = find(letter: letter) {
       if name.count == 1 { return (flag, attached) }
       // `-wjson`: the value follows the letter at once.

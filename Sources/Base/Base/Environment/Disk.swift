@@ -3,7 +3,8 @@ public struct FilePath: Hashable, Comparable, Sendable, ExpressibleByStringLiter
   public let text: String
 
   public init(_ text: String) {
-    precondition(!text.hasPrefix("/") && !text.isEmpty, "paths are relative to the data directory")
+    precondition(
+      !text.hasPrefix(bytes: "/") && !text.isEmpty, "paths are relative to the data directory")
     self.text = text
   }
 
@@ -15,8 +16,7 @@ public struct FilePath: Hashable, Comparable, Sendable, ExpressibleByStringLiter
 
   /// The folder that holds this file; nil at the top.
   public var folder: FilePath? {
-    guard let slash = text.lastIndex(of: "/") else { return nil }
-    return FilePath(String(text[..<slash]))
+    text.split(atLast: "/").map { FilePath(String($0.before)) }
   }
 }
 

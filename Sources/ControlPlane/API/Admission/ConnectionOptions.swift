@@ -1,3 +1,4 @@
+import Base
 import HTTP
 import JSON
 import Objects
@@ -16,7 +17,7 @@ enum ConnectionOptions {
       let rest = info.resource?.rest ?? []
       if !rest.isEmpty { json["path"] = .string("/" + rest.joined(separator: "/")) }
     case "portforward":
-      let texts = target.values(of: "ports").flatMap { $0.split(separator: ",") }
+      let texts = target.values(of: "ports").flatMap { $0.split(byte: ",") }
       let ports = texts.compactMap { Int64($0) }.map { JSONValue.number($0) }
       if !ports.isEmpty { json["ports"] = .array(ports) }
     case let subresource:
@@ -32,7 +33,7 @@ enum ConnectionOptions {
     let path = old.prefix { $0 != "?" }
     guard info.resource?.subresource != "proxy" else {
       let own = Array(info.target.parts.dropLast(info.resource?.rest.count ?? 0))
-      let rest = (json["path"]?.string ?? "").split(separator: "/").map(String.init)
+      let rest = (json["path"]?.string ?? "").split(byte: "/").map(String.init)
       let end = rest.isEmpty || json["path"]?.string?.last == "/" ? "/" : ""
       let parts = (own + rest).map(PercentEncoding.encoded).joined(separator: "/")
       return "/\(parts)\(end)\(old[path.endIndex...])"

@@ -63,7 +63,7 @@ enum DocumentAdmission {
         documentSubresources.contains(served.name), ServedSubresources.isServed(served)
       else { return nil }
       // The table spells it as `v1/Binding` or `policy/v1/Eviction`.
-      let words = served.kind.split(separator: "/").map(String.init)
+      let words = served.kind.split(byte: "/").map(String.init)
       kind = Kind(
         group: words.count > 2 ? words[0] : "", version: words[words.count - 2],
         name: words[words.count - 1], plural: "", isNamespaced: true)

@@ -75,7 +75,7 @@ enum ExtensionResources {
     var places: [Substring: Int] = [:]
     var subresources: [Int: [JSONValue]] = [:]
     for entry in entries {
-      let words = entry["name"]?.string?.split(separator: "/", maxSplits: 1) ?? []
+      let words = entry["name"]?.string?.split(byte: "/", maxSplits: 1) ?? []
       guard let plural = words.first else { continue }
       let place = places[plural] ?? resources.count
       places[plural] = place

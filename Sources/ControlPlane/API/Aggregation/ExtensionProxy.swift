@@ -15,7 +15,7 @@ enum ExtensionProxy {
       let api = serving.extensions.apis[.init(group: words[1], version: words[2])]
     else { return try ExtensionDiscovery.verdict(&exchange, serving) }
     // The server might read such a path as another one than that which was authorized.
-    guard !parts.contains(where: { $0 == "." || $0 == ".." || $0.contains("/") }),
+    guard !parts.contains(where: { $0 == "." || $0 == ".." || $0.contains(byte: "/") }),
       exchange.request.target.utf8.allSatisfy({ $0 > 0x20 })
     else { throw .badRequest("the path holds a space, an encoded slash, or . or .. as a part") }
     var call: ExtensionCall

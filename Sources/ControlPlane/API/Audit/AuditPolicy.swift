@@ -137,7 +137,9 @@ public struct AuditPolicy: Hashable, Sendable {
       throw part.invalid("nonResourceURLs", "a rule has these or resources, and not both")
     }
     guard
-      rule.paths.allSatisfy({ $0 == "*" || ($0.hasPrefix("/") && !$0.dropLast().contains("*")) })
+      rule.paths.allSatisfy({
+        $0 == "*" || ($0.hasPrefix(bytes: "/") && !$0.dropLast().contains("*"))
+      })
     else { throw part.invalid("nonResourceURLs", "expected paths that have * at their end only") }
     return rule
   }

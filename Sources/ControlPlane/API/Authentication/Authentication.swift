@@ -31,7 +31,7 @@ enum Authentication {
   /// RFC 6750 section 2.1. Another scheme counts as nothing, as kube-apiserver has it.
   private static func bearerToken(_ fields: HeaderFields) -> String? {
     guard let text = fields["authorization"]?.utf8 else { return nil }
-    let words = text.split(separator: " ")
+    let words = text.split(byte: " ")
     guard words.count == 2, words[0].lowercased() == "bearer" else { return nil }
     return String(words[1])
   }

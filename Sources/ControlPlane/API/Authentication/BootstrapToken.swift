@@ -35,7 +35,7 @@ struct BootstrapToken: Sendable {
     else { return nil }
     let expiry = value("expiration").text
     guard expiry.isEmpty || WallTime(rfc3339: expiry).map({ now < $0 }) == true else { return nil }
-    let extra = value("auth-extra-groups").text.split(separator: ",").map(String.init)
+    let extra = value("auth-extra-groups").text.split(byte: ",").map(String.init)
     guard extra.allSatisfy(Self.isExtraGroup) else { return nil }
     return UserInfo(
       name: "system:bootstrap:\(id)",

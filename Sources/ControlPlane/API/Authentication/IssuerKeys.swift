@@ -85,7 +85,8 @@ struct IssuerKeys: Sendable {
       return .read(file: file)
     }
     state = .discovering(since: now)
-    let root = settings.issuer.hasSuffix("/") ? settings.issuer.dropLast() : settings.issuer[...]
+    let root =
+      settings.issuer.hasSuffix(bytes: "/") ? settings.issuer.dropLast() : settings.issuer[...]
     do throws(Failure) {
       return try get(root + "/.well-known/openid-configuration")
     } catch {
@@ -149,7 +150,7 @@ struct IssuerKeys: Sendable {
     guard asked.count <= Self.redirectCountMax else {
       throw Failure(text: "it redirects more than \(Self.redirectCountMax) times")
     }
-    let isPath = place.hasPrefix("/") && !place.hasPrefix("//")
+    let isPath = place.hasPrefix(bytes: "/") && !place.hasPrefix(bytes: "//")
     return try get(isPath ? "https://\(last.authority)\(place)" : place)
   }
 

@@ -119,7 +119,7 @@ extension UserInfo {
 
   /// The account of a service account's user; nil for another user.
   var serviceAccount: (namespace: String, name: String)? {
-    let parts = name.split(separator: ":", omittingEmptySubsequences: false)
+    let parts = name.split(byte: ":", omittingEmptySubsequences: false)
     guard parts.count == 4, parts[0] == "system", parts[1] == "serviceaccount",
       !parts[2].isEmpty, !parts[3].isEmpty
     else { return nil }

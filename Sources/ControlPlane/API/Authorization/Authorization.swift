@@ -59,8 +59,8 @@ enum Authorization {
 
   /// The one name that a list is of, so that a rule which names it allows the list.
   private static func name(in selector: String) -> String {
-    for term in selector.split(separator: ",") {
-      let sides = term.split(separator: "=", omittingEmptySubsequences: true)
+    for term in selector.split(byte: ",") {
+      let sides = term.split(byte: "=", omittingEmptySubsequences: true)
       if sides.count == 2, sides[0] == "metadata.name" { return String(sides[1]) }
     }
     return ""

@@ -20,11 +20,11 @@ extension OutsideCall {
     if let service = clientConfig["service"]?.object {
       let reference = ServiceReference(service)
       let path = (service["path"]?.string ?? "").split(
-        separator: "/", omittingEmptySubsequences: false
+        byte: "/", omittingEmptySubsequences: false
       ).map { PercentEncoding.encoded(String($0)) }.joined(separator: "/")
       self.init(
         host: reference.host, port: reference.port,
-        target: (path.hasPrefix("/") ? path : "/" + path) + query)
+        target: (path.hasPrefix(bytes: "/") ? path : "/" + path) + query)
       let named = url
       do {
         (address, port) = try reference.endpoint(in: view, random: &random)

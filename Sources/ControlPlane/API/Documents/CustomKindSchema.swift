@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -7,7 +8,7 @@ struct CustomKindSchema {
 
   /// `example.e.v1.Sub` is the name of the kind `Sub` in `e.example/v1`.
   static func name(_ name: String, in kind: Kind) -> String {
-    (kind.group.split(separator: ".").reversed() + ["\(kind.version).\(name)"])
+    (kind.group.split(byte: ".").reversed() + ["\(kind.version).\(name)"])
       .joined(separator: ".")
   }
 

@@ -158,8 +158,8 @@ private enum Aggregation: String, CaseIterable, Sendable {
   /// What a client accepts, best first; nil stands for plain JSON.
   static func accepted(_ fields: HeaderFields) -> [Aggregation?] {
     let text = fields.values(of: "accept").map(\.text).joined(separator: ",")
-    let options = text.split(separator: ",").map { option in
-      option.split(separator: ";").map { $0.filter { $0 != " " } }
+    let options = text.split(byte: ",").map { option in
+      option.split(byte: ";").map { $0.filter { $0 != " " } }
     }
     return options.compactMap { option -> Aggregation?? in
       guard let type = option.first else { return nil }
@@ -231,7 +231,7 @@ private enum Aggregation: String, CaseIterable, Sendable {
 /// `autoscaling/v1/Scale`, `v1/Pod`
 enum KindText {
   static func parts(_ text: String) -> (group: String, version: String, kind: String) {
-    let parts = text.split(separator: "/").map(String.init)
+    let parts = text.split(byte: "/").map(String.init)
     precondition(parts.count > 1, "a kind has a version")
     return (parts.count > 2 ? parts[0] : "", parts[parts.count - 2], parts[parts.count - 1])
   }

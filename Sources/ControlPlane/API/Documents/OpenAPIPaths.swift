@@ -195,7 +195,7 @@ struct OpenAPIPaths: Sendable {
       let rest = words.dropFirst().map { $0.prefix(1).uppercased() + $0.dropFirst() }
       return (words.prefix(1).map(String.init) + rest).joined() + "_\(version.version)"
     }
-    let group = version.group.isEmpty ? "core" : version.group.replacing(".k8s.io", with: "")
+    let group = version.group.isEmpty ? "core" : version.group.replacing(bytes: ".k8s.io", with: "")
     return group.map { $0 == "." ? "_" : $0 }.map(String.init).joined() + "_\(version.version)"
   }
 
@@ -207,7 +207,7 @@ struct OpenAPIPaths: Sendable {
       "get": "read", "update": "replace", "deletecollection": "deletecollection",
       "create": "create", "patch": "patch", "delete": "delete", "list": "list",
     ]
-    let group = tag.split(separator: "_").map { $0.prefix(1).uppercased() + $0.dropFirst() }
+    let group = tag.split(byte: "_").map { $0.prefix(1).uppercased() + $0.dropFirst() }
       .joined()
     let kind = resource.kind
     let scope = kind.isNamespaced && !isAll ? "Namespaced" : ""

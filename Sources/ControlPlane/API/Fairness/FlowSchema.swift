@@ -117,7 +117,7 @@ final class FlowSchema: Sendable {
   private static func covers(_ pattern: String, _ path: String) -> Bool {
     if pattern == "*" || pattern == path { return true }
     let prefix = pattern.hasSuffix("*") ? String(pattern.dropLast()) : pattern
-    return path.hasPrefix(prefix.hasSuffix("/") ? prefix : prefix + "/")
+    return path.hasPrefix(prefix.hasSuffix(bytes: "/") ? prefix : prefix + "/")
   }
 
   private static func has(_ list: [String], _ word: String) -> Bool {

@@ -16,7 +16,7 @@ public struct PageCookie: Sendable {
 
   /// The cookie is named after the port, so that tunnels to two clusters keep their own sessions.
   public init(of request: APIRequest) {
-    let port = request.authority.split(separator: ":").last.flatMap { UInt16($0) }
+    let port = request.authority.split(byte: ":").last.flatMap { UInt16($0) }
     name = Self.namePrefix + String(port ?? 443)
     fields = request.fields
   }
@@ -44,7 +44,7 @@ public struct PageCookie: Sendable {
   }
 
   private static func pairs(in fields: HeaderFields) -> [Substring] {
-    fields.values(of: "cookie").flatMap { $0.text.split(separator: ";") }
+    fields.values(of: "cookie").flatMap { $0.text.split(byte: ";") }
       .map { $0.drop(while: \.isWhitespace) }
   }
 }

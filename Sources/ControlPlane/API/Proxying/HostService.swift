@@ -1,3 +1,4 @@
+import Base
 import IP
 import JSON
 import Objects
@@ -17,7 +18,7 @@ enum HostService {
   {
     let name = "host-service.\(service.meta.namespace).\(service.meta.name)"
     let exception = view[ObjectKey(.configMap, namespace: "kube-system", name: name)]
-    let words = exception?.json["data"]?[portName]?.string?.split(separator: ":") ?? []
+    let words = exception?.json["data"]?[portName]?.string?.split(byte: ":") ?? []
     guard words.count == 2, let address = IPv4Address(String(words[0])),
       let port = UInt16(words[1]),
       !linkLocal.contains(address)

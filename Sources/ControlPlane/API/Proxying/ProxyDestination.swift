@@ -30,7 +30,7 @@ public struct ProxyDestination: Hashable, Sendable {
     let kind: Kind = asked.plural == "pods" ? .pod : .service
     let invalid = APIStatus.badRequest(
       "invalid \(kind.name.lowercased()) request \(GoText.quoted(asked.name))")
-    var words = asked.name.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
+    var words = asked.name.split(byte: ":", omittingEmptySubsequences: false).map(String.init)
     let scheme = words.count == 3 ? words.removeFirst() : ""
     guard words.count <= 2, !words[0].isEmpty, ["", "http", "https"].contains(scheme) else {
       throw invalid

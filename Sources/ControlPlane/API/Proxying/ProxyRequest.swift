@@ -36,7 +36,7 @@ public struct ProxyRequest: Hashable, Sendable {
     let request = exchange.request
     let (prefix, target) = split(
       request.target, afterParts: exchange.info.target.parts.count - asked.rest.count)
-    let isRootless = !target.hasPrefix("/")
+    let isRootless = !target.hasPrefix(bytes: "/")
     if isRootless, exchange.info.verb == .get, request.fields.upgrades.isEmpty {
       // Without the slash, a browser would resolve the page's relative links beside the proxy.
       let location = Bytes("\(prefix)/\(target)")

@@ -31,7 +31,7 @@ struct AcceptClause: Hashable, Sendable {
   static func clauses(_ fields: HeaderFields) -> [AcceptClause] {
     let lines = fields.values(of: fieldName)
     if lines.count == 1, lines[0] == onlyJSON { return clausesOfJSON }
-    let clauses = lines.flatMap { $0.text.split(separator: ",").prefix(clausesMax) }
+    let clauses = lines.flatMap { $0.text.split(byte: ",").prefix(clausesMax) }
       .compactMap { AcceptClause($0) }
     if clauses.isEmpty {
       return [AcceptClause(type: "*", subtype: "*", parameters: [], quality: 1000)]
@@ -61,15 +61,15 @@ struct AcceptClause: Hashable, Sendable {
 
   /// Nil for an empty clause.
   private init?(_ text: Substring) {
-    let parts = text.split(separator: ";", omittingEmptySubsequences: false).map(Self.trimmed)
+    let parts = text.split(byte: ";", omittingEmptySubsequences: false).map(Self.trimmed)
     guard let range = parts.first, !range.isEmpty else { return nil }
-    let sides = range.lowercased().split(separator: "/", maxSplits: 1)
+    let sides = range.lowercased().split(byte: "/", maxSplits: 1)
     type = sides.first.map(String.init) ?? ""
     subtype = sides.count > 1 ? String(sides[1]) : type == "*" ? "*" : ""
     var parameters: [Parameter] = []
     var quality = 1000
     for part in parts.dropFirst() {
-      let sides = part.split(separator: "=", maxSplits: 1).map(Self.trimmed)
+      let sides = part.split(byte: "=", maxSplits: 1).map(Self.trimmed)
       guard sides.count == 2 else { continue }
       let name = sides[0].lowercased()
       if name == "q" {
@@ -96,7 +96,7 @@ struct AcceptClause: Hashable, Sendable {
 
   /// `0.75` as 750; what is no weight counts as 0.
   private static func quality(_ text: Substring) -> Int {
-    let sides = text.split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false)
+    let sides = text.split(byte: ".", maxSplits: 1, omittingEmptySubsequences: false)
     guard let whole = Int(sides[0]), whole == 0 || whole == 1 else { return 0 }
     guard whole == 0, sides.count > 1 else { return whole * 1000 }
     let digits = sides[1].prefix(3)

@@ -45,7 +45,7 @@ struct ContinueToken: Hashable, Sendable {
 
   /// One or two parts as names are: nothing that leads out of the list's prefix.
   private static func isPlace(_ text: String) -> Bool {
-    let parts = text.split(separator: "/", omittingEmptySubsequences: false)
+    let parts = text.split(byte: "/", omittingEmptySubsequences: false)
     return parts.count <= 2
       && parts.allSatisfy { !$0.isEmpty && $0 != "." && $0 != ".." && !$0.utf8.contains(0) }
   }

@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -17,7 +18,7 @@ struct SelectableFields: Sendable {
     init(_ label: String, at paths: String..., absent: String = "", aliases: [String] = []) {
       self.label = label
       self.paths = (paths.isEmpty ? [label] : paths).map {
-        $0.split(separator: ".").map(String.init)
+        $0.split(byte: ".").map(String.init)
       }
       self.absent = absent
       self.aliases = aliases

@@ -119,7 +119,7 @@ enum TokenRequest {
       object = try find(.node)
       claims.bound = .node(.init(object))
     default:
-      let parts = version.split(separator: "/", omittingEmptySubsequences: false)
+      let parts = version.split(byte: "/", omittingEmptySubsequences: false)
       let group = parts.count == 2 ? String(parts[0]) : ""
       throw .badRequest(
         "cannot bind token to object of type \(group)/\(parts.last ?? ""), Kind=\(said)")

@@ -127,7 +127,7 @@ struct RequestBody {
   }
 
   private func otherKind(_ apiVersion: String, _ name: String) -> APIStatus {
-    let version = String(apiVersion.split(separator: "/").last ?? "")
+    let version = String(apiVersion.split(byte: "/").last ?? "")
     // Kubernetes still knows the first version of definitions, although it serves it no more.
     let served =
       apiVersion == "apiextensions.k8s.io/v1beta1" ? "apiextensions.k8s.io/v1" : apiVersion

@@ -38,7 +38,8 @@ public enum WriteWarnings {
   private static func finalizers(of object: JSONObject, were known: [String]) -> [String] {
     let finalizers = (object["metadata"]?["finalizers"]?.array ?? []).compactMap(\.string)
     return finalizers.filter {
-      !$0.contains("/") && !known.contains($0) && !["orphan", "foregroundDeletion"].contains($0)
+      !$0.contains(byte: "/") && !known.contains($0)
+        && !["orphan", "foregroundDeletion"].contains($0)
     }.map {
       "metadata.finalizers: \(GoText.quoted($0)): prefer a domain-qualified finalizer name to "
         + "avoid accidental conflicts with other finalizer writers"

@@ -1,3 +1,4 @@
+import Base
 import IP
 
 /// An address of IPv4 or IPv6.
@@ -72,7 +73,7 @@ private struct RangeValue: OpaqueValue, CustomStringConvertible {
       let lead = "network address parse error during conversion from string: "
       return .failed(lead + lead + "netip.ParsePrefix(\"\(text)\"): " + reason)
     }
-    let parts = text.split(separator: "/", omittingEmptySubsequences: false)
+    let parts = text.split(byte: "/", omittingEmptySubsequences: false)
     guard parts.count == 2 else { throw failure("no '/'") }
     address = try AddressValue(String(parts[0]))
     guard let length = Int(parts[1]), "\(length)" == parts[1] else {

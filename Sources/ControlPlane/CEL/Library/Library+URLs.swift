@@ -35,10 +35,10 @@ private struct URLValue: OpaqueValue, CustomStringConvertible {
       path = ""
       return
     }
-    if path.hasPrefix("//") {
+    if path.hasPrefix(bytes: "//") {
       let authority = path.dropFirst(2).prefix { $0 != "/" }
       (host, path) = (
-        String(authority.split(separator: "@", omittingEmptySubsequences: false).last ?? ""),
+        String(authority.split(byte: "@", omittingEmptySubsequences: false).last ?? ""),
         path[authority.endIndex...]
       )
     }
@@ -68,8 +68,8 @@ private struct URLValue: OpaqueValue, CustomStringConvertible {
   /// Pairs that cannot be read are left out.
   var parameters: Value {
     var values: [String: [Value]] = [:]
-    for pair in query.split(separator: "&") where !pair.contains(";") {
-      let parts = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+    for pair in query.split(byte: "&") where !pair.contains(";") {
+      let parts = pair.split(byte: "=", maxSplits: 1, omittingEmptySubsequences: false)
         .map { Self.unescaped(String($0.map { $0 == "+" ? " " : $0 })[...]) }
       guard let name = parts[0], let value = parts.count == 2 ? parts[1] : "" else { continue }
       values[name, default: []].append(Value(value))

@@ -41,7 +41,7 @@ public struct Library: Sendable {
 
   mutating func add(_ name: String, _ overload: Overload) {
     var overload = overload
-    overload.isMember = name.hasPrefix(".")
+    overload.isMember = name.hasPrefix(bytes: ".")
     overloads[String(name.dropFirst(overload.isMember ? 1 : 0)), default: []].append(overload)
     if case .opaque(let type) = overload.result { opaqueTypes.insert(type) }
   }

@@ -73,7 +73,7 @@ public enum StringFormat: String, Sendable {
   /// The last of several labels is a top-level domain, and so consists of at least two letters.
   private static func isHostName(_ text: String) -> Bool {
     guard text.utf8.count <= 255 else { return false }
-    let labels = text.split(separator: ".", omittingEmptySubsequences: false).map(String.init)
+    let labels = text.split(byte: ".", omittingEmptySubsequences: false).map(String.init)
     guard labels.allSatisfy({ $0.utf8.count <= 63 && hostname.matches($0) }), let last = labels.last
     else { return false }
     return labels.count == 1 || (last.count >= 2 && last.allSatisfy(\.isLetter))
@@ -84,7 +84,7 @@ public enum StringFormat: String, Sendable {
   }
 
   private static func isRange(_ text: String) -> Bool {
-    let parts = text.split(separator: "/", omittingEmptySubsequences: false)
+    let parts = text.split(byte: "/", omittingEmptySubsequences: false)
     guard parts.count == 2, let bits = addressBits(String(parts[0])),
       parts[1].allSatisfy(\.isNumber), let length = Int(parts[1])
     else { return false }

@@ -1,3 +1,5 @@
+import Base
+
 /// The digits of a finite double without its sign, which is 0.DIGITS times ten to the power of
 /// `point`.
 struct DecimalDigits {
@@ -23,7 +25,7 @@ struct DecimalDigits {
   }
 
   private init(shortest number: Double) {
-    let parts = number.description.split(separator: "e")
+    let parts = number.description.split(byte: "e")
     let mantissa = Array(parts[0].utf8)
     digits = mantissa.filter { $0 != UInt8(ascii: ".") }.map { $0 - UInt8(ascii: "0") }
     point =

@@ -37,7 +37,7 @@ public struct Timestamp: Sendable {
 
   /// Reads `+02:00` as seconds east of UTC.
   static func offset(of zone: String) -> Int64? {
-    let parts = zone.dropFirst().split(separator: ":").map { $0.count == 2 ? UInt8($0) : nil }
+    let parts = zone.dropFirst().split(byte: ":").map { $0.count == 2 ? UInt8($0) : nil }
     guard zone.count == 6, zone.first == "+" || zone.first == "-", parts.count == 2,
       let hours = parts[0], let minutes = parts[1],
       hours < 24, minutes < 60

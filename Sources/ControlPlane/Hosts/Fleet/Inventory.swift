@@ -48,7 +48,7 @@ public struct Inventory: Sendable {
     try readSSH(root["ssh"])
     try readCluster(root["cluster"])
     for file in try Self.fields(root["files"], "files", nil).members {
-      let parts = file.name.split(separator: "/", omittingEmptySubsequences: false)
+      let parts = file.name.split(byte: "/", omittingEmptySubsequences: false)
       guard !parts.contains(where: { $0.isEmpty || $0 == ".." }) else {
         throw Fault("files.\(file.name)", "expected a path within the cluster's folder")
       }

@@ -30,7 +30,7 @@ extension CronSchedule {
     }
     var fields = Array(repeating: Field(), count: 5)
     for place in fields.indices {
-      for part in words[place].split(separator: ",") {
+      for part in words[place].split(byte: ",") {
         try add(String(part), within: bounds[place], to: &fields[place])
       }
     }
@@ -66,8 +66,8 @@ extension CronSchedule {
   private static func add(
     _ text: String, within bounds: Bounds, to field: inout Field
   ) throws(Problem) {
-    let parts = text.split(separator: "/", omittingEmptySubsequences: false)
-    let ends = parts[0].split(separator: "-", omittingEmptySubsequences: false)
+    let parts = text.split(byte: "/", omittingEmptySubsequences: false)
+    let ends = parts[0].split(byte: "-", omittingEmptySubsequences: false)
     let isWildcard = ends[0] == "*" || ends[0] == "?"
     var (start, end) = (bounds.min, bounds.max)
     if !isWildcard {

@@ -14,8 +14,8 @@ public struct JobIndexes: Hashable, Sendable {
   /// Reads indexes that ascend and lie below `completions`. Complains in Kubernetes' words.
   public init(_ text: String, completions: Int64) throws(Problem) {
     guard !text.isEmpty else { return }
-    for interval in text.split(separator: ",", omittingEmptySubsequences: false) {
-      let limits = interval.split(separator: "-", omittingEmptySubsequences: false)
+    for interval in text.split(byte: ",", omittingEmptySubsequences: false) {
+      let limits = interval.split(byte: "-", omittingEmptySubsequences: false)
       guard limits.count <= 2 else {
         throw Problem(
           text: "the fragment \(GoText.quoted(String(interval))) violates the requirement that an "

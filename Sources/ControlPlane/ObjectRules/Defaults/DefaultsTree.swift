@@ -19,11 +19,11 @@ struct DefaultsTree: Sendable {
 
   /// A row that cannot be read is a programmer error.
   init(_ rows: String) {
-    for row in rows.split(separator: "\n") {
-      let parts = row.split(separator: " ", maxSplits: 2)
+    for row in rows.split(byte: "\n") {
+      let parts = row.split(byte: " ", maxSplits: 2)
       precondition(parts.count == 3 && (parts[1] == "=" || parts[1] == "~"), "bad row \(row)")
       guard let value = Self.value(parts[2]) else { preconditionFailure("bad value in \(row)") }
-      insert(parts[0].split(separator: ".")[...], value, zeroIsAbsent: parts[1] == "~")
+      insert(parts[0].split(byte: ".")[...], value, zeroIsAbsent: parts[1] == "~")
     }
   }
 

@@ -53,9 +53,9 @@ enum PodDefaults {
   /// tag never changes.
   static func pullPolicy(of image: String) -> String {
     guard !image.isEmpty else { return "IfNotPresent" }
-    let parts = image.split(separator: "@", maxSplits: 1, omittingEmptySubsequences: false)
-    let name = parts[0].split(separator: "/", omittingEmptySubsequences: false).last ?? ""
-    let tag = name.split(separator: ":", maxSplits: 1).dropFirst().first
+    let parts = image.split(byte: "@", maxSplits: 1, omittingEmptySubsequences: false)
+    let name = parts[0].split(byte: "/", omittingEmptySubsequences: false).last ?? ""
+    let tag = name.split(byte: ":", maxSplits: 1).dropFirst().first
     return tag == "latest" || tag == nil && parts.count == 1 ? "Always" : "IfNotPresent"
   }
 

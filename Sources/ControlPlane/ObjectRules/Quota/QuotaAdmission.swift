@@ -1,3 +1,4 @@
+import Base
 public import JSON
 public import Objects
 public import Planning
@@ -105,7 +106,7 @@ public struct QuotaAdmission {
       (object["spec"]?["containers"]?.array ?? [])
       + (object["spec"]?["initContainers"]?.array ?? [])
     let texts = needed.compactMap { name -> String? in
-      let parts = name.split(separator: ".")
+      let parts = name.split(byte: ".")
       let field = parts.count == 2 ? String(parts[0]) : "requests"
       let resource = String(parts[parts.count - 1])
       let silent = containers.filter { $0["resources"]?[field]?[resource] == nil }

@@ -1,3 +1,5 @@
+import Base
+
 /// An address as numbers, read as Go's netutils.ParseIPSloppy reads it.
 public struct AddressLiteral: Sendable {
   /// 4 or 16 bytes. IPv4 within IPv6 (`::ffff:10.9.8.7`) counts as IPv4, as in Go.
@@ -66,8 +68,8 @@ public struct AddressLiteral: Sendable {
   /// A number in the text has zeros before it that Go's stricter parser (netip) refuses: any in
   /// IPv4, more than four digits in IPv6.
   static func hasSpareZeros(_ text: String) -> Bool {
-    text.split(separator: ":").contains { part in
-      let numbers = part.split(separator: ".")
+    text.split(byte: ":").contains { part in
+      let numbers = part.split(byte: ".")
       return numbers.count > 1
         ? numbers.contains { $0.utf8.count > 1 && $0.hasPrefix("0") } : part.utf8.count > 4
     }

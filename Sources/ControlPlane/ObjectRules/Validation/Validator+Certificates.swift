@@ -46,7 +46,7 @@ extension Validator {
       return invalid(
         "signerName", name, "the legacy signerName is not allowed via this API version")
     }
-    let parts = name.split(separator: "/", omittingEmptySubsequences: false)
+    let parts = name.split(byte: "/", omittingEmptySubsequences: false)
     guard parts.count == 2, !parts[0].isEmpty, !parts[1].isEmpty else {
       return invalid(
         "signerName", name,

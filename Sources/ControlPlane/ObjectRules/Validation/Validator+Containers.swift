@@ -283,12 +283,12 @@ extension Validator {
 
   /// A path that stays below where it begins (validateLocalDescendingPath).
   mutating func descendingPath(_ field: String, _ path: String) {
-    if path.hasPrefix("/") { invalid(field, path, "must be a relative path") }
+    if path.hasPrefix(bytes: "/") { invalid(field, path, "must be a relative path") }
     noBacksteps(field, path)
   }
 
   mutating func noBacksteps(_ field: String, _ path: String) {
-    if path.split(separator: "/").contains("..") {
+    if path.split(byte: "/").contains("..") {
       invalid(field, path, "must not contain '..'")
     }
   }

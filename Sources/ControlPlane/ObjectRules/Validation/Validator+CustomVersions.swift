@@ -1,3 +1,4 @@
+import Base
 import CustomSchemas
 import JSON
 import Objects
@@ -113,7 +114,7 @@ extension Validator {
       let path = scale[field]?.string ?? ""
       if path.isEmpty {
         if roots.count == 1 { required(field) }
-      } else if !path.hasPrefix(".") {
+      } else if !path.hasPrefix(bytes: ".") {
         invalid(field, path, "must be a simple json path starting with .")
       } else if !roots.contains(where: { path.hasPrefix($0 + ".") }) {
         let place = (roots.count > 1 ? "either " : "") + roots.joined(separator: " or ")
@@ -139,7 +140,7 @@ extension Validator {
     let path = column["jsonPath"]?.string ?? ""
     if path.isEmpty {
       required("JSONPath")
-    } else if !path.hasPrefix(".") {
+    } else if !path.hasPrefix(bytes: ".") {
       invalid("JSONPath", path, "must be a simple json path starting with .")
     }
   }

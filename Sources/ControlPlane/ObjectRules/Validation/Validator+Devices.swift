@@ -47,7 +47,7 @@ extension Validator {
       }
       if path.isEmpty { validator.required("devicePath") }
       if paths.contains(path) { validator.invalid("devicePath", path, "must be unique") }
-      if path.split(separator: "/").contains("..") {
+      if path.split(byte: "/").contains("..") {
         validator.invalid("devicePath", path, "can not contain backsteps ('..')")
       } else {
         paths.insert(path)

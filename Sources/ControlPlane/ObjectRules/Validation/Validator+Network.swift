@@ -62,15 +62,15 @@ extension Validator {
     let text = path["path"]?.string ?? ""
     switch type {
     case "Exact", "Prefix":
-      if !text.hasPrefix("/") { invalid("path", text, "must be an absolute path") }
+      if !text.hasPrefix(bytes: "/") { invalid("path", text, "must be an absolute path") }
       for part in ["//", "/./", "/../", "%2f", "%2F"] where text.contains(part) {
         invalid("path", text, "must not contain '\(part)'")
       }
-      for end in ["/..", "/."] where text.hasSuffix(end) {
+      for end in ["/..", "/."] where text.hasSuffix(bytes: end) {
         invalid("path", text, "cannot end with '\(end)'")
       }
     case "ImplementationSpecific":
-      if !text.isEmpty, !text.hasPrefix("/") {
+      if !text.isEmpty, !text.hasPrefix(bytes: "/") {
         invalid("path", text, "must be an absolute path")
       }
     default: unsupported("pathType", type, ["Exact", "ImplementationSpecific", "Prefix"])

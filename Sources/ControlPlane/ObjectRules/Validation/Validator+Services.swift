@@ -48,7 +48,7 @@ extension Validator {
       if spec.json["ipFamilyPolicy"]?.string != nil { forbidden("ipFamilyPolicy", detail) }
       let name = spec.json["externalName"]?.string ?? ""
       if name.isEmpty { return required("externalName") }
-      let domain = name.hasSuffix(".") ? String(name.dropLast()) : name
+      let domain = name.hasSuffix(bytes: ".") ? String(name.dropLast()) : name
       invalid("externalName", domain, NameSyntax.subdomainComplaints(domain))
     default: break
     }

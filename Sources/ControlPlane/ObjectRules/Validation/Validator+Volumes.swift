@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -61,7 +62,7 @@ extension Validator {
       if (source["server"]?.string ?? "").isEmpty { required("server") }
       let path = source["path"]?.string ?? ""
       if path.isEmpty { required("path") }
-      if !path.hasPrefix("/") { invalid("path", path, "must be an absolute path") }
+      if !path.hasPrefix(bytes: "/") { invalid("path", path, "must be an absolute path") }
     case "persistentVolumeClaim":
       if (source["claimName"]?.string ?? "").isEmpty { required("claimName") }
     case "downwardAPI": downwardAPI(source)
@@ -110,7 +111,7 @@ extension Validator {
       required("path")
     } else {
       descendingPath("path", path)
-      if path.hasPrefix(".."), !path.hasPrefix("../") {
+      if path.hasPrefix(bytes: ".."), !path.hasPrefix(bytes: "../") {
         invalid("path", path, "must not start with '..'")
       }
     }

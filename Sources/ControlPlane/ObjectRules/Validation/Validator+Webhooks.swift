@@ -102,13 +102,13 @@ extension Validator {
 
   private mutating func webhookURL(_ url: String) {
     let form = "desired format: https://host[/path]"
-    let parts = url.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
+    let parts = url.split(byte: ":", maxSplits: 1, omittingEmptySubsequences: false)
     let scheme = parts.count == 2 ? String(parts[0]) : ""
     if scheme != "https" {
       invalid("url", scheme, "'https' is the only allowed URL scheme; \(form)")
     }
     let rest = parts.count == 2 ? parts[1] : parts[0]
-    let host = rest.hasPrefix("//") ? rest.dropFirst(2).prefix { $0 != "/" } : ""
+    let host = rest.hasPrefix(bytes: "//") ? rest.dropFirst(2).prefix { $0 != "/" } : ""
     if host.isEmpty { invalid("url", String(host), "host must be specified; \(form)") }
     for (mark, what) in [("@", "user information is"), ("#", "fragments are")]
     where url.contains(mark) {

@@ -1,3 +1,5 @@
+import Base
+
 /// What may be a label's key and value (apimachinery util/validation).
 public enum LabelSyntax {
   static let nameBytesMax = 63
@@ -8,7 +10,7 @@ public enum LabelSyntax {
 
   /// A name as above, perhaps with a DNS subdomain and a slash before it.
   public static func isQualifiedName(_ text: String) -> Bool {
-    let parts = text.split(separator: "/", omittingEmptySubsequences: false)
+    let parts = text.split(byte: "/", omittingEmptySubsequences: false)
     switch parts.count {
     case 1: return isName(text)
     case 2: return isSubdomain(String(parts[0])) && isName(String(parts[1]))

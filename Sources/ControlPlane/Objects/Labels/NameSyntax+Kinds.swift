@@ -1,3 +1,5 @@
+import Base
+
 /// Names with rules of their own kind.
 extension NameSyntax {
   public static let label1035 = """
@@ -33,7 +35,7 @@ extension NameSyntax {
   public static func pathSegmentComplaints(_ text: String) -> [String] {
     if text == "." || text == ".." { return ["may not be '\(text)'"] }
     var complaints: [String] = []
-    for character in ["/", "%"] where text.contains(character) {
+    for character in ["/", "%"] where text.contains(bytes: character) {
       complaints.append("may not contain '\(character)'")
     }
     return complaints
@@ -59,7 +61,7 @@ extension NameSyntax {
 
   /// `acme.io/foo` (IsDomainPrefixedPath)
   public static func domainPathComplaints(_ text: String) -> [String] {
-    let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
+    let parts = text.split(byte: "/", maxSplits: 1, omittingEmptySubsequences: false)
     guard parts.count == 2, !parts[0].isEmpty, !parts[1].isEmpty else {
       return ["must be a domain-prefixed path (such as \"acme.io/foo\")"]
     }

@@ -1,3 +1,5 @@
+import Base
+
 /// What names, labels and ports must look like, and Kubernetes' complaints about those that do not
 /// (apimachinery util/validation).
 public enum NameSyntax {
@@ -123,7 +125,7 @@ public enum NameSyntax {
     if !isGood { complaints.append(configKey) }
     switch text {
     case ".", "..": complaints.append("must not be '\(text)'")
-    case let text where text.hasPrefix(".."): complaints.append("must not start with '..'")
+    case let text where text.hasPrefix(bytes: ".."): complaints.append("must not start with '..'")
     default: break
     }
     return complaints

@@ -254,7 +254,7 @@ public struct SchemaCheck {
     case .any: "interface {}"
     case .list(let element): "[]\(goType(element))"
     case .map(let element): "map[string]\(goType(element))"
-    case .object(let name): name.split(separator: ".").suffix(2).joined(separator: ".")
+    case .object(let name): name.split(byte: ".").suffix(2).joined(separator: ".")
     }
   }
 }

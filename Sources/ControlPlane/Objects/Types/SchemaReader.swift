@@ -63,7 +63,7 @@ enum SchemaReader {
         guard let known = TypeSchema.Form(rawValue: value) else { fatal("form", word) }
         form = known
       case "embed":
-        let parts = value.split(separator: ":")
+        let parts = value.split(byte: ":")
         guard parts.count == 2, let number = Int(parts[0]) else { fatal("embedding", word) }
         embedded.append(TypeSchema.Embedded(number: number, type: String(parts[1])))
       case "union": unions.append(union(value))
@@ -78,9 +78,9 @@ enum SchemaReader {
   }
 
   private static func union(_ text: String) -> TypeSchema.Union {
-    let parts = text.split(separator: ":")
-    let members = parts[1].split(separator: ",").map { member in
-      let pair = member.split(separator: ">")
+    let parts = text.split(byte: ":")
+    let members = parts[1].split(byte: ",").map { member in
+      let pair = member.split(byte: ">")
       return TypeSchema.Union.Member(field: String(pair[0]), value: String(pair[1]))
     }
     return TypeSchema.Union(discriminator: String(parts[0]), members: members)
@@ -106,7 +106,7 @@ enum SchemaReader {
         // The last option: its values may hold spaces.
         let rest = words[place...].joined(separator: [UInt8(ascii: " ")])
         options.allowed = string(ArraySlice(rest)).dropFirst("enum=".count)
-          .split(separator: "|", omittingEmptySubsequences: false).map(String.init)
+          .split(byte: "|", omittingEmptySubsequences: false).map(String.init)
         return options.field(words, list: list)
       default: fatal("option", word)
       }
@@ -147,7 +147,7 @@ enum SchemaReader {
   private static func wire(_ text: String) -> FieldSchema.Wire {
     if text == "envelope" { return .envelope }
     if text == "-" { return .none }
-    let numbers = text.split(separator: ".").map { part in
+    let numbers = text.split(byte: ".").map { part in
       guard let number = Int(part) else { preconditionFailure("schema: no number: \(text)") }
       return number
     }
@@ -204,7 +204,7 @@ enum SchemaReader {
     return (string(word[..<sign]), string(word[(sign + 1)...]))
   }
 
-  static func texts(_ text: String) -> [String] { text.split(separator: ",").map(String.init) }
+  static func texts(_ text: String) -> [String] { text.split(byte: ",").map(String.init) }
 
   static func string(_ bytes: ArraySlice<UInt8>) -> String {
     String(decoding: bytes, as: UTF8.self)

@@ -1,3 +1,4 @@
+import Base
 public import JSON
 public import Objects
 import Registry
@@ -16,8 +17,8 @@ public struct BootstrapPolicy: Sendable {
   private init() {
     var roles: [(key: ObjectKey, object: JSONObject)] = []
     var bindings: [(key: ObjectKey, object: JSONObject)] = []
-    for line in "\(bootstrapPolicyText)".split(separator: "\n") {
-      let words = line.split(separator: " ").map(String.init)
+    for line in "\(bootstrapPolicyText)".split(byte: "\n") {
+      let words = line.split(byte: " ").map(String.init)
       switch words[0] {
       case "role":
         let namespace = Self.option("in", of: words)
@@ -57,7 +58,7 @@ public struct BootstrapPolicy: Sendable {
     var labels: JSONObject = marks
     var object = JSONObject()
     for option in words.dropFirst(2) {
-      let sides = option.split(separator: "=")
+      let sides = option.split(byte: "=")
       precondition(sides.count == 2, "an option has a value")
       let label = "\(group)/aggregate-to-\(sides[1])"
       switch sides[0] {
@@ -91,7 +92,7 @@ public struct BootstrapPolicy: Sendable {
   }
 
   private static func subject(_ text: String) -> JSONValue {
-    let parts = text.split(separator: "/").map(String.init)
+    let parts = text.split(byte: "/").map(String.init)
     guard parts.count == 3 else {
       return ["apiGroup": .string(group), "kind": .string(parts[0]), "name": .string(parts[1])]
     }
@@ -117,7 +118,7 @@ public struct BootstrapPolicy: Sendable {
   }
 
   private static func list(_ text: String) -> [String] {
-    text.split(separator: ",").map(String.init)
+    text.split(byte: ",").map(String.init)
   }
 
   private static let marks = JSONObject([

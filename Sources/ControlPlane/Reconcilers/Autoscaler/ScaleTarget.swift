@@ -1,3 +1,4 @@
+import Base
 import Definitions
 import JSON
 import Objects
@@ -17,7 +18,7 @@ struct ScaleTarget {
     namespace = autoscaler.objectKey?.namespace ?? "default"
     let reference = autoscaler.json["spec"]?["scaleTargetRef"]
     let (kindName, name) = (reference?["kind"]?.string ?? "", reference?["name"]?.string ?? "")
-    let group = (reference?["apiVersion"]?.string ?? "").split(separator: "/").dropLast().joined()
+    let group = (reference?["apiVersion"]?.string ?? "").split(byte: "/").dropLast().joined()
     let custom = view.types.keptKind(apiVersion: "\(group)/", name: kindName)
     let kinds =
       Self.kinds

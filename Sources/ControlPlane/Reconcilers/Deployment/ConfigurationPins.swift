@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -41,7 +42,7 @@ struct ConfigurationPins: Equatable {
 
   init(of template: JSONValue) {
     let text = template["metadata"]?["annotations"]?[Self.annotation]?.string ?? ""
-    for entry in text.split(separator: ",") {
+    for entry in text.split(byte: ",") {
       let parts = entry.split { $0 == "/" || $0 == "=" }.map(String.init)
       guard parts.count == 3, let kind = Self.kinds.first(where: { $0.name == parts[0] }) else {
         continue

@@ -1,3 +1,4 @@
+import Base
 import JSON
 public import Objects
 public import Planning
@@ -32,7 +33,7 @@ public struct RestartOnChange: Reconciler {
   ) -> Plan {
     guard case .key(let place) = key, let deployment = view[place] else { return .nothing }
     let before = deployment.meta.annotations[Self.noteAnnotation] ?? ""
-    let noted = before.split(separator: ",").map(String.init)
+    let noted = before.split(byte: ",").map(String.init)
     var changed: [String] = []
     let note = Self.sources(of: deployment).map { source in
       let name = "\(source.kind.name)/\(source.name)"

@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 import Planning
@@ -91,7 +92,7 @@ extension Rollout {
 
   /// The revisions that the set was before, the last 2,000 characters of them.
   private func history(_ annotations: [String: String], adding revision: String) -> String {
-    var revisions = (annotations[RolloutAnnotation.revisionHistory] ?? "").split(separator: ",")
+    var revisions = (annotations[RolloutAnnotation.revisionHistory] ?? "").split(byte: ",")
     revisions.append(revision[...])
     while revisions.count > 1, revisions.reduce(-1, { $0 + $1.utf8.count + 1 }) > 2000 {
       revisions.removeFirst()

@@ -1,3 +1,4 @@
+import Base
 import IngressRecords
 import JSON
 public import Objects
@@ -57,7 +58,7 @@ public struct IngressReconciler: Reconciler {
   }
 
   private static func key(ofRecord name: String) -> [WorkKey] {
-    let parts = name.split(separator: ".", maxSplits: 1).map(String.init)
+    let parts = name.split(byte: ".", maxSplits: 1).map(String.init)
     guard parts.count == 2 else { return [] }
     return [.object(ObjectKey(.ingress, namespace: parts[0], name: parts[1]))]
   }

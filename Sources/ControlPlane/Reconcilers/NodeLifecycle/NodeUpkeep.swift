@@ -58,7 +58,7 @@ struct NodeUpkeep {
     let capacity = status["capacity"]?.object ?? JSONObject()
     guard let allocatable = status["allocatable"]?.object else { return }
     let extended = (capacity.members + allocatable.members).filter {
-      $0.name.contains("/") && !$0.name.contains("kubernetes.io/")
+      $0.name.contains(byte: "/") && !$0.name.contains("kubernetes.io/")
     }
     guard !extended.isEmpty else { return }
     status.edit("allocatable") { allocatable in

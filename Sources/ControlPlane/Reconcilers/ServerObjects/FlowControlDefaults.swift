@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -17,8 +18,8 @@ struct FlowControlDefaults: Sendable {
 
   private init() {
     var objects: [(key: ObjectKey, object: JSONObject)] = []
-    for line in "\(flowControlText)".split(separator: "\n") {
-      let words = line.split(separator: " ").map(String.init)
+    for line in "\(flowControlText)".split(byte: "\n") {
+      let words = line.split(byte: " ").map(String.init)
       switch words[0] {
       case "level":
         objects.append((ObjectKey(.priorityLevel, name: words[1]), Self.level(words)))
@@ -88,7 +89,7 @@ struct FlowControlDefaults: Sendable {
   private static func add(_ words: [String], to spec: inout JSONObject) {
     var rule = spec["rules"]?[0]?.object ?? JSONObject()
     func texts(_ word: String) -> JSONValue {
-      .strings(word.split(separator: ",").map { $0 == "core" ? "" : String($0) })
+      .strings(word.split(byte: ",").map { $0 == "core" ? "" : String($0) })
     }
     if words[0] == "from" {
       rule["subjects"] = .array(words.dropFirst().map(subject))
@@ -108,7 +109,7 @@ struct FlowControlDefaults: Sendable {
   }
 
   private static func subject(_ text: String) -> JSONValue {
-    let parts = text.split(separator: "/").map(String.init)
+    let parts = text.split(byte: "/").map(String.init)
     switch parts[0] {
     case "User": return ["kind": "User", "user": ["name": .string(parts[1])]]
     case "Group": return ["kind": "Group", "group": ["name": .string(parts[1])]]

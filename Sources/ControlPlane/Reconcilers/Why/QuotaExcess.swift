@@ -1,3 +1,4 @@
+import Base
 import Objects
 
 /// By how much one more pod would exceed a quota.
@@ -8,10 +9,10 @@ struct QuotaExcess {
   /// Reads a refusal, whose form Kubernetes has fixed; nil for any other text:
   /// `exceeded quota: small, requested: pods=1, used: pods=2, limited: pods=2`.
   init?(_ reason: String) {
-    let words = reason.split(separator: " ")
+    let words = reason.split(byte: " ")
     guard words.count == 9, words.starts(with: ["exceeded", "quota:"]) else { return nil }
     quota = String(words[2].dropLast())
-    let lists = [4, 6, 8].map { words[$0].split(separator: ",").map { $0.split(separator: "=") } }
+    let lists = [4, 6, 8].map { words[$0].split(byte: ",").map { $0.split(byte: "=") } }
     for (asked, (used, hard)) in zip(lists[0], zip(lists[1], lists[2])) {
       let amounts = [asked, used, hard].compactMap { Quantity(String($0.last ?? "")) }
       guard amounts.count == 3, let name = asked.first else { return nil }

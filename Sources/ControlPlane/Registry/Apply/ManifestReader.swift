@@ -220,7 +220,7 @@ public struct ManifestReader: Sendable {
     }
     // A key of the store is made of both: what is no name must not become part of one.
     for (path, text) in [("metadata.name", name), ("metadata.namespace", namespace)]
-    where text.contains("/") {
+    where text.contains(byte: "/") {
       problems.append(
         ManifestProblem(source, path: path, "expected a name without '/', found \"\(text)\"")
           .because(of: source.cause(ofBadValueAt: path)))

@@ -1,3 +1,4 @@
+import Base
 public import Definitions
 public import Objects
 
@@ -28,10 +29,10 @@ public struct ResourceArgument: Hashable, Sendable {
   public init(_ operands: [String], types: APITypes = APITypes()) throws(Failure) {
     let table = types.table
     guard let first = operands.first else { throw .nothing }
-    if first.contains("/") {
+    if first.contains(byte: "/") {
       var objects: [Named] = []
       for operand in operands {
-        let parts = operand.split(separator: "/", omittingEmptySubsequences: false)
+        let parts = operand.split(byte: "/", omittingEmptySubsequences: false)
         guard parts.count > 1 else { throw .mixed }
         guard parts.count == 2, !parts[1].isEmpty else { throw .noName(operand) }
         objects.append(
@@ -43,14 +44,14 @@ public struct ResourceArgument: Hashable, Sendable {
       return
     }
     var kinds: [Kind] = []
-    for name in first.split(separator: ",") {
+    for name in first.split(byte: ",") {
       let found =
         name == "all" ? Self.everything(in: table) : [try Self.kind(String(name), in: table)]
       for kind in found where !kinds.contains(kind) { kinds.append(kind) }
     }
     guard let kind = kinds.first else { throw .nothing }
     let names = operands.dropFirst()
-    if names.contains(where: { $0.contains("/") }) { throw .mixed }
+    if names.contains(where: { $0.contains(byte: "/") }) { throw .mixed }
     guard kinds.count == 1 || names.isEmpty else { throw .ambiguous }
     self.kinds = kinds
     objects = names.map { Named(kind: kind, name: $0) }

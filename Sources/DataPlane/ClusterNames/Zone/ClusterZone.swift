@@ -1,3 +1,4 @@
+import Base
 public import DNS
 public import IP
 import NetworkRecords
@@ -91,7 +92,7 @@ public struct ClusterZone: Sendable {
     guard let namespace = labels.popLast() else { return [] }
     guard let name = labels.popLast() else { return index.hasServices(in: namespace) ? [] : nil }
     // Compose files have names such as `my_db`, which no Service can have.
-    let label = name.utf8.contains(UInt8(ascii: "_")) ? name.replacing("_", with: "-") : name
+    let label = name.utf8.contains(UInt8(ascii: "_")) ? name.replacing(bytes: "_", with: "-") : name
     return names(of: ServiceName(namespace: namespace, name: label))?.records(at: labels, for: type)
   }
 

@@ -32,7 +32,7 @@ public enum ArchiveIndex {
     return try (runnable.isEmpty ? images : runnable).map { entry throws(ImageError) in
       let names = [containerdName, ociName].compactMap { entry["annotations"]?[$0]?.string }
       return Entry(
-        name: names.first { $0.contains("/") || $0.contains(":") },
+        name: names.first { $0.contains(byte: "/") || $0.contains(":") },
         content: .manifest(try Descriptor(entry)))
     }
   }

@@ -4,11 +4,11 @@ import JSON
 
 // Small steps that the readers of names, documents and settings share.
 
-extension StringProtocol {
-  /// The text before the first separator, and the text behind it if there is a separator.
-  func cut(at separator: Character) -> (before: String, after: String?) {
-    guard let position = firstIndex(of: separator) else { return (String(self), nil) }
-    return (String(self[..<position]), String(self[index(after: position)...]))
+extension StringProtocol where SubSequence == Substring {
+  /// The part before the first separator, and the part after it if there is a separator.
+  func cut(at separator: Unicode.Scalar) -> (before: String, after: String?) {
+    guard let (before, after) = split(atFirst: separator) else { return (String(self), nil) }
+    return (String(before), String(after))
   }
 }
 

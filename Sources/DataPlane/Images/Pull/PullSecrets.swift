@@ -62,14 +62,14 @@ public struct PullSecrets: Sendable {
   private static func key(_ key: String, matches repository: String) -> Bool {
     let (pattern, name) = (key.cut(at: "/"), repository.cut(at: "/"))
     let (patternHost, host) = (pattern.before.cut(at: ":"), name.before.cut(at: ":"))
-    let globs = patternHost.before.split(separator: ".")
-    let labels = host.before.split(separator: ".")
+    let globs = patternHost.before.split(byte: ".")
+    let labels = host.before.split(byte: ".")
     return patternHost.after == host.after && (name.after ?? "").hasPrefix(pattern.after ?? "")
       && globs.elementsEqual(labels, by: glob)
   }
 
   private static func glob(_ glob: Substring, matches label: Substring) -> Bool {
-    let pieces = glob.split(separator: "*", omittingEmptySubsequences: false)
+    let pieces = glob.split(byte: "*", omittingEmptySubsequences: false)
     guard pieces.count > 1, let last = pieces.last else { return glob == label }
     guard label.hasPrefix(pieces[0]) else { return false }
     var rest = label.dropFirst(pieces[0].count)

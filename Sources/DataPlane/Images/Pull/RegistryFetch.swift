@@ -40,7 +40,7 @@ public struct RegistryFetch: Sendable {
 
   public init(_ resource: Resource, on route: PullPlan.Route, authorization: String?) {
     let base = route.endpoint.url
-    let root = base.path.split(separator: "/").joined(separator: "/")
+    let root = base.path.split(byte: "/").joined(separator: "/")
     let leaf =
       switch resource {
       case .manifest(let version): "manifests/\(version)"
@@ -147,7 +147,7 @@ public struct RegistryFetch: Sendable {
       throw failure("the server demands a token and names no realm")
     }
     let scopes = challenge.parameters["scope"] ?? "repository:\(route.name.path):pull"
-    var query = scopes.split(separator: " ").map { "scope=" + PercentEncoding.encoded(String($0)) }
+    var query = scopes.split(byte: " ").map { "scope=" + PercentEncoding.encoded(String($0)) }
     if let service = challenge.parameters["service"] {
       query += ["service=" + PercentEncoding.encoded(service)]
     }

@@ -67,7 +67,7 @@ struct TarHeader {
     }
     let link = records["linkpath"]?.name ?? text(Field.link)
     switch type {
-    case "\0" where name.hasSuffix("/"), "5": return .folder
+    case "\0" where name.hasSuffix(bytes: "/"), "5": return .folder
     case "\0", "0", "7": return .file(sizeBytes: try value(Field.size, or: records["size"]))
     case "1": return .hardLink(to: TarPath(link))
     case "2": return .symbolicLink(to: link)

@@ -44,7 +44,7 @@ public struct NodeKeys: Hashable, Sendable {
 
   /// Whether a name can be a node's: an RFC 1123 subdomain, as Kubernetes asks for.
   public static func isValidName(_ name: String) -> Bool {
-    let labels = name.split(separator: ".", omittingEmptySubsequences: false)
+    let labels = name.split(byte: ".", omittingEmptySubsequences: false)
     return name.utf8.count <= 253
       && labels.allSatisfy { label in
         !label.isEmpty && !label.hasPrefix("-") && !label.hasSuffix("-")

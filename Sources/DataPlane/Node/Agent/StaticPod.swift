@@ -45,7 +45,7 @@ public struct StaticPod: Hashable, Sendable {
 
   /// Tells whether two uids are versions of one pod.
   public static func haveOneName(_ first: String, _ second: String) -> Bool {
-    first.split(separator: "-").prefix(2) == second.split(separator: "-").prefix(2)
+    first.split(byte: "-").prefix(2) == second.split(byte: "-").prefix(2)
   }
 
   private static func pod(in manifest: Bytes) throws(Refusal) -> JSONValue {

@@ -33,8 +33,8 @@ extension Usage {
   /// An amount that is left out or cannot be read counts as zero.
   init(annotation: String) {
     var amounts: [Substring: Quantity] = [:]
-    for part in annotation.filter({ $0 != " " }).split(separator: ",") {
-      let sides = part.split(separator: "=")
+    for part in annotation.filter({ $0 != " " }).split(byte: ",") {
+      let sides = part.split(byte: "=")
       if sides.count == 2 { amounts[sides[0]] = Quantity(String(sides[1])) }
     }
     self.init(cpu: amounts["cpu"] ?? .zero, memory: amounts["memory"] ?? .zero)

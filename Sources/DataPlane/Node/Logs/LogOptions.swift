@@ -26,8 +26,8 @@ public struct LogOptions: Hashable, Sendable {
   /// Reads a query that needs no decoding: API servers send names, digits and times in UTC. Unknown
   /// parameters are ignored.
   public init(query: String, now: WallTime) throws(Invalid) {
-    for pair in query.split(separator: "&") {
-      let sides = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+    for pair in query.split(byte: "&") {
+      let sides = pair.split(byte: "=", maxSplits: 1, omittingEmptySubsequences: false)
       let name = String(sides[0])
       let value = sides.count > 1 ? String(sides[1]) : ""
       switch name {

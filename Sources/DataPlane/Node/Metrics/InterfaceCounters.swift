@@ -1,3 +1,5 @@
+import Base
+
 /// Counts the traffic of one network interface since it was made.
 public struct InterfaceCounters: Hashable, Sendable {
   let name: String
@@ -13,7 +15,7 @@ public struct InterfaceCounters: Hashable, Sendable {
 
   /// Reads the text of /proc/PID/net/dev (proc_net(5)), and leaves out the loopback interface.
   public static func all(in table: String) -> [InterfaceCounters] {
-    table.split(separator: "\n").compactMap { line in
+    table.split(byte: "\n").compactMap { line in
       let words = line.split { $0 == " " || $0 == ":" }
       let numbers = words.dropFirst().compactMap { Int64($0) }
       guard numbers.count == 16, words[0] != "lo" else { return nil }

@@ -27,7 +27,7 @@ public struct NetworkResult: Hashable, Sendable {
     let listed = (json["ips"]?.array ?? []).filter(isOnPodEnd).map { $0["address"] }
     // Results before version 0.3 have one member for each family.
     let all = (listed + [json["ip4"]?["ip"], json["ip6"]?["ip"]])
-      .compactMap { $0?.string?.split(separator: "/").first.map(String.init) }
+      .compactMap { $0?.string?.split(byte: "/").first.map(String.init) }
     return [all.first { IPv4Address($0) != nil }, all.first(where: Self.looksLikeIPv6)]
       .compactMap { $0 }
   }

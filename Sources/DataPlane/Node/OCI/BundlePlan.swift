@@ -1,3 +1,4 @@
+import Base
 import Images
 public import JSON
 
@@ -30,7 +31,7 @@ public struct BundlePlan: Sendable {
   public var imageVolumes: [String] {
     guard container.security.isRootReadOnly else { return [] }
     return container.image.volumes.filter { folder in
-      let steps = folder.split(separator: "/").filter { $0 != "." }
+      let steps = folder.split(byte: "/").filter { $0 != "." }
       guard let first = steps.first, !steps.contains("..") else { return false }
       return !["dev", "proc", "sys"].contains(first) && !volumes.contains { $0.covers(folder) }
     }
@@ -51,7 +52,7 @@ public struct BundlePlan: Sendable {
     let folder = spec.workingFolder ?? "/"
     return ContainerProcess(
       user: user, environment: (spec.environment + missing).map { "\($0.name)=\($0.value)" },
-      folder: folder.hasPrefix("/") ? folder : "/" + folder,
+      folder: folder.hasPrefix(bytes: "/") ? folder : "/" + folder,
       capabilities: security.capabilities.intersection(host.capabilities),
       forbidsNewPrivileges: security.forbidsNewPrivileges,
       oomScore: host.oomScore(

@@ -1,3 +1,5 @@
+import Base
+
 /// A set of Linux capabilities, capabilities(7). Bit n stands for the capability of number n.
 public struct Capabilities: OptionSet, Hashable, Sendable {
   public let rawValue: UInt64
@@ -9,7 +11,7 @@ public struct Capabilities: OptionSet, Hashable, Sendable {
     SYS_CHROOT SYS_PTRACE SYS_PACCT SYS_ADMIN SYS_BOOT SYS_NICE SYS_RESOURCE SYS_TIME \
     SYS_TTY_CONFIG MKNOD LEASE AUDIT_WRITE AUDIT_CONTROL SETFCAP MAC_OVERRIDE MAC_ADMIN SYSLOG \
     WAKE_ALARM BLOCK_SUSPEND AUDIT_READ PERFMON BPF CHECKPOINT_RESTORE
-    """.split(separator: " ").map { "CAP_" + $0 }
+    """.split(byte: " ").map { "CAP_" + $0 }
 
   static let all = Capabilities(rawValue: (1 << UInt64(known.count)) - 1)
 

@@ -27,9 +27,9 @@ public struct ContainerProcess: Hashable, Sendable {
 
   /// The paths in the container that a command's name may stand for, in order.
   public func candidates(for program: String) -> [String] {
-    if program.contains("/") { return [program] }
+    if program.contains(byte: "/") { return [program] }
     let path = environment.last { $0.hasPrefix("PATH=") }?.dropFirst("PATH=".count) ?? ""
-    return path.split(separator: ":").map { "\($0)/\(program)" }
+    return path.split(byte: ":").map { "\($0)/\(program)" }
   }
 
   /// The `process` of the OCI runtime specification (config.md) for a command.

@@ -1,3 +1,5 @@
+import Base
+
 /// The user and the groups that a container's processes run as.
 public struct ContainerUser: Hashable, Sendable {
   public var id: UInt32
@@ -19,7 +21,7 @@ public struct ImageAccounts: Sendable {
     }
     for row in Self.rows(group) where row.count >= 3 {
       guard let id = Self.number(row[2]) else { continue }
-      groups.append((row[0], id, row.count > 3 ? row[3].split(separator: ",") : []))
+      groups.append((row[0], id, row.count > 3 ? row[3].split(byte: ",") : []))
     }
   }
 
@@ -27,7 +29,7 @@ public struct ImageAccounts: Sendable {
   func user(for security: ContainerSecurity, imageUser: String) throws(HostFailure) -> ContainerUser
   {
     let wanted = security.user.map { "\($0)" } ?? imageUser
-    let parts = wanted.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
+    let parts = wanted.split(byte: ":", maxSplits: 1, omittingEmptySubsequences: false)
     let number = parts[0].isEmpty ? 0 : Self.number(parts[0])
     // A name is never looked for where it is a number: an image could else make "1000" root.
     let entry = users.first { number == nil ? $0.name == parts[0] : $0.id == number }

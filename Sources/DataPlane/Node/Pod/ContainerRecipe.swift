@@ -1,3 +1,4 @@
+import Base
 import Images
 import JSON
 
@@ -67,7 +68,7 @@ struct ContainerRecipe: Sendable {
     var spec = ContainerSpec(
       name: name, arguments: try arguments(image: image, variables: own),
       environment: (defaults + own).withoutRepeats,
-      workingFolder: folder.hasPrefix("/") ? folder : "/" + folder)
+      workingFolder: folder.hasPrefix(bytes: "/") ? folder : "/" + folder)
     spec.oci = oci
     return spec
   }

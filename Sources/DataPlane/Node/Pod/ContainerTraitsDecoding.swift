@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 
@@ -82,7 +83,7 @@ extension PodReader {
     get.isSecure = try text("scheme") == "HTTPS"
     get.host = try text("host") ?? ""
     let path = Self.escaped(try text("path") ?? "")
-    get.path = path.hasPrefix("/") ? path : "/" + path
+    get.path = path.hasPrefix(bytes: "/") ? path : "/" + path
     for header in try readers("httpHeaders") {
       get.headers.append(
         EnvironmentVariable(try header.required("name"), try header.text("value") ?? ""))

@@ -1,3 +1,5 @@
+import Base
+
 /// One variable of a process.
 public struct EnvironmentVariable: Hashable, Sendable {
   public var name: String
@@ -10,8 +12,8 @@ public struct EnvironmentVariable: Hashable, Sendable {
 
   /// Reads `NAME=value`; nil where the text has no `=`.
   public init?(assignment: String) {
-    guard let equals = assignment.firstIndex(of: "=") else { return nil }
-    self.init(String(assignment[..<equals]), String(assignment[equals...].dropFirst()))
+    guard let (name, value) = assignment.split(atFirst: "=") else { return nil }
+    self.init(String(name), String(value))
   }
 }
 

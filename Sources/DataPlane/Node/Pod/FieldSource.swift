@@ -177,7 +177,7 @@ struct FieldSource {
     // The API server writes "0" where nobody named one.
     let given = Quantity(json: reader.member("divisor")) ?? Quantity(1)
     let divisor = given > .zero ? given : Quantity(1)
-    let parts = path.split(separator: ".", maxSplits: 1).map(String.init)
+    let parts = path.split(byte: ".", maxSplits: 1).map(String.init)
     guard parts.count == 2, ["limits", "requests"].contains(parts[0]) else {
       throw .invalid(field: reader.path + ".resource", expected: "limits.cpu or the like")
     }

@@ -113,7 +113,7 @@ extension Pod {
       case _: false
       }
     }
-    return isPlain && !text.isEmpty && text.utf8.count <= 128 && !text.hasPrefix(".")
+    return isPlain && !text.isEmpty && text.utf8.count <= 128 && !text.hasPrefix(bytes: ".")
   }
 }
 
@@ -220,7 +220,7 @@ extension ContainerSpec {
       throw .missing(field: reader.path + ".command")
     }
     let workingFolder = try reader.text("workingDir")
-    if let workingFolder, !workingFolder.hasPrefix("/") {
+    if let workingFolder, !workingFolder.hasPrefix(bytes: "/") {
       throw .invalid(field: reader.path + ".workingDir", expected: "an absolute path")
     }
     let limits = PodReader(

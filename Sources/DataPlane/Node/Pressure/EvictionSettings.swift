@@ -1,3 +1,4 @@
+import Base
 import Objects
 
 /// Says when a node runs short. The members are the kubelet's `--eviction-` flags.
@@ -23,7 +24,7 @@ public struct Threshold: Hashable, Sendable {
   private var amountMax: Int64?
 
   public init?(_ text: String) {
-    for part in text.split(separator: ":", omittingEmptySubsequences: false) {
+    for part in text.split(byte: ":", omittingEmptySubsequences: false) {
       if part.hasSuffix("%") {
         guard share == nil, let percent = Double(part.dropLast()), (0...100).contains(percent)
         else { return nil }

@@ -1,3 +1,4 @@
+import Base
 import JSON
 
 /// A signal that a container gets whenever files of its ConfigMaps and Secrets have changed.
@@ -32,8 +33,8 @@ public struct ChangeSignal: Hashable, Sendable {
       if let name = container["name"]?.string, !volumes.isEmpty { mounted[name] = volumes }
     }
     var signals: [String: String] = [:]
-    for entry in text.filter({ !$0.isWhitespace }).split(separator: ",") {
-      let parts = entry.split(separator: "=", maxSplits: 1).map(String.init)
+    for entry in text.filter({ !$0.isWhitespace }).split(byte: ",") {
+      let parts = entry.split(byte: "=", maxSplits: 1).map(String.init)
       if parts.count == 2 {
         signals[parts[0]] = parts[1]
       } else {

@@ -20,7 +20,7 @@ extension HostFacts {
   /// /proc/meminfo, kibibytes.
   static func memory() throws(Errno) -> [String: Int64] {
     var values: [String: Int64] = [:]
-    for line in try Files.read("/proc/meminfo").text.split(separator: "\n") {
+    for line in try Files.read("/proc/meminfo").text.split(byte: "\n") {
       let words = line.split(whereSeparator: { $0 == " " || $0 == ":" })
       if words.count >= 2 { values[String(words[0])] = Int64(words[1]) }
     }
@@ -41,12 +41,12 @@ extension HostFacts {
   }
 
   private static func line(_ path: String) throws(Errno) -> String {
-    String(try Files.read(path).text.split(separator: "\n").first ?? "")
+    String(try Files.read(path).text.split(byte: "\n").first ?? "")
   }
 
   private static func systemName() throws(Errno) -> String {
     do throws(Errno) {
-      for line in try Files.read("/etc/os-release").text.split(separator: "\n") {
+      for line in try Files.read("/etc/os-release").text.split(byte: "\n") {
         guard line.hasPrefix("PRETTY_NAME=") else { continue }
         return String(line.dropFirst("PRETTY_NAME=".count).filter { $0 != "\"" })
       }

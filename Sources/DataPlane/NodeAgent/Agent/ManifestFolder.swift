@@ -49,7 +49,7 @@ final class ManifestFolder {
       guard error == .notFound else { return complain(of: "", "\(error)") }
     }
     // Editors keep their copies under names with a dot or a further ending.
-    names = names.filter { !$0.hasPrefix(".") && Self.endings.contains(where: $0.hasSuffix) }
+    names = names.filter { !$0.hasPrefix(bytes: ".") && Self.endings.contains(where: $0.hasSuffix) }
     pods = pods.filter { names.contains($0.key) }
     var distinct: [StaticPod] = []
     for name in names {

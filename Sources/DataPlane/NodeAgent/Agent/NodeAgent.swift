@@ -160,7 +160,7 @@ public final class NodeAgent {
   private func followManifests() throws(Failure) {
     guard let path = configuration.manifestFolder else { return host.take(.staticPods([])) }
     do throws(Errno) {
-      if path.hasPrefix(configuration.folder + "/") { try Files.makeFolders(path) }
+      if path.hasPrefix(bytes: configuration.folder + "/") { try Files.makeFolders(path) }
       manifests = try ManifestFolder(path, node: configuration.node, loop: loop, logger: logger) {
         [host] in host.take(.staticPods($0))
       }

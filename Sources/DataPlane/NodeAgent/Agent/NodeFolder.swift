@@ -64,7 +64,7 @@ public struct NodeFolder: Sendable {
 
   /// Says why no container can run from this folder; nil if one can.
   public func obstacleToContainers() -> HostFailure? {
-    guard !path.contains(",") else {
+    guard !path.contains(byte: ",") else {
       return HostFailure("runc takes no path with a comma: choose another folder than \(path)")
     }
     do throws(HostFailure) {

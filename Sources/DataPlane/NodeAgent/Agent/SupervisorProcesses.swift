@@ -81,7 +81,7 @@ final class SupervisorProcesses {
   private func lastWords(in pod: PodFolder) -> String? {
     do throws(Errno) {
       let text = try Files.tail(pod.supervisorLogPath, bytes: Self.lastWordsBytesMax).text
-      return text.split(separator: "\n").last.map(String.init)
+      return text.split(byte: "\n").last.map(String.init)
     } catch {
       logger.warn("cannot read a supervisor's log", ["pod": pod.uid, "error": error])
       return nil

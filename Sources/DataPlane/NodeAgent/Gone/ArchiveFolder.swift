@@ -65,7 +65,7 @@ struct ArchiveFolder: Sendable {
 
   func waitingArrivals() throws(Errno) -> [Arrival] {
     try names(in: arrivals).sorted().compactMap { name in
-      let parts = name.split(separator: "_", maxSplits: 1)
+      let parts = name.split(byte: "_", maxSplits: 1)
       guard parts.count == 2, let time = Int64(parts[0]) else { return nil }
       return Arrival(uid: String(parts[1]), time: WallTime(milliseconds: time))
     }

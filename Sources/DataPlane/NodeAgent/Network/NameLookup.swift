@@ -14,7 +14,7 @@ struct NameLookup {
   private static let patience = Duration.seconds(1)
 
   func resolve(_ name: String) throws(Errno) -> NetworkProbe.Answer {
-    for line in try Files.read(sandbox.hostsPath).text.split(separator: "\n") {
+    for line in try Files.read(sandbox.hostsPath).text.split(byte: "\n") {
       let words = line.split(whereSeparator: \.isWhitespace).map(String.init)
       if words.dropFirst().contains(name), IPAddress(words[0])?.family == family {
         return NetworkProbe.Answer([words[0]])
@@ -24,7 +24,7 @@ struct NameLookup {
     guard let server = resolver.servers.first.flatMap({ SocketHost($0) }) else {
       return NetworkProbe.Answer(failure: "the pod's resolv.conf names no name server")
     }
-    let searched = name.hasSuffix(".") ? [] : resolver.searches.map { "\(name).\($0)" }
+    let searched = name.hasSuffix(bytes: ".") ? [] : resolver.searches.map { "\(name).\($0)" }
     let isQualified = name.count(where: { $0 == "." }) >= resolver.dotsThreshold
     let candidates = isQualified ? [name] + searched : searched + [name]
     for (index, candidate) in candidates.compactMap({ DomainName($0) }).enumerated() {

@@ -42,7 +42,7 @@ public struct ProgramRun {
 
   /// The first line of its errors, or else its exit code.
   var complaint: String {
-    errors.text.prefix(Self.complaintLengthMax).split(separator: "\n").first.map(String.init)
+    errors.text.prefix(Self.complaintLengthMax).split(byte: "\n").first.map(String.init)
       ?? "exit code \(exit.shellCode)"
   }
 }

@@ -122,7 +122,7 @@ struct ControlGroup: Sendable {
   }
 
   private static func isMember(_ pid: Int32, of folder: String) -> Bool {
-    Files.kernelText("/proc/\(pid)/cgroup").split(separator: "\n").contains { line in
+    Files.kernelText("/proc/\(pid)/cgroup").split(byte: "\n").contains { line in
       let group = line.drop { $0 != "/" }
       return group.hasPrefix(CgroupHome.path) && folder.hasSuffix(group)
     }
@@ -153,7 +153,7 @@ struct ControlGroup: Sendable {
 
   /// Leaves out members of other process namespaces, which are listed as 0.
   private static func numbers(in path: String) -> [Int32] {
-    Files.kernelText(path).split(separator: "\n").compactMap { Int32($0) }.filter { $0 > 0 }
+    Files.kernelText(path).split(byte: "\n").compactMap { Int32($0) }.filter { $0 > 0 }
   }
 }
 

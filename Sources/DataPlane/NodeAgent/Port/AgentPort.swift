@@ -76,7 +76,7 @@ final class AgentPort {
     guard let query = URLQuery(request.query.array[...]) else {
       throw StreamRefusal(.badRequest, "the query is no percent-encoding of UTF-8")
     }
-    let parts = request.path.text.split(separator: "/").map(String.init)
+    let parts = request.path.text.split(byte: "/").map(String.init)
     let purpose: StreamPurpose
     switch (parts.first, parts.count) {
     case ("healthz", 1): return server.respond(.ok, text: "ok", on: id)

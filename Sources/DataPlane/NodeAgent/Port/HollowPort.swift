@@ -28,7 +28,7 @@ final class HollowPort: AgentPortDelegate {
   func close() { server?.close() }
 
   func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
-    let parts = request.path.text.split(separator: "/")
+    let parts = request.path.text.split(byte: "/")
     if !configuration.admits(request.peer) {
       server?.respond(.forbidden, text: "Forbidden\n", on: stream)
     } else if request.method == "GET", parts.count == 2, parts[0] == "usage" {

@@ -185,7 +185,7 @@ struct ProbeTarget {
   }
 
   init?(_ text: String) {
-    let parts = text.split(separator: "/").map(String.init)
+    let parts = text.split(byte: "/").map(String.init)
     guard parts.count == 3, let process = ProcessIdentity(line: Bytes(parts[2])) else { return nil }
     (uid, container, self.process) = (parts[0], parts[1], process)
   }

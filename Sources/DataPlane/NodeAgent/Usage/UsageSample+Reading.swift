@@ -46,7 +46,7 @@ extension UsageSample.Counters {
     // The first line counts hundredths of a second: user, nice, system, idle, iowait, irq and
     // softirq (proc_stat(5)).
     let line = try Files.read("/proc/stat").text.prefix { $0 != "\n" }
-    let ticks = line.split(separator: " ").compactMap { Int64($0) }.prefix(7)
+    let ticks = line.split(byte: " ").compactMap { Int64($0) }.prefix(7)
     let busy = (ticks.prefix(3) + ticks.dropFirst(5)).reduce(0, +)
     let memory = try HostFacts.memory()
     return Self(

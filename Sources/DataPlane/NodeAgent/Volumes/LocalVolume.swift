@@ -25,7 +25,7 @@ struct LocalVolume {
 
   /// Returns nil for a path of the host that is none of the node's volumes.
   init?(serving path: String, of node: NodeFolder) {
-    guard let name = path.split(separator: "/").dropLast(2).last else { return nil }
+    guard let name = path.split(byte: "/").dropLast(2).last else { return nil }
     self.init(String(name), of: node)
     guard path == data, Files.exists(folder) else { return nil }
   }

@@ -33,7 +33,7 @@ extension BindMount.Propagation {
   /// The names of the optional fields of the mount that holds a path (proc_pid_mountinfo(5)).
   private static func tags(ofMountWith path: String) throws(Errno) -> [Substring] {
     func rows(_ name: String) throws(Errno) -> [[Substring]] {
-      try Files.read("/proc/self/" + name).text.split(separator: "\n").map { line in
+      try Files.read("/proc/self/" + name).text.split(byte: "\n").map { line in
         line.split { $0 == " " || $0 == "\t" }
       }
     }

@@ -1,3 +1,4 @@
+import Base
 import Linux
 import Node
 
@@ -20,7 +21,7 @@ struct MountSources {
       return bind
     }
     for inner in binds {
-      let around = binds.indices.filter { inner.target.hasPrefix(binds[$0].target + "/") }
+      let around = binds.indices.filter { inner.target.hasPrefix(bytes: binds[$0].target + "/") }
       guard let outer = around.max(by: { binds[$0].target.count < binds[$1].target.count }),
         binds[outer].access != .writable, try hostPath(of: mounts[outer]) == nil
       else { continue }

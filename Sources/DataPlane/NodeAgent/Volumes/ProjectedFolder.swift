@@ -79,7 +79,7 @@ struct ProjectedFolder {
       let place = "\(path)/\(name)"
       // Anything else is a container's subPath or mount point.
       let isLink = try Files.status(place, followLinks: false).kind == .link
-      if isLink || name.hasPrefix("..") { try Files.removeTree(place) }
+      if isLink || name.hasPrefix(bytes: "..") { try Files.removeTree(place) }
     }
   }
 }

@@ -1,3 +1,4 @@
+import Base
 import AddOnBundles
 import ImageStore
 import Images
@@ -32,7 +33,7 @@ extension AddOnHost {
   func buildImage(of programs: [String], into image: inout AddOnContext.Image) throws {
     let keelson = try Machine.executablePath()
     image.name = repository + ":host"
-    image.keelson = keelson.split(separator: "/").suffix(1).joined()
+    image.keelson = keelson.split(byte: "/").suffix(1).joined()
     let built = try images.build(ImageReference(image.name), fromHost: programs + [keelson])
     image.digest = built.digest.description
   }

@@ -107,7 +107,7 @@ enum WantedWord {
         typed: String(typed[slash...].dropFirst()))
     }
     guard let first = earlier.operands.first else { return oneOf(Kind.all.map(\.plural).sorted()) }
-    guard first.contains("/") else { return names(of: first, lead: "", typed: typed) }
+    guard first.contains(byte: "/") else { return names(of: first, lead: "", typed: typed) }
     return oneOf(Kind.all.map { $0.plural + "/" }.sorted())
   }
 }

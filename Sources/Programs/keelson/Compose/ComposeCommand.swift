@@ -106,7 +106,7 @@ extension Command {
     while let word = rest.popFirst() {
       guard word.hasPrefix("-") else { return [word] + flags + rest }
       flags.append(word == "-f" ? "--file" : word)
-      if word != "--dry-run", !word.contains("="), let value = rest.popFirst() {
+      if word != "--dry-run", !word.contains(byte: "="), let value = rest.popFirst() {
         flags.append(value)
       }
     }

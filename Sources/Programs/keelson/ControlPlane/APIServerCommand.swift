@@ -105,7 +105,7 @@ struct APIServerFlags {
   }
 
   func configuration() throws(BadFlag) -> APIServerConfiguration {
-    let texts = values.text("bind-address").split(separator: ",")
+    let texts = values.text("bind-address").split(byte: ",")
     let hosts = texts.compactMap { SocketHost(String($0)) }
     guard let host = hosts.first, hosts.count == texts.count else {
       throw BadFlag("--bind-address: expected an IP address")
@@ -152,7 +152,7 @@ struct APIServerFlags {
     guard !settings.issuer.isEmpty else {
       throw BadFlag("--service-account-issuer: expected an address")
     }
-    let given = values.repeated("api-audiences").flatMap { $0.split(separator: ",") }
+    let given = values.repeated("api-audiences").flatMap { $0.split(byte: ",") }
     settings.audiences = given.isEmpty ? [settings.issuer] : given.map(String.init)
     return settings
   }

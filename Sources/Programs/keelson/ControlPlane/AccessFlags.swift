@@ -133,7 +133,7 @@ struct AccessFlags {
     settings.groupsClaim = values.text("oidc-groups-claim")
     settings.groupsPrefix = values.text("oidc-groups-prefix")
     for claim in values.repeated("oidc-required-claim") {
-      let sides = claim.split(separator: "=", maxSplits: 1).map(String.init)
+      let sides = claim.split(byte: "=", maxSplits: 1).map(String.init)
       guard sides.count == 2 else { throw BadFlag("--oidc-required-claim: expected NAME=VALUE") }
       settings.requiredClaims[sides[0]] = sides[1]
     }

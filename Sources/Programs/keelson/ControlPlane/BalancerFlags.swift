@@ -26,7 +26,7 @@ enum BalancerFlags {
     var settings = BalancerSettings()
     settings.pool = try addresses(values.text(pool))
     settings.provider = values.text(provider).isEmpty ? nil : values.text(provider)
-    guard settings.provider?.hasPrefix("/") != false else {
+    guard settings.provider?.hasPrefix(bytes: "/") != false else {
       throw BadFlag("--\(provider): expected a program's whole path, which begins with /")
     }
     settings.patience = values.duration(timeout)

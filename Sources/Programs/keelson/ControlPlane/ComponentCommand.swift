@@ -126,7 +126,7 @@ struct ComponentCommand: Sendable {
     _ reconcilers: [any Reconciler], _ values: FlagValues
   ) -> [any Reconciler]? {
     guard values.isGiven("only") else { return reconcilers }
-    let wanted = values.repeated("only").flatMap { $0.split(separator: ",").map(String.init) }
+    let wanted = values.repeated("only").flatMap { $0.split(byte: ",").map(String.init) }
     let names = reconcilers.map(\.name)
     for name in wanted where !names.contains(name) {
       let hint = Spelling.nearest(to: name, among: names).map { "; did you mean \($0)?" } ?? "."
@@ -152,7 +152,7 @@ struct ComponentCommand: Sendable {
     facts.clientCertificates = clients
     facts.proxyCertificates = proxies
     facts.proxyNames = values.list("requestheader-allowed-names")
-    for text in values.repeated("api-servers").flatMap({ $0.split(separator: ",") }) {
+    for text in values.repeated("api-servers").flatMap({ $0.split(byte: ",") }) {
       guard let address = SocketAddress(flag: String(text)), address.port > 0 else {
         complain("--api-servers: expected IP addresses and ports, such as 192.0.2.10:6443")
         return nil

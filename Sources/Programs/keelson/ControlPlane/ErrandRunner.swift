@@ -34,7 +34,7 @@ struct ErrandRunner {
         input: Bytes(errand.input.text() + "\n"),
         patience: deadline - Machine.now() + .milliseconds(1))
       if run.hasSucceeded { return .done(output: run.output) }
-      let lastLine = run.errors.text.split(separator: "\n").last?.prefix(reasonLengthMax)
+      let lastLine = run.errors.text.split(byte: "\n").last?.prefix(reasonLengthMax)
       return .failed(reason: lastLine.map(String.init) ?? "exit code \(run.exit.shellCode)")
     } catch {
       return .failed(reason: Machine.now() < deadline ? error.message : late)

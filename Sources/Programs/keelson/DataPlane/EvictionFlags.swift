@@ -57,7 +57,7 @@ struct EvictionFlags {
     _ flag: String, _ separator: Character, like examples: String, _ read: (String) -> Value?
   ) throws(BadFlag) -> [PressureSignal: Value] {
     var table: [PressureSignal: Value] = [:]
-    for entry in values.text(flag).filter({ $0 != " " }).split(separator: ",") {
+    for entry in values.text(flag).filter({ $0 != " " }).split(byte: ",") {
       let parts = entry.split(separator: separator).map(String.init)
       guard parts.count == 2, let value = read(parts[1]) else {
         throw BadFlag(

@@ -26,7 +26,7 @@ struct Fleet {
     let base = Files.folder(of: try absolutePath(path))
     func local(_ file: String) -> String {
       if file.hasPrefix("~/") { return (Machine.environmentValue("HOME") ?? "") + file.dropFirst() }
-      return file.hasPrefix("/") ? file : base + "/" + file
+      return file.hasPrefix(bytes: "/") ? file : base + "/" + file
     }
     do {
       inventory = try Inventory(try read(path))
@@ -149,7 +149,8 @@ struct Fleet {
       try host.write(files[file] ?? Bytes(), to: "\(RemoteHost.folder)/\(file)", mode: "600")
     case .found:
       try host.run(
-        "keelson init \(identity) " + inventory.clusterFlags.map(shellWord).joined(separator: " "))
+        "keelson init \(identity) " + inventory.clusterFlags.map(\.shellWord).joined(separator: " ")
+      )
     case .join:
       guard let registrar else {
         throw UpFailure("no control host of the cluster is sound, to join at")

@@ -22,7 +22,7 @@ struct RemoteHost {
   @discardableResult
   func run(_ line: String, input: Bytes = Bytes()) throws -> String {
     let script = "set -e; export PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; " + line
-    let command = #"$(test "$(id -u)" = 0 || echo sudo -n) sh -c "# + shellWord(script)
+    let command = #"$(test "$(id -u)" = 0 || echo sudo -n) sh -c "# + script.shellWord
     let arguments = ssh.dropFirst() + ["--", entry.destination, command]
     let run: ProgramRun
     do {
@@ -45,7 +45,7 @@ struct RemoteHost {
     }
     let lines =
       [digest(of: #""$(command -v keelson)""#, as: "program")]
-      + files.enumerated().map { digest(of: shellWord("\(Self.folder)/\($1)"), as: "file-\($0)") }
+      + files.enumerated().map { digest(of: "\(Self.folder)/\($1)".shellWord, as: "file-\($0)") }
       + [
         "if [ -f \(Self.folder)/cluster.json ]; then echo keelson-report \"$(keelson hosts __report)\"; fi"
       ]
@@ -70,11 +70,11 @@ struct RemoteHost {
   /// Replaces a file as a whole, or not at all. `trial` is a shell's line that has to pass before,
   /// with the new file in `$new`.
   func write(_ bytes: Bytes, to path: String, mode: String, trial: String = "true") throws {
-    let new = shellWord(Files.folder(of: path) + "/.keelson-fleet.new")
+    let new = (Files.folder(of: path) + "/.keelson-fleet.new").shellWord
     try run(
-      "umask 077; new=\(new); trap 'rm -f \"$new\"' EXIT; mkdir -p \(shellWord(Files.folder(of: path))); "
+      "umask 077; new=\(new); trap 'rm -f \"$new\"' EXIT; mkdir -p \(Files.folder(of: path).shellWord); "
         + "cat > \"$new\"; test $(wc -c < \"$new\") = \(bytes.count); chmod \(mode) \"$new\"; \(trial); "
-        + "sync \"$new\"; mv \"$new\" \(shellWord(path))",
+        + "sync \"$new\"; mv \"$new\" \(path.shellWord)",
       input: bytes)
   }
 }

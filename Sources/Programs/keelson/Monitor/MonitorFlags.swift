@@ -46,7 +46,7 @@ struct MonitorFlags {
     settings.staticTargets = try targets(every: interval)
     settings.nodePages = try byJob("node-target", like: "JOB=/PATH[,LABEL]") { job, text in
       let words = Self.words(text)
-      guard words.count <= 2, text.hasPrefix("/") else { return nil }
+      guard words.count <= 2, text.hasPrefix(bytes: "/") else { return nil }
       return NodePage(job: job, path: words[0], nodeLabel: words.dropFirst().first)
     }
     settings.addresses = try Self.each(
@@ -65,7 +65,7 @@ struct MonitorFlags {
     guard text.hasPrefix("http://") || text.hasPrefix("https://") else {
       throw BadFlag("--external-url: expected a URL such as https://metrics.example, or auto")
     }
-    return text.hasSuffix("/") ? String(text.dropLast()) : text
+    return text.hasSuffix(bytes: "/") ? String(text.dropLast()) : text
   }
 
   private func limits() throws(BadFlag) -> StorageLimits {
@@ -114,7 +114,7 @@ struct MonitorFlags {
   {
     let texts = flag == "target" ? values.list(flag) : values.repeated(flag)
     return try Self.each(texts, of: flag, like: example) { text in
-      let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
+      let parts = text.split(byte: "=", maxSplits: 1).map(String.init)
       return parts.count == 2 && !parts[0].contains("?") ? read(parts[0], parts[1]) : nil
     }
   }
@@ -131,6 +131,6 @@ struct MonitorFlags {
   }
 
   private static func words(_ text: String) -> [String] {
-    text.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
+    text.split(byte: ",", omittingEmptySubsequences: false).map(String.init)
   }
 }

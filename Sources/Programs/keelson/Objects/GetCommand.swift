@@ -174,7 +174,7 @@ struct ObjectListing {
   private func showDocument(_ value: JSONValue) {
     if form == .yaml { return say(value.yaml, terminator: "") }
     // kubectl indents by four.
-    let lines = value.text(.indented).split(separator: "\n", omittingEmptySubsequences: false)
+    let lines = value.text(.indented).split(byte: "\n", omittingEmptySubsequences: false)
     say(
       lines.map { String(repeating: " ", count: $0.prefix { $0 == " " }.count) + $0 }
         .joined(separator: "\n"))

@@ -114,8 +114,8 @@ struct ManifestFiles {
 
   /// `a,b` names two, unless there is a file of just that name.
   private static func paths(_ text: String) throws -> [String] {
-    guard text.contains(","), !Files.exists(text) else { return [text] }
-    return text.split(separator: ",").map(String.init)
+    guard text.contains(byte: ","), !Files.exists(text) else { return [text] }
+    return text.split(byte: ",").map(String.init)
   }
 
   /// A file as it is named; of a folder what looks like a manifest, by name.
@@ -135,7 +135,7 @@ struct ManifestFiles {
   }
 
   private static func name(of path: String) -> String {
-    path.split(separator: "/").last.map(String.init) ?? path
+    path.split(byte: "/").last.map(String.init) ?? path
   }
 
   private static func files(
@@ -143,7 +143,7 @@ struct ManifestFiles {
   ) throws(Errno) -> [String] {
     var found: [String] = []
     for name in try Files.list(folder).sorted() {
-      let path = folder.hasSuffix("/") ? folder + name : "\(folder)/\(name)"
+      let path = folder.hasSuffix(bytes: "/") ? folder + name : "\(folder)/\(name)"
       if try Files.status(path).kind == .folder {
         if isRecursive { found += try files(within: path, isRecursive: true) }
       } else if endings.contains(where: name.hasSuffix) {

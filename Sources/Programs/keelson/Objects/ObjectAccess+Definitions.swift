@@ -1,3 +1,4 @@
+import Base
 import Objects
 import Planning
 import Registry
@@ -12,7 +13,7 @@ extension ObjectAccess {
 
   /// Returns the objects that operands name.
   func argument(_ operands: [String]) async throws -> ResourceArgument {
-    let names = operands.first?.split(separator: ",") ?? []
+    let names = operands.first?.split(byte: ",") ?? []
     do throws(ResourceArgument.Failure) {
       // Custom kinds may be in the category `all`.
       if !names.contains("all") { return try ResourceArgument(operands) }

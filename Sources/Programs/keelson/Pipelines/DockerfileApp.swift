@@ -25,7 +25,7 @@ struct DockerfileApp {
     guard let dockerfile = candidates.first(where: { Files.exists("\(folder)/\($0)") }) else {
       throw UpFailure("there is no \(folder)/\(candidates[0])", advice: "--file names another")
     }
-    let folderName = try resolvedFolder(folder).split(separator: "/").suffix(1).joined()
+    let folderName = try resolvedFolder(folder).split(byte: "/").suffix(1).joined()
     let name = values.givenText("name") ?? Application.name(from: folderName)
     guard !name.isEmpty, name == Application.name(from: name) else {
       throw BadFlag("--name: expected up to 63 small letters, digits and dashes, such as web-2")

@@ -22,7 +22,7 @@ struct RolloutSession {
 
   /// The operands are a name, which may follow its kind as with kubectl.
   init(_ values: FlagValues, loop: EventLoop) async throws {
-    var words = values.operands.flatMap { $0.split(separator: "/").map(String.init) }
+    var words = values.operands.flatMap { $0.split(byte: "/").map(String.init) }
     if words.count == 2, Self.kinds.contains(words[0]) { words.removeFirst() }
     guard words.count == 1 else { throw BadFlag("name one Rollout or Deployment") }
     api = try values.apiClient(loop: loop)

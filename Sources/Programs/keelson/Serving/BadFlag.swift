@@ -13,7 +13,7 @@ struct BadFlag: Error {
 extension FlagValues {
   /// Returns the items of a repeated flag, each occurrence of which may hold several with commas.
   func list(_ name: String) -> [String] {
-    repeated(name).flatMap { $0.split(separator: ",").map(String.init) }
+    repeated(name).flatMap { $0.split(byte: ",").map(String.init) }
   }
 
   /// Reads `--runtime`; nil if it is not given.

@@ -26,7 +26,7 @@ extension FlagSet {
 extension FlagValues {
   /// Those given, else where `keelson up` puts its members.
   private var storeEndpoints: [String] {
-    let given = repeated("endpoints").flatMap { $0.split(separator: ",").map(String.init) }
+    let given = repeated("endpoints").flatMap { $0.split(byte: ",").map(String.init) }
     return given.isEmpty ? ["127.0.0.1:12379", "127.0.0.1:22379", "127.0.0.1:32379"] : given
   }
 

@@ -11,7 +11,7 @@ extension Command {
     flags declare: @escaping @Sendable (inout FlagSet) -> Void = { _ in },
     run body: @escaping @Sendable (SwarmCall) async throws -> Void
   ) -> Command {
-    let words = usage.split(separator: " ").map(String.init)
+    let words = usage.split(byte: " ").map(String.init)
     let (verb, wanted) = (words[1], words.dropFirst(2))
     let counts =
       wanted.count { !$0.hasPrefix("[") }...(usage.contains("...") ? Int.max : wanted.count)

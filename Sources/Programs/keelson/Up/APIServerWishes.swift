@@ -37,12 +37,13 @@ enum APIServerWishes {
   /// Servers run in another folder than `up` does, so a relative path is made absolute.
   private static func flag(_ text: String) throws -> String {
     let parts = text.drop { $0 == "-" }.split(
-      separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+      byte: "=", maxSplits: 1, omittingEmptySubsequences: false)
     guard parts.count == 2 else {
       throw BadFlag("--apiserver-flag: expected NAME=VALUE, such as max-requests-inflight=800")
     }
     let isRelative =
-      paths.contains(String(parts[0])) && !["", "-"].contains(parts[1]) && !parts[1].hasPrefix("/")
+      paths.contains(String(parts[0])) && !["", "-"].contains(parts[1])
+      && !parts[1].hasPrefix(bytes: "/")
     let folder = isRelative ? try Files.linkTarget("/proc/self/cwd") + "/" : ""
     return "--\(parts[0])=\(folder)\(parts[1])"
   }

@@ -49,7 +49,7 @@ struct ClusterFiles {
     let container: JSONValue = [
       "name": .string(row.arguments[1]), "image": "none",
       // Kubernetes would take a dollar for the start of a variable.
-      "command": .array(command.map { .string($0.replacing("$", with: "$$")) }),
+      "command": .array(command.map { .string($0.replacing(bytes: "$", with: "$$")) }),
     ]
     return [
       "apiVersion": "v1", "kind": "Pod",

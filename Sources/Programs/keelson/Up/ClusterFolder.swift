@@ -117,13 +117,13 @@ struct ClusterFolder: Hashable, Sendable {
 }
 
 func absolutePath(_ path: String) throws(Errno) -> String {
-  path.hasPrefix("/") ? path : try Files.linkTarget("/proc/self/cwd") + "/" + path
+  path.hasPrefix(bytes: "/") ? path : try Files.linkTarget("/proc/self/cwd") + "/" + path
 }
 
 /// Returns the absolute path without links and dots. The folder need not exist yet.
 func resolvedFolder(_ path: String) throws(Errno) -> String {
   var resolved = "/"
-  for name in try absolutePath(path).split(separator: "/") where name != "." {
+  for name in try absolutePath(path).split(byte: "/") where name != "." {
     resolved += resolved == "/" ? name : "/" + name
     do throws(Errno) {
       let folder = try Files.open(resolved, [.read, .folder])

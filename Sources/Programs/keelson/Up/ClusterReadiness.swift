@@ -112,7 +112,7 @@ struct ClusterReadiness {
     let path = folder.log(of: process)
     let tail: String
     do throws(Errno) {
-      tail = try Files.read(path).text.split(separator: "\n").suffix(5).map { "\n  | \($0)" }
+      tail = try Files.read(path).text.split(byte: "\n").suffix(5).map { "\n  | \($0)" }
         .joined()
     } catch {
       let place = plan.nodes.first.map { "\(folder.node($0))/pods/static-*/logs" }

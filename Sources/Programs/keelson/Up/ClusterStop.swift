@@ -1,3 +1,4 @@
+import Base
 import Linux
 import Node
 import NodeAgent
@@ -101,7 +102,7 @@ struct ClusterStop {
   /// detached and keeps its files.
   func purge(namedAs given: String) throws {
     // With a slash at its end a link would be followed.
-    let given = given.count > 1 && given.hasSuffix("/") ? String(given.dropLast()) : given
+    let given = given.count > 1 && given.hasSuffix(bytes: "/") ? String(given.dropLast()) : given
     // The user has prepared such a place, and the next `up` needs it.
     let isPrepared =
       try Mounts.isMountPoint(folder.path) || Files.status(given, followLinks: false).kind == .link

@@ -133,7 +133,7 @@ struct ClusterWishes {
   /// Checks the flags now, since an agent that refuses them would only be started again and again.
   private static func agentFlags(_ texts: [String]) throws -> [String] {
     let flags = texts.filter { !$0.isEmpty }.map { "--" + $0.drop { $0 == "-" } }
-    guard flags.allSatisfy({ $0.contains("=") }) else {
+    guard flags.allSatisfy({ $0.contains(byte: "=") }) else {
       throw BadFlag("--agent-flag: expected NAME=VALUE, such as restart-backoff=1s")
     }
     let agent: AgentFlags

@@ -129,7 +129,7 @@ struct KubeconfigFile {
 
   /// The first file that `$KUBECONFIG` lists, else `~/.kube/config`.
   static func users() throws -> KubeconfigFile {
-    let listed = (Machine.environmentValue("KUBECONFIG") ?? "").split(separator: ":")
+    let listed = (Machine.environmentValue("KUBECONFIG") ?? "").split(byte: ":")
     if let first = listed.first { return KubeconfigFile(path: String(first)) }
     guard let home = Machine.environmentValue("HOME"), !home.isEmpty else {
       throw UpFailure(
@@ -182,6 +182,6 @@ struct KubeconfigFile {
       return path
     }
     let link = try Files.linkTarget(path)
-    return link.hasPrefix("/") ? link : Files.folder(of: path) + "/" + link
+    return link.hasPrefix(bytes: "/") ? link : Files.folder(of: path) + "/" + link
   }
 }

@@ -62,8 +62,8 @@ struct ProcessTable: Hashable, Sendable {
     program = value["program"]?.string
     for element in value["processes"]?.array ?? [] {
       let arguments = (element["arguments"]?.array ?? []).compactMap(\.string)
-      guard let name = element["name"]?.string, !name.isEmpty, !name.contains("/"),
-        arguments.first?.hasPrefix("/") == true
+      guard let name = element["name"]?.string, !name.isEmpty, !name.contains(byte: "/"),
+        arguments.first?.hasPrefix(bytes: "/") == true
       else { throw .invalid(field: "processes") }
       rows.append(
         Row(

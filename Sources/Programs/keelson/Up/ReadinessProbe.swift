@@ -14,7 +14,7 @@ enum Readiness: Hashable {
   var text: String {
     switch self {
     case .ready: "ready"
-    case .notReady(let text): "not ready: \(text.split(separator: "\n").joined(separator: "; "))"
+    case .notReady(let text): "not ready: \(text.split(byte: "\n").joined(separator: "; "))"
     case .unreachable(let reason): "not serving: \(reason)"
     }
   }

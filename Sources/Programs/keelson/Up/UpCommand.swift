@@ -110,8 +110,8 @@ private func recordSupervisor(of folder: ClusterFolder, _ values: FlagValues) th
 private func hints(_ plan: ClusterPlan, _ folder: ClusterFolder) throws -> String {
   let place =
     try folder == ClusterFolder(ClusterFolder.defaultPath)
-    ? "" : "KEELSON_DIR=\(shellWord(folder.path)) "
-  let program = place + shellWord(try ownName())
+    ? "" : "KEELSON_DIR=\(folder.path.shellWord) "
+  let program = try place + ownName().shellWord
   let workload =
     switch plan.nodeSettings.runtime {
     case .containers: "--image=nginx"
@@ -122,7 +122,7 @@ private func hints(_ plan: ClusterPlan, _ folder: ClusterFolder) throws -> Strin
   return """
 
     Try:
-      export KUBECONFIG=\(shellWord(folder.kubeconfig))
+      export KUBECONFIG=\(folder.kubeconfig.shellWord)
       kubectl get nodes
       kubectl create deployment web --replicas=3 \(workload)
       kubectl get pods -o wide
@@ -135,17 +135,11 @@ private func hints(_ plan: ClusterPlan, _ folder: ClusterFolder) throws -> Strin
       \(program) down
     or with etcd's own client (package etcd-client):
       ETCDCTL_API=3 etcdctl --endpoints \(plan.endpoints.joined(separator: ",")) \\
-        --cacert \(shellWord(plan.trusted(.storeClients, in: folder))) \\
-        --cert \(shellWord(folder.certificate("clients/root"))) \\
-        --key \(shellWord(folder.key("clients/root"))) \\
+        --cacert \(plan.trusted(.storeClients, in: folder).shellWord) \\
+        --cert \(folder.certificate("clients/root").shellWord) \\
+        --key \(folder.key("clients/root").shellWord) \\
         get /nodes/ --prefix --keys-only
     """
-}
-
-/// Quotes a text where a shell would not take it as one word, letter for letter.
-func shellWord(_ text: String) -> String {
-  let isPlain = text.allSatisfy { $0.isLetter || $0.isNumber || "/._-+,:@".contains($0) }
-  return isPlain && !text.isEmpty ? text : "'" + text.replacing("'", with: #"'\''"#) + "'"
 }
 
 /// How a shell in this folder finds the running program.

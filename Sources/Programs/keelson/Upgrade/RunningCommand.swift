@@ -21,7 +21,7 @@ struct RunningCommand {
     do {
       file = try Files.status("/proc/\(process.pid)/exe")
       let words = try Files.read("/proc/\(process.pid)/cmdline").text
-      arguments = words.split(separator: "\0", omittingEmptySubsequences: false).dropFirst()
+      arguments = words.split(byte: "\0", omittingEmptySubsequences: false).dropFirst()
         .dropLast().map(String.init)
     } catch {
       if error == .notFound || error == .noProcess { return nil }

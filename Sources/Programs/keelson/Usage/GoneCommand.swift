@@ -45,8 +45,8 @@ extension GoneQuery {
     var parameters = ["labelSelector": values.text("selector")]
     if values.isGiven("limit") { parameters["limit"] = values.text("limit") }
     var name = try values.optionalOperand()
-    if name.contains("/") {
-      let words = name.split(separator: "/").map(String.init)
+    if name.contains(byte: "/") {
+      let words = name.split(byte: "/").map(String.init)
       guard words.count == 2 else { throw BadFlag("expected KIND/NAME, not \"\(name)\"") }
       // A custom kind is given by its own name, since its definition may be gone too.
       let kind = ResourceTable.kubernetes.resource(named: words[0])?.kind.name ?? words[0]

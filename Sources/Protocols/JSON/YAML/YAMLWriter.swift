@@ -73,7 +73,7 @@ extension ByteBuffer {
   }
 
   private mutating func writeYAML(block text: String, level: Int) {
-    var lines = text.split(separator: "\n", omittingEmptySubsequences: false)
+    var lines = text.split(byte: "\n", omittingEmptySubsequences: false)
     write("|")
     if lines.last?.isEmpty == true {
       lines.removeLast()
@@ -137,7 +137,7 @@ extension String {
     // A line of spaces alone, or a first line that begins with them, needs more care than it is
     // worth.
     return !hasPrefix(" ") && !utf8.contains { $0 < 0x20 && $0 != 0x0A || $0 >= 0x7F }
-      && !split(separator: "\n", omittingEmptySubsequences: true).contains {
+      && !split(byte: "\n", omittingEmptySubsequences: true).contains {
         $0.utf8.allSatisfy { $0 == 0x20 } || $0.hasSuffix(" ")
       }
   }

@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 import Planning
@@ -62,7 +63,7 @@ enum EndState {
           + taints.compactMap { $0["key"]?.string }.map { " \($0)" }.joined() + ending(node))
     }
     for pod in running.compactMap(view.object(uid:)) {
-      lines.append("container of \(whose(pod, view).replacing("of ", with: ""))")
+      lines.append("container of \(whose(pod, view).replacing(bytes: "of ", with: ""))")
     }
     return lines.sorted()
   }

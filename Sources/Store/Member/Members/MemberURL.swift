@@ -1,3 +1,4 @@
+import Base
 public import EtcdAPI
 
 /// Where a member listens or is reached: `http://host:port` or `https://host:port`.
@@ -17,7 +18,7 @@ public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible
     }
     var authority = trimmed.dropFirst(scheme.prefix.count)
     while authority.last == " " { authority = authority.dropLast() }
-    if authority.contains("/") {
+    if authority.contains(byte: "/") {
       throw MemberURLError(text: String(trimmed), fault: .path)
     }
     guard let colon = authority.lastIndex(of: ":"), colon != authority.startIndex,

@@ -45,7 +45,7 @@ public struct BackupRestore {
   public init(_ values: FlagValues) {
     self.values = values
     var folder = StoreConfiguration.dataDirectory(values)
-    while folder.count > 1, folder.hasSuffix("/") { folder.removeLast() }
+    while folder.count > 1, folder.hasSuffix(bytes: "/") { folder.removeLast() }
     self.folder = folder
   }
 

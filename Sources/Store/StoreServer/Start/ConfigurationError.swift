@@ -1,3 +1,4 @@
+import Base
 public import Member
 
 /// Why a member cannot be started with what it was told.
@@ -50,7 +51,7 @@ extension MemberURL {
   /// Reads a list as flags hold it, with commas between; sorted by text, as etcd sorts it.
   static func list(_ text: String) throws(ConfigurationError) -> [MemberURL] {
     var urls: [MemberURL] = []
-    for part in text.split(separator: ",", omittingEmptySubsequences: false) {
+    for part in text.split(byte: ",", omittingEmptySubsequences: false) {
       urls.append(try MemberURL(flag: String(part)))
     }
     return urls.sorted()

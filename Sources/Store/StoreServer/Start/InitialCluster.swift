@@ -25,7 +25,7 @@ public struct InitialCluster: Hashable, Sendable {
   public init(parsing text: String, token: String) throws(ConfigurationError) {
     var urls: [String: [MemberURL]] = [:]
     var seen: Set<String> = []
-    for part in text.split(separator: ",") {
+    for part in text.split(byte: ",") {
       guard let equals = part.firstIndex(of: "=") else {
         throw .malformedInitialCluster(String(part))
       }

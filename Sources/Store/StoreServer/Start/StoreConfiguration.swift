@@ -195,7 +195,7 @@ extension StoreConfiguration {
     (heartbeatInterval, electionTicks) = try Self.timing(values)
     clientTLS = try Self.tls(values, prefix: "", urls: listenClientURLs)
     peerTLS = try Self.tls(values, prefix: "peer-", urls: listenPeerURLs + local.peerURLs)
-    allowedPeerNames = values.text("peer-cert-allowed-cn").split(separator: ",").map(String.init)
+    allowedPeerNames = values.text("peer-cert-allowed-cn").split(byte: ",").map(String.init)
     nodeTLS = try Self.nodeTLS(values, urls: listenNodeURLs)
 
     let quota = values.integer("quota-backend-bytes")
@@ -243,7 +243,7 @@ extension StoreConfiguration {
     for url in urls where url.host != "localhost" {
       let isAddress =
         url.host.contains(":")
-        || url.host.split(separator: ".", omittingEmptySubsequences: false)
+        || url.host.split(byte: ".", omittingEmptySubsequences: false)
           .compactMap { UInt8($0) }.count == 4
       guard isAddress else { throw .expectedAddressToBind(url.text) }
     }

@@ -1,3 +1,4 @@
+import Base
 public import JSON
 
 /// The profiles of one scheduler, as a KubeSchedulerConfiguration gives them.
@@ -49,7 +50,7 @@ public struct SchedulerConfiguration: Sendable {
     profiles = [:]
     for field in listed.isEmpty ? [ConfigurationField([:], path: "profiles")] : listed {
       let name = try field["schedulerName"].text() ?? Scheduler.schedulerName
-      guard !name.isEmpty, !name.contains("/") else {
+      guard !name.isEmpty, !name.contains(byte: "/") else {
         throw field["schedulerName"].problem("expected a name without a slash")
       }
       guard profiles[name] == nil else { throw field.problem("a second profile is named \(name)") }

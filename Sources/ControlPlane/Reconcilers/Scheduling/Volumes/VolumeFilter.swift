@@ -1,3 +1,4 @@
+import Base
 import Objects
 import Planning
 
@@ -81,7 +82,7 @@ extension PersistentVolume {
     return Self.zoneLabels.allSatisfy { names in
       guard let listed = labels[names[0]] ?? labels[names[1]] else { return true }
       guard let own = node.labels[names[0]] ?? node.labels[names[1]] else { return false }
-      return listed.split(separator: "_").contains(own[...])
+      return listed.split(byte: "_").contains(own[...])
     }
   }
 }

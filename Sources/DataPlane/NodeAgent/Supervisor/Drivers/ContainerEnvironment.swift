@@ -11,12 +11,8 @@ struct ContainerEnvironment {
 
   /// `assignments` as a process has them: `NAME=value` each.
   init(_ assignments: [String]) {
-    variables = assignments.compactMap { assignment in
-      guard let equals = assignment.firstIndex(of: "=") else { return nil }
-      let name = String(assignment[..<equals])
-      guard Self.inherited.contains(name) else { return nil }
-      return EnvironmentVariable(name, String(assignment[assignment.index(after: equals)...]))
-    }
+    variables = assignments.compactMap(EnvironmentVariable.init(assignment:))
+      .filter { Self.inherited.contains($0.name) }
     if !variables.contains(where: { $0.name == "PATH" }) {
       variables.append(EnvironmentVariable("PATH", Self.searchPathDefault))
     }

@@ -45,7 +45,7 @@ struct ProcessSweep {
     for file in groupFiles {
       do {
         let text = try Files.read(file).text
-        members.formUnion(text.split(separator: "\n").compactMap { Int32($0) })
+        members.formUnion(text.split(byte: "\n").compactMap { Int32($0) })
       } catch {
         // The group was never made, or is gone with its last member.
         continue

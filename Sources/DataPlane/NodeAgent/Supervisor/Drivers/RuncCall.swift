@@ -116,7 +116,7 @@ final class RuncCall {
 
   private func lastError() -> String? {
     do {
-      for line in try Files.read(path + "/log").text.split(separator: "\n").reversed() {
+      for line in try Files.read(path + "/log").text.split(byte: "\n").reversed() {
         let entry = try JSONValue(parsing: Bytes(String(line)))
         if entry["level"]?.string == "error" { return entry["msg"]?.string }
       }

@@ -1,3 +1,4 @@
+import Base
 import Linux
 
 extension Signal {
@@ -5,7 +6,7 @@ extension Signal {
   private static let names = """
     HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT STOP \
     TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS
-    """.split(separator: " ")
+    """.split(byte: " ")
   private static let otherNames: [Substring: Int] = [
     "IOT": 6, "CLD": 17, "POLL": 29, "RTMIN": 34, "RTMAX": 64,
   ]

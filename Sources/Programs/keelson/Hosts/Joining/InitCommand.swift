@@ -32,7 +32,7 @@ extension Command {
         try await IngressWish(values)?.fulfil(
           in: StoreAccess(plan: plan, folder: folder, loop: loop), steps: steps)
         steps.heading("Up after \(seconds(steps.elapsed)) s. For your own kubectl:")
-        say("  export KUBECONFIG=\(shellWord(folder.kubeconfig))")
+        say("  export KUBECONFIG=\(folder.kubeconfig.shellWord)")
         let tokens = Tokens(plan: plan, folder: folder, loop: loop)
         say("\nA node joins by this, within 24 hours:")
         say("  " + (try await tokens.joinCommand(roles: .node)))

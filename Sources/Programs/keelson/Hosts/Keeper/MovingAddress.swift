@@ -96,7 +96,7 @@ final class MovingAddress {
   }
 
   private func receive(_ datagram: Bytes) {
-    let words = key.open(datagram, context: Self.context)?.text.split(separator: " ") ?? []
+    let words = key.open(datagram, context: Self.context)?.text.split(byte: " ") ?? []
     guard words.count == 2, let holder = IPv4Address(String(words[0])) else { return }
     step { $0.hear(.init(holder: holder, isReady: words[1] == "ready"), now: Machine.now()) }
   }

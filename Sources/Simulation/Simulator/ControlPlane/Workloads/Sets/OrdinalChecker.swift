@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 import Planning
@@ -51,6 +52,6 @@ struct OrdinalChecker: HistoryChecker {
   }
 
   private static func ordinal(of object: StoredObject) -> Int64 {
-    object.meta.name.split(separator: "-").last.flatMap { Int64($0) } ?? -1
+    object.meta.name.split(byte: "-").last.flatMap { Int64($0) } ?? -1
   }
 }

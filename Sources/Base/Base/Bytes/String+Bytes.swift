@@ -1,0 +1,101 @@
+// The standard library works on grapheme clusters and canonical equivalence: a combining mark hides
+// the "/" before it, and the Kelvin sign equals "K". Kernels, shells and Kubernetes work on bytes.
+
+extension StringProtocol where SubSequence == Substring {
+  /// Splits at each occurrence of an ASCII character.
+  public func split(
+    byte separator: Unicode.Scalar, maxSplits: Int = .max, omittingEmptySubsequences: Bool = true
+  ) -> [Substring] {
+    self[...].utf8.split(
+      separator: UInt8(ascii: separator), maxSplits: maxSplits,
+      omittingEmptySubsequences: omittingEmptySubsequences
+    ).map(Substring.init)
+  }
+
+  /// The parts before and after the first occurrence of an ASCII character, or nil if it is absent.
+  public func split(atFirst separator: Unicode.Scalar) -> (before: Substring, after: Substring)? {
+    self[...].utf8.firstIndex(of: UInt8(ascii: separator)).map(parts(around:))
+  }
+
+  /// The parts before and after the last occurrence of an ASCII character, or nil if it is absent.
+  public func split(atLast separator: Unicode.Scalar) -> (before: Substring, after: Substring)? {
+    self[...].utf8.lastIndex(of: UInt8(ascii: separator)).map(parts(around:))
+  }
+
+  private func parts(around index: String.Index) -> (before: Substring, after: Substring) {
+    let bytes = self[...].utf8
+    return (Substring(bytes[..<index]), Substring(bytes[bytes.index(after: index)...]))
+  }
+
+  /// Whether an ASCII character occurs in the string.
+  public func contains(byte: Unicode.Scalar) -> Bool { self[...].utf8.contains(UInt8(ascii: byte)) }
+
+  /// Whether the bytes of `part` occur in the string.
+  public func contains(bytes part: String) -> Bool {
+    part.isEmpty || self[...].utf8.firstRange(of: part.utf8) != nil
+  }
+
+  /// Whether the string starts with the bytes of `prefix`.
+  public func hasPrefix(bytes prefix: String) -> Bool { self[...].utf8.starts(with: prefix.utf8) }
+
+  /// Whether the string ends with the bytes of `suffix`.
+  public func hasSuffix(bytes suffix: String) -> Bool {
+    self[...].utf8.reversed().starts(with: suffix.utf8.reversed())
+  }
+
+  /// The rest after the bytes of `prefix`, or nil if the string does not start with them.
+  public func removingPrefix(_ prefix: String) -> String? {
+    guard hasPrefix(bytes: prefix) else { return nil }
+    return String(Substring(self[...].utf8.dropFirst(prefix.utf8.count)))
+  }
+
+  /// The rest before the bytes of `suffix`, or nil if the string does not end with them.
+  public func removingSuffix(_ suffix: String) -> String? {
+    guard hasSuffix(bytes: suffix) else { return nil }
+    return String(Substring(self[...].utf8.dropLast(suffix.utf8.count)))
+  }
+
+  /// Replaces each occurrence of the bytes of `target`.
+  public func replacing(bytes target: String, with replacement: String) -> String {
+    String(decoding: Array(utf8).replacing(target.utf8, with: replacement.utf8), as: UTF8.self)
+  }
+}
+
+extension String {
+  /// The string as one word of a POSIX shell, quoted if necessary.
+  public var shellWord: String {
+    let isPlain = unicodeScalars.allSatisfy {
+      switch $0 {
+      case "a"..."z", "A"..."Z", "0"..."9": true
+      default: "/._-+,:@".unicodeScalars.contains($0)
+      }
+    }
+    return isPlain && !isEmpty ? self : "'" + replacing(bytes: "'", with: #"'\''"#) + "'"
+  }
+}
+
+extension Sequence<String> {
+  /// Whether an element has the same bytes as `string`.
+  public func contains(exactly string: String) -> Bool { contains { $0.hasBytes(of: string) } }
+}
+
+/// A string that is compared and ordered by its bytes, for use in sets and as a dictionary key.
+public struct ExactString: Hashable, Comparable, Sendable {
+  public let string: String
+
+  public init(_ string: String) { self.string = string }
+
+  public static func == (left: Self, right: Self) -> Bool { left.string.hasBytes(of: right.string) }
+
+  public static func < (left: Self, right: Self) -> Bool {
+    left.string.utf8.lexicographicallyPrecedes(right.string.utf8)
+  }
+
+  public func hash(into hasher: inout Hasher) {
+    // The hash of `String` would let a client make any number of equivalent spellings collide.
+    var contiguous = string
+    // Safety: the buffer does not leave the closure.
+    contiguous.withUTF8 { unsafe hasher.combine(bytes: UnsafeRawBufferPointer($0)) }
+    hasher.combine(UInt8.max)
+  }
+}
