@@ -59,15 +59,17 @@ public struct AuditPolicy: Hashable, Sendable {
   }
 
   private static func matches(_ rule: Rule, _ user: UserInfo, _ asked: AccessAttributes) -> Bool {
-    guard rule.users.isEmpty || rule.users.contains(user.name),
-      rule.groups.isEmpty || rule.groups.contains(where: user.groups.contains),
+    guard rule.users.isEmpty || rule.users.contains(exactly: user.name),
+      rule.groups.isEmpty || rule.groups.contains(where: user.groups.contains(exactly:)),
       rule.verbs.isEmpty || rule.verbs.contains(asked.verb)
     else { return false }
     switch asked.target {
     case .path(let path):
       guard rule.namespaces.isEmpty, rule.resources.isEmpty else { return false }
       return rule.paths.isEmpty
-        || rule.paths.contains { $0.hasSuffix("*") ? path.hasPrefix($0.dropLast()) : path == $0 }
+        || rule.paths.contains {
+          $0.removingSuffix("*").map(path.hasPrefix(bytes:)) ?? path.hasBytes(of: $0)
+        }
     case .resource(let resource):
       return rule.paths.isEmpty
         && (rule.namespaces.isEmpty || rule.namespaces.contains(resource.namespace))
@@ -77,7 +79,7 @@ public struct AuditPolicy: Hashable, Sendable {
 
   private static func matches(_ rule: Resources, _ asked: AccessAttributes.Resource) -> Bool {
     guard rule.group == "*" || rule.group == asked.group,
-      rule.names.isEmpty || rule.names.contains(asked.name)
+      rule.names.isEmpty || rule.names.contains(exactly: asked.name)
     else { return false }
     var spellings = ["*", asked.qualifiedPlural, "\(asked.plural)/*"]
     if !asked.subresource.isEmpty { spellings.append("*/\(asked.subresource)") }

@@ -38,8 +38,8 @@ public struct OIDCSettings: Hashable, Sendable {
 
   /// Judges the claims of a token whose signature is good (OpenID Connect Core 1.0 §3.1.3.7).
   func user(of claims: JSONValue, now: WallTime) throws(Refusal) -> UserInfo {
-    guard claims["iss"]?.string == issuer else { throw Refusal("the token is another issuer's") }
-    guard Self.texts(claims["aud"])?.contains(clientID) == true else {
+    guard claims["iss"] == .string(issuer) else { throw Refusal("the token is another issuer's") }
+    guard Self.texts(claims["aud"])?.contains(exactly: clientID) == true else {
       throw Refusal("expected audience \(GoText.quoted(clientID))")
     }
     let seconds = Double(now.milliseconds) / 1000
@@ -49,7 +49,7 @@ public struct OIDCSettings: Hashable, Sendable {
     if let start = Self.seconds(claims["nbf"]), seconds + Self.leewaySeconds < start {
       throw Refusal("token is not valid yet")
     }
-    for (name, wanted) in requiredClaims.sorted(by: <) where claims[name]?.string != wanted {
+    for (name, wanted) in requiredClaims.sorted(by: <) where claims[name] != .string(wanted) {
       throw Refusal("required claim \(name) is missing or has another value")
     }
     guard let name = claims[usernameClaim]?.string, !name.isEmpty else {

@@ -22,7 +22,7 @@ enum TokenAuthentication {
     }
     guard case .user(let user, _) = outcome else { return outcome }
     // Such a token names none of the cluster's audiences, and is for the API servers alone.
-    let common = audiences.filter(serving.settings.audiences.contains)
+    let common = audiences.filter(serving.settings.audiences.contains(exactly:))
     return common.isEmpty ? .refused() : .user(user, audiences: common)
   }
 
@@ -55,8 +55,8 @@ enum TokenAuthentication {
       }
     }
     let now = serving.now.milliseconds / 1000
-    let common = audiences.filter(claims.audiences.contains)
-    guard claims.issuer == serving.settings.issuer else { return .refused() }
+    let common = audiences.filter(claims.audiences.contains(exactly:))
+    guard claims.issuer.hasBytes(of: serving.settings.issuer) else { return .refused() }
     guard !common.isEmpty else {
       return .refused(
         reason: "token audiences \(quoted(claims.audiences)) is invalid for the target audiences "

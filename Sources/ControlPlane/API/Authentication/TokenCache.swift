@@ -11,20 +11,20 @@ struct TokenCache: Sendable {
     let until: Instant
   }
 
-  private var known: [String: Known] = [:]
+  private var known: [ExactString: Known] = [:]
   /// Oldest first: entries end in the order in which they came.
   private var order = Deque<(token: String, until: Instant)>()
 
   var count: Int { known.count }
 
-  subscript(token: String) -> ServiceAccountClaims? { known[token]?.claims }
+  subscript(token: String) -> ServiceAccountClaims? { known[ExactString(token)]?.claims }
 
   /// A token whose signature is good. Claims that are not a service account's are kept out.
   mutating func put(_ token: String, claims bytes: Bytes, now: Instant) {
-    guard let claims = ServiceAccountClaims(bytes), known[token] == nil else { return }
+    guard let claims = ServiceAccountClaims(bytes), known[ExactString(token)] == nil else { return }
     if known.count == Self.countMax { removeFirst() }
     let until = now + Self.lifetime
-    known[token] = Known(claims: claims, until: until)
+    known[ExactString(token)] = Known(claims: claims, until: until)
     order.append((token, until))
   }
 
@@ -35,6 +35,6 @@ struct TokenCache: Sendable {
   }
 
   private mutating func removeFirst() {
-    if let first = order.popFirst() { known[first.token] = nil }
+    if let first = order.popFirst() { known[ExactString(first.token)] = nil }
   }
 }

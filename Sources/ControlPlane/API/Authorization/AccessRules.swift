@@ -12,10 +12,10 @@ struct AccessRules: Sendable {
   /// Of RoleBindings, by namespace.
   private var grants: [String: [Subject: [Grant]]] = [:]
 
-  /// Whom a binding names; a service account is the user that its tokens speak for.
+  /// The subject of a binding. A service account counts as a user.
   private enum Subject: Hashable {
-    case user(String)
-    case group(String)
+    case user(ExactString)
+    case group(ExactString)
   }
 
   private struct Grant: Hashable {
@@ -71,7 +71,8 @@ struct AccessRules: Sendable {
 
   /// In the order of the bindings' names, each once.
   private static func insert(_ grant: Grant, into list: inout [Grant]) {
-    let place = list.firstIndex { $0.binding.name >= grant.binding.name } ?? list.count
+    let name = ExactString(grant.binding.name)
+    let place = list.firstIndex { ExactString($0.binding.name) >= name } ?? list.count
     if place < list.count, list[place].binding == grant.binding { return }
     list.insert(grant, at: place)
   }
@@ -82,14 +83,14 @@ struct AccessRules: Sendable {
     (binding["subjects"]?.array ?? []).compactMap { subject in
       let name = subject["name"]?.string ?? ""
       switch subject["kind"]?.string {
-      case "User": return (.user(name), "User \(GoText.quoted(name))")
-      case "Group": return (.group(name), "Group \(GoText.quoted(name))")
+      case "User": return (.user(ExactString(name)), "User \(GoText.quoted(name))")
+      case "Group": return (.group(ExactString(name)), "Group \(GoText.quoted(name))")
       case "ServiceAccount":
         let place = subject["namespace"]?.string ?? ""
         let home = place.isEmpty ? namespace : place
         guard !home.isEmpty else { return nil }
         return (
-          .user(UserInfo.serviceAccountName(home, name)),
+          .user(ExactString(UserInfo.serviceAccountName(home, name))),
           "ServiceAccount \(GoText.quoted("\(name)/\(home)"))"
         )
       default: return nil
@@ -139,7 +140,8 @@ struct AccessRules: Sendable {
   private func visit(
     _ user: UserInfo, in namespace: String, _ body: (Grant, [PolicyRule]) -> Bool
   ) {
-    let subjects = [Subject.user(user.name)] + user.groups.map(Subject.group)
+    let subjects =
+      [Subject.user(ExactString(user.name))] + user.groups.map { Subject.group(ExactString($0)) }
     for table in [clusterGrants, namespace.isEmpty ? nil : grants[namespace]] {
       guard let table else { continue }
       for subject in subjects {

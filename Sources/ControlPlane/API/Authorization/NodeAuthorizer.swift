@@ -1,3 +1,4 @@
+import Base
 import JSON
 import Objects
 import Planning
@@ -221,9 +222,9 @@ enum VolumeSecrets {
 extension UserInfo {
   /// The node that the user speaks for (auth/nodeidentifier); nil for everybody else.
   var node: String? {
-    let prefix = "system:node:"
-    guard name.hasPrefix(prefix), groups.contains("system:nodes") else { return nil }
-    let node = String(name.dropFirst(prefix.count))
+    guard groups.contains("system:nodes"), let node = name.removingPrefix("system:node:") else {
+      return nil
+    }
     return node.isEmpty ? nil : node
   }
 }

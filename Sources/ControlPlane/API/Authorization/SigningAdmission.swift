@@ -29,7 +29,9 @@ struct SigningAdmission {
       guard request.names()?.organizations.contains("system:masters") == true else { return nil }
       return "use of \(request.signerName) signer with system:masters group is not allowed"
     case .nodeClient, .nodeServing:
-      guard user.node != nil, request.names()?.commonName != user.name else { return nil }
+      guard user.node != nil, request.names()?.commonName.hasBytes(of: user.name) != true else {
+        return nil
+      }
       return "can only create a node CSR with CN=\(user.name)"
     case nil: return nil
     }

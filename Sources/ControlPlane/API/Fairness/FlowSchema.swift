@@ -96,8 +96,9 @@ final class FlowSchema: Sendable {
   }
 
   private static func names(_ rule: Rule, _ user: UserInfo) -> Bool {
-    rule.groups.contains { $0 == "*" || user.groups.contains($0) } || has(rule.users, user.name)
-      || rule.userPrefixes.contains { user.name.hasPrefix($0) }
+    rule.groups.contains { $0 == "*" || user.groups.contains(exactly: $0) }
+      || has(rule.users, user.name)
+      || rule.userPrefixes.contains { user.name.hasPrefix(bytes: $0) }
   }
 
   private static func covers(_ rule: Rule, _ info: RequestInfo) -> Bool {
@@ -121,6 +122,6 @@ final class FlowSchema: Sendable {
   }
 
   private static func has(_ list: [String], _ word: String) -> Bool {
-    list.contains { $0 == "*" || $0 == word }
+    list.contains { $0 == "*" || $0.hasBytes(of: word) }
   }
 }

@@ -1,3 +1,4 @@
+import Base
 import Definitions
 import JSON
 import Objects
@@ -83,7 +84,7 @@ struct FieldSelector: Hashable, Sendable {
     return terms.allSatisfy { term in
       guard case .custom(let path) = term.field else { return true }
       let own = path.value(in: json).flatMap { $0.isNull ? nil : $0.string ?? $0.text() } ?? ""
-      return (own == term.value) == term.isEqual
+      return own.hasBytes(of: term.value) == term.isEqual
     }
   }
 
@@ -99,7 +100,7 @@ struct FieldSelector: Hashable, Sendable {
       case .place(let place): own = value(place)
       case .custom: return true
       }
-      return (own == term.value) == term.isEqual
+      return own.hasBytes(of: term.value) == term.isEqual
     }
   }
 

@@ -63,7 +63,7 @@ extension Validator {
     switch type {
     case "Exact", "Prefix":
       if !text.hasPrefix(bytes: "/") { invalid("path", text, "must be an absolute path") }
-      for part in ["//", "/./", "/../", "%2f", "%2F"] where text.contains(part) {
+      for part in ["//", "/./", "/../", "%2f", "%2F"] where text.contains(bytes: part) {
         invalid("path", text, "must not contain '\(part)'")
       }
       for end in ["/..", "/."] where text.hasSuffix(bytes: end) {

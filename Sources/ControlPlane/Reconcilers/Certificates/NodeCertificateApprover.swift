@@ -29,7 +29,7 @@ public struct NodeCertificateApprover: Reconciler {
     guard Self.awaitsApproval(request), let names = request.names(),
       SignerPolicy.objection(of: .nodeClient, to: names, usages: request.usages) == nil
     else { return .nothing }
-    let isRenewal = request.spec["username"]?.string == names.commonName
+    let isRenewal = request.spec["username"] == .string(names.commonName)
     let own = isRenewal ? Self.grant(of: "selfnodeclient", to: request, in: view) : nil
     guard let grant = own ?? Self.grant(of: "nodeclient", to: request, in: view) else {
       return .nothing

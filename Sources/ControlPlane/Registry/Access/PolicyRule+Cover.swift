@@ -29,17 +29,17 @@ extension PolicyRule {
     }
     return Self.all(rule.groups, in: groups)
       && (resources.contains("*") || rule.resources.allSatisfy(hasResource))
-      && (names.isEmpty || !rule.names.isEmpty && rule.names.allSatisfy(names.contains))
+      && (names.isEmpty || !rule.names.isEmpty && rule.names.allSatisfy(names.contains(exactly:)))
   }
 
   private static func all(_ texts: [String], in list: [String]) -> Bool {
-    list.contains("*") || texts.allSatisfy(list.contains)
+    list.contains("*") || texts.allSatisfy(list.contains(exactly:))
   }
 
   private func hasResource(_ text: String) -> Bool {
-    if resources.contains(text) { return true }
+    if resources.contains(exactly: text) { return true }
     guard let slash = text.utf8.lastIndex(of: UInt8(ascii: "/")) else { return false }
-    return resources.contains("*\(text[slash...])")
+    return resources.contains(exactly: "*\(text[slash...])")
   }
 
   /// Nil where there are too many.

@@ -1,3 +1,4 @@
+import Base
 public import JSON
 import Objects
 
@@ -66,24 +67,24 @@ public struct PolicyRule: Hashable, Sendable {
     case .path(let path): return paths.contains { Self.path($0, covers: path) }
     case .resource(let resource):
       return Self.has(resource.group, groups)
-        && (names.isEmpty || names.contains(resource.name))
+        && (names.isEmpty || names.contains(exactly: resource.name))
         && Self.has(resource.plural, resource.subresource, resources)
     }
   }
 
   private static func has(_ text: String, _ list: [String]) -> Bool {
-    list.contains { $0 == text || $0 == "*" }
+    list.contains { $0.hasBytes(of: text) || $0 == "*" }
   }
 
   private static func has(_ plural: String, _ subresource: String, _ list: [String]) -> Bool {
     if subresource.isEmpty { return has(plural, list) }
     let qualified = "\(plural)/\(subresource)"
-    return list.contains { $0 == "*" || $0 == qualified || $0 == "*/\(subresource)" }
+    return has(qualified, list) || list.contains(exactly: "*/\(subresource)")
   }
 
   /// A star at the end stands for every rest.
   static func path(_ pattern: String, covers path: String) -> Bool {
-    if pattern == "*" || pattern == path { return true }
+    if pattern == "*" || pattern.hasBytes(of: path) { return true }
     guard pattern.utf8.last == UInt8(ascii: "*") else { return false }
     return path.utf8.starts(with: pattern.utf8.dropLast())
   }

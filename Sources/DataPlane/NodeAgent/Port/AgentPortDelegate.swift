@@ -25,7 +25,7 @@ extension AgentPortDelegate {
 
 extension AgentPortConfiguration {
   func admits(_ peer: HTTPPeer) -> Bool {
-    (peer.identity?.commonName).map(clients.contains) ?? false
+    (peer.identity?.commonName).map(clients.contains(exactly:)) ?? false
   }
 }
 
