@@ -214,4 +214,24 @@ struct NodeRestriction {
         "node requested token bound to a pod scheduled on a different node")
     }
   }
+
+  /// Throws 403 unless a volume of the token's pod uses each requested audience, or `isGranted`
+  /// allows it. A volume that names no audience uses `defaults`.
+  func check(
+    audiencesOf claims: ServiceAccountClaims, defaults: [String], isGranted: (String) -> Bool
+  ) throws(APIStatus) {
+    guard case .pod(let bound)? = claims.bound else { return }
+    let pod = view[ObjectKey(.pod, namespace: claims.namespace, name: bound.name)]
+    let volumes = pod?.json["spec"]?["volumes"]?.array ?? []
+    let sources = volumes.flatMap { $0["projected"]?["sources"]?.array ?? [] }
+    let tokens = sources.compactMap { $0["serviceAccountToken"] }
+    let named = tokens.map { $0["audience"]?.string ?? "" }
+    let used = Set(named.flatMap { $0.isEmpty ? defaults : [$0] }.map(ExactString.init))
+    for audience in claims.audiences
+    where !used.contains(ExactString(audience)) && !isGranted(audience) {
+      throw refusal(
+        .serviceAccount, claims.account.name,
+        "no volume of the pod uses a token with the audience \(GoText.quoted(audience))")
+    }
+  }
 }

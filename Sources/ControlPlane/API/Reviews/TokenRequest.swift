@@ -2,6 +2,7 @@ import Base
 import JSON
 import Objects
 import Planning
+import Registry
 
 /// A token for a service account (authentication/v1 TokenRequest, `serviceaccounts/token`): asked
 /// twice, before and after the shell has signed it.
@@ -39,8 +40,16 @@ enum TokenRequest {
       account: .init(account))
     let reference = spec["boundObjectRef"]?.object
     if let reference { try bind(&claims, to: reference, serving.view) }
-    try NodeRestriction(exchange.user, serving)?
-      .check(claims, boundTo: reference?["uid"]?.string ?? "")
+    if let user = exchange.user, let restriction = NodeRestriction(user, serving) {
+      try restriction.check(claims, boundTo: reference?["uid"]?.string ?? "")
+      try restriction.check(audiencesOf: claims, defaults: serving.settings.audiences) { audience in
+        let resource = AccessAttributes.Resource(
+          plural: audience, namespace: asked.namespace, name: asked.name)
+        let attributes = AccessAttributes(
+          verb: "request-serviceaccounts-token-audience", .resource(resource))
+        return serving.access.reason(user, may: attributes) != nil
+      }
+    }
     return .ask(.sign(claims: claims.bytes))
   }
 
