@@ -1,6 +1,7 @@
 import JSON
 import Objects
 import Planning
+import Registry
 
 /// The value that tells a node of a pod. Beside the pod's metadata and spec it holds what the node
 /// needs of objects that it may not read:
@@ -8,6 +9,7 @@ import Planning
 ///     node            the Node's labels, for a pod that chooses its nodes
 ///     services        the Services that its variables name
 ///     runtimeHandler  the handler of its RuntimeClass
+///     podSecurity     the level that its namespace enforces, which rules out a host process
 ///     claims          by claim: the volume that it is bound to, or why it cannot be used
 ///
 /// Each of these stays as it is once it is known, since containers may have begun with it.
@@ -45,6 +47,7 @@ struct DesiredPod {
     value["node"] = told == nil ? nodeLabels() : told?["node"]
     value["services"] = told == nil ? services : told?["services"]
     value["runtimeHandler"] = told?["runtimeHandler"] ?? runtimeHandler()
+    value["podSecurity"] = told == nil ? podSecurityLevel() : told?["podSecurity"]
     value["claims"] = claims(told: told?["claims"]?.object ?? JSONObject())
     // During an upgrade an older dispatcher removes it, and the two must not write in turns.
     if told == nil || told?["origin"] != nil { value["origin"] = origin(told: told?["origin"]) }
@@ -95,6 +98,12 @@ struct DesiredPod {
       return nil
     }
     return read(ObjectKey(.runtimeClass, name: name))?.json["handler"]
+  }
+
+  /// Admission cannot know whether the pod's node runs every pod as a host process.
+  private mutating func podSecurityLevel() -> JSONValue? {
+    read(ObjectKey(.namespace, name: pod.meta.namespace))?.enforcedPodSecurityLevel.map(
+      JSONValue.string)
   }
 
   /// Reads an object, and makes the write depend on its being so, or absent, in the store.

@@ -40,7 +40,7 @@ enum PodSecurity {
       return
     }
     func breach(of standard: SecurityStandard) -> String? {
-      let violations = standard.violations(of: pod).map(\.description)
+      let violations = standard.violations(of: pod, in: view).map(\.description)
       return violations.isEmpty
         ? nil : "PodSecurity \"\(standard)\": \(violations.joined(separator: ", "))"
     }
@@ -83,7 +83,7 @@ enum PodSecurity {
     let pods = view.objects(.pod, in: namespace)
     var names: [String: [String]] = [:]
     for pod in pods.prefix(checkedPodsMax) {
-      let reasons = standard.violations(of: .object(pod.json)).map(\.reason)
+      let reasons = standard.violations(of: .object(pod.json), in: view).map(\.reason)
       if !reasons.isEmpty {
         names[reasons.joined(separator: ", "), default: []].append(pod.meta.name)
       }

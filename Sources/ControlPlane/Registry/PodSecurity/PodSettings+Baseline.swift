@@ -10,7 +10,7 @@ extension PodSettings {
       appArmor, isRestricted && standard.isAtLeast(22) ? nil : capabilities, hostNamespaces,
       isRestricted ? nil : hostPaths, hostPorts, privileged, procMount, seLinux,
       !standard.isAtLeast(19) ? seccompAnnotations : isRestricted ? nil : seccomp, sysctls,
-      hostProcess,
+      hostProcess, processRuntime,
     ]
   }
 
@@ -172,5 +172,16 @@ extension PodSettings {
     mustNotSet(
       setters(of: "windowsOptions", "hostProcess") { $0 == true }.names,
       "securityContext.windowsOptions.hostProcess=true", reason: "hostProcess")
+  }
+
+  /// A request to run the pod's commands directly on the host, which only Keelson offers.
+  private var processRuntime: Violation? {
+    if runtimeHandler == "process" {
+      return Violation(
+        "host process", "pod must not use a RuntimeClass with the handler \"process\"")
+    }
+    return containers { $0["image"] == "none" }.map {
+      Violation("host process", "\($0) must not use the image \"none\"")
+    }
   }
 }

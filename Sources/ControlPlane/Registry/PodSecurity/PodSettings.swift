@@ -8,6 +8,8 @@ struct PodSettings {
   let annotations: [JSONObject.Member]
   /// The init containers come first, and the ephemeral containers last.
   let containers: [JSONValue]
+  /// The handler of the pod's RuntimeClass, or nil if it names none.
+  var runtimeHandler: String?
 
   struct Violation: CustomStringConvertible {
     let reason: String

@@ -1,6 +1,7 @@
 import Base
 import JSON
-import Objects
+public import Objects
+import Planning
 
 /// A level of the Pod Security Standards, as one release of Kubernetes defined it.
 struct SecurityStandard: Hashable, CustomStringConvertible {
@@ -16,10 +17,21 @@ struct SecurityStandard: Hashable, CustomStringConvertible {
   func isAtLeast(_ minor: Int) -> Bool { minorVersion ?? .max >= minor }
 
   /// Returns what a pod or a pod template does that the standard forbids, in Kubernetes' order.
-  func violations(of pod: JSONValue) -> [PodSettings.Violation] {
+  func violations(of pod: JSONValue, in view: ClusterView) -> [PodSettings.Violation] {
     guard level != .privileged else { return [] }
-    let pod = PodSettings(pod, under: self)
+    var pod = PodSettings(pod, under: self)
+    pod.runtimeHandler = pod.spec["runtimeClassName"]?.string.map { name in
+      view[ObjectKey(.runtimeClass, name: name)]?.json["handler"]?.string ?? name
+    }
     return (pod.baseline + (level == .restricted ? pod.restricted : [])).compactMap(\.self)
+  }
+}
+
+extension StoredObject {
+  /// The Pod Security level that this namespace enforces, or nil if it is `privileged`.
+  public var enforcedPodSecurityLevel: String? {
+    let level = SecurityLabels(json["metadata"]?["labels"]).enforce.level
+    return level == .privileged ? nil : level.rawValue
   }
 }
 

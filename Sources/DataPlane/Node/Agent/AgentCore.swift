@@ -32,6 +32,8 @@ public struct AgentCore: Core, Sendable {
     public var isHollow = false
     /// The class of pods that choose none.
     public var runtime = RuntimeClass.process
+    /// Whether pods other than static ones may run as host processes.
+    public var allowsHostProcesses = true
     public var securityModules = SecurityModules()
     public var network = NetworkSettings()
     public var eviction = EvictionSettings()

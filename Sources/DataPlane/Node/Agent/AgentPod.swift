@@ -217,6 +217,10 @@ struct AgentPod: Sendable {
     var reading = reading
     reading.runtime = runtime
     if runtime == .process {
+      // Only the host's administrator can write a static pod.
+      if !reading.isHollow, !StaticPod.isStatic(uid) {
+        try RuntimeClass.checkHostProcess(value, for: reading)
+      }
       for order in (ordering ?? orders)?.containers ?? [] {
         reading.started[order.spec.name] = order.spec.environment
       }

@@ -97,6 +97,7 @@ extension AgentCore {
     reading.node = configuration.node
     reading.clusterDomain = configuration.network.clusterDomain
     reading.runtime = configuration.runtime
+    reading.allowsHostProcesses = configuration.allowsHostProcesses
     reading.securityModules = configuration.securityModules
     reading.addresses = PodAddresses(host: nodeAddresses)
     reading.allocatable = room?.allocatable ?? ResourceAmounts()

@@ -7,6 +7,8 @@ public struct PodReading: Hashable, Sendable {
   /// Nothing is executed: a container may leave its command to its image, and nobody probes it.
   public var isHollow = false
   public var runtime = RuntimeClass.process
+  /// Whether pods other than static ones may run as host processes.
+  public var allowsHostProcesses = true
   /// The variables of the host processes that were started already, by their names.
   public var started: [String: [EnvironmentVariable]] = [:]
   /// What the ConfigMaps and Secrets hold that were found; nil before they were read.

@@ -9,6 +9,8 @@ public enum PodError: Error, Hashable, Sendable {
   case notHonoured(fields: [String])
   /// Something that the pod needs is not there; it may still come.
   case absent(String)
+  /// The pod would run as a host process, which is not allowed for this reason.
+  case hostProcessForbidden(reason: String)
 
   public var message: String { message(of: .process) }
 
@@ -23,6 +25,8 @@ public enum PodError: Error, Hashable, Sendable {
     case .uidMismatch(let key, let object):
       "metadata.uid is \(object), but the key names \(key)"
     case .absent(let text): text
+    case .hostProcessForbidden(let reason):
+      "the pod would run as a host process, but \(reason); use a container image and a node that runs containers"
     case .notHonoured(let fields) where runtime == .containers:
       "this node cannot honour \(fields.joined(separator: ", "))"
     case .notHonoured(let fields):

@@ -4,7 +4,7 @@ import JSON
 public enum RuntimeClass: String, Sendable {
   /// OCI containers, made of images.
   case containers
-  /// Commands of the host, without walls.
+  /// Commands of the host, without isolation.
   case process
 
   /// The class that a desired pod asks for, by a RuntimeClass or by the image `none`; nil where it
@@ -18,6 +18,16 @@ public enum RuntimeClass: String, Sendable {
       let images = (spec?["containers"]?.array ?? []).map { $0["image"]?.string ?? "none" }
       return images.contains("none") ? .process : nil
     case _: throw .notHonoured(fields: ["spec.runtimeClassName"])
+    }
+  }
+
+  /// Throws if the node or the pod's namespace does not allow it to run as a host process.
+  static func checkHostProcess(_ pod: JSONValue, for reading: PodReading) throws(PodError) {
+    guard reading.allowsHostProcesses else {
+      throw .hostProcessForbidden(reason: "this node has --host-processes=off")
+    }
+    if let level = pod["podSecurity"]?.string {
+      throw .hostProcessForbidden(reason: "its namespace enforces PodSecurity \"\(level)\"")
     }
   }
 }

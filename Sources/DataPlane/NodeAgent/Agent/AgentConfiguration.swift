@@ -14,6 +14,8 @@ public struct AgentConfiguration: Sendable {
   public var agentPort: AgentPortConfiguration?
   /// The class of pods that choose none.
   public var runtime = RuntimeClass.process
+  /// Whether pods other than static ones may run as host processes.
+  public var allowsHostProcesses = true
   /// Several nodes may share it.
   public var imageFolder: String
   /// Mirrors and credentials of registries, in the form of k3s. The file need not exist.

@@ -63,6 +63,7 @@ public final class NodeAgent {
     agent.eviction = configuration.eviction
     agent.leaseSeconds = configuration.leaseSeconds
     agent.runtime = configuration.runtime
+    agent.allowsHostProcesses = configuration.allowsHostProcesses
     agent.securityModules = ContainerHost.ownModules
     // While a start waits for the disk, the reports of those before it keep the processor busy.
     agent.startsMax = max(2, Machine.processorCount)

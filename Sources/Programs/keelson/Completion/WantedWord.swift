@@ -20,6 +20,7 @@ enum WantedWord {
     "cascade": ["background", "foreground", "orphan"],
     "log-level": ["debug", "info", "warn", "error"],
     "members": ["1", "3", "5"],
+    "host-processes": ["off", "on"],
     "overlay": ["none", "vxlan"],
     "proxy-mode": ["auto", "ipvs", "nftables"],
     "runtime": ["containers", "process"],

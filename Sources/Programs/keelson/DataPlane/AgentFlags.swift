@@ -68,6 +68,9 @@ struct AgentFlags {
       help: "containers or process, for pods that choose neither (default: as the last time; in a "
         + "new folder containers, if the host can run them)")
     flags.declare(
+      "host-processes", .text, default: "on",
+      help: "on or off: whether pods other than static ones may run as processes of the host")
+    flags.declare(
       "pod-manifest-path", .text, help: "the folder of static pods (default <dir>/manifests)")
     flags.declare("image-dir", .text, help: "where images are kept (default <dir>/images)")
     flags.declare(
@@ -131,6 +134,7 @@ struct AgentFlags {
     configuration.manifestFolder =
       try path("pod-manifest-path") ?? configuration.folder + "/manifests"
     configuration.pullNetwork = try path("pull-network")
+    configuration.allowsHostProcesses = try values.isOn("host-processes")
     configuration.network = try network()
     configuration.eviction = try eviction()
     configuration.leaseSeconds = try leaseSeconds()
@@ -232,9 +236,12 @@ struct AgentFlags {
 
 extension FlagValues {
   /// Reads `--policy`.
-  func enforcesPolicies() throws(BadFlag) -> Bool {
-    guard let isOn = ["on": true, "off": false][text("policy")] else {
-      throw BadFlag("--policy: expected on or off")
+  func enforcesPolicies() throws(BadFlag) -> Bool { try isOn("policy") }
+
+  /// Reads a flag whose value is `on` or `off`.
+  func isOn(_ name: String) throws(BadFlag) -> Bool {
+    guard let isOn = ["on": true, "off": false][text(name)] else {
+      throw BadFlag("--\(name): expected on or off")
     }
     return isOn
   }

@@ -146,6 +146,7 @@ struct ClusterWishes {
       throw BadFlag("--agent-flag: up decides --\(name) itself")
     }
     _ = try (agent.backoff(), agent.network(), agent.eviction(), agent.leaseSeconds())
+    _ = try agent.values.isOn("host-processes")
     return flags
   }
 }
