@@ -14,6 +14,7 @@ public enum Admission {
       }
       addTolerations(to: &spec)
     }
+    copyAppArmorAnnotations(of: &pod)
     return nil
   }
 

@@ -63,7 +63,11 @@ public struct KindRules: Sendable {
     countsGenerations: true, defaults: Defaults.pod, admission: Admission.newPod,
     clusterAdmission: Admission.newPodInCluster,
     newStatus: { $0["status"] = .object(PodDefaults.newStatus(of: $0)) },
-    content: { $0.pod($1) }, newContent: { $0.newPod($1) },
+    content: { $0.pod($1) },
+    newContent: {
+      $0.newPod($1)
+      $0.appArmorAnnotations(of: $1)
+    },
     update: { $0.podUpdate($1, replacing: $2) }, status: { $0.podStatus($1) })
 
   private static let deployment = KindRules(

@@ -141,7 +141,7 @@ struct PodWarnings {
         $0
       }
     }
-    let appArmor = "container.apparmor.security.beta.kubernetes.io/\(name)"
+    let appArmor = AppArmorAnnotation.prefix + name
     if annotations[appArmor] != nil, context?["appArmorProfile"]?.object == nil,
       spec["securityContext"]?["appArmorProfile"]?.object == nil
     {

@@ -12,6 +12,7 @@ extension Validator {
     """
 
   mutating func podUpdate(_ object: JSONObject, replacing old: JSONObject) {
+    appArmorAnnotations(of: object, replacing: old)
     // Whole pods are looked at where more than the metadata changes.
     if object.without("metadata") == old.without("metadata") {
       deletionCost(of: object, replacing: old)

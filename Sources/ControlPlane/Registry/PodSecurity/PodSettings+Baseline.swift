@@ -1,5 +1,6 @@
 import Base
 import JSON
+import Objects
 
 /// The baseline level forbids the known ways out of a container.
 extension PodSettings {
@@ -26,7 +27,7 @@ extension PodSettings {
     var (names, values) = setters(of: "appArmorProfile", "type") { !Self.isConfining($0) }
     let annotated = annotations.filter { annotation in
       let profile = annotation.value.string ?? ""
-      return annotation.name.hasPrefix("container.apparmor.security.beta.kubernetes.io/")
+      return annotation.name.hasPrefix(AppArmorAnnotation.prefix)
         && !["", "runtime/default"].contains(profile) && !profile.hasPrefix("localhost/")
     }
     if !annotated.isEmpty { names.append(Self.plural("annotation", annotated.count)) }

@@ -1,4 +1,5 @@
 import JSON
+import Objects
 
 extension ContainerSecurity {
   /// Fields of both contexts, of which the container's counts. `windowsOptions` mean nothing on
@@ -47,6 +48,14 @@ extension ContainerSecurity {
     seccomp = try nearest("seccompProfile").profile()
     appArmor = try nearest("appArmorProfile").profile()
     hasSELinuxOptions = nearest("seLinuxOptions").value.object?.isEmpty == false
+  }
+
+  /// Applies the AppArmor annotation to an unconfined container. Admission copies it to the field,
+  /// but not for static pods or those that an earlier release stored.
+  mutating func confine(_ container: PodReader, by annotations: JSONValue?) throws(PodError) {
+    guard appArmor == .unconfined, !isPrivileged else { return }
+    let profile = AppArmorAnnotation.profile(of: container.value, in: annotations)
+    appArmor = try PodReader(profile, path: "metadata.annotations").profile()
   }
 }
 

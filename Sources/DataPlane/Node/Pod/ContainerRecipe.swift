@@ -48,6 +48,7 @@ struct ContainerRecipe: Sendable {
     // `runAsUser` takes no names. It still overrules this, and `runAsNonRoot` still judges it.
     image.user = fields.pod["metadata"]?["annotations"]?[Self.userKey]?.string ?? image.user
     var oci = try container(image: image, pod: PodReader(fields.pod["spec"], path: "spec"))
+    try oci.security.confine(reader, by: fields.pod["metadata"]?["annotations"])
     oci.mounts = try setup.volumes.mounts(of: reader, environment: own)
     do throws(HostFailure) {
       // A refusal at the start would look like a crash.
