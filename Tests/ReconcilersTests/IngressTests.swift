@@ -1,5 +1,6 @@
 import Base
 import JSON
+import ObjectRules
 import Objects
 import Planning
 import Testing

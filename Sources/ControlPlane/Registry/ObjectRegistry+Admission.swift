@@ -1,6 +1,7 @@
 import AdmissionControl
 import Base
 public import JSON
+import ObjectRules
 import Objects
 public import Planning
 
@@ -46,6 +47,9 @@ extension ObjectRegistry {
     notes: inout AdmissionNotes
   ) throws(Rejection) {
     try PodSecurity.judge(object, attempt, in: view, notes: &notes)
+    if attempt.kind == .ingress, let warning = IngressAnnotations.warning(for: object, in: view) {
+      notes.warnings.append(warning)
+    }
     try chain(attempt, object, in: view, context)?.judge(notes: &notes)
   }
 

@@ -1,5 +1,6 @@
 import IngressRecords
 import JSON
+import ObjectRules
 import Objects
 import Planning
 
@@ -17,16 +18,18 @@ struct IngressPlacement {
   private static let faultsMax = 10
 
   init(_ ingress: StoredObject, in view: ClusterView) {
-    guard let ingressClass = IngressClasses.find(for: ingress, in: view) else {
+    guard let ingressClass = IngressClasses.find(for: ingress.json, in: view) else {
       noteMissingClass(of: ingress, in: view)
       return
     }
     guard IngressClasses.isOwn(ingressClass) else { return }
     let reading = IngressReading(ingress, in: view)
     record = reading.record
+    if let refusal = reading.refusal { note(IngressFault(.notServed, refusal)) }
     let name = Self.recordName(namespace: ingress.meta.namespace, name: ingress.meta.name)
     for node in nodes(of: ingressClass, for: name, in: view) { place(name, on: node, in: view) }
     for fault in reading.faults { note(fault) }
+    if reading.refusal != nil { addresses = [] }
   }
 
   /// A namespace has no dot in its name, so the first dot tells the two apart.
@@ -45,8 +48,15 @@ struct IngressPlacement {
     let isTaken = ingress.json["status"]?["loadBalancer"]?["ingress"]?[0] != nil
     guard !isTaken, classes.allSatisfy(IngressClasses.isOwn) else { return }
     let lack =
-      IngressClasses.name(in: ingress).map { "the IngressClass \($0) does not exist" }
+      IngressClasses.name(in: ingress.json).map { "the IngressClass \($0) does not exist" }
       ?? "no IngressClass is the default"
+    guard IngressAnnotations(of: ingress.json).refusal == nil else {
+      return note(
+        IngressFault(
+          .notServed,
+          "\(lack); install a controller that enforces its access restrictions, which Keelson cannot"
+        ))
+    }
     let remedy =
       classes.first.map { "set its class to \($0.meta.name)" }
       ?? "'keelson up --ingress all' makes the class \(IngressClasses.builtIn)"

@@ -1,6 +1,7 @@
 import Base
 import IngressRecords
 import JSON
+import ObjectRules
 import NetworkRecords
 import Objects
 import Planning
@@ -10,6 +11,8 @@ import Planning
 struct IngressReading {
   private(set) var record: IngressRecord
   private(set) var faults: [IngressFault] = []
+  /// The reason why every route answers 503, if there is one.
+  private(set) var refusal: String?
   private let namespace: String
   private let view: ClusterView
 
@@ -35,7 +38,7 @@ struct IngressReading {
       record.routes += hosts.map { IngressRoute(host: $0, .rest, to: backend) }
     }
     for entry in spec?["tls"]?.array ?? [] { read(tls: entry, ruleHosts: hosts) }
-    read(annotations: ingress.meta.annotations)
+    read(annotationsOf: ingress)
     if record.json.bytes.count > Self.recordBytesMax {
       (record.routes, record.certificates) = ([], [])
       faults = [IngressFault(.notServed, "its rules and certificates exceed 512 KiB; split it")]
@@ -114,19 +117,34 @@ struct IngressReading {
       .init(secret: name, hosts: hosts.isEmpty ? ruleHosts : hosts, chain: chain, key: key))
   }
 
-  /// Another controller's annotation may ask for a password, so it must not be ignored in silence.
-  private mutating func read(annotations: [String: String]) {
-    record.redirectsToHTTPS = annotations[Self.redirect] == "true"
-    if let value = annotations[Self.redirect], Bool(value) == nil {
-      note(.ignoredAnnotation, "\(Self.redirect) must be true or false")
+  private mutating func read(annotationsOf ingress: StoredObject) {
+    let foreign = IngressAnnotations(of: ingress.json)
+    let redirect = ingress.meta.annotations[Self.redirect]
+    record.redirectsToHTTPS = redirect.map { $0.lowercased() != "false" } ?? foreign.requiresHTTPS
+    if let redirect, Bool(redirect.lowercased()) == nil {
+      note(.ignoredAnnotation, "\(Self.redirect) must be true or false, and counts as true")
     }
-    let foreign = annotations.keys.sorted().filter { name in
-      let domain = name.prefix { $0 != "/" }
-      return ["ingress.kubernetes.io", "nginx.org", "haproxy.org", "haproxy-ingress.github.io"]
-        .contains { domain.hasSuffix($0) }
+    if !foreign.ignored.isEmpty {
+      note(
+        .ignoredAnnotation,
+        "annotations of other controllers have no effect: \(listed(foreign.ignored))")
     }
-    guard !foreign.isEmpty else { return }
-    note(.ignoredAnnotation, "annotations of other controllers have no effect: \(listed(foreign))")
+    refusal = foreign.refusal
+    // Without these routes, a shorter path of another Ingress could lead to the same Service.
+    if refusal != nil { record.routes = record.routes.map(Self.blocked) }
+  }
+
+  /// The route without its backend. A regular expression blocks everything below its literal start.
+  private static func blocked(_ route: IngressRoute) -> IngressRoute {
+    var match = route.match
+    if case .prefix(let path) = match {
+      var literal = path.utf8.prefix { !"*+?([{|$\\".utf8.contains($0) }
+      if literal.count < path.utf8.count, literal.last == UInt8(ascii: ".") {
+        literal = literal.dropLast()
+      }
+      match = .prefix(String(decoding: literal, as: UTF8.self))
+    }
+    return IngressRoute(host: route.host, match, to: nil)
   }
 
   private mutating func refuse(_ message: String) -> IngressRoute.Backend? {

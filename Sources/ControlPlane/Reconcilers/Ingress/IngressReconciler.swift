@@ -1,6 +1,7 @@
 import Base
 import IngressRecords
 import JSON
+import ObjectRules
 public import Objects
 public import Planning
 

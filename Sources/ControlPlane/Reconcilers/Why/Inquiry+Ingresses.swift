@@ -1,6 +1,7 @@
 public import Base
 import IngressRecords
 import JSON
+import ObjectRules
 import NetworkRecords
 public import Objects
 public import Planning

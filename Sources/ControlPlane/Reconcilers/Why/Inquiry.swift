@@ -1,6 +1,7 @@
 public import Base
 public import Definitions
 import JSON
+import ObjectRules
 public import Objects
 public import Planning
 import Tables

@@ -1,6 +1,6 @@
-import JSON
+public import JSON
 public import Objects
-import Planning
+public import Planning
 
 /// Tells which Ingresses are Keelson's to serve: those of a class that names its controller.
 public enum IngressClasses {
@@ -21,13 +21,13 @@ public enum IngressClasses {
   }
 
   /// The annotation is older than the field, and Kubernetes gives it precedence.
-  static func name(in ingress: StoredObject) -> String? {
-    ingress.meta.annotations["kubernetes.io/ingress.class"]
-      ?? ingress.json["spec"]?["ingressClassName"]?.string
+  public static func name(in ingress: JSONObject) -> String? {
+    ingress["metadata"]?["annotations"]?["kubernetes.io/ingress.class"]?.string
+      ?? ingress["spec"]?["ingressClassName"]?.string
   }
 
   /// An Ingress that is older than the default class names none, and belongs to it all the same.
-  static func find(for ingress: StoredObject, in view: ClusterView) -> StoredObject? {
+  public static func find(for ingress: JSONObject, in view: ClusterView) -> StoredObject? {
     if let name = name(in: ingress) { return view[ObjectKey(kind, name: name)] }
     return view.objects(kind).filter { $0.meta.annotations[defaultMark] == "true" }
       .max { $0.createRevision < $1.createRevision }

@@ -1,0 +1,70 @@
+import Base
+public import JSON
+public import Planning
+
+/// The annotations of an Ingress that were written for other controllers, by their effect here.
+public struct IngressAnnotations {
+  /// Whether one of them forbids plain HTTP.
+  public private(set) var requiresHTTPS = false
+  /// The names of those that have no effect and do not restrict access.
+  public private(set) var ignored: [String] = []
+  /// The names of those that may restrict access and that Keelson cannot enforce.
+  private var unenforced: [String] = []
+
+  private static let domains = [
+    "ingress.kubernetes.io", "nginx.org", "nginx.com", "f5.com", "haproxy.org", "haproxy.com",
+    "haproxy-ingress.github.io", "konghq.com", "apisix.apache.org", "projectcontour.io",
+    "ingress.pomerium.io", "haproxy.router.openshift.io", "higress.io",
+  ]
+  /// Parts of names that restrict access. Snippets, middlewares and plugins can contain any rule.
+  private static let restrictingWords = [
+    "auth", "jwt", "oidc", "whitelist", "allowlist", "allow-list", "allowed_", "blacklist",
+    "blocklist", "denylist", "deny-list", "source-range", "cidrs", "security-group", "client-ca",
+    "tls.options", "ssl-passthrough", "ssl-ciphers", "tls-minimum", "modsecurity", "owasp", "waf",
+    "app-protect",
+    "limit-rp", "limit-req", "limit-connections", "rate-limit", "snippet", "config-backend",
+    "middlewares", "plugin", "policies",
+  ]
+  private static let httpsSettings = [
+    "ssl-redirect": "true", "force-ssl-redirect": "true", "redirect-to-https": "true",
+    "router.tls": "true", "router.entrypoints": "websecure",
+  ]
+
+  public init(of ingress: JSONObject) {
+    let annotations = ingress["metadata"]?["annotations"]
+    requiresHTTPS = annotations?["kubernetes.io/ingress.allow-http"] == "false"
+    let hasTLS = ingress["spec"]?["tls"]?[0] != nil
+    for annotation in annotations?.object?.members ?? [] {
+      guard let (domain, name) = annotation.name.lowercased().split(atFirst: "/"),
+        Self.domains.contains(where: { ".\(domain)".hasSuffix(bytes: ".\($0)") })
+      else { continue }
+      let value = (annotation.value.string ?? "").lowercased()
+      let restricts =
+        name == "policy" || Self.restrictingWords.contains { name.contains(bytes: $0) }
+      // In ingress-nginx, `ssl-redirect` applies only to an Ingress with TLS.
+      if Self.httpsSettings[String(name)] == value, hasTLS || name != "ssl-redirect" {
+        requiresHTTPS = true
+      } else if restricts, !["", "false", "off", "none"].contains(value) {
+        unenforced.append(annotation.name)
+      } else {
+        ignored.append(annotation.name)
+      }
+    }
+    ignored.sort()
+  }
+
+  /// The reason why the Ingress must not be served, if there is one.
+  public var refusal: String? {
+    guard !unenforced.isEmpty else { return nil }
+    return "Keelson cannot enforce \(unenforced.sorted().prefix(3).joined(separator: ", ")); "
+      + "requests get 503 until you remove the annotations that restrict access or use another controller"
+  }
+
+  /// The warning for a client that writes an Ingress which Keelson will refuse to serve.
+  public static func warning(for ingress: JSONObject, in view: ClusterView) -> String? {
+    guard IngressClasses.find(for: ingress, in: view).map(IngressClasses.isOwn) == true else {
+      return nil
+    }
+    return Self(of: ingress).refusal.map { "this Ingress is not served: \($0)" }
+  }
+}
