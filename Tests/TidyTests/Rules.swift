@@ -103,6 +103,21 @@ enum Rules {
     }
   }
 
+  /// String operations that miss a separator which is followed by a combining mark.
+  static func characterOperations(_ file: SourceFile) -> [Violation] {
+    // IP imports nothing, and its parsers accept only ASCII.
+    if !file.path.hasPrefix("Sources/") || file.isGenerated || file.target == "IP" { return [] }
+    let banned =
+      [#".replacing(""#, #".hasPrefix("/")"#]
+      + ["/", ".", ":", ",", "=", " ", #"\n"#].map { "split(separator: \"\($0)\"" }
+    return file.lines.enumerated().filter { $0.element.utf8.contains(UInt8(ascii: "\"")) }.flatMap {
+      number, line in
+      banned.filter { line.contains($0) }.map {
+        Violation(path: file.path, line: number + 1, rule: "\($0): use the form with bytes")
+      }
+    }
+  }
+
   /// Whether the text is more than the end of a longer name, as `try?` is in `entry?`.
   private static func isCall(_ text: String, in line: String) -> Bool {
     text.first?.isLetter == false

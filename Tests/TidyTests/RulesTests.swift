@@ -54,6 +54,11 @@ import Testing
       Rules.bannedCalls(file("Task { }", at: "Sources/Base/Linux/A.swift"), table: table) == [])
   }
 
+  @Test func `a string that is split by characters`() {
+    #expect(Rules.characterOperations(file(#"path.split(separator: "/")"#)).count == 1)
+    #expect(Rules.characterOperations(file(#"path.split(byte: "/")"#)) == [])
+  }
+
   @Test func `unsafe in the wrong place or without a reason`() {
     #expect(Rules.unsafety(file("let a = unsafe b  // Safety: none")).count == 1)
     #expect(Rules.unsafety(file("let a = unsafe b", at: "Sources/Base/Linux/A.swift")).count == 1)

@@ -32,6 +32,7 @@ import Testing
 
   @Test func `nothing calls what has a better substitute`() {
     #expect(sources.flatMap { Rules.bannedCalls($0, table: table) } == [])
+    #expect(sources.flatMap(Rules.characterOperations) == [])
   }
 
   @Test func `unsafe code is where it may be, with its reason`() {

@@ -225,6 +225,23 @@ class Ingresses(lab.Case):
         self.delete("good", "ingresses")
         self.await_answer("b", "good.test")
 
+    def test_an_access_restriction_is_never_ignored(self):
+        nginx = "nginx.ingress.kubernetes.io/"
+        self.ingress("open", rule("shop.test", "a"))
+        self.ingress("admin", rule("shop.test", "b", "/admin"))
+        for name, value in {nginx + "auth-type": "basic", nginx + "whitelist-source-range": "192.0.2.0/24",
+                            "traefik.ingress.kubernetes.io/router.middlewares": "login@file"}.items():
+            self.await_answer("b", "shop.test", path="/admin")
+            self.assertIn("not served", self.kubectl("annotate", "ingress/admin", f"{name}={value}").stderr)
+            self.await_answer(503, "shop.test", path="/admin")
+            self.await_nodes("admin")
+            self.await_event("admin", f"cannot enforce {name}")
+            self.assertIn(name, self.why("admin"))
+            self.assertEqual(self.ask("shop.test"), "a")
+            self.kubectl("annotate", "ingress/admin", f"{name}-")
+        self.kubectl("annotate", "ingress/admin", nginx + "force-ssl-redirect=true")
+        self.await_answer(308, "shop.test", path="/admin")
+
     def test_the_class_chooses_the_nodes_and_a_taken_port_is_left_to_its_owner(self):
         self.ingress("foreign", rule("foreign.test", "a"), ingressClassName="nginx", waits=False)
         self.await_event("foreign", "the IngressClass nginx does not exist")
