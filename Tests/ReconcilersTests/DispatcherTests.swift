@@ -11,12 +11,13 @@ import Testing
   private let place = StoreKey.desiredPod(node: "n1", uid: "uid-p")
   private let podKey = ObjectKey(.pod, namespace: "default", name: "p")
 
-  @Test func `a bound pod is told to its node, guarded by the pod as it was read`() throws {
+  @Test func `a bound pod is told to its node, guarded by the pod and its namespace`() throws {
     var story = NodeStory()
     story.put(podObject("p", node: "n1"))
     let pod = try #require(story.pod("p"))
     let plan = story.plan(dispatcher, .key(place))
-    #expect(plan.steps.map(\.guards) == [[.unchanged(pod)]])
+    let namespace = Guard.asSeen(ObjectKey(.namespace, name: "default"), in: story.view)
+    #expect(plan.steps.map(\.guards) == [[.unchanged(pod), namespace]])
     try story.apply(plan.steps[0])
     let desired = try #require(story.view[place])
     #expect(desired.json["spec"] == pod.json["spec"])

@@ -44,6 +44,9 @@ extension ClientCertificate {
             ],
             "volumes": [
               ["name": "t", "secret": ["secretName": name("tls-\(node)")]],
+              [
+                "name": "a", "projected": ["sources": [["serviceAccountToken": ["path": "token"]]]],
+              ],
               ["name": "d", "persistentVolumeClaim": ["claimName": name("data-\(node)")]],
             ],
           ],
