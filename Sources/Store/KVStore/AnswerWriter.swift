@@ -15,10 +15,28 @@ struct AnswerWriter {
   var buffer = ByteBuffer()
   private let header: ResponseHeader
   var isWanted = true
+  /// Where the response to the current transaction begins.
+  private var transactionStart = 0
+  /// Ranges of the current transaction were skipped, so its response must not be sent.
+  private(set) var isTooLarge = false
+
+  /// A small transaction can read the same large range thousands of times.
+  static let bufferBytesMax = 256 << 20
 
   /// The caller swaps its buffer in and out: a copy would be written to anew.
   init(_ header: ResponseHeader) {
     self.header = header
+  }
+
+  mutating func beginTransaction() {
+    (transactionStart, isTooLarge) = (buffer.count, false)
+  }
+
+  /// Returns whether a further range of the transaction may be written. The buffer is shared, and a
+  /// small response does not fail because of those before it.
+  mutating func admitRange() -> Bool {
+    isTooLarge = buffer.count > max(Self.bufferBytesMax, transactionStart + (1 << 20))
+    return !isTooLarge
   }
 
   /// `field` is 1 in every message of etcd's.

@@ -21,6 +21,8 @@ public enum KVError: Error, Hashable, Sendable {
   case permissionDenied
   case member(MemberRefusal)
   case importOutOfOrder
+  /// The one exception: the transaction was executed, and only its response is dropped.
+  case responseTooLarge
   /// The body is not the message that the method takes.
   case malformed(ProtobufError)
   case malformedCertificateRoles(CertificateRolesError)
@@ -47,6 +49,11 @@ extension KVError {
     case .permissionDenied: .permissionDenied
     case .member(let refusal): refusal.status
     case .importOutOfOrder: .importOutOfOrder
+    case .responseTooLarge:
+      EtcdStatus(
+        code: 8,
+        text: "the transaction was executed, but its response exceeds "
+          + "\(AnswerWriter.bufferBytesMax >> 20) MiB; read fewer ranges in one transaction")
     // gRPC's own answer to a message that it cannot read.
     case .malformed(let error):
       EtcdStatus(code: 13, text: "grpc: error while unmarshalling request: \(error)")

@@ -34,7 +34,16 @@ extension KeySpace {
     if let permissions = try permissions(identity) { try check(request, permissions) }
     let path = resolve(request)
     try precheck(path)
-    answer(header, into: &buffer) { writer in read(path, &writer) }
+    let start = buffer.count
+    var isTooLarge = false
+    answer(header, into: &buffer) { writer in
+      writer.beginTransaction()
+      read(path, &writer)
+      isTooLarge = writer.isTooLarge
+    }
+    guard isTooLarge else { return }
+    buffer.truncate(to: start)
+    throw .responseTooLarge
   }
 
   /// Writes an AlarmResponse for the action GET.

@@ -213,8 +213,10 @@ extension KeySpace {
     let path = resolve(request)
     try precheck(path)
     var write = beginWrite(command)
+    writer.beginTransaction()
     run(path, &write, &writer)
     commit(write)
+    if writer.isTooLarge { throw .responseTooLarge }
   }
 
   private mutating func applyAlarm(

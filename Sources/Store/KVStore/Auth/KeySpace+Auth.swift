@@ -71,6 +71,14 @@ extension KeySpace {
 
   /// Compares read; both branches are checked, whichever runs.
   func check(_ request: TxnRequest, _ permissions: Permissions) throws(KVError) {
+    var leases: Set<Int64> = []
+    try check(request, permissions, checked: &leases)
+  }
+
+  /// Checks the keys of each lease once, however many puts use it.
+  private func check(
+    _ request: TxnRequest, _ permissions: Permissions, checked leases: inout Set<Int64>
+  ) throws(KVError) {
     for compare in request.compare {
       try require(.read, KeyRange(key: compare.key, rangeEnd: compare.rangeEnd), permissions)
     }
@@ -78,9 +86,11 @@ extension KeySpace {
       for operation in branch {
         switch operation.request {
         case .range(let range): try check(range, permissions)
-        case .put(let put): try check(put, permissions)
+        case .put(var put):
+          if put.lease != 0, !leases.insert(put.lease).inserted { put.lease = 0 }
+          try check(put, permissions)
         case .deleteRange(let delete): try check(delete, permissions)
-        case .txn(let nested): try check(nested, permissions)
+        case .txn(let nested): try check(nested, permissions, checked: &leases)
         case nil: break
         }
       }
@@ -91,7 +101,8 @@ extension KeySpace {
     of lease: Lease, _ access: Access, _ permissions: Permissions
   ) throws(KVError) {
     if permissions.isAdministrator { return }
-    for key in lease.sortedKeys {
+    // Every key fails with the same error, so the order does not matter.
+    for key in lease.keys {
       try require(access, KeyRange(key: key, rangeEnd: Bytes()), permissions)
     }
   }

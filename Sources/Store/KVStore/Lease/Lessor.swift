@@ -66,6 +66,10 @@ struct Lessor {
 
   mutating func remove(_ id: Int64) {
     leases[id] = nil
+    // A revoked lease stays queued until its expiry, which may be centuries away.
+    guard queue.count > 2 * leases.count + 1024 else { return }
+    queue = Heap()
+    for lease in sorted { queue.insert(Due(expiry: lease.queued, id: lease.id)) }
   }
 
   /// The next lease that ended before `time`, least expiry first; it stays until it is removed.

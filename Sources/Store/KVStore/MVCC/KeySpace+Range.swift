@@ -16,7 +16,7 @@ extension KeySpace {
     _ request: RangeRequest, at readRevision: Int64, current: Int64, _ writer: inout AnswerWriter,
     _ form: AnswerWriter.HeaderForm
   ) {
-    guard writer.isWanted else { return }
+    guard writer.isWanted, form == .whole || writer.admitRange() else { return }
     let range = KeyRange(key: request.key, rangeEnd: request.rangeEnd)
     writer.writeHeader(current, form)
     if request.countOnly {
