@@ -121,7 +121,7 @@ extension Conformance {
         let revision = try #require(got.output.firstMatch(of: /"mod_revision":([0-9]+)/)).1
         #expect(try await etcdctl.run(["compact", String(revision)]).status == 0)
         #expect(try await etcdctl.run(["del", "k"]).output == "1\n")
-        #expect(try await etcdctl.run(["alarm", "disarm"]).output == alarms.output)
+        #expect(try await etcdctl.run(["alarm", "disarm"]).status == 0)
         #expect(try await etcdctl.run(["alarm", "list"]).output.isEmpty)
         #expect(try await etcdctl.run(["put", "k", "small"]).output == "OK\n")
       }

@@ -177,7 +177,7 @@ import WAL
     let raised: AlarmResponse = try cluster.call(cluster.ids[0], .alarm, get)
     #expect(raised.alarms == [AlarmMember(memberID: leader.value, alarm: .nospace)])
     #expect(throws: EtcdStatus.noSpace) { _ = try cluster.put(leader, "other", "x") }
-    // Deleting and compacting make room; then the alarm is cleared by hand, as with etcd.
+    // Deleting and compacting make room; then the leader clears the alarm.
     var delete = DeleteRangeRequest()
     delete.key = "k"
     delete.rangeEnd = "l"
@@ -187,11 +187,7 @@ import WAL
     compact.revision = try cluster.figures(leader).revision
     let _: CompactionResponse = try cluster.call(leader, .compact, compact)
     cluster.settle()
-    var clear = AlarmRequest()
-    clear.action = .deactivate
-    clear.memberID = leader.value
-    clear.alarm = .nospace
-    let _: AlarmResponse = try cluster.call(leader, .alarm, clear)
+    cluster.pass(.milliseconds(200))
     _ = try cluster.put(leader, "other", "x")
     #expect(try cluster.value(leader, "other") == "x")
   }

@@ -49,7 +49,7 @@ extension StoreMember {
     }
     // From its own term's first entry on a leader knows what time its predecessors gave.
     if clock == nil, raft.role == .leader, entry.term == raft.term, !isStopped {
-      clock = ClusterClock(base: keySpace.clusterMilliseconds, start: now.instant)
+      clock = ClusterClock(base: keySpace.clusterMilliseconds, start: leaseClock.now)
     }
   }
 
@@ -107,8 +107,6 @@ extension StoreMember {
 
   // MARK: - What members propose of themselves
 
-  var isOverQuota: Bool { keySpace.sizeBytes >= configuration.limits.quotaBytes }
-
   /// A cluster set up with certificate roles has not applied them yet.
   var lacksCertificateRoles: Bool {
     configuration.certificateRoles != nil && keySpace.certificateRolesRevision == 0
@@ -120,14 +118,15 @@ extension StoreMember {
     publishAttributes()
     seedCertificateRoles()
     compactByItself()
-    guard raft.role == .leader, let milliseconds = clock?.milliseconds(at: now.instant) else {
+    guard raft.role == .leader, let milliseconds = clock?.milliseconds(at: leaseClock.now) else {
       return
     }
-    raiseNoSpace()
+    updateNoSpaceAlarm()
     // Expiry is decided while applying: an empty batch brings the time that a lease waits for.
-    if gathered.isEmpty, let due = keySpace.nextLeaseExpiryMilliseconds, due <= milliseconds,
-      applied.index == raft.lastIndex
-    {
+    let isLeaseDue = keySpace.nextLeaseExpiryMilliseconds.map { $0 <= milliseconds } ?? false
+    // Members estimate TTLs from the time of the last batch, which is wrong during a pause.
+    let areTTLsStale = leaseClock.isPaused && now.instant - appliedAt >= .seconds(1)
+    if gathered.isEmpty, isLeaseDue || areTTLsStale, applied.index == raft.lastIndex {
       _ = proposeBatch([])
     }
   }
@@ -159,21 +158,6 @@ extension StoreMember {
       return
     }
     proposeOwn(.roles, .certificateRoles, document)
-  }
-
-  private mutating func raiseNoSpace() {
-    guard isOverQuota, !own.isPending(.alarm, pending) else { return }
-    if keySpace.hasAlarm(.nospace) { return }
-    proposeOwn(.alarm, .memberAlarm, Self.noSpaceAlarm(of: configuration.id))
-  }
-
-  /// The alarm always names the leader, so that members which raise it together raise one.
-  static func noSpaceAlarm(of leader: NodeID) -> Bytes {
-    var request = AlarmRequest()
-    request.action = .activate
-    request.memberID = leader.value
-    request.alarm = .nospace
-    return request.encoded
   }
 
   /// Proposes an ordinary Compact, so that all members compact alike. It is refused where a client

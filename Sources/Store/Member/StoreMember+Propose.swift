@@ -160,9 +160,9 @@ extension StoreMember {
 
   /// Proposes one batch, stamped with cluster time; false where Raft takes none now.
   mutating func proposeBatch(_ commands: [Command]) -> Bool {
-    guard let milliseconds = clock?.milliseconds(at: now.instant) else { return false }
+    guard let milliseconds = clock?.milliseconds(at: leaseClock.now) else { return false }
     let batch = CommandBatch(
-      clusterMilliseconds: milliseconds, wallTime: now.wall, commands: commands)
+      clusterMilliseconds: milliseconds, wallTime: now.wall, commands: usingReserve(commands))
     var buffer = ByteBuffer(
       capacity: commands.reduce(32) { $0 + GatheredWrites.size($1) })
     batch.encode(into: &buffer)

@@ -182,16 +182,6 @@ extension StoreMember {
     }
   }
 
-  /// Proposes a write that takes room. As in etcd, what is over the quota never reaches the log,
-  /// and the alarm stands by the time that a client is refused.
-  private mutating func proposePut(
-    _ kind: Command.Kind, _ body: Bytes, _ identity: ClientIdentity?, for origin: RequestOrigin
-  ) throws(KVError) {
-    guard isOverQuota else { return propose(kind, body, identity, for: .unary(origin)) }
-    guard !keySpace.hasAlarm(.nospace), let leader = raft.leader else { throw .noSpace }
-    propose(.memberAlarm, Self.noSpaceAlarm(of: leader), nil, for: .overQuota(origin))
-  }
-
   // MARK: - LeaseKeepAlive
 
   private mutating func takeKeepAlive(

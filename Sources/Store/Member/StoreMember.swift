@@ -48,6 +48,8 @@ public struct StoreMember: ~Copyable, Core {
   var hashes = Deque<OpenHash>()
   /// Set while this member leads and may propose.
   var clock: ClusterClock?
+  var leaseClock = LeaseClock()
+  var nodeQuotas = NodeQuotas()
   var streams = ClientStreams()
   var membership: Membership
   var introduction: Introduction
@@ -90,6 +92,9 @@ public struct StoreMember: ~Copyable, Core {
   ) {
     guard !isStopped else { return }
     now = moment
+    leaseClock.advance(
+      to: moment.instant, raft: raft, hasLeases: keySpace.leaseCount > 0,
+      outageMin: max(.seconds(1), configuration.heartbeat * configuration.electionTicks))
     requestDeadline = moment.instant + configuration.requestTimeout
     swap(&effects, &self.effects)
     for event in events where !isStopped { handle(event) }

@@ -60,7 +60,8 @@ extension StoreError {
         + "O=root; see 'keelson help roles'."
     case .status(.noSpace):
       "Delete what is not needed, run 'keelson store compact' with the revision that "
-        + "'keelson store endpoint status -w json' shows, then 'keelson store alarm disarm'."
+        + "'keelson store endpoint status -w json' shows. The alarm then clears by itself; on "
+        + "etcd, run 'keelson store alarm disarm'."
     case .status(.notCapable):
       "A member runs an older Keelson, or has not yet said what it runs. Upgrade or start it."
     case .status(.invalidMemberURLs): "A peer URL looks like http://10.0.0.4:2380."

@@ -87,7 +87,7 @@ final class PermissionCache {
 
 /// A union of key ranges, kept as disjoint ranges in order; an end of nil is the end of all keys.
 struct RangeUnion {
-  private var ranges: [(start: Bytes, end: Bytes?)] = []
+  private(set) var ranges: [(start: Bytes, end: Bytes?)] = []
 
   mutating func insert(_ start: Bytes, _ end: Bytes?) {
     var start = start

@@ -1,0 +1,113 @@
+import Base
+import EtcdAPI
+import KVStore
+
+/// This member's estimate of the space that each node uses. It is not replicated.
+///
+/// Measuring reads all of a node's keys, so writes are added to the last measurement until they
+/// amount to a fraction of the limit.
+struct NodeQuotas {
+  /// By common name. Looked up only.
+  fileprivate var accounts: [Bytes: Account] = [:]
+
+  fileprivate static let accountsMax = 20_000
+  fileprivate static let leasesMax = 1024
+  /// An upper bound of a record's size without its key and value.
+  fileprivate static let recordOverheadBytes = 192
+
+  fileprivate struct Account {
+    var measuredAt: Instant?
+    var measured = SpaceUsage()
+    /// The writes that the measurement may not include, and their sum.
+    var writes: [(request: UInt64, usage: SpaceUsage)] = []
+    var written = SpaceUsage()
+    /// The sum of the writes that were admitted after the measurement.
+    var recent = SpaceUsage()
+    var leases: [(request: UInt64, id: Int64)] = []
+  }
+}
+
+extension StoreMember {
+  /// Charges the next proposal to its client, if that is a node. Returns the error for a node that
+  /// is over its quota.
+  mutating func chargeNode(
+    _ identity: ClientIdentity, for kind: Command.Kind, _ body: Bytes
+  ) throws(KVError) -> EtcdStatus? {
+    guard keySpace.hasRole(identity, among: [CertificateRoles.node]) else { return nil }
+    let name = identity.commonName
+    var account = nodeQuotas.accounts.removeValue(forKey: name) ?? NodeQuotas.Account()
+    if nodeQuotas.accounts.count >= NodeQuotas.accountsMax { nodeQuotas.accounts = [:] }
+    defer { nodeQuotas.accounts[name] = account }
+    if kind == .leaseGrant {
+      return charge(try RequestCheck.decode(body, as: LeaseGrantRequest.self), to: &account)
+    }
+    let usage =
+      kind == .put
+      ? space(for: try RequestCheck.decode(body, as: PutRequest.self))
+      : space(for: try RequestCheck.decode(body, as: TxnRequest.self))
+    return charge(usage, to: &account, of: name)
+  }
+
+  private func charge(
+    _ grant: LeaseGrantRequest, to account: inout NodeQuotas.Account
+  ) -> EtcdStatus? {
+    account.leases.removeAll { !pending.contains($0.request) && !keySpace.hasLease($0.id) }
+    guard account.leases.count < NodeQuotas.leasesMax else {
+      return EtcdStatus(
+        code: 8, text: "node quota exceeded: a node may hold \(NodeQuotas.leasesMax) leases")
+    }
+    account.leases.append((pending.nextNumber, grant.id))
+    return nil
+  }
+
+  private func charge(
+    _ usage: SpaceUsage, to account: inout NodeQuotas.Account, of name: Bytes
+  ) -> EtcdStatus? {
+    let quota = configuration.limits.quotaBytes
+    // A node cannot compact, so its history counts only once space is getting short.
+    let withHistory = keySpace.sizeBytes > quota / 2
+    let limit =
+      withHistory
+      ? SpaceUsage(bytes: Int(quota / 16), records: 100_000)
+      : SpaceUsage(bytes: Int(min(quota / 16, 32 << 20)), records: 20_000)
+    let isStale = account.measuredAt.map { now.instant - $0 >= .seconds(1) } ?? true
+    let fraction = SpaceUsage(bytes: limit.bytes / 16, records: limit.records / 16)
+    let mayExceed = (account.measured + account.written + usage).exceeds(limit)
+    if account.measuredAt == nil || account.recent.exceeds(fraction) || (mayExceed && isStale) {
+      account.measured = keySpace.usage(ofNode: name, withHistory: withHistory, limit: limit)
+      account.writes.removeAll { !pending.contains($0.request) }
+      account.written = account.writes.reduce(SpaceUsage()) { $0 + $1.usage }
+      (account.measuredAt, account.recent) = (now.instant, SpaceUsage())
+    }
+    guard !(account.measured + account.written + usage).exceeds(limit) else {
+      let rest =
+        withHistory ? "revisions; delete its keys and compact the store" : "keys; delete some"
+      return EtcdStatus(
+        code: 8,
+        text: "node quota exceeded: a node may use \(limit.bytes) bytes in \(limit.records) \(rest)"
+      )
+    }
+    account.writes.append((pending.nextNumber, usage))
+    (account.written, account.recent) = (account.written + usage, account.recent + usage)
+    return nil
+  }
+
+  private func space(for put: PutRequest) -> SpaceUsage {
+    // Such a put copies whichever value the key has when it is applied.
+    let value = put.ignoreValue ? configuration.limits.requestBytesMax : put.value.count
+    return SpaceUsage(bytes: put.key.count + value + NodeQuotas.recordOverheadBytes, records: 1)
+  }
+
+  /// Counts both branches. The decoder bounds the depth.
+  private func space(for transaction: TxnRequest) -> SpaceUsage {
+    var usage = SpaceUsage()
+    for operation in transaction.success + transaction.failure {
+      switch operation.request {
+      case .put(let put): usage = usage + space(for: put)
+      case .txn(let nested): usage = usage + space(for: nested)
+      case .range, .deleteRange, nil: break
+      }
+    }
+    return usage
+  }
+}

@@ -1,0 +1,78 @@
+import Base
+import EtcdAPI
+import KVStore
+import Protobuf
+import Raft
+
+/// The space quota and its NOSPACE alarm. All limits are checked before a write is proposed.
+extension StoreMember {
+  /// The certificate roles that may use reserved space beyond the quota. They keep running
+  /// workloads reachable, by writing heartbeats, pod statuses, replacement pods and endpoints.
+  private static let reserveRoles: [Bytes] = [
+    CertificateRoles.node, "controller-manager", "scheduler",
+  ]
+  private static let reserveBytesMin: UInt64 = 8 << 20
+  /// One per member. Only an administrator can raise more.
+  private static let suspendedAlarmsMax = 32
+
+  var isOverQuota: Bool { keySpace.sizeBytes >= configuration.limits.quotaBytes }
+
+  /// Proposes a write that needs space. As in etcd, a write over the quota never reaches the log,
+  /// and the alarm is active by the time that the client gets the error.
+  mutating func proposePut(
+    _ kind: Command.Kind, _ body: Bytes, _ identity: ClientIdentity?, for origin: RequestOrigin
+  ) throws(KVError) {
+    guard !isOverQuota || mayUseReserve(identity) else {
+      guard !keySpace.hasAlarm(.nospace), let leader = raft.leader else { throw .noSpace }
+      return propose(
+        .memberAlarm, Self.noSpace(.activate, leader.value), nil, for: .overQuota(origin))
+    }
+    if let identity, let status = try chargeNode(identity, for: kind, body) {
+      return end(.unary(origin), status)
+    }
+    propose(kind, body, identity, for: .unary(origin))
+  }
+
+  /// Raises the alarm at the quota and clears it below 95 % of the quota. Called by the leader.
+  mutating func updateNoSpaceAlarm() {
+    guard !own.isPending(.alarm, pending) else { return }
+    let quota = configuration.limits.quotaBytes
+    if let alarm = keySpace.alarms.first(where: { $0.alarm == .nospace }) {
+      guard keySpace.sizeBytes < quota - quota / 20 else { return }
+      proposeOwn(.alarm, .memberAlarm, Self.noSpace(.deactivate, alarm.memberID))
+    } else if isOverQuota {
+      proposeOwn(.alarm, .memberAlarm, Self.noSpace(.activate, configuration.id.value))
+    }
+  }
+
+  /// Returns a batch's commands, with the alarm suspended around those that may use the reserve.
+  ///
+  /// Members of every release refuse puts while the alarm is active. Clearing and raising it within
+  /// one batch has the same result on all of them, and no client can observe it.
+  func usingReserve(_ commands: [Command]) -> [Command] {
+    guard keySpace.hasAlarm(.nospace) else { return commands }
+    let exempt = commands.filter { mayUseReserve($0.identity) }
+    guard exempt.contains(where: { $0.kind != .leaseRenew }) else { return commands }
+    let alarms = keySpace.alarms.filter { $0.alarm == .nospace }.prefix(Self.suspendedAlarmsMax)
+    func change(_ action: AlarmRequest.AlarmAction) -> [Command] {
+      alarms.map {
+        Command(
+          kind: .memberAlarm, origin: NodeID(0), request: 0, identity: nil,
+          body: Self.noSpace(action, $0.memberID))
+      }
+    }
+    let others = commands.filter { !mayUseReserve($0.identity) }
+    return change(.deactivate) + exempt + change(.activate) + others
+  }
+
+  private func mayUseReserve(_ identity: ClientIdentity?) -> Bool {
+    guard let identity, keySpace.hasRole(identity, among: Self.reserveRoles) else { return false }
+    let (size, quota) = (keySpace.sizeBytes, configuration.limits.quotaBytes)
+    return size < quota || size - quota < max(quota / 10, Self.reserveBytesMin)
+  }
+
+  /// A new alarm always names the leader, so that members which raise it together raise one.
+  private static func noSpace(_ action: AlarmRequest.AlarmAction, _ member: UInt64) -> Bytes {
+    AlarmRequest(action: action, memberID: member, alarm: .nospace).encoded
+  }
+}
