@@ -184,9 +184,49 @@ import Testing
         "node.kubernetes.io/unreachable:NoSchedule", "node.kubernetes.io/unreachable:NoExecute",
       ])
     #expect(node.node?.taints.last?.timeAdded == story.now)
+    #expect(story.events == ["NodeNotReady"] && story.lookAgain == .seconds(4))
+    pass(4, in: &story)
     #expect(story.pod("p")?.pod?.isReady == false)
-    #expect(story.events == ["NodeNotReady", "NodeNotReady"])
-    #expect(story.lookAgain == .seconds(300))
+    #expect(story.events == ["NodeNotReady"])
+    #expect(story.lookAgain == .seconds(296))
+  }
+
+  private func pass(_ seconds: Int, in story: inout NodeStory) {
+    story.settle()
+    story.advance(.seconds(seconds))
+    story.lookAtAll()
+    story.settle()
+  }
+
+  @Test(arguments: [20, 3600])
+  func `pods stay ready while their nodes lose and regain the store one by one`(seconds: Int) {
+    let nodes = ["n1", "n2", "n3", "n4"]
+    var story = story(nodes)
+    for node in nodes { run(node, on: node, tolerating(300), in: &story) }
+    func readyPods() -> [String] { nodes.filter { story.pod($0)?.pod?.isReady == true } }
+    for node in nodes {
+      story.remove(.heartbeat(node))
+      pass(1, in: &story)
+    }
+    pass(seconds, in: &story)
+    for node in nodes.dropLast() {
+      #expect(readyPods() == nodes)
+      story.speak(node)
+      pass(6, in: &story)
+    }
+    #expect(readyPods() == nodes)
+    pass(8, in: &story)
+    #expect(readyPods() == ["n1", "n2", "n3"])
+  }
+
+  @Test func `if most nodes stay down, their pods are not ready after five minutes`() {
+    var story = story(["n1", "n2", "n3"])
+    run("p", on: "n1", tolerating(300), in: &story)
+    for node in ["n1", "n2"] { story.remove(.heartbeat(node)) }
+    pass(299, in: &story)
+    #expect(story.pod("p")?.pod?.isReady == true && story.lookAgain == .seconds(1))
+    pass(1, in: &story)
+    #expect(story.pod("p")?.pod?.isReady == false)
   }
 
   @Test func `its pods leave after their toleration, and not before`() {
@@ -218,9 +258,9 @@ import Testing
     run("p", on: "n1", tolerating(60), in: &story)
     story.advance(.milliseconds(700))
     story.remove(.heartbeat("n1"))
-    story.settle()
-    #expect(story.lookAgain == .milliseconds(60_300))
-    story.advance(.milliseconds(60_299))
+    pass(5, in: &story)
+    #expect(story.lookAgain == .milliseconds(55_300))
+    story.advance(.milliseconds(55_299))
     story.lookAtAll()
     story.settle()
     #expect(story.pod("p")?.meta.isBeingDeleted == false)
@@ -290,7 +330,7 @@ import Testing
     run("p", on: "n1", tolerating(9_223_372_036_854_775_807), in: &story)
     run("q", on: "n1", tolerating(-9_223_372_036_854_775_807), in: &story)
     story.remove(.heartbeat("n1"))
-    story.settle()
+    pass(4, in: &story)
     #expect(story.pod("p")?.meta.isBeingDeleted == false)
     #expect(story.lookAgain == .seconds(86_400))
     #expect(story.pod("q")?.meta.isBeingDeleted == true)
@@ -354,8 +394,9 @@ import Testing
     story.put(.heartbeat("n12"), [:])
     story.settle()
     #expect(taints(story, "n1").last == "node.kubernetes.io/unreachable:NoExecute")
-    #expect(left(story, 12) == 0 && story.lookAgain == .seconds(30))
-    story.advance(.seconds(30))
+    pass(20, in: &story)
+    #expect(left(story, 12) == 0 && story.lookAgain == .seconds(10))
+    story.advance(.seconds(10))
     story.lookAtAll()
     story.settle()
     #expect(left(story, 12) == 11)

@@ -8,7 +8,7 @@ public import Planning
 ///
 ///     heartbeat gone --> Ready Unknown --> taint unreachable --> pods' toleration over --> evicted
 ///                             |                (not while most nodes are silent)
-///                             +--> pods not ready
+///                             +--> pods not ready, after `ReadinessGrace`
 ///
 /// A node is silent while its heartbeat key is gone. One that never reported is no node, unless
 /// somebody else registered it: a kubelet, which is judged by its Lease (`NodeSession`).
@@ -100,7 +100,7 @@ public struct NodeLifecycle: Reconciler {
     #if PLANTED_BUGS
       eviction.ignoresTolerations = context.plantedBug == .slowNodeReplaced
     #endif
-    var plan = eviction.plan(for: view.pods(onNode: key.name))
+    var plan = eviction.plan(for: view.pods(onNode: key.name), in: view)
     if let wait = session.lookAgain { plan.lookAgain = min(plan.lookAgain ?? wait, wait) }
     return plan
   }

@@ -26,10 +26,11 @@ struct PodEviction {
     (node.node?.taints ?? []).filter { $0.effect == .noExecute }
   }
 
-  func plan(for pods: ArraySlice<StoredObject>) -> Plan {
+  func plan(for pods: ArraySlice<StoredObject>, in view: ClusterView) -> Plan {
     var plan = Plan(order: .independent)
     let taints = taints
     guard !taints.isEmpty || isSilent else { return plan }
+    let graceEnd = isSilent ? ReadinessGrace.end(for: node, in: view, now: now) : nil
     for pod in pods {
       guard let facts = pod.pod, !facts.hasEnded else { continue }
       if !pod.meta.isBeingDeleted, let due = due(pod, facts.demands, taints) {
@@ -40,7 +41,13 @@ struct PodEviction {
         let wait = wait(until: due)
         plan.lookAgain = min(plan.lookAgain ?? wait, wait)
       }
-      if isSilent, facts.isReady { plan.steps.append(markNotReady(pod)) }
+      guard let graceEnd, facts.isReady else { continue }
+      if graceEnd <= now {
+        plan.steps.append(markNotReady(pod))
+      } else {
+        let wait = wait(until: graceEnd)
+        plan.lookAgain = min(plan.lookAgain ?? wait, wait)
+      }
     }
     return plan
   }
@@ -82,7 +89,7 @@ struct PodEviction {
   }
 
   /// Clamped to 64 bits; a time below zero counts as none.
-  private static func time(_ start: WallTime, plus seconds: Int64) -> WallTime {
+  static func time(_ start: WallTime, plus seconds: Int64) -> WallTime {
     let (product, overflow) = max(0, seconds).multipliedReportingOverflow(by: 1000)
     let (sum, sumOverflow) = start.milliseconds.addingReportingOverflow(product)
     return WallTime(milliseconds: overflow || sumOverflow ? .max : sum)

@@ -148,6 +148,9 @@ extension AgentCore {
       mark(hasSession: session.canWrite, &turn)
     case .leaseKeepAlive, .refused(.leaseNotFound):
       loseFence(&turn)
+      // The store is responding again, so the backoff from the outage no longer applies.
+      session.succeeded()
+      grant(&turn)
     case .refused, .unknown, .range, .txn, .leaseGrant, .leaseRevoke:
       let delay = session.failed(&random)
       turn.note(

@@ -1,0 +1,41 @@
+import Base
+import JSON
+import Objects
+import Planning
+
+/// The time for which the pods of an unreachable node stay ready.
+///
+/// When nodes lose their connection to the store, their pods keep serving. Marking these pods as
+/// not ready would remove every endpoint of their Services.
+enum ReadinessGrace {
+  /// Heartbeats that stop together expire up to one renewal interval apart. Only after that is it
+  /// known whether one node is affected, or most of them.
+  private static let detectionSeconds: Int64 = 4
+  /// Agents reconnect at different times after a partition, because of their backoff.
+  private static let reconnectSeconds: Int64 = 20
+  /// Most nodes may really be down, and then the remaining ones must get the traffic eventually.
+  private static let disruptionSeconds: Int64 = 300
+
+  /// Returns when the pods of `node` become not ready, unless the cluster changes before then.
+  static func end(for node: StoredObject, in view: ClusterView, now: WallTime) -> WallTime {
+    let unreachableSince = lastTransition(of: node) ?? WallTime(milliseconds: 0)
+    // A node has this taint only while most nodes are reachable.
+    let taint = node.node?.taints.first {
+      $0.key == "node.kubernetes.io/unreachable" && $0.effect == .noExecute
+    }
+    if let tainted = taint?.timeAdded {
+      let followsDisruption = tainted > PodEviction.time(unreachableSince, plus: detectionSeconds)
+      return PodEviction.time(
+        tainted, plus: followsDisruption ? reconnectSeconds : detectionSeconds)
+    }
+    let othersReadySince = view.objects(.node)
+      .filter { $0.node?.isReady == true && !NodeSession.isKnownSilent($0, in: view) }
+      .compactMap(lastTransition(of:)).min()
+    return PodEviction.time(max(unreachableSince, othersReadySince ?? now), plus: disruptionSeconds)
+  }
+
+  private static func lastTransition(of node: StoredObject) -> WallTime? {
+    NodeSession.readyCondition(of: node)?["lastTransitionTime"]?.string
+      .flatMap(WallTime.init(rfc3339:))
+  }
+}
