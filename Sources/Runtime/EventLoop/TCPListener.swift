@@ -2,6 +2,9 @@ internal import Base
 public import Linux
 
 /// A listening socket on a loop.
+///
+/// It closes connections that would use the last descriptors of the process, which needs those for
+/// its own files and outgoing connections.
 public final class TCPListener: EventSource {
   private let loop: EventLoop
   private let socket: Socket
@@ -12,7 +15,21 @@ public final class TCPListener: EventSource {
   /// Where it listens, with the port that the kernel chose if 0 was asked for.
   public let address: SocketAddress
 
+  public var priority = Priority.client
+  /// Called for each connection that is closed for lack of descriptors.
+  public var onRefusal: () -> Void = {}
+
+  /// The order in which listeners stop accepting. The raw value is the number of quarters of the
+  /// reserved descriptors that a listener leaves unused.
+  public enum Priority: UInt64, Sendable {
+    case client = 4
+    case health = 3
+    case peer = 2
+  }
+
   private enum Bounds {
+    /// Descriptors reserved from clients: an eighth of the limit or this many, but at most half.
+    static let reservedMin: UInt64 = 256
     /// Connections taken in one turn: a flood leaves the others their share.
     static let acceptsPerTurn = 64
     /// How long nothing is accepted after descriptors or memory ran out.
@@ -53,12 +70,15 @@ public final class TCPListener: EventSource {
   }
 
   public func ready(_ readiness: Epoll.Readiness) {
+    let descriptorsMax = descriptorsMax()
     for _ in 0..<Bounds.acceptsPerTurn {
       guard isRegistered, pause == nil else { return }
       do {
         guard let accepted = try socket.accept() else { return }
         let peer = accepted.peer
-        accept(accepted.take(), peer)
+        let connection = accepted.take()
+        // The kernel assigns the lowest free number, so all lower ones are in use.
+        if connection.rawValue < descriptorsMax { accept(connection, peer) } else { onRefusal() }
       } catch .tooManyOpenFiles, .tooManyOpenFilesInSystem, .outOfMemory {
         // Level-triggered, so without a pause the loop would spin on what it cannot take.
         pauseAccepting()
@@ -66,6 +86,17 @@ public final class TCPListener: EventSource {
         // The connection ended before it was taken (accept(2)); others may wait behind it.
         continue
       }
+    }
+  }
+
+  /// Reads the limit each time, since prlimit(1) can change it.
+  private func descriptorsMax() -> Int32 {
+    do {
+      let limit = try Machine.openFilesLimit().soft
+      let reserved = min(limit / 2, max(limit / 8, Bounds.reservedMin))
+      return Int32(clamping: limit - reserved / 4 * priority.rawValue)
+    } catch {
+      return .max
     }
   }
 

@@ -48,8 +48,10 @@ final class ClientPort: HTTPServerDelegate {
     limits.messageBytesMax = configuration.requestBytesMax + (512 << 10)
     limits.http2.concurrentStreamsMax = configuration.streamsPerConnectionMax
     server = HTTPServer(loop: loop, delegate: self, logger: logger, limits: limits)
+    var pageLimits = HTTPServerLimits()
+    (pageLimits.priority, pageLimits.connectionsMax) = (.health, 256)
     pages = HTTPServer(
-      loop: loop, delegate: pagesOnly, logger: logger,
+      loop: loop, delegate: pagesOnly, logger: logger, limits: pageLimits,
       firstConnection: Bounds.firstPageConnection)
     pagesOnly.port = self
   }

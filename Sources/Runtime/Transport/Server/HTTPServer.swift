@@ -134,6 +134,7 @@ extension HTTPServerDelegate {
 /// Bounds of a server. Times that nothing limits are left to `TCP` keep-alive and pings.
 public struct HTTPServerLimits: Sendable {
   public var connectionsMax = 20_000
+  public var priority = TCPListener.Priority.client
   /// From the connection's start to the first request's head, the TLS handshake included. Over
   /// HTTP/1.1 also for each following head once it has begun, and from one part of a body to the
   /// next.
@@ -184,6 +185,7 @@ public final class HTTPServer {
   private var sweeper: RepeatingTimer?
   private var deadlines = Heap<CallDeadline>()
   private var isClosing = false
+  private var shortageLoggedAt: Instant?
 
   private struct CallDeadline: Comparable {
     let instant: Instant
@@ -233,6 +235,8 @@ public final class HTTPServer {
     let listener = try TCPListener(socket, at: host, loop: loop) { [self] socket, peer in
       accept(socket, peer, settings)
     }
+    listener.priority = limits.priority
+    listener.onRefusal = { [self] in noteDescriptorShortage() }
     listeners.append(listener)
     // One timer for all connections: a timer each would cost more than it tells.
     if sweeper == nil {
@@ -296,6 +300,15 @@ public final class HTTPServer {
     }
     figures.connectionsAccepted += 1
     connections[number] = connection
+  }
+
+  private func noteDescriptorShortage() {
+    figures.connectionsRefused += 1
+    if let shortageLoggedAt, loop.now - shortageLoggedAt < .seconds(60) { return }
+    shortageLoggedAt = loop.now
+    logger.warn(
+      "refusing connections near the open file limit; close unused ones or raise the limit",
+      ["connections": connections.count])
   }
 
   func forget(_ number: UInt64) {
