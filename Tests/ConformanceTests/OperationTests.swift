@@ -10,6 +10,10 @@ extension Conformance {
       #expect(outcome.status == 0, "\((outcome.output + outcome.errors).suffix(8000))")
     }
 
+    @Test func `relies on access restrictions, connection limits and a safe rescue`() async throws {
+      try await check("safeguards.py", by: Program.python.get())
+    }
+
     /// Both mostly wait, so they run side by side.
     @Test func `replaces and restores members, and gets etcd's answers to seeded calls`()
       async throws

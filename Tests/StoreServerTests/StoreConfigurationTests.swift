@@ -182,7 +182,8 @@ import Testing
 
   @Test func `TLS files count where a URL is secure`() throws {
     let files = "--cert-file c --key-file k --trusted-ca-file ca"
-    #expect(try Self.configure(files).clientTLS == nil)
+    #expect(try Self.configure("--cert-file c --key-file k").clientTLS == nil)
+    #expect(throws: ConfigurationError.self) { try Self.configure(files) }
     let secure = try Self.configure(
       files + " --listen-client-urls https://[::1]:1 --advertise-client-urls https://h:1")
     #expect(secure.clientTLS?.trustedAuthorities == "ca")

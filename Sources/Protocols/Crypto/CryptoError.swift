@@ -13,6 +13,8 @@ public enum CryptoError: Error, Hashable, Sendable {
   case notPEM(reason: String)
   /// What a certificate should hold cannot be put into one.
   case invalidProfile(reason: String)
+  /// A `TLSPolicy` cannot be enforced.
+  case invalidPolicy(reason: String)
   /// OpenSSL refused to do something that depends on no input: memory, its own set-up.
   case library(reason: String)
 
@@ -68,7 +70,7 @@ extension CryptoError: CustomStringConvertible {
       "private key\(path.isEmpty ? "" : " " + path): \(CryptoError.encryptedKeyReason(path))"
     case .keyMismatch(let certificate, let key): "\(key) is not the key of \(certificate)"
     case .notPEM(let reason): "not PEM: \(reason)"
-    case .invalidProfile(let reason): reason
+    case .invalidProfile(let reason), .invalidPolicy(let reason): reason
     case .library(let reason): "OpenSSL: \(reason)"
     }
   }

@@ -45,6 +45,7 @@ public struct TLSSettings: Hashable, Sendable {
   /// The peer's certificate counts whatever its dates are. This is for a port at which certificates
   /// ask for their successors.
   public var ignoresDates = false
+  public var policy = TLSPolicy()
 
   public init(
     role: Role, credentials: TLSCredentials?, trustedFile: String?,
@@ -55,6 +56,13 @@ public struct TLSSettings: Hashable, Sendable {
     self.trustedFile = trustedFile
     self.verification = verification
     self.protocols = protocols
+  }
+
+  /// Returns these settings with another policy.
+  public func restricted(by policy: TLSPolicy) -> TLSSettings {
+    var settings = self
+    settings.policy = policy
+    return settings
   }
 
   /// A server that asks clients for certificates where `trustedFile` is given.
@@ -187,6 +195,7 @@ public final class TLSContext: Sendable {
     unsafe protocols =
       settings.role == .server ? ContextHandle.offer(settings.protocols) : nil
     unsafe copenssl_require_tls12(pointer)
+    try unsafe settings.policy.configure(context: pointer)
     unsafe copenssl_set_usual_options(pointer)
     unsafe copenssl_ask_nobody(pointer)
     if let protocols = unsafe protocols { unsafe copenssl_offer_protocols(pointer, protocols) }

@@ -17,6 +17,7 @@ internal import COpenSSL
   private let context: ContextHandle
   private let verifies: Bool
   private let isServer: Bool
+  private let policy: TLSPolicy
   /// Received ciphertext may have made the buffer for it large.
   private var largeInput = false
 
@@ -51,6 +52,7 @@ internal import COpenSSL
     unsafe self.outgoing = outgoing
     self.context = context
     verifies = settings.verification != .none
+    policy = settings.policy
     isServer = settings.role == .server
     switch settings.role {
     case .server: unsafe SSL_set_accept_state(ssl)
@@ -136,6 +138,7 @@ internal import COpenSSL
     forgetErrors()
     let outcome = unsafe SSL_do_handshake(ssl)
     if outcome == 1 {
+      try unsafe policy.checkPeer(of: ssl)
       state = .open
       return true
     }

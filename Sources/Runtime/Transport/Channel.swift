@@ -358,7 +358,7 @@ public class Channel {
   private var refusalOfPeerName: TLSError? {
     guard !settings.allowedPeerNames.isEmpty else { return nil }
     let name = session?.peer?.commonName ?? ""
-    if settings.allowedPeerNames.contains(name) { return nil }
+    if settings.allowedPeerNames.contains(exactly: name) { return nil }
     return .protocolFailure(reason: "the peer's CN \"\(name)\" is not allowed")
   }
 

@@ -299,7 +299,9 @@ final class StoreServer: PeerTransportDelegate {
         "stopped: a write failed, so what is durable is not known any more",
         ["error": StartError.text(of: error, configuration.dataDirectory)])
     case .removed:
-      logger.warn("stopped: this member was removed from the cluster, and its data is not needed")
+      logger.warn(
+        "stopped: this member was removed from the cluster. If --force-new-cluster removed it, "
+          + "its data directory may hold writes that the cluster lacks")
       return finish(.exit(code: 0))
     case .alreadyBootstrapped:
       logger.error(

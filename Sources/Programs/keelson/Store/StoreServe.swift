@@ -14,8 +14,7 @@ extension Command {
     }
     let configuration: StoreConfiguration
     do {
-      let values = try EtcdOptions.values(arguments, environment: environmentVariables())
-      configuration = try StoreConfiguration(values)
+      configuration = try EtcdOptions.configuration(arguments, environment: environmentVariables())
     } catch {
       complain("error verifying flags, \(error). See 'keelson store serve --help'.")
       return 2

@@ -161,7 +161,8 @@ extension CallFailure {
       self = .credentials(path: path, reason: CryptoError.encryptedKeyReason(path))
     case .keyMismatch(let certificate, let key):
       self = .credentials(path: key, reason: "not the key of \(certificate)")
-    case .notPEM(let reason), .invalidProfile(let reason), .library(let reason):
+    case .notPEM(let reason), .invalidProfile(let reason), .invalidPolicy(let reason),
+      .library(let reason):
       self = .credentials(path: "", reason: reason)
     }
   }

@@ -12,6 +12,7 @@ import Transport
 final class PeerInquiry: ChannelDelegate {
   struct Answer {
     let cluster: UInt64
+    let member: NodeID
     /// Only members that have started have a name in it.
     let roster: Roster
   }
@@ -60,7 +61,8 @@ final class PeerInquiry: ChannelDelegate {
       if hello.verdict != .accepted {
         reason = "it runs a release that takes no new members"
       } else if payloads.count > 1 {
-        answer = Answer(cluster: hello.cluster, roster: try Roster(decoding: payloads[1]))
+        answer = Answer(
+          cluster: hello.cluster, member: hello.from, roster: try Roster(decoding: payloads[1]))
       } else {
         return
       }

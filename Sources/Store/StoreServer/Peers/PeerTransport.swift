@@ -56,8 +56,8 @@ package final class PeerTransport: Network {
     static let redialMax = Duration.seconds(1)
     /// A peer that takes no byte for so long is dialled anew.
     static let stall = Duration.seconds(5)
-    /// Accepted connections, several per peer while old ones die.
-    static let incomingMax = 256
+    /// Accepted connections without a hello. Each peer has at most one more.
+    static let unidentifiedMax = 48
   }
 
   package init(
@@ -85,9 +85,11 @@ package final class PeerTransport: Network {
       let credentials = TLSCredentials(
         certificateFile: files.certificate, privateKeyFile: files.key)
       dial.tls = try TLSContext(
-        .client(credentials, trustedFile: files.trustedAuthorities, protocols: []))
+        .client(credentials, trustedFile: files.trustedAuthorities, protocols: []).restricted(
+          by: files.policy))
       accept.tls = try TLSContext(
-        .server(credentials, trustedFile: files.trustedAuthorities, protocols: []))
+        .server(credentials, trustedFile: files.trustedAuthorities, protocols: []).restricted(
+          by: files.policy))
       dial.allowedPeerNames = configuration.allowedPeerNames
       accept.allowedPeerNames = configuration.allowedPeerNames
     }
@@ -143,6 +145,7 @@ package final class PeerTransport: Network {
         [self] socket, peer in
         accept(socket, from: peer, settings: settings)
       }
+      listener.priority = .peer
       listeners.append(listener)
     } catch {
       throw .cannotListen(url.text, error)
@@ -180,9 +183,10 @@ package final class PeerTransport: Network {
   private func accept(
     _ socket: consuming Socket, from address: SocketAddress, settings: ChannelSettings
   ) {
-    guard incoming.count < Bounds.incomingMax else {
-      logger.warn("too many peer connections", ["address": address])
-      return
+    // A member sends its hello at once. Closing the oldest keeps idle clients from blocking it.
+    let unidentified = incoming.filter { $0.value.peer == nil }.keys
+    if unidentified.count >= Bounds.unidentifiedMax, let oldest = unidentified.min() {
+      incoming.removeValue(forKey: oldest)?.close()
     }
     let number = nextIncoming
     nextIncoming += 1

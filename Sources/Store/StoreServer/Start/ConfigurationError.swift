@@ -36,6 +36,8 @@ public enum ConfigurationError: Error, Hashable, Sendable {
   case plainNodePort(String)
   case file(String, reason: String)
   case noMapping
+  /// A flag, variable or key that can be neither honoured nor safely ignored.
+  case unusable(String, reason: String)
 }
 
 extension MemberURL {
@@ -111,8 +113,10 @@ extension ConfigurationError: CustomStringConvertible {
       "--listen-node-urls \(url): expected https, since nodes are known by their certificates"
     case .file(let path, let reason):
       "--config-file \(path): \(reason)"
+    case .unusable(let setting, let reason):
+      "\(setting): \(reason)"
     case .noMapping:
-      "it must map the names of flags to their values"
+      "it must be one document that maps the names of flags to their values"
     }
   }
 }

@@ -1,4 +1,4 @@
-public import Base
+import Base
 import JSON
 import Linux
 
@@ -28,21 +28,49 @@ public enum EtcdOptions {
   /// etcd's sample file sets these, for features that stay off without a further key.
   private static let idleKeys = ["proxy-", "discovery-fallback", "self-signed-cert-validity"]
 
-  /// Reads a member's options. As in etcd, `--config-file` takes the place of all other flags and
-  /// of the environment, except for `--encryption-key-file`.
+  /// The keys of those sections whose flags have other names.
+  private static let renamedKeys = [
+    "crl-file": "client-crl-file", "allowed-hostname": "client-cert-allowed-hostname",
+    "peer-allowed-hostname": "peer-cert-allowed-hostname",
+    "peer-allowed-cn": "peer-cert-allowed-cn",
+  ]
+
+  /// Reads a member's configuration. As in etcd, `--config-file` replaces other flags and the
+  /// environment, except for the settings that restrict access or encrypt data.
   ///
   /// - Throws: `FlagError` or `ConfigurationError`.
-  public static func values(
+  public static func configuration(
     _ arguments: [String], environment: [String: String]
-  ) throws -> FlagValues {
-    let values = try StoreConfiguration.flags.parse(arguments, environment: environment)
-    let path = values.text("config-file")
-    guard !path.isEmpty else { return values }
-    // etcd has no such flag, and passing over it would write secrets in the clear.
-    let key = "encryption-key-file"
-    let kept = values.isGiven(key) ? ["--\(key)=\(values.text(key))"] : []
+  ) throws -> StoreConfiguration {
+    let given = try StoreConfiguration.flags.parse(arguments, environment: environment)
+    let path = given.text("config-file")
+    var configuration = try StoreConfiguration(path.isEmpty ? given : values(in: path, and: given))
+    let honoured = AccessOptions.allFlags + ["config-file", "encryption-key-file"]
+    for flag in StoreConfiguration.flags.flags.map(\.name)
+    where !path.isEmpty && given.isGiven(flag) && !honoured.contains(flag) {
+      let setting = AccessOptions(values: given).spelling(flag)
+      configuration.warnings.append("\(setting) is ignored because --config-file is set")
+    }
+    let isNewMember = !Files.exists(configuration.dataDirectory + "/member")
+    configuration.warnings += try EtcdVariables.check(environment, isNewMember: isNewMember)
+    return configuration
+  }
+
+  private static func values(in path: String, and given: FlagValues) throws -> FlagValues {
     do {
-      return try StoreConfiguration.flags.parse(self.arguments(in: Files.read(path)) + kept)
+      var arguments = try self.arguments(in: Files.read(path))
+      let file = AccessOptions(values: try StoreConfiguration.flags.parse(arguments))
+      let outside = AccessOptions(values: given)
+      for flag in AccessOptions.allFlags where outside.isSet(flag) {
+        guard !file.isSet(flag) || file.text(flag).hasBytes(of: outside.text(flag)) else {
+          throw ConfigurationError.unusable(
+            outside.spelling(flag), reason: "the file has another value; remove one of them")
+        }
+        arguments.append("--\(flag)=\(outside.text(flag))")
+      }
+      let key = "encryption-key-file"
+      if given.isGiven(key) { arguments.append("--\(key)=\(given.text(key))") }
+      return try StoreConfiguration.flags.parse(arguments)
     } catch {
       throw ConfigurationError.file(path, reason: "\(error)")
     }
@@ -50,11 +78,21 @@ public enum EtcdOptions {
 
   /// Returns the command line that a configuration file stands for.
   static func arguments(in text: Bytes) throws -> [String] {
-    let document = try YAMLDocument.documents(in: YAMLEncoding.utf8(text)).first?.value ?? .null
-    guard document == .null || document.object != nil else { throw ConfigurationError.noMapping }
-    return (document.object?.members ?? []).flatMap { member -> [String] in
+    let documents = try YAMLDocument.documents(in: YAMLEncoding.utf8(text)).map(\.value)
+      .filter { $0 != .null }
+    guard let document = documents.first else { return [] }
+    guard documents.count == 1, let object = document.object else {
+      throw ConfigurationError.noMapping
+    }
+    return try object.members.flatMap { member -> [String] in
       guard let prefix = sections[member.name] else { return flag(member.name, member.value) }
-      return (member.value.object?.members ?? []).flatMap { flag(prefix + $0.name, $0.value) }
+      guard member.value == .null || member.value.object != nil else {
+        throw ConfigurationError.unusable(member.name, reason: "expected a mapping")
+      }
+      return (member.value.object?.members ?? []).flatMap { entry -> [String] in
+        let name = prefix + entry.name
+        return flag(renamedKeys[name] ?? name, entry.value)
+      }
     }
   }
 

@@ -9,12 +9,12 @@ enum FormerData {
   private static let prefix = "before-"
 
   /// Moves everything but `kept` into `before-OCCASION-TIME`, and returns that folder; nil where
-  /// there was nothing to move.
+  /// there was nothing to move. The marker of a rescue stays, since the flag may still be set.
   static func putAside(
     in folder: String, before occasion: String, keeping kept: String
   ) throws(Errno) -> String? {
     let names = try Files.list(folder).filter { name in
-      name != lostAndFound && name != kept && !name.hasPrefix(prefix)
+      name != lostAndFound && name != kept && name != Rescue.marker && !name.hasPrefix(prefix)
     }
     guard !names.isEmpty else { return nil }
     let former = "\(folder)/\(prefix)\(occasion)-\(Machine.wallTime().milliseconds)"

@@ -27,7 +27,7 @@ struct Rebuild {
     defer { extendLifetime(lock) }
     var successor: Affiliation?
     // A last survivor is better than none, however old.
-    if !configuration.forcesNewCluster {
+    if !Rescue.isDue(configuration) {
       logger.warn("asking the other members to replace this one, whose data is an older copy")
       let admission = Admission(configuration: configuration, predecessor: refused)
       successor = try admission.decide(settings, loop: loop)

@@ -23,6 +23,8 @@ package enum StartError: Error {
   /// The data directory is an older copy, and the other members have not made room for a successor.
   case notReplaced(String)
   case nothingToRescue(String)
+  /// `--force-new-cluster` while the members at these peer URLs are running.
+  case quorumNotLost(running: [String])
   /// The data directory is one that etcd has made.
   case directoryOfEtcd(String)
   case peersDamaged(String)
@@ -69,6 +71,10 @@ extension StartError {
     case .nothingToRescue(let path):
       "data directory \(path) holds no member, and --force-new-cluster would lose everything. "
         + "Give the survivor's directory, or restore a backup."
+    case .quorumNotLost(let running):
+      "--force-new-cluster would remove running members (\(running.joined(separator: ", "))) and "
+        + "lose their newest writes. The cluster has a quorum: start this member without the flag. "
+        + "To discard the others, stop them first. Nothing was changed."
     case .directoryOfEtcd(let path):
       "data directory \(path) is one of etcd. Make another out of a backup, or of its "
         + "member/snap/db, with 'keelson store snapshot restore'. Nothing was changed."
@@ -93,6 +99,7 @@ extension StartError {
       "the certificate \(certificate) does not belong to the key \(key)"
     case .notPEM(let reason): "no PEM: \(reason)"
     case .invalidProfile(let reason): "no certificate can be made: \(reason)"
+    case .invalidPolicy(let reason): reason
     case .library(let reason): "OpenSSL: \(reason)"
     }
   }

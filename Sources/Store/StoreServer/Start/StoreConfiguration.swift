@@ -1,4 +1,5 @@
 public import Base
+import Crypto
 public import Member
 
 /// What one member is started with: etcd's flags, read and checked.
@@ -9,6 +10,7 @@ public struct StoreConfiguration: Hashable, Sendable {
     public let key: String
     /// Whoever connects must show a certificate of these authorities; nil: none is asked for.
     public let trustedAuthorities: String?
+    let policy: TLSPolicy
   }
 
   public let name: String
@@ -28,6 +30,8 @@ public struct StoreConfiguration: Hashable, Sendable {
   public let learnersMax: Int
   /// The flags of etcd that were given and have no effect here.
   public let mootFlags: [String]
+  /// Messages about other settings that have no effect, for the log.
+  public internal(set) var warnings: [String]
   public let clusterToken: String
   /// One tick of Raft.
   public let heartbeatInterval: Duration
@@ -65,6 +69,7 @@ extension StoreConfiguration {
     declareMember(&flags)
     declareClustering(&flags)
     declareSecurity(&flags)
+    AccessOptions.declare(&flags)
     for (name, kind) in EtcdOptions.moot {
       flags.declare(name, kind, help: "etcd's; no effect here")
     }
@@ -193,9 +198,11 @@ extension StoreConfiguration {
     mootFlags = EtcdOptions.moot.map(\.key).filter(values.isGiven)
 
     (heartbeatInterval, electionTicks) = try Self.timing(values)
-    clientTLS = try Self.tls(values, prefix: "", urls: listenClientURLs)
+    clientTLS = try Self.tls(values, prefix: "", urls: listenClientURLs + listenMetricsURLs)
     peerTLS = try Self.tls(values, prefix: "peer-", urls: listenPeerURLs + local.peerURLs)
-    allowedPeerNames = values.text("peer-cert-allowed-cn").split(byte: ",").map(String.init)
+    let access = AccessOptions(values: values)
+    allowedPeerNames = try access.list("peer-cert-allowed-cn")
+    warnings = try access.checkListeners(clients: listenClientURLs, peers: listenPeerURLs)
     nodeTLS = try Self.nodeTLS(values, urls: listenNodeURLs)
 
     let quota = values.integer("quota-backend-bytes")
@@ -313,11 +320,13 @@ extension StoreConfiguration {
         throw .incompleteTLS(
           missing: "peer-trusted-ca-file", because: "members verify each other's certificates")
       }
-      if values.boolean("client-cert-auth") {
+      if let flag = AccessOptions.clientFlags.first(where: AccessOptions(values: values).isSet) {
         throw .incompleteTLS(
-          missing: "trusted-ca-file", because: "--client-cert-auth needs an authority to ask")
+          missing: "trusted-ca-file", because: "--\(flag) needs an authority to ask")
       }
     }
-    return TLSFiles(certificate: certificate, key: key, trustedAuthorities: authorities)
+    return TLSFiles(
+      certificate: certificate, key: key, trustedAuthorities: authorities,
+      policy: try AccessOptions(values: values).policy(prefix: prefix))
   }
 }

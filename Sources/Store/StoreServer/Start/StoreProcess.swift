@@ -48,6 +48,7 @@ public enum StoreProcess {
     let logger = Logger("store", minimum: level, sink: log.add)
     raiseOpenFilesLimit(logger)
     for flag in configuration.mootFlags { logger.warn("--\(flag) has no effect on this store") }
+    for warning in configuration.warnings { logger.warn(warning) }
     let workers = try system("threads") { () throws(Errno) in try WorkerPool() }
     // Before its own port is open: members that begin together then do not wait for each other.
     let admitted = try admit(configuration, workers, logger, on: aside)
@@ -166,7 +167,8 @@ public enum StoreProcess {
     guard let files else { return ChannelSettings(workers: workers) }
     let credentials = TLSCredentials(certificateFile: files.certificate, privateKeyFile: files.key)
     do {
-      let tls = try TLSContext(.server(credentials, trustedFile: files.trustedAuthorities))
+      let tls = try TLSContext(
+        .server(credentials, trustedFile: files.trustedAuthorities).restricted(by: files.policy))
       return ChannelSettings(tls: tls, workers: workers)
     } catch {
       throw .tls(error)
@@ -232,6 +234,7 @@ public enum StoreProcess {
     } catch {
       throw .tls(error)
     }
+    try Rescue.requireLostQuorum(configuration, settings, loop: loop)
     let rebuild = Rebuild(configuration: configuration, logger: logger)
     if let successor = try rebuild.run(settings, loop: loop) { return successor }
     guard !Files.exists(folder + "/member") else { return nil }

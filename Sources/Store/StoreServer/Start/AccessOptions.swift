@@ -1,0 +1,100 @@
+import Base
+import Crypto
+import Linux
+import Member
+
+/// The options that restrict access to a member. Each is enforced or refused, never ignored.
+struct AccessOptions {
+  let values: FlagValues
+
+  /// The flags that restrict which certificates may connect.
+  static let clientFlags = [
+    "client-cert-auth", "client-crl-file", "client-cert-allowed-hostname", "trusted-ca-file",
+  ]
+  private static let peerFlags = [
+    "peer-client-cert-auth", "peer-crl-file", "peer-cert-allowed-hostname", "peer-cert-allowed-cn",
+    "peer-trusted-ca-file",
+  ]
+  static let allFlags: [String] =
+    clientFlags + peerFlags + [
+      "tls-min-version", "tls-max-version", "cipher-suites", "node-trusted-ca-file",
+      "certificate-roles",
+    ]
+
+  static func declare(_ flags: inout FlagSet) {
+    for side in ["client", "peer"] {
+      flags.declare("\(side)-crl-file", .text, help: "revocation list for \(side) certificates")
+      flags.declare(
+        "\(side)-cert-allowed-hostname", .text,
+        help: "\(side) certificates must have one of these SANs, comma-separated")
+    }
+    flags.declare("tls-min-version", .text, help: "TLS1.2 (default) or TLS1.3")
+    flags.declare("tls-max-version", .text, help: "TLS1.2 or TLS1.3 (default)")
+    flags.declare("cipher-suites", .text, help: "allowed TLS cipher suites, comma-separated")
+  }
+
+  /// Returns the value of one of `allFlags`; empty if it is unset or false.
+  func text(_ flag: String) -> String {
+    guard flag.hasSuffix(bytes: "cert-auth") else { return values.text(flag) }
+    return values.boolean(flag) ? "true" : ""
+  }
+
+  func isSet(_ flag: String) -> Bool { !text(flag).isEmpty }
+
+  /// Returns a flag's name as the user wrote it.
+  func spelling(_ flag: String) -> String {
+    if case .environment(let variable)? = values.source(of: flag) { variable } else { "--\(flag)" }
+  }
+
+  func list(_ flag: String) throws(ConfigurationError) -> [String] {
+    let items = text(flag).split(byte: ",").map(String.init)
+    if items.isEmpty, isSet(flag) { throw .unusable(spelling(flag), reason: "the list is empty") }
+    return items
+  }
+
+  /// Returns the policy of the port whose flags begin with `prefix`.
+  func policy(prefix: String) throws(ConfigurationError) -> TLSPolicy {
+    let side = prefix == "peer-" ? "peer" : "client"
+    var policy = TLSPolicy()
+    policy.versionMin = try version("tls-min-version") ?? policy.versionMin
+    policy.versionMax = try version("tls-max-version") ?? policy.versionMax
+    policy.cipherSuites = try list("cipher-suites")
+    if isSet("\(side)-crl-file") { policy.revocationFile = text("\(side)-crl-file") }
+    if prefix != "node-" { policy.allowedHosts = try list("\(side)-cert-allowed-hostname") }
+    return policy
+  }
+
+  private func version(_ flag: String) throws(ConfigurationError) -> TLSPolicy.Version? {
+    switch text(flag) {
+    case "": return nil
+    case "TLS1.2": return .tls12
+    case "TLS1.3": return .tls13
+    default: throw .unusable(spelling(flag), reason: "expected TLS1.2 or TLS1.3")
+    }
+  }
+
+  /// Refuses plain HTTP listeners that would bypass a required certificate.
+  ///
+  /// Returns warnings for two common setups that only the local host can reach: a loopback URL next
+  /// to an HTTPS URL, and the default peer URL of a single member.
+  func checkListeners(
+    clients: [MemberURL], peers: [MemberURL]
+  ) throws(ConfigurationError) -> [String] {
+    var warnings: [String] = []
+    for (flags, urls, isDefault) in [
+      (Self.clientFlags, clients, false),
+      (Self.peerFlags, peers, !values.isGiven("listen-peer-urls")),
+    ] {
+      guard let flag = flags.first(where: isSet) else { continue }
+      for url in urls where !url.isSecure {
+        let reason = "\(url) accepts connections without a certificate"
+        let isLocal = url.host == "localhost" || SocketHost(url.host)?.isLoopback == true
+        guard isLocal, isDefault || urls.contains(where: \.isSecure) else {
+          throw .unusable(spelling(flag), reason: "\(reason); use https, or remove this setting")
+        }
+        warnings.append("\(reason), despite \(spelling(flag))")
+      }
+    }
+    return warnings
+  }
+}
