@@ -14,6 +14,10 @@ func runCommand(
     say(flags.usage, terminator: "")
     return 0
   }
+  if let message = flags.ignoredRestriction(in: environment) {
+    complain(message)
+    return 2
+  }
   do throws(FlagError) {
     let values = try flags.parse(arguments, environment: environment)
     if flags.operands.isEmpty, let first = values.operands.first {

@@ -34,6 +34,7 @@ extension FlagSet {
     var flags = FlagSet(command: "keelson apiserver", environmentPrefixes: ["KEELSON_"])
     flags.declareStoreFlags()
     flags.declareServingFlags()
+    flags.declareTLSFlags()
     flags.declareTokenFlags()
     flags.declareAgentFlags()
     flags.declare(
@@ -162,7 +163,9 @@ struct APIServerFlags {
       throw BadFlag("--tls-cert-file and --tls-private-key-file are needed")
     }
     let clients = path("client-ca-file")
-    return try context(APIServerConfiguration.settings(credentials, clients: clients))
+    return try context(
+      APIServerConfiguration.settings(credentials, clients: clients).restricted(
+        by: values.tlsPolicy()))
   }
 
   private func agents() throws(BadFlag) -> TLSContext? {

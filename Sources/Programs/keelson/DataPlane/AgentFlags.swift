@@ -44,6 +44,7 @@ struct AgentFlags {
     flags.declare(
       "node-lease-duration", .duration, default: "10s",
       help: "the node counts as lost when the store has not heard of it for this long")
+    flags.declareTLSFlags()
     EvictionFlags.declare(in: &flags)
     declareAPIServers(in: &flags)
     declareContainers(in: &flags)
@@ -222,7 +223,8 @@ struct AgentFlags {
     }
     let credentials = TLSCredentials(certificateFile: files[0], privateKeyFile: files[1])
     let tls = try TLSContext(
-      .server(credentials, trustedFile: files[2], protocols: ["http/1.1"]))
+      .server(credentials, trustedFile: files[2], protocols: ["http/1.1"]).restricted(
+        by: values.tlsPolicy()))
     return AgentPortConfiguration(
       address: SocketAddress(host, port: port), tls: tls,
       clients: [Leaf.agentClient])

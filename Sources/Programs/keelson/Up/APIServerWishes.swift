@@ -7,7 +7,7 @@ enum APIServerWishes {
   /// The other flags say where a server listens and which keys it has, and `up` decides those.
   private static let allowed = [
     "audit-", "oidc-", "max-", "enable-", "request-timeout", "api-audiences",
-    "service-account-issuer", "log-level",
+    "service-account-issuer", "log-level", "tls-min-version", "tls-cipher-suites",
   ]
   private static let paths = [
     "audit-policy-file", "audit-log-path", "oidc-ca-file", "oidc-jwks-file",
@@ -27,7 +27,7 @@ enum APIServerWishes {
       guard LogLevel(name: parsed.text("log-level")) != nil else {
         throw BadFlag("--log-level: expected debug, info, warn or error")
       }
-      _ = try (APIServerFlags(parsed).core(), AccessFlags(parsed).auditFile())
+      _ = try (APIServerFlags(parsed).core(), AccessFlags(parsed).auditFile(), parsed.tlsPolicy())
     } catch {
       throw BadFlag("--apiserver-flag: \((error as? BadFlag)?.message ?? "\(error)")")
     }

@@ -1,0 +1,37 @@
+import Base
+
+extension FlagSet {
+  /// Flags of kube-apiserver and the kubelet that restrict access, and that Keelson lacks.
+  private static let unsupportedRestrictions = [
+    "admission-control-config-file", "anonymous-auth", "authentication-config",
+    "authorization-config", "authorization-mode", "authorization-policy-file",
+    "authorization-webhook-config-file", "client-crl-file", "enable-admission-plugins",
+    "encryption-provider-config", "seccomp-default", "service-account-max-token-expiration",
+  ]
+  /// Flags of that kind that restrict access only when they are false.
+  private static let unsupportedPermissions = ["allow-privileged", "enable-debugging-handlers"]
+  /// Restrictions of API servers and agents. The supervisor passes no `KEELSON_` variable on.
+  private static let daemonRestrictions = [
+    "host-processes", "oidc-required-claim", "tls-cipher-suites", "tls-min-version",
+  ]
+
+  /// Returns an error message if a variable asks for a restriction that this command would ignore.
+  func ignoredRestriction(in environment: [String: String]) -> String? {
+    let startsCluster = ["keelson up", "keelson init", "keelson join"].contains(command)
+    guard startsCluster || ["keelson apiserver", "keelson agent"].contains(command) else {
+      return nil
+    }
+    func variable(of names: [String], unless harmless: [String] = [""]) -> String? {
+      names.filter { name in !flags.contains { $0.name == name } }
+        .flatMap(environmentNames(of:)).first { !harmless.contains(environment[$0] ?? "") }
+    }
+    if let name = variable(of: Self.unsupportedRestrictions)
+      ?? variable(of: Self.unsupportedPermissions, unless: ["", "true"])
+    {
+      return "\(name): \(command) does not support this setting; unset it"
+    }
+    guard startsCluster, let name = variable(of: Self.daemonRestrictions) else { return nil }
+    return "\(name): the cluster's processes do not inherit this variable; unset it, and give "
+      + "--apiserver-flag or --agent-flag to up or init"
+  }
+}
