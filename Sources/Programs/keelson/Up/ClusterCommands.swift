@@ -140,7 +140,8 @@ struct ClusterCommands {
   private func storeFlags(_ member: ClusterPlan.Member) -> [String] {
     let certificate = "members/\(member.name)"
     let keys = folder.key("store-encryption")
-    let encryption = Files.exists(keys) ? ["--encryption-key-file", keys] : []
+    var storage = Files.exists(keys) ? ["--encryption-key-file", keys] : []
+    if plan.storeQuotaBytes > 0 { storage += ["--quota-backend-bytes", "\(plan.storeQuotaBytes)"] }
     return [
       "--name", member.name, "--data-dir", folder.data(of: member.name),
       "--listen-client-urls", hosts.map(member.clientURL(at:)).joined(separator: ","),
@@ -156,7 +157,7 @@ struct ClusterCommands {
       "--peer-key-file", folder.key("\(certificate)-peer"),
       "--peer-trusted-ca-file", trusted(.storePeers), "--peer-client-cert-auth",
       "--certificate-roles", folder.rolesFile,
-    ] + encryption + (plan.hasNodePorts ? nodePortFlags(member) : [])
+    ] + storage + (plan.hasNodePorts ? nodePortFlags(member) : [])
       + (plan.membership == nil ? [] : Self.quickElectionFlags)
       + (plan.hasOneAuthority ? ["--peer-cert-allowed-cn", Leaf.peerName] : [])
   }

@@ -22,6 +22,8 @@ struct ClusterPlan: Hashable, Sendable {
   var controllerFlags: [String: String] = [:]
   /// The user gives every API server these flags, each as `--NAME=VALUE`.
   var apiServerFlags: [String] = []
+  /// The members' `--quota-backend-bytes`; 0 leaves it at their default.
+  var storeQuotaBytes: Int64 = 0
   /// The folder held other files before the first `up`, so a purge takes only the cluster's.
   var sharesFolder = false
   /// One CA serves all doors: `--pki=simple`.
@@ -147,6 +149,7 @@ struct ClusterPlan: Hashable, Sendable {
       "token": .string(token), "nodeSettings": nodeSettings.json, "network": network.json,
       "certificateTerms": certificateTerms.json, "hasOneAuthority": .bool(hasOneAuthority),
       "hasStaticPods": .bool(hasStaticPods), "apiServerFlags": .strings(apiServerFlags),
+      "storeQuotaBytes": .number(storeQuotaBytes),
       "controllerFlags": .object(
         JSONObject(controllerFlags.sorted(by: <).map { .init(name: $0, value: .string($1)) })),
     ]
@@ -192,6 +195,7 @@ struct ClusterPlan: Hashable, Sendable {
     hasOneAuthority = value["hasOneAuthority"]?.bool == true
     hasStaticPods = value["hasStaticPods"]?.bool == true
     apiServerFlags = try Self.list("apiServerFlags", in: value) { $0.string }
+    storeQuotaBytes = value["storeQuotaBytes"]?.int64 ?? 0
     for flag in value["controllerFlags"]?.object?.members ?? [] {
       controllerFlags[flag.name] = flag.value.string
     }

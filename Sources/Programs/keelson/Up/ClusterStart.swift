@@ -40,7 +40,9 @@ struct ClusterStart {
     try await arrival.addMember()
     try await startSupervisor(plan)
     if waits {
-      try await awaitProcesses(plan)
+      try await StoreAlarms.explainingFailure(StoreAccess(plan: plan, folder: folder, loop: loop)) {
+        try await awaitProcesses(plan)
+      }
       try await arrival.announce()
     }
     // One that was being killed when it was first looked at is gone by now; what it left running is

@@ -14,6 +14,7 @@ import StoreClient
 struct ClusterStatus {
   var supervisor: ProcessStatus?
   var members: [Member] = []
+  var alarms = StoreAlarms()
   var nodes: [Node] = []
   var components: [Component] = []
   var apiServers: [APIServer] = []
@@ -89,6 +90,7 @@ struct ClusterStatus {
         Member(plan: member, process: try processes.process(member.name), status: status))
     }
     let client = try access.client(timeout: .seconds(2))
+    await view.readAlarms(client)
     let settings = plan.nodeSettings
     let network = plan.activeNetwork(in: folder)
     var reports: [String: ProxyReport] = [:]
@@ -137,6 +139,12 @@ struct ClusterStatus {
     return view
   }
 
+  private mutating func readAlarms(_ client: StoreClient) async {
+    var statuses: [StatusResponse] = []
+    for case .success(let status) in members.map(\.status) { statuses.append(status) }
+    if members.isEmpty { await alarms.add(from: client) } else { alarms.add(from: statuses) }
+  }
+
   var isHealthy: Bool {
     let areMembersHealthy = members.allSatisfy { member in
       switch member.status {
@@ -144,7 +152,7 @@ struct ClusterStatus {
       case .failure: false
       }
     }
-    return supervisor != nil && areMembersHealthy
+    return supervisor != nil && areMembersHealthy && alarms.isEmpty
       && nodes.allSatisfy { $0.hasHeartbeat == true && $0.notReady == nil }
       && components.allSatisfy { $0.process != nil && $0.stands }
       && apiServers.allSatisfy { $0.state == .ready } && network?.isHealthy != false
@@ -287,7 +295,8 @@ struct ClusterStatus {
       }
     }
     rows += addOns.map { Self.row($0, $1, $1 == nil ? "not running" : "runs") }
-    return columns(rows + (network?.rows ?? [])) + (network?.footer ?? "")
+    let footer = (network?.footer ?? "") + alarms.text
+    return columns(rows + (network?.rows ?? [])) + footer
   }
 
   static func row(_ name: String, _ process: ProcessStatus?, _ state: String) -> [String] {

@@ -12,6 +12,7 @@ struct ClusterWishes {
   let agentFlags: [String]?
   let apiServerFlags: [String]?
   let controllerFlags: [String: String]
+  let storeQuotaBytes: Int64?
   let network: NetworkWishes
   let ingress: IngressWish?
   let certificates: CertificateWishes
@@ -69,6 +70,9 @@ struct ClusterWishes {
     flags.declare(
       "apiserver-flag", .repeated,
       help: "NAME=VALUE, a flag for every API server; kept until others are given, or an empty one")
+    flags.declare(
+      "quota-backend-bytes", .integer,
+      help: "the store's space quota (default: as the last time, at first 2 GiB)")
     AutoscalerFlags.declare(in: &flags)
     BalancerFlags.declare(in: &flags)
   }
@@ -84,6 +88,10 @@ struct ClusterWishes {
       values.isGiven("agent-flag") ? try Self.agentFlags(values.repeated("agent-flag")) : nil
     apiServerFlags = try APIServerWishes.flags(values)
     controllerFlags = try AutoscalerFlags.given(values).merging(BalancerFlags.given(values)) { $1 }
+    storeQuotaBytes = number("quota-backend-bytes").map { Int64($0) }
+    if let storeQuotaBytes, storeQuotaBytes < 4 << 20 {
+      throw BadFlag("--quota-backend-bytes: at least 4194304 (4 MiB)")
+    }
     network = try NetworkWishes(values)
     ingress = try IngressWish(values)
     certificates = CertificateWishes(values)
@@ -123,6 +131,7 @@ struct ClusterWishes {
     try ranges.apply(to: &plan)
     if let agentFlags { plan.nodeSettings.agentFlags = agentFlags }
     if let apiServerFlags { plan.apiServerFlags = apiServerFlags }
+    if let storeQuotaBytes { plan.storeQuotaBytes = storeQuotaBytes }
     if let hasOneAuthority { plan.hasOneAuthority = hasOneAuthority }
     if let hasStaticPods { plan.hasStaticPods = hasStaticPods }
     if let apiNames { plan.membership?.apiNames = apiNames }
@@ -147,6 +156,7 @@ struct ClusterWishes {
     }
     _ = try (agent.backoff(), agent.network(), agent.eviction(), agent.leaseSeconds())
     _ = try agent.values.isOn("host-processes")
+    _ = try agent.values.tlsPolicy()
     return flags
   }
 }
