@@ -81,6 +81,17 @@ class Certificates(lab.Case):
         self.kubectl("certificate", "approve", "n1")
         self.assertEqual(self.trusts(self.issued("n1")), [("agent-ca", "sslserver")])
 
+    def test_a_bootstrap_user_gets_no_certificate_for_an_existing_node(self):
+        user = ("--as=system:bootstrap:abcdef", "--as-group=system:bootstrappers")
+        for role in "node-bootstrapper", "certificates.k8s.io:certificatesigningrequests:nodeclient":
+            self.kubectl("create", "clusterrolebinding", f"bootstrap-{role}",
+                         "--group=system:bootstrappers", f"--clusterrole=system:{role}")
+        for node, decision in ("n1", "Denied"), ("n8", "Approved"):
+            request = self.request(f"/O=system:nodes/CN=system:node:{node}")
+            self.send(f"first-{node}", request, *user, signer=f"{CLIENT}-kubelet")
+            query = ("get", f"csr/first-{node}", "-ojsonpath={.status.conditions[*].type}")
+            self.assertEqual(lab.until(lambda: self.kubectl(*query).stdout, "a decision"), decision)
+
     def test_masters_and_damaged_requests_get_nothing(self):
         refused = self.send("master", self.request("/O=system:masters/CN=ada"), check=False)
         self.assertIn("with system:masters group is not allowed", refused.stderr)

@@ -32,10 +32,26 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     #expect(try admit(host("late", 9), to: gapped).podRangeIndex == 1)
   }
 
-  @Test func `lets the same host come again, with its range and another uid`() throws {
-    let again = try filled(with: 4).admit(
-      host("h2", 3), as: "again", podRange: range, apiAddress: nil)
-    #expect(again.podRangeIndex == 2 && again.uid == "again")
+  @Test func `lets a host be replaced once, by a token for that host`() throws {
+    func replace(in roster: Roster, as uid: String, token name: String?) throws -> Host {
+      try roster.admit(
+        host("h2", 3), as: uid, podRange: range, apiAddress: nil,
+        replacing: name.map { .init(name: $0, uid: "new") }, hasNode: true)
+    }
+    let roster = try filled(with: 4)
+    for name in [nil, "h1"] {
+      #expect(throws: Roster.Refusal.self) { try replace(in: roster, as: "second", token: name) }
+    }
+    let second = try replace(in: roster, as: "second", token: "h2")
+    #expect(second.podRangeIndex == 2 && second.uid == "second")
+    #expect(throws: Roster.Refusal.self) {
+      try replace(in: Roster([second]), as: "third", token: "h2")
+    }
+  }
+
+  @Test func `lets a host repeat an interrupted join`() throws {
+    let roster = try filled(with: 4)
+    #expect(try admit(host("h2", 3), to: roster) == roster["h2"])
   }
 
   @Test func `takes nothing from an applicant but its name, address and roles`() throws {

@@ -16,6 +16,9 @@ public struct Host: Hashable, Sendable {
   /// Its servers have been ready once. Until then other hosts do not call them.
   public var isServing = false
 
+  /// The number of hexadecimal digits in a new uid. Releases that did not record removals used 16.
+  public static let uidLength = 32
+
   /// A certificate's CN holds 64 characters, and `system:node:` stands before the name.
   private static let nameLengthMax = 52
   /// Processes, and the certificates of servers and of their clients, have these names.

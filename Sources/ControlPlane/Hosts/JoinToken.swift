@@ -45,6 +45,21 @@ public struct JoinGrant: Hashable, Sendable {
   /// A host may ask for any of these.
   public let roles: HostRoles
   public let end: WallTime
+  /// The host that the token replaces. Such a token admits no other name.
+  public var replaced: ReplacedHost?
+
+  /// A host at the time when its replacement was allowed. The replacement gets another uid, so the
+  /// token cannot replace it in turn.
+  public struct ReplacedHost: Hashable, Sendable {
+    public let name: String
+    /// Nil if no host had the name.
+    public let uid: String?
+
+    public init(name: String, uid: String?) {
+      self.name = name
+      self.uid = uid
+    }
+  }
 
   public init(digest: String, roles: HostRoles, end: WallTime) {
     self.digest = digest
@@ -70,12 +85,17 @@ public struct JoinGrant: Hashable, Sendable {
       let roles = json?["roles"]?.string.flatMap({ HostRoles($0) })
     else { return nil }
     self.init(digest: digest, roles: roles, end: WallTime(milliseconds: end))
+    replaced = json?["replacedName"]?.string.map {
+      ReplacedHost(name: $0, uid: json?["replacedUID"]?.string)
+    }
   }
 
   public var json: JSONValue {
     [
       "digest": .string(digest), "roles": .string("\(roles)"),
       "endMilliseconds": .number(JSONNumber(end.milliseconds)),
+      "replacedName": (replaced?.name).map(JSONValue.string) ?? .null,
+      "replacedUID": (replaced?.uid).map(JSONValue.string) ?? .null,
     ]
   }
 }

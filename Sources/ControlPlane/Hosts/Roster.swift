@@ -37,10 +37,13 @@ public struct Roster: Hashable, Sendable {
     hosts.filter { $0.roles.contains(role) && $0.name != name }
   }
 
-  /// Returns the record of a host that asks to join. One that comes with the name, the address and
-  /// the roles of a known host takes its place: its disk was lost, or its joining was cut short.
+  /// Returns the record of a host that asks to join. `hasNode` is true if a Node has its name.
+  ///
+  /// A name that is in use needs a token that replaces it, or the same `uid`, which shows that the
+  /// host is repeating an interrupted join.
   public func admit(
-    _ applicant: Host, as uid: String, podRange: IPv4Range, apiAddress: IPv4Address?
+    _ applicant: Host, as uid: String, podRange: IPv4Range, apiAddress: IPv4Address?,
+    replacing replaced: JoinGrant.ReplacedHost? = nil, hasNode: Bool = false
   ) throws(Refusal) -> Host {
     if let objection = applicant.objection { throw Refusal(objection) }
     var host = Host(name: applicant.name, address: applicant.address, roles: applicant.roles)
@@ -52,14 +55,27 @@ public struct Roster: Hashable, Sendable {
     guard host.address != apiAddress else {
       throw Refusal("\(host.address) is the API's address, which moves: give --address")
     }
+    if let replaced, replaced.name != host.name {
+      throw Refusal("the token is only for the host \(replaced.name)")
+    }
+    let mayReplace = replaced != nil && replaced?.uid == self[host.name]?.uid
+    let advice =
+      ": give another --name, or replace it with a token from keelson token create --roles "
+      + "\(host.roles) --replace \(host.name)"
     if let known = self[host.name] {
       guard known.address == host.address, known.roles == host.roles else {
         throw Refusal(
           "the name \(known.name) is that of a host at \(known.address) with the roles "
             + "\(known.roles): give another --name" + Self.removal(of: known))
       }
+      guard mayReplace || known.uid == uid else {
+        throw Refusal("the host \(host.name) has already joined" + advice)
+      }
       host.podRangeIndex = known.podRangeIndex
       return host
+    }
+    guard mayReplace || !hasNode else {
+      throw Refusal("the Node \(host.name) already exists" + advice)
     }
     let taken = Set(hosts.map(\.podRangeIndex))
     while taken.contains(host.podRangeIndex) { host.podRangeIndex += 1 }

@@ -1,3 +1,4 @@
+import Base
 import JSON
 import ObjectRules
 public import Objects
@@ -6,11 +7,15 @@ import Registry
 
 /// Approves requests for nodes' client certificates where RBAC lets the requester create
 /// `certificatesigningrequests/nodeclient`, or `selfnodeclient` for a renewal of its own name.
+///
+/// A request for the name of an existing Node is denied unless that node made it. Otherwise a
+/// bootstrap token would give access to the Secrets of every node.
 public struct NodeCertificateApprover: Reconciler {
   public let name = "csrapproving"
   public let electsLeader = true
   public let collections: [Collection] = [
     .objects(.certificateSigningRequest), .objects(.clusterRole), .objects(.clusterRoleBinding),
+    .objects(.node),
   ]
 
   public init() {}
@@ -34,12 +39,20 @@ public struct NodeCertificateApprover: Reconciler {
     guard let grant = own ?? Self.grant(of: "nodeclient", to: request, in: view) else {
       return .nothing
     }
+    let name = names.commonName.removingPrefix("system:node:") ?? ""
+    let node = ObjectKey(.node, name: name)
+    if !isRenewal, view[node] != nil {
+      let denied = SigningRequest.Decision.denied.added(
+        to: stored, reason: "NodeExists",
+        message: "The Node \(name) already exists. Delete it first, or use another name.")
+      return Plan([Step([.updateSubresource(from: stored, to: denied, .approval)])])
+    }
     let whose = own == nil ? "kubelet" : "self kubelet"
     let approved = SigningRequest.Decision.approved.added(
       to: stored, reason: "AutoApproved",
       message: "Auto approving \(whose) client certificate after SubjectAccessReview.")
     // The view may still show a permission that has been taken away.
-    let guards = grant.map(Guard.unchanged)
+    let guards = grant.map(Guard.unchanged) + (isRenewal ? [] : [Guard.absent(.object(node))])
     return Plan([Step([.updateSubresource(from: stored, to: approved, .approval)], guards: guards)])
   }
 

@@ -155,7 +155,9 @@ struct Fleet {
       guard let registrar else {
         throw UpFailure("no control host of the cluster is sound, to join at")
       }
-      let line = try registrar.run("keelson token create --ttl 2m --roles \(own.roles)")
+      // The host may have lost its disk. Older programs lack --replace, and ignore its variable.
+      let line = try registrar.run(
+        "KEELSON_REPLACE=\(own.name) keelson token create --ttl 2m --roles \(own.roles)")
       guard
         let token = line.split(whereSeparator: \.isWhitespace).compactMap({ JoinToken(String($0)) })
           .last

@@ -93,9 +93,10 @@ struct RosterStore {
     try await client.get(NodeKeys(node: node).heartbeat) != nil
   }
 
-  /// Returns the Node of that name; nil where there is none.
-  func node(_ name: String) async throws -> JSONValue? {
-    try await client.get(Self.nodeKey(name)).flatMap { JSONValue(ifValid: $0.value) }
+  /// Returns true if the Node exists, or if an agent is about to register it.
+  func hasNode(_ name: String) async throws -> Bool {
+    if try await client.get(Self.nodeKey(name)) != nil { return true }
+    return try await hasHeartbeat(name)
   }
 
   private static func key(of host: String) -> Bytes {

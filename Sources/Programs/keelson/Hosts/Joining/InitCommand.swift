@@ -83,7 +83,7 @@ private func firstPlan(_ values: FlagValues) throws -> ClusterPlan {
   }
   let apiAddress = try values.address("api-address")
   var host = try HostPreflight.host(values, towards: apiAddress)
-  host.uid = Hex.encode(SecureRandom.bytes(8))
+  host.uid = Hex.encode(SecureRandom.bytes(Host.uidLength / 2))
   var membership = try HostPreflight.membership(of: host, in: plan)
   membership.apiAddress = apiAddress
   membership.apiNames = wishes.apiNames ?? []

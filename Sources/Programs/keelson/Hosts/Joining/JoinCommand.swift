@@ -89,6 +89,7 @@ private struct Joining {
     }
     _ = try client.keep(papers, for: key, of: plan)
     try Files.replace(folder.clusterFile, with: plan.encoded)
+    try Files.removeTree(folder.joinSecret)
     steps.done(
       "admitted",
       plan.nodes.isEmpty ? host.name : "\(host.name), pods \(plan.podRanges(ofNode: 0).commaList)")

@@ -90,8 +90,9 @@ struct Registrar: Sendable {
     }
   }
 
-  /// Returns the host that asks, if its token and its version allow it.
-  private func applicant(_ body: JSONValue, _ store: RosterStore) async throws -> Host {
+  /// Returns the requesting host and its token's grant, if the token and the version are accepted.
+  private func applicant(_ body: JSONValue, _ store: RosterStore) async throws -> (Host, JoinGrant)
+  {
     guard let host = Host(body["host"]), let token = body["token"]?.string.flatMap(JoinToken.init),
       let grant = try await store.grants()[token.id]
     else { throw Refusal(message: JoinGrant.unknown) }
@@ -100,18 +101,28 @@ struct Registrar: Sendable {
       ?? VersionSkew.objection(
         to: body["version"]?.string ?? "", roles: host.roles, controlPlane: ProductVersion.text)
     if let objection { throw Refusal(message: objection) }
-    return host
+    return (host, grant)
   }
 
   private func join(
     _ body: JSONValue, _ plan: ClusterPlan, _ store: RosterStore
   ) async throws -> JSONValue {
-    let applicant = try await applicant(body, store)
+    let (applicant, grant) = try await applicant(body, store)
     let key = try Self.publicKey(in: body)
+    // A node gets a serving certificate for its name.
+    guard
+      plan.membership?.apiNames.contains(where: { $0.lowercased() == applicant.name }) != true
+        || applicant.roles.contains(.controlPlane)
+    else { throw Refusal(message: "\(applicant.name) is a name of the API: give another --name") }
+    // Every host can read the uids, but only the one that knows the secret can repeat its join.
+    let secret = body["hostSecret"]?.string.map { Bytes($0) } ?? SecureRandom.bytes(32)
+    let digest = Digest.hash(Bytes(joining: [Bytes(applicant.name + "/"), secret]), .sha256)
+    let hasNode = try await store.hasNode(applicant.name)
     let host = try await store.update { roster in
       try roster.admit(
-        applicant, as: Hex.encode(SecureRandom.bytes(8)), podRange: plan.nodeSettings.clusterRange,
-        apiAddress: plan.membership?.apiAddress)
+        applicant, as: String(Hex.encode(digest).prefix(Host.uidLength)),
+        podRange: plan.nodeSettings.clusterRange, apiAddress: plan.membership?.apiAddress,
+        replacing: grant.replaced, hasNode: hasNode)
     }
     let records = try await store.records()
     var answer = try papers(of: host, for: key, plan, records.roster, records.authorities)
@@ -138,7 +149,7 @@ struct Registrar: Sendable {
       return .object(try papers(of: host, for: key, plan, servers, try .kept(in: folder)))
     }
     let host = try Self.host(of: peer, in: records.roster)
-    if host.roles == .node, try await store.node(host.name) == nil {
+    if host.roles == .node, try await !store.hasNode(host.name) {
       throw Refusal(message: "the Node \(host.name) was deleted: keelson reset, and join again")
     }
     return .object(try papers(of: host, for: key, plan, records.roster, records.authorities))

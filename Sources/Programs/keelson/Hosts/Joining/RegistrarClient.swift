@@ -60,9 +60,18 @@ struct RegistrarClient {
     let body: JSONValue = [
       "host": host.json, "token": .string("\(token)"), "version": .string(ProductVersion.text),
       "publicKey": try key.map(Self.publicHalf) ?? .null,
+      "hostSecret": key == nil ? .null : .string(try hostSecret()),
     ]
     return try await send(
       key == nil ? .settings : .join, body, to: "\(registrar.address)", registrar.tls)
+  }
+
+  /// Returns the secret that identifies this host if its join is interrupted and repeated.
+  private func hostSecret() throws -> String {
+    if !Files.exists(folder.joinSecret) {
+      try Files.update(folder.joinSecret, to: Bytes(Hex.encode(SecureRandom.bytes(32))))
+    }
+    return try Files.read(folder.joinSecret).text
   }
 
   // MARK: - With the host's certificate

@@ -21,6 +21,7 @@ extension Command {
       "roles", .text, default: "node", help: "all, or some of store, control-plane and node")
     flags.declare(
       "ttl", .duration, help: "how long hosts may join by it (default 24h for nodes, else 2h)")
+    flags.declare("replace", .text, help: "the name of a host that the token may replace, once")
     return flags
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { values, plan, folder, loop in
@@ -29,7 +30,9 @@ extension Command {
         throw BadFlag("--ttl: 1s to 8760h")
       }
       let tokens = Tokens(plan: plan, folder: folder, loop: loop)
-      say(try await tokens.joinCommand(roles: try values.roles(), lasting: time))
+      say(
+        try await tokens.joinCommand(
+          roles: try values.roles(), lasting: time, replacing: values.givenText("replace")))
       return 0
     }
   }
@@ -82,7 +85,9 @@ struct Tokens {
   }
 
   /// Makes a token, and returns the line by which a host joins with it.
-  func joinCommand(roles: HostRoles, lasting wished: Duration? = nil) async throws -> String {
+  func joinCommand(roles: HostRoles, lasting wished: Duration? = nil, replacing name: String? = nil)
+    async throws -> String
+  {
     let time = wished ?? .seconds((roles.isServer ? 2 : 24) * 3600)
     let (store, membership) = (try store(), try plan.requireMembership())
     let authority = try Certificate(pem: try Files.read(plan.trusted(.storeNodes, in: folder)))
@@ -90,11 +95,14 @@ struct Tokens {
       random: SecureRandom.bytes(JoinToken.randomByteCount), fingerprint: authority.fingerprint)
     let end = WallTime(milliseconds: Machine.wallTime().milliseconds + time.milliseconds)
     try await store.closing {
-      try await store.add(
-        JoinGrant(digest: token.secretDigest, roles: roles, end: end), id: token.id,
-        seconds: time.components.seconds + 1)
+      var grant = JoinGrant(digest: token.secretDigest, roles: roles, end: end)
+      if let name {
+        grant.replaced = .init(name: name, uid: try await store.records().roster[name]?.uid)
+      }
+      try await store.add(grant, id: token.id, seconds: time.components.seconds + 1)
     }
     let flag = roles == .node ? "" : " --roles \(roles == .all ? "all" : roles.description)"
     return "keelson join \(membership.host.address) \(token)" + flag
+      + (name.map { " --name \($0.shellWord)" } ?? "")
   }
 }
