@@ -5,12 +5,13 @@ import Linux
 
 extension Command {
   static let reset = Command(
-    "reset", summary: "Take this host out of its cluster, and remove all of it here."
+    "reset", summary: "Remove this host from its cluster; volumes stay unless --purge."
   ) {
     var flags = FlagSet.ofCluster("keelson reset")
     flags.declare(
       "force", letter: "f", .boolean,
       help: "also if the cluster cannot be told, or ends with this host")
+    flags.declare("purge", .boolean, help: "also delete the data of volumes and add-ons")
     return flags
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
@@ -18,15 +19,29 @@ extension Command {
         let folder = try ClusterFolder(clusterPath(values))
         guard let plan = try ClusterPlan.read(folder) else {
           say("No cluster is in \(folder.path), so there is nothing to reset.")
+          if Files.exists(folder.resetMarker) {
+            try handleKeptData(in: folder, purges: values.boolean("purge"))
+          }
           return 0
         }
         let departure = Departure(
-          plan: plan, folder: folder, loop: loop, isForced: values.boolean("force"))
+          plan: plan, folder: folder, loop: loop, isForced: values.boolean("force"),
+          purges: values.boolean("purge"))
         try await departure.run(folderNamed: clusterPath(values))
         return 0
       }
     }
   }
+}
+
+/// Lists or deletes the data that an earlier reset kept.
+private func handleKeptData(in folder: ClusterFolder, purges: Bool) throws {
+  let steps = Steps()
+  for directory in try folder.dataDirectories() {
+    if purges { try Mounts.removeTree(directory) }
+    steps.done(purges ? "data deleted" : "data kept", directory)
+  }
+  if purges { try Files.remove(folder.resetMarker) }
 }
 
 /// One run of `keelson reset`. Nothing is stopped unless the cluster can go on, or the user
@@ -36,6 +51,7 @@ private struct Departure {
   let folder: ClusterFolder
   let loop: EventLoop
   let isForced: Bool
+  let purges: Bool
   let steps = Steps()
 
   func run(folderNamed given: String) async throws {
@@ -45,7 +61,11 @@ private struct Departure {
     try stop.stopAllButStore()
     if let listed { try await unlessForced { try await leave(listed) } }
     try stop.stopStore()
-    try stop.purge(namedAs: given)
+    try stop.purge(namedAs: given, keepsData: !purges)
+    guard try !folder.dataDirectories().isEmpty else { return }
+    try Files.update(folder.resetMarker, to: Bytes())
+    steps.heading("Claims get their volumes back if this host joins again under the same name.")
+    say("To delete the data: keelson reset --purge --dir \(folder.path.shellWord)")
   }
 
   /// Returns this host's record; nil where the cluster has removed it already.
@@ -82,10 +102,11 @@ private struct Departure {
         (error as? UpFailure)?.message ?? (error as? Roster.Refusal)?.message
         ?? "the store does not answer: \(error)"
       guard isForced else {
-        let risk = plan.roles.contains(.store) ? ", which may be the store's last copy" : ""
+        let risk =
+          plan.roles.contains(.store) ? ", and delete what may be the store's last copy" : ""
         throw UpFailure(
           reason,
-          advice: "nothing is removed; --force would delete this host's data all the same" + risk)
+          advice: "nothing is removed; --force would reset this host anyway" + risk)
       }
       steps.done("cluster", "is not told: \(reason)")
     }

@@ -38,6 +38,8 @@ struct ClusterFolder: Hashable, Sendable {
 
   var clusterFile: String { path + "/cluster.json" }
   var serversFile: String { path + "/servers.json" }
+  /// Marks a directory in which `reset` kept data, so that `reset --purge` deletes in no other.
+  var resetMarker: String { path + "/kept-by-reset" }
   var previous: String { path + "/previous" }
   var authoritiesFile: String { pki + "/authorities.json" }
   var clusterKey: String { key("cluster") }
@@ -93,11 +95,24 @@ struct ClusterFolder: Hashable, Sendable {
   func foreignPaths() throws(Errno) -> [String] {
     let own = [
       clusterFile, rolesFile, clientFile, kubeconfig, images, registriesFile, schedulerFile, pki,
-      serversFile, previous, addOns, logs, run, path + "/store", path + "/nodes",
+      serversFile, resetMarker, previous, addOns, logs, run, path + "/store", path + "/nodes",
     ]
     return try Files.list(path).sorted().map { "\(path)/\($0)" }.filter { entry in
       !own.contains { entry == $0 || entry == $0 + ".new" }
     }
+  }
+
+  /// Lists the non-empty directories that hold the nodes' volumes and the add-ons' data.
+  func dataDirectories() throws(Errno) -> [String] {
+    var found: [String] = []
+    for (parent, name) in [(path + "/nodes", "volumes"), (addOns, "data")]
+    where Files.exists(parent) {
+      for owner in try Files.list(parent).sorted() {
+        let directory = "\(parent)/\(owner)/\(name)"
+        if Files.exists(directory), try !Files.list(directory).isEmpty { found.append(directory) }
+      }
+    }
+    return found
   }
 
   /// Runs `body` while no other process writes certificates or other files that follow from the

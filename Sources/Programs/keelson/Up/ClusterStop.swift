@@ -98,9 +98,10 @@ struct ClusterStop {
     steps.done(what, "\(found.count) stopped" + (killed == 0 ? "" : ", \(killed) by SIGKILL"))
   }
 
-  /// Removes the folder; it is a cluster's, as `cluster.json` in it tells. A mount within it is
-  /// detached and keeps its files.
-  func purge(namedAs given: String) throws {
+  /// Removes the cluster's directory. A mount within it is detached and keeps its files. With
+  /// `keepsData`, volumes and add-on data stay at their paths, which PersistentVolumes refer to.
+  func purge(namedAs given: String, keepsData: Bool = false) throws {
+    let data = try folder.dataDirectories()
     // With a slash at its end a link would be followed.
     let given = given.count > 1 && given.hasSuffix(bytes: "/") ? String(given.dropLast()) : given
     // The user has prepared such a place, and the next `up` needs it.
@@ -112,16 +113,29 @@ struct ClusterStop {
       .filter { $0 != folder.clusterFile && !kept.contains($0) }
     for path in paths + [folder.clusterFile] {
       do throws(Errno) {
-        try Mounts.removeTree(path)
+        try Self.remove(path, except: keepsData ? data : [])
       } catch {
         throw UpFailure("cannot remove \(path): \(error)")
       }
     }
+    for directory in data { steps.done(keepsData ? "data kept" : "data deleted", directory) }
+    if keepsData, !data.isEmpty { return }
     guard kept.isEmpty else {
       return steps.done("purge", "\(folder.path) keeps only what was not the cluster's")
     }
     if isPrepared { return steps.done("purge", "\(folder.path) emptied") }
     try Files.removeFolder(folder.path)
     steps.done("purge", "\(folder.path) removed")
+  }
+
+  private static func remove(_ path: String, except kept: [String]) throws(Errno) {
+    if kept.contains(exactly: path) { return }
+    guard kept.contains(where: { $0.hasPrefix(bytes: path + "/") }) else {
+      return try Mounts.removeTree(path)
+    }
+    // A link or a mount may lead to files that do not belong to the cluster.
+    if Mounts.isMountPoint(path) { return }
+    if try Files.status(path, followLinks: false).kind == .link { return }
+    for name in try Files.list(path) { try remove("\(path)/\(name)", except: kept) }
   }
 }

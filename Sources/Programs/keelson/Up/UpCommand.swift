@@ -73,7 +73,7 @@ extension Command {
     "down", aliases: ["stop"], summary: "Stop the cluster; its data stays unless --purge."
   ) {
     var flags = FlagSet.ofCluster("keelson down")
-    flags.declare("purge", .boolean, help: "remove the folder, with all data and keys")
+    flags.declare("purge", .boolean, help: "delete the directory, with the store, keys and volumes")
     return flags
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { values, plan, folder, _ in
