@@ -11,11 +11,17 @@ import StoreClient
 struct ClusterRecords: Sendable {
   static let prefix = Bytes("/cluster/")
   fileprivate static let hostsPrefix = Bytes("/cluster/hosts/")
+  /// Each removed host has an empty key below this prefix, named by its uid.
+  fileprivate static let removedPrefix = Bytes("/cluster/removed-hosts/")
   fileprivate static let authoritiesKey = Bytes("/cluster/authorities")
 
   private var hosts: [Bytes: Host] = [:]
+  fileprivate var tombstones: Set<String> = []
+  /// The uids of hosts that have a tombstone, or whose record was seen to be deleted or replaced.
+  /// Older releases write no tombstones.
+  private(set) var removed: Set<String> = []
   private(set) var authorities: SharedAuthorities?
-  fileprivate(set) var revision: Int64 = 0
+  var revision: Int64 = 0
 
   var roster: Roster { Roster(Array(hosts.values)) }
 
@@ -23,7 +29,17 @@ struct ClusterRecords: Sendable {
   mutating func take(_ key: Bytes, _ value: Bytes?) {
     let json = value.flatMap(JSONValue.init(ifValid:))
     if key == Self.authoritiesKey { authorities = SharedAuthorities(json) }
-    if key.hasPrefix(Self.hostsPrefix) { hosts[key] = Host(json) }
+    if key.hasPrefix(Self.removedPrefix) {
+      let uid = key.dropFirst(Self.removedPrefix.count).text
+      tombstones.insert(uid)
+      removed.insert(uid)
+    }
+    guard key.hasPrefix(Self.hostsPrefix) else { return }
+    let host = Host(json)
+    if let old = hosts[key], value == nil || host.map({ $0.uid != old.uid }) == true {
+      removed.insert(old.uid)
+    }
+    hosts[key] = host
   }
 }
 
@@ -59,28 +75,70 @@ struct RosterStore {
 
   // MARK: - Hosts
 
-  /// Writes the host that `decide` makes of the roster, and decides anew if that changes meanwhile.
-  func update(_ decide: (Roster) throws -> Host) async throws -> Host {
+  /// Writes the host that `decide` returns, and decides again if the records change meanwhile.
+  func update(_ decide: (ClusterRecords) throws -> Host) async throws -> Host {
     while true {
       let records = try await records()
-      let host = try decide(records.roster)
-      let isUnchanged = Compare(
-        result: .less, target: .mod, key: ClusterRecords.hostsPrefix,
-        rangeEnd: KeyRanges.end(ofPrefix: ClusterRecords.hostsPrefix),
-        targetUnion: .modRevision(records.revision + 1))
-      if try await put(host.json, at: Self.key(of: host.name), if: isUnchanged) { return host }
+      let host = try decide(records)
+      let put = PutRequest(key: Self.key(of: host.name), value: Bytes(host.json.text()))
+      var writes = [RequestOp(request: .put(put))]
+      if let old = records.roster[host.name], old.uid != host.uid {
+        writes.append(Self.tombstone(old.uid))
+      }
+      if try await commit(writes, ifUnchangedSince: records) { return host }
     }
+  }
+
+  /// Repeats the removals that a restore from a backup has undone.
+  func restoreRemovals(of history: HostHistory, in records: ClusterRecords) async throws {
+    for host in records.roster.hosts where history.removed.contains(host.uid) {
+      // A host that has replaced this one goes on using the Node.
+      let writes = Self.removal(of: host, keepsNode: history.hasHost(named: host.name))
+      // After a conflict, the caller's watch delivers the change and it calls again.
+      guard try await commit(writes, ifUnchangedSince: records) else { return }
+    }
+    // One write at a time, for the same reason.
+    if let uid = history.removed.subtracting(records.tombstones).min() {
+      _ = try await commit([Self.tombstone(uid)], ifUnchangedSince: records)
+    }
+  }
+
+  private func commit(_ writes: [RequestOp], ifUnchangedSince records: ClusterRecords) async throws
+    -> Bool
+  {
+    let isUnchanged = Compare(
+      result: .less, target: .mod, key: ClusterRecords.prefix,
+      rangeEnd: KeyRanges.end(ofPrefix: ClusterRecords.prefix),
+      targetUnion: .modRevision(records.revision + 1))
+    return try await client.txn(TxnRequest(compare: [isUnchanged], success: writes)).succeeded
   }
 
   /// Removes a host with its member and its Node. Cut short, it may be repeated.
   func remove(_ host: Host) async throws {
     if let member = try await member(of: host) { _ = try await client.memberRemove(id: member.id) }
-    // While the heartbeat stands, the Node would be registered again.
-    let ofNode = [NodeKeys(node: host.name).heartbeat, Self.nodeKey(host.name)]
-    let keys = [Self.key(of: host.name)] + (host.roles.contains(.node) ? ofNode : [])
-    _ = try await client.txn(
-      TxnRequest(
-        success: keys.map { RequestOp(request: .deleteRange(DeleteRangeRequest(key: $0))) }))
+    do throws(StoreError) {
+      _ = try await client.txn(TxnRequest(success: Self.removal(of: host)))
+    } catch {
+      // A store that is over its quota accepts only deletions. The control hosts see these, and
+      // write the tombstone later.
+      guard error.description.contains(bytes: "database space exceeded") else { throw error }
+      _ = try await client.txn(TxnRequest(success: Self.removal(of: host).dropLast()))
+    }
+  }
+
+  /// Returns the deletions that remove a host, followed by its tombstone.
+  private static func removal(of host: Host, keepsNode: Bool = false) -> [RequestOp] {
+    // While the heartbeat exists, the Node would be registered again.
+    let ofNode = [NodeKeys(node: host.name).heartbeat, nodeKey(host.name)]
+    let keys = [key(of: host.name)] + (host.roles.contains(.node) && !keepsNode ? ofNode : [])
+    return keys.map { RequestOp(request: .deleteRange(DeleteRangeRequest(key: $0))) } + [
+      tombstone(host.uid)
+    ]
+  }
+
+  private static func tombstone(_ uid: String) -> RequestOp {
+    let key = Bytes(joining: [ClusterRecords.removedPrefix, Bytes(uid)])
+    return RequestOp(request: .put(PutRequest(key: key, value: Bytes())))
   }
 
   /// Returns the member that is, or is to be, on a host.

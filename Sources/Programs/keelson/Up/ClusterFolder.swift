@@ -42,6 +42,7 @@ struct ClusterFolder: Hashable, Sendable {
   var resetMarker: String { path + "/kept-by-reset" }
   var previous: String { path + "/previous" }
   var authoritiesFile: String { pki + "/authorities.json" }
+  var hostHistoryFile: String { pki + "/host-history.json" }
   var clusterKey: String { key("cluster") }
   var rolesFile: String { path + "/certificate-roles.json" }
   var clientFile: String { path + "/client.json" }

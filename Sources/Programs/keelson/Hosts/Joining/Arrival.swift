@@ -18,26 +18,31 @@ struct Arrival {
 
   private var access: StoreAccess { StoreAccess(plan: plan, folder: folder, loop: loop) }
 
-  /// Throws if the cluster says that it has removed this host. Where it does not answer at once,
-  /// the keeper finds that out later.
+  /// Throws if this host was removed, and registers it again if the store has lost its record. If
+  /// the cluster does not respond at once, the host agent does both later.
   func checkStanding() async throws {
     guard let own = plan.membership?.host, !plan.otherEndpoints.isEmpty else { return }
+    if try HostHistory(in: folder, adding: ClusterRecords()).removed.contains(own.uid) {
+      throw Self.removal(of: own)
+    }
     let store = RosterStore(
       try access.client(plan.roles.isServer ? plan.otherEndpoints : nil, timeout: .seconds(2)))
-    let roster: Roster
+    let registration = HostRegistration(plan: plan, folder: folder, loop: loop)
     do {
-      roster = try await store.closing { try await store.records().roster }
-    } catch {
-      return steps.done("cluster", "does not answer yet; a majority of its members has to run")
-    }
-    guard roster.hosts.isEmpty || roster[own.name]?.uid == own.uid else {
-      throw Self.removal(of: own)
+      if try await store.closing({ try await registration.ensure(in: store.records(), store) }) {
+        steps.done("cluster", "had no record of this host, which is registered again")
+      }
+    } catch let rejected as HostRegistration.Rejected {
+      throw UpFailure(rejected.message)
+    } catch is StoreError {
+      steps.done("cluster", "does not answer yet; a majority of its members has to run")
     }
   }
 
   private static func removal(of host: Host) -> UpFailure {
     UpFailure(
-      "the host \(host.name) was removed from its cluster", advice: "keelson reset, and join again")
+      "the host \(host.name) was removed from its cluster",
+      advice: "run keelson reset, which keeps its volumes, and join again")
   }
 
   /// Has the other members expect this host's, if that has no data. One that has lost its data is
@@ -101,7 +106,8 @@ struct Arrival {
       if plan.roles.isSuperset(of: [.controlPlane, .node]) {
         try await label(node: membership.host.name, ObjectAccess(client: store.client))
       }
-      _ = try await store.update { roster in
+      _ = try await store.update { records in
+        let roster = records.roster
         var host = membership.host
         guard roster.hosts.isEmpty || roster[host.name]?.uid == host.uid else {
           throw Self.removal(of: host)

@@ -20,7 +20,8 @@ enum RegistrarCall: String {
   case settings
   /// A host with a token gets its record, its certificates and the CAs.
   case join
-  /// A host with its certificate, ended or not, gets new ones.
+  /// A host with its certificate, expired or not, gets new ones. A node that a restored store does
+  /// not list is registered again.
   case renew
   /// A host with a certificate has itself removed.
   case leave
@@ -116,12 +117,18 @@ struct Registrar: Sendable {
     else { throw Refusal(message: "\(applicant.name) is a name of the API: give another --name") }
     // Every host can read the uids, but only the one that knows the secret can repeat its join.
     let secret = body["hostSecret"]?.string.map { Bytes($0) } ?? SecureRandom.bytes(32)
-    let digest = Digest.hash(Bytes(joining: [Bytes(applicant.name + "/"), secret]), .sha256)
     let hasNode = try await store.hasNode(applicant.name)
-    let host = try await store.update { roster in
-      try roster.admit(
-        applicant, as: String(Hex.encode(digest).prefix(Host.uidLength)),
-        podRange: plan.nodeSettings.clusterRange, apiAddress: plan.membership?.apiAddress,
+    let host = try await store.update { records in
+      let removed = try HostHistory(in: folder, adding: records).removed
+      // The uid of a removed host is never used again.
+      var uid = applicant.name
+      repeat {
+        let digest = Digest.hash(Bytes(joining: [Bytes(uid + "/"), secret]), .sha256)
+        uid = String(Hex.encode(digest).prefix(Host.uidLength))
+      } while removed.contains(uid)
+      return try records.roster.admit(
+        applicant, as: uid, podRange: plan.nodeSettings.clusterRange,
+        apiAddress: plan.membership?.apiAddress,
         replacing: grant.replaced, hasNode: hasNode)
     }
     let records = try await store.records()
@@ -148,11 +155,22 @@ struct Registrar: Sendable {
       let host = try Self.host(of: peer, in: servers)
       return .object(try papers(of: host, for: key, plan, servers, try .kept(in: folder)))
     }
-    let host = try Self.host(of: peer, in: records.roster)
+    let roster = try HostHistory(in: folder, adding: records).excludingRemoved(records.roster)
+    if let node = Host(body["host"]), node.roles == .node, roster[node.name]?.uid != node.uid {
+      // The certificate proves the name and the uid.
+      _ = try Self.host(of: peer, in: Roster([node]))
+      guard node.objection == nil, node.address != plan.membership?.apiAddress,
+        plan.nodeSettings.clusterRange.part(node.podRangeIndex, prefixLength: 24) != nil
+      else { throw Refusal(message: "the host's address or pod range is invalid") }
+      try await store.registerAgain(node, historyIn: folder)
+      logger.info("host registered again", ["host": node.name, "address": node.address])
+      return .object(try papers(of: node, for: key, plan, roster, records.authorities))
+    }
+    let host = try Self.host(of: peer, in: roster)
     if host.roles == .node, try await !store.hasNode(host.name) {
       throw Refusal(message: "the Node \(host.name) was deleted: keelson reset, and join again")
     }
-    return .object(try papers(of: host, for: key, plan, records.roster, records.authorities))
+    return .object(try papers(of: host, for: key, plan, roster, records.authorities))
   }
 
   /// Signs a host's certificates, and adds what else it needs to reach the servers. A control host

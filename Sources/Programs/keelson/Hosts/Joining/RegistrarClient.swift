@@ -79,7 +79,9 @@ struct RegistrarClient {
   /// Replaces all of the host's certificates and their key, and returns their number.
   func renew(_ plan: ClusterPlan) async throws -> Int {
     let key = try PrivateKey.generate()
-    let papers = try await ask(.renew, ["publicKey": try Self.publicHalf(key)], plan)
+    let host = try plan.requireMembership().host
+    let papers = try await ask(
+      .renew, ["publicKey": try Self.publicHalf(key), "host": host.json], plan)
     return try keep(papers, for: key, of: plan)
   }
 

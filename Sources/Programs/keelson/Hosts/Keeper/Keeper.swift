@@ -130,7 +130,7 @@ actor Keeper: LoopActor {
     async throws
   {
     var records = first
-    var known = try take(records, of: plan, after: nil)
+    var known = try await take(records, from: client, of: plan, after: nil)
     if let own = try ProcessIdentity.current() {
       try Files.update(folder.keeperSession, to: own.line)
     }
@@ -143,9 +143,11 @@ actor Keeper: LoopActor {
       let batch = try await batches.next(isolation: self)
     {
       for event in batch.events {
-        if let entry = event.kv { records.take(entry.key, event.type == .put ? entry.value : nil) }
+        guard let entry = event.kv else { continue }
+        records.take(entry.key, event.type == .put ? entry.value : nil)
+        records.revision = entry.modRevision
       }
-      known = try take(records, of: plan, after: known)
+      known = try await take(records, from: client, of: plan, after: known)
     }
   }
 
@@ -154,17 +156,41 @@ actor Keeper: LoopActor {
     let authorities: SharedAuthorities?
   }
 
-  private func take(_ records: ClusterRecords, of plan: ClusterPlan, after known: Known?) throws
-    -> Known
-  {
-    let (own, roster) = (try plan.requireMembership().host, records.roster)
-    let now = Known(servers: roster.servers, authorities: records.authorities)
-    // The first host's `init` has yet to write it.
-    guard !now.servers.hosts.isEmpty else { return now }
-    guard roster[own.name]?.uid == own.uid else {
-      try stopHost()
-      return now
+  private func take(
+    _ records: ClusterRecords, from client: StoreClient, of plan: ClusterPlan, after known: Known?
+  ) async throws -> Known? {
+    let store = RosterStore(client)
+    let history = try HostHistory(in: folder, adding: records)
+    do {
+      try history.save(in: folder)
+    } catch let failure as UpFailure {
+      logger.warn("cannot save the history of hosts", ["error": failure.message])
     }
+    do {
+      let registration = HostRegistration(plan: plan, folder: folder, loop: loop)
+      if try await registration.ensure(in: records, store) {
+        logger.warn("the store had no record of this host, which is registered again")
+        return known
+      }
+    } catch let rejected as HostRegistration.Rejected {
+      try stopHost(because: rejected.message)
+      return known
+    }
+    let now = Known(
+      servers: history.excludingRemoved(records.roster).servers, authorities: records.authorities)
+    // The first host's `init` has yet to write it.
+    guard !now.servers.hosts.isEmpty else { return known }
+    try apply(now, on: try plan.requireMembership().host, after: known)
+    do {
+      if plan.roles.isServer { try await store.restoreRemovals(of: history, in: records) }
+    } catch {
+      // The history still applies, and the next change or connection tries again.
+      logger.warn("cannot record removed hosts in the store", ["error": "\(error)"])
+    }
+    return now
+  }
+
+  private func apply(_ now: Known, on own: Host, after known: Known?) throws {
     if now.authorities != known?.authorities {
       try now.authorities?.keep(in: folder)
       wake(.certificates)
@@ -177,14 +203,13 @@ actor Keeper: LoopActor {
       // The kubeconfig lists them.
       wake(.certificates)
     }
-    return now
   }
 
   /// A removed host must not go on: its pods' addresses go to the next one that joins, and nobody
   /// tells it who has the API's address.
-  private func stopHost() throws {
+  private func stopHost(because reason: String) throws {
     guard !isStoppingHost else { return }
-    logger.error("this host was removed from the cluster, and stops: keelson reset, and join again")
+    logger.error("this host stops", ["reason": reason])
     // That is this program, also after its file was replaced.
     var down = ProcessSpecification("/proc/self/exe", ["down", "--dir", folder.path])
     down.descriptors = [nil, StandardStream.error.rawValue, StandardStream.error.rawValue]

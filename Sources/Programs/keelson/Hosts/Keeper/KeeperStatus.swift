@@ -19,9 +19,12 @@ struct KeeperStatus {
     var standing = "store not reachable"
     var isListed = false
     do throws(StoreError) {
-      let roster = try await store.records().roster
+      let records = try await store.records()
+      let roster = records.roster
       isListed = roster[host.name]?.uid == host.uid
-      standing = isListed ? "one of \(roster.hosts.count) hosts" : "removed: keelson reset"
+      let absence =
+        records.removed.contains(host.uid) ? "removed: keelson reset" : "not registered: keelson up"
+      standing = isListed ? "one of \(roster.hosts.count) hosts" : absence
     } catch {
       // The rows of the members and the agent say more.
     }

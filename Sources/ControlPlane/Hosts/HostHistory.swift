@@ -1,0 +1,72 @@
+public import JSON
+
+/// The hosts that have been in a cluster, by uid.
+///
+/// Each host keeps a history outside the store. After a restore from a backup, it distinguishes a
+/// host that was removed from one that joined after the backup.
+public struct HostHistory: Hashable, Sendable {
+  /// The names of the hosts that were seen in the host list and are not known to be removed.
+  private var names: [String: String] = [:]
+  public private(set) var removed: Set<String> = []
+
+  public enum Registration: Hashable, Sendable {
+    case registered
+    case removed
+    /// The store has lost the host's record, and the host may register again.
+    case missing
+    /// The store has lost the record, and has given its name, address or pod range to this host.
+    case conflicting(Host)
+  }
+
+  public init(_ json: JSONValue? = .none) {
+    for member in json?["names"]?.object?.members ?? [] { names[member.name] = member.value.string }
+    removed = Set((json?["removed"]?.array ?? []).compactMap(\.string))
+  }
+
+  public var json: JSONValue {
+    let members = names.sorted(by: <).map { JSONObject.Member(name: $0, value: .string($1)) }
+    return [
+      "names": .object(JSONObject(members)),
+      "removed": .array(removed.sorted().map(JSONValue.string)),
+    ]
+  }
+
+  /// Adds the store's current hosts and the uids of removed ones.
+  public mutating func record(_ roster: Roster, removed uids: Set<String>) {
+    removed.formUnion(uids)
+    for host in roster.hosts { names[host.uid] = host.name }
+    for uid in removed { names[uid] = nil }
+  }
+
+  /// Returns the host list without the removed hosts that a restore has brought back.
+  public func excludingRemoved(_ roster: Roster) -> Roster {
+    Roster(roster.hosts.filter { !removed.contains($0.uid) })
+  }
+
+  /// Returns true if a host of that name was seen and has not been removed.
+  public func hasHost(named name: String) -> Bool { names.values.contains(name) }
+
+  public func registration(of host: Host, in roster: Roster) -> Registration {
+    if removed.contains(host.uid) { return .removed }
+    if roster[host.name]?.uid == host.uid { return .registered }
+    // A release with shorter uids may have removed the host without recording that.
+    guard host.uid.utf8.count == Host.uidLength || names[host.uid] != nil else { return .removed }
+    let other = excludingRemoved(roster).hosts.first {
+      $0.name == host.name || $0.address == host.address || $0.podRangeIndex == host.podRangeIndex
+    }
+    return other.map(Registration.conflicting) ?? .missing
+  }
+
+  /// Throws unless the host is registered or may register again.
+  public func checkRegistration(of host: Host, in roster: Roster) throws(Roster.Refusal) {
+    let advice = ": run keelson reset, which keeps its volumes, and join again"
+    switch registration(of: host, in: roster) {
+    case .registered, .missing: return
+    case .removed: throw .init("the host \(host.name) was removed from its cluster" + advice)
+    case .conflicting(let other):
+      throw .init(
+        "the cluster has no record of this host, and \(other.name) at \(other.address) now has its "
+          + "name, address or pod range" + advice)
+    }
+  }
+}

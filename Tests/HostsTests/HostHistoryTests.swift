@@ -1,0 +1,42 @@
+import Hosts
+import JSON
+import Testing
+
+@Suite struct `A host that the store does not list` {
+  private func node(_ number: UInt32, uidLength: Int = Host.uidLength) -> Host {
+    var node = host("n\(number)", number)
+    node.uid = String(repeating: "\(number)", count: uidLength)
+    node.podRangeIndex = Int(number)
+    return node
+  }
+
+  @Test func `may register again unless it was removed`() {
+    var history = HostHistory()
+    #expect(history.registration(of: node(2), in: Roster([node(1)])) == .missing)
+    history.record(Roster([node(1)]), removed: [node(2).uid])
+    let restored = Roster([node(1), node(2)])
+    history.record(restored, removed: [])
+    #expect(HostHistory(history.json) == history)
+    #expect(history.registration(of: node(2), in: restored) == .removed)
+    #expect(history.excludingRemoved(restored) == Roster([node(1)]))
+  }
+
+  @Test func `counts as removed if an older release may have removed it`() {
+    let old = node(2, uidLength: 16)
+    var history = HostHistory()
+    #expect(history.registration(of: old, in: Roster([node(1)])) == .removed)
+    history.record(Roster([node(1), old]), removed: [])
+    #expect(history.registration(of: old, in: Roster([node(1)])) == .missing)
+  }
+
+  @Test func `does not get a name, address or pod range that is in use`() {
+    var sameRange = node(1)
+    sameRange.podRangeIndex = 2
+    for other in [host("n2", 1), host("n1", 2), sameRange] {
+      var history = HostHistory()
+      #expect(history.registration(of: node(2), in: Roster([other])) == .conflicting(other))
+      history.record(Roster(), removed: [other.uid])
+      #expect(history.registration(of: node(2), in: Roster([other])) == .missing)
+    }
+  }
+}
