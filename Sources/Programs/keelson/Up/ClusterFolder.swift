@@ -60,6 +60,7 @@ struct ClusterFolder: Hashable, Sendable {
   var pkiLock: String { run + "/pki.lock" }
   /// Names the keeper's process once it has read the roster.
   var keeperSession: String { run + "/keeper.session" }
+  var reserveFile: String { run + "/reserved-space" }
   var joinSecret: String { run + "/join.secret" }
   var replacementLock: String { run + "/replacement.lock" }
 

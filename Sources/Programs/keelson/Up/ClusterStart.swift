@@ -78,15 +78,37 @@ struct ClusterStart {
       throw UpFailure(
         "\(folder.path): \(error)", advice: "choose a folder that you may write with --dir")
     }
-    guard space.availableBytes >= 512 << 20 else {
-      throw UpFailure(
-        "\(folder.path): only \(mebibytes(space.availableBytes)) free, 512 MiB are needed",
-        advice: "free some space there, or give a new cluster another --dir")
+    let shortage = "\(folder.path): only \(mebibytes(space.availableBytes)) free"
+    if space.availableBytes < 512 << 20 {
+      guard Files.exists(folder.clusterFile) else {
+        throw UpFailure(
+          "\(shortage), 512 MiB are needed",
+          advice: "free some space there, or give a new cluster another --dir")
+      }
+      // The agent has to run in order to evict pods and delete unused images.
+      complain("Warning: \(shortage); pods may be evicted until there is more space")
     }
+    updateReserve(availableBytes: space.availableBytes)
     steps.done(
       "preflight",
       "\(Machine.processorCount) processors, \(mebibytes(space.availableBytes)) free in "
         + folder.path)
+  }
+
+  /// Reserves space while there is enough, and releases it on a full disk, where a start could
+  /// otherwise not write its pid files and certificates.
+  private func updateReserve(availableBytes: UInt64) {
+    let reservedBytes: UInt64 = 4 << 20
+    do throws(Errno) {
+      if availableBytes < reservedBytes {
+        try Files.removeTree(folder.reserveFile)
+      } else if availableBytes > 4 * reservedBytes {
+        let file = try Files.open(folder.reserveFile, [.write, .create], mode: 0o600)
+        try file.allocate(from: 0, count: reservedBytes)
+      }
+    } catch {
+      complain("Warning: cannot reserve space in \(folder.reserveFile): \(error)")
+    }
   }
 
   func takeLock() throws -> FileDescriptor {
