@@ -71,6 +71,73 @@ class Projects(ProjectCase):
         self.compose("up", "-d", "--no-deps", "web")
         self.assertEqual(self.shell("web", "cat /data/log"), "rows\nrows")
 
+    def claims(self, namespace="shop"):
+        return [claim["metadata"]["name"] for claim in objects(namespace, "persistentvolumeclaims")
+                if "deletionTimestamp" not in claim["metadata"]]
+
+    def test_down_removes_only_what_its_files_declare(self):
+        self.write("compose.yaml", """
+            services: {db: {image: nginx, expose: [80], scale: 0, volumes: ["pg:/pg", /cache], configs: [tuning]}}
+            volumes: {pg: }
+            configs: {tuning: {content: fast}}
+            """)
+        self.compose("up", "-d")
+        everything = ("get", "deploy,svc,netpol,cm,pvc", "-o", "name")
+        before = self.kubectl(*everything).stdout
+        for volumes, reason in ("{}", "the files do not declare it"), ("{pg: }", "it is in use"):
+            self.write("test.yaml", f"services: {{tests: {{image: busybox}}}}\nvolumes: {volumes}")
+            said = self.compose("-f", "test.yaml", "down", "-v").stderr
+            self.assertEqual(self.kubectl(*everything).stdout, before)
+            self.assertIn(f"shop/pg: {reason}", said)
+        for image in "busybox", "'${UNSET:?}'":
+            self.write("test.yaml", f"services: {{tests: {{image: {image}}}}}\nvolumes: {{pg: {{external: true}}}}")
+            self.compose("-f", "test.yaml", "down", "-v", "--remove-orphans")
+            self.assertEqual(self.claims(), ["pg"])
+        self.compose("-f", "-", "down", "-v", input=(self.folder / "compose.yaml").read_text())
+        self.assertEqual(self.claims(), [])
+
+    def test_an_image_volume_survives_a_restart_and_a_recreation(self):
+        self.write("compose.yaml", """
+            services:
+              db: {image: redis, restart: always}
+              backup: {image: busybox, command: sleep 600, init: true, volumes_from: [db]}
+            """)
+        self.compose("up", "-d")
+        self.shell("db", "echo rows > /data/file")
+        pod = self.pod("db")
+        self.kubectl("exec", pod, "--", "redis-cli", "shutdown", check=False)
+        lab.until(lambda: re.search(r"running +1", self.compose("ps", "db").stdout), "the restart")
+        self.assertEqual(self.shell("db", "cat /data/file"), "rows")
+        self.assertEqual(self.shell("backup", "cat /data/file"), "rows")
+        self.compose("up", "-d", "db")
+        self.assertEqual(self.pod("db"), pod)
+        self.compose("up", "-d", "--force-recreate", "db")
+        self.assertEqual(self.shell("db", "cat /data/file"), "rows")
+
+    def test_a_container_with_its_image_volume_inside_is_replaced_only_by_force(self):
+        self.write("compose.yaml", "services: {db: {image: redis, restart: always}}")
+        self.kubectl("apply", "-f", "-", input=self.compose("--dry-run", "up").stdout)
+        self.kubectl("rollout", "status", "deploy/db")
+        self.assertIn("the data in /data is only in the running container", self.refusal("up", "-d"))
+        self.compose("up", "-d", "--force-recreate")
+        self.assertEqual(len(self.claims()), 1)
+
+    def test_names_that_map_to_one_object_are_refused(self):
+        for section in "volumes", "networks", "secrets", "configs":
+            self.write("compose.yaml", f"services: {{web: {{image: nginx}}}}\n{section}: {{a_b: {{}}, a-b: {{}}}}")
+            self.assertIn("a-b: it and a_b would both be named a-b", self.refusal("up", "--dry-run"))
+        project = "services: {db: {image: nginx, expose: [80], scale: 0, volumes: ['a_b:/data']}}\nvolumes: {a_b: }"
+        for folder in "my_app", "my-app":
+            self.write(f"{folder}/compose.yaml", project)
+        self.write("my_app/other.yaml", project.replace("a_b", "a-b"))
+        self.compose("-f", "my_app/compose.yaml", "up", "-d")
+        self.addCleanup(self.compose, "-p", "my_app", "down", "-v")
+        for command in ["up", "-d"], ["down", "-v"], ["ps"]:
+            self.assertIn("belongs to the project my_app", self.refusal("-f", "my-app/compose.yaml", *command))
+        self.assertIn("belongs to a_b of my_app", self.refusal("-f", "my_app/other.yaml", "up", "-d"))
+        self.compose("-f", "my_app/other.yaml", "down", "-v")
+        self.assertEqual(self.claims("my-app"), ["a-b"])
+
     def test_failed_dependency_holds_its_dependent_back(self):
         self.write("compose.yaml", """
             services:

@@ -44,7 +44,7 @@ extension ProjectClient {
   }
 
   /// A user with rights in one namespace alone sees nothing beyond it.
-  private func visible(_ path: String) async throws(APIFailure) -> [JSONValue] {
+  func visible(_ path: String) async throws(APIFailure) -> [JSONValue] {
     do {
       return try await client.list(path)
     } catch {

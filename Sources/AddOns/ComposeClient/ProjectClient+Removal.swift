@@ -1,14 +1,24 @@
 import APICalls
 import APIClient
-import Compose
+public import Compose
 import JSON
 
 extension ProjectClient {
-  /// Removes these services, or with no names all objects of the project.
-  public func down(_ services: [String] = [], withVolumes: Bool = false) async throws {
-    let removals = try await inventory().removals(of: services, withVolumes: withVolumes)
-    try await remove(removals)
-    for address in removals { tell("removed \(address)") }
+  /// Removes these services, and keeps their volumes.
+  public func down(_ services: [String]) async throws {
+    try await carryOut(RemovalPlan(services: services, in: inventory()))
+  }
+
+  /// Removes the declared objects, or the whole project if `declared` is nil.
+  public func down(_ declared: Declarations?, withVolumes: Bool, withOrphans: Bool) async throws {
+    try await carryOut(
+      RemovalPlan(declared, in: inventory(), withVolumes: withVolumes, withOrphans: withOrphans))
+  }
+
+  private func carryOut(_ plan: RemovalPlan) async throws {
+    try await remove(plan.removals)
+    for address in plan.removals { tell("removed \(address)") }
+    plan.notes.forEach(tell)
   }
 
   /// Removes the namespace if `up` has made it, and if `occupant` finds nothing in it.

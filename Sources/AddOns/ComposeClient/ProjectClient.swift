@@ -45,6 +45,19 @@ public struct ProjectClient: Sendable {
     return inventory
   }
 
+  /// Throws if the namespace is used by a project whose name as written differs.
+  public func checkOwner(is givenName: String) async throws {
+    var inventory = Inventory(project: name)
+    for collection in inventory.collections
+    where ["Deployment", "Job", "PersistentVolumeClaim"].contains(collection.kind) {
+      inventory.take(try await visible(collection.collectionPath), of: collection)
+    }
+    guard let other = inventory.project(otherThan: givenName) else { return }
+    throw Finding(
+      at: "project \(givenName)",
+      "the namespace \(name) belongs to the project \(other): choose another name with -p NAME")
+  }
+
   /// A namespace that exists is used as it is, and stays its owner's.
   public func makeNamespace(for translation: Translation) async throws {
     if try await client.get(namespace.path)?.object != nil { return }

@@ -12,7 +12,7 @@ public struct ProjectStart: Sendable {
   public var awaitsHealth = false
 
   private let access: ProjectClient
-  private let translation: Translation
+  private var translation: Translation
   private let inventory: Inventory
 
   public init(_ translation: Translation, by access: ProjectClient) async throws {
@@ -23,8 +23,10 @@ public struct ProjectStart: Sendable {
 
   private var project: Project { translation.project }
 
-  public func run() async throws {
+  public mutating func run() async throws {
     for service in project.services { try await check(service) }
+    translation = try await access.mount(
+      ImageVolumes(translation, in: inventory, recreates: recreates))
     let orphans = inventory.orphans(of: project)
     if !removesOrphans, let first = orphans.first {
       access.tell("warning: the files no longer have \(first.name): --remove-orphans removes it")
@@ -38,10 +40,18 @@ public struct ProjectStart: Sendable {
     for service in project.services where awaitsHealth { try await reach(.healthy, of: service) }
   }
 
+  /// Throws if a claim that the project would use belongs to a volume with another name.
+  public func checkNames() throws(Finding) {
+    if let conflict = inventory.nameConflicts(with: translation).first { throw conflict }
+  }
+
   /// Makes the claims that are missing, and gives them their images' files.
   public func prepareVolumes() async throws {
     // A claim may have been enlarged since, and cannot shrink.
     for claim in translation.claims where !inventory.has(claim) { try await access.apply(claim) }
+    for (claim, patch) in inventory.namePatches(for: translation) {
+      try await access.client.patch(claim.path, merging: patch)
+    }
     for service in project.services { try await seedVolumes(of: service) }
   }
 

@@ -44,10 +44,26 @@ public struct ProjectLoader {
     return document
   }
 
-  /// Finds the name alone, so that a project can be removed though its variables are not set.
+  /// Returns the project's name as written, which needs no variables to be set.
   public mutating func projectName() throws(Finding) -> String {
-    if let name { return ObjectName.label(name) }
+    if let name { return name }
     return try locate().name
+  }
+
+  /// Returns the services and volumes that the files declare. As with Docker, a project name
+  /// without a file selects the whole project, and the result is nil.
+  public mutating func declarations() throws(Finding) -> Declarations? {
+    if name != nil, files.isEmpty, projectFolder == nil, variables.values["COMPOSE_FILE"] == nil {
+      return nil
+    }
+    do {
+      return try Declarations(load())
+    } catch {
+      // A project can be removed although a required variable or an env_file is missing.
+      var documents: [Field] = []
+      for path in try locate().paths { documents.append(try parse(path)) }
+      return Declarations(unresolved: documents)
+    }
   }
 
   private mutating func locate() throws(Finding) -> (name: String, paths: [String], base: String) {
@@ -57,8 +73,8 @@ public struct ProjectLoader {
     if profiles.isEmpty { profiles = setting("COMPOSE_PROFILES", separator: ",") }
     let written = try name(in: paths)
     let chosen = name ?? setting("COMPOSE_PROJECT_NAME", separator: " ").first ?? written
-    let project = ObjectName.label(chosen ?? String(base.split(byte: "/").last ?? "root"))
-    variables.values["COMPOSE_PROJECT_NAME"] = chosen ?? project
+    let project = chosen ?? String(base.split(byte: "/").last ?? "root")
+    variables.values["COMPOSE_PROJECT_NAME"] = chosen ?? ObjectName.label(project)
     return (project, paths, base)
   }
 

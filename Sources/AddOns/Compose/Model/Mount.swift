@@ -27,12 +27,21 @@ public struct Mount: Sendable {
 
 /// Storage that outlives a container. It becomes a PersistentVolumeClaim.
 public struct Volume: Hashable, Sendable {
-  public let claimName: String
+  /// The name as written.
+  let name: String
   let place: String
   public var isExternal = false
-  /// Nothing could find a volume without a name again, so `down` always removes it.
-  var isAnonymous = false
+  /// The service of an anonymous volume. `down` deletes the volume with it.
+  var owner: String?
   var labels: [String: String] = [:]
+
+  public var claimName: String { ObjectName.label(name) }
+
+  static func anonymous(at target: String, of service: Service) -> Volume {
+    Volume(
+      name: "\(service.name)-\(ObjectName.digest(target))", place: service.field.place,
+      owner: service.objectName)
+  }
 }
 
 extension Mount {
@@ -55,9 +64,7 @@ extension Mount {
       }
       source = try Self.source(definition)
     case ("volume", nil):
-      let name = ObjectName.label("\(service.name)-\(ObjectName.digest(target))")
-      let volume = Volume(claimName: name, place: field.place, isAnonymous: true)
-      source = service.replicas > 1 ? .scratch : .volume(volume)
+      source = service.replicas > 1 ? .scratch : .volume(.anonymous(at: target, of: service))
     case (let type, _): throw field.unsupported("the type \(type); use volume, bind or tmpfs")
     }
   }
@@ -87,7 +94,7 @@ extension Mount {
       return .host(path: path, mustExist: true)
     }
     let name = try definition["name"]?.text() ?? definition.name
-    var volume = Volume(claimName: ObjectName.label(name), place: definition.place)
+    var volume = Volume(name: name, place: definition.place)
     volume.isExternal = try definition["external"]?.boolean() ?? false
     volume.labels = try definition["labels"]?.dictionary() ?? [:]
     return .volume(volume)

@@ -1,9 +1,11 @@
+import Base
 import JSON
 
 extension Project {
   /// These name every key that is unknown, refused or without effect.
   public var findings: [Finding] {
     var all = Vocabulary.project.findings(in: document)
+    all += ["volumes", "networks", "secrets", "configs"].flatMap(nameCollisions)
     for network in document["networks"]?.members ?? [] {
       guard let driver = network["driver"], driver.json != "bridge", driver.json != "overlay"
       else { continue }
@@ -48,6 +50,24 @@ extension Project {
         field["depends_on"]?.warning("manifests have no order of starts"),
         hasGateway ? field["extra_hosts"]?.warning("host-gateway is left out") : nil,
       ].compactMap(\.self)
+    }
+  }
+
+  /// Refuses the entries of a section that are distinct in Docker, but would be one object.
+  private func nameCollisions(in section: String) -> [Finding] {
+    var seen: [String: (key: String, dockerName: String)] = [:]
+    return (document[section]?.members ?? []).compactMap { entry in
+      // Such a volume is a bind mount or a tmpfs, and has no claim.
+      if section == "volumes", entry["driver_opts"]?.members.isEmpty == false { return nil }
+      let explicit = section == "networks" ? nil : entry["name"]?.json.string
+      let name = explicit ?? entry.name
+      let isScoped = section == "volumes" && explicit == nil && entry["external"]?.json != true
+      let dockerName = isScoped ? "\(givenName)_\(name)" : name
+      let label = ObjectName.label(name)
+      guard let other = seen.updateValue((entry.name, dockerName), forKey: label),
+        !other.dockerName.hasBytes(of: dockerName)
+      else { return nil }
+      return entry.refusal("it and \(other.key) would both be named \(label): rename one")
     }
   }
 

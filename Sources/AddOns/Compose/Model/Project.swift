@@ -3,7 +3,12 @@ public import JSON
 
 /// The services of a compose file that are to run, with all references between them checked.
 public struct Project: Sendable {
+  /// The name of the project's namespace.
   public let name: String
+  /// The name as written in a flag or a file, or the name of the directory.
+  public let writtenName: String
+  /// The name that distinguishes this project from others that map to the same namespace.
+  public var givenName: String
   /// A service comes after those that it depends on.
   public var services: [Service] = []
   public let document: Field
@@ -14,7 +19,9 @@ public struct Project: Sendable {
   /// depend on comes with them.
   public init(_ document: Field, profiles: [String] = [], wanted: [String] = []) throws(Finding) {
     self.document = document
-    name = try document.required("name").text()
+    writtenName = try document.required("name").text()
+    name = ObjectName.label(writtenName)
+    givenName = writtenName.lowercased()
     let all = document["services"]?.members ?? []
     guard all.count <= Self.servicesMax else {
       throw document.refusal("a project may have \(Self.servicesMax) services at most")
@@ -36,6 +43,7 @@ public struct Project: Sendable {
   /// This is one compose file that says the same of these services as all the files together.
   public var file: JSONValue {
     var file = document
+    if ObjectName.label(givenName) == name { file["name"] = document.with(.string(givenName)) }
     file["services"] = document.with(content: .mapping(services.map(\.field)))
     return Variables.escaping(file).json
   }
@@ -65,18 +73,24 @@ public struct Project: Sendable {
       guard dependency.isRequired || other != nil && other?["profiles"] == nil else { continue }
       try add(dependency.service, namedBy: dependency.field, path: chain)
     }
-    for entry in try field["volumes_from"]?.texts() ?? [] {
-      let (lender, mode) = entry.trimmingPrefix("service:").cut(at: ":")
-      for var mount in service(named: lender)?.mounts ?? [] {
-        if mode == "ro" { mount.isReadOnly = true }
-        added.mounts.append(mount)
-      }
-    }
-    added.mounts = added.mounts.distinct(by: \.target)
+    added.mounts = (added.mounts + (try inheritedMounts(of: added))).distinct(by: \.target)
     if let twin = services.first(where: { $0.objectName == added.objectName }) {
       throw field.refusal("it and \(twin.name) would both be named \(added.objectName): rename one")
     }
     services.append(added)
+  }
+
+  /// Returns the mounts of the services that `volumes_from` names.
+  func inheritedMounts(of borrower: Service) throws(Finding) -> [Mount] {
+    var mounts: [Mount] = []
+    for entry in try borrower.field["volumes_from"]?.texts() ?? [] {
+      let (lender, mode) = entry.trimmingPrefix("service:").cut(at: ":")
+      for var mount in service(named: lender)?.mounts ?? [] {
+        if mode == "ro" { mount.isReadOnly = true }
+        mounts.append(mount)
+      }
+    }
+    return mounts
   }
 
   /// Returns the names by which other services call this one, as they are written.

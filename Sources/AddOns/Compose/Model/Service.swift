@@ -22,6 +22,8 @@ public struct Service: Sendable {
   let command: [String]?
   let environment: [String: String]
   let settings: PodSettings
+  /// The image's `VOLUME` paths, or nil if they are not known or not mounted.
+  var imageVolumes: [String]?
   var networks: [Network] = []
   var aliases: [String] = []
   var labels: [String: String] = [:]

@@ -5,7 +5,13 @@ public enum Mark {
   public static let service = "compose.keelson.dev/service"
   /// This label of a workload and its pods changes whenever the pods must be replaced.
   static let version = "compose.keelson.dev/version"
-  /// This label is on the claims of volumes without a name.
+  /// The annotation with the project's name as written. Different names can map to one namespace.
+  static let projectName = "compose.keelson.dev/project-name"
+  /// The annotation with the name of a volume or service as written.
+  static let name = "compose.keelson.dev/name"
+  /// The annotation of a workload with its image's `VOLUME` paths, as a JSON array.
+  static let imageVolumes = "compose.keelson.dev/image-volumes"
+  /// The label of an anonymous volume's claim. It names the service; older releases left it empty.
   static let anonymous = "compose.keelson.dev/anonymous"
   /// A claim gets this annotation once an image's files were offered to it.
   public static let seeded = "compose.keelson.dev/seeded"

@@ -10,9 +10,10 @@ extension Translation {
   public var claims: [JSONValue] {
     volumes.filter { !$0.isExternal }.map { volume in
       var labels = projectLabels
-      if volume.isAnonymous { labels[Mark.anonymous] = "" }
+      labels[Mark.anonymous] = volume.owner
+      let annotations = volume.labels.merging(nameAnnotations(volume.name)) { $1 }
       let fields: JSONValue = [
-        "metadata": .filled(["annotations": .dictionary(volume.labels)]),
+        "metadata": .filled(["annotations": .dictionary(annotations)]),
         "spec": [
           "accessModes": ["ReadWriteOnce"],
           "resources": ["requests": ["storage": .string(volumeSize)]],

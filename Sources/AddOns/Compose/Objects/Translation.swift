@@ -50,9 +50,12 @@ public struct Translation: Sendable {
     // A Deployment is scaled without replacing its pods, and a Job cannot be changed at all.
     let version = ObjectName.digest((isJob ? spec : template).text())
     let marked: JSONValue = ["labels": [Mark.version: .string(version)]]
+    var annotations = nameAnnotations(service.name)
+    annotations[Mark.imageVolumes] = service.imageVolumes.map { JSONValue.texts($0).text() }
     let workload = object(
       isJob ? "batch/v1" : "apps/v1", isJob ? "Job" : "Deployment", named: service.objectName,
-      labels: labels(of: service), ["spec": spec])
+      labels: labels(of: service),
+      ["metadata": ["annotations": .dictionary(annotations)], "spec": spec])
     return JSONMergePatch.apply(
       ["metadata": marked, "spec": ["template": ["metadata": marked]]], to: workload)
   }
@@ -79,6 +82,10 @@ public struct Translation: Sendable {
   }
 
   var projectLabels: [String: String] { [Mark.project: project.name] }
+
+  func nameAnnotations(_ name: String) -> [String: String] {
+    [Mark.projectName: project.givenName, Mark.name: name]
+  }
 
   func object(
     _ apiVersion: String, _ kind: String, named name: String, labels: [String: String],

@@ -3,8 +3,8 @@ public import JSON
 
 /// The objects in a project's namespace, and what `up` and `down` must do about them.
 public struct Inventory: Sendable {
-  private let project: String
-  private var objects: [ObjectAddress: JSONValue] = [:]
+  let project: String
+  private(set) var objects: [ObjectAddress: JSONValue] = [:]
 
   /// Objects are deleted in the order of these kinds.
   private static let kinds = [
@@ -12,7 +12,7 @@ public struct Inventory: Sendable {
     ("networking.k8s.io/v1", "NetworkPolicy"), ("v1", "ConfigMap"), ("v1", "Secret"),
     ("v1", claimKind),
   ]
-  private static let claimKind = "PersistentVolumeClaim"
+  static let claimKind = "PersistentVolumeClaim"
 
   public init(project: String) {
     self.project = project
@@ -40,7 +40,7 @@ public struct Inventory: Sendable {
 
   /// Names the objects of others that are in the way, and the external ones that are missing.
   public func obstacles(to translation: Translation) -> [Finding] {
-    var findings: [Finding] = []
+    var findings = nameConflicts(with: translation)
     for address in translation.objects.compactMap(ObjectAddress.init(of:)) {
       guard let found = objects[address], found.label(Mark.project) != project else { continue }
       findings.append(Finding(at: "\(address)", "it is not this project's: choose another -p NAME"))
@@ -85,14 +85,6 @@ public struct Inventory: Sendable {
     return owned { _, found in found.label(Mark.service).map { !known.contains($0) } ?? false }
   }
 
-  /// Returns what `down` deletes: the objects of these services, or with none the whole project.
-  public func removals(of services: [String], withVolumes: Bool) -> [ObjectAddress] {
-    owned { address, found in
-      guard services.isEmpty else { return services.contains(found.label(Mark.service) ?? "") }
-      return address.kind != Self.claimKind || withVolumes || found.label(Mark.anonymous) != nil
-    }
-  }
-
   /// Returns the service's mounts whose volumes have yet to be offered the image's files.
   public func unseededMounts(of service: Service) -> [Mount] {
     let mounts = service.mounts.filter { mount in
@@ -107,7 +99,7 @@ public struct Inventory: Sendable {
   }
 
   /// The pods of a workload are left out, since they go with it.
-  private func owned(where holds: (ObjectAddress, JSONValue) -> Bool) -> [ObjectAddress] {
+  func owned(where holds: (ObjectAddress, JSONValue) -> Bool) -> [ObjectAddress] {
     let chosen = objects.filter { address, found in
       found.label(Mark.project) == project && found["metadata"]?["ownerReferences"]?.array == nil
         && holds(address, found)

@@ -44,6 +44,12 @@ struct ContainerReading {
     if let oci = order?.spec.oci {
       if status.isRunning { status.image = oci.imageName }
       status.imageID = oci.image.digestName.isEmpty ? oci.image.id : oci.image.digestName
+      // `keelson compose` gives these paths claims. The root shows that the node has responded.
+      if order?.spec.environment.contains(where: { $0.name == "KEELSON_REPORT_IMAGE_VOLUMES" })
+        == true
+      {
+        status.imagePaths = ["/"] + oci.image.volumes.filter { $0 != "/" }
+      }
       status.allocated = oci.resources.requests
       status.resources = view.record?[name]?.resources
     }

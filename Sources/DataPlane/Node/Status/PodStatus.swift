@@ -37,6 +37,8 @@ public struct PodStatus: Hashable, Sendable {
     public var image = ""
     /// The image by its digest; empty until it is known, and for a process of the host.
     public var imageID = ""
+    /// The image's root and `VOLUME` paths, reported only if the container asks for them.
+    var imagePaths: [String] = []
     /// The resources that the node has granted, and those that are in force.
     public var allocated: ResourceLimits?
     public var resources: ContainerResources?

@@ -84,6 +84,10 @@ extension PodStatus.ContainerStatus {
     object["restartCount"] = .number(JSONNumber(Int64(restartCount)))
     object["image"] = .string(image)
     object["imageID"] = .string(imageID)
+    if !imagePaths.isEmpty {
+      object["volumeMounts"] = .array(
+        imagePaths.map { ["name": "image", "mountPath": .string($0)] })
+    }
     object["allocatedResources"] = allocated?.resourceList
     if let resources, resources != ContainerResources() {
       var lists = JSONObject()

@@ -35,9 +35,14 @@ extension Command {
     try await $0.up()
   }
 
-  private static let composeDown = composeVerb("down", "Remove the services.") { flags in
-    flags.declare("volumes", letter: "v", .boolean, help: "delete the named volumes too")
-    flags.declare("remove-orphans", .boolean, help: "accepted: orphans are always removed")
+  private static let composeDown = composeVerb(
+    "down", "Remove the services and their anonymous volumes."
+  ) { flags in
+    flags.declare(
+      "volumes", letter: "v", .boolean, help: "also delete the named volumes that the files declare"
+    )
+    flags.declare(
+      "remove-orphans", .boolean, help: "also remove services that the files do not declare")
   } run: {
     try await $0.down()
   }

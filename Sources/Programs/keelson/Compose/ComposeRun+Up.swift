@@ -15,7 +15,7 @@ extension ComposeRun {
       try report(translation.project.manifestFindings)
       return say(translation.objects.map(\.yaml).joined(separator: "---\n"), terminator: "")
     }
-    var access = try await writeAccess(to: translation.project.name)
+    var access = try await writeAccess(to: translation.project.writtenName)
     access.timeout = try timeout()
     translation.node = try await access.node(named: values.givenText("node"))
     try report(await access.obstacles(to: translation))

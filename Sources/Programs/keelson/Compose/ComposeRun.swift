@@ -16,9 +16,12 @@ struct ComposeRun: Sendable {
   var services: [String] { values.operands.map(ObjectName.label) }
 
   func down() async throws {
-    let access = try await writeAccess()
-    try await access.down(services, withVolumes: values.boolean("volumes"))
-    guard services.isEmpty else { return }
+    var loader = try loader()
+    let access = try await writeAccess(to: loader.projectName())
+    guard services.isEmpty else { return try await access.down(services) }
+    try await access.down(
+      loader.declarations(), withVolumes: values.boolean("volumes"),
+      withOrphans: values.boolean("remove-orphans"))
     try await access.removeNamespace { try await access.client.occupant(ofNamespace: access.name) }
   }
 
@@ -29,7 +32,7 @@ struct ComposeRun: Sendable {
   }
 
   func logs() async throws {
-    let access = try access()
+    let access = try await access()
     var logs = ProjectLogs(of: services, by: access) { say($0) }
     logs.tailLines = UInt32(values.text("tail")).map { Int($0) }
     guard logs.tailLines != nil || values.text("tail") == "all" else {
@@ -51,7 +54,7 @@ struct ComposeRun: Sendable {
     guard project.services.contains(where: { $0.build != nil }) else {
       return say("No service has `build`.")
     }
-    let access = try await writeAccess(to: project.name)
+    let access = try await writeAccess(to: project.writtenName)
     try await access.makeNamespace(for: Translation(project))
     _ = try await access.build(project, .all) {
       try await values.enableBuilds(for: access.client, loop: loop)
@@ -96,15 +99,19 @@ struct ComposeRun: Sendable {
     }
   }
 
-  func access(to name: String? = nil) throws -> ProjectClient {
+  func access(to name: String? = nil) async throws -> ProjectClient {
     var loader = try loader()
     let name = try name ?? loader.projectName()
-    return ProjectClient(try values.apiClient(loop: loop), name: name) { complain($0) }
+    let access = ProjectClient(
+      try values.apiClient(loop: loop), name: ObjectName.label(name)
+    ) { complain($0) }
+    try await access.checkOwner(is: name.lowercased())
+    return access
   }
 
   /// Refuses the name of a stack, whose objects and volumes have the same labels as a project's.
-  func writeAccess(to name: String? = nil) async throws -> ProjectClient {
-    let access = try access(to: name)
+  func writeAccess(to name: String) async throws -> ProjectClient {
+    let access = try await access(to: name)
     let address = ObjectAddress("v1", "Namespace", name: access.name)
     let namespace = try await access.client.get(address.path)
     guard namespace?["metadata"]?["labels"]?[SwarmMark.managed]?.string == nil else {
