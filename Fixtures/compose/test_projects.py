@@ -184,6 +184,23 @@ class Projects(ProjectCase):
         self.kubectl("get", "deploy/web")
         self.kubectl("delete", "namespace", "shop")
 
+    def test_stacks_and_services_with_similar_names_share_no_volume(self):
+        def run(line):
+            return lab.cluster.keelson(*line.split(), cwd=self.folder, check=False).stderr
+
+        stack = "services: {db: {image: nginx, deploy: {replicas: 0}, volumes: ['pg:/pg']}}\nvolumes: {pg: }"
+        self.write("first.yaml", stack)
+        self.write("second.yaml", stack.replace("db", "web"))
+        self.addCleanup(self.kubectl, "delete", "namespace", "my-stack", "swarm", "--ignore-not-found")
+        run("stack deploy -c first.yaml my_stack")
+        self.assertIn("same Kubernetes name as my_stack", run("stack deploy -c second.yaml my-stack"))
+        run("stack rm my_stack")
+        self.assertIn("belongs to pg of my_stack", run("stack deploy -c second.yaml my-stack"))
+        create = "service create -d --replicas 0 --name"
+        run(f"{create} first --mount src=a_b,dst=/data --network a_b nginx")
+        for flag in "--mount src=a-b,dst=/data", "--network a-b":
+            self.assertIn("same Kubernetes name as a_b", run(f"{create} second {flag} nginx"))
+
     def test_a_service_ends_the_run_with_its_code(self):
         self.write("compose.yaml", """
             services:

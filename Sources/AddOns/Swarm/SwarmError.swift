@@ -3,6 +3,7 @@ public enum SwarmError: Error, Hashable, Sendable, CustomStringConvertible {
   case notFound(noun: String, name: String)
   case ambiguous(noun: String, prefix: String)
   case exists(noun: String, name: String)
+  case nameCollision(noun: String, name: String, other: String)
   case invalid(what: String, value: String, expected: String)
   case inUse(noun: String, name: String, services: [String])
   case portInUse(Int, by: String)
@@ -21,6 +22,8 @@ public enum SwarmError: Error, Hashable, Sendable, CustomStringConvertible {
     case .notFound(let noun, let name): "no such \(noun): \(name)"
     case .ambiguous(let noun, let prefix): "\(noun) \(prefix) is ambiguous: give more of its ID"
     case .exists(let noun, let name): "\(noun) \(name) already exists"
+    case .nameCollision(let noun, let name, let other):
+      "\(noun) \(name) would have the same Kubernetes name as \(other): choose another name"
     case .invalid(let what, let value, let expected):
       "invalid \(what) \"\(value)\": expected \(expected)"
     case .inUse(let noun, let name, let services):

@@ -39,6 +39,7 @@ extension SwarmSession {
   /// Asks the server whether it would take the workload.
   func check(_ plan: ServicePlan) async throws {
     try await claim(namespace: plan.spec.namespace)
+    try await ProjectStart(plan.translation, by: access(plan.spec.namespace)).checkNames()
     try await access(plan.spec.namespace).apply(plan.workload, isTrial: true)
   }
 

@@ -10,7 +10,10 @@ public struct Application: Sendable {
   /// An Ingress leads this host name to the application. Without one, a node port does.
   public var host: String?
   public var variables: [String: String] = [:]
+  /// The name of the source directory. Names such as `my_app` and `my-app` give the same `name`.
+  public var directoryName: String?
 
+  public static let directoryAnnotation = "keelson.dev/source-directory"
   public static let manager = "keelson-app"
   private static let managerLabel = "app.kubernetes.io/managed-by"
 
@@ -74,6 +77,12 @@ public struct Application: Sendable {
 
   private func apply(_ address: ObjectAddress, _ spec: JSONValue) -> APIWrite {
     let labels = labels.merging([Self.managerLabel: .string(Self.manager)])
-    return .apply(address, ["metadata": ["labels": labels], "spec": spec], manager: Self.manager)
+    var metadata: JSONValue = ["labels": labels]
+    if let directoryName {
+      metadata = metadata.merging([
+        "annotations": [Self.directoryAnnotation: .string(directoryName)]
+      ])
+    }
+    return .apply(address, ["metadata": metadata, "spec": spec], manager: Self.manager)
   }
 }

@@ -22,6 +22,7 @@ public struct ServicePlan: Sendable {
   private static let progressSeconds = 300
 
   public init(_ wanted: ServiceSpec, in state: SwarmState, isRollback: Bool = false) throws {
+    try state.checkNames(of: wanted)
     spec = wanted
     self.isRollback = isRollback
     existing = state.services.first { wanted.owns($0.object) || $0.name == wanted.name }

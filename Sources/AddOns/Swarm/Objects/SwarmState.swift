@@ -1,4 +1,5 @@
 public import APICalls
+import Compose
 public import JSON
 
 /// The objects that a plan has to know. Each has its `apiVersion` and `kind`.
@@ -21,6 +22,21 @@ public struct SwarmState: Sendable {
       state.networkServices.removeAll(where: spec.owns)
       state.networkServices += plan.supportingObjects.filter { $0[at: "kind"] == "Service" }
       return plan
+    }
+  }
+
+  /// Throws if a new stack, volume or network would map to the same object as another one.
+  func checkNames(of spec: ServiceSpec) throws(SwarmError) {
+    var known = services.map(\.spec).filter { $0.namespace == spec.namespace }.flatMap(
+      \.sharedNames)
+    for new in spec.sharedNames where !known.contains(where: { $0 == new }) {
+      let label = ObjectName.label(new.name)
+      if let other = known.first(where: {
+        $0.noun == new.noun && ObjectName.label($0.name) == label
+      }) {
+        throw .nameCollision(noun: new.noun, name: new.name, other: other.name)
+      }
+      known.append(new)
     }
   }
 

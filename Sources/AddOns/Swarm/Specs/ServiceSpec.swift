@@ -72,7 +72,19 @@ public struct ServiceSpec: Hashable, Sendable {
         document[at: kind.section][key: name] = ["external": true, "name": copy]
       }
     }
-    return try Project(json: document, source: "service \(name)")
+    var project = try Project(json: document, source: "service \(name)")
+    project.givenName = stack ?? namespace
+    return project
+  }
+
+  /// The names that the service shares with others in its namespace, by noun. The volumes and
+  /// networks of a stack are checked in its file.
+  var sharedNames: [(noun: String, name: String)] {
+    if let stack { return [("stack", stack)] }
+    let volumes = settings[at: "volumes"].elements.filter { $0[at: "type"] == "volume" }
+    let names = volumes.compactMap { $0[at: "source"].string }.map { (noun: "volume", name: $0) }
+    return names
+      + settings[at: "networks"].entries.keys.sorted().map { (noun: "network", name: $0) }
   }
 }
 

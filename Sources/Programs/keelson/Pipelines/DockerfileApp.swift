@@ -39,6 +39,7 @@ struct DockerfileApp {
     recipe.target = values.givenText("target")
     recipe.arguments = try values.assignments("build-arg")
     application = Application(name: name, namespace: values.chosenNamespace(of: client))
+    application.directoryName = folderName
     application.variables = try values.assignments("env")
     application.host = values.givenText("host")
     application.port = try port()
@@ -72,6 +73,15 @@ struct DockerfileApp {
 
   /// Finds out before the long build whether the objects can be written.
   private func checkObjects() async throws {
+    if !values.isGiven("name"),
+      let other = try await client.get(application.deployment.path)?.annotation(
+        Application.directoryAnnotation),
+      !other.hasBytes(of: application.directoryName ?? "")
+    {
+      throw UpFailure(
+        "\(application.deployment) was built from the directory \(other)",
+        advice: "choose another --name, or replace it with --name \(application.name)")
+    }
     for address in [application.deployment, application.service, application.ingress] {
       guard let object = try await client.get(address.path), !Application.owns(object) else {
         continue
