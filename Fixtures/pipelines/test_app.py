@@ -37,6 +37,13 @@ class App(AppCase):
         self.assertEqual(self.get("", "jobs")["items"], [])
 
 
+class Names(AppCase):
+    def test_a_directory_with_a_similar_name_does_not_replace_the_application(self):
+        first = self.new(self.folder("my_app", {"Dockerfile": DOCKERFILE + "VOLUME /data\n"}))
+        self.assertIn("was built from the directory my_app", self.new(self.folder("my-app", {}), check=False).stderr)
+        self.assertIn("is lost at every restart", first.stderr)
+
+
 class Gateway(lab.Case):
     def status(self, token, method, path):
         name = "gateway.keelson-pipelines.svc"

@@ -34,6 +34,11 @@ public enum Dockerfile {
     return ports[recipe.target?.lowercased() ?? stage]
   }
 
+  /// Returns true if any stage has a `VOLUME` instruction.
+  public static func hasVolume(_ text: String) -> Bool {
+    instructions(in: text).contains { $0[0].uppercased() == "VOLUME" }
+  }
+
   /// Splits the text into instructions of at least one word, and joins continued lines.
   private static func instructions(in text: String) -> [[String]] {
     var instructions: [[String]] = [[]]

@@ -51,6 +51,11 @@ struct DockerfileApp {
   func launch() async throws {
     let steps = Steps()
     try await checkObjects()
+    if Dockerfile.hasVolume(try Files.read("\(folder)/\(recipe.dockerfile)").text) {
+      complain(
+        "warning: the data in a VOLUME of \(recipe.dockerfile) is lost at every restart: "
+          + "to keep it, add a compose.yaml with `build: .`")
+    }
     try await values.enableBuilds(for: client, loop: loop)
     let image = try await client.buildImage(recipe, from: folder, in: application.namespace) {
       say("  build | \($0)")
