@@ -10,6 +10,9 @@ public enum VolumeOrder: Hashable, Sendable {
   case keep(bytes: Int64)
   /// Delete the volume with its data.
   case delete
+  /// Delete a volume that never got a PersistentVolume, unless it has files. That happens if the
+  /// store was restored from a backup that was taken during provisioning.
+  case deleteIfEmpty
 
   /// Returns nil for a value that orders nothing.
   public init?(_ json: JSONObject) {
@@ -17,7 +20,7 @@ public enum VolumeOrder: Hashable, Sendable {
     switch json["action"]?.string {
     case "make" where bytes > 0: self = .make(bytes: bytes)
     case "keep" where bytes > 0: self = .keep(bytes: bytes)
-    case "delete": self = .delete
+    case "delete": self = json["ifEmpty"] == true ? .deleteIfEmpty : .delete
     case _: return nil
     }
   }
@@ -27,11 +30,12 @@ public enum VolumeOrder: Hashable, Sendable {
       switch self {
       case .make(let bytes): ("make", bytes)
       case .keep(let bytes): ("keep", bytes)
-      case .delete: ("delete", nil)
+      case .delete, .deleteIfEmpty: ("delete", nil)
       }
     var json = JSONObject()
     json["action"] = .string(action)
     json["bytes"] = bytes.map { .number(JSONNumber($0)) }
+    if self == .deleteIfEmpty { json["ifEmpty"] = true }
     return json
   }
 }

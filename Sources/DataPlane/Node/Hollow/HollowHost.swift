@@ -68,7 +68,7 @@ public struct HollowHost: Sendable {
     case .make(let bytes), .keep(let bytes):
       volumes[name] = max(bytes, volumes[name] ?? 0)
       return .ready(path: "/hollow/volumes/\(name)")
-    case .delete:
+    case .delete, .deleteIfEmpty:
       volumes[name] = nil
       return .deleted
     }

@@ -46,8 +46,9 @@ struct LocalVolume {
         if !Files.exists(folder) { try make(bytes: bytes) }
         return try keep(bytes: bytes)
       case .keep(let bytes): return try keep(bytes: bytes)
-      case .delete:
+      case .delete, .deleteIfEmpty:
         try draft.remove()
+        if order == .deleteIfEmpty, try hasFiles() { return .deleted }
         try remove()
         return .deleted
       }
@@ -110,6 +111,15 @@ struct LocalVolume {
       try Files.makeFolders(data, mode: 0o700)
       try Files.setMode(data, 0o777)
     }
+  }
+
+  private func hasFiles() throws(HostFailure) -> Bool {
+    guard Files.exists(folder) else { return false }
+    let lock = try lock()
+    defer { extendLifetime(lock) }
+    if Files.exists(image.file) { try image.mount() }
+    guard Files.exists(data) else { return false }
+    return try trying(to: "list \(data)") { () throws(Errno) in try !Files.list(data).isEmpty }
   }
 
   private func remove() throws(HostFailure) {

@@ -6,7 +6,7 @@ public import Planning
 /// records how far its life has come:
 ///
 ///     a claim has its node --> make --> ready: the PersistentVolume appears --> keep
-///     make --> the claim or the node is gone --> delete
+///     make --> the claim or the node is gone --> delete if empty
 ///     keep --> released under the policy Delete --> delete --> deleted: no volume, no order
 ///     keep --> the PersistentVolume is removed otherwise --> no order, and the data stays
 public struct LocalProvisioner: Reconciler {

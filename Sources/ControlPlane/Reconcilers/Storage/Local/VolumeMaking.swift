@@ -11,9 +11,10 @@ struct VolumeMaking {
   var plan: Plan {
     switch errand.order {
     case .keep: write(errand.withdrawal)
-    case .delete where errand.outcome == .deleted: write(errand.withdrawal)
+    case .delete where errand.outcome == .deleted, .deleteIfEmpty where errand.outcome == .deleted:
+      write(errand.withdrawal)
     case .make: request.map(pursue) ?? abandon()
-    case .delete, nil: request.map(pursue) ?? .nothing
+    case .delete, .deleteIfEmpty, nil: request.map(pursue) ?? .nothing
     }
   }
 
@@ -32,7 +33,7 @@ struct VolumeMaking {
   private func pursue(_ request: VolumeRequest) -> Plan {
     let claim = request.claim
     guard let node = view[place.nodeKey] else { return reschedule(request, because: "not found") }
-    if errand.order == .delete { return .nothing }
+    if errand.order == .delete || errand.order == .deleteIfEmpty { return .nothing }
     let bytes = request.capacity.value
     guard errand.order == .make(bytes: bytes) else {
       let note = EventNote(
@@ -73,7 +74,7 @@ struct VolumeMaking {
     var json = request.claim.object.json
     json.annotate(VolumeClaim.selectedNodeAnnotation, nil)
     var intents: [Intent] = [.update(from: request.claim.object, to: json)]
-    if case .make = errand.order { intents.append(errand.give(.delete)) }
+    if case .make = errand.order { intents.append(errand.give(.deleteIfEmpty)) }
     return Plan([
       Step(
         intents, guards: [.asSeen(place.nodeKey, in: view), .absent(.object(place.volumeKey))],
@@ -84,7 +85,7 @@ struct VolumeMaking {
   /// Only a view that is as new as the order can say that its claim no longer wants it.
   private func abandon() -> Plan {
     let ordered = errand.entry?.modRevision ?? 0
-    return view.reached < ordered ? .waiting(for: ordered) : write([errand.give(.delete)])
+    return view.reached < ordered ? .waiting(for: ordered) : write([errand.give(.deleteIfEmpty)])
   }
 
   /// The step depends on the claim that its event is about.
