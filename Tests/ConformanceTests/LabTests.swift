@@ -20,6 +20,11 @@ extension Conformance {
       try await Self.run(["\(KubectlScript.fixtures())/hosts/machines.py", "test_join"])
     }
 
+    @Test func `hosts keep their data through resets, restores and upgrades`() async throws {
+      let machines = "\(try KubectlScript.fixtures())/hosts/machines.py"
+      try await Self.run(lanes: [[[machines, "test_recovery"]], [[machines, "test_released"]]])
+    }
+
     @Test func `hollow workloads look to kubectl as recorded from Kubernetes`() async throws {
       try await Self.run(["\(KubectlScript.fixtures())/workloads/replay.py"])
     }
@@ -69,7 +74,10 @@ extension Conformance {
     private static func addOnLanes(in fixtures: String) -> [[Script]] {
       let deliveryAndFronts = [
         ["\(fixtures)/rollouts/rollout_lab.py", "test_strategies"],
-        ["\(fixtures)/pipelines/pipeline_lab.py", "test_push", "test_app.Gateway"],
+        [
+          "\(fixtures)/pipelines/pipeline_lab.py", "test_push", "test_app.Gateway",
+          "test_app.Names",
+        ],
         ["\(fixtures)/compose/compose_lab.py", "test_projects"],
         ["\(fixtures)/swarm/swarm_lab.py", "test_stack", "test_verbs"],
         ["\(fixtures)/marathon/marathon_lab.py", "test_client"],
