@@ -48,7 +48,7 @@ class Recovery(machines.Case):
                          f" --data-dir {DIRECTORY}/store/c1-store; keelson up")
 
     def hosts(self):
-        return [line.split()[0] for line in self.control.run("keelson hosts").splitlines()[1:]]
+        return self.control.run("keelson store get /cluster/hosts/ --prefix --keys-only").replace("/cluster/hosts/", "").split()
 
     def test_a_token_replaces_a_node_only_if_it_was_created_for_that(self):
         join = self.control.run("keelson token create").strip()
@@ -90,6 +90,7 @@ class Recovery(machines.Case):
         self.join_and_write()
         second.join(self.control, "control-plane")
         volume, = json.loads(self.control.kubectl("get", "pv", "-ojson"))["items"]
+        self.control.run("keelson store del /cluster/ --prefix")
         self.restore()
         lab.until(lambda: self.hosts() == ["c1", "c2", "n1"], self.node.logs)
         for host in early, late:
@@ -101,6 +102,19 @@ class Recovery(machines.Case):
         self.create_claim(volumeName="recovered")
         self.start_pod("second")
         self.assertEqual(self.output("second"), ["first", "second"])
+
+    def test_a_host_that_is_off_during_a_restore_keeps_its_name_and_pod_range(self):
+        other = self.enterContext(Machine("n2", 3))
+        self.control.run("keelson store snapshot save /backup.db")
+        self.node.join(self.control)
+        self.node.run("keelson down")
+        self.restore()
+        self.assertRegex(self.control.run("keelson hosts"), "n1 .*not registered")
+        join = self.control.run("keelson token create").strip()
+        self.assertIn("the name n1 is that of a host", other.fails(f"{join} --name n1"))
+        other.run(join)
+        self.assertIn("registered again", self.node.run("keelson up"))
+        self.assertEqual(self.hosts(), ["c1", "n1", "n2"])
 
     def test_a_backup_taken_during_provisioning_does_not_delete_the_volume(self):
         def has_order():

@@ -29,6 +29,24 @@ import Testing
     #expect(history.registration(of: old, in: Roster([node(1)])) == .missing)
   }
 
+  @Test func `keeps its name and pod range until it is removed`() {
+    let (all, restored) = (Roster([node(1), node(2)]), Roster([node(1)]))
+    var history = HostHistory()
+    history.record(all, removed: [])
+    #expect(history.includingMissing(restored) == all)
+    history.record(restored, removed: [node(2).uid])
+    #expect(history.includingMissing(restored) == restored)
+  }
+
+  @Test func `was not removed if many records or the last server were deleted`() {
+    let server = host("c", 9, .all)
+    let all = Roster([server, node(1), node(2)])
+    #expect(all.host(removedIn: Roster([server, node(1)])) == node(2))
+    for rest in [[], [server], [node(1), node(2)]] {
+      #expect(all.host(removedIn: Roster(rest)) == nil)
+    }
+  }
+
   @Test func `does not get a name, address or pod range that is in use`() {
     var sameRange = node(1)
     sameRange.podRangeIndex = 2

@@ -5,8 +5,8 @@ public import JSON
 /// Each host keeps a history outside the store. After a restore from a backup, it distinguishes a
 /// host that was removed from one that joined after the backup.
 public struct HostHistory: Hashable, Sendable {
-  /// The names of the hosts that were seen in the host list and are not known to be removed.
-  private var names: [String: String] = [:]
+  /// The hosts that were seen in the host list and are not known to be removed, by uid.
+  private var seen: [String: Host] = [:]
   public private(set) var removed: Set<String> = []
 
   public enum Registration: Hashable, Sendable {
@@ -19,14 +19,13 @@ public struct HostHistory: Hashable, Sendable {
   }
 
   public init(_ json: JSONValue? = .none) {
-    for member in json?["names"]?.object?.members ?? [] { names[member.name] = member.value.string }
+    for host in Roster(json?["seen"])?.hosts ?? [] { seen[host.uid] = host }
     removed = Set((json?["removed"]?.array ?? []).compactMap(\.string))
   }
 
   public var json: JSONValue {
-    let members = names.sorted(by: <).map { JSONObject.Member(name: $0, value: .string($1)) }
-    return [
-      "names": .object(JSONObject(members)),
+    [
+      "seen": .array(seen.values.sorted { $0.uid < $1.uid }.map(\.json)),
       "removed": .array(removed.sorted().map(JSONValue.string)),
     ]
   }
@@ -34,8 +33,8 @@ public struct HostHistory: Hashable, Sendable {
   /// Adds the store's current hosts and the uids of removed ones.
   public mutating func record(_ roster: Roster, removed uids: Set<String>) {
     removed.formUnion(uids)
-    for host in roster.hosts { names[host.uid] = host.name }
-    for uid in removed { names[uid] = nil }
+    for host in roster.hosts { seen[host.uid] = host }
+    for uid in removed { seen[uid] = nil }
   }
 
   /// Returns the host list without the removed hosts that a restore has brought back.
@@ -43,14 +42,27 @@ public struct HostHistory: Hashable, Sendable {
     Roster(roster.hosts.filter { !removed.contains($0.uid) })
   }
 
+  /// Returns the host list with the hosts that have yet to register again after a restore. Their
+  /// names, addresses and pod ranges stay reserved until they are removed.
+  public func includingMissing(_ roster: Roster) -> Roster {
+    var hosts = excludingRemoved(roster).hosts
+    var names = Set(hosts.map(\.name))
+    for var host in seen.values.sorted(by: { $0.uid < $1.uid })
+    where names.insert(host.name).inserted {
+      host.isServing = false
+      hosts.append(host)
+    }
+    return Roster(hosts)
+  }
+
   /// Returns true if a host of that name was seen and has not been removed.
-  public func hasHost(named name: String) -> Bool { names.values.contains(name) }
+  public func hasHost(named name: String) -> Bool { seen.values.contains { $0.name == name } }
 
   public func registration(of host: Host, in roster: Roster) -> Registration {
     if removed.contains(host.uid) { return .removed }
     if roster[host.name]?.uid == host.uid { return .registered }
     // A release with shorter uids may have removed the host without recording that.
-    guard host.uid.utf8.count == Host.uidLength || names[host.uid] != nil else { return .removed }
+    guard host.uid.utf8.count == Host.uidLength || seen[host.uid] != nil else { return .removed }
     let other = excludingRemoved(roster).hosts.first {
       $0.name == host.name || $0.address == host.address || $0.podRangeIndex == host.podRangeIndex
     }

@@ -75,7 +75,9 @@ public struct Roster: Hashable, Sendable {
       return host
     }
     guard mayReplace || !hasNode else {
-      throw Refusal("the Node \(host.name) already exists" + advice)
+      throw Refusal(
+        "the Node \(host.name) already exists" + advice
+          + "; if it is unused: kubectl delete node \(host.name)")
     }
     let taken = Set(hosts.map(\.podRangeIndex))
     while taken.contains(host.podRangeIndex) { host.podRangeIndex += 1 }
@@ -83,6 +85,15 @@ public struct Roster: Hashable, Sendable {
       throw Refusal("the pods' range \(podRange) has room for \(hosts.count) hosts, and is full")
     }
     return host
+  }
+
+  /// Returns the host whose removal or replacement turned this list into `next`. Any other change,
+  /// such as an accidental deletion of all keys, gives nil, so that a restore can undo it.
+  public func host(removedIn next: Roster) -> Host? {
+    let remaining = Set(next.hosts.map(\.uid))
+    let gone = hosts.filter { !remaining.contains($0.uid) }
+    let roles = next.hosts.reduce(HostRoles()) { $0.union($1.roles) }
+    return gone.count == 1 && roles.isSuperset(of: [.store, .controlPlane]) ? gone.first : nil
   }
 
   /// Throws where the others could not go on without that host.

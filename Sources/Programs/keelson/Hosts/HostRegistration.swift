@@ -73,6 +73,13 @@ extension RosterStore {
   }
 }
 
+extension ClusterRecords {
+  /// Returns the cluster's hosts, including those that have yet to register again after a restore.
+  func allHosts(historyIn folder: ClusterFolder) throws -> Roster {
+    try HostHistory(in: folder, adding: self).includingMissing(roster)
+  }
+}
+
 extension HostHistory {
   /// Reads this host's history, and adds the store's records.
   init(in folder: ClusterFolder, adding records: ClusterRecords) throws {

@@ -20,9 +20,13 @@ extension Command {
     runOnCluster(flags, arguments) { _, plan, folder, loop in
       _ = try plan.requireMembership()
       let store = RosterStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
-      let rows = try await store.records().roster.hosts.map { host in
+      let records = try await store.records()
+      let listed = records.roster
+      let rows = try records.allHosts(historyIn: folder).hosts.map { host in
         let pods = plan.nodeSettings.clusterRange.part(host.podRangeIndex, prefixLength: 24)
-        let roles = "\(host.roles)" + (host.roles.isServer && !host.isServing ? " (joining)" : "")
+        let joining = host.roles.isServer && !host.isServing ? " (joining)" : ""
+        let roles =
+          "\(host.roles)" + (listed[host.name]?.uid == host.uid ? joining : " (not registered)")
         return [
           host.name, "\(host.address)", roles,
           host.roles.contains(.node) ? pods?.description ?? "-" : "-",
@@ -50,7 +54,7 @@ extension Command {
       }
       try plan.requireControlPlane()
       let store = RosterStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
-      let roster = try await store.records().roster
+      let roster = try await store.records().allHosts(historyIn: folder)
       do throws(Roster.Refusal) {
         try roster.checkRemoval(of: name)
       } catch {

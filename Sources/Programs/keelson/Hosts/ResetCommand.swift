@@ -64,7 +64,9 @@ private struct Departure {
     try stop.purge(namedAs: given, keepsData: !purges)
     guard try !folder.dataDirectories().isEmpty else { return }
     try Files.update(folder.resetMarker, to: Bytes())
-    steps.heading("Claims get their volumes back if this host joins again under the same name.")
+    steps.heading(
+      "Claims get their volumes back if this host rejoins its cluster under the same name.")
+    say("To use a volume with another claim: keelson help storage")
     say("To delete the data: keelson reset --purge --dir \(folder.path.shellWord)")
   }
 
@@ -72,7 +74,16 @@ private struct Departure {
   private func check() async throws -> Host? {
     guard let own = plan.membership?.host else { throw UpFailure("the cluster has no other host") }
     let store = try store()
-    let roster = try await store.closing { try await store.records().roster }
+    let roster = try await store.closing {
+      do {
+        // After a restore, the control hosts reserve this host's name until it leaves.
+        _ = try await HostRegistration(plan: plan, folder: folder, loop: loop).ensure(
+          in: store.records(), store)
+      } catch is HostRegistration.Rejected {
+        return Roster()
+      }
+      return try await store.records().roster
+    }
     guard let host = roster[own.name], host.uid == own.uid else { return nil }
     try roster.checkRemoval(of: host.name)
     return host

@@ -21,12 +21,12 @@ struct ClusterRecords: Sendable {
   /// Older releases write no tombstones.
   private(set) var removed: Set<String> = []
   private(set) var authorities: SharedAuthorities?
-  var revision: Int64 = 0
+  fileprivate(set) var revision: Int64 = 0
 
   var roster: Roster { Roster(Array(hosts.values)) }
 
   /// Takes a key's new value, or nil where it was deleted.
-  mutating func take(_ key: Bytes, _ value: Bytes?) {
+  fileprivate mutating func take(_ key: Bytes, _ value: Bytes?) {
     let json = value.flatMap(JSONValue.init(ifValid:))
     if key == Self.authoritiesKey { authorities = SharedAuthorities(json) }
     if key.hasPrefix(Self.removedPrefix) {
@@ -34,12 +34,18 @@ struct ClusterRecords: Sendable {
       tombstones.insert(uid)
       removed.insert(uid)
     }
-    guard key.hasPrefix(Self.hostsPrefix) else { return }
-    let host = Host(json)
-    if let old = hosts[key], value == nil || host.map({ $0.uid != old.uid }) == true {
-      removed.insert(old.uid)
+    if key.hasPrefix(Self.hostsPrefix) { hosts[key] = Host(json) }
+  }
+
+  /// Applies one batch of watch events.
+  mutating func apply(_ events: [EtcdAPI.Event]) {
+    let before = roster
+    for event in events {
+      guard let entry = event.kv else { continue }
+      take(entry.key, event.type == .put ? entry.value : nil)
+      revision = entry.modRevision
     }
-    hosts[key] = host
+    if let host = before.host(removedIn: roster) { removed.insert(host.uid) }
   }
 }
 

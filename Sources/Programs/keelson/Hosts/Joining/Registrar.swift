@@ -119,14 +119,14 @@ struct Registrar: Sendable {
     let secret = body["hostSecret"]?.string.map { Bytes($0) } ?? SecureRandom.bytes(32)
     let hasNode = try await store.hasNode(applicant.name)
     let host = try await store.update { records in
-      let removed = try HostHistory(in: folder, adding: records).removed
+      let history = try HostHistory(in: folder, adding: records)
       // The uid of a removed host is never used again.
       var uid = applicant.name
       repeat {
         let digest = Digest.hash(Bytes(joining: [Bytes(uid + "/"), secret]), .sha256)
         uid = String(Hex.encode(digest).prefix(Host.uidLength))
-      } while removed.contains(uid)
-      return try records.roster.admit(
+      } while history.removed.contains(uid)
+      return try history.includingMissing(records.roster).admit(
         applicant, as: uid, podRange: plan.nodeSettings.clusterRange,
         apiAddress: plan.membership?.apiAddress,
         replacing: grant.replaced, hasNode: hasNode)

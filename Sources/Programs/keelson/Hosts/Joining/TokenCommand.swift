@@ -97,7 +97,8 @@ struct Tokens {
     try await store.closing {
       var grant = JoinGrant(digest: token.secretDigest, roles: roles, end: end)
       if let name {
-        grant.replaced = .init(name: name, uid: try await store.records().roster[name]?.uid)
+        grant.replaced = .init(
+          name: name, uid: try await store.records().allHosts(historyIn: folder)[name]?.uid)
       }
       try await store.add(grant, id: token.id, seconds: time.components.seconds + 1)
     }

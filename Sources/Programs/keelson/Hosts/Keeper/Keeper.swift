@@ -142,11 +142,7 @@ actor Keeper: LoopActor {
     while try ClusterPlan.existing(in: folder).endpoints == plan.endpoints,
       let batch = try await batches.next(isolation: self)
     {
-      for event in batch.events {
-        guard let entry = event.kv else { continue }
-        records.take(entry.key, event.type == .put ? entry.value : nil)
-        records.revision = entry.modRevision
-      }
+      records.apply(batch.events)
       known = try await take(records, from: client, of: plan, after: known)
     }
   }
