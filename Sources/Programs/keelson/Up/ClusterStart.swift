@@ -191,7 +191,8 @@ struct ClusterStart {
           "the supervisor ended with \(exit.shellCode)",
           advice: "see \(folder.log(of: "supervise"))")
       }
-      return try ClusterProcesses(folder: folder).isSupervised() ? true : nil
+      // The supervisor takes its lock before it writes its pid there.
+      return try ClusterProcesses(folder: folder).supervisor() == nil ? nil : true
     }
     let count = try ClusterCommands(plan, folder: folder).table.rows.count
     steps.done("supervisor", "pid \(process.pid), \(count) processes")
