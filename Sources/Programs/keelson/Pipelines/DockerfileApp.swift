@@ -39,6 +39,7 @@ struct DockerfileApp {
     recipe.target = values.givenText("target")
     recipe.arguments = try values.assignments("build-arg")
     application = Application(name: name, namespace: values.chosenNamespace(of: client))
+    application.directoryName = folderName
     application.variables = try values.assignments("env")
     application.host = values.givenText("host")
     application.port = try port()
@@ -50,6 +51,11 @@ struct DockerfileApp {
   func launch() async throws {
     let steps = Steps()
     try await checkObjects()
+    if Dockerfile.hasVolume(try Files.read("\(folder)/\(recipe.dockerfile)").text) {
+      complain(
+        "warning: the data in a VOLUME of \(recipe.dockerfile) is lost at every restart: "
+          + "to keep it, add a compose.yaml with `build: .`")
+    }
     try await values.enableBuilds(for: client, loop: loop)
     let image = try await client.buildImage(recipe, from: folder, in: application.namespace) {
       say("  build | \($0)")
@@ -72,6 +78,15 @@ struct DockerfileApp {
 
   /// Finds out before the long build whether the objects can be written.
   private func checkObjects() async throws {
+    if !values.isGiven("name"),
+      let other = try await client.get(application.deployment.path)?.annotation(
+        Application.directoryAnnotation),
+      !other.hasBytes(of: application.directoryName ?? "")
+    {
+      throw UpFailure(
+        "\(application.deployment) was built from the directory \(other)",
+        advice: "choose another --name, or replace it with --name \(application.name)")
+    }
     for address in [application.deployment, application.service, application.ingress] {
       guard let object = try await client.get(address.path), !Application.owns(object) else {
         continue

@@ -20,7 +20,8 @@ enum RegistrarCall: String {
   case settings
   /// A host with a token gets its record, its certificates and the CAs.
   case join
-  /// A host with its certificate, ended or not, gets new ones.
+  /// A host with its certificate, expired or not, gets new ones. A node that a restored store does
+  /// not list is registered again.
   case renew
   /// A host with a certificate has itself removed.
   case leave
@@ -90,8 +91,9 @@ struct Registrar: Sendable {
     }
   }
 
-  /// Returns the host that asks, if its token and its version allow it.
-  private func applicant(_ body: JSONValue, _ store: RosterStore) async throws -> Host {
+  /// Returns the requesting host and its token's grant, if the token and the version are accepted.
+  private func applicant(_ body: JSONValue, _ store: RosterStore) async throws -> (Host, JoinGrant)
+  {
     guard let host = Host(body["host"]), let token = body["token"]?.string.flatMap(JoinToken.init),
       let grant = try await store.grants()[token.id]
     else { throw Refusal(message: JoinGrant.unknown) }
@@ -100,18 +102,34 @@ struct Registrar: Sendable {
       ?? VersionSkew.objection(
         to: body["version"]?.string ?? "", roles: host.roles, controlPlane: ProductVersion.text)
     if let objection { throw Refusal(message: objection) }
-    return host
+    return (host, grant)
   }
 
   private func join(
     _ body: JSONValue, _ plan: ClusterPlan, _ store: RosterStore
   ) async throws -> JSONValue {
-    let applicant = try await applicant(body, store)
+    let (applicant, grant) = try await applicant(body, store)
     let key = try Self.publicKey(in: body)
-    let host = try await store.update { roster in
-      try roster.admit(
-        applicant, as: Hex.encode(SecureRandom.bytes(8)), podRange: plan.nodeSettings.clusterRange,
-        apiAddress: plan.membership?.apiAddress)
+    // A node gets a serving certificate for its name.
+    guard
+      plan.membership?.apiNames.contains(where: { $0.lowercased() == applicant.name }) != true
+        || applicant.roles.contains(.controlPlane)
+    else { throw Refusal(message: "\(applicant.name) is a name of the API: give another --name") }
+    // Every host can read the uids, but only the one that knows the secret can repeat its join.
+    let secret = body["hostSecret"]?.string.map { Bytes($0) } ?? SecureRandom.bytes(32)
+    let hasNode = try await store.hasNode(applicant.name)
+    let host = try await store.update { records in
+      let history = try HostHistory(in: folder, adding: records)
+      // The uid of a removed host is never used again.
+      var uid = applicant.name
+      repeat {
+        let digest = Digest.hash(Bytes(joining: [Bytes(uid + "/"), secret]), .sha256)
+        uid = String(Hex.encode(digest).prefix(Host.uidLength))
+      } while history.removed.contains(uid)
+      return try history.includingMissing(records.roster).admit(
+        applicant, as: uid, podRange: plan.nodeSettings.clusterRange,
+        apiAddress: plan.membership?.apiAddress,
+        replacing: grant.replaced, hasNode: hasNode)
     }
     let records = try await store.records()
     var answer = try papers(of: host, for: key, plan, records.roster, records.authorities)
@@ -137,11 +155,22 @@ struct Registrar: Sendable {
       let host = try Self.host(of: peer, in: servers)
       return .object(try papers(of: host, for: key, plan, servers, try .kept(in: folder)))
     }
-    let host = try Self.host(of: peer, in: records.roster)
-    if host.roles == .node, try await store.node(host.name) == nil {
+    let roster = try HostHistory(in: folder, adding: records).excludingRemoved(records.roster)
+    if let node = Host(body["host"]), node.roles == .node, roster[node.name]?.uid != node.uid {
+      // The certificate proves the name and the uid.
+      _ = try Self.host(of: peer, in: Roster([node]))
+      guard node.objection == nil, node.address != plan.membership?.apiAddress,
+        plan.nodeSettings.clusterRange.part(node.podRangeIndex, prefixLength: 24) != nil
+      else { throw Refusal(message: "the host's address or pod range is invalid") }
+      try await store.registerAgain(node, historyIn: folder)
+      logger.info("host registered again", ["host": node.name, "address": node.address])
+      return .object(try papers(of: node, for: key, plan, roster, records.authorities))
+    }
+    let host = try Self.host(of: peer, in: roster)
+    if host.roles == .node, try await !store.hasNode(host.name) {
       throw Refusal(message: "the Node \(host.name) was deleted: keelson reset, and join again")
     }
-    return .object(try papers(of: host, for: key, plan, records.roster, records.authorities))
+    return .object(try papers(of: host, for: key, plan, roster, records.authorities))
   }
 
   /// Signs a host's certificates, and adds what else it needs to reach the servers. A control host
