@@ -1,5 +1,6 @@
 #define _GNU_SOURCE
 #include "CLinux.h"
+#include "MappingFaults.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -499,14 +500,19 @@ static int map(int fd, size_t count, int protection, int flags, void **start) {
 }
 
 int clinux_map(int fd, size_t count, void **start) {
-  return map(fd, count, PROT_READ, MAP_PRIVATE, start);
+  int outcome = map(fd, count, PROT_READ, MAP_PRIVATE, start);
+  if (outcome == 0) clinux_register_mapping(*start, count);
+  return outcome;
 }
 
 int clinux_map_shared(int fd, size_t count, void **start) {
   return map(fd, count, PROT_READ | PROT_WRITE, MAP_SHARED, start);
 }
 
-int clinux_unmap(const void *start, size_t count) { return (int)result(munmap((void *)start, count)); }
+int clinux_unmap(const void *start, size_t count) {
+  clinux_unregister_mapping(start);
+  return (int)result(munmap((void *)start, count));
+}
 
 int clinux_release_pages(const void *start, size_t count) {
   return (int)result(madvise((void *)start, count, MADV_DONTNEED));

@@ -1,8 +1,8 @@
 public import Base
 internal import CLinux
 
-/// A file that is read by looking at memory (mmap(2)). A read error of the disk ends the process by
-/// SIGBUS. Not Sendable.
+/// A file that is read by looking at memory (mmap(2)). A page reads as zeros if the file was
+/// truncated or the disk cannot read it, so readers must verify checksums. Not Sendable.
 @safe public final class FileMapping: MappedFile {
   private let start: UnsafeRawPointer?
   private let count: Int

@@ -1,7 +1,7 @@
 /// A file's bytes, in memory only where they are looked at: the system may take them back at any
 /// time.
 ///
-/// The file does not change, and is not truncated, while this object lives; it may lose its name.
+/// The length is fixed. The bytes change if the file is damaged, and stay if it is deleted.
 public protocol MappedFile: AnyObject {
   /// Valid as long as this object lives.
   @unsafe var bytes: UnsafeRawBufferPointer { get }
