@@ -40,6 +40,12 @@ final class Administrator {
     world.queue.plan(.administer, after: .milliseconds(1_000 + world.random.below(3_000)))
   }
 
+  /// Replaces one member whose log is damaged, and no other.
+  convenience init(of world: World, rebuilding host: Host) {
+    self.init(of: world)
+    (self.host, step) = (host, .rebuild)
+  }
+
   func act() {
     switch step {
     case .choose: choose()
@@ -89,7 +95,7 @@ final class Administrator {
   private var peerURLs: [String] { host.peerURLs }
 
   private func choose() {
-    guard !world.isCalm else { return step = .done }
+    guard !world.isCalm, world.corruption == nil else { return step = .done }
     host = world.hosts[world.random.below(world.hosts.count)]
     if world.random.chance(Ratio(1, in: 4)) {
       return call(.moveLeader, MoveLeaderRequest(targetID: host.id.value))

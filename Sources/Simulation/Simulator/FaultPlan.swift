@@ -103,6 +103,7 @@ struct FaultPlan {
     configuration.limits.readBytesPerTurn = scale * 4 << 10
     configuration.limits.deletedKeysPerTurn = scale * 2
     configuration.limits.compactionBytesPerTurn = scale * 2 << 10
+    configuration.limits.hashCheckPeriod = .seconds(2 * scale)
     configuration.limits.promisesWritePeriod = .seconds(scale)
     configuration.keySpace.segmentBytes = scale * 4 << 10
   }

@@ -12,6 +12,8 @@ final class Host {
   var disk: SimulatedDisk
   var configuration: MemberConfiguration
   var member: StoreMember?
+  /// Runs instead of the member while the checkpoint is damaged.
+  var repair: CheckpointRepair?
   /// Counts processes: what was planned for an earlier one does not happen.
   var life = 0
   /// Outlives the process, but not the machine's power.
@@ -55,11 +57,12 @@ final class Host {
     plan.shrink(&configuration)
   }
 
+  var isRunning: Bool { member != nil || repair != nil }
   var peerURLs: [String] { ["http://127.0.0.1:\(2380 + number)"] }
 
   /// Whether this machine's member takes a connection with the other one's.
   func talks(to other: Host) -> Bool {
-    member?.peers.members.contains { $0.id == other.id.value } ?? false
+    member?.peers.members.contains { $0.id == other.id.value } ?? (repair != nil)
   }
 
   func time(at now: Instant) -> Moment {
@@ -74,7 +77,7 @@ extension World {
 
   func start(_ number: Int) {
     let host = hosts[number]
-    guard host.member == nil, !host.isVacant else { return }
+    guard !host.isRunning, !host.isVacant else { return }
     host.life += 1
     host.isPaused = false
     host.inbox = []
@@ -88,7 +91,7 @@ extension World {
     do throws(MemberError) {
       host.member = try StoreMember.recover(
         host.configuration, disk: host.disk, time: host.time(at: queue.now), seed: random.next(),
-        mark: host.mark)
+        mark: host.mark, map: { [disk = host.disk] in disk.map($0) })
       host.disk.operationsBeforeCrash = nil
     } catch {
       recoveryFailed(host, error)
@@ -104,6 +107,9 @@ extension World {
   }
 
   private func recoveryFailed(_ host: Host, _ error: MemberError) {
+    if let corruption, corruption.victim === host, let part = error.damagedPart {
+      return corruption.repair(part)
+    }
     // A crash while recovering and a disk without room are the simulation's own doing.
     guard error.isSimulated else {
       violations.append("m\(host.number + 1) does not start: \(error)")
@@ -123,7 +129,8 @@ extension World {
 
   private func end(_ number: Int, losingPower: Bool) {
     let host = hosts[number]
-    guard host.member != nil else { return }
+    guard host.isRunning else { return }
+    host.repair = nil
     trace.add(UInt64(number) << 8 | 2)
     counters.crashes += 1
     host.member = nil
@@ -171,6 +178,7 @@ extension World {
 
   /// Steps the member and carries out what it wants.
   func give(_ host: Host, _ events: [MemberEvent]) {
+    if host.repair != nil, let corruption { return corruption.stepRepair(events) }
     guard host.member != nil, !events.isEmpty else { return }
     if host.isPaused {
       host.inbox += events
@@ -178,7 +186,8 @@ extension World {
     }
     var effects: [MemberEffect] = []
     host.member?.step(events, at: host.time(at: queue.now), into: &effects)
-    noteRevisions(of: host)
+    // The revision of a member that has read damaged data is meaningless.
+    if host.member?.hasReadDamagedData == false { noteRevisions(of: host) }
     let life = host.life
     for effect in effects {
       if let left = host.effectsBeforeCrash {
@@ -205,7 +214,7 @@ extension World {
     violations += retention.violations
   }
 
-  private func carryOut(_ effect: MemberEffect, at host: Host) {
+  func carryOut(_ effect: MemberEffect, at host: Host) {
     switch effect {
     case .disk(let operations, let token):
       host.disk.submit(operations, token: token)
@@ -249,15 +258,26 @@ extension World {
       counters.compactions += 1
     case .checkpointed:
       counters.checkpoints += 1
-    case .snapshotOffered, .roundTrip:
+      mapSegments(of: host)
+    case .hashMismatch(let peer, let revision):
+      violations.append("m\(host.number + 1) and \(peer) have different hashes at \(revision)")
+    case .snapshotOffered, .roundTrip, .peerDamaged:
       break
     case .snapshotInstalled:
       counters.snapshots += 1
+      mapSegments(of: host)
       if hosts.contains(where: { $0 !== host && $0.member?.figures.isCompacting == true }) {
         counters.snapshotsInCompaction += 1
       }
     case .malformedFrame(let peer, let error):
       violations.append("m\(host.number + 1) cannot read a frame of \(peer): \(error)")
+    }
+  }
+
+  private func mapSegments(of host: Host) {
+    guard let segments = host.member?.mappableSegments else { return }
+    for (segment, file) in segments {
+      if let mapping = host.disk.map(file) { _ = host.member?.map(segment, to: mapping) }
     }
   }
 
@@ -271,7 +291,10 @@ extension World {
     case .rolledBack where host.isRolledBack:
       host.isVacant = true
       counters.rollbacks += 1
-    case .disk, .removed, .undecodable, .alreadyBootstrapped, .rolledBack:
+    case .damaged where corruption?.victim === host:
+      if host.member?.hasReadDamagedData == true { counters.damagedReads += 1 }
+      corruption?.rewriteFiles()
+    case .disk, .removed, .undecodable, .alreadyBootstrapped, .rolledBack, .damaged, .diverged:
       violations.append("m\(host.number + 1) stops without cause: \(reason)")
     }
     end(host.number, losingPower: false)
@@ -313,7 +336,7 @@ extension MemberEvent {
 
 extension MemberError {
   /// Whether the disk failed as it was told to.
-  fileprivate var isSimulated: Bool {
+  var isSimulated: Bool {
     switch self {
     case .disk(let error), .log(.disk(let error)):
       switch error {
@@ -321,7 +344,8 @@ extension MemberError {
       case .notFound: false
       case .failed: true
       }
-    case .otherCluster, .otherMember, .identityLost, .corrupt, .unknownVersion, .keyMissing, .state,
+    case .otherCluster, .otherMember, .identityLost, .corrupt, .missing, .unknownVersion,
+      .keyMissing, .state,
       .log:
       false
     }

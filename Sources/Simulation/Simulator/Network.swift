@@ -61,7 +61,7 @@ extension World {
   }
 
   func connect(_ one: Int, _ other: Int) {
-    guard hosts[one].member != nil, hosts[other].member != nil, !links[one][other].isUp else {
+    guard hosts[one].isRunning, hosts[other].isRunning, !links[one][other].isUp else {
       return
     }
     let isReady =

@@ -15,6 +15,8 @@ final class SimulatedDisk: Disk {
     /// Sectors of `current` that may differ from `durable`.
     var dirty: Set<Int> = []
     var isLengthDirty = false
+    /// The view of a member that has mapped the file.
+    weak var mapping: MemoryFile?
 
     func write(_ bytes: Bytes, at offset: Int) {
       let end = offset + bytes.count
@@ -183,6 +185,27 @@ final class SimulatedDisk: Disk {
       copied.sync()
       return copied
     }
+  }
+
+  // MARK: - Mapping and damage
+
+  func map(_ path: FilePath) -> MemoryFile? {
+    guard let inode = folders[folder(of: path)]?.current[name(of: path)] else { return nil }
+    let mapping = inode.mapping ?? MemoryFile(inode.current)
+    inode.mapping = mapping
+    return mapping
+  }
+
+  /// Changes a file durably, without the member's knowledge.
+  func alter(_ path: FilePath, _ change: (inout [UInt8]) -> Void) {
+    guard let inode = folders[folder(of: path)]?.current[name(of: path)] else { return }
+    change(&inode.current)
+    inode.durable = inode.current
+    inode.mapping?.overwrite(with: inode.current)
+  }
+
+  func delete(_ path: FilePath) {
+    folders[folder(of: path)]?.change(.remove(name(of: path)))
   }
 
   // MARK: - Submissions

@@ -41,6 +41,10 @@ public enum Simulation {
     public var snapshotsInCompaction = 0
     /// Restores and rescues.
     public var disasters = 0
+    /// Files that were damaged, reads that found damage, and checkpoints repaired from a peer.
+    public var corruptions = 0
+    public var damagedReads = 0
+    public var repairs = 0
 
     public init() {}
   }
@@ -114,6 +118,9 @@ public enum Simulation {
     if replacesMembers { plan.memberCount = 3 }
     let world = World(plan: plan, random: random, sabotage: nil)
     if replacesMembers { world.administrator = Administrator(of: world) }
+    if seed % 3 == 1, !replacesMembers, plan.memberCount > 1 {
+      world.corruption = Corruption(of: world)
+    }
     if seed % 4 == 1 {
       let isRescue = seed % 8 == 5 && plan.memberCount > 1
       world.disaster = Disaster(isRescue ? .rescue : .restore, of: world)

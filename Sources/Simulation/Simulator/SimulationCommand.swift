@@ -100,7 +100,8 @@ public struct SimulationCommand: Sendable {
       "store: \(sum(\.answers)) answers, \(sum(\.crashes)) crashes, \(sum(\.replacements)) members "
         + "replaced (\(sum(\.rollbacks)) rolled back), \(sum(\.snapshots)) snapshots "
         + "(\(sum(\.snapshotsInCompaction)) during a compaction), "
-        + "\(sum(\.disasters)) restores and rescues")
+        + "\(sum(\.disasters)) restores and rescues, \(sum(\.corruptions)) files damaged "
+        + "(\(sum(\.damagedReads)) found by reads, \(sum(\.repairs)) repaired from a peer)")
   }
 
   /// Whether there was anything to tell.

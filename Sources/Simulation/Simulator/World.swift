@@ -28,6 +28,7 @@ final class World {
     case sample
     case administer
     case saveBackup
+    case corrupt
     case control(ControlCluster.Happening)
   }
 
@@ -74,6 +75,7 @@ final class World {
   /// Replaces members, in the histories that are about that.
   var administrator: Administrator?
   var disaster: Disaster?
+  var corruption: Corruption?
   /// The history has been checked, and revisions do not follow it any more.
   var isHistoryOver = false
   /// Each start of a member has another key for its files, or none.
@@ -120,6 +122,7 @@ final class World {
     }
     queue.plan(.heal, after: plan.faultTime)
     runUntil(Instant(nanoseconds: 0) + plan.faultTime + plan.healingTime) { false }
+    corruption?.finish()
     administrator?.finish()
     finish()
   }
@@ -159,6 +162,7 @@ final class World {
     case .heal: heal()
     case .sample: sample()
     case .administer: administrator?.act()
+    case .corrupt: corruption?.act()
     case .saveBackup: disaster?.saveBackup()
     case .control(let happening): control?.happen(happening)
     }

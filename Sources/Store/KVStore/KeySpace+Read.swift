@@ -37,15 +37,17 @@ extension KeySpace {
     answer(header, into: &buffer) { writer in read(path, &writer) }
   }
 
-  /// Writes an AlarmResponse for the action GET.
+  /// Writes an AlarmResponse for the action GET. `local` holds alarms that are not replicated.
   public func alarms(
-    _ request: AlarmRequest, identity: ClientIdentity?, header: ResponseHeader,
+    _ request: AlarmRequest, adding local: [AlarmMember] = [], identity: ClientIdentity?,
+    header: ResponseHeader,
     into buffer: inout ByteBuffer
   ) throws(KVError) {
     try authorize(.authenticated, identity)
     answer(header, into: &buffer) { writer in
       writer.writeHeader(revision)
-      for alarm in alarmMembers where request.alarm == .none || alarm.alarm == request.alarm {
+      for alarm in alarmMembers + local where request.alarm == .none || alarm.alarm == request.alarm
+      {
         writer.write(message: alarm, field: 2)
       }
     }

@@ -122,7 +122,7 @@ extension KeySpace {
     swap(&writer.buffer, &outcomes.buffer)
     defer { swap(&writer.buffer, &outcomes.buffer) }
     let commands = unapplied
-    for index in commands.indices {
+    for index in commands.indices where damagedSegment == nil {
       if index.isMultiple(of: Self.prefetchedKeysMax) {
         prefetchPuts(of: commands[index...].prefix(Self.prefetchedKeysMax))
       }

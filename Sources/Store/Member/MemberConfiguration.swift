@@ -137,6 +137,10 @@ public struct MemberLimits: Hashable, Sendable {
   public var watchProgressPeriod: Duration = .seconds(600)
   /// The peers' promises go to disk at most once in this period, and at once when a peer goes.
   public var promisesWritePeriod = Duration.seconds(5)
+  /// `--corrupt-check-time`: the time between comparisons of the hash with other members.
+  public var hashCheckPeriod = Duration.seconds(300)
+  /// etcd's `InitialCorruptCheck`: clients are served only after the first comparison.
+  public var requiresInitialHashCheck = false
   /// `--max-learners`. Members may differ: the leader's counts.
   public var learnersMax = 1
   /// etcd's least time to live: 1.5 election time-outs, rounded up, in seconds.

@@ -25,6 +25,8 @@ public enum MemberEvent: Sendable, CoreEvent {
   case replacementAsked(NodeID)
   case diskCompleted(DiskToken)
   case diskFailed(DiskToken, DiskError)
+  /// One of `StoreMember.storedFiles` is missing, or does not match its checksums.
+  case verificationFailed(FilePath)
 }
 
 /// What a member wants done, in order.
@@ -60,6 +62,10 @@ public enum MemberReport: Equatable, Sendable {
   case roundTrip(to: NodeID, Duration)
   /// A peer sent bytes that are no frame of this version.
   case malformedFrame(from: NodeID, PeerFrameError)
+  /// A peer has reported that its data is damaged.
+  case peerDamaged(NodeID)
+  /// A peer has a different key-value hash at this revision.
+  case hashMismatch(NodeID, revision: Int64)
 }
 
 public enum StopReason: Equatable, Sendable {
@@ -76,4 +82,8 @@ public enum StopReason: Equatable, Sendable {
   case rolledBack(had: LogIndex, has: LogIndex)
   /// The entry or snapshot at this index is committed, and cannot be read: going on would diverge.
   case undecodable(LogIndex)
+  /// This file is damaged or missing. Call `StoreMember.rewriteFiles`, then restart the member.
+  case damaged(FilePath)
+  /// A majority of the voters agrees on a different hash. The member must be replaced.
+  case diverged(revision: Int64)
 }

@@ -32,6 +32,10 @@ enum PeerFrame: Equatable {
   /// Asks for this number back at once, to measure the round trip.
   case ping(UInt64)
   case pong(UInt64)
+  /// The sender has left Raft to repair its checkpoint.
+  case damaged
+  case hashRequest(HashPoint)
+  case hashResponse(HashPoint, UInt64)
 
   static let version: UInt8 = 1
 
@@ -49,6 +53,9 @@ enum PeerFrame: Equatable {
     case promises = 11
     case ping = 12
     case pong = 13
+    case damaged = 14
+    case hashRequest = 15
+    case hashResponse = 16
   }
 
   /// The frame of a message between Raft nodes but for an append's entries, which follow.
@@ -116,6 +123,14 @@ enum PeerFrame: Equatable {
     case .pong(let number):
       buffer.write(Kind.pong.rawValue)
       buffer.write(littleEndian: number)
+    case .damaged: buffer.write(Kind.damaged.rawValue)
+    case .hashRequest(let point):
+      buffer.write(Kind.hashRequest.rawValue)
+      point.encode(into: &buffer)
+    case .hashResponse(let point, let hash):
+      buffer.write(Kind.hashResponse.rawValue)
+      point.encode(into: &buffer)
+      buffer.write(littleEndian: hash)
     }
     return buffer.take()
   }
@@ -146,7 +161,8 @@ enum PeerFrame: Equatable {
     case .introduced:
       guard body.count == 1, body[0] <= 1 else { throw .malformed }
       self = .introduced(isKnown: body[0] == 1)
-    case .promises, .ping, .pong: self = try Self.fixed(kind, body)
+    case .promises, .ping, .pong, .damaged, .hashRequest, .hashResponse:
+      self = try Self.fixed(kind, body)
     case .fetch, .chunk, .gone:
       do throws(ByteReaderError) {
         self = try Self.snapshot(kind, body)
@@ -164,6 +180,13 @@ enum PeerFrame: Equatable {
       if kind == .promises {
         let (own, found) = (try Promise(from: &reader), try Promise(from: &reader))
         frame = .promises(own, found: found, yours: try Promise(from: &reader))
+      } else if kind == .damaged {
+        frame = .damaged
+      } else if kind == .hashRequest {
+        frame = .hashRequest(try HashPoint(from: &reader))
+      } else if kind == .hashResponse {
+        frame = .hashResponse(
+          try HashPoint(from: &reader), try reader.readInteger(littleEndian: UInt64.self))
       } else {
         let number = try reader.readInteger(littleEndian: UInt64.self)
         frame = kind == .ping ? .ping(number) : .pong(number)
@@ -222,6 +245,20 @@ enum PeerFrame: Equatable {
     return .chunk(
       snapshot: snapshot, file: file, offset: offset, total: total,
       bytes: body.dropFirst(reader.offset))
+  }
+}
+
+extension HashPoint {
+  fileprivate init(from reader: inout ByteReader) throws(ByteReaderError) {
+    index = LogIndex(try reader.readInteger(littleEndian: UInt64.self))
+    revision = try reader.readInteger(littleEndian: Int64.self)
+    compactRevision = try reader.readInteger(littleEndian: Int64.self)
+  }
+
+  fileprivate func encode(into buffer: inout ByteBuffer) {
+    buffer.write(littleEndian: index.value)
+    buffer.write(littleEndian: revision)
+    buffer.write(littleEndian: compactRevision)
   }
 }
 

@@ -15,7 +15,7 @@ extension StoreMember {
       let last = min(raft.commitIndex.value, applied.index.value + 16)
       for entry in raft.entries(from: applied.index.next, through: LogIndex(last)) {
         apply(entry)
-        guard !isStopped, !keySpace.isApplying else { return }
+        guard !isStopped, !keySpace.isApplying, keySpace.damagedSegment == nil else { return }
         bytes += entry.payload.count
         if bytes >= configuration.limits.appliedBytesPerTurn { return }
       }
@@ -69,6 +69,9 @@ extension StoreMember {
       appliedAt = now.instant
       counters.proposalsCommitted += UInt64(batch.commands.count)
       counters.proposalsApplied += UInt64(batch.commands.count)
+      if batch.commands.indices.contains(where: { batch.commands[$0].kind == .importing }) {
+        hashCheck.invalidate(before: applied.index)
+      }
       keySpace.apply(batch, answering: id, header: header, deletedKeysMax: keysMax, into: &outcomes)
     } else {
       keySpace.continueApplying(
@@ -140,7 +143,8 @@ extension StoreMember {
     else { return }
     var member = configuration.ownEntry
     member.clientURLs = configuration.clientURLs
-    let record = MemberRecord(member: member, format: configuration.format).encoded
+    let record = MemberRecord(member: member, format: configuration.format, comparesHashes: true)
+      .encoded
     let known = keySpace.memberAttributes.first { $0.member == configuration.id }
     if known?.record == record { return }
     // From here on a peer may know this member by this very start, and a late answer may say so.

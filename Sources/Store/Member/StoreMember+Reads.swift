@@ -52,7 +52,7 @@ extension StoreMember {
         try keySpace.leaseLeases(identity: read.identity, header: header, into: &reply.buffer)
       case .alarms(let request):
         try keySpace.alarms(
-          request, identity: read.identity, header: header, into: &reply.buffer)
+          request, adding: peerAlarms, identity: read.identity, header: header, into: &reply.buffer)
       case .members:
         memberListResponse.encode(into: &reply.buffer)
       case .certificateRoles:
@@ -101,7 +101,9 @@ extension StoreMember {
     response.isLearner = isLearner
     response.storageVersion = configuration.storageVersion
     if raft.leader == nil { response.errors.append(EtcdStatus.noLeader.text) }
-    response.errors += keySpace.alarms.map { "memberID:\($0.memberID) alarm:\($0.alarm.name) " }
+    response.errors += (keySpace.alarms + peerAlarms).map {
+      "memberID:\($0.memberID) alarm:\($0.alarm.name) "
+    }
     return response
   }
 }

@@ -41,7 +41,7 @@ extension StoreMember {
       return
     }
     // Without its certificate roles the store would let everybody in.
-    guard !lacksCertificateRoles else {
+    guard !lacksCertificateRoles, !awaitsInitialHashCheck || method == .status else {
       refuse(origin, method, .noLeader)
       return
     }

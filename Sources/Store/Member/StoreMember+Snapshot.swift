@@ -61,6 +61,8 @@ extension StoreMember {
     var content: Bytes?
     if file.isEmpty {
       content = stored.manifest
+      // A peer that repairs its checkpoint asks for a newer one if this one is too old.
+      if snapshot > index, applied.index > index { checkpoint.isWanted = true }
     } else if snapshot == index {
       content = servedSegment(file)
     }
@@ -68,15 +70,8 @@ extension StoreMember {
       send(PeerFrame.gone(snapshot: snapshot), to: peer)
       return
     }
-    var start = Int(offset)
-    for _ in 0..<configuration.limits.snapshotChunksInFlight {
-      let end = min(start + configuration.limits.snapshotChunkBytes, content.count)
-      let frame = PeerFrame.chunk(
-        snapshot: index, file: file, offset: UInt64(start), total: UInt64(content.count),
-        bytes: content[start..<end])
+    for frame in configuration.limits.chunks(of: content, named: file, from: offset, in: index) {
       send(frame, to: peer)
-      start = end
-      if end == content.count { return }
     }
   }
 
@@ -171,7 +166,7 @@ extension StoreMember {
     if receiving.missing.isEmpty { installSnapshot() } else { fetch() }
   }
 
-  private static func decodeManifest(
+  static func decodeManifest(
     _ bytes: Bytes
   ) -> (manifest: CheckpointManifest, segments: [SegmentID])? {
     do {
@@ -240,6 +235,8 @@ extension StoreMember {
     restartRanges()
     // Watches go on in the new state, without a gap or not at all.
     swap(&installed, &keySpace)
+    keySpace.adoptDamageFlag(of: installed)
+    hashCheck.invalidate(before: snapshot.last.index)
     keySpace.adoptWatches(of: &installed)
     pending.forgetSent()
     applied = snapshot.last
@@ -297,6 +294,21 @@ extension StoreMember {
     } else if idle % configuration.electionTicks == 0 {
       fetch()
       snapshots.receiving?.idleTicks = idle
+    }
+  }
+}
+
+extension MemberLimits {
+  /// Returns the frames that respond to one `PeerFrame.fetch`.
+  func chunks(of content: Bytes, named file: Bytes, from offset: UInt64, in snapshot: LogIndex)
+    -> [PeerFrame]
+  {
+    stride(from: Int(clamping: offset), to: content.count, by: snapshotChunkBytes).prefix(
+      snapshotChunksInFlight
+    ).map { start in
+      PeerFrame.chunk(
+        snapshot: snapshot, file: file, offset: UInt64(start), total: UInt64(content.count),
+        bytes: content.dropFirst(start).prefix(snapshotChunkBytes))
     }
   }
 }

@@ -2,7 +2,7 @@ public import Base
 import EtcdAPI
 import KVStore
 import Raft
-import WAL
+public import WAL
 
 /// One member of the store without its sockets: Raft, the write-ahead log and the key space behind
 /// one list of events and one list of effects.
@@ -21,6 +21,8 @@ import WAL
 /// Deterministic: equal steps give equal effects.
 public struct StoreMember: ~Copyable, Core {
   public let configuration: MemberConfiguration
+  /// The position at which recovery discarded an incomplete last batch of the log.
+  public let tornLogPosition: WALPosition?
   var raft: RaftNode
   var log: WriteAheadLog
   var keySpace: KeySpace
@@ -46,6 +48,8 @@ public struct StoreMember: ~Copyable, Core {
   /// These clients wait for the end of a defragmentation.
   var defragmenting: [RequestOrigin] = []
   var hashes = Deque<OpenHash>()
+  var hashCheck = HashCheck()
+  var damagedPeers: [NodeID] = []
   /// Set while this member leads and may propose.
   var clock: ClusterClock?
   var streams = ClientStreams()
@@ -92,8 +96,10 @@ public struct StoreMember: ~Copyable, Core {
     now = moment
     requestDeadline = moment.instant + configuration.requestTimeout
     swap(&effects, &self.effects)
+    let firstEffect = self.effects.count
     for event in events where !isStopped { handle(event) }
     endTurn()
+    discardEffectsIfDamaged(from: firstEffect)
     swap(&effects, &self.effects)
   }
 
@@ -116,7 +122,11 @@ public struct StoreMember: ~Copyable, Core {
       promises.nextWrite = now.instant
     case .dismissed: membership.isDismissed = true
     case .heardOf(let roster): hear(of: roster)
-    case .replacementAsked(let peer): proposeReplacement(of: peer)
+    case .replacementAsked(let peer):
+      raiseAlarm(forDamaged: peer)
+      proposeReplacement(of: peer)
+    case .verificationFailed(let file): fileFailedVerification(file)
+    case .diskFailed(_, .notFound(let file)): stop(.damaged(file))
     case .diskCompleted(let token): diskCompleted(token)
     case .diskFailed(_, let error):
       log.failed()
@@ -130,7 +140,8 @@ public struct StoreMember: ~Copyable, Core {
     !isStopped
       && (applied.index < raft.commitIndex || keySpace.isApplying
         || reads.isReady(applied: applied.index) || ranges.hasWork || !hashes.isEmpty
-        || isWatchBacklogged || isCompactionDue || hasBackupToSend)
+        || isWatchBacklogged || isCompactionDue || hasBackupToSend
+        || !hashCheck.computations.isEmpty)
   }
 
   /// Says how far this member is, before any answer that shows it. Until it has caught up, the last
@@ -160,15 +171,17 @@ public struct StoreMember: ~Copyable, Core {
     maintain()
     tickSnapshot()
     tickIntroduction()
+    tickHashCheck()
     tickPromises()
   }
 
   /// What every turn ends with. Order: replication leaves before the local disk is asked, and
   /// answers leave last.
   private mutating func endTurn() {
+    if !isStopped { continueHashCheck() }
     guard !isStopped else { return }
     applyCommitted()
-    guard !isStopped else { return }
+    guard !isStopped, keySpace.damagedSegment == nil else { return }
     // Behind it: what came in the same turn as the time's end is answered by what it did.
     if isExpiryDue { expireRequests() }
     isExpiryDue = false
@@ -282,6 +295,7 @@ public struct StoreMember: ~Copyable, Core {
     switch frame {
     case .raft(let message):
       guard message.from == peer, fitsLog(message) else { return }
+      clearAlarm(forDamaged: peer)
       guard isIntroduced(to: peer) else {
         introduce(to: peer)
         return
@@ -313,7 +327,11 @@ public struct StoreMember: ~Copyable, Core {
       introduced(to: peer, isKnown: isKnown)
     case .roster(let roster): hear(of: roster)
     case .promises(let promise, let found, let own):
+      clearAlarm(forDamaged: peer)
       receive(promise, found: found, own: own, from: peer)
+    case .damaged: raiseAlarm(forDamaged: peer)
+    case .hashRequest(let point): receiveHashRequest(point, from: peer)
+    case .hashResponse(let point, let hash): receive(hash: hash, at: point, from: peer)
     case .ping(let number): send(.pong(number), to: peer)
     case .pong(let number): receivePong(number, from: peer)
     case .dismissed: membership.isDismissed = true
@@ -333,7 +351,8 @@ public struct StoreMember: ~Copyable, Core {
   mutating func flushLog() {
     guard !log.isWriting else { return }
     do throws(WALError) {
-      guard let operations = try log.flush() else { return }
+      guard var operations = try log.flush() else { return }
+      operations.append(LogEnd.update(to: log.end))
       submit(operations, .log)
       prepareSpare()
     } catch {

@@ -20,6 +20,7 @@ final class StoreMetrics: Sendable {
 
   let healthSuccesses: Counter
   let healthFailures: Counter
+  let peerCorruptions: Counter
   let syncSeconds: Histogram
   let commitSeconds: Histogram
   let writtenBytes: Counter
@@ -48,6 +49,9 @@ final class StoreMetrics: Sendable {
       "etcd_server_health_success", help: "The total number of successful health checks")
     healthFailures = registry.counter(
       "etcd_server_health_failures", help: "The total number of failed health checks")
+    peerCorruptions = registry.counter(
+      "keelson_peer_corruptions_total",
+      help: "Reports of damaged or different data at other members.")
     syncSeconds = registry.histogram(
       "etcd_disk_wal_fsync_duration_seconds",
       help: "Time from handing a write to the disk thread until it is synced.")

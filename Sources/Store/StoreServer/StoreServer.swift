@@ -32,11 +32,14 @@ final class StoreServer: PeerTransportDelegate {
   private var isResumeScheduled = false
   private var timers: [RepeatingTimer] = []
   private var phase = Phase.serving
+  /// The member has stopped because of a damaged file.
+  private var isDamaged = false
 
   /// What the process has set up before the member.
   struct Parts {
     let disk: DiskThread
     let mark: AppliedMarkFile
+    let scrubber: Scrubber
     let log: QueuedLog
     let logger: Logger
   }
@@ -46,6 +49,8 @@ final class StoreServer: PeerTransportDelegate {
     case exit(code: Int32)
     /// Its directory was refused as an older copy, and is marked for `Rebuild`.
     case rebuild
+    /// Damage was found or repaired, so the data directory is opened again.
+    case restart
   }
 
   private enum Phase {
@@ -85,6 +90,7 @@ final class StoreServer: PeerTransportDelegate {
     host.onStep = { [unowned self] _ in resumeLater() }
     timers.append(
       loop.scheduleRepeating(every: configuration.heartbeatInterval) { [self] in tick() })
+    timers.append(loop.scheduleRepeating(every: Scrubber.period) { [self] in scrub() })
     peers.assume(affiliation.identity)
     peers.listRoster = { [unowned self] in host.core.listedRoster }
     peers.onDismissal = { [unowned self] in host.take(.dismissed) }
@@ -104,6 +110,7 @@ final class StoreServer: PeerTransportDelegate {
         "peers": configuration.listenPeerURLs.map(\.text).joined(separator: ","),
       ])
     loop.run()
+    if isDamaged, !rewriteFiles() { return .exit(code: 1) }
     guard case .stopped(let ending) = phase else { return .exit(code: 0) }
     return ending
   }
@@ -232,6 +239,12 @@ final class StoreServer: PeerTransportDelegate {
       logger.info("snapshot installed", ["index": index])
       mapSegments()
     case .roundTrip(let peer, let time): peerMetrics[peer].roundTripSeconds.observe(time)
+    case .peerDamaged(let peer):
+      metrics.peerCorruptions.increment()
+      logger.warn("alarm CORRUPT: a member has damaged data and is being repaired", ["peer": peer])
+    case .hashMismatch(let peer, let revision):
+      metrics.peerCorruptions.increment()
+      logger.error("a member has a different key-value hash", ["peer": peer, "revision": revision])
     case .malformedFrame(let peer, let error):
       logger.warn("malformed frame", ["peer": peer, "error": "\(error)"])
     }
@@ -259,7 +272,7 @@ final class StoreServer: PeerTransportDelegate {
       do {
         let mapping = try FileMapping(path)
         if host.core.map(segment, to: mapping) { continue }
-        logger.warn("a segment's file differs from its memory, which stays", ["file": path])
+        host.take(.verificationFailed(file))
       } catch {
         logger.warn("a segment stays in memory", ["file": path, "error": error.description])
       }
@@ -267,11 +280,58 @@ final class StoreServer: PeerTransportDelegate {
     host.core.releaseMappedPages()
   }
 
+  // MARK: - Damage
+
+  private func scrub() {
+    parts.scrubber.advance(host.core, affiliation, on: loop) { [self] finding in
+      if case .stopped = phase { return }
+      switch finding {
+      case .damaged(let file): host.take(.verificationFailed(file))
+      case .identityDamaged(let name):
+        do throws(StartError) {
+          try affiliation.rewrite(name, in: configuration.dataDirectory, logger)
+        } catch {
+          logger.error(error.description)
+        }
+      case .directoryRemoved:
+        logger.error(
+          "stopped: the data directory was removed. Replace this member ('keelson help members') "
+            + "or restore a backup ('keelson help backups').",
+          ["directory": configuration.dataDirectory])
+        finish(.exit(code: 1))
+      }
+    }
+  }
+
+  /// Rewrites the stopped member's files from memory. Returns false if that failed.
+  private func rewriteFiles() -> Bool {
+    // Submissions complete in order, so the disk thread is idle after this one.
+    let barrier = DiskToken(.max)
+    syncsBegun[barrier] = (Machine.now(), metrics.commitSeconds)
+    parts.disk.submit([], token: barrier)
+    loop.run { syncsBegun[barrier] == nil }
+    let directory = configuration.dataDirectory
+    do {
+      // The member's disk thread has descriptors of files that may have been deleted.
+      let disk = try DiskThread(root: directory, loop: loop) { _, _ in }
+      defer { disk.close() }
+      try host.core.rewriteFiles(on: disk)
+      for name in affiliation.files.keys { try affiliation.rewrite(name, in: directory, logger) }
+      return true
+    } catch {
+      let reason = (error as? MemberError).map { StartError.text(of: $0, directory) } ?? "\(error)"
+      logger.error(
+        "stopped: cannot rewrite the data directory", ["directory": directory, "error": reason])
+      return false
+    }
+  }
+
   // MARK: - The end
 
   /// A signal: hands leadership over, so that the others need no election, lets clients go in
   /// order, then ends. A second signal ends at once.
   func leave(_ signal: Signal) {
+    if case .stopped(.restart) = phase { phase = .stopped(.exit(code: 0)) }
     guard case .serving = phase else { return finish(.exit(code: 0)) }
     logger.info("leaving", ["signal": signal.number])
     phase = .leaving
@@ -308,18 +368,35 @@ final class StoreServer: PeerTransportDelegate {
       logger.error(
         "refused: the data directory is older than what this member has acknowledged",
         ["acknowledged": had, "log-ends": has])
-      do throws(Errno) {
-        try affiliation.write(in: configuration.dataDirectory, named: Rebuild.marker)
-        return finish(.rebuild)
-      } catch {
-        logger.error(StartError.replacement(of: configuration.name), ["error": error])
-      }
+      return rebuild()
+    case .diverged(let revision):
+      logger.error(
+        "alarm CORRUPT: this member's key-value hash differs from that of the majority",
+        ["revision": revision])
+      return rebuild()
+    case .damaged(let file):
+      logger.error(
+        "alarm CORRUPT: a file is damaged, truncated or missing; stopping to repair it",
+        ["file": "\(configuration.dataDirectory)/\(file.text)"])
+      isDamaged = true
+      if case .leaving = phase { return finish(.exit(code: 0)) }
+      return finish(.restart)
     case .undecodable(let index):
       logger.error(
         "stopped: what is committed at this index cannot be read by this version",
         ["index": index])
     }
     finish(.exit(code: 1))
+  }
+
+  private func rebuild() {
+    do throws(Errno) {
+      try affiliation.write(in: configuration.dataDirectory, named: Rebuild.marker)
+      finish(.rebuild)
+    } catch {
+      logger.error(StartError.replacement(of: configuration.name), ["error": error])
+      finish(.exit(code: 1))
+    }
   }
 
   private func finish(_ ending: Ending) {

@@ -7,7 +7,7 @@ struct WALReading {
   let folder: FilePath
   let floor: WALPosition
   /// Names in the folder.
-  var files: [String] = []
+  private var files: [String] = []
   private(set) var salt: UInt64 = 0
   private(set) var segments: [WriteAheadLog.Segment] = []
   private(set) var end = WALPosition.zero
@@ -33,6 +33,11 @@ struct WALReading {
   private func file(_ generation: UInt64) -> FilePath { WALSegment.file(generation, in: folder) }
 
   mutating func read(_ disk: any Disk) throws(WALError) {
+    do throws(DiskError) {
+      files = try disk.list(folder)
+    } catch {
+      throw .disk(error)
+    }
     let found = files.compactMap { WALSegment.number($0, suffix: ".wal") }.sorted()
     guard !found.isEmpty else { throw .missing(folder: folder) }
     // The newest run without a gap; what is before it must not be needed.
@@ -128,6 +133,7 @@ struct WALReading {
       durable = max(durable, batch.durable)
       end = WALPosition(
         generation: end.generation, offset: end.offset + UInt64(batch.bytes))
+      segments[segments.count - 1].durableBytes = end.offset
     }
   }
 
@@ -198,6 +204,9 @@ struct WALReading {
       evidence.look(at: bytes, from: 0, generation: generation, salt: salt)
     }
     guard evidence.durable <= end else {
+      if behind.isEmpty, !evidence.isTorn, floor.generation > end.generation {
+        throw .corrupt(file: file(floor.generation), offset: 0, .missingSegment)
+      }
       if isNextHeaderDamaged {
         throw .corrupt(file: file(end.generation + 1), offset: 0, .segmentHeader)
       }

@@ -23,11 +23,6 @@ extension WriteAheadLog {
   ) throws(WALError) -> WALRecovery {
     var reading = WALReading(
       folder: configuration.folder, checkpoint: checkpoint, floor: floor)
-    do throws(DiskError) {
-      reading.files = try disk.list(configuration.folder)
-    } catch {
-      throw .disk(error)
-    }
     try reading.read(disk)
     var log = WriteAheadLog(
       configuration: configuration, salt: reading.salt, segments: reading.segments,

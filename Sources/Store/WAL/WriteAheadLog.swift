@@ -50,6 +50,8 @@ public struct WriteAheadLog: Sendable {
     let bytes: Int
     /// The highest index of its entries; zero where it holds none.
     var lastIndex: LogIndex
+    /// The end of its last durable batch, or of its header.
+    var durableBytes = UInt64(WALSegment.sectorBytes)
   }
 
   /// A spare that is being filled with zeros.
@@ -84,7 +86,7 @@ public struct WriteAheadLog: Sendable {
   private var phase = Phase.gathering
   private var waiting = Deque<Item>()
   /// Where the next batch goes, if it fits.
-  private var end: WALPosition
+  public private(set) var end: WALPosition
   private var chain: UInt32
   private let salt: UInt64
   /// Oldest first; batches go to the last one.
@@ -216,6 +218,7 @@ public struct WriteAheadLog: Sendable {
     guard case .writing(let end, let sequence) = phase else {
       preconditionFailure("no flush is outstanding")
     }
+    segments[segments.count - 1].durableBytes = end.offset
     durable = end
     phase = .gathering
     return sequence
@@ -317,7 +320,10 @@ public struct WriteAheadLog: Sendable {
   /// One rename makes the step atomic: the new segment leaves out a generation, and recovery reads
   /// nothing in front of such a gap.
   public func replacement(behind checkpoint: EntryID, _ entries: [Entry]) -> [DiskOperation] {
-    precondition(!isWriting && !hasWaiting, "only a log at rest is replaced")
+    var hardState = self.hardState
+    for index in 0..<waiting.count {
+      if case .record(.hardState(let newer)) = waiting[index] { hardState = newer }
+    }
     let records = entries.map(WALRecord.entry)
     let bodyBytes = records.reduce(0) { $0 + $1.size }
     let needed = WALSegment.sectorBytes + WALSegment.sectors(WALBatchHeader.bytes + bodyBytes)
@@ -343,6 +349,15 @@ public struct WriteAheadLog: Sendable {
       .rename(draft, to: WALSegment.file(segment.generation, in: configuration.folder)),
       .syncFolder(configuration.folder),
     ]
+  }
+
+  /// The durable part of each file of the log.
+  public var extents: [WALExtent] {
+    segments.filter { $0.generation <= durable.generation }.map { segment in
+      WALExtent(
+        file: WALSegment.file(segment.generation, in: configuration.folder),
+        end: WALPosition(generation: segment.generation, offset: segment.durableBytes), salt: salt)
+    }
   }
 
   /// Segment files that hold the log.

@@ -26,6 +26,6 @@ extension Command {
           + "warn or error. See 'keelson store serve --help'.")
       return 2
     }
-    return StoreProcess.run(configuration, level: level)
+    return StoreProcess.run(configuration, level: level, arguments: ProcessArguments.texts)
   }
 }

@@ -59,7 +59,8 @@ enum BackupSchema {
   }
 
   static func entry(of record: LogRecord) -> BoltEntry {
-    BoltEntry(key: key(of: record), value: record.memory.bytes(value(of: record)))
+    defer { record.verifyBody() }
+    return BoltEntry(key: key(of: record), value: record.memory.bytes(value(of: record)))
   }
 
   static func entry(of lease: Manifest.LeaseRecord) -> BoltEntry {

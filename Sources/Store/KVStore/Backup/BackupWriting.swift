@@ -9,6 +9,7 @@ public struct BackupWriting {
   private let parts: [Part]
   private let segments: [LogSegment]
   private let compacted: Int64
+  private let damage: DamageFlag
   private var place = Place()
   private var plan = BoltPlan()
   /// Nil during the first pass, which only makes the plan.
@@ -41,6 +42,7 @@ public struct BackupWriting {
   fileprivate init(_ space: borrowing KeySpace) {
     segments = space.log.segments
     compacted = space.compacted
+    damage = space.log.damage
     var (roles, time) = (ByteBuffer(), ByteBuffer())
     roles.write(varint: UInt64(space.certificateRolesRevision))
     roles.write(space.certificateRoles?.document ?? Bytes())
@@ -72,7 +74,9 @@ public struct BackupWriting {
     var left = bytesMax
     while left > 0, place.part < parts.count {
       if writer == nil { plan.begin(bucket: parts[place.part].bucket) }
-      guard let entry = step(&left) else { continue }
+      let next = step(&left)
+      guard damage.segment == nil else { return Bytes() }
+      guard let entry = next else { continue }
       left -= entry.value.count
       if writer == nil { plan.add(entry) } else { writer?.add(entry, into: &buffer) }
     }

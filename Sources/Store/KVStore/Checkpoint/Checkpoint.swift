@@ -236,11 +236,14 @@ extension KeySpace {
   /// The sealed segments, in the order of the log.
   public var segments: [SegmentID] { log.identities }
 
-  /// A copy of a sealed segment, nil where the state has no such one (any more).
+  /// A copy of a sealed segment, or nil if there is no such segment or its file is damaged.
   public func segment(_ id: SegmentID) -> Bytes? {
     guard let position = log.identities.firstIndex(of: id) else { return nil }
     let memory = log.segments[position].memory
-    return memory.bytes(0..<memory.count)
+    let bytes = memory.bytes(0..<memory.count)
+    guard let source = log.segments[position].source, !id.matches(bytes) else { return bytes }
+    source.reportDamage()
+    return nil
   }
 
   // MARK: Mapped files

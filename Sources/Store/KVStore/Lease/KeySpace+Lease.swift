@@ -72,7 +72,7 @@ extension KeySpace {
   /// Deletes the lease's keys in key order, all in one revision.
   private mutating func end(_ lease: Lease, _ context: WriteContext) {
     var write = context
-    for key in lease.sortedKeys {
+    for key in lease.sortedKeys where damagedSegment == nil {
       guard let value = tree.find(key), value & KeyTree.uncounted == 0,
         let record = log.record(value)
       else { preconditionFailure("a lease holds a key that is not there") }

@@ -28,12 +28,15 @@ public struct HashReading {
   }
 
   public var isFinished: Bool { segment == segments.count }
+  /// The result of `HashKV`, once the reading is finished.
+  public var value: UInt32 { checksum.value }
 
   /// Hashes whole segments until it has looked at `bytesMax` bytes.
   public mutating func advance(bytesMax: Int) {
     var left = bytesMax
     while left > 0, !isFinished {
       hash(segments[segment])
+      segments[segment].memory.file?.releasePages()
       left -= segments[segment].bytes
       segment += 1
     }
@@ -48,6 +51,7 @@ public struct HashReading {
       guard record.main > compacted || isCurrent else { continue }
       checksum.update(BackupSchema.key(of: record))
       record.memory.update(&checksum, with: BackupSchema.value(of: record))
+      record.verifyBody()
     }
   }
 
@@ -78,6 +82,12 @@ extension KeySpace {
   ) throws(KVError) -> HashReading {
     try authorize(.authenticated, identity)
     return HashReading(self, through: try hashedRevision(request.revision), rest: nil)
+  }
+
+  /// Begins `HashKV` for a comparison between members. Returns nil if the revision is not stored.
+  public func beginHashKV(through: Int64) -> HashReading? {
+    through >= compacted && through <= revision
+      ? HashReading(self, through: through, rest: nil) : nil
   }
 
   /// Begins `Hash`: a checksum over the whole state, with leases, alarms, roles and members; for

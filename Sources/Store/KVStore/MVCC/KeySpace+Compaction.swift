@@ -85,7 +85,7 @@ extension KeySpace {
     var left = bytesMax
     guard isCompacting, var progress = compaction else { return }
     compaction = nil
-    while left > 0 {
+    while left > 0, damagedSegment == nil {
       if progress.cleanup != nil {
         cleanIndex(&progress, &left)
       } else if var sifting = progress.sifting.take() {
@@ -148,6 +148,7 @@ extension KeySpace {
     _ sifting: CompactionProgress.Sifting, _ progress: inout CompactionProgress, leavesHoles: Bool
   ) {
     let segment = log.segments[sifting.position]
+    guard damagedSegment == nil else { return }
     let mustClose = progress.closesHoles && !segment.holes.isEmpty
     guard sifting.kept.count < segment.count || mustClose else { return }
     if leavesHoles, !progress.closesHoles, sifting.keptBytes > segment.memory.count / 4 * 3 {
@@ -174,7 +175,7 @@ extension KeySpace {
   private mutating func cleanIndex(_ progress: inout CompactionProgress, _ left: inout Int) {
     guard var cleanup = progress.cleanup else { return }
     while left > 0, cleanup.done < cleanup.records.count {
-      let record = cleanup.records[cleanup.done]
+      let record = cleanup.records[cleanup.done].verified
       cleanup.done += 1
       // Finding and removing costs about as much as copying this many bytes.
       left -= 1024

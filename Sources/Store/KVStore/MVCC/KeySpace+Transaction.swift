@@ -179,6 +179,7 @@ extension Compare {
     case .value:
       var value = Bytes()
       if case .value(let bytes) = targetUnion { value = bytes }
+      defer { record?.verifyBody() }
       return record.map { $0.memory.compare(fields.value, with: value) } ?? 0
     case .unrecognized: return 0
     }

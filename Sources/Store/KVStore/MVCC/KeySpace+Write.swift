@@ -49,7 +49,10 @@ extension KeySpace {
       createRevision = fields.createRevision
       version = fields.version + 1
       oldLease = fields.lease
-      if request.ignoreValue { value = record.memory.bytes(fields.value) }
+      if request.ignoreValue {
+        value = record.memory.bytes(fields.value)
+        record.verifyBody()
+      }
       if request.ignoreLease { lease = oldLease }
       old = record
     }

@@ -13,6 +13,9 @@ struct LogRecord {
 
   let memory: SegmentMemory
   let offset: Int
+  /// Set if `memory` is a mapped file; `checksums` is valid only then.
+  var source: SegmentSource?
+  var checksums = Checksums()
 
   var bodyLength: Int { Int(memory.load(at: offset, as: UInt32.self)) }
   var keyLength: Int { Int(memory.load(at: offset + 4, as: UInt32.self)) }
@@ -126,7 +129,11 @@ struct LogRecord {
     let body = self.body
     buffer.write(field << 3 | 2)
     buffer.write(varint: UInt64(body.count))
+    guard let source else { return memory.copy(body, into: &buffer) }
+    guard body.upperBound <= memory.count else { return source.reportDamage() }
+    let start = buffer.count
     memory.copy(body, into: &buffer)
+    if buffer.checksum(of: start..<buffer.count) != checksums.body { source.reportDamage() }
   }
 
   /// The same without the value (keys_only).

@@ -1,4 +1,4 @@
-import Base
+public import Base
 
 /// Names a sealed segment by its content, so that equal segments are one file everywhere.
 public struct SegmentID: Hashable, Comparable, Sendable {
@@ -18,6 +18,11 @@ public struct SegmentID: Hashable, Comparable, Sendable {
   public static func < (left: SegmentID, right: SegmentID) -> Bool {
     (left.firstRevision, left.length, left.checksum)
       < (right.firstRevision, right.length, right.checksum)
+  }
+
+  /// Whether these bytes are the content of the segment.
+  public func matches(_ bytes: Bytes) -> Bool {
+    UInt64(bytes.count) == length && CRC32C.checksum(bytes) == checksum
   }
 
   /// A file name: three hexadecimal numbers.
@@ -57,6 +62,9 @@ struct LogSegment {
   private var holeBytes = 0
   private var checksum = CRC32C()
   private var checksummed = 0
+  /// Set if `memory` is a mapped file; `recordChecksums` then has one element per record.
+  private(set) var source: SegmentSource?
+  private(set) var recordChecksums: [LogRecord.Checksums] = []
 
   init(capacity: Int) {
     memory = SegmentMemory(capacity: capacity)
@@ -78,7 +86,11 @@ struct LogSegment {
   var bytes: Int { memory.count - holeBytes }
 
   func record(_ slot: Int) -> LogRecord {
-    LogRecord(memory: memory, offset: Int(offsets[slot]))
+    let offset = Int(offsets[slot])
+    guard let source else { return LogRecord(memory: memory, offset: offset) }
+    return LogRecord(
+      memory: memory, offset: offset, source: source, checksums: recordChecksums[slot]
+    ).verified
   }
 
   func ordinal(_ slot: Int) -> UInt64 {
@@ -148,8 +160,13 @@ struct LogSegment {
   func keeping(_ slots: [Int]) -> LogSegment {
     var thinned = LogSegment(memory, isSealed: true)
     (thinned.holes, thinned.holeBytes) = (holes, holeBytes)
+    if let source {
+      (thinned.source, thinned.recordChecksums) = (source, slots.map { recordChecksums[$0] })
+    }
     var kept = slots[...]
     for slot in 0..<count {
+      // A damaged record is returned as a placeholder in other memory.
+      guard record(slot).memory === memory else { return self }
       if kept.first == slot {
         kept.removeFirst()
         thinned.noteAppended(at: Int(offsets[slot]), superseded: superseded[slot])
@@ -169,9 +186,10 @@ struct LogSegment {
   }
 
   /// The same bytes, from now on in a file.
-  mutating func move(to file: SegmentMemory) {
+  mutating func move(to file: SegmentMemory, source: SegmentSource) {
     precondition(file.count == memory.count, "a segment's file has all of its bytes")
-    memory = file
+    recordChecksums = (0..<count).map { record($0).computeChecksums() }
+    (memory, self.source) = (file, source)
   }
 
   private mutating func updateChecksum() {
@@ -181,8 +199,14 @@ struct LogSegment {
 
   /// Copies a record of another segment behind the others.
   mutating func copy(_ slot: Int, of other: LogSegment) {
-    let start = memory.count
-    memory.append(other.record(slot).range, of: other.memory)
+    let (start, record) = (memory.count, other.record(slot))
+    guard record.memory === other.memory else { return }
+    memory.append(record.range, of: other.memory)
+    // The copy is verified, because it gets a new checksum.
+    let copy = LogRecord(
+      memory: memory, offset: start, source: record.source, checksums: record.checksums)
+    guard copy.verified.memory === memory else { return }
+    copy.verifyBody()
     noteAppended(at: start, superseded: other.superseded[slot])
   }
 }

@@ -2,7 +2,7 @@ public import Base
 
 /// A RangeResponse whose length is known, and whose bytes are written when they can be sent.
 ///
-/// It refers to the records of the log, and so takes 16 bytes for each key, however long the values
+/// It refers to the records of the log, and so takes 32 bytes for each key, however long the values
 /// are. Writes and compactions do not change it.
 public struct RangeAnswer {
   /// The header, which stands before the keys.
@@ -53,7 +53,7 @@ public struct RangeAnswer {
       for record in (fullBlocks.first ?? lastBlock)[recordsWritten...] {
         if buffer.count > firstKey, buffer.count - start + record.length > bytesMax { return }
         if isKeysOnly {
-          record.writeWithoutValue(into: &buffer, field: 2)
+          record.verified.writeWithoutValue(into: &buffer, field: 2)
         } else {
           record.write(into: &buffer, field: 2)
         }

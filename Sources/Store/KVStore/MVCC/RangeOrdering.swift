@@ -50,7 +50,9 @@ struct RangeOrdering {
     case .version: item.number = record.knownFields.version
     case .create: item.number = record.knownFields.createRevision
     case .mod: item.number = record.main
-    case .value: item.value = record.knownFields.value
+    case .value:
+      item.value = record.knownFields.value
+      record.verifyBody()
     case .unrecognized: preconditionFailure("sort options are checked before")
     }
     if heap.count == request.answerLimit {
@@ -62,7 +64,7 @@ struct RangeOrdering {
 
   /// Takes one step, and returns the answer's next record once all are in order.
   mutating func next() -> LogRecord? {
-    guard let last = heap.popFirst() else { return reversed.popLast() }
+    guard let last = heap.popFirst() else { return reversed.popLast()?.verified }
     reversed.append(last.record)
     return nil
   }

@@ -16,6 +16,7 @@ struct RevisionLog: ~Copyable {
   private(set) var nextOrdinal: UInt64 = 1
   /// Bytes of all segments, without their holes.
   private(set) var bytes: Int
+  var damage = DamageFlag()
 
   init(segmentBytes: Int) {
     precondition(segmentBytes >= 1024, "a segment holds at least a few records")
@@ -60,6 +61,9 @@ struct RevisionLog: ~Copyable {
     // This loop is kept short, so that its cache misses overlap.
     let offsets = places.map { segment, slot in
       if isForWrites { prefetch.keep(segments[segment].superseded[slot]) }
+      if slot < segments[segment].recordChecksums.count {
+        prefetch.keep(Int64(segments[segment].recordChecksums[slot].body))
+      }
       return segments[segment].offsets[slot]
     }
     for (place, offset) in zip(places, offsets) {
@@ -99,7 +103,8 @@ struct RevisionLog: ~Copyable {
     let filled = segments[tail].isEmpty ? tail : segments.count
     let segment = partition(filled) { segments[$0].lastRevision < revision }
     guard segment < filled else { return nextOrdinal }
-    return segments[segment].ordinal(segments[segment].slot(atOrAfterRevision: revision))
+    let slot = segments[segment].slot(atOrAfterRevision: revision)
+    return damage.segment == nil ? segments[segment].ordinal(slot) : nextOrdinal
   }
 
   /// The revision that replaced a record, 0 for none.
@@ -169,7 +174,8 @@ struct RevisionLog: ~Copyable {
     guard segments[position].memory.holds(file), let memory = SegmentMemory(file) else {
       return false
     }
-    segments[position].move(to: memory)
+    let source = SegmentSource(identities[position], reportingTo: damage)
+    segments[position].move(to: memory, source: source)
     file.releasePages()
     return true
   }
@@ -211,6 +217,10 @@ struct RevisionLog: ~Copyable {
   /// Takes over a sealed segment of a checkpoint; the tail is still empty.
   mutating func adopt(_ segment: LogSegment, _ identity: SegmentID) {
     precondition(segments[tail].isEmpty, "sealed segments come before the tail")
+    var segment = segment
+    if segment.memory.file != nil {
+      segment.move(to: segment.memory, source: SegmentSource(identity, reportingTo: damage))
+    }
     segments.insert(segment, at: tail)
     identities.append(identity)
     starts.insert(segment.firstOrdinal, at: starts.count - 1)

@@ -32,6 +32,7 @@ extension KeySpace {
     var seen = 0
     let start = output.buffer.count
     let end = readLate(watcher, &pass, &events, &seen)
+    guard damagedSegment == nil else { return }
     hub.watchers[slot].next = end + 1
     #if PLANTED_BUGS
       if configuration.plantedBug == .lateWatcherSkips { hub.watchers[slot].next += 1 }

@@ -13,7 +13,7 @@ extension KeySpace {
   ) -> Bool {
     let writer = WatchResponseWriter(header, fragmentBytes: watchFragmentBytes)
     var budget = PumpBudget(bytes: bytesMax, records: 32 * 1024)
-    while hub.position < revision && !budget.isSpent {
+    while hub.position < revision && !budget.isSpent && damagedSegment == nil {
       tellSynced(&budget, now, writer, &output)
     }
     tellEndings(writer, &output)

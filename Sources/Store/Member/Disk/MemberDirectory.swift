@@ -12,6 +12,18 @@ public struct MemberIdentity: Hashable, Sendable {
     self.member = member
   }
 
+  /// The content of the file `member`.
+  public var encoded: Bytes {
+    var buffer = ByteBuffer()
+    buffer.write(MemberDirectory.magic)
+    buffer.write(littleEndian: MemberDirectory.version)
+    buffer.write(littleEndian: UInt32(0))
+    buffer.write(littleEndian: cluster)
+    buffer.write(littleEndian: member.value)
+    buffer.patch(littleEndian: buffer.checksum(of: 16..<buffer.count), at: 12)
+    return buffer.take()
+  }
+
   /// Reads whose data directory this is; nil where it names nobody.
   public static func read(from disk: any Disk) throws(MemberError) -> MemberIdentity? {
     try MemberDirectory.identity(on: disk)
@@ -26,14 +38,15 @@ public struct MemberIdentity: Hashable, Sendable {
 /// - `applied`: how far the last process was, where it ended in order (`AppliedMark`); the shell's.
 /// - `peers`: where the other members are, as far as this one knows; the shell's too.
 /// - `promises`: how far the other members' disks were (`PromiseLedger`).
+/// - `log-end`: how far the log is durable (`LogEnd`).
 /// - `wal/`: the log. `checkpoint/`: the manifest and the segments that it names.
 enum MemberDirectory {
   static let identity: FilePath = "member"
   static let identityNew: FilePath = "member.new"
   static let checkpoints: FilePath = "checkpoint"
 
-  private static let magic: Bytes = "KEELMEM\n"
-  private static let version: UInt32 = 1
+  fileprivate static let magic: Bytes = "KEELMEM\n"
+  fileprivate static let version: UInt32 = 1
   private static let identityBytes = 32
 
   enum Content {
@@ -107,16 +120,10 @@ enum MemberDirectory {
   static func creation(
     _ configuration: MemberConfiguration, leftovers: [FilePath], contents: [DiskOperation]
   ) -> [DiskOperation] {
-    var buffer = ByteBuffer()
-    buffer.write(magic)
-    buffer.write(littleEndian: version)
-    buffer.write(littleEndian: UInt32(0))
-    buffer.write(littleEndian: configuration.clusterID)
-    buffer.write(littleEndian: configuration.id.value)
-    buffer.patch(littleEndian: buffer.checksum(of: 16..<buffer.count), at: 12)
+    let bytes = MemberIdentity(cluster: configuration.clusterID, member: configuration.id).encoded
     let start: [DiskOperation] = [
-      .create(identityNew, size: buffer.count),
-      .write(identityNew, offset: 0, buffer.take()),
+      .create(identityNew, size: bytes.count),
+      .write(identityNew, offset: 0, bytes),
       .sync(identityNew),
       .syncFolder(nil),
     ]

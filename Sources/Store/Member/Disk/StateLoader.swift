@@ -11,6 +11,8 @@ struct StoredState: ~Copyable {
   let hardState: HardState
   /// The entries behind the checkpoint, decrypted.
   let entries: [Entry]
+  /// The position at which an incomplete last batch was discarded.
+  let torn: WALPosition?
 }
 
 /// Reads a data directory, and mends what a crash has left in it. Every call blocks.
@@ -35,9 +37,11 @@ struct StateLoader {
     (self.configuration, self.disk, self.map) = (configuration, disk, map)
   }
 
-  consuming func load() throws(MemberError) -> StoredState {
+  consuming func load(mark: AppliedMark? = nil) throws(MemberError) -> StoredState {
     var manifest = try loadManifest()
     let keySpace = try loadKeySpace(manifest.state)
+    let logEnd = LogEnd.read(from: disk)
+    manifest.floor = max(manifest.floor, logEnd ?? floor(for: mark, after: manifest))
     try removeStrays(keySpace.segments)
     let recovery = try recoverLog(behind: manifest)
     var (log, entries) = (recovery.log, [Entry]())
@@ -52,14 +56,31 @@ struct StateLoader {
       manifest.floor = log.durable
       try perform(configuration.writing(manifest))
     }
+    try perform((logEnd == nil ? LogEnd.reset : []) + [LogEnd.update(to: log.durable)])
+    // A checkpoint copied from a peer can have a later term than the log. In the earlier term this
+    // member would confirm the checkpoint's index to a stale leader.
+    let term = manifest.snapshot.last.term
+    let hardState = recovery.hardState.term < term ? HardState(term: term) : recovery.hardState
     manifest.floor = .zero
     return StoredState(
       checkpoint: StoredCheckpoint(
         snapshot: manifest.snapshot, manifest: manifest.encoded(), segments: keySpace.segments),
-      keySpace: keySpace, log: log, hardState: recovery.hardState, entries: entries)
+      keySpace: keySpace, log: log, hardState: hardState, entries: entries, torn: recovery.torn)
   }
 
-  private mutating func loadManifest() throws(MemberError) -> CheckpointManifest {
+  /// Substitutes for a missing `LogEnd`: an unreadable last batch counts as durable if the log
+  /// lacks an entry that this member has applied.
+  private func floor(for mark: AppliedMark?, after manifest: CheckpointManifest) -> WALPosition {
+    guard let mark else { return .zero }
+    let last = manifest.snapshot.last
+    let log = WALInspection(configuration.wal, on: disk, checkpoint: last, floor: manifest.floor)
+    guard let torn = log.torn, mark.applied.index > (log.entries.last?.index ?? last.index) else {
+      return .zero
+    }
+    return WALPosition(generation: torn.generation, offset: torn.offset + 1)
+  }
+
+  mutating func loadManifest() throws(MemberError) -> CheckpointManifest {
     let file = CheckpointManifest.file
     let stored = try read(file)
     isManifestStale = !configuration.encryption.isCurrent(stored)
@@ -74,7 +95,7 @@ struct StateLoader {
     }
   }
 
-  private mutating func loadKeySpace(_ manifest: Bytes) throws(MemberError) -> KeySpace {
+  mutating func loadKeySpace(_ manifest: Bytes) throws(MemberError) -> KeySpace {
     do {
       var restoration = try KeySpaceRestoration(
         manifest: manifest, configuration: configuration.keySpace)
@@ -114,12 +135,28 @@ struct StateLoader {
   private func rewriteSegments(of keySpace: borrowing KeySpace) throws(MemberError) {
     for id in staleSegments {
       guard let bytes = keySpace.segment(id) else { preconditionFailure("it was just loaded") }
-      let writes = configuration.writing(bytes, as: id, to: Self.draft).joined()
-      try perform(writes + [.rename(Self.draft, to: CheckpointManifest.file(id))])
+      try replaceSegment(id, with: bytes)
     }
   }
 
-  private func removeStrays(_ segments: [SegmentID]) throws(MemberError) {
+  /// Writes a segment's file atomically.
+  func replaceSegment(_ id: SegmentID, with bytes: Bytes) throws(MemberError) {
+    let writes = configuration.writing(bytes, as: id, to: Self.draft).joined()
+    try perform(writes + [.rename(Self.draft, to: CheckpointManifest.file(id))])
+  }
+
+  /// Returns a segment's content, or nil if its file is missing, unreadable or damaged.
+  func readSegment(_ id: SegmentID) -> Bytes? {
+    let file = CheckpointManifest.file(id)
+    do throws(MemberError) {
+      let bytes = try configuration.encryption.open(read(file), of: file)
+      return id.matches(bytes) ? bytes : nil
+    } catch {
+      return nil
+    }
+  }
+
+  func removeStrays(_ segments: [SegmentID]) throws(MemberError) {
     let folder = MemberDirectory.checkpoints
     let needed = Set(segments.map { CheckpointManifest.file($0) } + [CheckpointManifest.file])
     do throws(DiskError) {
@@ -137,12 +174,14 @@ struct StateLoader {
       return try disk.read(file, offset: 0, count: min(count, Int(clamping: try disk.size(file))))
     } catch {
       // The directory has its name, so the file was there.
-      if case .notFound = error { throw .corrupt(file: file, offset: 0) }
+      if case .notFound = error { throw .missing(file: file) }
+      // EIO: the disk cannot read a sector.
+      if case .failed(_, errno: 5) = error { throw .corrupt(file: file, offset: 0) }
       throw .disk(error)
     }
   }
 
-  private func perform(_ operations: [DiskOperation]) throws(MemberError) {
+  func perform(_ operations: [DiskOperation]) throws(MemberError) {
     do throws(DiskError) {
       try disk.perform(operations)
     } catch {

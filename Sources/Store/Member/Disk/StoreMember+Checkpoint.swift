@@ -81,6 +81,7 @@ extension StoreMember {
       submit(piece, .checkpoint)
     } else if let segment = writing.missing.popFirst() {
       guard let bytes = keySpace.segment(segment) else {
+        guard keySpace.damagedSegment == nil else { return }
         // A compaction rewrote it meanwhile: what was written of this checkpoint is for the next.
         checkpoint.writing = nil
         beginCheckpoint()

@@ -22,7 +22,7 @@ extension StoreMember {
     if case .new(let leftovers) = try MemberDirectory.inspect(configuration, disk) {
       try create(configuration, leftovers, disk, salt: random.next())
     }
-    let stored = try StateLoader(configuration, disk, map: map).load()
+    let stored = try StateLoader(configuration, disk, map: map).load(mark: mark)
     let past = OwnPast(
       mark: mark, checkpoint: stored.checkpoint.snapshot.last, entries: stored.entries)
     let raft = RaftNode(
@@ -32,6 +32,7 @@ extension StoreMember {
         entries: stored.entries, committed: past.committed))
     var member = StoreMember(
       configuration, raft, stored, past, PromiseLedger(on: disk), time: time, random: random)
+    member.hashCheck.invalidate(before: member.applied.index)
     member.findPeers()
     return member
   }
@@ -58,6 +59,7 @@ extension StoreMember {
     self.configuration = configuration
     self.raft = raft
     log = stored.log
+    tornLogPosition = stored.torn
     checkpoint = CheckpointState(
       stored: stored.checkpoint, files: Set(stored.checkpoint.segments))
     applied = stored.checkpoint.snapshot.last
@@ -102,7 +104,7 @@ extension StoreMember {
       try disk.perform(
         MemberDirectory.creation(
           configuration, leftovers: leftovers,
-          contents: logOperations + configuration.writing(manifest)))
+          contents: LogEnd.reset + logOperations + configuration.writing(manifest)))
     } catch {
       throw .disk(error)
     }

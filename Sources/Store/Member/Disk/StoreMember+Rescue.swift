@@ -54,6 +54,31 @@ extension StoreMember {
     return roster
   }
 
+  /// Makes a member with a damaged log a cluster by itself, with the entries before the damage.
+  ///
+  /// The damaged log is moved to `archive`. Returns the new roster and the last revision kept.
+  public static func discardDamagedLog(
+    _ configuration: MemberConfiguration, movingTo archive: FilePath, disk: any Disk, salt: UInt64
+  ) throws(MemberError) -> (roster: Roster, revision: Int64) {
+    var loader = StateLoader(configuration, disk)
+    let manifest = try loader.loadManifest()
+    var state = try loader.loadKeySpace(manifest.state)
+    try loader.removeStrays(state.segments)
+    let (snapshot, wal) = (manifest.snapshot, configuration.wal)
+    let log = WALInspection(wal, on: disk, checkpoint: snapshot.last, floor: .zero)
+    if case .disk(let error)? = log.error { throw .disk(error) }
+    for entry in log.entries { try replay(configuration.opened(entry), on: &state) }
+    let revision = state.revision
+    let roster = soleRoster(configuration, after: state.roster, among: snapshot.configuration)
+    state.beginAnew(with: roster, skippingRevisions: skippedRevisions)
+    let last = log.entries.last?.id ?? snapshot.last
+    let next = EntryID(term: max(last.term, log.hardState.term).next, index: last.index.next)
+    try install(state, at: next, voters: [configuration.id], floor: .zero, as: configuration, disk)
+    let archiving: [DiskOperation] = [.makeFolder(wal.folder), .rename(wal.folder, to: archive)]
+    try loader.perform(archiving + LogEnd.reset + WriteAheadLog.create(wal, salt: salt).operations)
+    return (roster, revision)
+  }
+
   private static func replay(_ entry: Entry, on state: inout KeySpace) throws(MemberError) {
     guard entry.kind == .command else { return }
     do throws(KVFormatError) {

@@ -2,19 +2,23 @@ import Base
 import EtcdAPI
 import Protobuf
 
-/// Each member publishes this record about itself. It is etcd's `Member` message with one more
-/// field, which the first release skips.
+/// Each member publishes this record about itself. It is etcd's `Member` message with more
+/// fields, which the first release skips.
 struct MemberRecord: Equatable {
   var member = Member()
   /// The newest format of the log that the member knows.
   var format: UInt64 = 1
+  /// Whether the member responds to hash requests. Earlier releases skip this field.
+  var comparesHashes = false
 
   private static let formatField: UInt32 = 100
+  private static let comparesHashesField: UInt32 = 101
 
   var encoded: Bytes {
     var buffer = ByteBuffer()
     member.encode(into: &buffer)
     if format > 1 { buffer.write(varint: format, field: Self.formatField) }
+    if comparesHashes { buffer.write(varint: 1, field: Self.comparesHashesField) }
     return buffer.take()
   }
 }
@@ -28,6 +32,8 @@ extension MemberRecord {
       while let field = try reader.nextField() {
         if field.number == Self.formatField {
           format = try reader.readUInt64(field)
+        } else if field.number == Self.comparesHashesField {
+          comparesHashes = try reader.readUInt64(field) != 0
         } else {
           try reader.skip(field)
         }

@@ -105,7 +105,7 @@ package final class PeerTransport: Network {
     talk(to: peers.members)
   }
 
-  private func talk(to members: [Member]) {
+  func talk(to members: [Member]) {
     let others = members.filter { $0.id != local.value && !urls(of: $0).isEmpty }
     for id in outgoing.keys where !others.contains(where: { $0.id == id.value }) {
       outgoing.removeValue(forKey: id)?.close()

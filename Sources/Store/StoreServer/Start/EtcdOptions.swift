@@ -11,8 +11,6 @@ public enum EtcdOptions {
     "backend-bbolt-freelist-type": .text, "compaction-batch-limit": .text,
     "compaction-sleep-interval": .text, "debug": .boolean, "enable-grpc-gateway": .boolean,
     "enable-pprof": .boolean, "enable-v2": .boolean,
-    "experimental-compact-hash-check-enabled": .boolean, "experimental-corrupt-check-time": .text,
-    "experimental-initial-corrupt-check": .boolean, "feature-gates": .text,
     "grpc-keepalive-interval": .text, "grpc-keepalive-min-time": .text,
     "grpc-keepalive-timeout": .text, "initial-election-tick-advance": .boolean, "log-format": .text,
     "log-outputs": .text, "logger": .text, "max-snapshots": .text, "max-wals": .text,
@@ -66,6 +64,7 @@ public enum EtcdOptions {
     }
     // The file has durations in nanoseconds.
     if name.hasSuffix("watch-progress-notify-interval"), value.string == nil { text += "ns" }
+    if name.hasSuffix("-check-time"), value.string == nil { text += "ns" }
     return ["--\(name)=\(text)"]
   }
 }

@@ -5,7 +5,7 @@ import Linux
 import Member
 import Transport
 
-/// Rebuilds a member whose data directory has turned out to be an older copy.
+/// Rebuilds a member whose data directory is an older copy, has a damaged log, or has diverged.
 ///
 ///     refused --> asks the others for a successor --> puts its files aside --> joins as that one
 ///
@@ -28,7 +28,7 @@ struct Rebuild {
     var successor: Affiliation?
     // A last survivor is better than none, however old.
     if !configuration.forcesNewCluster {
-      logger.warn("asking the other members to replace this one, whose data is an older copy")
+      logger.warn("asking the other members to replace this one, whose data cannot be used")
       let admission = Admission(configuration: configuration, predecessor: refused)
       successor = try admission.decide(settings, loop: loop)
     }
@@ -36,7 +36,8 @@ struct Rebuild {
       if successor != nil,
         let former = try FormerData.putAside(in: folder, before: "rebuild", keeping: Self.marker)
       {
-        logger.warn("rebuilding under a new id; the older copy may be deleted", ["folder": former])
+        logger.warn(
+          "rebuilding under a new id; the previous data may be deleted", ["folder": former])
       }
       try Files.remove("\(folder)/\(Self.marker)")
       try Files.syncFolder(folder)

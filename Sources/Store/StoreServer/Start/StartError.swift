@@ -26,6 +26,9 @@ package enum StartError: Error {
   /// The data directory is one that etcd has made.
   case directoryOfEtcd(String)
   case peersDamaged(String)
+  /// The data is damaged, and there is no other member to repair it from.
+  case damagedAlone(MemberError, directory: String)
+  case damagedAndRemoved(String)
   case roles(path: String, Errno)
   case rolesInvalid(path: String, CertificateRolesError)
   case keyFile(String, KeyFile.Fault)
@@ -63,7 +66,8 @@ extension StartError {
       "member has already been bootstrapped, and its data directory is empty. "
         + Self.replacement(of: name)
     case .notReplaced(let path):
-      "data directory \(path) is an older copy, and the other members have not replaced this one: "
+      "data directory \(path) is damaged or an older copy, and the other members have not "
+        + "replaced this one: "
         + "they need a majority among themselves. Start them, and then this member again. If they "
         + "are lost, start the member with the newest data with --force-new-cluster."
     case .nothingToRescue(let path):
@@ -73,6 +77,10 @@ extension StartError {
       "data directory \(path) is one of etcd. Make another out of a backup, or of its "
         + "member/snap/db, with 'keelson store snapshot restore'. Nothing was changed."
     case .peersDamaged(let path): "\(path) is damaged. " + Self.lostMember
+    case .damagedAlone(let error, let directory):
+      Self.text(of: error, directory) + Self.adviceWithoutPeers(for: error)
+    case .damagedAndRemoved(let path):
+      "this member was removed from the cluster. To join again, empty the data directory \(path)."
     case .roles(let path, let error): "--certificate-roles \(path): \(error)"
     case .rolesInvalid(let path, let error):
       "--certificate-roles \(path) is no document of certificate roles: \(error)"
@@ -97,7 +105,17 @@ extension StartError {
     }
   }
 
-  private static func text(of error: MemberError, _ directory: String) -> String {
+  private static func adviceWithoutPeers(for error: MemberError) -> String {
+    let advice =
+      " There is no other member to repair it from. Restore a backup with "
+      + "'keelson store snapshot restore' (see 'keelson help backups')."
+    guard let position = error.logPosition else { return advice }
+    return advice
+      + " To keep the writes before the damage and lose all later ones, start once with "
+      + "--discard-log-from=\(position)"
+  }
+
+  static func text(of error: MemberError, _ directory: String) -> String {
     switch error {
     case .otherCluster(let found, let expected):
       "data directory \(directory) belongs to cluster \(String(found, radix: 16)), not to "
@@ -111,7 +129,9 @@ extension StartError {
       "data directory \(directory) holds \(remains.text) but not the file that names its member. "
         + lostMember
     case .corrupt(let file, let offset):
-      "\(directory)/\(file.text) is damaged at byte \(offset). " + lostMember
+      "\(directory)/\(file.text) is damaged\(offset > 0 ? " at byte \(offset)" : "")."
+        + (error.damagedPart == nil ? " " + lostMember : "")
+    case .missing(let file): "\(directory)/\(file.text) is missing."
     case .unknownVersion(let file, let version):
       "\(directory)/\(file.text) has format version \(version), which this program does not know. "
         + "Start the program that wrote it."
@@ -127,10 +147,11 @@ extension StartError {
 
   private static func text(of error: WALError, _ directory: String) -> String {
     switch error {
-    case .missing(let folder): "\(directory)/\(folder.text) holds no log. " + lostMember
+    case .missing(let folder): "\(directory)/\(folder.text) holds no log."
+    case .corrupt(let file, _, .missingSegment): "\(directory)/\(file.text) is missing."
     case .corrupt(let file, let offset, let damage):
       "\(directory)/\(file.text) is damaged at byte \(offset) (\(damage)), below what was known "
-        + "to be durable. " + lostMember
+        + "to be durable."
     case .unknownVersion(let file, let version):
       "\(directory)/\(file.text) has format version \(version), which this program does not know. "
         + "Start the program that wrote it."
@@ -159,5 +180,5 @@ extension StartError {
 
   private static let lostMember =
     "What is damaged may hold votes and acknowledged writes, so this member must not start. "
-    + replacement(of: "NAME") + " Nothing was changed."
+    + replacement(of: "NAME") + " Without other members, restore a backup. Nothing was changed."
 }

@@ -41,6 +41,7 @@ public struct StoreConfiguration: Hashable, Sendable {
   /// nil: no limit.
   public let quotaBytes: UInt64?
   public let autoCompaction: AutoCompactionPolicy
+  let integrity: IntegrityOptions
   public let transactionOperationsMax: Int
   /// Of one request's encoding.
   public let requestBytesMax: Int
@@ -63,6 +64,7 @@ extension StoreConfiguration {
   public static let flags: FlagSet = {
     var flags = FlagSet(command: "keelson store serve", environmentPrefixes: ["ETCD_"])
     declareMember(&flags)
+    IntegrityOptions.declare(&flags)
     declareClustering(&flags)
     declareSecurity(&flags)
     for (name, kind) in EtcdOptions.moot {
@@ -203,6 +205,7 @@ extension StoreConfiguration {
     autoCompaction = try CompactionRetention.policy(
       mode: values.text("auto-compaction-mode"), retention: values.text("auto-compaction-retention")
     )
+    integrity = IntegrityOptions(values)
     transactionOperationsMax = try Self.positive("max-txn-ops", values)
     requestBytesMax = try Self.positive("max-request-bytes", values)
     guard requestBytesMax <= MemberLimits.requestBytesCeiling else {

@@ -5,21 +5,38 @@ import KVStore
 import Linux
 import Member
 import Transport
+import WAL
 
 /// `keelson store serve`: sets one member up and runs it to its end.
 public enum StoreProcess {
   /// Serves on the calling thread until a signal or a failure. Says on the log what went wrong.
   ///
-  /// Returns the process' exit code: 0 after a signal, 1 after a failure.
-  public static func run(_ configuration: StoreConfiguration, level: LogLevel) -> Int32 {
+  /// Returns the process' exit code: 0 after a signal, 1 after a failure. After a repair the
+  /// process restarts itself with `arguments`.
+  public static func run(_ configuration: StoreConfiguration, level: LogLevel, arguments: [String])
+    -> Int32
+  {
+    // A signal's default action must not end the process in the middle of a write to a socket.
+    Signal.pipe.ignore()
+    // A turn's answers take about 1 MiB, and so does each of the segments between two checkpoints.
+    // New pages for them were three quarters of a list's cost.
+    Machine.keepHeap(blockBytes: 2 << 20, freeBytes: 8 << 20)
+    Machine.speedUpChecksums()
     do {
-      while true {
-        if case .exit(let code) = try serve(configuration, level) { return code }
-      }
+      if case .exit(let code) = try serve(configuration, level) { return code }
+      try restart(with: arguments)
     } catch {
       Logger("store", minimum: level).error("not started: \(error.description)")
       return 1
     }
+  }
+
+  /// Executes the program again in this process, which releases all sockets, threads and memory.
+  private static func restart(with arguments: [String]) throws(StartError) -> Never {
+    let path = try system("restart") { () throws(Errno) in try Machine.executablePath() }
+    // An upgrade may have deleted the file since the process started.
+    let program = Files.exists(path) ? path : "/proc/self/exe"
+    throw .system("restart", Process.become([program] + arguments))
   }
 
   /// How long the end of the process waits for a reader of its log.
@@ -28,17 +45,11 @@ public enum StoreProcess {
   private static func serve(
     _ configuration: StoreConfiguration, _ level: LogLevel
   ) throws(StartError) -> StoreServer.Ending {
-    // A signal's default action must not end the process in the middle of a write to a socket.
-    Signal.pipe.ignore()
-    // A turn's answers take about 1 MiB, and so does each of the segments between two checkpoints.
-    // New pages for them were three quarters of a list's cost.
-    Machine.keepHeap(blockBytes: 2 << 20, freeBytes: 8 << 20)
-    Machine.speedUpChecksums()
     let loop = try system("event loop") { () throws(Errno) in try EventLoop() }
     let shell = Shell()
     let signals = try system("signals") { () throws(Errno) in
       // Before any thread starts, or that thread takes them.
-      try SignalSource([.terminate, .interrupt], loop: loop) { shell.server?.leave($0) }
+      try SignalSource([.terminate, .interrupt], loop: loop) { shell.leave($0) }
     }
     defer { signals.close() }
     // What waits before and after the member's life does so here, where no client is heard.
@@ -68,12 +79,27 @@ public enum StoreProcess {
       () throws(Errno) in
       try AppliedMarkFile(dataDirectory: configuration.dataDirectory, logger: logger)
     }
+    try Affiliation.repairFiles(configuration, disk: disk, logger)
     var affiliation =
       if let admitted { admitted } else { try self.affiliation(configuration, disk: disk) }
-    let member = try recover(configuration, &affiliation, disk: disk, mark: mark.past, logger)
+    let member: StoreMember
+    do throws(StartError) {
+      member = try recover(configuration, &affiliation, disk: disk, mark: mark.past, logger)
+    } catch {
+      guard case .member(let damage, _) = error, damage.damagedPart != nil else { throw error }
+      clients.close()
+      defer { withExtendedLifetime(directory) { disk.close() } }
+      let repair = StartupRepair(
+        configuration, try setup(configuration, affiliation), affiliation, transport: peers,
+        disk: disk)
+      shell.repair = repair
+      return try repair.run(after: damage)
+    }
+    let scrubber = Scrubber(configuration, workers: workers)
     let server = StoreServer(
       configuration, affiliation, member: member,
-      parts: StoreServer.Parts(disk: disk, mark: mark, log: log, logger: logger), loop: loop)
+      parts: StoreServer.Parts(
+        disk: disk, mark: mark, scrubber: scrubber, log: log, logger: logger), loop: loop)
     shell.server = server
     let ending = server.run(clients: clients, peers: peers)
     shell.server = nil
@@ -87,11 +113,21 @@ public enum StoreProcess {
   /// Stands between the parts that are made before the server and the server.
   private final class Shell: PeerTransportDelegate {
     var server: StoreServer?
+    weak var repair: StartupRepair?
 
-    func peerConnected(_ peer: NodeID) { server?.peerConnected(peer) }
+    func leave(_ signal: Signal) {
+      server?.leave(signal)
+      repair?.cancel()
+    }
+
+    func peerConnected(_ peer: NodeID) {
+      server?.peerConnected(peer)
+      repair?.handle(.connected(peer))
+    }
     func peerDisconnected(_ peer: NodeID) { server?.peerDisconnected(peer) }
     func peerReceived(_ frame: Bytes, from peer: NodeID) {
       server?.peerReceived(frame, from: peer)
+      repair?.handle(.received(frame, from: peer))
     }
   }
 
@@ -235,6 +271,11 @@ public enum StoreProcess {
     let rebuild = Rebuild(configuration: configuration, logger: logger)
     if let successor = try rebuild.run(settings, loop: loop) { return successor }
     guard !Files.exists(folder + "/member") else { return nil }
+    if Files.exists(folder + "/" + CheckpointSummary.file.text),
+      !Files.exists(folder + "/member.new")
+    {
+      throw .member(.identityLost(remains: CheckpointSummary.file), directory: folder)
+    }
     guard !configuration.forcesNewCluster else { throw .nothingToRescue(folder) }
     return try Admission(configuration: configuration).decide(settings, loop: loop)
   }
@@ -273,6 +314,12 @@ public enum StoreProcess {
         map: { mapping(of: $0, in: folder) })
     } catch {
       throw .member(error, directory: folder)
+    }
+    if let position = member.tornLogPosition {
+      logger.warn("discarded an incomplete write at the end of the log", ["position": position])
+    }
+    for gate in configuration.integrity.ignoredFeatureGates {
+      logger.warn("feature gate \(gate) has no effect on this store")
     }
     if let key = setup.encryption.current {
       logger.info("the data directory is encrypted", ["key": Hex.digits(key.name)])
@@ -324,6 +371,8 @@ public enum StoreProcess {
     setup.limits.learnersMax = configuration.learnersMax
     setup.limits.quotaBytes = configuration.quotaBytes ?? .max
     setup.limits.autoCompaction = configuration.autoCompaction
+    setup.limits.hashCheckPeriod = configuration.integrity.checkPeriod
+    setup.limits.requiresInitialHashCheck = configuration.integrity.requiresInitialCheck
     setup.limits.transactionOperationsMax = configuration.transactionOperationsMax
     setup.limits.requestBytesMax = configuration.requestBytesMax
     setup.limits.watchProgressPeriod = configuration.watchProgressInterval

@@ -1,0 +1,111 @@
+import Base
+import Member
+
+/// Damages the files of one running member, and does what its process does to detect and repair it.
+final class Corruption {
+  private unowned let world: World
+  let victim: Host
+
+  init(of world: World) {
+    self.world = world
+    victim = world.hosts[world.random.below(world.hosts.count)]
+    world.queue.plan(.corrupt, after: .seconds(3))
+  }
+
+  /// Scrubs or damages at random, so that reads and restarts often find the damage first.
+  func act() {
+    world.queue.plan(.corrupt, after: .milliseconds(100 + world.random.below(900)))
+    guard let files = victim.member?.storedFiles else { return }
+    if world.isCalm || world.random.chance(Ratio(1, in: 3)) {
+      world.give(
+        victim, files.filter { !isIntact($0) }.map { MemberEvent.verificationFailed($0.path) })
+    } else if world.random.chance(Ratio(1, in: 2)) {
+      let candidates = files.filter { $0.path.folder != nil }
+      damage(candidates[world.random.below(candidates.count)])
+    }
+  }
+
+  private func damage(_ file: StoredFile) {
+    world.counters.corruptions += 1
+    let isLog = file.path.folder == "wal"
+    // Damage to a batch before the kernel has written `log-end` back, followed by a power loss,
+    // cannot be distinguished from an interrupted write.
+    if isLog { victim.disk.alter("log-end") { _ in } }
+    let kind = world.random.below(8)
+    guard kind > 0 else { return victim.disk.delete(file.path) }
+    victim.disk.alter(file.path) { bytes in
+      // A changed version or key name in the first bytes is refused, and needs an operator.
+      let (start, end) = (16, isLog ? min(bytes.count, Int(file.sizeMin)) : bytes.count)
+      guard start < end else { return }
+      let offset = start + world.random.below(end - start)
+      if kind == 1 {
+        bytes.removeSubrange(offset...)
+      } else {
+        bytes[offset] ^= 1 << UInt8(world.random.below(8))
+      }
+    }
+  }
+
+  private func isIntact(_ file: StoredFile) -> Bool {
+    let disk = victim.disk
+    do {
+      return try file.isIntact(size: disk.size(file.path)) {
+        try disk.read(file.path, offset: $0, count: $1)
+      }
+    } catch {
+      return false
+    }
+  }
+
+  /// Rewrites the files of the stopped member. Sometimes the process crashes meanwhile.
+  func rewriteFiles() {
+    let disk = victim.disk
+    while !disk.queue.isEmpty { _ = disk.runNext() }
+    if !world.isCalm, world.random.chance(Ratio(1, in: 4)) {
+      disk.operationsBeforeCrash = world.random.below(20)
+    }
+    do throws(MemberError) {
+      try victim.member?.rewriteFiles(on: disk)
+    } catch {
+      if !error.isSimulated { world.violations.append("cannot rewrite files: \(error)") }
+    }
+  }
+
+  /// Starts the repair of damage that recovery has found.
+  func repair(_ part: MemberError.DamagedPart) {
+    victim.disk.operationsBeforeCrash = nil
+    guard part == .checkpoint else {
+      victim.isVacant = true
+      return world.administrator = Administrator(of: world, rebuilding: victim)
+    }
+    let peers = world.hosts.filter { $0 !== victim }
+    victim.repair = CheckpointRepair(
+      victim.configuration, peers: peers.map(\.id), disk: victim.disk)
+    world.queue.plan(.tick(host: victim.number, life: victim.life), after: world.plan.heartbeat)
+    for peer in peers { world.planConnect(victim.number, peer.number) }
+  }
+
+  func stepRepair(_ events: [MemberEvent]) {
+    do throws(MemberError) {
+      for event in events {
+        guard let effects = try victim.repair?.step(event) else { return }
+        for effect in effects { world.carryOut(effect, at: victim) }
+      }
+      guard victim.repair?.isFinished == true else { return }
+      world.counters.repairs += 1
+    } catch {
+      if error.damagedPart == .log {
+        repair(.log)
+      } else if !error.isSimulated {
+        world.violations.append("cannot repair the checkpoint: \(error)")
+      }
+    }
+    world.crash(victim.number)
+  }
+
+  /// Waits for the last repair after the faults have ended.
+  func finish() {
+    world.runUntil(world.queue.now + .seconds(20)) { victim.member?.figures.isReady == true }
+    world.runUntil(world.queue.now + .seconds(4)) { false }
+  }
+}

@@ -1,0 +1,179 @@
+public import Base
+import KVStore
+import Raft
+import WAL
+
+/// Repairs a damaged checkpoint with files from a peer, while the member does not run.
+///
+///     fetch a peer's manifest --> fetch the missing segments --> write the manifest
+///          ^-- next peer <-- unusable, or timed out --'
+///
+/// A checkpoint holds only committed state. The log and the vote are not changed, so the member
+/// keeps its ID, and the repair needs neither a leader nor a quorum. Disk access blocks.
+public struct CheckpointRepair {
+  public private(set) var isFinished = false
+  /// The peer that files are fetched from.
+  public var source: NodeID { peers[attempts % peers.count] }
+
+  private let configuration: MemberConfiguration
+  private let disk: any Disk
+  private let loader: StateLoader
+  private let peers: [NodeID]
+  /// The local checkpoint, or nil if its manifest is damaged.
+  private var local: Files?
+  /// Segments whose files on this disk have been verified.
+  private var intact: Set<SegmentID> = []
+  private var transfer = Transfer()
+  private var attempts = 0
+  /// Peers whose checkpoints were too old, and which are asked to write new ones.
+  private var outdated: Set<NodeID> = []
+  private var effects: [MemberEffect] = []
+
+  private struct Files {
+    let manifest: CheckpointManifest
+    let segments: [SegmentID]
+  }
+
+  private struct Transfer {
+    /// The manifest to install; nil while the source's manifest is being fetched.
+    var target: CheckpointManifest?
+    var sourceIndex = LogIndex.zero
+    /// The last one is being fetched.
+    var missing: [SegmentID] = []
+    var buffer = ByteBuffer()
+    var chunksDue = 0
+    var idleTicks = 0
+
+    var file: Bytes { missing.last.map { Bytes($0.fileName) } ?? Bytes() }
+  }
+
+  /// Verifies the local files. `peers` must not be empty.
+  public init(_ configuration: MemberConfiguration, peers: [NodeID], disk: any Disk) {
+    precondition(!peers.isEmpty, "a repair needs a peer")
+    var loader = StateLoader(configuration, disk)
+    (self.configuration, self.peers, self.disk, self.loader) = (configuration, peers, disk, loader)
+    do {
+      let manifest = try loader.loadManifest()
+      local = Files(
+        manifest: manifest, segments: try KeySpaceRestoration.segments(of: manifest.state))
+    } catch {
+      local = nil
+    }
+    _ = missing(of: local?.segments ?? [])
+  }
+
+  /// Handles a tick, a new connection or a frame, and returns `.send` effects.
+  public mutating func step(_ event: MemberEvent) throws(MemberError) -> [MemberEffect] {
+    effects = []
+    guard !isFinished else { return [] }
+    if case .tick = event {
+      transfer.idleTicks += 1
+      if transfer.idleTicks >= configuration.electionTicks * (transfer.target == nil ? 1 : 3) {
+        (attempts, transfer) = (attempts + 1, Transfer())
+        fetch()
+      }
+    } else if case .connected(let peer) = event {
+      send(.damaged, to: peer)
+      if peer == source { fetch() }
+    } else if case .received(let bytes, let peer) = event {
+      try receive(bytes, from: peer)
+    }
+    return effects
+  }
+
+  private mutating func send(_ frame: PeerFrame, to peer: NodeID) {
+    effects.append(.send([frame.encoded()], to: peer))
+  }
+
+  private mutating func fetch() {
+    transfer.chunksDue = configuration.limits.snapshotChunksInFlight
+    let index = outdated.remove(source) == nil ? transfer.sourceIndex : LogIndex(.max)
+    send(
+      .fetch(snapshot: index, file: transfer.file, offset: UInt64(transfer.buffer.count)),
+      to: source)
+  }
+
+  private mutating func receive(_ bytes: Bytes, from peer: NodeID) throws(MemberError) {
+    let frame: PeerFrame
+    do throws(PeerFrameError) {
+      frame = try PeerFrame(decoding: bytes)
+    } catch {
+      return
+    }
+    if case .fetch(_, let file, let offset) = frame { return serve(file, from: offset, to: peer) }
+    guard peer == source else { return }
+    if case .gone = frame {
+      transfer = Transfer()
+      return fetch()
+    }
+    guard case .chunk(_, let file, let offset, let total, let chunk) = frame,
+      file == transfer.file, offset == transfer.buffer.count,
+      total <= SnapshotTransfer.manifestBytesMax
+    else { return }
+    transfer.buffer.write(chunk)
+    (transfer.idleTicks, transfer.chunksDue) = (0, transfer.chunksDue - 1)
+    if transfer.buffer.count >= total {
+      try received(file: transfer.buffer.take())
+    } else if transfer.chunksDue <= 0 {
+      fetch()
+    }
+  }
+
+  /// Serves intact files, so that members with damage in different files repair each other.
+  private mutating func serve(_ file: Bytes, from offset: UInt64, to peer: NodeID) {
+    guard let local else { return }
+    let id = local.segments.first { Bytes($0.fileName) == file }
+    guard let content = file.isEmpty ? local.manifest.encoded() : id.flatMap(loader.readSegment)
+    else { return }
+    let index = local.manifest.snapshot.last.index
+    for frame in configuration.limits.chunks(of: content, named: file, from: offset, in: index) {
+      send(frame, to: peer)
+    }
+  }
+
+  /// An unusable file is dropped, and the timeout then selects the next peer.
+  private mutating func received(file bytes: Bytes) throws(MemberError) {
+    try loader.perform([.makeFolder(MemberDirectory.checkpoints)])
+    if let id = transfer.missing.last {
+      guard id.matches(bytes) else { return }
+      try loader.replaceSegment(id, with: bytes)
+      intact.insert(transfer.missing.removeLast())
+    } else if let (manifest, segments) = StoreMember.decodeManifest(bytes) {
+      guard let target = try target(for: Files(manifest: manifest, segments: segments)) else {
+        outdated.insert(source)
+        return
+      }
+      transfer = Transfer(
+        target: target.manifest, sourceIndex: manifest.snapshot.last.index,
+        missing: missing(of: target.segments))
+    }
+    guard var manifest = transfer.target else { return }
+    guard transfer.missing.isEmpty else { return fetch() }
+    manifest.floor = local?.manifest.floor ?? .zero
+    try loader.perform([.syncFolder(nil)] + configuration.writing(manifest))
+    isFinished = true
+  }
+
+  /// Chooses the local checkpoint if the source has all its missing segments. Otherwise it chooses
+  /// the source's checkpoint, unless that would lose entries.
+  private func target(for remote: Files) throws(MemberError) -> Files? {
+    if let local, intact.union(remote.segments).isSuperset(of: local.segments) { return local }
+    let last = remote.manifest.snapshot.last
+    guard last.index > .zero else { return nil }
+    let log = WALInspection(configuration.wal, on: disk, checkpoint: last, floor: .zero)
+    switch log.error {
+    case nil: break
+    case .corrupt(_, _, .gap)?, .corrupt(_, _, .missingSegment)?: return nil
+    case let error?: throw .log(error)
+    }
+    guard let own = local?.manifest.snapshot.last, own.index > last.index else { return remote }
+    return log.entries.contains { $0.id == own } ? remote : nil
+  }
+
+  private mutating func missing(of segments: [SegmentID]) -> [SegmentID] {
+    for id in segments where !intact.contains(id) && loader.readSegment(id) != nil {
+      intact.insert(id)
+    }
+    return segments.filter { !intact.contains($0) }
+  }
+}

@@ -1,0 +1,100 @@
+public import Base
+import EtcdAPI
+import KVStore
+import Raft
+import WAL
+
+/// Handling of damaged files at a running member.
+///
+///     a read fails its checksum --> discard the step's effects --> stop --------> restart
+///     the scrub finds a bad file --> stop --> rewrite the files from memory ----> restart
+///
+/// The restart verifies every file, and reports what is still damaged as a `MemberError`.
+extension StoreMember {
+  /// Whether the key space may hold wrong data. The member has stopped then.
+  public var hasReadDamagedData: Bool { keySpace.damagedSegment != nil }
+
+  /// The files of the log, and the manifest.
+  public var activeFiles: [StoredFile] {
+    log.extents.map { StoredFile(path: $0.file, content: .log($0)) } + [
+      StoredFile(path: CheckpointManifest.file, content: .manifest(configuration.encryption)),
+      StoredFile(path: LogEnd.file, content: .logEnd),
+    ]
+  }
+
+  /// All files that the scrub has to verify.
+  public var storedFiles: [StoredFile] {
+    activeFiles
+      + checkpoint.stored.segments.map {
+        StoredFile(
+          path: CheckpointManifest.file($0), content: .segment($0, configuration.encryption))
+      }
+  }
+
+  /// Stops the member, unless the file has been released since it was listed.
+  mutating func fileFailedVerification(_ path: FilePath) {
+    // A snapshot transfer may overwrite segment files. The next pass checks them again.
+    if snapshots.receiving != nil, path.folder == MemberDirectory.checkpoints { return }
+    if storedFiles.contains(where: { $0.path == path }) { stop(.damaged(path)) }
+  }
+
+  /// Discards the effects of a step that has read damaged data, as a crash before the step would.
+  mutating func discardEffectsIfDamaged(from first: Int) {
+    guard let segment = keySpace.damagedSegment else { return }
+    effects.removeSubrange(first...)
+    isStopped = true
+    effects.append(.stop(.damaged(CheckpointManifest.file(segment))))
+  }
+
+  /// Writes the log and a checkpoint from memory, after a stop for `StopReason.damaged`. Blocks.
+  ///
+  /// No earlier disk submission may still be running. A mapped segment has no copy in memory, so
+  /// it stays damaged.
+  public mutating func rewriteFiles(on disk: any Disk) throws(MemberError) {
+    precondition(isStopped, "files are rewritten only after a stop")
+    if keySpace.isApplying, keySpace.damagedSegment == nil {
+      var outcomes = AppliedOutcomes()
+      keySpace.continueApplying(
+        answering: NodeID(0), header: header, deletedKeysMax: .max, into: &outcomes)
+    }
+    let loader = StateLoader(configuration, disk)
+    let base = checkpoint.stored.snapshot.last
+    let entries = configuration.sealed(raft.entries(from: base.index.next, through: raft.lastIndex))
+    let directories: [DiskOperation] = [
+      .makeFolder(configuration.wal.folder), .makeFolder(MemberDirectory.checkpoints),
+      .syncFolder(nil),
+    ]
+    try loader.perform(directories + log.replacement(behind: base, entries))
+    // State that was computed from damaged data must not be saved.
+    guard keySpace.damagedSegment == nil else { return }
+    let content = keySpace.checkpoint()
+    for id in content.segments where loader.readSegment(id) == nil {
+      if let bytes = keySpace.segment(id) { try loader.replaceSegment(id, with: bytes) }
+    }
+    let manifest = CheckpointManifest(
+      snapshot: raft.snapshotMetadata(at: applied.index), floor: log.durable,
+      state: content.manifest)
+    try loader.perform(configuration.writing(manifest))
+  }
+
+  // MARK: - Alarms
+
+  /// Raises CORRUPT for a peer until it takes part in Raft again or is removed.
+  ///
+  /// The alarm is not replicated, because a replicated one makes every member reject writes.
+  mutating func raiseAlarm(forDamaged peer: NodeID) {
+    guard membership.known[peer] != nil, !damagedPeers.contains(peer) else { return }
+    damagedPeers.append(peer)
+    effects.append(.report(.peerDamaged(peer)))
+  }
+
+  mutating func clearAlarm(forDamaged peer: NodeID) {
+    if !damagedPeers.isEmpty { damagedPeers.removeAll { $0 == peer } }
+  }
+
+  var peerAlarms: [AlarmMember] {
+    damagedPeers.filter { membership.known[$0] != nil }.map {
+      AlarmMember(memberID: $0.value, alarm: .corrupt)
+    }
+  }
+}

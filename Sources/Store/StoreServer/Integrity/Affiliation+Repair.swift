@@ -1,0 +1,53 @@
+import Base
+import EtcdAPI
+import EventLoop
+import KVStore
+import Linux
+import Member
+
+extension Affiliation {
+  /// The files that hold the member's identity, by name.
+  var files: [String: Bytes] { ["member": identity.encoded, "peers": encoded] }
+
+  /// Rewrites the file `member` or `peers` if it is damaged. Each holds the IDs of the other.
+  static func repairFiles(_ configuration: StoreConfiguration, disk: any Disk, _ logger: Logger)
+    throws(StartError)
+  {
+    let directory = configuration.dataDirectory
+    let stored = Result { () throws(MemberError) in try MemberIdentity.read(from: disk) }
+    let kept = Result { () throws(StartError) in try read(in: directory) }
+    switch (stored, kept) {
+    case (.failure(.corrupt), .success(let affiliation?)):
+      try affiliation.rewrite("member", in: directory, logger)
+    case (.success, .success(nil)) where !Files.exists(directory + "/log-end"):
+      // The first release wrote neither `peers` nor `log-end`.
+      break
+    case (.success(let identity?), .failure(.peersDamaged)),
+      (.success(let identity?), .success(nil)):
+      var affiliation = Affiliation(founding: configuration)
+      if affiliation.identity != identity {
+        // The replicated roster replaces this one once it is loaded or received from a peer.
+        var members = affiliation.roster.members
+        for index in members.indices where members[index].id == affiliation.identity.member.value {
+          members[index].id = identity.member.value
+        }
+        affiliation = Affiliation(identity: identity, roster: Roster(members: members))
+      }
+      try affiliation.rewrite("peers", in: directory, logger)
+    case (.success, _), (.failure, _): break
+    }
+  }
+
+  /// Writes one of `files` again, unless it has the right content.
+  func rewrite(_ name: String, in directory: String, _ logger: Logger) throws(StartError) {
+    let path = "\(directory)/\(name)"
+    let found = Result { () throws(Errno) in try Files.read(path) }
+    guard let content = files[name], found != .success(content) else { return }
+    logger.error("a file is damaged or missing; rewriting it", ["file": path])
+    do throws(Errno) {
+      try Files.replace(path, with: content)
+    } catch {
+      throw .dataDirectory(directory, error)
+    }
+  }
+}

@@ -1,0 +1,51 @@
+import Base
+import Member
+
+/// The flags for corruption checks and for recovery from damage.
+struct IntegrityOptions: Hashable, Sendable {
+  /// The time between hash comparisons. Zero selects the default; the check cannot be disabled.
+  let checkPeriod: Duration
+  let requiresInitialCheck: Bool
+  /// `--discard-log-from`. It has no effect on damage at any other position.
+  let discardedLogPosition: String
+  /// The names in `--feature-gates` that have no effect.
+  let ignoredFeatureGates: [String]
+
+  private static let periodFlags = [
+    "corrupt-check-time", "experimental-corrupt-check-time", "compact-hash-check-time",
+    "experimental-compact-hash-check-time",
+  ]
+
+  static func declare(_ flags: inout FlagSet) {
+    for name in periodFlags {
+      flags.declare(
+        name, .duration, default: "0s", help: "time between hash comparisons with peers; 0 is 5m")
+    }
+    flags.declare(
+      "experimental-initial-corrupt-check", .boolean,
+      help: "compare hashes with peers before serving clients")
+    flags.declare(
+      "experimental-compact-hash-check-enabled", .boolean, help: "hashes are always compared")
+    flags.declare("feature-gates", .text, help: "etcd's InitialCorruptCheck and CompactHashCheck")
+    flags.declare(
+      "discard-log-from", .text, help: "discard a damaged log from this position; loses writes")
+  }
+
+  init(_ values: FlagValues) {
+    checkPeriod =
+      Self.periodFlags.map { values.duration($0) }.filter { $0 > .zero }.min()
+      ?? MemberLimits().hashCheckPeriod
+    discardedLogPosition = values.text("discard-log-from")
+    var isInitial = values.boolean("experimental-initial-corrupt-check")
+    var ignored: [String] = []
+    for gate in values.text("feature-gates").filter({ $0 != " " }).split(byte: ",") {
+      let parts = String(gate).split(byte: "=").map { String($0) }
+      if parts.first == "InitialCorruptCheck" {
+        isInitial = !["false", "f", "0"].contains(parts[parts.count - 1].lowercased())
+      } else if let name = parts.first, name != "CompactHashCheck" {
+        ignored.append(name)
+      }
+    }
+    (requiresInitialCheck, ignoredFeatureGates) = (isInitial, ignored)
+  }
+}

@@ -1,0 +1,101 @@
+import Base
+import EventLoop
+import Linux
+import Member
+
+/// Verifies the files of a running member on a worker thread.
+///
+/// Every second it checks that the data directory and the log exist, and continues the current
+/// pass, which verifies the checksums of all files. Files are opened by name, because the member's
+/// own descriptors and mappings still work after a file has been deleted or replaced.
+final class Scrubber {
+  enum Finding: Sendable {
+    case damaged(FilePath)
+    /// The file `member` or `peers` does not have the expected content.
+    case identityDamaged(String)
+    case directoryRemoved
+  }
+
+  private let directory: String
+  private let workers: WorkerPool
+  private let passInterval: Duration
+  /// The files that the current pass has not verified yet.
+  private var remaining: ArraySlice<StoredFile> = []
+  private var nextPass: Instant
+  private var isBusy = false
+
+  static let period = Duration.seconds(1)
+  private static let bytesPerPeriod: UInt64 = 8 << 20
+  private static let passIntervalMax = Duration.seconds(30)
+
+  init(_ configuration: StoreConfiguration, workers: WorkerPool) {
+    directory = configuration.dataDirectory
+    self.workers = workers
+    passInterval = min(configuration.integrity.checkPeriod, Self.passIntervalMax)
+    // Recovery has just verified every file.
+    nextPass = Machine.now() + passInterval
+  }
+
+  /// Does the work of one `period`, and calls `report` on the loop for each finding.
+  func advance(
+    _ member: borrowing StoreMember, _ affiliation: Affiliation, on loop: EventLoop,
+    report: @escaping (Finding) -> Void
+  ) {
+    guard !isBusy else { return }
+    if remaining.isEmpty, loop.now >= nextPass {
+      (remaining, nextPass) = (member.storedFiles[...], loop.now + passInterval)
+    }
+    var checks = member.activeFiles.map { (file: $0, readsContent: false) }
+    var bytes: UInt64 = 0
+    while bytes < Self.bytesPerPeriod, let file = remaining.popFirst() {
+      checks.append((file, true))
+      bytes += file.sizeMin
+    }
+    let identityFiles = affiliation.files
+    isBusy = true
+    let work: @Sendable () -> [Finding] = { [directory, checks] in
+      Scrubber.verify(checks, and: identityFiles, in: directory)
+    }
+    loop.offload(to: workers) {
+      work()
+    } completion: { [self] findings in
+      isBusy = false
+      for finding in findings { report(finding) }
+    }
+  }
+
+  private static func verify(
+    _ checks: [(file: StoredFile, readsContent: Bool)], and identityFiles: [String: Bytes],
+    in directory: String
+  ) -> [Finding] {
+    let damaged = checks.filter { !isIntact($0.file, in: directory, readsContent: $0.readsContent) }
+    let changed = identityFiles.filter { name, content in
+      !passes { try Files.read("\(directory)/\(name)") == content }
+    }
+    guard passes({ try Files.status(directory).kind == .folder }) else {
+      return [.directoryRemoved]
+    }
+    return changed.map { Finding.identityDamaged($0.key) }
+      + damaged.map { Finding.damaged($0.file.path) }
+  }
+
+  private static func isIntact(_ file: StoredFile, in directory: String, readsContent: Bool) -> Bool
+  {
+    passes {
+      let descriptor = try Files.open("\(directory)/\(file.path.text)", [.read])
+      let size = try descriptor.status().size
+      guard readsContent else { return size >= file.sizeMin }
+      return try file.isIntact(size: size) { try descriptor.read($1, at: $0) }
+    }
+  }
+
+  /// Errors such as a lack of file descriptors say nothing about the file, so they do not fail it.
+  private static func passes(_ check: () throws -> Bool) -> Bool {
+    do {
+      return try check()
+    } catch {
+      let damage: [Errno?] = [.notFound, .notFolder, .inputOutput, .badMessage]
+      return !damage.contains(error as? Errno)
+    }
+  }
+}

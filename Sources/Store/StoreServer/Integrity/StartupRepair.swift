@@ -1,0 +1,142 @@
+import Base
+import EtcdAPI
+import EventLoop
+import KVStore
+import Linux
+import Member
+import WAL
+
+/// Repairs a data directory in which recovery has found damage. No client is served meanwhile.
+///
+///     damaged checkpoint --> copy files from a peer --> restart under the same ID
+///     damaged log --> the other members replace this one --> `Rebuild`
+///     no other member --> refuse to start, or discard the log if the operator asks for it
+final class StartupRepair {
+  private let configuration: StoreConfiguration
+  private let setup: MemberConfiguration
+  private var affiliation: Affiliation
+  private let transport: PeerTransport
+  private let disk: any Disk
+  private var repair: CheckpointRepair?
+  private var failure: MemberError?
+  private var isCancelled = false
+  private var isRemoved = false
+
+  private static let reminderPeriod = Duration.seconds(10)
+
+  init(
+    _ configuration: StoreConfiguration, _ setup: MemberConfiguration, _ affiliation: Affiliation,
+    transport: PeerTransport, disk: any Disk
+  ) {
+    (self.configuration, self.setup, self.affiliation) = (configuration, setup, affiliation)
+    (self.transport, self.disk) = (transport, disk)
+  }
+
+  private var directory: String { configuration.dataDirectory }
+  private var logger: Logger { transport.logger }
+  private var peers: [NodeID] {
+    affiliation.roster.members.map { NodeID($0.id) }.filter { $0 != setup.id }
+  }
+
+  /// Runs the loop until the repair has finished or is cancelled.
+  func run(after damage: MemberError) throws(StartError) -> StoreServer.Ending {
+    defer { transport.close() }
+    let isRescue = configuration.forcesNewCluster && !Files.exists(directory + "/rescued")
+    if peers.isEmpty || isRescue {
+      guard damage.logPosition == configuration.integrity.discardedLogPosition else {
+        throw .damagedAlone(damage, directory: directory)
+      }
+      try discardLog()
+      return .restart
+    }
+    logger.error(
+      "alarm CORRUPT: \(StartError.text(of: damage, directory)) Repairing from the other members.")
+    if damage.damagedPart == .checkpoint {
+      copyCheckpoint()
+      if isRemoved { throw .damagedAndRemoved(directory) }
+      guard let failure else { return isCancelled ? .exit(code: 0) : .restart }
+      guard failure.damagedPart == .log else { throw .member(failure, directory: directory) }
+    }
+    transport.close()
+    // The directory is marked only after the replacement, so restoring the file by hand works too.
+    _ = try Admission(configuration: configuration, predecessor: affiliation).decide(
+      transport.channelSettings, loop: transport.loop)
+    try save(named: Rebuild.marker)
+    return isCancelled ? .exit(code: 0) : .rebuild
+  }
+
+  func cancel() { isCancelled = true }
+
+  func handle(_ event: MemberEvent) {
+    guard failure == nil else { return }
+    do throws(MemberError) {
+      guard let effects = try repair?.step(event) else { return }
+      for case .send(let frame, let peer) in effects { transport.send(frame, to: peer) }
+    } catch {
+      failure = error
+    }
+  }
+
+  private func copyCheckpoint() {
+    transport.assume(affiliation.identity)
+    transport.onDismissal = { [weak self] in self?.isRemoved = true }
+    transport.onRoster = { [weak self] roster in
+      guard let self, roster.version > affiliation.roster.version else { return }
+      affiliation.roster = roster
+      transport.loop.submitLocally { [self] in beginCopy() }
+    }
+    beginCopy()
+    transport.dialAll()
+    let loop = transport.loop
+    let ticks = loop.scheduleRepeating(every: setup.heartbeat) { [self] in handle(.tick) }
+    defer { ticks.cancel() }
+    while !loop.run(
+      atMost: Self.reminderPeriod,
+      until: { isCancelled || isRemoved || failure != nil || repair?.isFinished == true })
+    {
+      logger.warn(
+        "the repair has not finished: it needs a running member with intact data. "
+          + "If there is none, restore a backup ('keelson help backups').")
+    }
+    if let repair, repair.isFinished { logger.info("checkpoint repaired", ["peer": repair.source]) }
+  }
+
+  private func beginCopy() {
+    guard affiliation.roster[setup.id] != nil, !peers.isEmpty else { return isRemoved = true }
+    transport.listRoster = { [roster = affiliation.roster] in roster }
+    transport.talk(to: affiliation.roster.members)
+    repair = CheckpointRepair(setup, peers: peers, disk: disk)
+  }
+
+  private func discardLog() throws(StartError) {
+    let archive = FilePath("before-discard-\(Machine.wallTime().milliseconds)")
+    do throws(MemberError) {
+      let kept = try StoreMember.discardDamagedLog(
+        setup, movingTo: archive, disk: disk, salt: Machine.randomWord())
+      affiliation.roster = kept.roster
+      logger.warn(
+        "discarded the damaged log; later writes are lost",
+        ["last-revision-kept": kept.revision, "moved-to": "\(directory)/\(archive.text)"])
+    } catch {
+      throw .member(error, directory: directory)
+    }
+    try save(named: "peers")
+  }
+
+  private func save(named name: String) throws(StartError) {
+    do throws(Errno) {
+      try affiliation.write(in: directory, named: name)
+    } catch {
+      throw .dataDirectory(directory, error)
+    }
+  }
+}
+
+extension MemberError {
+  /// The value of `--discard-log-from` for this error, or nil if the log is not damaged.
+  var logPosition: String? {
+    if case .log(.corrupt(let file, let offset, _)) = self { return "\(file.text):\(offset)" }
+    if case .log(.missing(let folder)) = self { return folder.text }
+    return nil
+  }
+}
