@@ -1,6 +1,7 @@
 import Base
 import EtcdAPI
 import KVStore
+import Protobuf
 import Testing
 
 /// What a file on a disk would hold, in memory; not always what was asked for.
@@ -17,6 +18,10 @@ private final class MappedCopy: MappedFile {
   deinit { bytes.deallocate() }
 
   func releasePages() { releases += 1 }
+
+  func flip(bit: Int) {
+    UnsafeMutableRawBufferPointer(mutating: bytes)[bit / 8] ^= 1 << UInt8(bit % 8)
+  }
 }
 
 @Suite struct `Mapped segments` {
@@ -91,5 +96,106 @@ private final class MappedCopy: MappedFile {
     #expect(file.releases == 1)
     store.space.releaseMappedPages()
     #expect(file.releases == 2)
+  }
+}
+
+@Suite struct `A bit flip in a mapped segment` {
+  enum Operation: CaseIterable {
+    case get, list, keysOnly, sortByValue, previousValue, keepValue, compare, delete, revoke, watch
+    case hash, backup, compact, sendToPeer
+  }
+
+  private static let every = RangeRequest(key: Bytes([0]), rangeEnd: Bytes([0]))
+
+  private func makeStore() throws -> (store: Store, file: MappedCopy) {
+    let store = Store(segmentBytes: 1024)
+    _ = try store.grant(5, ttl: 100)
+    for key in ["a", "b", "c", "b", "c", "d", "e", "f"] {
+      try store.put(Bytes(key), Bytes(String(repeating: key, count: 120)), lease: 5)
+    }
+    let id = store.space.segments[0]
+    let content = store.space.segment(id)
+    let file = MappedCopy(try #require(content))
+    let isMapped = store.space.map(id, to: file)
+    #expect(isMapped)
+    return (store, file)
+  }
+
+  private func run(_ operation: Operation, on store: Store) throws -> AnyHashable {
+    var (range, put) = (Self.every, PutRequest(key: "a"))
+    switch operation {
+    case .get: return try store.range("a")
+    case .list: break
+    case .keysOnly: range.keysOnly = true
+    case .sortByValue: (range.sortTarget, range.keysOnly) = (.value, true)
+    case .previousValue:
+      put.prevKv = true
+      return try store.apply(.put, put.encoded)
+    case .keepValue:
+      put.ignoreValue = true
+      _ = try store.apply(.put, put.encoded)
+    case .compare:
+      var (compare, request) = (Compare(), TxnRequest())
+      (compare.key, compare.target) = ("a", .value)
+      compare.targetUnion = .value(Bytes(String(repeating: "a", count: 120)))
+      request.compare = [compare]
+      return try store.transaction(request)
+    case .delete:
+      return try store.apply(
+        .deleteRange, DeleteRangeRequest(key: "a", rangeEnd: "z", prevKv: true).encoded)
+    case .revoke: _ = try store.revoke(5)
+    case .watch:
+      _ = store.pump()
+      store.watch(WatchCreateRequest(key: "a", rangeEnd: "z", startRevision: 2, prevKv: true))
+      return store.pump()
+    case .hash: return try store.space.hash(at: 0).hash
+    case .backup:
+      var (backup, parts) = (try store.space.beginBackup(identity: nil), [Bytes]())
+      while !backup.isFinished, store.space.damagedSegment == nil {
+        parts.append(backup.next(bytesMax: 1 << 20))
+      }
+      return parts
+    case .compact:
+      _ = try store.compact(store.space.revision)
+      store.space.compactSlice(bytesMax: 1 << 20)
+    case .sendToPeer: return store.space.segment(store.space.segments[0]) ?? Bytes()
+    }
+    return try store.range(range)
+  }
+
+  @Test(arguments: Operation.allCases)
+  func `is detected or does not change the result`(operation: Operation) throws {
+    let (intact, original) = try makeStore()
+    let expected = try run(operation, on: intact)
+    var detected = 0
+    for bit in stride(from: 0, to: original.bytes.count * 8, by: 7) {
+      let (store, file) = try makeStore()
+      file.flip(bit: bit)
+      let result = try run(operation, on: store)
+      if store.space.damagedSegment != nil {
+        detected += 1
+      } else {
+        try #require(result == expected, "bit \(bit)")
+      }
+    }
+    #expect(detected > 0)
+  }
+
+  @Test(arguments: [false, true])
+  func `is detected while a long response is being sent`(keysOnly: Bool) throws {
+    // The header and the key of the first record.
+    for bit in 8 * 8..<59 * 8 {
+      let (store, file) = try makeStore()
+      var (request, before, after) = (Self.every, ByteBuffer(), ByteBuffer())
+      request.keysOnly = keysOnly
+      var reading = try store.space.beginRange(request, identity: nil, header: Store.header)
+      store.space.continueRange(&reading, keysMax: 100)
+      var (first, second) = (reading.answer, reading.answer)
+      first.write(into: &before)
+      file.flip(bit: bit)
+      second.write(into: &after)
+      let isDetected = store.space.damagedSegment != nil
+      try #require(isDetected || before.bytes == after.bytes, "bit \(bit)")
+    }
   }
 }

@@ -26,6 +26,9 @@ import WAL
     .gone(snapshot: LogIndex(16)),
     .introduction,
     .introduced(isKnown: false),
+    .damaged,
+    .hashRequest(HashPoint(index: LogIndex(2), revision: 2, compactRevision: 0)),
+    .hashResponse(HashPoint(index: LogIndex(17), revision: 18, compactRevision: 19), 20),
   ]
 
   @Test func `are read back as they were written`() throws {

@@ -33,6 +33,15 @@ import Testing
     #expect(rolledBack != nil)
   }
 
+  @Test func `detect and repair damage to the files of a running member`() {
+    let seed = stride(from: UInt64(1), to: 200, by: 3).first { seed in
+      let report = Simulation.run(seed: seed)
+      #expect(report.violations == [])
+      return report.counters.damagedReads > 0 && report.counters.repairs > 0
+    }
+    #expect(seed != nil)
+  }
+
   @Test(arguments: [UInt64(3), 7, 30])
   func `replay exactly`(seed: UInt64) {
     #expect(Simulation.run(seed: seed) == Simulation.run(seed: seed))
