@@ -35,13 +35,13 @@ def read(path):
 
 
 def reporter(name="main", question="", **more):
-    """Returns a container that logs its own report, and then that of its postStart hook."""
+    """Returns a container that logs its own report, and then that of its startup probe."""
     file = f"/dev/shm/{name}"
     hook = f"({REPORT}) > {file}.new; mv {file}.new {file}"
     script = (f"{REPORT} until [ -f {file} ]; do sleep 0.1; done; "
               f"echo ---; cat {file}; echo the-end; exec sleep 3600")
     return lab.container(name, script, env=[{"name": "QUESTION", "value": question}],
-                         lifecycle={"postStart": {"exec": {"command": ["sh", "-c", hook]}}}, **more)
+                         startupProbe={"exec": {"command": ["sh", "-c", hook]}, "timeoutSeconds": 60}, **more)
 
 
 def archive(files):
@@ -61,7 +61,7 @@ def archive(files):
 
 class Reporting(lab.Case):
     def report(self, pod, container="main"):
-        """Returns a container's report, and fails unless its hook was confined just as it is."""
+        """Returns a container's report, and fails unless its probe was confined just as it is."""
         own, hooks = self.wait_log(pod, "the-end", container=container).split("---\n")
         self.assertEqual(fields(hooks.removesuffix("the-end\n")), fields(own))
         return fields(own)

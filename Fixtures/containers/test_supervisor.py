@@ -109,8 +109,8 @@ class Running(lab.Case):
         sessions = [self.session("plain", "sh", "-c", f"exit {code}") for code in range(30)]
         self.assertEqual([session.receive() for session in sessions], list(range(30)))
 
-    def test_a_command_ends_when_its_client_leaves(self):
-        for name, size in (("plain", None), ("plain", (80, 24)), ("host", None), ("host", (80, 24))):
+    def test_a_command_on_a_terminal_ends_when_its_client_leaves(self):
+        for name, size in (("plain", (80, 24)), ("host", (80, 24))):
             with self.session(name, "sh", "-c", "echo $$; exec sleep 3600", size=size) as session:
                 session.receive(until=b"\n")
             command = session.output.decode().strip()

@@ -124,7 +124,7 @@ struct CommandConversation: Conversation {
     // After an attach kubectl reads the exit code from the pod; here it would mean a failed attach.
     case .exited(let code): finish(.exited(code: request.command.isEmpty ? 0 : code), &moves)
     case .failed(let reason): finish(failure(reason), &moves)
-    case .open, .input, .inputEnd, .resize: break
+    case .open, .input, .inputEnd, .resize, .kill: break
     }
   }
 

@@ -266,6 +266,11 @@ public class Channel {
 
   // MARK: - Reading
 
+  /// Delivers the input that the kernel has received even if the peer resets the connection.
+  public func deliverInputAfterReset() {
+    connection?.deliversRest = true
+  }
+
   /// Delivers no more until `resumeReading`; about one read may still come.
   public func pauseReading() {
     connection?.pauseReading()
@@ -384,6 +389,21 @@ public class Channel {
       sendCiphertext()
       connection?.close()
     case .closing, .closed: break
+    }
+  }
+
+  /// Closes once the peer's host has accepted all output, or at the timeout. Unlike `close`, it
+  /// waits for a peer that stops reading for more than a minute.
+  func closeWhenDelivered(timeout: Duration) {
+    guard isOpen, timeout > .zero, unsentCount + (progress?.waitingCount ?? 0) > 0 else {
+      return close()
+    }
+    let interval = Duration.milliseconds(250)
+    resumeReading()
+    cancelTimer()
+    timer = loop.schedule(after: interval) { [self] in
+      timer = nil
+      closeWhenDelivered(timeout: timeout - interval)
     }
   }
 

@@ -8,6 +8,9 @@ public final class ChannelRelay: ChannelDelegate {
   private var channels: [Channel] = []
   private let onEnd: () -> Void
 
+  /// A command may read its input long after its client has disconnected.
+  private static let deliveryTimeout = Duration.seconds(3600)
+
   /// `onEnd` runs when both channels are gone.
   public init(onEnd: @escaping () -> Void) {
     self.onEnd = onEnd
@@ -19,12 +22,14 @@ public final class ChannelRelay: ChannelDelegate {
     // Kubernetes' Python client reads one message and then polls its socket: a second message in
     // the same TLS record would lie unread. So records leave as they came.
     channel.deliversRecords = true
+    channel.deliverInputAfterReset()
   }
 
   public func received(_ bytes: Bytes, on channel: Channel) { other(than: channel)?.send(bytes) }
 
   public func peerClosed(_ channel: Channel) {
-    for end in channels { end.close() }
+    channel.close()
+    other(than: channel)?.closeWhenDelivered(timeout: Self.deliveryTimeout)
   }
 
   public func congestionChanged(_ channel: Channel) {
@@ -34,7 +39,8 @@ public final class ChannelRelay: ChannelDelegate {
 
   public func closed(_ channel: Channel, because reason: ChannelCloseReason) {
     channels.removeAll { $0 === channel }
-    if let other = channels.first { other.close() } else { onEnd() }
+    guard let other = channels.first else { return onEnd() }
+    other.closeWhenDelivered(timeout: Self.deliveryTimeout)
   }
 
   private func other(than channel: Channel) -> Channel? { channels.first { $0 !== channel } }

@@ -25,7 +25,7 @@ public struct StreamRequest: Hashable, Sendable {
 
 /// A message on a pod's `streams` socket, which takes one connection for each session:
 ///
-///     client:      open (input | resize | inputEnd)*
+///     client:      open (input | resize | inputEnd)* kill?
 ///     supervisor:  (output | errors)* (exited | failed)
 ///
 /// The client closes the connection, so that no output is cut off however slowly it reads. A frame
@@ -41,13 +41,16 @@ public enum SupervisorFrame: Hashable, Sendable {
   /// The command ended, or the container that the client was attached to.
   case exited(code: Int32)
   case failed(String)
+  /// Kills the command, which otherwise outlives its client. An older supervisor ends the session
+  /// at this unknown frame, with the same result.
+  case kill
 
   /// A reader refuses longer payloads.
   public static let payloadBytesMax = 4 << 20
 
   fileprivate enum Kind: UInt8 {
     case open = 1
-    case input, inputEnd, resize, output, errors, exited, failed
+    case input, inputEnd, resize, output, errors, exited, failed, kill
   }
 
   public var encoded: Bytes {
@@ -70,6 +73,7 @@ public enum SupervisorFrame: Hashable, Sendable {
       return (.open, payload.take())
     case .input(let bytes): return (.input, bytes)
     case .inputEnd: return (.inputEnd, Bytes())
+    case .kill: return (.kill, Bytes())
     case .resize(let columns, let rows):
       payload.write(bigEndian: columns)
       payload.write(bigEndian: rows)
@@ -95,6 +99,7 @@ public enum SupervisorFrame: Hashable, Sendable {
       self = .open(request)
     case .input: self = .input(payload)
     case .inputEnd: self = .inputEnd
+    case .kill: self = .kill
     case .resize:
       self = .resize(
         columns: try reader.readInteger(bigEndian: UInt16.self),

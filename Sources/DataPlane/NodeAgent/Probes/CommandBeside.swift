@@ -44,7 +44,7 @@ final class CommandBeside {
 
   /// To be called once its process has been reaped.
   func ended(_ exit: ProcessExit) {
-    output?.drain()
+    output?.detach()
     output = nil
     if let timer { loop.cancel(timer) }
     finish(result.exited(code: exit.shellCode))

@@ -3,9 +3,10 @@ import EventLoop
 import Linux
 import Node
 
-/// The command of a probe or a hook, run within a container. The probe runner is asked first. Where
-/// it declines or is lost, the pod's supervisor is, until the time is up: a supervisor that is just
-/// being replaced is no fault of the container's.
+/// The command of a probe or a hook, run within a container.
+///
+/// A probe goes to the probe runner first. A hook, and a probe that the runner cannot start, goes
+/// to the pod's supervisor. That is retried until the timeout, since it may be restarting.
 final class CommandWithin: TCPConnectionDelegate {
   private let arguments: [String]
   private let call: ContainerCall
@@ -33,8 +34,11 @@ final class CommandWithin: TCPConnectionDelegate {
     self.completion = completion
     timer = loop.schedule(after: call.timeout) { [self] in
       timer = nil
+      connection?.send(SupervisorFrame.kill.encoded)
       finish(result.timedOut(after: call.timeout))
     }
+    // The runner exits with the agent, which must not kill a hook or its background processes.
+    if call.purpose == .postStart || call.purpose == .preStop { return turnToSupervisor() }
     ask(for: ProbeTarget(call).text, runner.connect)
   }
 
@@ -72,7 +76,6 @@ final class CommandWithin: TCPConnectionDelegate {
     return .errored(text)
   }
 
-  /// Hanging up kills a command that still runs.
   private func finish(_ outcome: CallOutcome) {
     guard let completion else { return }
     self.completion = nil
@@ -90,7 +93,7 @@ final class CommandWithin: TCPConnectionDelegate {
         case .output(let bytes), .errors(let bytes): result.append(bytes)
         case .exited(let code): finish(outcome(exitCode: code))
         case .failed(let message): isWithRunner ? connection.abort() : finish(.errored(message))
-        case .open, .input, .inputEnd, .resize: break
+        case .open, .input, .inputEnd, .resize, .kill: break
         }
       }
     } catch {

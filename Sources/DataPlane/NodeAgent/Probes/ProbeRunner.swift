@@ -3,7 +3,7 @@ public import EventLoop
 public import Linux
 import Node
 
-/// Runs the commands of probes and hooks by joining containers directly, which costs a fraction of
+/// Runs the commands of probes by joining containers directly, which costs a fraction of
 /// `runc exec`. It speaks the frames of a supervisor's socket, and answers `failed` where a command
 /// has to go through the runtime instead.
 ///
@@ -162,7 +162,7 @@ private final class ProbeSession: TCPConnectionDelegate {
 
   func ended(_ exit: ProcessExit) {
     process = nil
-    output?.drain()
+    output?.detach()
     connection?.write(SupervisorFrame.exited(code: exit.shellCode).encoded)
   }
 

@@ -93,6 +93,7 @@ final class SessionConnection {
 extension SessionConnection: ChannelDelegate {
   func opened(_ channel: Channel) {
     client = channel
+    channel.deliverInputAfterReset()
     idleCheck = entrance.loop.scheduleRepeating(every: Bounds.idleCheck) { [weak self] in
       self?.closeIfIdle()
     }

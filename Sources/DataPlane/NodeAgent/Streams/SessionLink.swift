@@ -15,6 +15,7 @@ final class SessionLink {
   private weak var session: SessionConnection?
   private var connection: TCPConnection?
   private var isConnected = false
+  private var isToSupervisor = false
   private var untried: [SocketAddress] = []
   private var failures: [String] = []
   /// Output waits here until it is known which address takes it.
@@ -24,6 +25,8 @@ final class SessionLink {
   /// The pod has this long to finish once the client has ended its side. kubectl says the same for
   /// a client that is gone, and then drops what comes, for ever. containerd allows one second.
   private static let halfOpenMax = Duration.seconds(10)
+  /// The time that a command has to read the input of a client that has disconnected.
+  private static let deliveryTimeout = Duration.seconds(3600)
 
   var isPaused = false {
     didSet { followPause() }
@@ -41,6 +44,7 @@ final class SessionLink {
   func perform(_ command: LinkCommand) {
     switch command {
     case .connect(.supervisor):
+      isToSupervisor = true
       do {
         connected(try entrance.connectToSupervisor(for: self))
       } catch {
@@ -56,11 +60,20 @@ final class SessionLink {
         self?.session?.take(.link(id, .closed))
       }
       if isConnected { connection?.endOutput() }
-    case .disconnect:
-      session = nil
-      // A gentle close would go on reading, for nobody, from a server that never stops sending.
-      if connection?.unsentCount == 0 { connection?.abort() } else { connection?.close() }
+    case .disconnect: disconnect()
     }
+  }
+
+  private func disconnect() {
+    session = nil
+    guard let connection else { return }
+    // A graceful close would keep reading from a server that never stops sending.
+    if connection.unsentCount == 0 { return connection.abort() }
+    guard isToSupervisor else { return connection.close() }
+    // The supervisor closes the connection after it has read all input.
+    isPaused = false
+    connection.endOutput()
+    entrance.loop.schedule(after: Self.deliveryTimeout) { [weak connection] in connection?.abort() }
   }
 
   private func tryNextAddress() {
@@ -103,7 +116,10 @@ extension SessionLink: TCPConnectionDelegate {
     session?.take(.link(id, .received(bytes)))
   }
 
-  func peerClosed(_ connection: TCPConnection) { session?.take(.link(id, .ended)) }
+  func peerClosed(_ connection: TCPConnection) {
+    if session == nil, isToSupervisor { connection.abort() }
+    session?.take(.link(id, .ended))
+  }
 
   func congestionChanged(_ connection: TCPConnection) { session?.paceClient() }
 

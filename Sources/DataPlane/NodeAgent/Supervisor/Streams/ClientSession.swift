@@ -52,6 +52,7 @@ final class ClientSession: TCPConnectionDelegate {
     resumeInput()
     for frame in early { take(frame) }
     early = []
+    if connection == nil { leave() }
   }
 
   func resumeInput() {
@@ -104,6 +105,7 @@ final class ClientSession: TCPConnectionDelegate {
       input.write(bytes)
       if input.isFull { connection?.pauseReading() }
     case (.flowing, .inputEnd): inputTarget?.inputEnded(of: self)
+    case (.flowing, .kill): (target as? ExecProcess)?.kill()
     case (.flowing, .resize(let columns, let rows)):
       port.context.tolerating("resize a terminal") {
         try target?.input?.resize(columns: columns, rows: rows)
@@ -130,7 +132,8 @@ final class ClientSession: TCPConnectionDelegate {
 
   func closed(_ connection: TCPConnection, because reason: TCPCloseReason) {
     self.connection = nil
-    leave()
+    // A command that is still starting must get the frames that have arrived.
+    if stage != .waiting { leave() }
     port.sessionClosed()
   }
 }

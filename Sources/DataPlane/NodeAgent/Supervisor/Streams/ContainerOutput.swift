@@ -6,7 +6,9 @@ import Linux
 final class ContainerOutput: EventSource {
   private let loop: EventLoop
   private let reader: FileDescriptor
-  private let handler: (Bytes, _ isEnd: Bool) -> Void
+  /// Nil once the output is being discarded.
+  private var handler: ((Bytes, _ isEnd: Bool) -> Void)?
+  private var discardedBytes = 0
   private var state = State.paused
 
   private enum State { case reading, paused, closed }
@@ -14,6 +16,8 @@ final class ContainerOutput: EventSource {
   private static let readBytes = 16 << 10
   /// No pipe holds more, so anything beyond comes from a writer that outlives the process.
   private static let drainBytesMax = 1 << 20
+  /// Discarding is rate-limited, because its CPU time is not charged to the pod.
+  private static let discardBurst = (bytes: 256 << 10, pause: Duration.milliseconds(20))
 
   init(
     _ reader: consuming FileDescriptor, loop: EventLoop,
@@ -40,32 +44,55 @@ final class ContainerOutput: EventSource {
   }
 
   func ready(_ readiness: Epoll.Readiness) {
-    _ = readOnce()
+    let count = readOnce()
+    guard handler == nil else { return }
+    discardedBytes += count
+    guard discardedBytes >= Self.discardBurst.bytes else { return }
+    discardedBytes = 0
+    pause()
+    loop.schedule(after: Self.discardBurst.pause) { [self] in discard() }
   }
 
-  /// Takes what the stream holds now, and ends it.
+  /// Delivers the buffered output and closes the stream.
   func drain() {
+    readBuffered()
+    close()
+  }
+
+  /// Delivers the buffered output and discards the rest.
+  func detach() {
+    readBuffered()
+    discard()
+  }
+
+  /// Reads and drops output until the last writer has closed, so that none gets SIGPIPE. The loop
+  /// keeps this object alive until then.
+  func discard() {
+    handler = nil
+    do { try resume() } catch { close() }
+  }
+
+  private func readBuffered() {
     var drained = 0
     while state != .closed, drained < Self.drainBytesMax {
       let count = readOnce()
       if count == 0 { break }
       drained += count
     }
-    close()
   }
 
   func close() {
     guard state != .closed else { return }
     pause()
     state = .closed
-    handler(Bytes(), true)
+    handler?(Bytes(), true)
   }
 
   /// Bytes that were read; 0 where none wait or the stream has ended.
   private func readOnce() -> Int {
     do throws(Errno) {
       let bytes = try reader.read(Self.readBytes)
-      if bytes.isEmpty { close() } else { handler(bytes, false) }
+      if bytes.isEmpty { close() } else { handler?(bytes, false) }
       return bytes.count
     } catch {
       // A terminal tells its end by an error.

@@ -3,7 +3,7 @@ import Linux
 import Node
 
 /// A command that one client runs in a container. Its output is read only as fast as the client
-/// takes it, and it ends when the client leaves.
+/// takes it, and it keeps running when the client disconnects.
 final class ExecProcess: StreamTarget {
   private(set) var input: ContainerInput?
   let takesInput = true
@@ -55,7 +55,7 @@ final class ExecProcess: StreamTarget {
     context.children.watch(pid) { [self] exit in
       self.pid = nil
       // Processes that it left in the background may hold its streams for ever.
-      for output in outputs { output.drain() }
+      for output in outputs { output.detach() }
       session?.finish(.exited(code: exit.shellCode))
     }
     if let session { session.targetIsReady() } else { hangUp() }
@@ -87,10 +87,15 @@ final class ExecProcess: StreamTarget {
   }
 
   /// Closing a terminal sends SIGHUP, which lets a shell end its jobs and spares those of `nohup`.
+  /// Without a terminal the command gets the remaining input, and its output is discarded.
   private func hangUp() {
-    if input?.isTerminal != true { kill() }
-    input?.close()
-    for output in outputs { output.close() }
+    if input?.isTerminal == true {
+      input?.close()
+      for output in outputs { output.close() }
+    } else {
+      input?.end()
+      for output in outputs { output.discard() }
+    }
     outputs = []
   }
 }
