@@ -27,6 +27,8 @@ struct ContainerHealth: Hashable, Sendable {
   private var liveness: ProbeState?
   /// An earlier life of the agent has started it, and knew more of it.
   private var isAdopted = false
+  /// The container or its pod is terminating, so only the readiness probe runs.
+  var isTerminating = false
 
   static let steadyAfter = Duration.milliseconds(150)
   /// A program that only computes is taken for steady after this time.
@@ -175,9 +177,11 @@ struct ContainerHealth: Hashable, Sendable {
     case .unseen, .held, .gone: return questions
     case .begun, .steady: break
     }
-    if isFailing { return questions }
     if postStart == .wanted { questions.append((.postStart, startedAt)) }
     guard isPostStartDone else { return questions }
+    if isFailing || isTerminating {
+      return isStarted ? questions + [(.readiness, readiness?.due)] : questions
+    }
     if let startup, startup.verdict != true { return questions + [(.startup, startup.due)] }
     return questions + [(.readiness, readiness?.due), (.liveness, liveness?.due)]
   }

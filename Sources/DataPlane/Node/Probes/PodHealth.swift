@@ -18,6 +18,7 @@ struct PodHealth: Sendable {
     let pod: Pod
     let orders: PodOrders?
     let address: String
+    var isTerminating = false
   }
 
   /// Follows the record. Answers the names of the containers that newly run.
@@ -75,7 +76,8 @@ struct PodHealth: Sendable {
   /// The calls that are due by now.
   mutating func questions(to subject: Subject, now: Instant) -> [ContainerCall] {
     containers.keys.sorted().flatMap { name in
-      (containers[name]?.ask(now: now) ?? []).compactMap { call(name, $0, subject) }
+      containers[name]?.isTerminating = subject.isTerminating || subject.orders?[name]?.stop != nil
+      return (containers[name]?.ask(now: now) ?? []).compactMap { call(name, $0, subject) }
     }
   }
 
@@ -112,6 +114,11 @@ struct PodHealth: Sendable {
   mutating func answered(_ call: ContainerCall, _ outcome: CallOutcome, now: Instant) -> Remark? {
     let name = call.spec.name
     guard containers[name]?.process == call.process else { return nil }
+    if containers[name]?.isTerminating == true, [.liveness, .startup].contains(call.purpose) {
+      // An error has no effect on the probe's result.
+      containers[name]?.answered(call.purpose, .errored("terminating"), now: now)
+      return nil
+    }
     if call.purpose == .preStop {
       preStops[name]?.isDone = true
     } else {
