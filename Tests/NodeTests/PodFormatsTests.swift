@@ -10,9 +10,9 @@ import Testing
     ("$$(NAME)", "$(NAME)"), ("$$$(NAME)", "$value"), ("$NAME", "$NAME"), ("$(NAME", "$(NAME"),
     ("100$", "100$"), ("$()", "$()"), ("é$(NAME)\u{301}", "évalue\u{301}"),
   ])
-  func `a variable in a command`(text: String, expanded: String) {
+  func `a variable in a command`(text: String, expanded: String) throws {
     let variables = [EnvironmentVariable("NAME", "value")]
-    #expect(expandVariables(in: text, with: variables) == expanded)
+    #expect(try VariableExpansion(variables).expand(text, field: "command") == expanded)
   }
 
   /// Expected by `date -u -d @SECONDS +%FT%TZ`.

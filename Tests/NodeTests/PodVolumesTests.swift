@@ -135,8 +135,9 @@ import Testing
     let pod = try json(text(token))
     func mount(_ value: String) throws -> VolumeMount? {
       let container = PodReader(pod["spec"]?["containers"]?[0], path: "c")
+      var environment = VariableExpansion([EnvironmentVariable("A", value)])
       return try PodVolumes(pod, name: name)
-        .mounts(of: container, environment: [EnvironmentVariable("A", value)]).first
+        .mounts(of: container, environment: &environment).first
     }
     #expect(try mount("./b..c/")?.subPath == "a/b..c")
     #expect(try mount("b")?.access == .readOnly)

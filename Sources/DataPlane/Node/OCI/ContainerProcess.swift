@@ -27,8 +27,9 @@ public struct ContainerProcess: Hashable, Sendable {
 
   /// The paths in the container that a command's name may stand for, in order.
   public func candidates(for program: String) -> [String] {
-    if program.contains(byte: "/") { return [program] }
-    let path = environment.last { $0.hasPrefix("PATH=") }?.dropFirst("PATH=".count) ?? ""
+    // A name above NAME_MAX is in no directory, and would be copied for each entry of PATH.
+    if program.contains(byte: "/") || program.utf8.count > 255 { return [program] }
+    let path = environment.last { $0.hasPrefix(bytes: "PATH=") }?.removingPrefix("PATH=") ?? ""
     return path.split(byte: ":").map { "\($0)/\(program)" }
   }
 

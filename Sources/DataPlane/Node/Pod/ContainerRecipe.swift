@@ -43,13 +43,18 @@ struct ContainerRecipe: Sendable {
   ) throws(PodError) -> ContainerSpec {
     try ContainerFields.check(container: reader)
     let fields = setup.fields(for: reading)
-    let own = try fields.environment(of: reader, over: ServiceVariables.of(fields.pod))
+    var own = try fields.environment(of: reader, over: ServiceVariables.of(fields.pod))
+    _ = try reader.probeCommands(containerCount: fields.containerCount)
+    let fromImage = [image.user, image.workingFolder, image.stopSignal]
+    for text in [fromImage, image.environment, image.entrypoint, image.command, image.volumes].joined() {
+      try own.count(bytes: text.utf8.count, field: reader.path + ".image")
+    }
     var image = image
     // `runAsUser` takes no names. It still overrules this, and `runAsNonRoot` still judges it.
     image.user = fields.pod["metadata"]?["annotations"]?[Self.userKey]?.string ?? image.user
     var oci = try container(image: image, pod: PodReader(fields.pod["spec"], path: "spec"))
     try oci.security.confine(reader, by: fields.pod["metadata"]?["annotations"])
-    oci.mounts = try setup.volumes.mounts(of: reader, environment: own)
+    oci.mounts = try setup.volumes.mounts(of: reader, environment: &own)
     do throws(HostFailure) {
       // A refusal at the start would look like a crash.
       _ = try reading.securityModules.label(for: oci.security)
@@ -67,8 +72,8 @@ struct ContainerRecipe: Sendable {
     let folders = [try reader.text("workingDir") ?? "", image.workingFolder]
     let folder = folders.first { !$0.isEmpty } ?? "/"
     var spec = ContainerSpec(
-      name: name, arguments: try arguments(image: image, variables: own),
-      environment: (defaults + own).withoutRepeats,
+      name: name, arguments: try arguments(image: image, variables: &own),
+      environment: (defaults + own.variables).withoutRepeats,
       workingFolder: folder.hasPrefix(bytes: "/") ? folder : "/" + folder)
     spec.oci = oci
     return spec
@@ -76,10 +81,10 @@ struct ContainerRecipe: Sendable {
 
   /// `command` replaces the image's entrypoint and its arguments; `args` replaces the latter alone.
   private func arguments(
-    image: LocalImage, variables: [EnvironmentVariable]
+    image: LocalImage, variables: inout VariableExpansion
   ) throws(PodError) -> [String] {
-    let command = try reader.texts("command").map { expandVariables(in: $0, with: variables) }
-    let given = try reader.texts("args").map { expandVariables(in: $0, with: variables) }
+    let command = try variables.expand(all: reader.texts("command"), field: reader.path + ".command")
+    let given = try variables.expand(all: reader.texts("args"), field: reader.path + ".args")
     // A Dockerfile clears an inherited entrypoint by `ENTRYPOINT [""]`.
     let entrypoint = image.entrypoint == [""] ? [] : image.entrypoint
     let arguments =

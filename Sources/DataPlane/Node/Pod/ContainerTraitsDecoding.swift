@@ -4,13 +4,20 @@ import Objects
 
 extension ContainerTraits {
   /// Reads what a core/v1 Container says beside its command. Nobody asks hollow containers.
-  init(_ reader: PodReader, for reading: PodReading) throws(PodError) {
+  init(_ reader: PodReader, for reading: PodReading, containerCount: Int = 1) throws(PodError) {
     image = try reader.text("image") ?? ""
     if reading.isHollow { return }
-    startup = try reader.probe("startupProbe")
-    readiness = try reader.probe("readinessProbe")
+    var commands: [String: [String]] = [:]
     do throws(PodError) {
-      liveness = try reader.probe("livenessProbe")
+      commands = try reader.probeCommands(containerCount: containerCount)
+    } catch {
+      // `ContainerRecipe` reports the error for this container alone.
+      guard reading.runtime == .containers else { throw error }
+    }
+    startup = try reader.probe("startupProbe", commands)
+    readiness = try reader.probe("readinessProbe", commands)
+    do throws(PodError) {
+      liveness = try reader.probe("livenessProbe", commands)
     } catch  where reading.runtime == .containers {
       livenessError = error.message(of: .containers)
     }
@@ -22,13 +29,13 @@ extension ContainerTraits {
 
 extension PodReader {
   /// Zero, or nothing, is the default, as the API server has it.
-  fileprivate func probe(_ name: String) throws(PodError) -> Probe? {
+  fileprivate func probe(_ name: String, _ commands: [String: [String]]) throws(PodError) -> Probe? {
     guard let member = member(name) else { return nil }
     let reader = PodReader(member, path: "\(path).\(name)")
     guard let action = try action(name, of: self) else {
       throw .notHonoured(fields: [reader.path])
     }
-    var probe = Probe(try expanding(action))
+    var probe = Probe(commands[name].map(ContainerAction.exec) ?? action)
     func set(_ field: WritableKeyPath<Probe, Int>, _ name: String) throws(PodError) {
       if let count = try reader.count(name), count > 0 { probe[keyPath: field] = count }
     }
@@ -41,16 +48,25 @@ extension PodReader {
     return probe
   }
 
-  /// A probe's command may name the container's variables, of which it sees only what stands under
-  /// `value` (the kubelet's ExpandContainerCommandOnlyStatic). A hook's command is left as it is.
-  private func expanding(_ action: ContainerAction) throws(PodError) -> ContainerAction {
-    guard case .exec(let command) = action else { return action }
+  /// The expanded commands of the container's exec probes, by field name. Only literal values are
+  /// substituted, as in the kubelet's ExpandContainerCommandOnlyStatic.
+  func probeCommands(containerCount: Int) throws(PodError) -> [String: [String]] {
+    let names = ["startupProbe", "readinessProbe", "livenessProbe"].filter {
+      reader($0).member("exec") != nil
+    }
+    if names.isEmpty { return [:] }
     var variables: [EnvironmentVariable] = []
     for variable in try readers("env") {
       variables.append(
         EnvironmentVariable(try variable.required("name"), try variable.text("value") ?? ""))
     }
-    return .exec(command.map { expandVariables(in: $0, with: variables) })
+    var expansion = VariableExpansion(variables, containerCount: containerCount)
+    var commands: [String: [String]] = [:]
+    for name in names {
+      let exec = reader(name).reader("exec")
+      commands[name] = try expansion.expand(all: exec.texts("command"), field: exec.path + ".command")
+    }
+    return commands
   }
 
   /// The handler below a member; nil where there is no such member. `container` names its ports.

@@ -9,6 +9,10 @@ struct FieldSource {
   let uid: String
   let reading: PodReading
 
+  var containerCount: Int {
+    PodSetup.containerLists.reduce(0) { $0 + (pod["spec"]?[$1]?.array?.count ?? 0) }
+  }
+
   /// Whether a variable's value comes from elsewhere.
   private func hasReferences(_ container: PodReader) -> Bool {
     container.value["envFrom"]?.array?.isEmpty == false
@@ -18,24 +22,29 @@ struct FieldSource {
   /// The container's variables behind `base`, which they may refer to and replace. A process of the
   /// host keeps those of its first start, although their sources may change.
   func environment(of container: PodReader, over base: [EnvironmentVariable] = []) throws(PodError)
-    -> [EnvironmentVariable]
+    -> VariableExpansion
   {
     if hasReferences(container), let name = container.value["name"]?.string,
       let known = reading.started[name]
     {
-      return known
+      return VariableExpansion(known)
     }
-    var environment = try base + bulk(of: container)
+    var environment = VariableExpansion(containerCount: containerCount)
+    for variable in base {
+      try environment.define(variable.name, variable.value, field: "spec.enableServiceLinks")
+    }
+    try addBulk(of: container, to: &environment)
     for element in try container.readers("env") {
       let name = try element.required("name")
       guard let reference = element.member("valueFrom") else {
         let text = try element.text("value") ?? ""
-        environment.append(EnvironmentVariable(name, expandVariables(in: text, with: environment)))
+        let value = try environment.expand(text, field: element.path)
+        try environment.define(name, value, field: element.path)
         continue
       }
       let source = PodReader(reference, path: element.path + ".valueFrom")
       if let value = try value(of: source, for: container) {
-        environment.append(EnvironmentVariable(name, value))
+        try environment.define(name, value, field: element.path)
       }
     }
     return environment
@@ -103,24 +112,24 @@ struct FieldSource {
   }
 
   /// `envFrom`: every entry becomes a variable; later objects replace what earlier ones set.
-  private func bulk(of container: PodReader) throws(PodError) -> [EnvironmentVariable] {
-    var variables: [EnvironmentVariable] = []
+  private func addBulk(of container: PodReader, to environment: inout VariableExpansion) throws(PodError) {
     for source in try container.readers("envFrom") {
       let prefix = try source.text("prefix") ?? ""
       for (name, kind) in [("configMapRef", Kind.configMap), ("secretRef", .secret)] {
         guard let reference = source.member(name) else { continue }
         let reader = PodReader(reference, path: "\(source.path).\(name)")
         guard let values = try values(reader, of: kind) else { continue }
-        for entry in values.keys.sorted() {
-          guard let value = values[entry].flatMap(Self.text), Self.isName(prefix + entry) else {
-            continue
+        for (entry, bytes) in values.sorted(by: { $0.key < $1.key }) {
+          let name = prefix + entry
+          if let value = Self.text(bytes), Self.isName(name) {
+            try environment.define(name, value, field: source.path)
+          } else {
+            try environment.count(bytes: name.utf8.count + bytes.count, field: source.path)
           }
-          variables.removeAll { $0.name == prefix + entry }
-          variables.append(EnvironmentVariable(prefix + entry, value))
         }
       }
     }
-    return variables
+    environment.removeRepeats()
   }
 
   /// A process's variables end at a zero.

@@ -48,6 +48,9 @@ public struct PodReading: Hashable, Sendable {
 }
 
 extension Pod {
+  /// The limit for each list. Planning a pod takes time quadratic in its number of containers.
+  private static let containersMax = 256
+
   /// Reads a desired pod: core/v1 Pod as JSON. `uid` is the last part of its key.
   public init(
     decoding bytes: Bytes, uid: String, for reading: PodReading = PodReading()
@@ -70,11 +73,11 @@ extension Pod {
     guard uid == key else { throw .uidMismatch(key: key, object: uid) }
     var containers = ContainerList(source: FieldSource(pod: value, uid: uid, reading: reading))
     let initial = try containers.take(
-      try spec.readers("initContainers").filter { reader in
+      try spec.readers("initContainers", atMost: Self.containersMax).filter { reader in
         let name = reader.value["name"]?.string ?? ""
         return !reading.wasSkipped(initContainer: name, of: spec.value)
       }, areInitial: true)
-    let main = try containers.take(try spec.readers("containers"), areInitial: false)
+    let main = try containers.take(try spec.readers("containers", atMost: Self.containersMax), areInitial: false)
     guard !main.isEmpty else { throw .missing(field: "spec.containers") }
     guard let policy = RestartPolicy(rawValue: try spec.text("restartPolicy") ?? "Always") else {
       throw .invalid(field: "spec.restartPolicy", expected: "Always, OnFailure or Never")
@@ -167,7 +170,7 @@ private struct ContainerList {
       plain.image = reader.value["image"]?.string ?? ""
       let isStarted = source.reading.started[spec.name] != nil
       var own = try source.reading.skippable(isStarted: isStarted, otherwise: plain) {
-        () throws(PodError) in try ContainerTraits(reader, for: source.reading)
+        () throws(PodError) in try ContainerTraits(reader, for: source.reading, containerCount: source.containerCount)
       }
       let policy = try reader.text("restartPolicy")
       own.isSidecar = areInitial && policy == "Always"
@@ -215,7 +218,7 @@ extension ContainerSpec {
   fileprivate init(_ reader: PodReader, source: FieldSource) throws(PodError) {
     let name = try Self(namedBy: reader).name
     let isHollow = source.reading.isHollow
-    let environment = try source.environment(of: reader)
+    var environment = try source.environment(of: reader)
     var arguments = try reader.texts("command") + reader.texts("args")
     if isHollow, arguments.first?.isEmpty ?? true { arguments = [name] }
     guard let first = arguments.first, !first.isEmpty else {
@@ -227,9 +230,9 @@ extension ContainerSpec {
     }
     let limits = PodReader(
       reader.value["resources"]?["limits"], path: reader.path + ".resources.limits")
+    arguments = try environment.expand(all: arguments, field: reader.path + ".command")
     self.init(
-      name: name, arguments: arguments.map { expandVariables(in: $0, with: environment) },
-      environment: environment, workingFolder: workingFolder,
+      name: name, arguments: arguments, environment: environment.variables, workingFolder: workingFolder,
       limits: ResourceLimits(
         cpuMillicores: try limits.quantity("cpu")?.milliValue,
         memoryBytes: try limits.quantity("memory")?.value))

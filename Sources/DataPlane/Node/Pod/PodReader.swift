@@ -65,10 +65,13 @@ struct PodReader {
     return quantity
   }
 
-  func readers(_ name: String) throws(PodError) -> [PodReader] {
+  func readers(_ name: String, atMost limit: Int = .max) throws(PodError) -> [PodReader] {
     guard let member = member(name) else { return [] }
     guard let elements = member.array else {
       throw .invalid(field: "\(path).\(name)", expected: "a list")
+    }
+    guard elements.count <= limit else {
+      throw .invalid(field: "\(path).\(name)", expected: "at most \(limit) items")
     }
     return elements.enumerated().map { index, element in
       PodReader(element, path: "\(path).\(name)[\(index)]")

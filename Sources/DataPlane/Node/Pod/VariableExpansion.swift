@@ -1,27 +1,102 @@
-/// Replaces `$(NAME)` by the variable's value, as Kubernetes does in commands, arguments and values
-/// of variables (core/v1 Container.command): an unknown reference stays as it is, `$$` is one `$`,
-/// so that `$$(NAME)` stays unexpanded.
-func expandVariables(in text: String, with variables: [EnvironmentVariable]) -> String {
-  // The last variable of a name wins, as in a process's environment.
-  expandVariables(in: text) { name in variables.last { $0.name == name }?.value }
-}
+/// The variables of one container, and the expansion of `$(NAME)` within a size limit.
+///
+/// References and `envFrom` multiply their input, so every string counts against the limit.
+struct VariableExpansion {
+  /// All definitions in order. The last one of a name takes effect.
+  private(set) var variables: [EnvironmentVariable] = []
+  private var values: [String: String] = [:]
+  private let bytesMax: Int
+  private var usedBytes = 0
 
-/// Expands `$(NAME)` by a function that gives the value of a name, or nil for an unknown one.
-func expandVariables(in text: String, by value: (Substring) -> String?) -> String {
-  var output = ""
-  // By bytes: among characters a bracket and the combining mark behind it would be one.
-  var rest = text[...].utf8
-  while let dollar = rest.firstIndex(of: UInt8(ascii: "$")) {
-    output += Substring(rest[..<dollar])
-    rest = rest[dollar...].dropFirst()
-    if rest.first == UInt8(ascii: "("), let end = rest.firstIndex(of: UInt8(ascii: ")")) {
-      let name = Substring(rest[..<end].dropFirst())
-      output += value(name) ?? "$(\(name))"
-      rest = rest[end...].dropFirst()
-    } else {
-      output += "$"
-      if rest.first == UInt8(ascii: "$") { rest = rest.dropFirst() }
-    }
+  /// The longest argument or `NAME=value` that execve(2) accepts.
+  static let stringBytesMax = (128 << 10) - 1
+  /// ARG_MAX with the default stack size.
+  private static let containerBytesMax = 2 << 20
+  private static let podBytesMax = 16 << 20
+  /// The kernel also counts a pointer and a terminating zero for each string.
+  private static let overheadBytes = 9
+
+  init(containerCount: Int = 1) {
+    bytesMax = min(Self.containerBytesMax, Self.podBytesMax / max(1, containerCount))
   }
-  return output + Substring(rest)
+
+  /// Takes variables that have been counted before.
+  init(_ known: [EnvironmentVariable], containerCount: Int = 1) {
+    self.init(containerCount: containerCount)
+    variables = known
+    for variable in known { values[variable.name] = variable.value }
+  }
+
+  mutating func define(_ name: String, _ value: String, field: String) throws(PodError) {
+    let bytes = name.utf8.count + 1 + value.utf8.count
+    guard bytes <= Self.stringBytesMax else { throw Self.tooLong(field) }
+    try count(bytes: bytes, field: field)
+    variables.append(EnvironmentVariable(name, value))
+    values[name] = value
+  }
+
+  /// Keeps only the last definition of each name.
+  mutating func removeRepeats() {
+    var seen: Set<String> = []
+    variables = variables.reversed().filter { seen.insert($0.name).inserted }.reversed()
+  }
+
+  /// Counts one string against the limit.
+  mutating func count(bytes: Int, field: String) throws(PodError) {
+    usedBytes += bytes + Self.overheadBytes
+    guard usedBytes > bytesMax else { return }
+    throw .invalid(
+      field: field,
+      expected: "at most \(bytesMax) bytes of variables and arguments in this container: "
+        + "mount large values as a volume")
+  }
+
+  /// Expands and counts the words of a command.
+  mutating func expand(all words: [String], field: String) throws(PodError) -> [String] {
+    var expanded: [String] = []
+    for word in words {
+      let text = try expand(word, field: field)
+      try count(bytes: text.utf8.count, field: field)
+      expanded.append(text)
+    }
+    return expanded
+  }
+
+  /// Expands as core/v1 Container.command defines it: an unknown reference stays unchanged, and
+  /// `$$` is one `$`. `onEmpty` gets each name that is unknown or has an empty value.
+  func expand(
+    _ text: String, field: String, onEmpty: (String) -> Void = { _ in }
+  ) throws(PodError) -> String {
+    var output = ""
+    var rest = text[...].utf8
+    // Without this bound, each unclosed reference would search the rest of the text.
+    let lastClose = rest.lastIndex(of: UInt8(ascii: ")")) ?? rest.startIndex
+    while output.utf8.count <= Self.stringBytesMax,
+      let dollar = rest.firstIndex(of: UInt8(ascii: "$"))
+    {
+      output += Substring(rest[..<dollar])
+      rest = rest[dollar...].dropFirst()
+      if rest.first == UInt8(ascii: "("), dollar < lastClose,
+        let end = rest.firstIndex(of: UInt8(ascii: ")"))
+      {
+        let name = String(Substring(rest[..<end].dropFirst()))
+        if values[name]?.isEmpty != false { onEmpty(name) }
+        output += values[name] ?? "$(\(name))"
+        rest = rest[end...].dropFirst()
+      } else {
+        output += "$"
+        if rest.first == UInt8(ascii: "$") { rest = rest.dropFirst() }
+      }
+    }
+    output += Substring(rest)
+    guard output.utf8.count <= Self.stringBytesMax else { throw Self.tooLong(field) }
+    return output
+  }
+
+  private static func tooLong(_ field: String) -> PodError {
+    .invalid(
+      field: field,
+      expected: "less than 128 KiB after expansion, the limit of Linux: "
+        + "mount large values as a volume")
+  }
 }

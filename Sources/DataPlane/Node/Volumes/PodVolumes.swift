@@ -13,6 +13,12 @@ struct PodVolumes: Hashable, Sendable {
   /// The tokens that `contents` needs, each once.
   private(set) var tokens: [TokenRequest] = []
 
+  /// The limit for a pod's volumes, for their sources and tokens, and for a container's mounts.
+  private static let countMax = 1024
+  /// Projected files are kept in memory that is charged to the agent, and not to the pod.
+  private static let projectedBytesMax = 64 << 20
+  private static let pageBytes = 4096
+
   private struct Volume: Hashable, Sendable {
     let name: String
     let source: VolumeSource
@@ -59,7 +65,7 @@ struct PodVolumes: Hashable, Sendable {
   /// Reads a desired value.
   init(_ pod: JSONValue, name: PodName) throws(PodError) {
     let spec = PodReader(pod["spec"], path: "spec")
-    let all = try spec.readers("volumes").map { reader throws(PodError) in
+    let all = try spec.readers("volumes", atMost: Self.countMax).map { reader throws(PodError) in
       try Volume(reader, of: pod, name: name)
     }
     guard Set(all.map(\.name)).count == all.count else {
@@ -76,6 +82,9 @@ struct PodVolumes: Hashable, Sendable {
         sources.append(entries.source)
       case .token(_, let request) where !tokens.contains(request): tokens.append(request)
       case .entries, .token, .downward: break
+      }
+      guard sources.count + tokens.count <= Self.countMax else {
+        throw .invalid(field: "spec.volumes", expected: "at most \(Self.countMax) ConfigMaps, Secrets and tokens")
       }
     }
   }
@@ -96,6 +105,8 @@ struct PodVolumes: Hashable, Sendable {
     sources: [ObjectKey: [String: Bytes]], tokens: [TokenRequest: String], fields: FieldSource,
     isRefresh: Bool = false, mayBeEmpty: Bool = false
   ) throws(PodError) -> VolumeContents {
+    var projectedBytes = 0
+    var fieldFiles: [String: Bytes] = [:]
     func backing(_ source: VolumeSource) throws(PodError) -> VolumeContents.Backing {
       switch source {
       case .fixed(let backing): return backing
@@ -103,7 +114,11 @@ struct PodVolumes: Hashable, Sendable {
       case .projected(let parts):
         var files: [String: VolumeContents.File] = [:]
         for part in parts {
-          for (place, bytes) in try part.files(sources: sources, tokens: tokens, fields: fields) {
+          for (place, bytes) in try part.files(sources: sources, tokens: tokens, fields: fields, cache: &fieldFiles) {
+            projectedBytes += bytes.count + Self.pageBytes * VolumePath.parts(place.path).count
+            guard projectedBytes <= Self.projectedBytesMax else {
+              throw .invalid(field: "spec.volumes", expected: "at most \(Self.projectedBytesMax >> 20) MiB of projected files")
+            }
             let mode = group == nil ? place.mode : place.mode | 0o440
             files[place.path] = VolumeContents.File(bytes, mode: mode, owner: place.owner)
           }
@@ -131,13 +146,14 @@ struct PodVolumes: Hashable, Sendable {
 
   /// The mounts of one container of the pod; `environment` fills in `subPathExpr`.
   func mounts(
-    of container: PodReader, environment: [EnvironmentVariable]
+    of container: PodReader, environment: inout VariableExpansion
   ) throws(PodError) -> [VolumeMount] {
     guard try container.readers("volumeDevices").isEmpty else {
       throw .notHonoured(fields: [container.path + ".volumeDevices"])
     }
-    return try container.readers("volumeMounts").map { reader throws(PodError) in
+    return try container.readers("volumeMounts", atMost: Self.countMax).map { reader throws(PodError) in
       var mount = try VolumeMount(reader, environment: environment)
+      try environment.count(bytes: mount.subPath.utf8.count, field: reader.path)
       guard let volume = volumes.first(where: { $0.name == mount.volume }) else {
         throw .invalid(field: reader.path + ".name", expected: "a volume of the pod")
       }

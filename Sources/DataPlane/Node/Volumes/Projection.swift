@@ -31,14 +31,19 @@ enum Projection: Hashable, Sendable {
     let place: Place
   }
 
-  /// Throws `.absent` for what may still come.
+  /// Throws `.absent` for what may still come. `cache` holds rendered files by field path.
   func files(
-    sources: [ObjectKey: [String: Bytes]], tokens: [TokenRequest: String], fields: FieldSource
+    sources: [ObjectKey: [String: Bytes]], tokens: [TokenRequest: String], fields: FieldSource,
+    cache: inout [String: Bytes]
   ) throws(PodError) -> [(Place, Bytes)] {
     switch self {
     case .entries(let entries): return try entries.files(sources[entries.source])
     case .downward(let place, let item, let field):
-      return [(place, Bytes(try fields.text(ofFile: PodReader(item, path: field))))]
+      let path = item["fieldRef"]?["fieldPath"]?.string
+      if let path, let bytes = cache[path] { return [(place, bytes)] }
+      let bytes = Bytes(try fields.text(ofFile: PodReader(item, path: field)))
+      if let path { cache[path] = bytes }
+      return [(place, bytes)]
     case .token(let place, let request):
       guard let token = tokens[request] else {
         throw .absent("no token of serviceaccount \"\(request.account)\" has been issued yet")

@@ -1,5 +1,8 @@
 /// The paths that a pod names within a volume or a container.
 public enum VolumePath {
+  /// The longest path that Linux accepts.
+  static let bytesMax = 4095
+
   /// The names between the slashes, without empty ones and `.`.
   public static func parts(_ path: String) -> [String] {
     // By bytes, as the kernel does: a combining mark after a slash hides it among characters.

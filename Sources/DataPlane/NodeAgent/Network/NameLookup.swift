@@ -12,15 +12,17 @@ struct NameLookup {
   let family: IPFamily
 
   private static let patience = Duration.seconds(1)
+  /// The pod can write both files.
+  private static let fileBytesMax = 1 << 20
 
   func resolve(_ name: String) throws(Errno) -> NetworkProbe.Answer {
-    for line in try Files.read(sandbox.hostsPath).text.split(byte: "\n") {
+    for line in try Files.tail(sandbox.hostsPath, bytes: Self.fileBytesMax).text.split(byte: "\n") {
       let words = line.split(whereSeparator: \.isWhitespace).map(String.init)
       if words.dropFirst().contains(name), IPAddress(words[0])?.family == family {
         return NetworkProbe.Answer([words[0]])
       }
     }
-    let resolver = ResolverConfiguration(parsing: try Files.read(sandbox.resolverPath).text)
+    let resolver = ResolverConfiguration(parsing: try Files.tail(sandbox.resolverPath, bytes: Self.fileBytesMax).text)
     guard let server = resolver.servers.first.flatMap({ SocketHost($0) }) else {
       return NetworkProbe.Answer(failure: "the pod's resolv.conf names no name server")
     }

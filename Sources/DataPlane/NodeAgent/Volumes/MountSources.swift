@@ -42,7 +42,7 @@ struct MountSources {
     do throws(Errno) {
       let found = try Self.locate(mount.subPath, in: root)
       // The copies of other pods' mounts would keep them from being removed.
-      if volumes.hasPrefix(try Files.linkTarget(found.procPath) + "/") { throw .busy }
+      if volumes.hasPrefix(bytes: try Files.linkTarget(found.procPath) + "/") { throw .busy }
       try Files.makeFolders(pins, mode: 0o711)
       if try found.status().kind == .folder {
         try Files.makeFolder(pin)

@@ -21,13 +21,7 @@ struct ContainerEnvironment {
   /// Later variables replace earlier ones of the same name, in place.
   func merged(with own: [EnvironmentVariable]) -> ContainerEnvironment {
     var result = self
-    for variable in own {
-      if let index = result.variables.firstIndex(where: { $0.name == variable.name }) {
-        result.variables[index] = variable
-      } else {
-        result.variables.append(variable)
-      }
-    }
+    result.variables = (variables + own).withoutRepeats
     return result
   }
 
