@@ -13,6 +13,8 @@ public struct BundlePlan: Sendable {
   public var accounts = ImageAccounts()
   public var seccomp: SeccompProfile?
   public var volumes: [BindMount] = []
+  /// The mounts that were prepared for `imageVolumes`.
+  public var imageMounts: [BindMount] = []
   /// The file of a process namespace to join; nil for a new one, or for the host's.
   public var processNamespace: String?
 
@@ -26,15 +28,17 @@ public struct BundlePlan: Sendable {
     self.host = host
   }
 
-  /// The image's volumes that need a mount to stay writable: those of a read-only root that lie in
-  /// none of the pod's `volumes`. An image cannot claim the root itself, or the kernel's folders.
+  /// The image's `VOLUME` paths that need a mount: those that are in none of the pod's `volumes`.
+  /// The root and the kernel's directories are left out. Parents come first.
   public var imageVolumes: [String] {
-    guard container.security.isRootReadOnly else { return [] }
-    return container.image.volumes.filter { folder in
-      let steps = folder.split(byte: "/").filter { $0 != "." }
-      guard let first = steps.first, !steps.contains("..") else { return false }
-      return !["dev", "proc", "sys"].contains(first) && !volumes.contains { $0.covers(folder) }
+    let paths = container.image.volumes.compactMap { path -> String? in
+      let parts = VolumePath.parts(path)
+      guard let first = parts.first, !parts.contains(".."), !path.utf8.contains(0),
+        !["dev", "proc", "sys"].contains(first), !volumes.contains(where: { $0.covers(path) })
+      else { return nil }
+      return "/" + parts.joined(separator: "/")
     }
+    return Set(paths.map(ExactString.init)).sorted().map(\.string)
   }
 
   /// Throws where the image lacks its user, or the host what the container must be confined by.
@@ -65,7 +69,7 @@ public struct BundlePlan: Sendable {
   public func configuration(_ process: ContainerProcess, root: String, cgroup: String) -> JSONValue
   {
     let security = container.security
-    let mounts = ContainerMounts(volumes: volumes, sandbox: sandbox, security: security)
+    let mounts = ContainerMounts(volumes: volumes, ofImage: imageMounts, sandbox: sandbox, security: security)
     let mapping = sandbox.users.map { users -> JSONValue in
       [["containerID": 0, "hostID": .whole(users.firstHostID), "size": .whole(users.count)]]
     }

@@ -16,7 +16,7 @@ struct ContainerMounts {
   ]
 
   /// A volume takes the place of the sandbox's mount, or of the kernel's, at the same path.
-  init(volumes: [BindMount], sandbox: Sandbox, security: ContainerSecurity) {
+  init(volumes: [BindMount], ofImage: [BindMount], sandbox: Sandbox, security: ContainerSecurity) {
     var shared = sandbox.mounts.filter { mount in !volumes.contains { $0.isAt(mount.target) } }
     for index in shared.indices where security.isRootReadOnly {
       if shared[index].target.hasPrefix("/etc/") { shared[index].access = .readOnly }
@@ -26,8 +26,9 @@ struct ContainerMounts {
     for index in all.indices where sandbox.users != nil && all[index].access == .readOnly {
       all[index].access = .recursivelyReadOnly
     }
-    // A mount that came after one below it would hide that one.
-    binds = all.sorted { steps($0.target).count < steps($1.target).count }
+    // A mount that came after one below it would hide that one. The image's come first, so that
+    // they cannot hide a volume of the pod through a symbolic link.
+    binds = ofImage + all.sorted { steps($0.target).count < steps($1.target).count }
     isPrivileged = security.isPrivileged
   }
 

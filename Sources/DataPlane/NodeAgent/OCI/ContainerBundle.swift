@@ -10,6 +10,7 @@ import Node
 ///     process               how further commands run in the container
 ///     seccomp               the filter as the runtime has compiled it
 ///     rootfs, upper, work   the overlay
+///     volumes/<n>           the directory for a `VOLUME` of the image
 ///
 /// Each attempt gets a new one, and none outlasts a reboot, so nothing in it is synced.
 struct ContainerBundle: Sendable {
@@ -45,7 +46,7 @@ struct ContainerBundle: Sendable {
     plan.accounts = ImageAccounts(
       passwd: try root.text(of: "/etc/passwd"), group: try root.text(of: "/etc/group"))
     plan.volumes = mounts
-    plan.volumes += try root.keepWritable(plan.imageVolumes, users: sandbox.users)
+    plan.imageMounts = try root.makeVolumes(plan.imageVolumes, users: sandbox.users)
     let process = try plan.process()
     let configuration = plan.configuration(
       process, root: root.path, cgroup: cgroups.path(container: container))

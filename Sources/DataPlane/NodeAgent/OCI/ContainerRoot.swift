@@ -13,6 +13,8 @@ struct ContainerRoot {
   /// The options of a mount, which name each layer, must fit into one page.
   static let layersMax = 200
   private static let textBytesMax: UInt64 = 4 << 20
+  private static let volumesMax = 256
+  private static let copyTimeout = Duration.seconds(600)
 
   /// `layers` begins with the lowest.
   func mount(layers: [String], users: Sandbox.UserNamespace?) throws(HostFailure) {
@@ -63,21 +65,44 @@ struct ContainerRoot {
     return text
   }
 
-  /// Mounts that keep these folders writable, with what the image has in them, after the runtime
-  /// has made the root read-only.
-  func keepWritable(
-    _ folders: [String], users: Sandbox.UserNamespace?
-  ) throws(HostFailure) -> [BindMount] {
-    try folders.enumerated().map { index, folder throws(HostFailure) in
-      try trying(to: "make the image's volume \(folder)") { () throws(Errno) in
-        let source = "\(bundle)/volumes/\(index)"
+  /// Creates a directory on the node's disk for each `VOLUME` of the image. As under containerd, it
+  /// starts as a copy of the image's directory.
+  func makeVolumes(_ targets: [String], users: Sandbox.UserNamespace?) throws(HostFailure) -> [BindMount] {
+    guard targets.count <= Self.volumesMax else {
+      throw HostFailure("the image declares \(targets.count) volumes; the limit is \(Self.volumesMax)")
+    }
+    var mounts: [BindMount] = []
+    for target in targets {
+      let source = "\(bundle)/volumes/\(mounts.count)"
+      var original: String?
+      let isMountable = try trying(to: "create the image's volume \(target)") { () throws(Errno) in
+        if let found = try locate(target) {
+          original = try Files.linkTarget(found.procPath)
+          let status = try found.status()
+          guard status.kind == .folder, original != path else { return false }
+          // A name that is not UTF-8 is changed by decoding, and could then name a symbolic link.
+          guard try Files.status(original ?? path) == status else { throw .invalid }
+        }
         try Files.makeFolders(source)
         try Files.setMode(source, 0o755)
         try Files.setOwner(source, user: users?.firstHostID, group: users?.firstHostID)
-        if let found = try locate(folder) { try Mounts.mount(found.procPath, at: source, .bind) }
-        return BindMount(source: source, target: folder)
+        return true
       }
+      guard isMountable else { continue }
+      if let original { try Self.copy(original, to: source) }
+      mounts.append(BindMount(source: source, target: target))
     }
+    return mounts
+  }
+
+  /// Copies a directory with its owners, modes and attributes, without following symbolic links.
+  private static func copy(_ source: String, to target: String) throws(HostFailure) {
+    guard let program = Process.find("cp", path: ProgramRun.searchPath) else {
+      throw HostFailure("the node lacks cp: install the package coreutils")
+    }
+    let run = try ProgramRun(
+      ProcessSpecification(program, ["-a", source + "/.", target]), input: Bytes(), patience: copyTimeout)
+    guard run.hasSucceeded else { throw HostFailure("cannot copy the image's volume: \(run.complaint)") }
   }
 
   private func locate(_ file: String) throws(Errno) -> FileDescriptor? {
