@@ -42,7 +42,10 @@ extension Toolbox {
     return builder.merging([
       "args": .array(recipe.flags.map(JSONValue.verbatim)),
       // With these, buildah maps the pod's users into a user namespace, and enters the image.
-      "securityContext": ["capabilities": ["add": ["SETUID", "SETGID", "SETFCAP", "SYS_CHROOT"]]],
+      "securityContext": [
+        "capabilities": ["add": ["SETUID", "SETGID", "SETFCAP", "SYS_CHROOT"]],
+        "seccompProfile": ["type": "Localhost", "localhostProfile": "keelson.dev/builds"],
+      ],
     ])
   }
 

@@ -48,6 +48,12 @@ public struct BundlePlan: Sendable {
     if let count = sandbox.users?.count, let id = ([user.id] + user.groups).max(), id >= count {
       throw HostFailure("with hostUsers: false, users and groups are below \(count): \(id) is not")
     }
+    // The Pod Security level `restricted` allows any Localhost profile, but not this capability.
+    if security.seccomp == .localhost(SeccompProfile.buildsName),
+      sandbox.users == nil || !security.capabilities.holds("SETUID")
+    {
+      throw HostFailure("the seccomp profile \(SeccompProfile.buildsName) needs hostUsers: false and SETUID")
+    }
     let usual = [
       EnvironmentVariable("PATH", Self.usualPath),
       EnvironmentVariable("HOME", accounts.home(of: user)),

@@ -4,7 +4,7 @@ import JSON
 /// A seccomp profile as a file has it: the OCI runtime specification's form, in which Docker and
 /// Podman also let a rule depend on the architecture and on the container's capabilities.
 public struct SeccompProfile: Sendable {
-  private let members: JSONObject
+  var members: JSONObject
 
   /// `path` only serves the error's text.
   public init(_ bytes: Bytes, path: String) throws(HostFailure) {

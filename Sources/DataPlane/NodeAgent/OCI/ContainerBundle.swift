@@ -42,7 +42,7 @@ struct ContainerBundle: Sendable {
     var plan = BundlePlan(spec, in: sandbox, on: host)
     plan.quality = pod.quality
     plan.processNamespace = processNamespace
-    plan.seccomp = try profile(oci.security.seccomp)
+    plan.seccomp = try profile(for: oci.security)
     plan.accounts = ImageAccounts(
       passwd: try root.text(of: "/etc/passwd"), group: try root.text(of: "/etc/group"))
     plan.volumes = mounts
@@ -97,17 +97,18 @@ struct ContainerBundle: Sendable {
 
   var seccompFilterPath: String { path + "/seccomp" }
 
-  private func profile(_ wanted: ContainerSecurity.Profile) throws(HostFailure) -> SeccompProfile? {
-    let file: String
-    var hint = ""
-    switch wanted {
-    case .unconfined: return nil
-    case .runtimeDefault:
-      file = Self.defaultProfile
-      hint = " (Debian has it in golang-github-containers-common)"
+  private func profile(for security: ContainerSecurity) throws(HostFailure) -> SeccompProfile? {
+    switch security.seccomp {
+    case .unconfined: nil
+    case .runtimeDefault, .localhost(SeccompProfile.buildsName):
+      try Self.profile(at: Self.defaultProfile, hint: " (Debian has it in golang-github-containers-common)")
+        .restricted(for: security, allowsNamespaces: security.seccomp != .runtimeDefault)
     case .localhost(let name):
-      file = "\(Files.folder(of: Files.folder(of: folder.path)))/seccomp/\(name)"
+      try Self.profile(at: "\(NodeFolder(holding: folder).path)/seccomp/\(name)")
     }
+  }
+
+  private static func profile(at file: String, hint: String = "") throws(HostFailure) -> SeccompProfile {
     let bytes = try trying(to: "load the seccomp profile \(file)\(hint)") { () throws(Errno) in
       try Files.read(file)
     }
