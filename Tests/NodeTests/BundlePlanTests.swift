@@ -119,6 +119,13 @@ import Testing
     #expect(try plan(levelled).process().allowsDirectEntry)
   }
 
+  @Test func `a privileged container does not run without its named AppArmor profile`() throws {
+    let context: JSONValue = [
+      "privileged": true, "appArmorProfile": ["type": "Localhost", "localhostProfile": "mine"],
+    ]
+    #expect(throws: HostFailure.self) { try plan(context).process() }
+  }
+
   @Test func `outer mounts come first, and volumes displace the usual ones`() throws {
     var plan = try plan(
       ["readOnlyRootFilesystem": true], imageVolumes: ["/ab", "/a/x", "/", "/x/..", "/proc"])

@@ -38,7 +38,8 @@ extension ContainerSecurity {
     isRootReadOnly = try own.flag("readOnlyRootFilesystem") ?? false
     isPrivileged = try own.flag("privileged") ?? false
     if isPrivileged {
-      // Kubernetes defines it to override all that follows.
+      // It overrides all that follows, except for an AppArmor profile that is given by name.
+      if case .localhost(let name) = try nearest("appArmorProfile").profile() { appArmor = .localhost(name) }
       capabilities = .all
       masksKernelFiles = false
       return
