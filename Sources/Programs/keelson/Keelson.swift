@@ -1,5 +1,6 @@
 import Base
 import Linux
+import NodeAgent
 
 /// The one executable: every role and every verb is a subcommand.
 @main
@@ -11,7 +12,15 @@ enum Keelson {
 
   /// Not on the main actor: threads and loops that a command starts must not inherit it.
   private nonisolated static func run(arguments: [String]) -> Int32 {
-    commands.run(arguments)
+    if isDaemon(arguments) { OOMScore.protectDaemon() }
+    return commands.run(arguments)
+  }
+
+  private nonisolated static func isDaemon(_ arguments: [String]) -> Bool {
+    let daemons: [Command] = [
+      .supervise, .keeper, .apiServer, .controllerManager, .scheduler, .agent, .proxy, .dns,
+    ]
+    return arguments.starts(with: ["store", "serve"]) || daemons.contains { $0.name == arguments.first }
   }
 
   /// Each command's row stands in the file of that command.

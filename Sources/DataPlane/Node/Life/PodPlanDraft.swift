@@ -180,6 +180,7 @@ struct PodPlanDraft {
       guard let given = last?.spec.oci?.resources else { return }
       spec.oci?.resources = given
     }
+    orders.oomOverride = pod.oomOverride
     let order = ContainerOrder(spec: spec, attempt: attempt, streak: streak)
     if let index = index(of: spec.name) {
       orders.containers[index] = order

@@ -36,17 +36,21 @@ public struct ContainerHost: Sendable {
     self.memoryBytes = memoryBytes
   }
 
-  /// How readily the kernel kills a container when the whole host lacks memory, by the table in
-  /// Kubernetes' "Node-pressure Eviction".
+  /// The `oom_score_adj` of a container, as far as this host can set it.
   func oomScore(_ quality: PodResources.Quality, requestedBytes: Int64) -> Int {
-    let wanted: Int
-    switch quality {
-    case .guaranteed: wanted = -997
-    case .bestEffort: wanted = 1000
-    case .burstable:
-      let thousandths = requestedBytes / max(1, memoryBytes / 1000)
-      wanted = min(max(3, 1000 - Int(thousandths)), 999)
-    }
+    let wanted = quality.oomScore(thousandths: Int(requestedBytes / max(1, memoryBytes / 1000)))
     return capabilities.holds("SYS_RESOURCE") ? wanted : max(wanted, ownOOMScore)
+  }
+}
+
+extension PodResources.Quality {
+  /// The `oom_score_adj` for a request of this share of the host's memory, by the table in
+  /// Kubernetes' "Node-pressure Eviction".
+  public func oomScore(thousandths: Int = 0) -> Int {
+    switch self {
+    case .guaranteed: -997
+    case .bestEffort: 1000
+    case .burstable: min(max(3, 1000 - thousandths), 999)
+    }
   }
 }

@@ -13,6 +13,9 @@ public struct Pod: Hashable, Sendable {
   public var ephemeralContainers: [ContainerSpec] = []
   /// Nil for a pod whose containers are processes of the host.
   var setup: PodSetup?
+  /// The class for OOM scores where `setup` does not decide it: a node-critical pod counts as
+  /// Guaranteed, and host processes have no `setup`.
+  var oomOverride: PodResources.Quality?
   /// By container, initial ones included.
   public var traits: [String: ContainerTraits] = [:]
   public var restartPolicy: RestartPolicy

@@ -93,6 +93,7 @@ extension Pod {
     initContainers = initial
     ephemeralContainers = try containers.takeEphemeral(try spec.readers("ephemeralContainers"))
     traits = containers.traits
+    oomOverride = Self.oomOverride(spec, runtime: reading.runtime)
     activeDeadlineSeconds = try reading.skippable(isStarted: reading.isAdopted, otherwise: nil) {
       () throws(PodError) in try spec.count("activeDeadlineSeconds")
     }
@@ -105,6 +106,14 @@ extension Pod {
     _ = try RuntimeClass.chosen(by: value)
     let unhonoured = ProcessFields.unhonoured(in: value["spec"])
     if !unhonoured.isEmpty { throw .notHonoured(fields: unhonoured) }
+  }
+
+  private static func oomOverride(_ spec: PodReader, runtime: RuntimeClass) -> PodResources.Quality? {
+    if spec.value["priorityClassName"] == "system-node-critical" { return .guaranteed }
+    guard runtime == .process,
+      case .success(let resources) = Result(catching: { try PodResources(spec) })
+    else { return nil }
+    return resources.quality == .bestEffort ? nil : resources.quality
   }
 
   /// Whether a text may name a pod here: it becomes a folder's name.

@@ -10,6 +10,8 @@ public struct NodeReport: Hashable, Sendable {
   /// The second address of a node of a dual-stack cluster.
   public var ipv6Address: IPAddress?
   public var facts: HostFacts
+  /// The memory that pods may request; nil for all of it.
+  public var allocatableKibibytes: Int64?
   var pressures: Set<Pressure> = []
   var isShuttingDown = false
   /// When each condition took its present state.
@@ -82,9 +84,10 @@ public struct NodeReport: Hashable, Sendable {
     if facts.storageKibibytes > 0 {
       amounts["ephemeral-storage"] = .string("\(facts.storageKibibytes)Ki")
     }
-    let resources = JSONValue.object(amounts)
+    let capacity = JSONValue.object(amounts)
+    if let allocatableKibibytes { amounts["memory"] = .string("\(allocatableKibibytes)Ki") }
     var status = JSONObject([
-      .init(name: "capacity", value: resources), .init(name: "allocatable", value: resources),
+      .init(name: "capacity", value: capacity), .init(name: "allocatable", value: .object(amounts)),
       .init(name: "addresses", value: .array(addresses)),
       .init(name: "conditions", value: .array(conditions)),
     ])

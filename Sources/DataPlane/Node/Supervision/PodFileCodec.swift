@@ -56,6 +56,7 @@ extension PodOrders {
     object["admittedAt"] = admittedAt.map { .number(JSONNumber($0.milliseconds)) }
     if !addresses.isEmpty { object["addresses"] = .array(addresses.map { .string($0) }) }
     if resources != PodResources() { object["resources"] = resources.json }
+    object["oomOverride"] = oomOverride.map { .string($0.rawValue) }
     if let failure {
       object["failure"] = [
         "reason": .string(failure.reason), "message": .string(failure.message),
@@ -78,6 +79,7 @@ extension PodOrders {
     if file.has("admittedAt") { admittedAt = try file.time("admittedAt") }
     if file.has("addresses") { addresses = try file.texts("addresses") }
     if let reader = file.reader("resources") { resources = try PodResources(reader) }
+    if file.has("oomOverride") { oomOverride = try file.word("oomOverride") as PodResources.Quality }
     if let reader = file.reader("failure") {
       failure = PodFailure(
         reason: try reader.text("reason"), message: try reader.text("message"))

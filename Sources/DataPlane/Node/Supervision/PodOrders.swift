@@ -19,6 +19,11 @@ public struct PodOrders: Hashable, Sendable {
   public var admittedAt: WallTime?
   /// The resources of all containers together; they may change while these run.
   public var resources = PodResources()
+  /// See `Pod.oomOverride`.
+  var oomOverride: PodResources.Quality?
+
+  /// The class that decides the containers' OOM scores.
+  public var oomQuality: PodResources.Quality { oomOverride ?? resources.quality }
 
   public init(generation: Int64, containers: [ContainerOrder], isReleased: Bool = false) {
     self.generation = generation

@@ -21,6 +21,10 @@ extension NodeAgent {
       var report = NodeReport(
         node: configuration.node, address: configuration.address, facts: facts, isolation: isolation
       )
+      let memory = configuration.eviction.podMemory(capacity: facts.memoryKibibytes << 10)
+      report.allocatableKibibytes = memory.allocatable >> 10
+      podMemoryBytesMax = memory.limit
+      limitPodMemory()
       report.port = agentPort.map { Int($0.address.port) }
       report.enforcesPolicies =
         policies != nil && configuration.runtime == .containers
@@ -31,6 +35,20 @@ extension NodeAgent {
       host.take(.nodeReport(report))
     } catch {
       logger.error("cannot read the host's state", ["error": error])
+    }
+  }
+
+  /// Limits the parent cgroup of all pods. It exists only while there are pods, so this is repeated
+  /// when a container starts.
+  func limitPodMemory() {
+    // A reserve above the host's memory already keeps new pods out, and must not kill the others.
+    guard podMemoryBytesMax > 0 else { return }
+    do throws(Errno) {
+      try CgroupHome.discover().limitMemory(to: podMemoryBytesMax)
+    } catch {
+      // The condition `LimitsUnkept` reports an agent that may not write cgroups.
+      if [.notFound, .noDevice, .accessDenied].contains(error) { return }
+      logger.warn("cannot limit the memory of all pods", ["error": error])
     }
   }
 

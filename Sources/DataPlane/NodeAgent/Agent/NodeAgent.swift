@@ -33,6 +33,7 @@ public final class NodeAgent {
   private(set) var agentPort: AgentPort?
   private var manifests: ManifestFolder?
   private var reports: RepeatingTimer?
+  var podMemoryBytesMax: Int64 = 0
   private var onStopped: (() -> Void)?
 
   /// Why an agent cannot begin.
@@ -110,8 +111,11 @@ public final class NodeAgent {
     let runtime: ProcessRuntime
     do throws(Errno) {
       runtime = try ProcessRuntime(configuration, archive: archive, loop: loop, logger: logger) {
-        [host, metrics] events in
-        for case .observed(let uid, _, _) in events { metrics.recordChanged(of: uid) }
+        [weak self, host, metrics] events in
+        for case .observed(let uid, _, _) in events {
+          self?.limitPodMemory()
+          metrics.recordChanged(of: uid)
+        }
         for event in events { host.take(.runtime(event)) }
       }
     } catch {

@@ -52,6 +52,14 @@ struct CgroupHome: Sendable {
     try withHome { folder throws(Errno) in try Self.makeFolder("\(folder)/\(name)") }
   }
 
+  /// Sets the memory limit of the home itself.
+  func limitMemory(to bytes: Int64) throws(Errno) {
+    // The kernel rounds down to whole pages, which have at most 64 KiB.
+    let (home, limit) = (group("."), bytes & ~0xFFFF)
+    guard home.number(in: version.memoryFile) != limit else { return }
+    try home.write(.init(version.memoryFile, String(limit)))
+  }
+
   /// Finds out whether groups can be made here, and leaves nothing behind. Answers nil where they
   /// cannot, and else as `make` does.
   func tryOut() -> [CgroupHierarchy.Undelegated]? {

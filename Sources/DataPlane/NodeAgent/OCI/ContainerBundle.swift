@@ -28,7 +28,7 @@ struct ContainerBundle: Sendable {
 
   /// Replaces whatever an earlier attempt left. The pod's control group must exist.
   func make(
-    _ spec: ContainerSpec, in sandbox: Sandbox, pod: PodResources, mounts: [BindMount],
+    _ spec: ContainerSpec, in sandbox: Sandbox, quality: PodResources.Quality, mounts: [BindMount],
     processNamespace: String?
   ) throws(HostFailure) {
     guard let oci = spec.oci else { preconditionFailure("a host's process has no bundle") }
@@ -40,7 +40,7 @@ struct ContainerBundle: Sendable {
     let root = ContainerRoot(path: try placeOfRoot(for: sandbox.users), bundle: path)
     try root.mount(layers: oci.image.layers, users: sandbox.users)
     var plan = BundlePlan(spec, in: sandbox, on: host)
-    plan.quality = pod.quality
+    plan.quality = quality
     plan.processNamespace = processNamespace
     plan.seccomp = try profile(for: oci.security)
     plan.accounts = ImageAccounts(

@@ -34,7 +34,7 @@ final class CommandBeside {
     specification.newSession = true
     specification.deathSignal = .kill
     specification.cgroupFiles = groupFiles
-    process = try Process.spawn(specification)
+    process = try OOMScore.spawn(specification, score: OOMScore.read(of: call.process.pid))
     output = try ContainerOutput(pipe.reader.duplicate(), loop: loop) { [unowned self] bytes, _ in
       result.append(bytes)
     }

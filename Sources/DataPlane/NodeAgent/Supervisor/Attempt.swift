@@ -27,7 +27,7 @@ final class Attempt {
   private static let unknownCode: Int32 = 137
 
   init(
-    _ spec: ContainerSpec, number: Int, _ context: SupervisorContext,
+    _ spec: ContainerSpec, number: Int, quality: PodResources.Quality, _ context: SupervisorContext,
     report: @escaping (PodSupervision.Event) -> Void
   ) throws(HostFailure) {
     self.spec = spec
@@ -38,7 +38,7 @@ final class Attempt {
     if let oci = spec.oci {
       driver = try RuncDriver(spec, oci, context)
     } else {
-      driver = try HostProcessDriver(spec, in: context.folder)
+      driver = try HostProcessDriver(spec, in: context.folder, oomScore: quality.oomScore())
     }
     streams = try trying(to: "open the container's log") { () throws(Errno) in
       try ContainerStreams(spec, attempt: number, context)

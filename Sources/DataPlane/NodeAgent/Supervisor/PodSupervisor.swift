@@ -139,7 +139,7 @@ public final class PodSupervisor {
       guard let running = host.core.record[spec.name]?.running, running.process.boot == context.boot
       else { continue }
       do throws(HostFailure) {
-        let attempt = try Attempt(spec, number: running.attempt, context, report: host.take)
+        let attempt = try Attempt(spec, number: running.attempt, quality: orders?.oomQuality ?? .bestEffort, context, report: host.take)
         attempts[spec.name] = attempt
         found[spec.name] = try trying(to: "adopt it") { () throws(Errno) in
           try attempt.adopt(running.process)
@@ -186,7 +186,7 @@ public final class PodSupervisor {
     guard let orders = host.core.orders else { preconditionFailure("a spawn follows orders") }
     let pod = PodSetting(orders: orders, record: host.core.record)
     do throws(HostFailure) {
-      let attempt = try Attempt(spec, number: number, context, report: host.take)
+      let attempt = try Attempt(spec, number: number, quality: orders.oomQuality, context, report: host.take)
       context.tolerating("remove old logs") {
         try LogFile.removeOld(of: spec.name, attempt: number, in: context.folder)
       }

@@ -14,6 +14,9 @@ struct EvictionFlags {
 
   static func declare(in flags: inout FlagSet) {
     flags.declare(
+      "system-reserved", .text, default: "memory=20%:512Mi",
+      help: "memory that pods cannot use, kept for Keelson and the host; empty for none")
+    flags.declare(
       "eviction-hard", .text, default: hardDefault.joined(separator: ","),
       help: "below these amounts pods are evicted at once; empty for never")
     flags.declare(
@@ -50,7 +53,17 @@ struct EvictionFlags {
     )
     settings.podGraceSecondsMax = grace < 0 ? limit : min(Int(grace), limit)
     settings.transitionPeriod = values.duration("eviction-pressure-transition-period")
+    settings.reservedMemory = try reservedMemory()
     return settings
+  }
+
+  private func reservedMemory() throws(BadFlag) -> Threshold? {
+    let text = values.text("system-reserved")
+    if text.isEmpty { return nil }
+    guard let amount = text.removingPrefix("memory=").flatMap(Threshold.init) else {
+      throw BadFlag("--system-reserved: expected memory= and a value like 512Mi, 10% or 20%:1Gi")
+    }
+    return amount
   }
 
   private func table<Value>(

@@ -10,11 +10,13 @@ final class HostProcessDriver: ContainerDriver {
   private let cgroups: PodCgroups
   /// Nil unless the first process waits to be let go.
   private var gate: GatedProcess?
+  private let oomScore: Int
 
   /// How long a killed process may take to die.
   private static let sweepLimit = Duration.seconds(10)
 
-  init(_ spec: ContainerSpec, in pod: PodFolder) throws(HostFailure) {
+  init(_ spec: ContainerSpec, in pod: PodFolder, oomScore: Int) throws(HostFailure) {
+    self.oomScore = oomScore
     self.spec = spec
     groupName = pod.groupName(container: spec.name)
     cgroups = try Self.findCgroups()
@@ -34,6 +36,7 @@ final class HostProcessDriver: ContainerDriver {
       return try self.launch(spec.arguments, wiring) { specification throws(Errno) in
         let gated = try GatedProcess(specification)
         let pid = gated.pid
+        try OOMScore.set(oomScore, of: pid)
         gate = consume gated
         return pid
       }
@@ -61,7 +64,7 @@ final class HostProcessDriver: ContainerDriver {
         var specification = specification
         // On a host without control groups no later supervisor would find it.
         specification.deathSignal = .kill
-        return try Process.spawn(specification).pid
+        return try OOMScore.spawn(specification, score: oomScore).pid
       }
     }
     completion(.success(launch))

@@ -44,7 +44,7 @@ final class RuncDriver: ContainerDriver {
     }
     try cgroups.ensure(pod.orders.resources)
     try bundle.make(
-      spec, in: sandbox, pod: pod.orders.resources,
+      spec, in: sandbox, quality: pod.orders.oomQuality,
       mounts: VolumeFolders(context.folder).bind(oci.mounts, container: spec.name) + ownMounts,
       processNamespace: namespaceOwner(in: sandbox, pod.record).map { "/proc/\($0)/ns/pid" })
     // Tools that read a pod's status expect 64 hexadecimal digits.

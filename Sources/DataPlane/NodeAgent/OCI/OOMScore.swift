@@ -1,0 +1,37 @@
+import Base
+import Linux
+
+/// Reads and sets `oom_score_adj`, which orders processes for the kernel's OOM killer.
+public enum OOMScore {
+  /// The score of the kubelet and containerd. It is below that of any pod.
+  private static let daemon = -999
+
+  /// Protects the calling process and its children, unless it runs in a pod.
+  public static func protectDaemon() {
+    if Files.kernelText("/proc/self/cgroup").contains(bytes: ":\(CgroupHome.path)/") { return }
+    do {
+      try set(daemon, of: Machine.processID)
+    } catch {
+      // /proc is missing or read-only, which must not keep a daemon from starting.
+    }
+  }
+
+  /// The score of a process, or 0 if it has exited.
+  static func read(of pid: Int32) -> Int {
+    Int(Files.kernelText("/proc/\(pid)/oom_score_adj").prefix { $0 != "\n" }) ?? 0
+  }
+
+  /// Sets a score. Without CAP_SYS_RESOURCE, lowering it has no effect.
+  static func set(_ score: Int, of pid: Int32) throws(Errno) {
+    try unless(.accessDenied) { () throws(Errno) in
+      try Files.open("/proc/\(pid)/oom_score_adj", .write).write(Bytes(String(score)))
+    }
+  }
+
+  /// Starts a process that has this score instead of inheriting the caller's.
+  static func spawn(_ specification: ProcessSpecification, score: Int) throws(Errno) -> Process {
+    let gated = try GatedProcess(specification)
+    try set(score, of: gated.pid)
+    return try gated.open()
+  }
+}
