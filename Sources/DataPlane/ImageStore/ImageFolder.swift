@@ -35,7 +35,13 @@ public struct ImageFolder: Sendable {
   public func catalog() throws(ImageError) -> ImageCatalog {
     guard let bytes = try trying(to: "read the catalog", { try Files.readIfPresent(catalogFile) })
     else { return ImageCatalog() }
-    return try ImageCatalog(bytes, file: catalogFile)
+    do throws(ImageError) {
+      return try ImageCatalog(bytes, file: catalogFile)
+    } catch {
+      // The spare file holds a copy of the last catalog that was written.
+      let spare = try trying(to: "read the catalog") { try Files.readIfPresent(catalogFile + ".spare") }
+      return try ImageCatalog(spare ?? bytes, file: catalogFile)
+    }
   }
 
   /// Keeps the image that `choose` picks from removal, as long as the path `holder` exists.

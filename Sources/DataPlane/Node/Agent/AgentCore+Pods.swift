@@ -49,12 +49,18 @@ extension AgentCore {
     case .notKept(let uid):
       pods[uid]?.isKeeping = false
       wake(uid, at: turn.now + Self.retryDelay)
+      reportUnmanaged(uid, &turn)
     case .ordered(let uid, let orders):
       pods[uid]?.ordered(orders)
       plan(uid, &turn)
     case .notOrdered(let uid):
       pods[uid]?.ordering = nil
       wake(uid, at: turn.now + Self.retryDelay)
+      ask(uid, &turn)
+      if canPlan(uid) { report(uid, &turn) }
+    case .exitUnrecorded(let uid, let process):
+      pods[uid]?.health.noteExit(of: process, now: turn.now)
+      plan(uid, &turn)
     case .observed(let uid, let record, let isSupervised):
       pods[uid]?.observe(record, isLocked: isSupervised, backoff: planner.backoff, at: turn.moment)
       plan(uid, &turn)
@@ -105,11 +111,12 @@ extension AgentCore {
 
   /// Until a pod is kept, or while its orders are being written, the answer plans.
   private func canPlan(_ uid: String) -> Bool {
-    pods[uid]?.desired != nil && pods[uid]?.ordering == nil
+    pods[uid]?.hasSpec == true && pods[uid]?.ordering == nil
   }
 
   mutating func plan(_ uid: String, _ turn: inout Turn) {
     guard canPlan(uid) else { return }
+    if let due = pods[uid]?.checkSupervisor(now: turn.now) { wake(uid, at: due) }
     watchSources(of: uid, &turn)
     if pods[uid]?.awaitsSources == true { return }
     let rejection = admit(uid, &turn)
@@ -168,11 +175,24 @@ extension AgentCore {
       return wake(uid, at: due)
     }
     pods[uid]?.supervisorStarted(now: turn.now)
+    if let due = pods[uid]?.checkSupervisor(now: turn.now) { wake(uid, at: due) }
     turn.effects.append(.runtime(.startSupervisor(uid: uid)))
   }
 
   mutating func wake(_ uid: String, at due: Instant) {
     wakes[uid] = min(wakes[uid] ?? due, due)
+  }
+
+  /// Reports a pod whose directory cannot be used, so that its last status does not stay Ready.
+  private mutating func reportUnmanaged(_ uid: String, _ turn: inout Turn) {
+    guard pods[uid]?.hasSpec == false, let desired = pods[uid]?.unkept else { return }
+    var pod = AgentPod(uid: uid)
+    pod.take(KeptPod(uid: uid, desired: desired), for: reading, at: turn.moment)
+    // A deleted pod would be reported as terminated, although its containers may still run.
+    guard case .run = pod.desire else { return }
+    pod.supervisorEnded(.failed("the node cannot use the pod's directory: see the agent's log"), now: turn.now)
+    let report = pod.report(backoff: configuration.backoff, host: nodeAddresses)
+    reports.want(report, at: keys.actualPod(uid), by: turn.now)
   }
 
   /// A pod that only begins is reported once, when it runs; unless that takes long. Likewise one

@@ -8,7 +8,11 @@ extension AgentCore {
     staticPods = read
     for uid in podUIDs where StaticPod.isStatic(uid) {
       let isGivenUp = pods[uid]?.orders?.failure != nil && shutdown == nil
-      if isGivenUp || !read.contains(where: { $0.uid == uid }) { release(uid, &turn) }
+      guard !isGivenUp, let pod = read.first(where: { $0.uid == uid }) else {
+        release(uid, &turn)
+        continue
+      }
+      if pods[uid]?.newest == .unknown { desire(uid, revision: 0, value: pod.value, &turn) }
     }
   }
 

@@ -58,6 +58,9 @@ struct AgentPod: Sendable {
     self.uid = uid
   }
 
+  /// Whether the node has a readable copy of the desired pod.
+  var hasSpec: Bool { desired != nil && desired != .unknown }
+
   /// What was last asked for, kept or not.
   var newest: DesiredPodFile? { unkept ?? desired }
 
@@ -119,7 +122,9 @@ struct AgentPod: Sendable {
   // MARK: - What is desired
 
   mutating func take(_ kept: KeptPod, for reading: PodReading, at moment: Moment) {
-    let isFirst = desired == nil
+    let (isFirst, isFirstSpec) = (desired == nil, !hasSpec)
+    // Containers that were found without a spec have no probes yet.
+    if isFirstSpec { health = PodHealth() }
     if isFirst {
       orders = kept.orders
       isLocked = kept.isSupervised
@@ -129,7 +134,7 @@ struct AgentPod: Sendable {
     interpret(kept.desired, for: reading)
     startGrace(now: moment.instant)
     take(isFirst ? kept.record : record, at: moment)
-    if isFirst { health.adopt(now: moment.instant) }
+    if isFirstSpec { health.adopt(now: moment.instant) }
   }
 
   /// The drain comes before the grace period, and so takes nothing from it. It is never the longer
@@ -340,6 +345,14 @@ struct AgentPod: Sendable {
     supervisorDelay.started(now: now)
   }
 
+  /// Forgets a supervisor's failure once its successor is running. Returns when to check again.
+  mutating func checkSupervisor(now: Instant) -> Instant? {
+    guard obstacle != nil, let due = supervisorDelay.stableAt else { return nil }
+    if due > now { return due }
+    obstacle = nil
+    return nil
+  }
+
   mutating func supervisorEnded(_ end: SupervisorEnd, now: Instant) {
     hasChild = false
     supervisorDelay.ended(end, now: now)
@@ -358,6 +371,8 @@ struct AgentPod: Sendable {
       eviction ?? supplies.host.excess.map { PodFailure(reason: "Evicted", message: $0) }
     view.sidecars = pod?.sidecars ?? []
     view.health = health.verdicts(of: pod)
+    // Without a supervisor, exits go unnoticed and the containers block on their output.
+    if obstacle != nil { view.health.ready = [] }
     view.runtime = runtime
     view.isBare = supplies.host.isBare
     // The kubelet's word for what its runtime could not make.

@@ -72,6 +72,8 @@ public enum PodEvent: Hashable, Sendable {
   case notOrdered(uid: String)
   /// What the supervisor wrote and whether one holds the pod, after either may have changed.
   case observed(uid: String, PodRecord?, isSupervised: Bool)
+  /// A process that the record lists as running has exited.
+  case exitUnrecorded(uid: String, ProcessIdentity)
   case called(ContainerCall, CallOutcome)
   /// Sent after an `observed` that was read after the end.
   case supervisorEnded(uid: String, SupervisorEnd)

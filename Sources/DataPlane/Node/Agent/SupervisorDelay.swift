@@ -13,6 +13,9 @@ struct SupervisorDelay: Hashable, Sendable {
   /// After a run of this length, earlier failures are forgotten.
   private static let longRun = Duration.seconds(10)
 
+  /// The time at which the running supervisor is known to have started successfully.
+  var stableAt: Instant? { startedAt.map { $0 + .seconds(2) } }
+
   mutating func started(now: Instant) {
     startedAt = now
   }

@@ -169,7 +169,8 @@ struct PodPlanDraft {
   /// Orders the container's next attempt, or asks for its spec.
   private mutating func start(_ spec: ContainerSpec, of pod: Pod, streak: Int = 0) {
     let last = orders[spec.name]
-    let attempt = (last?.attempt ?? 0) + 1
+    // The record is ahead only after the orders were lost. Its attempt must not run again.
+    let attempt = max((last?.attempt ?? 0) + 1, view.record?[spec.name]?.attempt ?? 0)
     guard var spec = pod.setup == nil ? spec : view.prepared[spec.name] else {
       isPreparing = true
       return effects.append(.prepare(container: spec.name, attempt: attempt))

@@ -39,6 +39,12 @@ struct PodHealth: Sendable {
     return begun
   }
 
+  mutating func noteExit(of process: ProcessIdentity, now: Instant) {
+    for (name, health) in containers where health.process == process {
+      containers[name]?.answered(.look, .seen(.gone), now: now)
+    }
+  }
+
   /// The verdicts, as the planner needs them.
   func verdicts(of pod: Pod?) -> PodPlanner.Health {
     var health = PodPlanner.Health()

@@ -24,6 +24,9 @@ public struct DesiredPodFile: Hashable, Sendable {
     self.value = value
   }
 
+  /// A placeholder for a damaged file, until the store or a manifest provides the pod again.
+  public static let unknown = DesiredPodFile(revision: -1, value: Bytes())
+
   private static let format = "keelson.desired-pod/1"
 
   public var encoded: Bytes {

@@ -22,10 +22,14 @@ final class ProcessRuntime {
   private var pods: [String: Place] = [:]
   private var podsByToken: [FolderWatchSource.Token: String] = [:]
   private var caller: ContainerCaller?
+  private var exitCheck: RepeatingTimer?
+
+  private static let exitCheckInterval = Duration.seconds(5)
 
   private struct Place {
     let folder: PodFolder
     let watch: FolderWatchSource.Token
+    var orders: PodOrders?
   }
 
   /// `deliver` is called at once, also from within `perform`.
@@ -50,9 +54,13 @@ final class ProcessRuntime {
       [weak self] call, outcome in
       self?.deliver([.called(call, outcome)])
     }
+    exitCheck = loop.scheduleRepeating(every: Self.exitCheckInterval) { [supervisors] in
+      deliver(supervisors.unrecordedExits())
+    }
   }
 
   func close() {
+    exitCheck?.cancel()
     supervisors.close()
     caller?.close()
     caller = nil
@@ -80,7 +88,7 @@ final class ProcessRuntime {
       let folder = folder(uid)
       do throws(PodFolderError) {
         // A folder without it was made by an agent that ended before the pod was taken up.
-        guard let desired = try folder.desired() else { continue }
+        guard let desired = try folder.recoverDesired(logger: logger) else { continue }
         kept.append(try add(folder, desired))
       } catch {
         logger.error("cannot adopt a pod", ["pod": uid, "error": error.message])
@@ -106,10 +114,11 @@ final class ProcessRuntime {
     // An earlier agent may have ended between writing the orders and ringing.
     try folder.ring()
     let (record, isSupervised) = try observe(folder)
+    let orders = try folder.recoverOrders(after: record, logger: logger)
     let kept = KeptPod(
-      uid: folder.uid, desired: desired, orders: try folder.orders(), record: record,
+      uid: folder.uid, desired: desired, orders: orders, record: record,
       isSupervised: isSupervised)
-    pods[folder.uid] = Place(folder: folder, watch: token)
+    pods[folder.uid] = Place(folder: folder, watch: token, orders: orders)
     podsByToken[token] = folder.uid
     return kept
   }
@@ -182,6 +191,7 @@ final class ProcessRuntime {
   private func order(_ uid: String, _ orders: PodOrders) {
     do throws(PodFolderError) {
       try reserve.backing { () throws(PodFolderError) in try folder(uid).write(orders) }
+      pods[uid]?.orders = orders
       deliver([.ordered(uid: uid, orders)])
     } catch {
       logger.error("cannot write orders", ["pod": uid, "error": error.message])
@@ -189,7 +199,20 @@ final class ProcessRuntime {
     }
   }
 
+  /// Writes the orders again if their file was damaged, since a new supervisor depends on it.
+  private func restoreOrders(of uid: String) {
+    guard let folder = pods[uid]?.folder, let orders = pods[uid]?.orders else { return }
+    do throws(PodFolderError) {
+      guard try PodFolder.unlessDamaged(folder.orders) == nil else { return }
+      folder.setAside(PodFolder.ordersName, logger: logger)
+      try folder.write(orders)
+    } catch {
+      logger.error("cannot restore orders", ["pod": uid, "error": error.message])
+    }
+  }
+
   private func startSupervisor(_ uid: String) {
+    restoreOrders(of: uid)
     supervisors.start(for: folder(uid)) { [self] end in
       deliver(observed(uid) + [.supervisorEnded(uid: uid, end)])
     }

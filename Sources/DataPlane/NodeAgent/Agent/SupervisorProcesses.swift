@@ -95,7 +95,14 @@ final class SupervisorProcesses {
   ) throws(PodFolderError) -> (record: PodRecord?, isSupervised: Bool) {
     // The lock first: a record read before the supervisor's end might not be its last.
     let isSupervised = try pod.isSupervised()
-    records[pod] = try pod.record()
+    if !isSupervised, !parented.contains(pod) {
+      records[pod] = try pod.recoverRecord(lastKnown: records[pod], logger: logger)
+    } else if let record = try PodFolder.unlessDamaged(pod.record) {
+      records[pod] = record
+    } else if records[pod] != nil {
+      // The supervisor writes its record again.
+      try pod.ring()
+    }
     if !isSupervised {
       unwatch(pod)
     } else if !parented.contains(pod), inherited[pod] == nil {
@@ -105,6 +112,26 @@ final class SupervisorProcesses {
       }
     }
     return (records[pod], isSupervised)
+  }
+
+  /// Finds containers that have exited although their record says that they run. A supervisor
+  /// cannot record an exit while the disk is full or read-only.
+  func unrecordedExits() -> [PodEvent] {
+    records.flatMap { pod, record in
+      record.containers.compactMap(\.running?.process).filter(Self.hasExited).map {
+        PodEvent.exitUnrecorded(uid: pod.uid, $0)
+      }
+    }
+  }
+
+  private static func hasExited(_ process: ProcessIdentity) -> Bool {
+    do throws(Errno) {
+      guard let status = try ProcessStatus.read(pid: process.pid) else { return true }
+      return status.startTicks != process.startTicks || status.isZombie && status.threadCount <= 1
+    } catch {
+      // The next check reads it again.
+      return false
+    }
   }
 
   /// Watching the lock's file is not enough: the kernel tells of its closing before it unlocks it.

@@ -44,8 +44,7 @@ public final class PodNetwork: Sendable {
     return addresses
   }
 
-  /// Returns the addresses of a pod that is connected. A damaged record counts as none here, since
-  /// `attach` reports it.
+  /// Returns the addresses of a pod that is connected. A damaged record counts as none.
   static func addresses(of pod: PodFolder) -> [String] {
     do {
       let path = PodSandbox(pod).resultPath
@@ -103,10 +102,13 @@ public final class PodNetwork: Sendable {
   private func connect(
     _ pod: PodFolder, _ spec: SandboxSpec, sandboxID: String, namespace: String
   ) throws(HostFailure) -> [String] {
-    try detach(pod)
     let folder = PodSandbox(pod)
+    let isDamaged = try folder.attachment() == nil && Files.exists(folder.attachmentPath)
+    try detach(pod)
     let chain = try CNIPlugins.configuredChain(settings, ports: spec.ports)
     let attachment = PodAttachment(spec, sandboxID: sandboxID, chain: chain)
+    // `detach` could not tell which link the pod has.
+    if isDamaged { try undo(attachment, in: folder) }
     let result: NetworkResult
     if let chain {
       // Plugins keep their addresses on disk, so their DEL is owed even after a loss of power.

@@ -12,7 +12,7 @@ enum SmallFile {
     }
   }
 
-  /// Answers nil also for a torn record, whose writer never came to its next step.
+  /// Returns nil also for an incomplete or damaged record, so that its step is repeated.
   static func read<Record>(
     at path: String, as decode: (Bytes) throws(PodFileError) -> Record
   ) throws(HostFailure) -> Record? {
@@ -20,8 +20,7 @@ enum SmallFile {
     do {
       return try decode(bytes)
     } catch {
-      if case .notJSON = error { return nil }
-      throw HostFailure(PodFolderError.contents(path: path, error).message)
+      return nil
     }
   }
 

@@ -36,9 +36,12 @@ struct AttemptFolder {
   }
 
   func notedEnd(of process: ProcessIdentity) -> ProcessEnd? {
+    lastNote.flatMap { $0.process == process ? $0.end : nil }
+  }
+
+  var lastNote: ExitNote? {
     do {
-      let note = try ExitNote(decoding: Files.read(notePath))
-      return note.process == process ? note.end : nil
+      return try ExitNote(decoding: Files.read(notePath))
     } catch {
       // Nobody has noted an end since the host was started.
       return nil

@@ -177,7 +177,7 @@ public struct PodFolder: Hashable, Sendable {
 
   /// Whether a supervisor has made an attempt's folder or a record, either of which it follows
   /// with its only sync of the agent's files.
-  private var hasBegun: Bool {
+  var hasBegun: Bool {
     Files.exists(attemptsPath) || Files.exists("\(path)/\(Self.recordName)")
   }
 

@@ -62,7 +62,7 @@ public final class PodSupervisor {
     guard try Self.take(lock, of: folder) else { throw .locked }
     // Only now: until it ended, the supervisor before this one may still have written.
     do throws(PodFolderError) {
-      host = CoreHost(PodSupervision(record: try folder.record() ?? PodRecord()), on: loop)
+      host = CoreHost(PodSupervision(record: try folder.recoverRecord(logger: logger) ?? PodRecord()), on: loop)
     } catch {
       throw .folder(error)
     }
@@ -124,7 +124,7 @@ public final class PodSupervisor {
     try Machine.becomeSubreaper()
     Signal.pipe.ignore()
     _ = try SignalSource([.child, .terminate, .interrupt], loop: context.loop, handler: received)
-    return try StreamPort(context, onRing: readOrders) { [self] name in
+    return try StreamPort(context, onRing: readFiles) { [self] name in
       let isOpen = host.core.record[name]?.running != nil && attempts[name]?.isRunning == true
       return isOpen ? attempts[name] : nil
     }
@@ -151,11 +151,15 @@ public final class PodSupervisor {
     return found
   }
 
-  private func readOrders() {
+  private func readFiles() {
     do throws(PodFolderError) {
+      if !host.core.record.containers.isEmpty, try PodFolder.unlessDamaged(context.folder.record) == nil {
+        context.folder.setAside(PodFolder.recordName, logger: context.logger)
+        save()
+      }
       if let orders = try context.folder.orders() { host.take(.ordered(orders)) }
     } catch {
-      context.logger.error("cannot read the orders", ["error": error.message])
+      context.logger.error("cannot read the pod's state files", ["error": error.message])
     }
   }
 
