@@ -80,14 +80,14 @@ class Case(lab.Case):
 class Claims(Case):
     def test_a_claim_is_full_at_its_size_outlives_its_pod_and_grows(self):
         self.create(claim("data", "1Gi"))
-        # Reserved blocks count as written ones do, and cost the host's disk nothing.
+        # Reserved blocks count as written ones do.
         *listing, refusal, taken = self.start("data", """ls -A; echo precious >note
             fallocate -l 950M most; cat /dev/zero 2>&1 >rest; du -sm . | cut -f1; rm rest""")
         self.assertEqual(listing, [])
         self.assertIn("No space left on device", refusal)
         self.assertIn(int(taken), range(951, 1025))
         folder = self.folder("data")
-        self.assertLess((folder / "image").stat().st_blocks * 512, 100 * MIB)
+        self.assertGreaterEqual((folder / "image").stat().st_blocks * 512, 1024 * MIB)
 
         self.patch("data", wish("2Gi"), CLAIMS)
         lab.until(lambda: any(event["reason"].startswith("FileSystemResize")
@@ -178,18 +178,18 @@ if lab.WHOLE:
         def test_a_copy_that_would_fill_the_disk_waits_for_room(self):
             volumes = Path(self.cluster.folder, "nodes/n1/volumes")
             volumes.mkdir(exist_ok=True)
-            lab.run("mount", "-t", "tmpfs", "-o", "size=32m", "tmpfs", str(volumes))
+            lab.run("mount", "-t", "tmpfs", "-o", "size=132m", "tmpfs", str(volumes))
             self.addCleanup(lab.run, "umount", "--lazy", str(volumes))
             self.stand_in("resize2fs", f'[ -f "$1" ] && exec {shutil.which("resize2fs")} "$1"')
-            self.create(claim("tight"))
-            self.start("tight", f"yes | head -c {20 * MIB} >most; sync most")
+            self.create(claim("tight", "64Mi"))
+            self.start("tight", f"yes | head -c {40 * MIB} >most; sync most")
             self.stop("tight")
-            self.patch("tight", wish("64Mi"), CLAIMS)
+            self.patch("tight", wish("96Mi"), CLAIMS)
             self.wait_event("tight", "no room for a copy")
-            lab.run("mount", "-o", "remount,size=96m", str(volumes))
-            self.wait_capacity("tight", "64Mi")
+            lab.run("mount", "-o", "remount,size=256m", str(volumes))
+            self.wait_capacity("tight", "96Mi")
             folder = self.folder("tight")
-            self.assertEqual((folder / "files/data/most").stat().st_size, 20 * MIB)
+            self.assertEqual((folder / "files/data/most").stat().st_size, 40 * MIB)
             self.delete("tight", CLAIMS)
             self.wait_removed(folder)
 

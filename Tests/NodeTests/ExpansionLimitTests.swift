@@ -15,9 +15,12 @@ import Testing
   }
 
   /// The error for the first container or for the volumes, or an empty string.
-  private func failure(_ fields: String, others: Int = 0, volume: String = #""emptyDir":{}"#) throws -> String {
+  private func failure(_ fields: String, others: Int = 0, volume: String = #""emptyDir":{}"#) throws
+    -> String
+  {
     let containers = list(others + 1) { #"{"name":"c\#($0)"\#($0 == 0 ? "," + fields : "")}"# }
-    let text = #"{"metadata":{"name":"p"},"spec":{"containers":\#(containers),"volumes":[{"name":"v",\#(volume)}]}}"#
+    let text =
+      #"{"metadata":{"name":"p"},"spec":{"containers":\#(containers),"volumes":[{"name":"v",\#(volume)}]}}"#
     let key = try #require(PodSources.key(.configMap, "map", in: "default"))
     let sources = [key: ["key": Bytes(Self.large)]]
     var reading = PodReading()
@@ -28,7 +31,8 @@ import Testing
     image.command = ["true"]
     do throws(PodError) {
       _ = try setup.recipes[0].spec(image: image, in: setup, reading: reading)
-      _ = try setup.volumes.contents(sources: sources, tokens: [:], fields: setup.fields(for: reading))
+      _ = try setup.volumes.contents(
+        sources: sources, tokens: [:], fields: setup.fields(for: reading))
       return ""
     } catch {
       return error.message
@@ -41,14 +45,18 @@ import Testing
     }
     let words = list(1000) { _ in #""$(A)""# }
     let maps = list(1000) { #"{"prefix":"P\#($0)","configMapRef":{"name":"map"}}"# }
-    let keys = list(1000) { #"{"name":"K\#($0)","valueFrom":{"configMapKeyRef":{"name":"map","key":"key"}}}"# }
+    let keys = list(1000) {
+      #"{"name":"K\#($0)","valueFrom":{"configMapKeyRef":{"name":"map","key":"key"}}}"#
+    }
     let cases = [
       "env[5]": #""env":\#(tenfold)"#, "env[20]": #""env":\#(keys)"#,
       "envFrom[20]": #""envFrom":\#(maps)"#,
       "command": #"\#(Self.variable),"command":["$(A)$(A)"]"#,
       "args": #"\#(Self.variable),"args":\#(words)"#,
-      "readinessProbe.exec.command": #"\#(Self.variable),"readinessProbe":{"exec":{"command":\#(words)}}"#,
-      "volumeMounts[0].subPathExpr": #"\#(Self.variable),"volumeMounts":[{"name":"v","mountPath":"/v","subPathExpr":"$(A)"}]"#,
+      "readinessProbe.exec.command":
+        #"\#(Self.variable),"readinessProbe":{"exec":{"command":\#(words)}}"#,
+      "volumeMounts[0].subPathExpr":
+        #"\#(Self.variable),"volumeMounts":[{"name":"v","mountPath":"/v","subPathExpr":"$(A)"}]"#,
     ]
     for (field, fields) in cases {
       let message = try failure(fields)
@@ -59,7 +67,8 @@ import Testing
   /// execve(2): MAX_ARG_STRLEN is 131,072 bytes, including the terminating zero.
   @Test(arguments: [(131_069, true), (131_070, false)])
   func `accepts the longest variable that Linux does`(count: Int, isAccepted: Bool) throws {
-    let message = try failure(#""env":[{"name":"A","value":"\#(String(repeating: "x", count: count))"}]"#)
+    let message = try failure(
+      #""env":[{"name":"A","value":"\#(String(repeating: "x", count: count))"}]"#)
     #expect(message.isEmpty == isAccepted)
   }
 

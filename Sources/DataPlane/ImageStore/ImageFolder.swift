@@ -39,7 +39,9 @@ public struct ImageFolder: Sendable {
       return try ImageCatalog(bytes, file: catalogFile)
     } catch {
       // The spare file holds a copy of the last catalog that was written.
-      let spare = try trying(to: "read the catalog") { try Files.readIfPresent(catalogFile + ".spare") }
+      let spare = try trying(to: "read the catalog") {
+        try Files.readIfPresent(catalogFile + ".spare")
+      }
       return try ImageCatalog(spare ?? bytes, file: catalogFile)
     }
   }

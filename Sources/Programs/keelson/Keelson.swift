@@ -20,7 +20,8 @@ enum Keelson {
     let daemons: [Command] = [
       .supervise, .keeper, .apiServer, .controllerManager, .scheduler, .agent, .proxy, .dns,
     ]
-    return arguments.starts(with: ["store", "serve"]) || daemons.contains { $0.name == arguments.first }
+    return arguments.starts(with: ["store", "serve"])
+      || daemons.contains { $0.name == arguments.first }
   }
 
   /// Each command's row stands in the file of that command.

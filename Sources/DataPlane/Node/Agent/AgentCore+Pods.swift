@@ -190,7 +190,8 @@ extension AgentCore {
     pod.take(KeptPod(uid: uid, desired: desired), for: reading, at: turn.moment)
     // A deleted pod would be reported as terminated, although its containers may still run.
     guard case .run = pod.desire else { return }
-    pod.supervisorEnded(.failed("the node cannot use the pod's directory: see the agent's log"), now: turn.now)
+    pod.supervisorEnded(
+      .failed("the node cannot use the pod's directory: see the agent's log"), now: turn.now)
     let report = pod.report(backoff: configuration.backoff, host: nodeAddresses)
     reports.want(report, at: keys.actualPod(uid), by: turn.now)
   }

@@ -24,6 +24,8 @@ public struct AgentCore: Core, Sendable {
     public var reportDelay = Duration.milliseconds(30)
     /// How long the report of a pod that only begins waits for its containers to run.
     public var startPatience = Duration.seconds(1)
+    /// The interval between health checks of a local volume; nil for none.
+    public var volumeCheckInterval: Duration?
     /// Reports being written at once.
     public var writesMax = 16
     /// The number of new pods whose containers are being started at once; at least 1.
@@ -155,6 +157,7 @@ public struct AgentCore: Core, Sendable {
     gauge = PressureGauge(configuration.eviction)
     random = PRNG(seed: configuration.entropy)
     planner = PodPlanner(backoff: configuration.backoff)
+    volumes.checkInterval = configuration.volumeCheckInterval
   }
 
   public mutating func step(

@@ -393,7 +393,11 @@ struct AgentPod: Sendable {
 
   /// Nil where nobody can say what is to be asked: the pod cannot be read.
   func subject(host: String) -> PodHealth.Subject? {
-    pod.map { PodHealth.Subject(pod: $0, orders: orders, address: orders?.addresses.first ?? host, isTerminating: endsSince != nil || orders?.failure != nil) }
+    pod.map {
+      PodHealth.Subject(
+        pod: $0, orders: orders, address: orders?.addresses.first ?? host,
+        isTerminating: endsSince != nil || orders?.failure != nil)
+    }
   }
 
   // MARK: - Reporting

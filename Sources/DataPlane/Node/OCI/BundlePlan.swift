@@ -52,7 +52,8 @@ public struct BundlePlan: Sendable {
     if security.seccomp == .localhost(SeccompProfile.buildsName),
       sandbox.users == nil || !security.capabilities.holds("SETUID")
     {
-      throw HostFailure("the seccomp profile \(SeccompProfile.buildsName) needs hostUsers: false and SETUID")
+      throw HostFailure(
+        "the seccomp profile \(SeccompProfile.buildsName) needs hostUsers: false and SETUID")
     }
     let usual = [
       EnvironmentVariable("PATH", Self.usualPath),
@@ -75,7 +76,8 @@ public struct BundlePlan: Sendable {
   public func configuration(_ process: ContainerProcess, root: String, cgroup: String) -> JSONValue
   {
     let security = container.security
-    let mounts = ContainerMounts(volumes: volumes, ofImage: imageMounts, sandbox: sandbox, security: security)
+    let mounts = ContainerMounts(
+      volumes: volumes, ofImage: imageMounts, sandbox: sandbox, security: security)
     let mapping = sandbox.users.map { users -> JSONValue in
       [["containerID": 0, "hostID": .whole(users.firstHostID), "size": .whole(users.count)]]
     }

@@ -39,7 +39,9 @@ extension ContainerSecurity {
     isPrivileged = try own.flag("privileged") ?? false
     if isPrivileged {
       // It overrides all that follows, except for an AppArmor profile that is given by name.
-      if case .localhost(let name) = try nearest("appArmorProfile").profile() { appArmor = .localhost(name) }
+      if case .localhost(let name) = try nearest("appArmorProfile").profile() {
+        appArmor = .localhost(name)
+      }
       capabilities = .all
       masksKernelFiles = false
       return

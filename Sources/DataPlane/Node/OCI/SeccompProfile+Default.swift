@@ -24,11 +24,16 @@ extension SeccompProfile {
   private static let namespaceFlags: Int64 = 0x7E02_0000
 
   /// The profile without the calls that containerd denies to a container with these settings.
-  public func restricted(for security: ContainerSecurity, allowsNamespaces: Bool) -> SeccompProfile {
+  public func restricted(for security: ContainerSecurity, allowsNamespaces: Bool) -> SeccompProfile
+  {
     var restrictions = Self.restrictions
-    if !allowsNamespaces { restrictions += [(Self.namespaceCalls, ["SYS_ADMIN"]), ("pivot_root", [])] }
-    let denied = restrictions.filter { !$0.capabilities.contains(where: security.capabilities.holds) }
-      .flatMap { $0.calls.split(byte: " ").map(String.init) }
+    if !allowsNamespaces {
+      restrictions += [(Self.namespaceCalls, ["SYS_ADMIN"]), ("pivot_root", [])]
+    }
+    let denied = restrictions.filter {
+      !$0.capabilities.contains(where: security.capabilities.holds)
+    }
+    .flatMap { $0.calls.split(byte: " ").map(String.init) }
     let replaced = Set(denied + ["socket"])
     var rules = (members["syscalls"]?.array ?? []).compactMap { rule -> JSONValue? in
       let names = (rule["names"]?.stringElements ?? []).filter { !replaced.contains($0) }
@@ -62,13 +67,20 @@ extension SeccompProfile {
 
   /// A rule that fails with `errno`, or allows without one. The test is on the first argument.
   private static func rule(
-    _ names: [String], errno: Int64? = nil, where test: (op: String, value: Int64, masked: Int64)? = nil
+    _ names: [String], errno: Int64? = nil,
+    where test: (op: String, value: Int64, masked: Int64)? = nil
   ) -> JSONValue {
     let arguments = test.map { test -> JSONValue in
-      [["index": 0, "op": .string("SCMP_CMP_" + test.op), "value": .whole(test.value), "valueTwo": .whole(test.masked)]]
+      [
+        [
+          "index": 0, "op": .string("SCMP_CMP_" + test.op), "value": .whole(test.value),
+          "valueTwo": .whole(test.masked),
+        ]
+      ]
     }
     return .present([
-      "names": .strings(names), "action": .string(errno == nil ? "SCMP_ACT_ALLOW" : "SCMP_ACT_ERRNO"),
+      "names": .strings(names),
+      "action": .string(errno == nil ? "SCMP_ACT_ALLOW" : "SCMP_ACT_ERRNO"),
       "errnoRet": errno.map { .whole($0) }, "args": arguments,
     ])
   }

@@ -46,7 +46,9 @@ struct ContainerRecipe: Sendable {
     var own = try fields.environment(of: reader, over: ServiceVariables.of(fields.pod))
     _ = try reader.probeCommands(containerCount: fields.containerCount)
     let fromImage = [image.user, image.workingFolder, image.stopSignal]
-    for text in [fromImage, image.environment, image.entrypoint, image.command, image.volumes].joined() {
+    for text in [fromImage, image.environment, image.entrypoint, image.command, image.volumes]
+      .joined()
+    {
       try own.count(bytes: text.utf8.count, field: reader.path + ".image")
     }
     var image = image
@@ -83,7 +85,8 @@ struct ContainerRecipe: Sendable {
   private func arguments(
     image: LocalImage, variables: inout VariableExpansion
   ) throws(PodError) -> [String] {
-    let command = try variables.expand(all: reader.texts("command"), field: reader.path + ".command")
+    let command = try variables.expand(
+      all: reader.texts("command"), field: reader.path + ".command")
     let given = try variables.expand(all: reader.texts("args"), field: reader.path + ".args")
     // A Dockerfile clears an inherited entrypoint by `ENTRYPOINT [""]`.
     let entrypoint = image.entrypoint == [""] ? [] : image.entrypoint

@@ -29,7 +29,8 @@ extension ContainerTraits {
 
 extension PodReader {
   /// Zero, or nothing, is the default, as the API server has it.
-  fileprivate func probe(_ name: String, _ commands: [String: [String]]) throws(PodError) -> Probe? {
+  fileprivate func probe(_ name: String, _ commands: [String: [String]]) throws(PodError) -> Probe?
+  {
     guard let member = member(name) else { return nil }
     let reader = PodReader(member, path: "\(path).\(name)")
     guard let action = try action(name, of: self) else {
@@ -64,7 +65,8 @@ extension PodReader {
     var commands: [String: [String]] = [:]
     for name in names {
       let exec = reader(name).reader("exec")
-      commands[name] = try expansion.expand(all: exec.texts("command"), field: exec.path + ".command")
+      commands[name] = try expansion.expand(
+        all: exec.texts("command"), field: exec.path + ".command")
     }
     return commands
   }

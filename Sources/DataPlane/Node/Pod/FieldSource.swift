@@ -112,7 +112,9 @@ struct FieldSource {
   }
 
   /// `envFrom`: every entry becomes a variable; later objects replace what earlier ones set.
-  private func addBulk(of container: PodReader, to environment: inout VariableExpansion) throws(PodError) {
+  private func addBulk(of container: PodReader, to environment: inout VariableExpansion)
+    throws(PodError)
+  {
     for source in try container.readers("envFrom") {
       let prefix = try source.text("prefix") ?? ""
       for (name, kind) in [("configMapRef", Kind.configMap), ("secretRef", .secret)] {

@@ -77,7 +77,8 @@ extension Pod {
         let name = reader.value["name"]?.string ?? ""
         return !reading.wasSkipped(initContainer: name, of: spec.value)
       }, areInitial: true)
-    let main = try containers.take(try spec.readers("containers", atMost: Self.containersMax), areInitial: false)
+    let main = try containers.take(
+      try spec.readers("containers", atMost: Self.containersMax), areInitial: false)
     guard !main.isEmpty else { throw .missing(field: "spec.containers") }
     guard let policy = RestartPolicy(rawValue: try spec.text("restartPolicy") ?? "Always") else {
       throw .invalid(field: "spec.restartPolicy", expected: "Always, OnFailure or Never")
@@ -108,7 +109,8 @@ extension Pod {
     if !unhonoured.isEmpty { throw .notHonoured(fields: unhonoured) }
   }
 
-  private static func oomOverride(_ spec: PodReader, runtime: RuntimeClass) -> PodResources.Quality? {
+  private static func oomOverride(_ spec: PodReader, runtime: RuntimeClass) -> PodResources.Quality?
+  {
     if spec.value["priorityClassName"] == "system-node-critical" { return .guaranteed }
     guard runtime == .process,
       case .success(let resources) = Result(catching: { try PodResources(spec) })
@@ -179,7 +181,8 @@ private struct ContainerList {
       plain.image = reader.value["image"]?.string ?? ""
       let isStarted = source.reading.started[spec.name] != nil
       var own = try source.reading.skippable(isStarted: isStarted, otherwise: plain) {
-        () throws(PodError) in try ContainerTraits(reader, for: source.reading, containerCount: source.containerCount)
+        () throws(PodError) in
+        try ContainerTraits(reader, for: source.reading, containerCount: source.containerCount)
       }
       let policy = try reader.text("restartPolicy")
       own.isSidecar = areInitial && policy == "Always"
@@ -241,7 +244,8 @@ extension ContainerSpec {
       reader.value["resources"]?["limits"], path: reader.path + ".resources.limits")
     arguments = try environment.expand(all: arguments, field: reader.path + ".command")
     self.init(
-      name: name, arguments: arguments, environment: environment.variables, workingFolder: workingFolder,
+      name: name, arguments: arguments, environment: environment.variables,
+      workingFolder: workingFolder,
       limits: ResourceLimits(
         cpuMillicores: try limits.quantity("cpu")?.milliValue,
         memoryBytes: try limits.quantity("memory")?.value))

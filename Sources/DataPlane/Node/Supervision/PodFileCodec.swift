@@ -82,7 +82,9 @@ extension PodOrders {
     if file.has("admittedAt") { admittedAt = try file.time("admittedAt") }
     if file.has("addresses") { addresses = try file.texts("addresses") }
     if let reader = file.reader("resources") { resources = try PodResources(reader) }
-    if file.has("oomOverride") { oomOverride = try file.word("oomOverride") as PodResources.Quality }
+    if file.has("oomOverride") {
+      oomOverride = try file.word("oomOverride") as PodResources.Quality
+    }
     if let reader = file.reader("failure") {
       failure = PodFailure(
         reason: try reader.text("reason"), message: try reader.text("message"))

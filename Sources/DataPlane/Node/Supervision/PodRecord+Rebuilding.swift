@@ -15,6 +15,7 @@ extension PodRecord {
         startedAt: now, finishedAt: now, ranMilliseconds: 0)
       return ContainerRecord(name: order.spec.name, state: .exited(exit))
     }
-    self.init(generation: orders?.generation ?? 0, firstStart: orders?.admittedAt, containers: containers)
+    self.init(
+      generation: orders?.generation ?? 0, firstStart: orders?.admittedAt, containers: containers)
   }
 }

@@ -84,7 +84,9 @@ struct PodVolumes: Hashable, Sendable {
       case .entries, .token, .downward: break
       }
       guard sources.count + tokens.count <= Self.countMax else {
-        throw .invalid(field: "spec.volumes", expected: "at most \(Self.countMax) ConfigMaps, Secrets and tokens")
+        throw .invalid(
+          field: "spec.volumes", expected: "at most \(Self.countMax) ConfigMaps, Secrets and tokens"
+        )
       }
     }
   }
@@ -114,10 +116,14 @@ struct PodVolumes: Hashable, Sendable {
       case .projected(let parts):
         var files: [String: VolumeContents.File] = [:]
         for part in parts {
-          for (place, bytes) in try part.files(sources: sources, tokens: tokens, fields: fields, cache: &fieldFiles) {
+          for (place, bytes) in try part.files(
+            sources: sources, tokens: tokens, fields: fields, cache: &fieldFiles)
+          {
             projectedBytes += bytes.count + Self.pageBytes * VolumePath.parts(place.path).count
             guard projectedBytes <= Self.projectedBytesMax else {
-              throw .invalid(field: "spec.volumes", expected: "at most \(Self.projectedBytesMax >> 20) MiB of projected files")
+              throw .invalid(
+                field: "spec.volumes",
+                expected: "at most \(Self.projectedBytesMax >> 20) MiB of projected files")
             }
             let mode = group == nil ? place.mode : place.mode | 0o440
             files[place.path] = VolumeContents.File(bytes, mode: mode, owner: place.owner)
@@ -151,7 +157,8 @@ struct PodVolumes: Hashable, Sendable {
     guard try container.readers("volumeDevices").isEmpty else {
       throw .notHonoured(fields: [container.path + ".volumeDevices"])
     }
-    return try container.readers("volumeMounts", atMost: Self.countMax).map { reader throws(PodError) in
+    return try container.readers("volumeMounts", atMost: Self.countMax).map {
+      reader throws(PodError) in
       var mount = try VolumeMount(reader, environment: environment)
       try environment.count(bytes: mount.subPath.utf8.count, field: reader.path)
       guard let volume = volumes.first(where: { $0.name == mount.volume }) else {

@@ -27,13 +27,16 @@ extension VolumeMount {
       // An empty variable would give the container the folder above the one that was meant.
       var missing: Set<String> = []
       field = "subPathExpr"
-      path = try environment.expand(expression, field: "\(reader.path).\(field)") { missing.insert($0) }
+      path = try environment.expand(expression, field: "\(reader.path).\(field)") {
+        missing.insert($0)
+      }
       guard missing.isEmpty else {
         throw .absent("missing value for " + missing.sorted().joined(separator: ", "))
       }
     }
     guard path.utf8.count <= VolumePath.bytesMax else {
-      throw .invalid(field: "\(reader.path).\(field)", expected: "at most \(VolumePath.bytesMax) bytes")
+      throw .invalid(
+        field: "\(reader.path).\(field)", expected: "at most \(VolumePath.bytesMax) bytes")
     }
     guard let inner = VolumePath.inner(path) else {
       throw .invalid(field: "\(reader.path).\(field)", expected: "a relative path without '..'")

@@ -9,6 +9,8 @@ import Objects
 /// Nothing of this is durable. Every order may be repeated, so an agent that starts again simply
 /// carries them all out once more.
 struct VolumeOrders: Sendable {
+  /// The interval at which the order of a ready volume is repeated, which checks its health.
+  var checkInterval: Duration?
   private var entries: [String: Entry] = [:]
   private var due: [String: Instant] = [:]
   /// The revisions of the orders that the host is working on.
@@ -59,7 +61,10 @@ struct VolumeOrders: Sendable {
     else { return nil }
     awaitingRestart.remove(name)
     switch outcome {
-    case .ready, .deleted: break
+    case .deleted: break
+    case .ready:
+      entries[name]?.retries = Retries()
+      due[name] = due[name] ?? checkInterval.map { now + $0 }
     case .failed(let cause): retry(name, cause, now: now)
     case .awaitsRestart:
       awaitingRestart.insert(name)

@@ -68,6 +68,7 @@ public final class NodeAgent {
     agent.securityModules = ContainerHost.ownModules
     // While a start waits for the disk, the reports of those before it keep the processor busy.
     agent.startsMax = max(2, Machine.processorCount)
+    agent.volumeCheckInterval = .seconds(5)
     agent.entropy = Machine.randomWord()
     let host = CoreHost(AgentCore(agent), on: loop)
     self.host = host

@@ -22,7 +22,8 @@ struct NameLookup {
         return NetworkProbe.Answer([words[0]])
       }
     }
-    let resolver = ResolverConfiguration(parsing: try Files.tail(sandbox.resolverPath, bytes: Self.fileBytesMax).text)
+    let resolver = ResolverConfiguration(
+      parsing: try Files.tail(sandbox.resolverPath, bytes: Self.fileBytesMax).text)
     guard let server = resolver.servers.first.flatMap({ SocketHost($0) }) else {
       return NetworkProbe.Answer(failure: "the pod's resolv.conf names no name server")
     }

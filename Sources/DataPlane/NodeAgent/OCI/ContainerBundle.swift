@@ -101,14 +101,18 @@ struct ContainerBundle: Sendable {
     switch security.seccomp {
     case .unconfined: nil
     case .runtimeDefault, .localhost(SeccompProfile.buildsName):
-      try Self.profile(at: Self.defaultProfile, hint: " (Debian has it in golang-github-containers-common)")
-        .restricted(for: security, allowsNamespaces: security.seccomp != .runtimeDefault)
+      try Self.profile(
+        at: Self.defaultProfile, hint: " (Debian has it in golang-github-containers-common)"
+      )
+      .restricted(for: security, allowsNamespaces: security.seccomp != .runtimeDefault)
     case .localhost(let name):
       try Self.profile(at: "\(NodeFolder(holding: folder).path)/seccomp/\(name)")
     }
   }
 
-  private static func profile(at file: String, hint: String = "") throws(HostFailure) -> SeccompProfile {
+  private static func profile(at file: String, hint: String = "") throws(HostFailure)
+    -> SeccompProfile
+  {
     let bytes = try trying(to: "load the seccomp profile \(file)\(hint)") { () throws(Errno) in
       try Files.read(file)
     }

@@ -67,9 +67,12 @@ struct ContainerRoot {
 
   /// Creates a directory on the node's disk for each `VOLUME` of the image. As under containerd, it
   /// starts as a copy of the image's directory.
-  func makeVolumes(_ targets: [String], users: Sandbox.UserNamespace?) throws(HostFailure) -> [BindMount] {
+  func makeVolumes(_ targets: [String], users: Sandbox.UserNamespace?) throws(HostFailure)
+    -> [BindMount]
+  {
     guard targets.count <= Self.volumesMax else {
-      throw HostFailure("the image declares \(targets.count) volumes; the limit is \(Self.volumesMax)")
+      throw HostFailure(
+        "the image declares \(targets.count) volumes; the limit is \(Self.volumesMax)")
     }
     var mounts: [BindMount] = []
     for target in targets {
@@ -101,8 +104,11 @@ struct ContainerRoot {
       throw HostFailure("the node lacks cp: install the package coreutils")
     }
     let run = try ProgramRun(
-      ProcessSpecification(program, ["-a", source + "/.", target]), input: Bytes(), patience: copyTimeout)
-    guard run.hasSucceeded else { throw HostFailure("cannot copy the image's volume: \(run.complaint)") }
+      ProcessSpecification(program, ["-a", source + "/.", target]), input: Bytes(),
+      patience: copyTimeout)
+    guard run.hasSucceeded else {
+      throw HostFailure("cannot copy the image's volume: \(run.complaint)")
+    }
   }
 
   private func locate(_ file: String) throws(Errno) -> FileDescriptor? {

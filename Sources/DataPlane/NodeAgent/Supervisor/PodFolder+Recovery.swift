@@ -16,7 +16,9 @@ extension PodFolderError {
 /// Replaces damaged state files. Each is kept as `<name>.damaged`.
 extension PodFolder {
   /// Reads a file, and returns nil if it is damaged.
-  static func unlessDamaged<Value>(_ read: () throws(PodFolderError) -> Value?) throws(PodFolderError) -> Value? {
+  static func unlessDamaged<Value>(_ read: () throws(PodFolderError) -> Value?)
+    throws(PodFolderError) -> Value?
+  {
     do { return try read() } catch {
       guard error.isDamage else { throw error }
       return nil
@@ -34,13 +36,17 @@ extension PodFolder {
 
   /// Reads the record. A damaged or missing one is replaced by `lastKnown`, or else rebuilt from
   /// the orders. No other process may supervise the pod.
-  func recoverRecord(lastKnown: PodRecord? = nil, logger: Logger) throws(PodFolderError) -> PodRecord? {
+  func recoverRecord(lastKnown: PodRecord? = nil, logger: Logger) throws(PodFolderError)
+    -> PodRecord?
+  {
     if let intact = try Self.unlessDamaged(record) { return intact }
     guard lastKnown != nil || Files.exists("\(path)/\(Self.recordName)") else { return nil }
     let orders = try Self.unlessDamaged(orders)
-    let replacement = lastKnown ?? PodRecord(rebuiltFrom: orders, at: Machine.wallTime()) {
-      AttemptFolder(pod: self, container: $0).lastNote?.end
-    }
+    let replacement =
+      lastKnown
+      ?? PodRecord(rebuiltFrom: orders, at: Machine.wallTime()) {
+        AttemptFolder(pod: self, container: $0).lastNote?.end
+      }
     setAside(Self.recordName, logger: logger)
     try write(replacement)
     return replacement
@@ -48,7 +54,8 @@ extension PodFolder {
 
   /// Reads the orders. If those of a pod that has begun are lost, its containers have no spec any
   /// more. The supervisor is then replaced, and the next one stops them.
-  func recoverOrders(after record: PodRecord?, logger: Logger) throws(PodFolderError) -> PodOrders? {
+  func recoverOrders(after record: PodRecord?, logger: Logger) throws(PodFolderError) -> PodOrders?
+  {
     if let intact = try Self.unlessDamaged(orders) { return intact }
     guard hasBegun || Files.exists("\(path)/\(Self.ordersName)") else { return nil }
     setAside(Self.ordersName, logger: logger)

@@ -62,7 +62,8 @@ public final class PodSupervisor {
     guard try Self.take(lock, of: folder) else { throw .locked }
     // Only now: until it ended, the supervisor before this one may still have written.
     do throws(PodFolderError) {
-      host = CoreHost(PodSupervision(record: try folder.recoverRecord(logger: logger) ?? PodRecord()), on: loop)
+      host = CoreHost(
+        PodSupervision(record: try folder.recoverRecord(logger: logger) ?? PodRecord()), on: loop)
     } catch {
       throw .folder(error)
     }
@@ -139,7 +140,9 @@ public final class PodSupervisor {
       guard let running = host.core.record[spec.name]?.running, running.process.boot == context.boot
       else { continue }
       do throws(HostFailure) {
-        let attempt = try Attempt(spec, number: running.attempt, quality: orders?.oomQuality ?? .bestEffort, context, report: host.take)
+        let attempt = try Attempt(
+          spec, number: running.attempt, quality: orders?.oomQuality ?? .bestEffort, context,
+          report: host.take)
         attempts[spec.name] = attempt
         found[spec.name] = try trying(to: "adopt it") { () throws(Errno) in
           try attempt.adopt(running.process)
@@ -153,7 +156,9 @@ public final class PodSupervisor {
 
   private func readFiles() {
     do throws(PodFolderError) {
-      if !host.core.record.containers.isEmpty, try PodFolder.unlessDamaged(context.folder.record) == nil {
+      if !host.core.record.containers.isEmpty,
+        try PodFolder.unlessDamaged(context.folder.record) == nil
+      {
         context.folder.setAside(PodFolder.recordName, logger: context.logger)
         save()
       }
@@ -190,7 +195,8 @@ public final class PodSupervisor {
     guard let orders = host.core.orders else { preconditionFailure("a spawn follows orders") }
     let pod = PodSetting(orders: orders, record: host.core.record)
     do throws(HostFailure) {
-      let attempt = try Attempt(spec, number: number, quality: orders.oomQuality, context, report: host.take)
+      let attempt = try Attempt(
+        spec, number: number, quality: orders.oomQuality, context, report: host.take)
       context.tolerating("remove old logs") {
         try LogFile.removeOld(of: spec.name, attempt: number, in: context.folder)
       }

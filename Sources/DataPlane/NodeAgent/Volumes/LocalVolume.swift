@@ -62,12 +62,15 @@ struct LocalVolume {
     let lock = try lock()
     defer { extendLifetime(lock) }
     if !isPlainFolder {
+      let wasMounted = image.isMounted
+      try mount()
       do throws(HostFailure) {
-        _ = try mountAndGrow()
+        _ = try grow(wasMounted: wasMounted)
       } catch {
         // The pod can do with the old size. The order's next try meets the failure and reports it.
-        try image.mount()
+        try mount()
       }
+      _ = try image.protectWrites()
     }
     try link()
   }
@@ -92,7 +95,12 @@ struct LocalVolume {
   private func fill(bytes: Int64) throws(HostFailure) {
     try makeDataFolder()
     if let obstacle = VolumeImage.obstacle { return try write(obstacle, to: reasonFile) }
-    try image.format(bytes: bytes, from: image.mountPoint)
+    // In a plain directory a write to a full disk fails at once, instead of being lost later.
+    if let refusal = try image.reserve(bytes: bytes) {
+      try image.remove()
+      return try write(refusal, to: reasonFile)
+    }
+    try image.format(from: image.mountPoint)
     try trying(to: "remove \(data)") { () throws(Errno) in try Files.removeFolder(data) }
     do throws(HostFailure) {
       try image.mount()
@@ -132,23 +140,46 @@ struct LocalVolume {
     if isPlainFolder { return .ready(path: data, unlimitedBecause: try read(reasonFile)) }
     let lock = try lock()
     defer { extendLifetime(lock) }
-    try image.lengthen(to: bytes)
-    return try mountAndGrow() ? .ready(path: data) : .awaitsRestart
+    let wasMounted = image.isMounted
+    try mount()
+    var refusal = try image.protectWrites()
+    if refusal == nil { refusal = try image.reserve(bytes: bytes) }
+    if let refusal {
+      throw HostFailure("\(refusal); free some space, or move the data to a new claim")
+    }
+    return try grow(wasMounted: wasMounted) ? .ready(path: data) : .awaitsRestart
+  }
+
+  /// Mounts the image. A file system that has failed is released, so the next call can check it.
+  private func mount() throws(HostFailure) {
+    do throws(HostFailure) {
+      try image.mount()
+      guard image.hasFailed else { return }
+      throw HostFailure(
+        "the volume's file system has failed, and writes that were not synced may be lost: "
+          + "its containers are killed so that it can be checked and mounted again")
+    } catch {
+      try unmount()
+      for pod in try node.pods() { try VolumeFolders(pod).release(hostPath: data) }
+      throw error
+    }
   }
 
   /// Returns false where the file system has yet to grow, and cannot while it is in use.
-  private func mountAndGrow() throws(HostFailure) -> Bool {
-    let wasMounted = image.isMounted
-    try image.mount()
+  private func grow(wasMounted: Bool) throws(HostFailure) -> Bool {
     let bytes = try trying(to: "look at \(image.file)") { () throws(Errno) in
       Int64(clamping: try Files.status(image.file).size)
     }
-    if try read(sizeFile) == "\(bytes)" { return true }
+    if Files.exists(sizeFile), try read(sizeFile) == "\(bytes)" { return true }
     if try !image.growMounted() {
       // Links outlast a reboot, but no pod runs before it has been lent the volume again.
       if wasMounted, try isInUse() { return false }
+      let space = try trying(to: "inspect \(data)") { () throws(Errno) in try Files.space(data) }
+      let used = space.totalBytes - min(space.totalBytes, space.availableBytes)
       try image.unmount()
-      let growth = Result { () throws(HostFailure) in try image.growUnmounted(to: bytes) }
+      let growth = Result { () throws(HostFailure) in
+        try image.growUnmounted(to: bytes, usedBytes: used)
+      }
       try image.mount()
       guard try growth.get() else { return false }
     }

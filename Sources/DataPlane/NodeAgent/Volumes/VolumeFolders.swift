@@ -95,6 +95,25 @@ struct VolumeFolders: Sendable {
     }
   }
 
+  /// Kills the containers that mount a path of the host, and removes their subPath mounts. SIGTERM
+  /// would let a Job exit with 0 although its writes were lost.
+  func release(hostPath: String) throws(HostFailure) {
+    guard hostPaths.contains(hostPath) else { return }
+    do {
+      for spec in try pod.orders()?.containers.map(\.spec) ?? [] {
+        let sources = try (spec.oci?.mounts ?? []).map { mount in
+          try unless(.invalid) { () throws(Errno) in try Files.linkTarget("\(path)/\(mount.volume)")
+          }
+        }
+        guard sources.contains(hostPath) else { continue }
+        try pod.record()?[spec.name]?.running?.process.signal(.kill, boot: HostIdentity.boot())
+        try Mounts.removeTree("\(path)/.subpaths/\(spec.name)")
+      }
+    } catch {
+      throw HostFailure("cannot stop pod \(pod.uid), whose volume has failed: \(error)")
+    }
+  }
+
   /// Finds the sources of a container's mounts. Call it before each start of the container, since
   /// a subPath may lead to another file by then.
   func bind(_ mounts: [VolumeMount], container: String) throws(HostFailure) -> [BindMount] {

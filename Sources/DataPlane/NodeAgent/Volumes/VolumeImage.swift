@@ -2,7 +2,7 @@ import Base
 import Linux
 import Node
 
-/// An ext4 file system in a sparse file, mounted through a loop device. Every call blocks.
+/// An ext4 file system in a preallocated file, mounted through a loop device. Every call blocks.
 struct VolumeImage {
   let file: String
   let mountPoint: String
@@ -10,6 +10,8 @@ struct VolumeImage {
   /// To check and copy a large volume takes long.
   private static let patience = Duration.seconds(3600)
   private static let packages = ["mount": "mount", "losetup": "mount"]
+  private static let readOnlyFileSystem = Errno(rawValue: 30)
+  private static let checkBytesMin = 16 << 20
 
   /// Says why this host cannot make images; nil where it may be able to.
   static var obstacle: String? {
@@ -23,18 +25,28 @@ struct VolumeImage {
 
   var isMounted: Bool { Mounts.isMountPoint(mountPoint) }
 
-  /// Makes the file system, with the files of `model` in it.
-  func format(bytes: Int64, from model: String) throws(HostFailure) {
-    try lengthen(to: bytes)
+  /// Whether the mounted file system rejects writes, as ext4 does after an error.
+  var hasFailed: Bool {
+    do throws(Errno) {
+      try Files.open(mountPoint + "/.write-check", [.write, .create]).close()
+      return false
+    } catch {
+      return error == .inputOutput || error == Self.readOnlyFileSystem
+    }
+  }
+
+  /// Creates the file system in the reserved file, with the files of `model` in it.
+  func format(from model: String) throws(HostFailure) {
     // `default` gives a small volume the layout of the large one that it may become. Tables and
-    // journal need no zeroing, since holes read as zeros.
+    // journal need no zeroing, since unwritten blocks read as zeros.
     try Self.run(
       "mke2fs", "-q", "-F", "-t", "ext4", "-T", "default", "-m", "0", "-d", model, "-E",
       "nodiscard,lazy_itable_init=1,lazy_journal_init=1", file)
+    try fillHoles()
   }
 
   /// Makes the file at least so long. The file system in it stays as it is.
-  func lengthen(to bytes: Int64) throws(HostFailure) {
+  private func lengthen(to bytes: Int64) throws(HostFailure) {
     try trying(to: "give \(file) a size of \(bytes) bytes") { () throws(Errno) in
       let image = try Files.open(file, [.write, .create])
       guard try image.status().size < bytes else { return }
@@ -48,9 +60,27 @@ struct VolumeImage {
   func mount() throws(HostFailure) {
     if isMounted { return }
     try trying(to: "make \(mountPoint)") { () throws(Errno) in try Files.makeFolders(mountPoint) }
-    // With `discard` the room of deleted files goes back to the host.
+    // A loop device means that the file system is still mounted in some namespace.
+    if try loopDevice() == nil { try check() }
+    // `discard` would release the reserved space.
     try Self.run(
-      "mount", "-n", "-t", "ext4", "-o", "loop,nodev,discard,noinit_itable", file, mountPoint)
+      "mount", "-n", "-w", "-t", "ext4", "-o",
+      "loop,nodev,nodiscard,noinit_itable,errors=remount-ro", file, mountPoint)
+  }
+
+  /// Replays the journal, and repairs errors as far as that is safe without an administrator.
+  private func check() throws(HostFailure) {
+    try trying(to: "check the file system in \(file)") { () throws(Errno) in
+      let (status, disk) = (try Files.status(file), try Files.space(file))
+      // A replay that cannot write would damage it further.
+      if status.allocatedBytes < status.size, disk.availableBytes < Self.checkBytesMin {
+        throw .noSpace
+      }
+    }
+    // The exit codes below 4 mean that no error is left.
+    guard try Self.attempt("e2fsck", ["-p", file]).exit.shellCode >= 4 else { return }
+    throw HostFailure(
+      "the volume's file system needs manual repair: back up \(file), and run e2fsck -f on it")
   }
 
   func unmount() throws(HostFailure) {
@@ -73,11 +103,11 @@ struct VolumeImage {
   /// Lets the unmounted file system fill its file. Returns false where somebody still holds it.
   ///
   /// Such a resize has no journal and must not be cut short, so it is done on a copy.
-  func growUnmounted(to bytes: Int64) throws(HostFailure) -> Bool {
+  func growUnmounted(to bytes: Int64, usedBytes: UInt64) throws(HostFailure) -> Bool {
     guard try loopDevice() == nil else { return false }
     let copy = VolumeImage(file: file + ".grown", mountPoint: mountPoint)
     try copy.remove()
-    try checkRoomForCopy()
+    try checkRoomForCopy(of: usedBytes)
     do throws(HostFailure) {
       try Self.run("e2image", "-ra", file, copy.file)
       try copy.lengthen(to: bytes)
@@ -96,14 +126,15 @@ struct VolumeImage {
       try Files.rename(copy.file, to: file)
       try Files.syncFolder(Files.folder(of: file))
     }
+    try fillHoles()
     return true
   }
 
   /// A copy that filled the disk would have pods evicted and make the writes to other volumes fail,
   /// at every try. So a twentieth of the disk must stay free.
-  private func checkRoomForCopy() throws(HostFailure) {
-    let (used, disk) = try trying(to: "look at \(file)") { () throws(Errno) in
-      (try Files.status(file).allocatedBytes, try Files.space(Files.folder(of: file)))
+  private func checkRoomForCopy(of used: UInt64) throws(HostFailure) {
+    let disk = try trying(to: "look at \(file)") { () throws(Errno) in
+      try Files.space(file)
     }
     let needed = used + disk.totalBytes / 20
     guard disk.availableBytes < needed else { return }

@@ -1,0 +1,19 @@
+/// Decides whether the space of a volume can be reserved on the node's disk.
+public struct SpaceReservation: Sendable {
+  private let availableBytes: Int64
+  private let totalBytes: Int64
+
+  public init(availableBytes: Int64, totalBytes: Int64) {
+    self.availableBytes = availableBytes
+    self.totalBytes = totalBytes
+  }
+
+  /// The largest reservation. Claims are often far larger than their data, so one gets at most half
+  /// of the free space, and leaves twice the default eviction threshold.
+  public var bytesMax: Int64 {
+    max(0, min(availableBytes / 2, availableBytes - min(totalBytes / 10, 1 << 30)))
+  }
+
+  /// Whether the disk could fill up before cached writes have reached it.
+  public var isLow: Bool { availableBytes < 8 << 30 }
+}

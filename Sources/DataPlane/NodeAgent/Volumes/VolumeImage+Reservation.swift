@@ -1,0 +1,74 @@
+import Linux
+import Node
+
+/// Reserves the blocks of an image. A write to a hole in it is acknowledged from the page cache,
+/// and is lost if the node's disk is full when it is written back.
+extension VolumeImage {
+  /// The magic numbers of btrfs, ZFS and bcachefs, on which overwriting needs free space too.
+  private static let copyOnWrite: Set<UInt64> = [0x9123_683E, 0x2FC1_2FC1, 0xCA45_1A4E]
+  private static let synchronous = Mounts.Flags(rawValue: 16)
+
+  /// Extends the file to at least `bytes` and allocates all of it. Returns the reason if that is
+  /// not possible, and the file then keeps its length.
+  func reserve(bytes: Int64) throws(HostFailure) -> String? {
+    try trying(to: "reserve space for \(file)") { () throws(Errno) -> String? in
+      // Concurrent reservations would both count the same free space.
+      let volumes = try Files.open(Files.folder(of: Files.folder(of: file)), [.read, .folder])
+      try volumes.lock()
+      defer { extendLifetime(volumes) }
+      let image = try Files.open(file, [.write, .create])
+      let before = try image.status()
+      let size = max(before.size, UInt64(clamping: bytes))
+      let missing = size - min(size, before.allocatedBytes)
+      let refusal = "cannot reserve \(size >> 20) MiB on the node's disk: "
+      let disk = try Files.space(file)
+      if Self.copyOnWrite.contains(disk.fileSystem) { return refusal + "it is copy-on-write" }
+      if missing == 0, size == before.size { return nil }
+      guard missing <= SpaceReservation(disk).bytesMax else {
+        return refusal + "too little free space would remain"
+      }
+      do throws(Errno) {
+        try image.allocate(from: 0, count: size)
+        try image.sync()
+      } catch {
+        try image.truncate(to: before.size)
+        return refusal + "\(error)"
+      }
+      return nil
+    }
+  }
+
+  /// Allocates the holes that a tool has left in a file whose space was reserved before.
+  func fillHoles() throws(HostFailure) {
+    try trying(to: "reserve space for \(file)") { () throws(Errno) in
+      let image = try Files.open(file, .write)
+      try image.allocate(from: 0, count: image.status().size)
+      try image.sync()
+    }
+  }
+
+  /// Reserves the space of a mounted image that is sparse, after `fstrim` or from an earlier
+  /// release. Otherwise returns the reason, and makes writes synchronous while the disk is low.
+  func protectWrites() throws(HostFailure) -> String? {
+    let (status, disk) = try trying(to: "inspect \(file)") { () throws(Errno) in
+      (try Files.status(file), try Files.space(file))
+    }
+    let refusal = try reserve(bytes: 0)
+    if refusal == nil, status.allocatedBytes >= status.size { return nil }
+    let isAtRisk = refusal != nil && SpaceReservation(disk).isLow
+    try trying(to: "remount \(mountPoint)") { () throws(Errno) in
+      try Mounts.mount(
+        "", at: mountPoint, [.remount, .noDevices, isAtRisk ? Self.synchronous : []],
+        options: (refusal == nil ? "nodiscard" : "discard") + ",errors=remount-ro")
+    }
+    return refusal
+  }
+}
+
+extension SpaceReservation {
+  fileprivate init(_ disk: FileSystemSpace) {
+    self.init(
+      availableBytes: Int64(clamping: disk.availableBytes),
+      totalBytes: Int64(clamping: disk.totalBytes))
+  }
+}
