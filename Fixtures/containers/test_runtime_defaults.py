@@ -1,12 +1,34 @@
 """Image volumes, the default seccomp profile and probes behave as under containerd and the kubelet."""
 
+import errno
 import hashlib
 import json
 import shutil
 from pathlib import Path
 
 import lab
+from supplies import need
 from test_confinement import archive
+
+# Prints the errno of each call. The denied calls have invalid arguments, so they have no effect.
+CALLS = r"""
+#include <errno.h>
+#include <linux/sched.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+void show(long result) { printf("%d ", result < 0 ? errno : 0); }
+int main(void) {
+  show(socket(AF_INET, SOCK_STREAM, 0));
+  show(socket(AF_NETLINK, SOCK_RAW, 0));
+  show(syscall(SYS_clone3, 0L, 0L));
+  show(syscall(SYS_clone, (long)(CLONE_NEWUSER | CLONE_FS), 0L, 0L, 0L, 0L));
+  show(syscall(SYS_keyctl, -1L));
+  show(socket(AF_VSOCK, -1, 0));
+  show(socket(AF_ALG, -1, 0));
+}
+"""
 
 
 class Defaults(lab.Case):
@@ -52,6 +74,14 @@ class Defaults(lab.Case):
         builds = {"type": "Localhost", "localhostProfile": "keelson.dev/builds"}
         self.assertEqual(unshare("no-build", builds, **user), "")
         self.assertIn("hostUsers: false", json.dumps(self.get("no-build")["status"]))
+
+    def test_runtime_default_filters_clone_keyrings_and_address_families(self):
+        program = Path(lab.SCRATCH, "calls")
+        lab.run(need("clang", "clang"), "-static", "-xc", "-o", str(program), "-", input=CALLS)
+        self.load("calls", {"calls": program.read_bytes()}, [])
+        output = self.output("calls", "/calls", image="calls",
+                             securityContext={"seccompProfile": {"type": "RuntimeDefault"}})
+        self.assertEqual(list(map(int, output.split())), [0, 0, errno.ENOSYS] + [errno.EPERM] * 4)
 
     def test_only_the_readiness_probe_runs_during_termination(self):
         def probe(script):

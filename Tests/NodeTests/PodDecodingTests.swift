@@ -43,6 +43,7 @@ import Testing
       gracePeriodSeconds: 5)
     pod.traits["main"] = ContainerTraits()
     pod.traits["main"]?.image = "busybox"
+    pod.oomOverride = .guaranteed
     #expect(try decode(object) == pod)
   }
 
