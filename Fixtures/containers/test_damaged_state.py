@@ -38,7 +38,7 @@ class StateFiles(lab.Case):
             self.delete(name)
         for name, folder in folders.items():
             self.wait_gone(name)
-            lab.until(lambda: not folder.exists(), f"the removal of {folder}")
+            lab.until(lambda folder=folder: not folder.exists(), f"the removal of {folder}")
 
     def test_pods_restart_with_their_data_after_damage_while_the_node_is_down(self):
         cases = {f"{file}-{kind}": ([file], DAMAGE[kind]) for file in FILES for kind in DAMAGE}
@@ -72,8 +72,8 @@ class StateFiles(lab.Case):
         self.expect_starts("orders", 2)
         for name in files.keys() - {"orders"}:
             self.expect_starts(name, 1)
-            lab.until(lambda: f"inet {self.get(name)['status']['podIP']}/" in self.kubectl(
-                "exec", name, "--", "ip", "address").stdout, lambda: self.describe(name))
+            lab.until(lambda name=name: f"inet {self.get(name)['status']['podIP']}/" in self.kubectl(
+                "exec", name, "--", "ip", "address").stdout, f"the address of {name}")
             self.assertEqual([event["message"] for event in self.events(name)
                               if event["type"] == "Warning"], [])
         self.remove(folders)
