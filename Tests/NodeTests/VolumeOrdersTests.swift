@@ -20,6 +20,24 @@ import Testing
     #expect(orders.nextDue == nil)
   }
 
+  @Test func `a ready volume is checked again, and a new failure is retried soon`() throws {
+    var orders = VolumeOrders()
+    orders.checkInterval = .seconds(5)
+    orders.take(.keep(bytes: 1), for: "v", revision: 1, now: now)
+    func delay(after outcome: VolumeOutcome) throws -> Duration {
+      let start = try #require(orders.nextDue)
+      _ = orders.begin(now: start)
+      _ = orders.finish("v", with: outcome, now: start)
+      return try #require(orders.nextDue) - start
+    }
+    let outcomes: [VolumeOutcome] =
+      [.ready(path: "/v")] + Array(repeating: .failed("no space"), count: 9) + [.failed("other")]
+    let delays = try outcomes.map(delay)
+    #expect(delays[0] == .seconds(5))
+    #expect(delays[9] > .seconds(5))
+    #expect(delays[10] < .seconds(1))
+  }
+
   @Test func `a failure is tried again later, growth when pods change, nothing withdrawn`() {
     for (outcome, isAtOnce) in [(VolumeOutcome.failed("no"), false), (.awaitsRestart, true)] {
       var orders = VolumeOrders()

@@ -75,6 +75,8 @@ struct VolumeOrders: Sendable {
   }
 
   private mutating func retry(_ name: String, _ cause: String, now: Instant) {
+    // A new failure, such as of the file system, must not inherit the back-off of an old one.
+    if entries[name]?.retries.cause != cause { entries[name]?.retries = Retries() }
     entries[name]?.retries.failed(cause, now: now)
     due[name] = due[name] ?? entries[name]?.retries.due
   }
