@@ -48,6 +48,9 @@ public struct PodReading: Hashable, Sendable {
 }
 
 extension Pod {
+  /// The limit for each list. Planning a pod takes time quadratic in its number of containers.
+  private static let containersMax = 256
+
   /// Reads a desired pod: core/v1 Pod as JSON. `uid` is the last part of its key.
   public init(
     decoding bytes: Bytes, uid: String, for reading: PodReading = PodReading()
@@ -70,11 +73,12 @@ extension Pod {
     guard uid == key else { throw .uidMismatch(key: key, object: uid) }
     var containers = ContainerList(source: FieldSource(pod: value, uid: uid, reading: reading))
     let initial = try containers.take(
-      try spec.readers("initContainers").filter { reader in
+      try spec.readers("initContainers", atMost: Self.containersMax).filter { reader in
         let name = reader.value["name"]?.string ?? ""
         return !reading.wasSkipped(initContainer: name, of: spec.value)
       }, areInitial: true)
-    let main = try containers.take(try spec.readers("containers"), areInitial: false)
+    let main = try containers.take(
+      try spec.readers("containers", atMost: Self.containersMax), areInitial: false)
     guard !main.isEmpty else { throw .missing(field: "spec.containers") }
     guard let policy = RestartPolicy(rawValue: try spec.text("restartPolicy") ?? "Always") else {
       throw .invalid(field: "spec.restartPolicy", expected: "Always, OnFailure or Never")
@@ -90,6 +94,7 @@ extension Pod {
     initContainers = initial
     ephemeralContainers = try containers.takeEphemeral(try spec.readers("ephemeralContainers"))
     traits = containers.traits
+    oomOverride = Self.oomOverride(spec, runtime: reading.runtime)
     activeDeadlineSeconds = try reading.skippable(isStarted: reading.isAdopted, otherwise: nil) {
       () throws(PodError) in try spec.count("activeDeadlineSeconds")
     }
@@ -102,6 +107,15 @@ extension Pod {
     _ = try RuntimeClass.chosen(by: value)
     let unhonoured = ProcessFields.unhonoured(in: value["spec"])
     if !unhonoured.isEmpty { throw .notHonoured(fields: unhonoured) }
+  }
+
+  private static func oomOverride(_ spec: PodReader, runtime: RuntimeClass) -> PodResources.Quality?
+  {
+    if spec.value["priorityClassName"] == "system-node-critical" { return .guaranteed }
+    guard runtime == .process,
+      case .success(let resources) = Result(catching: { try PodResources(spec) })
+    else { return nil }
+    return resources.quality == .bestEffort ? nil : resources.quality
   }
 
   /// Whether a text may name a pod here: it becomes a folder's name.
@@ -167,7 +181,8 @@ private struct ContainerList {
       plain.image = reader.value["image"]?.string ?? ""
       let isStarted = source.reading.started[spec.name] != nil
       var own = try source.reading.skippable(isStarted: isStarted, otherwise: plain) {
-        () throws(PodError) in try ContainerTraits(reader, for: source.reading)
+        () throws(PodError) in
+        try ContainerTraits(reader, for: source.reading, containerCount: source.containerCount)
       }
       let policy = try reader.text("restartPolicy")
       own.isSidecar = areInitial && policy == "Always"
@@ -215,7 +230,7 @@ extension ContainerSpec {
   fileprivate init(_ reader: PodReader, source: FieldSource) throws(PodError) {
     let name = try Self(namedBy: reader).name
     let isHollow = source.reading.isHollow
-    let environment = try source.environment(of: reader)
+    var environment = try source.environment(of: reader)
     var arguments = try reader.texts("command") + reader.texts("args")
     if isHollow, arguments.first?.isEmpty ?? true { arguments = [name] }
     guard let first = arguments.first, !first.isEmpty else {
@@ -227,9 +242,10 @@ extension ContainerSpec {
     }
     let limits = PodReader(
       reader.value["resources"]?["limits"], path: reader.path + ".resources.limits")
+    arguments = try environment.expand(all: arguments, field: reader.path + ".command")
     self.init(
-      name: name, arguments: arguments.map { expandVariables(in: $0, with: environment) },
-      environment: environment, workingFolder: workingFolder,
+      name: name, arguments: arguments, environment: environment.variables,
+      workingFolder: workingFolder,
       limits: ResourceLimits(
         cpuMillicores: try limits.quantity("cpu")?.milliValue,
         memoryBytes: try limits.quantity("memory")?.value))

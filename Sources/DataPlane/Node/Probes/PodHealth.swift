@@ -18,6 +18,7 @@ struct PodHealth: Sendable {
     let pod: Pod
     let orders: PodOrders?
     let address: String
+    var isTerminating = false
   }
 
   /// Follows the record. Answers the names of the containers that newly run.
@@ -36,6 +37,12 @@ struct PodHealth: Sendable {
     containers = containers.filter { running.contains($0.key) }
     preStops = preStops.filter { containers[$0.key]?.attempt == $0.value.attempt }
     return begun
+  }
+
+  mutating func noteExit(of process: ProcessIdentity, now: Instant) {
+    for (name, health) in containers where health.process == process {
+      containers[name]?.answered(.look, .seen(.gone), now: now)
+    }
   }
 
   /// The verdicts, as the planner needs them.
@@ -75,7 +82,8 @@ struct PodHealth: Sendable {
   /// The calls that are due by now.
   mutating func questions(to subject: Subject, now: Instant) -> [ContainerCall] {
     containers.keys.sorted().flatMap { name in
-      (containers[name]?.ask(now: now) ?? []).compactMap { call(name, $0, subject) }
+      containers[name]?.isTerminating = subject.isTerminating || subject.orders?[name]?.stop != nil
+      return (containers[name]?.ask(now: now) ?? []).compactMap { call(name, $0, subject) }
     }
   }
 
@@ -112,6 +120,11 @@ struct PodHealth: Sendable {
   mutating func answered(_ call: ContainerCall, _ outcome: CallOutcome, now: Instant) -> Remark? {
     let name = call.spec.name
     guard containers[name]?.process == call.process else { return nil }
+    if containers[name]?.isTerminating == true, [.liveness, .startup].contains(call.purpose) {
+      // An error has no effect on the probe's result.
+      containers[name]?.answered(call.purpose, .errored("terminating"), now: now)
+      return nil
+    }
     if call.purpose == .preStop {
       preStops[name]?.isDone = true
     } else {

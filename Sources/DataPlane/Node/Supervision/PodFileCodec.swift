@@ -24,6 +24,9 @@ public struct DesiredPodFile: Hashable, Sendable {
     self.value = value
   }
 
+  /// A placeholder for a damaged file, until the store or a manifest provides the pod again.
+  public static let unknown = DesiredPodFile(revision: -1, value: Bytes())
+
   private static let format = "keelson.desired-pod/1"
 
   public var encoded: Bytes {
@@ -56,6 +59,7 @@ extension PodOrders {
     object["admittedAt"] = admittedAt.map { .number(JSONNumber($0.milliseconds)) }
     if !addresses.isEmpty { object["addresses"] = .array(addresses.map { .string($0) }) }
     if resources != PodResources() { object["resources"] = resources.json }
+    object["oomOverride"] = oomOverride.map { .string($0.rawValue) }
     if let failure {
       object["failure"] = [
         "reason": .string(failure.reason), "message": .string(failure.message),
@@ -78,6 +82,9 @@ extension PodOrders {
     if file.has("admittedAt") { admittedAt = try file.time("admittedAt") }
     if file.has("addresses") { addresses = try file.texts("addresses") }
     if let reader = file.reader("resources") { resources = try PodResources(reader) }
+    if file.has("oomOverride") {
+      oomOverride = try file.word("oomOverride") as PodResources.Quality
+    }
     if let reader = file.reader("failure") {
       failure = PodFailure(
         reason: try reader.text("reason"), message: try reader.text("message"))

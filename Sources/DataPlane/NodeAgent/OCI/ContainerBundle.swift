@@ -10,6 +10,7 @@ import Node
 ///     process               how further commands run in the container
 ///     seccomp               the filter as the runtime has compiled it
 ///     rootfs, upper, work   the overlay
+///     volumes/<n>           the directory for a `VOLUME` of the image
 ///
 /// Each attempt gets a new one, and none outlasts a reboot, so nothing in it is synced.
 struct ContainerBundle: Sendable {
@@ -27,7 +28,7 @@ struct ContainerBundle: Sendable {
 
   /// Replaces whatever an earlier attempt left. The pod's control group must exist.
   func make(
-    _ spec: ContainerSpec, in sandbox: Sandbox, pod: PodResources, mounts: [BindMount],
+    _ spec: ContainerSpec, in sandbox: Sandbox, quality: PodResources.Quality, mounts: [BindMount],
     processNamespace: String?
   ) throws(HostFailure) {
     guard let oci = spec.oci else { preconditionFailure("a host's process has no bundle") }
@@ -39,13 +40,13 @@ struct ContainerBundle: Sendable {
     let root = ContainerRoot(path: try placeOfRoot(for: sandbox.users), bundle: path)
     try root.mount(layers: oci.image.layers, users: sandbox.users)
     var plan = BundlePlan(spec, in: sandbox, on: host)
-    plan.quality = pod.quality
+    plan.quality = quality
     plan.processNamespace = processNamespace
-    plan.seccomp = try profile(oci.security.seccomp)
+    plan.seccomp = try profile(for: oci.security)
     plan.accounts = ImageAccounts(
       passwd: try root.text(of: "/etc/passwd"), group: try root.text(of: "/etc/group"))
     plan.volumes = mounts
-    plan.volumes += try root.keepWritable(plan.imageVolumes, users: sandbox.users)
+    plan.imageMounts = try root.makeVolumes(plan.imageVolumes, users: sandbox.users)
     let process = try plan.process()
     let configuration = plan.configuration(
       process, root: root.path, cgroup: cgroups.path(container: container))
@@ -96,17 +97,22 @@ struct ContainerBundle: Sendable {
 
   var seccompFilterPath: String { path + "/seccomp" }
 
-  private func profile(_ wanted: ContainerSecurity.Profile) throws(HostFailure) -> SeccompProfile? {
-    let file: String
-    var hint = ""
-    switch wanted {
-    case .unconfined: return nil
-    case .runtimeDefault:
-      file = Self.defaultProfile
-      hint = " (Debian has it in golang-github-containers-common)"
+  private func profile(for security: ContainerSecurity) throws(HostFailure) -> SeccompProfile? {
+    switch security.seccomp {
+    case .unconfined: nil
+    case .runtimeDefault, .localhost(SeccompProfile.buildsName):
+      try Self.profile(
+        at: Self.defaultProfile, hint: " (Debian has it in golang-github-containers-common)"
+      )
+      .restricted(for: security, allowsNamespaces: security.seccomp != .runtimeDefault)
     case .localhost(let name):
-      file = "\(Files.folder(of: Files.folder(of: folder.path)))/seccomp/\(name)"
+      try Self.profile(at: "\(NodeFolder(holding: folder).path)/seccomp/\(name)")
     }
+  }
+
+  private static func profile(at file: String, hint: String = "") throws(HostFailure)
+    -> SeccompProfile
+  {
     let bytes = try trying(to: "load the seccomp profile \(file)\(hint)") { () throws(Errno) in
       try Files.read(file)
     }
