@@ -10,6 +10,8 @@ extension FieldWalk {
   private func merged(
     _ wanted: JSONValue, into live: JSONValue, _ shape: MergeShape
   ) -> JSONValue {
+    // A null names no entries, so it leaves those of other managers in place.
+    if wanted.isNull, opens(shape), !live.isEmptyContainer { return live }
     switch (inside(shape, wanted), wanted) {
     case (.members(let fields, let rest), .object(let wanted)):
       guard inside(shape, live) != nil, var result = live.object else { return .object(wanted) }
@@ -38,7 +40,8 @@ extension FieldWalk {
     var partners: [Int: JSONValue] = [:]
     for value in live {
       guard let place = Self.path(of: value, keys: keys).flatMap({ places[$0] }) else { continue }
-      if partners[place] == nil { partners[place] = value }
+      // Live elements with the same key are all replaced by the applied one.
+      partners[place] = partners[place] == nil ? value : JSONValue.null
     }
     var result: [JSONValue] = []
     var next = 0
@@ -64,8 +67,9 @@ extension FieldWalk {
     return result
   }
 
-  /// The object without these fields and what is below them; what holds nothing any more goes too
-  /// (structured-merge-diff RemoveItems).
+  /// Removes these fields and everything below them. A map or list that loses its last entry
+  /// becomes null, so a manager that owns the field itself keeps it (structured-merge-diff
+  /// RemoveItems).
   func removing(_ fields: FieldSet, from object: JSONObject, _ shape: MergeShape) -> JSONObject {
     guard !fields.isEmpty else { return object }
     return removing(fields, from: .object(object), shape)?.object ?? JSONObject()
@@ -84,9 +88,8 @@ extension FieldWalk {
         }
         guard !node.isMember else { continue }
         let shape = fields?.shape(of: member.name) ?? rest
-        if let rest = removing(node.children, from: member.value, shape) {
-          result.append(JSONObject.Member(name: member.name, value: rest))
-        }
+        let remainder = removing(node.children, from: member.value, shape) ?? .null
+        result.append(JSONObject.Member(name: member.name, value: remainder))
       }
       return result.isEmpty ? nil : .object(JSONObject(result))
     case (.elements(let keys, let element), .array(let values)):
@@ -97,7 +100,8 @@ extension FieldWalk {
         return node.isMember ? nil : removing(node.children, from: value, element)
       }
       return result.isEmpty ? nil : .array(result)
-    case (.members, _), (.elements, _), (nil, _): return nil
+    case (.members, _), (.elements, _), (nil, _):
+      return value.object == nil && value.array == nil ? value : JSONValue.null
     }
   }
 

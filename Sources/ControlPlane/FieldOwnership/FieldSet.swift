@@ -40,14 +40,21 @@ public struct FieldSet: Hashable, Sendable {
       return
     }
     self.nodes = []
-    for node in nodes.sorted(by: { $0.element < $1.element }) where !node.isEmpty {
-      if let last = self.nodes.last, last.element == node.element {
-        self.nodes[self.nodes.count - 1].isMember = last.isMember || node.isMember
-        self.nodes[self.nodes.count - 1].children = last.children.union(node.children)
-      } else {
-        self.nodes.append(node)
+    var rest = nodes.filter { !$0.isEmpty }.sorted { $0.element < $1.element }[...]
+    while var node = rest.popFirst() {
+      let duplicates = rest.prefix { $0.element == node.element }
+      if !duplicates.isEmpty {
+        rest = rest.dropFirst(duplicates.count)
+        node.isMember = node.isMember || duplicates.contains(where: \.isMember)
+        node.children = FieldSet(union: [node.children] + duplicates.map(\.children))
       }
+      self.nodes.append(node)
     }
+  }
+
+  /// The union of any number of sets. Adding them one at a time would take quadratic time.
+  init(union sets: [FieldSet]) {
+    self.init(sets.flatMap(\.nodes))
   }
 
   /// One path; it must not be empty.
@@ -75,6 +82,11 @@ public struct FieldSet: Hashable, Sendable {
       }
     }
     return nil
+  }
+
+  func contains(_ path: [PathElement]) -> Bool {
+    let root = Node(.index(0), isMember: false, children: self)
+    return path.reduce(Optional(root)) { $0?.children[$1] }?.isMember ?? false
   }
 
   /// Every path of the set, in its order.
@@ -108,8 +120,8 @@ extension FieldSet {
   /// The paths that both have.
   public func intersection(_ other: FieldSet) -> FieldSet {
     if isEmpty || other.isEmpty { return FieldSet() }
-    return combined(with: other) { left, right in
-      guard let left, let right else { return nil }
+    return narrowed(by: other) { left, right in
+      guard let right else { return nil }
       return Node(
         left.element, isMember: left.isMember && right.isMember,
         children: left.children.intersection(right.children))
@@ -119,8 +131,8 @@ extension FieldSet {
   /// Without exactly these paths; what is below them stays.
   public func subtracting(_ other: FieldSet) -> FieldSet {
     if isEmpty || other.isEmpty { return self }
-    return combined(with: other) { left, right in
-      guard let left, let right else { return left }
+    return narrowed(by: other) { left, right in
+      guard let right else { return left }
       return Node(
         left.element, isMember: left.isMember && !right.isMember,
         children: left.children.subtracting(right.children))
@@ -145,6 +157,15 @@ extension FieldSet {
       guard !right.isMember else { return left }
       return Node(left.element, isMember: false, children: left.children.keeping(right.children))
     }
+  }
+
+  /// Maps each node with its counterpart in `other`. The cost follows the size of this set, since
+  /// the sets of many managers are each compared with one large change.
+  private func narrowed(by other: FieldSet, _ narrow: (Node, Node?) -> Node?) -> FieldSet {
+    guard other.nodes.count > 8 * nodes.count else {
+      return combined(with: other) { left, right in left.flatMap { narrow($0, right) } }
+    }
+    return FieldSet(nodes.compactMap { narrow($0, other[$0.element]) })
   }
 
   /// One pass over both, element by element; empty nodes are left out.

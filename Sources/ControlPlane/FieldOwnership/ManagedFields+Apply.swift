@@ -100,7 +100,8 @@ extension ManagedFields {
       var managed = managed
       let place = managed.place(of: manager) ?? managed.entries.count
       let before = place < managed.entries.count ? managed.entries[place].fields : FieldSet()
-      let own = owned(walk.fields(of: configuration, shape)).subtracting(ManagedFields.unowned)
+      let applied = owned(walk.fields(of: configuration, shape))
+      let own = applied.subtracting(ManagedFields.unowned)
       let entry = Entry(manager: manager, time: now.rfc3339, fields: own)
       if place < managed.entries.count {
         managed.entries[place] = entry
@@ -109,7 +110,10 @@ extension ManagedFields {
       }
       guard let live else { return finished(configuration, managed, replacing: nil) }
       let merged = walk.merged(configuration, into: live, shape)
-      let object = pruned(merged, of: before, managed)
+      // The name has no manager, but keeps `metadata` when its last managed field is removed.
+      let name = FieldSet(path: [.field("metadata"), .field("name")])
+      let kept = FieldSet(union: managed.entries.map(\.fields) + [applied, name])
+      let object = pruned(merged, of: before, keeping: kept)
       try managed.settle(
         ManagedFields.comparison(from: live, to: object, of: kind, manager.subresource),
         of: manager, force: force)
@@ -123,16 +127,15 @@ extension ManagedFields {
         : kind.hasStatus ? fields.removing(ManagedFields.statusPath) : fields
     }
 
-    /// Without what the manager had before and has no more, unless another has it or it is a list's
-    /// element or a map's entry that the manager did not have itself.
+    /// Removes the fields that the manager applied before, except those in `kept`. A list element
+    /// or map entry is removed only if the manager owned the element itself.
     private func pruned(
-      _ merged: JSONObject, of before: FieldSet, _ managed: ManagedFields
+      _ merged: JSONObject, of before: FieldSet, keeping kept: FieldSet
     ) -> JSONObject {
       guard !before.isEmpty else { return merged }
       let lost = walk.withHolders(before, shape)
       let all = walk.withHolders(walk.fields(of: merged, shape), shape)
-      let claimed = walk.withHolders(
-        managed.entries.reduce(FieldSet()) { $0.union($1.fields) }, shape)
+      let claimed = walk.withHolders(kept, shape)
       func left(_ object: JSONObject) -> FieldSet {
         walk.withHolders(walk.fields(of: object, shape), shape)
       }
@@ -147,8 +150,10 @@ extension ManagedFields {
       _ object: JSONObject, _ managed: ManagedFields, replacing live: JSONObject?
     ) -> JSONObject {
       var object = object
-      // Kubernetes makes a typed object of the merged one.
-      if let type = Schema.kubernetes.type(of: kind), type.decoded(configuration) != configuration {
+      // Kubernetes decodes the result into its Go type; for a custom kind, only the metadata.
+      if kind.isCustom {
+        object.edit("metadata") { $0 = EmptyFields.dropped(from: $0, type: "meta.v1.ObjectMeta") }
+      } else if let type = Schema.kubernetes.type(of: kind) {
         object = type.decoded(object)
       }
       if manager.name == "kubectl",
@@ -188,7 +193,7 @@ extension ManagedFields {
       let comparison = FieldComparison(from: remembered, to: live, shape, walk)
       let own = walk.fields(of: remembered, shape).subtracting(comparison.changed)
         .subtracting(comparison.removed)
-      return conflicts.filter { own.intersection(FieldSet(path: $0.path)).isEmpty }
+      return conflicts.filter { !own.contains($0.path) }
     }
 
     private func remembered(in live: JSONObject) -> JSONObject? {

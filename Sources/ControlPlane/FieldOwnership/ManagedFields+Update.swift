@@ -107,37 +107,30 @@ extension ManagedFields {
   /// The oldest updates beyond the limit become one entry for each version (fieldmanager
   /// capManagersManager): a version's first stays as it is until there is another to merge it with.
   private mutating func mergeAncientUpdates() {
-    var updates = entries.filter { $0.manager.operation == .update }
-    guard updates.count > Self.updatesMax else { return }
-    updates.sort { left, right in
-      left.seconds != right.seconds
-        ? left.seconds < right.seconds : left.manager.isBefore(right.manager)
-    }
+    let updates = entries.filter { $0.manager.operation == .update }
     var surplus = updates.count - Self.updatesMax
-    var firsts: [(version: String, manager: FieldManager)] = []
-    for entry in updates where surplus > 0 {
-      let version = entry.manager.apiVersion
-      guard let first = firsts.firstIndex(where: { $0.version == version }) else {
-        firsts.append((version, entry.manager))
-        continue
-      }
-      let bucket = FieldManager(
-        name: Self.ancientChanges, operation: .update, apiVersion: version)
-      merge(firsts[first].manager, into: bucket)
-      merge(entry.manager, into: bucket)
-      firsts[first].manager = bucket
-      surplus -= 1
+    guard surplus > 0 else { return }
+    let oldestFirst = updates.map { (entry: $0, seconds: $0.seconds) }.sorted { left, right in
+      left.seconds != right.seconds
+        ? left.seconds < right.seconds : left.entry.manager.isBefore(right.entry.manager)
     }
-  }
-
-  private mutating func merge(_ manager: FieldManager, into bucket: FieldManager) {
-    guard !manager.isSame(as: bucket), let source = place(of: manager) else { return }
-    let entry = entries.remove(at: source)
-    if let target = place(of: bucket) {
-      entries[target].fields = entries[target].fields.union(entry.fields)
-      entries[target].time = entry.time
-    } else {
-      entries.append(Entry(manager: bucket, time: entry.time, fields: entry.fields))
+    var groups: [ExactString: [Entry]] = [:]
+    entries.removeAll { $0.manager.operation == .update }
+    for (entry, _) in oldestFirst {
+      let version = ExactString(entry.manager.apiVersion)
+      if surplus > 0 || entry.manager.name == Self.ancientChanges {
+        if groups[version] != nil { surplus -= 1 }
+        groups[version, default: []].append(entry)
+      } else {
+        entries.append(entry)
+      }
+    }
+    entries += groups.sorted { $0.key < $1.key }.map { version, group in
+      guard group.count > 1 else { return group[0] }
+      return Entry(
+        manager: FieldManager(
+          name: Self.ancientChanges, operation: .update, apiVersion: version.string),
+        time: group.last?.time, fields: FieldSet(union: group.map(\.fields)))
     }
   }
 }

@@ -72,11 +72,14 @@ extension ManagedFields {
     entries = []
     guard let json, !json.isNull else { return }
     guard let elements = json.array else { throw .notAList }
+    var places: [FieldManager.Identity: Int] = [:]
     for element in elements {
       let entry = try Entry(element, isStored: isStored)
-      if let place = place(of: entry.manager) {
+      let identity = entry.manager.identity
+      if let place = places[identity] {
         entries[place] = entry
       } else {
+        places[identity] = entries.count
         entries.append(entry)
       }
     }
@@ -167,7 +170,10 @@ extension ManagedFields.Entry {
   mutating func lose(_ paths: FieldSet) {
     switch storage {
     case .text(let text):
-      guard paths.nodes.contains(where: { text[$0.element.memberName] != nil }) else { return }
+      // The shortcut must not cost more than reading the entry.
+      let isUntouched =
+        paths.nodes.count <= 16 && paths.nodes.allSatisfy { text[$0.element.memberName] == nil }
+      if isUntouched { return }
       fields = fields.subtracting(paths)
     case .fields(let fields): storage = .fields(fields.subtracting(paths))
     }
@@ -187,6 +193,20 @@ extension ManagedFields.Entry {
 }
 
 extension FieldManager {
+  /// A dictionary key that is equal for managers which share an entry.
+  struct Identity: Hashable {
+    let name: ExactString
+    let subresource: ExactString
+    /// Nil for an applier.
+    let apiVersion: ExactString?
+  }
+
+  var identity: Identity {
+    Identity(
+      name: ExactString(name), subresource: ExactString(subresource),
+      apiVersion: operation == .apply ? nil : ExactString(apiVersion))
+  }
+
   /// One entry serves both. An applier has one, whatever version it speaks.
   public func isSame(as other: FieldManager) -> Bool {
     name.hasBytes(of: other.name) && operation == other.operation

@@ -38,8 +38,8 @@ extension PathElement: Hashable, Comparable {
   public func hash(into hasher: inout Hasher) {
     switch self {
     case .field(let name): for byte in name.utf8 { hasher.combine(byte) }
-    case .key(let fields): hasher.combine(fields.count)
-    case .value: hasher.combine(1)
+    case .key(let fields): for field in fields { hasher.combine(field.value) }
+    case .value(let value): hasher.combine(value)
     case .index(let index): hasher.combine(index)
     }
   }

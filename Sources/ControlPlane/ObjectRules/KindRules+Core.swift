@@ -56,10 +56,10 @@ extension KindRules {
 
   private static let rbac: [Kind: KindRules] = [
     .role: KindRules(
-      name: NameSyntax.pathSegmentComplaints, defaults: { DefaultRows.role.apply(to: &$0) },
+      name: NameSyntax.pathSegmentComplaints, defaults: ClusterDefaults.role,
       content: { $0.role($1, isNamespaced: true) }),
     .clusterRole: KindRules(
-      name: NameSyntax.pathSegmentComplaints, defaults: { DefaultRows.role.apply(to: &$0) },
+      name: NameSyntax.pathSegmentComplaints, defaults: ClusterDefaults.role,
       content: { $0.role($1, isNamespaced: false) }),
     .roleBinding: KindRules(
       name: NameSyntax.pathSegmentComplaints, defaults: ClusterDefaults.roleBinding,

@@ -93,10 +93,23 @@ extension ObjectRegistry {
     guard rules.countsGenerations else { return object }
     // Of kinds without a spec all but the metadata counts.
     let apart = objectKey(of: old).kind.hasStatus ? "status" : "metadata"
-    let changed = object.without("metadata", apart) != before.without("metadata", apart)
+    let changed =
+      object.without("metadata", apart) != before.without("metadata", apart)
+      || objectKey(of: old).kind == .deployment
+        && userAnnotations(of: object) != userAnnotations(of: before)
     let generation = old.meta.generation.addingReportingOverflow(changed ? 1 : 0).partialValue
     object.edit("metadata") { $0["generation"] = .number(generation) }
     return object
+  }
+
+  /// Returns a Deployment's annotations without those of controllers. They count towards its
+  /// generation because they are copied to its ReplicaSets.
+  private static func userAnnotations(of object: JSONObject) -> JSONObject {
+    JSONObject(
+      distinct: (object["metadata"]?["annotations"]?.object?.members ?? []).filter {
+        !$0.name.hasPrefix(bytes: "deployment.kubernetes.io/")
+          && !$0.name.contains(bytes: "keelson.dev/")
+      })
   }
 
   /// Only the status, and the metadata that the kind takes with it; everything else stays as it is.

@@ -31,6 +31,7 @@ extension WriteRequest {
     }
     try placeInNamespace(&merged)
     try checkName(merged)
+    try checkNulls(merged, aspect)
     guard let current else {
       return try createByApply(exchange, options, aspect, merged, manager)
     }
@@ -40,6 +41,23 @@ extension WriteRequest {
       : try aspect.intent(from: current, to: merged, target)
     let transaction = try transaction([intent], manager: manager)
     return try verdict(exchange, transaction, isDryRun: options.isDryRun, aspect)
+  }
+
+  /// Rejects a null in a custom object's field that is neither nullable nor defaulted. Other writes
+  /// drop such nulls while decoding the request; kube-apiserver validates them in an apply.
+  private func checkNulls(_ object: JSONObject, _ aspect: ObjectAspect) throws(APIStatus) {
+    guard let version = target.kind.custom?.version else { return }
+    let written = object.members.filter {
+      !target.kind.hasStatus || ($0.name == "status") == (aspect == .status)
+    }
+    let value = JSONValue.object(JSONObject(distinct: written))
+    guard let suffix = value.firstNull(droppedFrom: .object(version.normalized(object))) else {
+      return
+    }
+    let error = FieldError(
+      path: suffix.removingPrefix(".") ?? suffix, type: .typeInvalid, value: "\"null\"",
+      detail: "must not be null; omit the field to remove it or its last entry")
+    throw APIStatus(.invalid(target.kind, name: target.name, [error]))
   }
 
   private mutating func createByApply(
@@ -94,6 +112,23 @@ extension WriteRequest {
     case .ignore: break
     }
     return object
+  }
+}
+
+extension JSONValue {
+  /// Returns the path of the first null outside object metadata that `normalized` does not have.
+  fileprivate func firstNull(droppedFrom normalized: JSONValue) -> String? {
+    for member in object?.members ?? [] where member.name != "metadata" {
+      if let kept = normalized[member.name] {
+        if let rest = member.value.firstNull(droppedFrom: kept) { return ".\(member.name)\(rest)" }
+      } else if member.value.isNull {
+        return ".\(member.name)"
+      }
+    }
+    for (index, (element, kept)) in zip(array ?? [], normalized.array ?? []).enumerated() {
+      if let rest = element.firstNull(droppedFrom: kept) { return "[\(index)]\(rest)" }
+    }
+    return nil
   }
 }
 

@@ -150,3 +150,11 @@ enum ClusterDefaults {
     object.edit("spec") { spec in spec.edit("parentRef") { $0["group"] = nil } }
   }
 }
+
+extension ClusterDefaults {
+  static func role(_ object: inout JSONObject) {
+    DefaultRows.role.apply(to: &object)
+    // Kubernetes stores roles as protobuf, which does not distinguish an empty list from none.
+    if object["rules"]?.array?.isEmpty == true { object["rules"] = JSONValue.null }
+  }
+}
