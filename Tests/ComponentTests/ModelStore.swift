@@ -114,8 +114,12 @@ struct ModelStore {
   }
 
   private func holds(_ compare: Compare) -> Bool {
+    if case .value(let value)? = compare.targetUnion { return keys[compare.key]?.value == value }
     let end = compare.rangeEnd
-    var found = sorted.filter { covers(compare.key, end, $0.key) }
+    var found =
+      end.isEmpty
+      ? keys[compare.key].map { [$0] } ?? []
+      : keys.values.filter { covers(compare.key, end, $0.key) }
     // A missing key compares as revision 0; an empty range holds.
     if found.isEmpty && end.isEmpty { found = [KeyValue()] }
     return found.allSatisfy { value in

@@ -98,7 +98,7 @@ extension APICore {
     case .linger(let revision, let until):
       waiting[id] = revision
       lingering[id] = until
-    case .commit(let commit): if !commit.takesTurns || takeTurn(id) { send(commit, id) }
+    case .commit(let commit): if takeTurn(id, commit) { send(commit, id) }
     case .read(let request): call(.range(request), for: .read(id))
     case .ask(let question):
       exchanges[id]?.asked = question
@@ -235,16 +235,26 @@ extension APICore {
   // MARK: - Commits
 
   /// Returns false where the request has to wait. It is asked again when its turn has come.
-  private mutating func takeTurn(_ id: RequestID) -> Bool {
-    if turns.first != id { turns.append(id) }
-    return turns.first == id
+  private mutating func takeTurn(_ id: RequestID, _ commit: Commit) -> Bool {
+    var contended = commit.contendedKey
+    // Repeated conflicts show that many requests write the same object.
+    if contended == nil, case .respond = commit.then, exchanges[id]?.refusals ?? 0 >= 2 {
+      contended = commit.transaction.writes.first?.key
+    }
+    guard let key = contended?.bytes else { return true }
+    if turns[key]?.first != id { turns[key, default: Deque()].append(id) }
+    return turns[key]?.first == id
   }
 
-  /// Lets the next request go on once the one that had the turn is answered or closed.
+  /// Resumes the next request of each queue whose first one has finished.
   mutating func passTurn() {
-    while let first = turns.first, !isOpen(first) {
-      _ = turns.popFirst()
-      if let next = turns.first { advance(next) }
+    guard !turns.isEmpty else { return }
+    for key in turns.filter({ $0.value.first.map(isOpen) != true }).keys.sorted() {
+      while let first = turns[key]?.first, !isOpen(first) {
+        _ = turns[key]?.popFirst()
+        if let next = turns[key]?.first { advance(next) }
+      }
+      if turns[key]?.isEmpty == true { turns[key] = nil }
     }
   }
 
@@ -260,7 +270,9 @@ extension APICore {
       }
       lease = held
     }
-    call(.txn(commit.transaction.request(eventLease: lease)), for: .commit(id, commit))
+    var request = commit.transaction.request(eventLease: lease)
+    let ticket = pipeline.rebase(&request, of: commit.transaction, in: cache.view)
+    call(.txn(request), for: .commit(id, commit, ticket))
   }
 
   mutating func committed(_ id: RequestID, _ commit: Commit, _ answer: StoreAnswer) {
@@ -270,7 +282,9 @@ extension APICore {
       let revision = response.header?.revision ?? 0
       guard response.succeeded else {
         exchanges[id]?.refusals += 1
-        guard exchange.refusals < Self.refusalsMax else {
+        // Every write in a namespace may change its quota: only the request timeout applies then.
+        let writesQuota = commit.transaction.written.contains { $0.key.kind == .resourceQuota }
+        guard exchange.refusals < Self.refusalsMax || writesQuota else {
           return respond(id, APIStatus.timeout("the object kept changing").response)
         }
         return wait(id, for: revision)

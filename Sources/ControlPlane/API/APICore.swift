@@ -100,7 +100,7 @@ public struct APICore: Core, Sendable {
   enum Purpose: Sendable {
     case list
     case freshness([RequestID])
-    case commit(RequestID, Commit)
+    case commit(RequestID, Commit, WritePipeline.Ticket)
     case read(RequestID)
     case eventLease
   }
@@ -150,8 +150,10 @@ public struct APICore: Core, Sendable {
   /// Commits with an event that wait for a lease, in the order of their arrival.
   var wantEventLease: [(RequestID, Commit)] = []
   var eventLease = EventLease()
-  /// Requests whose commits take turns. The first one has the turn until it is answered.
-  var turns = Deque<RequestID>()
+  /// Queues of requests that contend for a key. The first in each commits; the others wait until
+  /// it has its response.
+  var turns: [Bytes: Deque<RequestID>] = [:]
+  var pipeline = WritePipeline()
   var purposes: [StoreCallID: Purpose] = [:]
   var random: PRNG
   /// The moment of the step under way.
@@ -342,7 +344,9 @@ public struct APICore: Core, Sendable {
     switch purpose {
     case .list: goOn(cache.take(list: answer, now: now.instant, random: &random))
     case .freshness(let ids): readFresh(ids, answer)
-    case .commit(let id, let commit): committed(id, commit, answer)
+    case .commit(let id, let commit, let ticket):
+      pipeline.complete(ticket, with: answer)
+      committed(id, commit, answer)
     case .read(let id): read(id, answer)
     case .eventLease: grantedEventLease(answer)
     }

@@ -144,9 +144,9 @@ public enum Verdict: Sendable {
 public struct Commit: Sendable {
   public var transaction: ObjectTransaction
   public var then: Continuation
-  /// Such requests commit one after the other. It is for those that come in bursts and all write
-  /// one object: side by side, each success would make all others fail and try again.
-  var takesTurns = false
+  /// A key that bursts of such requests all write. They commit one at a time, because otherwise
+  /// each success would make all the others retry.
+  var contendedKey: StoreKey?
 
   public enum Continuation: Sendable {
     /// With the Txn's revision, which is the resourceVersion of what it wrote.

@@ -16,6 +16,7 @@ struct Commit: Hashable, Sendable {
   let written: [Int?]
   /// The informers of what it compares.
   let compared: [Int]
+  let ticket: WritePipeline.Ticket
 }
 
 /// The candidate's key that won, and when it was created.
@@ -167,7 +168,7 @@ extension ControlComponent {
     _ index: Int, _ key: WorkKey, _ transaction: ObjectTransaction, eventLease: Int64
   ) {
     let fence = fence(of: index)
-    let request = request(index, transaction, fence: fence, eventLease: eventLease)
+    var request = request(index, transaction, fence: fence, eventLease: eventLease)
     let operations = max(request.compare.count, request.success.count)
     let bytes = request.encodedLength
     guard operations <= Bounds.operationsMax, bytes <= Bounds.requestBytesMax else {
@@ -186,10 +187,11 @@ extension ControlComponent {
     }
     hosted[index].inFlight += 1
     hosted[index][run: key]?.inFlight += 1
+    let ticket = pipeline.rebase(&request, of: transaction, in: view)
     let commit = Commit(
       reconciler: index, term: hosted[index].term, key: key, fence: fence,
       written: transaction.writes.map { informerOfCollection[$0.key.collection] },
-      compared: compared)
+      compared: compared, ticket: ticket)
     call(.txn(request), for: .commit(commit))
   }
 
@@ -227,6 +229,7 @@ extension ControlComponent {
   // MARK: - Answers
 
   mutating func committed(_ commit: Commit, _ answer: StoreAnswer) {
+    pipeline.complete(commit.ticket, with: answer)
     let index = commit.reconciler
     let isFenced = isRefusedByFence(commit, answer)
     count(answer, isFenced: isFenced, for: index)
@@ -242,6 +245,8 @@ extension ControlComponent {
     case .txn(let response):
       if isFenced, let fence = commit.fence { return fenceLost(index, created: fence.created) }
       run.fail()
+      // A conflict on a shared key says nothing about this plan, so it does not back off.
+      if commit.ticket.isShared { run.isPlannedAgain = true }
       // Planned again with what the store has now.
       let revision = response.header?.revision ?? 0
       for informer in commit.compared where informers[informer].revision < revision {

@@ -110,6 +110,7 @@ public struct ControlComponent: Core, Sendable {
   var freeInformers: [Int] = []
   var session: SessionLease
   var eventLease = EventLease()
+  var pipeline = WritePipeline()
   /// A step waits for a lease for its event.
   var needsEventLease = false
   var purposes: [StoreCallID: Purpose] = [:]

@@ -13,6 +13,8 @@ public struct ObjectTransaction: Hashable, Sendable {
   /// The API objects among the writes, for who answers with them: as the writes leave them, and one
   /// that goes as it was at its end.
   public private(set) var written: [Written] = []
+  /// The writes that can be rebased. Each also has its entries in `compares` and `writes`.
+  public var sharedUpdates: [SharedUpdate] = []
 
   /// Admission tells this beside its decision.
   public var notes = AdmissionNotes()

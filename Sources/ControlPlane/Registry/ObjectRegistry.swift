@@ -93,6 +93,10 @@ public struct ObjectRegistry: Sendable {
       if let old, old.json == json { return }
       transaction.expect(key, modRevision: old?.modRevision ?? 0)
       transaction.writes.append(.put(key: key, value: json.isEmpty ? Bytes() : json.bytes))
+      if case .grant = key, !json.isEmpty {
+        transaction.sharedUpdates.append(
+          SharedUpdate(key: key, old: old?.json ?? JSONObject(), new: json))
+      }
     case .mark(let key):
       precondition(key.isWrittenDirectly, "API objects have values")
       transaction.writes.append(.put(key: key, value: Bytes()))

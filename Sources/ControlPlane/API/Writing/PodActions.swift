@@ -71,7 +71,9 @@ extension WriteRequest {
     }
     var commit = Commit(transaction, then: .respond { _ in response })
     // A drain evicts all pods of a node at once, and many of them spend the same budget.
-    commit.takesTurns = transaction.written.contains { $0.key.kind == .podDisruptionBudget }
+    commit.contendedKey = transaction.writes.map(\.key).first {
+      $0.collection == .objects(.podDisruptionBudget)
+    }
     return .commit(commit)
   }
 

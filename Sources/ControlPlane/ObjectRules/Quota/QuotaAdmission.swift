@@ -56,8 +56,32 @@ public struct QuotaAdmission {
       var json = quota.object.json
       json.edit("status") { $0["used"] = used.json }
       transaction.expect(quota.object.key, modRevision: quota.object.modRevision)
-      if json != quota.object.json { transaction.put(key, json) }
+      guard json != quota.object.json else { continue }
+      transaction.put(key, json)
+      transaction.sharedUpdates.append(
+        SharedUpdate(key: quota.object.key, old: quota.object.json, new: json))
     }
+  }
+
+  /// Adds a charge to a newer value of its quota. Returns nil if that exceeds a limit, or if the
+  /// quota has changed in a way that requires a new admission.
+  public static func rebase(_ charge: SharedUpdate, onto latest: JSONObject) -> JSONObject? {
+    let limits = latest["status"]?["hard"]
+    guard latest["spec"] == charge.old["spec"], limits == charge.old["status"]?["hard"] else {
+      return nil
+    }
+    var delta = ResourceSums(charge.new["status"]?["used"])
+    delta.subtract(ResourceSums(charge.old["status"]?["used"]))
+    var used = ResourceSums(latest["status"]?["used"])
+    let hard = ResourceSums(limits)
+    for (name, more) in delta.amounts where !more.isZero {
+      guard let sum = (used[name] ?? .zero).adding(more) else { return nil }
+      if let limit = hard[name], !more.isNegative, sum > limit { return nil }
+      used[name] = sum
+    }
+    var rebased = latest
+    rebased.edit("status") { $0["used"] = used.json }
+    return rebased
   }
 
   /// What the object uses more than before; without what stays the same.

@@ -42,6 +42,10 @@ extension DelegatedStep {
       }
       json["compares"] = .array(transaction.compares.map(Self.json(ofCompare:)))
       json["writes"] = .array(transaction.writes.map(Self.json(ofWrite:)))
+      json["sharedUpdates"] = .array(
+        transaction.sharedUpdates.map {
+          ["key": .string($0.key.bytes.text), "old": .object($0.old), "new": .object($0.new)]
+        })
       json["warnings"] = .strings(transaction.warnings)
       return json.bytes
     }
@@ -70,9 +74,17 @@ extension DelegatedStep {
       var transaction = ObjectTransaction(
         compares: compares.compactMap(compare), writes: writes.compactMap(write))
       transaction.warnings = (json["warnings"]?.array ?? []).compactMap(\.string)
+      transaction.sharedUpdates = (json["sharedUpdates"]?.array ?? []).compactMap(sharedUpdate)
       let isWhole =
         transaction.compares.count == compares.count && transaction.writes.count == writes.count
       return isWhole ? transaction : nil
+    }
+
+    private static func sharedUpdate(_ json: JSONValue) -> SharedUpdate? {
+      guard let key = StoreKey(Bytes(json["key"]?.string ?? "")), let old = json["old"]?.object,
+        let new = json["new"]?.object
+      else { return nil }
+      return SharedUpdate(key: key, old: old, new: new)
     }
 
     private static func compare(_ json: JSONValue) -> ObjectTransaction.Expectation? {

@@ -1,0 +1,19 @@
+public import JSON
+import ObjectRules
+import Objects
+public import Planning
+
+extension SharedUpdate {
+  /// Returns `latest` with this update, or nil if the update must be decided again.
+  public func rebased(onto latest: JSONObject) -> JSONObject? {
+    guard case .grant = key else { return QuotaAdmission.rebase(self, onto: latest) }
+    func pods(_ grant: JSONObject) -> Set<String> {
+      Set((grant["pods"]?.array ?? []).compactMap(\.string))
+    }
+    let (before, after) = (pods(old), pods(new))
+    guard before.isSubset(of: after) else { return nil }
+    var rebased = latest
+    rebased["pods"] = .strings(pods(latest).union(after.subtracting(before)).sorted())
+    return rebased
+  }
+}
