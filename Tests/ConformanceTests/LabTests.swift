@@ -24,6 +24,14 @@ extension Conformance {
       try await Self.run(["\(KubectlScript.fixtures())/workloads/replay.py"])
     }
 
+    @Test func `server-side applies give the objects recorded from Kubernetes`() async throws {
+      try await Self.run(["\(KubectlScript.fixtures())/patches/server_side_apply.py"])
+    }
+
+    @Test func `controllers survive bad node reports, and quarantine after crashes`() async throws {
+      try await Self.run(["\(KubectlScript.fixtures())/workloads/controller_faults.py"])
+    }
+
     @Test func `add-ons, the page and the demos work on a real cluster`() async throws {
       try await Self.run(lanes: Self.addOnLanes(in: KubectlScript.fixtures()))
     }

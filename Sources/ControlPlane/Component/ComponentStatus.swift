@@ -9,6 +9,8 @@ public struct ComponentStatus: Hashable, Sendable {
   public var lease: Int64?
   /// The newest revision that any answer of the store named.
   public var storeRevision: Int64
+  public var unreadableKeys: Int
+  public var quarantinedKeys: Int
 
   /// All informers are listed: what is asked of the component is being done or awaits a leader.
   public var isReady: Bool { informers.allSatisfy(\.isListed) }

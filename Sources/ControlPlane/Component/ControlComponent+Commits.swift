@@ -72,7 +72,7 @@ extension ControlComponent {
     view.reached = hosted[index].informers.map { informers[$0].revision }.min() ?? 0
     // The index is moved, so that the plan changes it in place.
     context.index = hosted[index].viewIndex.take()
-    let plan = hosted[index].reconciler.reconcile(key, in: view, context: &context)
+    let plan = reconcile(index, key, context: &context)
     hosted[index].viewIndex = context.index.take()
     hosted[index].tally.plans += 1
     if let question = plan.asks { ask(question, for: key, of: index) }
@@ -90,6 +90,15 @@ extension ControlComponent {
     if hosted[index][run: key]?.steps.isEmpty == false { hosted[index].unsent.append(key) }
   }
 
+  private mutating func reconcile(_ index: Int, _ key: WorkKey, context: inout PlanContext) -> Plan
+  {
+    if isQuarantined(key, in: index) { return Plan(lookAgain: Quarantine.retryDelay) }
+    // The reconciler would clean up as if the object had been deleted.
+    if case .key(let key) = key, view.isUnreadable(key) { return .nothing }
+    beginProcessing(key, in: index)
+    return hosted[index].reconciler.reconcile(key, in: view, context: &context)
+  }
+
   /// Sends what may be sent of a plan; ends it where nothing is left.
   private mutating func send(_ index: Int, _ key: WorkKey) {
     while hosted[index].inFlight < configuration.commitsMax, var run = hosted[index][run: key],
@@ -101,6 +110,11 @@ extension ControlComponent {
         lease = ready
       }
       run.steps.removeFirst()
+      if case .bind(let pod, _)? = step.intents.first {
+        beginProcessing(.key(pod.key), in: index)
+      } else {
+        beginProcessing(key, in: index)
+      }
       do throws(Rejection) {
         let transaction = try lower(step, &run, of: index)
         hosted[index][run: key] = run
@@ -134,6 +148,7 @@ extension ControlComponent {
       return false
     }
     view.reached = hosted[index].informers.map { informers[$0].revision }.min() ?? 0
+    beginProcessing(key, in: index)
     let plan = hosted[index].reconciler.explain(
       rejection, of: key, in: view, context: &run.context)
     run.explain(with: plan)
@@ -161,6 +176,7 @@ extension ControlComponent {
         transaction.writes += other.writes
       }
     #endif
+    try checkReadable(step, transaction)
     return transaction
   }
 
@@ -317,7 +333,7 @@ extension ControlComponent {
 
   // MARK: - Events' lease
 
-  private mutating func needEventLease() {
+  mutating func needEventLease() {
     needsEventLease = true
     if let grant = eventLease.callDue(now: now.instant) { call(grant, for: .eventLease) }
   }

@@ -43,6 +43,7 @@ extension ControlComponent {
     if let watch = informers[index].watch { emit(.store(.cancelWatch(watch))) }
     purposes = purposes.filter { $0.value != .list(index) }
     for object in Array(view.objects(in: collections[index])) { _ = view.remove(object.key) }
+    view.unreadable = view.unreadable.filter { $0.key.collection != collections[index] }
     informerOfCollection[collections[index]] = nil
     informers[index].retire()
     freeInformers.append(index)

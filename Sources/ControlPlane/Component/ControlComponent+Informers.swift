@@ -19,6 +19,8 @@ extension ControlComponent {
     switch next {
     case .list(let request): call(.range(request), for: .list(index))
     case .listed(let found):
+      // The list brings back those that still exist.
+      view.unreadable = view.unreadable.filter { $0.key.collection != collections[index] }
       apply(Informer.changes(found, against: view.objects(in: collections[index])), to: index)
       // A list does not show what came and went since the last event, such as a pod that a plan
       // made and a user deleted. Nothing else would wake its owner.
@@ -63,6 +65,7 @@ extension ControlComponent {
 
   private mutating func apply(_ changes: [Informer.Change], to index: Int) {
     let isStandby = isStandby
+    var hasReplacedUnreadable = false
     for change in changes {
       #if PLANTED_BUGS
         if configuration.plantedBug == .lostWatchEvent,
@@ -71,14 +74,31 @@ extension ControlComponent {
           continue
         }
       #endif
-      let (old, new) = apply(change)
-      if old == nil && new == nil { continue }
+      guard let key = StoreKey(change.key),
+        key.reportingNode == nil || ReportValidation.isValid(key: change.key)
+      else {
+        let text = String(decoding: change.key.array.prefix(300), as: UTF8.self)
+        if change.value != nil { note("unknown key ignored", [["key", text]]) }
+        continue
+      }
+      if !view.unreadable.isEmpty, view.unreadable.removeValue(forKey: key) != nil {
+        hasReplacedUnreadable = true
+      }
+      let (old, new) = updateView(change, at: key)
       if let key = (new ?? old)?.objectKey, key.kind == .customResourceDefinition {
         followGroup(ofDefinition: key.name)
       }
+      let isUnreadable = change.value != nil && new == nil
+      let crashContext = configuration.crashContext
+      let (text, revision) =
+        crashContext == nil ? ("", 0) : (change.key.text, view.revision(of: .key(key)))
       for reader in readers[index] where hosted[reader].isActing {
-        hosted[reader].viewIndex?.follow(old: old, new: new, in: view)
-        for key in hosted[reader].reconciler.keys(old: old, new: new, in: view) {
+        crashContext?.set(reconciler: hosted[reader].name, key: text, revision: revision)
+        var keys = notify(reader, of: key, old: old, new: new)
+        if isUnreadable, case .object(let key) = key {
+          keys += hosted[reader].reconciler.keys(unreadable: key, in: view)
+        }
+        for key in keys {
           if isStandby && !hosted[reader].electsLeader {
             hosted[reader].queue.add(key, at: now.instant + configuration.standbyDelay)
           } else {
@@ -87,35 +107,31 @@ extension ControlComponent {
         }
       }
     }
+    // It is not known which objects the unreadable one concerned.
+    if hasReplacedUnreadable {
+      for reader in readers[index] where hosted[reader].isActing { queueEverything(reader) }
+    }
+  }
+
+  /// Passes a change to a reconciler, and returns the keys that it wants to plan.
+  private mutating func notify(
+    _ reader: Int, of key: StoreKey, old: StoredObject?, new: StoredObject?
+  ) -> [WorkKey] {
+    var old = old
+    if !hosted[reader].withheld.isEmpty, hosted[reader].withheld.remove(key) != nil {
+      old = nil
+      if new == nil { queueEverything(reader) }
+    }
+    if old == nil && new == nil { return [] }
+    hosted[reader].viewIndex?.follow(old: old, new: new, in: view)
+    return hosted[reader].reconciler.keys(old: old, new: new, in: view)
   }
 
   /// Every copy of a reconciler without a leader may act, but one is enough: a process that leads
   /// nothing of what it stands for gives another one time to act first.
-  private var isStandby: Bool {
+  var isStandby: Bool {
     let candidacies = hosted.indices.lazy.compactMap { hosted[$0].candidacy }
     return !candidacies.isEmpty && !candidacies.contains(where: \.isLeading)
-  }
-
-  /// Kinds of which there are many, and of which reconcilers ask what `ObjectMeta` says.
-  private static let kindsAsText: Set<Kind> = [
-    .configMap, .customResourceDefinition, .event, .secret,
-  ]
-
-  /// What cannot be decoded counts as absent.
-  private mutating func apply(
-    _ change: Informer.Change
-  ) -> (old: StoredObject?, new: StoredObject?) {
-    if let value = change.value {
-      do throws(UndecodableObject) {
-        let new = try StoredObject(
-          decoding: value, asText: Self.kindsAsText, sharing: &subtrees)
-        return (view.put(new, at: now.wall), new)
-      } catch {
-        note("undecodable object skipped", [["key", change.key.text], ["reason", "\(error)"]])
-      }
-    }
-    guard let key = StoreKey(change.key) else { return (nil, nil) }
-    return (view.remove(key), nil)
   }
 
   // MARK: - Beginning to act
@@ -132,7 +148,9 @@ extension ControlComponent {
       hosted[index].candidacy = .acting(created)
     case .waiting, .campaigning, .standing, .reading, .acting, .resigning: return
     }
-    hosted[index].beginActing(on: view)
+    beginProcessing(.everything, in: index)
+    let visible = viewWithoutQuarantined(for: index)
+    hosted[index].beginActing(on: visible)
     note("acting", warning: false, [["reconciler", hosted[index].reconciler.name]])
     // The store may have been away, and the nodes' renewals with it (tryUpdateNodeHealth).
     view.restartRenewals(at: now.wall)
@@ -142,8 +160,12 @@ extension ControlComponent {
   private mutating func queueEverything(_ index: Int) {
     let reconciler = hosted[index].reconciler
     hosted[index].queue.add(.everything)
+    for key in view.unreadableObjects().compactMap(\.objectKey) {
+      for key in reconciler.keys(unreadable: key, in: view) { hosted[index].queue.add(key) }
+    }
     for collection in reconciler.collections.sorted() {
-      for object in view.objects(in: collection) {
+      for object in view.objects(in: collection) where !isQuarantined(.key(object.key), in: index) {
+        beginProcessing(.key(object.key), in: index)
         for key in reconciler.keys(old: nil, new: object, in: view) {
           hosted[index].queue.add(key)
         }

@@ -34,6 +34,10 @@ public struct ControlComponent: Core, Sendable {
     public var hasServiceAccounts = false
     /// Writes are shown to the cluster's webhooks and policies, see `ObjectRegistry`.
     public var hasAdmissionRules = false
+    /// Receives the reconciler and key that are being processed.
+    public var crashContext: CrashContext?
+    /// The crashes of earlier processes, oldest first.
+    public var crashes: [CrashRecord] = []
     #if PLANTED_BUGS
       public var plantedBug: PlantedBug?
     #endif
@@ -86,6 +90,7 @@ public struct ControlComponent: Core, Sendable {
     case resignation(Int, created: Int64)
     case commit(Commit)
     case eventLease
+    case warning
   }
 
   enum Life: Hashable, Sendable {
@@ -111,6 +116,8 @@ public struct ControlComponent: Core, Sendable {
   var session: SessionLease
   var eventLease = EventLease()
   var pipeline = WritePipeline()
+  var quarantine: Quarantine
+  var warnings: [PendingWarning] = []
   /// A step waits for a lease for its event.
   var needsEventLease = false
   var purposes: [StoreCallID: Purpose] = [:]
@@ -129,6 +136,7 @@ public struct ControlComponent: Core, Sendable {
       Set(reconcilers.map(\.name)).count == reconcilers.count, "a reconciler's name is its own")
     self.configuration = configuration
     session = SessionLease(seconds: configuration.leaseSeconds)
+    quarantine = Quarantine(after: configuration.crashes)
     random = PRNG(seed: configuration.entropy)
     var registry = ObjectRegistry(writer: "")
     registry.hasServiceAccounts = configuration.hasServiceAccounts
@@ -168,10 +176,15 @@ public struct ControlComponent: Core, Sendable {
     _ events: [Event], at moment: Moment, into effects: inout [Effect]
   ) {
     now = moment
-    for event in events { take(event) }
+    for event in events {
+      take(event)
+      configuration.crashContext?.clear()
+    }
     if life == .running {
       runTimers()
       runPlans()
+      configuration.crashContext?.clear()
+      sendWarnings()
     }
     askForWake()
     effects += outgoing
@@ -226,6 +239,7 @@ public struct ControlComponent: Core, Sendable {
     case .resignation(let index, let created): resigned(index, created: created, answer)
     case .commit(let commit): committed(commit, answer)
     case .eventLease: eventLeaseGranted(answer)
+    case .warning: break
     }
   }
 
@@ -321,6 +335,7 @@ public struct ControlComponent: Core, Sendable {
           lastHeard: informer.lastHeard, lists: informer.listCount,
           objects: view.objects(in: collection).count)
       },
-      lease: session.id, storeRevision: storeRevision)
+      lease: session.id, storeRevision: storeRevision, unreadableKeys: view.unreadable.count,
+      quarantinedKeys: quarantine.count(in: view))
   }
 }

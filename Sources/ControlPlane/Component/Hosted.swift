@@ -1,4 +1,5 @@
 import FieldOwnership
+import Objects
 import Planning
 import Registry
 
@@ -22,6 +23,8 @@ struct Hosted: Sendable {
   var recollections: [WorkKey: Recollection] = [:]
   /// The reconciler's own index of the view, while it acts.
   var viewIndex: (any ViewIndex)?
+  /// Quarantined objects that `keys` and the index have not been given.
+  var withheld: Set<StoreKey> = []
   var inFlight = 0
   var tally = ReconcilerStatus.Tally()
   private let informerCount: Int

@@ -3,7 +3,7 @@ public import EtcdAPI
 public import JSON
 public import Objects
 
-/// Why a key of the store is no object; it then counts as absent.
+/// The reason why a key or its value cannot be decoded.
 public enum UndecodableObject: Error, Hashable, Sendable {
   /// The control plane knows no such key.
   case unknownKey

@@ -31,6 +31,11 @@ public struct ClusterView: Sendable {
   public private(set) var silentNodes: Set<String> = []
   /// These are the webhooks and the policies among the objects, compiled.
   public private(set) var admission = AdmissionRules()
+  /// Keys that exist but whose values cannot be read, as objects without content. They appear in no
+  /// other lookup, so a decision that relies on an object being absent must check here too.
+  public var unreadable: [StoreKey: StoredObject] = [:]
+  /// The crash context of the process, and the reconciler that is reading the view.
+  public var reader: (name: String, crashContext: CrashContext)?
 
   public init() {}
 

@@ -26,7 +26,7 @@ public enum Intent: Hashable, Sendable {
   case mark(StoreKey)
   /// Writes an encoded record under `/network/`; `from` is nil where it must not exist yet.
   case putRecord(NetworkKey, Bytes, from: StoredObject?)
-  /// Removes a key that is no API object.
+  /// Removes a key that is not an API object, or whose value is unreadable.
   case remove(StoredObject)
 
   /// This is the kind of the API object that is written, or nil for any other key.

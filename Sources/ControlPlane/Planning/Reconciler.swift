@@ -23,6 +23,8 @@ public protocol Reconciler: Sendable {
   func keys(
     old: StoredObject?, new: StoredObject?, in view: ClusterView
   ) -> [WorkKey]
+  /// Returns the keys to plan while an object is unreadable. Most reconcilers have none.
+  func keys(unreadable key: ObjectKey, in view: ClusterView) -> [WorkKey]
   /// Returns an index for a host that will show it every change of `collections` from now on, and
   /// hand it in as `PlanContext.index`. Most reconcilers have none.
   func index(of view: ClusterView) -> (any ViewIndex)?
@@ -40,6 +42,8 @@ extension Reconciler {
   public var eventSource: String { "\(name)-controller" }
 
   public var fieldManager: String { "kube-controller-manager" }
+
+  public func keys(unreadable key: ObjectKey, in view: ClusterView) -> [WorkKey] { [] }
 
   public func index(of view: ClusterView) -> (any ViewIndex)? { nil }
 

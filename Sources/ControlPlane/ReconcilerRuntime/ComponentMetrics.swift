@@ -43,6 +43,12 @@ public final class ComponentMetrics: Sendable {
     registry.computedGauge(
       "keelson_store_revision", help: "The newest revision that an answer of the store named."
     ) { [unowned self] in read { Double($0.status.storeRevision) } }
+    registry.computedGauge(
+      "keelson_component_unreadable_keys", help: "Watched keys whose values cannot be decoded."
+    ) { [unowned self] in read { Double($0.status.unreadableKeys) } }
+    registry.computedGauge(
+      "keelson_component_quarantined_keys", help: "Keys skipped after crashing a reconciler twice."
+    ) { [unowned self] in read { Double($0.status.quarantinedKeys) } }
   }
 
   private func addQueue(_ place: Int, _ reconciler: ReconcilerStatus) {

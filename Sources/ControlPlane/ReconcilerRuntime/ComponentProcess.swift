@@ -35,6 +35,13 @@ public final class ComponentProcess {
     self.delegation = delegation
     var configuration = configuration
     configuration.formerLease = leaseFile?.former
+    do throws(Errno) {
+      configuration.crashes = try leaseFile?.crashLog.read() ?? []
+    } catch {
+      logger.warn("cannot read the crash log; no key is quarantined", ["error": error])
+    }
+    configuration.crashContext = CrashContext()
+    configuration.crashContext?.reportCrashes(appendingTo: leaseFile?.crashLog.path)
     let host = CoreHost(ControlComponent(configuration), on: loop)
     self.host = host
     metrics = ComponentMetrics(host.core.status)

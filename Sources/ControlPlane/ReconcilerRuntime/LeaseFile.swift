@@ -10,6 +10,8 @@ public final class LeaseFile {
   private let file: FileDescriptor
   /// What the last holder left; nil for none.
   public let former: Int64?
+  /// The crash log of the processes that hold this file.
+  let crashLog: CrashLog
 
   /// Nil where another process holds it.
   public init?(_ path: String) throws(Errno) {
@@ -18,6 +20,7 @@ public final class LeaseFile {
     // Positive numbers of 63 bits, as the store gives them.
     former = try Int64(file.read(Self.digits, at: 0).text, radix: 16)
     self.file = file
+    crashLog = CrashLog(path: path + ".crashes")
   }
 
   private static let digits = 16

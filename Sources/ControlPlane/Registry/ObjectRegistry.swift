@@ -104,7 +104,7 @@ public struct ObjectRegistry: Sendable {
       transaction.expect(.record(key), modRevision: old?.modRevision ?? 0)
       transaction.writes.append(.put(key: .record(key), value: value))
     case .remove(let old):
-      precondition(old.key.isWrittenDirectly, "API objects are deleted")
+      precondition(old.key.isWrittenDirectly || old.json.isEmpty, "readable objects are deleted")
       transaction.expect(old.key, modRevision: old.modRevision)
       transaction.writes.append(.delete(key: old.key))
     }

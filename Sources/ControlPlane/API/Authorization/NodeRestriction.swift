@@ -2,6 +2,7 @@ import Base
 import JSON
 import Objects
 import Planning
+import Registry
 
 /// Limits what a node may change in the objects that it may write (kube-apiserver's NodeRestriction
 /// admission plugin), so that a stolen node certificate changes nothing of other nodes, and draws
@@ -146,7 +147,7 @@ struct NodeRestriction {
     let labels = meta?["labels"]?.object ?? JSONObject()
     let before = old?["metadata"]?["labels"]?.object ?? JSONObject()
     let changed = Set((labels.members + before.members).map(\.name)).filter {
-      labels[$0] != before[$0] && Self.isForbidden($0)
+      labels[$0] != before[$0] && NodeLabels.isRestricted($0)
     }
     guard !changed.isEmpty else { return }
     let verb = old == nil ? "set the following" : "modify"
@@ -154,26 +155,6 @@ struct NodeRestriction {
       .node, name,
       "node \"\(node)\" is not allowed to \(verb) labels: "
         + changed.sorted().joined(separator: ", "))
-  }
-
-  /// Labels of Kubernetes' own domains that say where a node is and what it is (kubelet/pkg/apis
-  /// well_known_labels).
-  private static let own: Set<String> = [
-    "beta.kubernetes.io/arch", "beta.kubernetes.io/instance-type", "beta.kubernetes.io/os",
-    "failure-domain.beta.kubernetes.io/region", "failure-domain.beta.kubernetes.io/zone",
-    "kubernetes.io/arch", "kubernetes.io/hostname", "kubernetes.io/os",
-    "node.kubernetes.io/instance-type", "topology.kubernetes.io/region",
-    "topology.kubernetes.io/zone",
-  ]
-
-  private static func isForbidden(_ label: String) -> Bool {
-    guard let slash = label.utf8.firstIndex(of: UInt8(ascii: "/")) else { return false }
-    let domain = String(label[..<slash])
-    func lies(in parent: String) -> Bool { domain == parent || domain.hasSuffix("." + parent) }
-    if lies(in: "node-restriction.kubernetes.io") { return true }
-    guard lies(in: "kubernetes.io") || lies(in: "k8s.io") else { return false }
-    return !own.contains(label) && !lies(in: "kubelet.kubernetes.io")
-      && !lies(in: "node.kubernetes.io")
   }
 
   private func check(

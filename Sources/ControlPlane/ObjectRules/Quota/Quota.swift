@@ -122,6 +122,12 @@ struct Quota {
     for name in hard.names { sums[name] = Quantity(0) }
     for kind in Self.kinds(limitedBy: hard.names, among: Kind.all + view.types.customKinds) {
       sums.add(usage(of: kind, in: view))
+      let unreadable = view.unreadableObjects(kind, in: object.objectKey?.namespace)
+      guard !unreadable.isEmpty else { continue }
+      // Unreadable objects are counted. Their other usage is unknown, so none is released.
+      let each = QuotaUsage.of(JSONObject(), kind)
+      for _ in unreadable { sums.add(each) }
+      sums.raise(to: used.only { each[$0] == nil && QuotaUsage.concerns(kind, $0) })
     }
     return sums.only { hard[$0] != nil }
   }

@@ -100,7 +100,9 @@ public struct Dispatcher: Reconciler {
       let isOver = pod.pod?.hasEnded == true && !pod.meta.isBeingDeleted
       // A node has its static pods from elsewhere.
       if present == nil, isOver || MirrorPods.original(of: pod) != nil { return .nothing }
-      let wanted = DesiredPod(pod, on: node, told: present?.json, in: view)
+      // An unreadable desired pod appears as an empty one, and is written anew.
+      let told = present?.json.isEmpty == false ? present?.json : nil
+      let wanted = DesiredPod(pod, on: node, told: told, in: view)
       // What an earlier version wrote in other words is no news for the node.
       if present?.json.isSame(as: wanted.value, of: .pod) == true { return .nothing }
       let grants = Grants(node: node, view: view).intents(for: wanted.value, uid: uid)
@@ -108,6 +110,11 @@ public struct Dispatcher: Reconciler {
       )
     }
     guard let present else { return .nothing }
+    if present.json.isEmpty {
+      // Without the pod's name, the store cannot check that the pod is gone.
+      guard view.unreadableObjects(.pod).isEmpty else { return .nothing }
+      guard view.reached >= present.modRevision else { return .waiting(for: present.modRevision) }
+    }
     return Plan([Step([.remove(present)], guards: Self.absence(of: present, in: view))])
   }
 

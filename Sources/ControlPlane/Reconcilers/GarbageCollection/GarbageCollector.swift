@@ -68,12 +68,9 @@ public struct GarbageCollector: Reconciler {
   }
 
   private static func ownerUIDs(_ old: StoredObject?, _ new: StoredObject?) -> [String] {
-    var uids: [String] = []
-    for owner in (old?.meta.owners ?? []) + (new?.meta.owners ?? []) where !uids.contains(owner.uid)
-    {
-      uids.append(owner.uid)
-    }
-    return uids
+    var seen: Set<String> = []
+    let owners = (old?.meta.owners ?? []) + (new?.meta.owners ?? [])
+    return owners.map(\.uid).filter { seen.insert($0).inserted }
   }
 
   /// On its way out, and waiting for its dependents.
@@ -131,6 +128,11 @@ public struct GarbageCollector: Reconciler {
     _ finalizer: String, from owner: StoredObject, in view: ClusterView
   ) -> Plan {
     guard view.reached >= owner.modRevision else { return .waiting(for: owner.modRevision) }
+    // An unreadable object may be a dependent.
+    let namespace = owner.meta.namespace.isEmpty ? nil : owner.meta.namespace
+    guard view.unreadableObjects(in: namespace).allSatisfy({ $0.objectKey?.kind == .event }) else {
+      return .nothing
+    }
     var object = owner.json
     object.edit("metadata") { meta in
       let rest = (meta["finalizers"]?.array ?? []).filter { $0.string != finalizer }

@@ -32,6 +32,7 @@ struct Ownership {
     else { return solid.append(reference) }
     let ownerKey = ObjectKey(
       kind, namespace: kind.isNamespaced ? key.namespace : "", name: reference.name)
+    if view.isUnreadable(.object(ownerKey)) { return solid.append(reference) }
     let named = view[ownerKey]
     let found = named?.meta.uid == reference.uid ? named : view.object(uid: reference.uid)
     if let found, let foundKey = found.objectKey, foundKey.kind == kind {

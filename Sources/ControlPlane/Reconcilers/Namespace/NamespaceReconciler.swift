@@ -40,6 +40,10 @@ public struct NamespaceReconciler: Reconciler {
     return view[namespace]?.meta.isBeingDeleted == true ? [.object(namespace)] : []
   }
 
+  public func keys(unreadable key: ObjectKey, in view: ClusterView) -> [WorkKey] {
+    key.kind.isNamespaced ? [.object(ObjectKey(.namespace, name: key.namespace))] : []
+  }
+
   // MARK: - Planning
 
   public func reconcile(
@@ -52,7 +56,12 @@ public struct NamespaceReconciler: Reconciler {
     case .key(.object(let key)):
       guard key.kind == .namespace else { return .nothing }
       guard let namespace = view[key] else {
-        return Self.always.contains(key.name) ? Plan([Self.creation(key.name)]) : .nothing
+        if Self.always.contains(key.name) { return Plan([Self.creation(key.name)]) }
+        // Earlier releases left unreadable objects behind when they deleted a namespace.
+        return .burst(
+          of: view.unreadableObjects(in: key.name).map {
+            Step([.remove($0)], guards: [.absent(.object(key))])
+          })
       }
       guard namespace.meta.isBeingDeleted else { return .nothing }
       return empty(namespace, key.name, in: view, context)
@@ -81,6 +90,8 @@ public struct NamespaceReconciler: Reconciler {
       guard view.reached >= namespace.modRevision else {
         return .waiting(for: namespace.modRevision)
       }
+      // The objects of an unreadable definition cannot be listed.
+      guard view.unreadableObjects(.customResourceDefinition).isEmpty else { return .nothing }
       if let step = Self.finalization(namespace) { return Plan([step]) }
     }
     var status = namespace.json
@@ -98,6 +109,11 @@ public struct NamespaceReconciler: Reconciler {
   /// it (Kubernetes' OrderedNamespaceDeletion).
   private func deletions(_ name: String, in view: ClusterView) -> [Step] {
     let pods = view.objects(.pod, in: name)
+    // The finalizers and grace period of an unreadable object are unknown, so its key is removed.
+    let unreadable = view.unreadableObjects(pods.isEmpty ? nil : .pod, in: name)
+    guard unreadable.isEmpty else {
+      return unreadable.prefix(Self.deletionsPerPlanMax).map { Step([.remove($0)]) }
+    }
     let kinds = pods.isEmpty ? contents(view).filter { $0 != .pod } : [.pod]
     var steps: [Step] = []
     for kind in kinds {

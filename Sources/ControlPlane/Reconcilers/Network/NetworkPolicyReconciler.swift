@@ -70,6 +70,7 @@ public struct NetworkPolicyReconciler: Reconciler {
 
   private static func hasPublishedPolicy(in view: ClusterView) -> Bool {
     view.objects(.networkPolicy).lazy.compactMap(key).contains { view[.policy($0)] != nil }
+      || !view.unreadableObjects(.networkPolicy).isEmpty
   }
 
   /// Returns the steps that put these records right, in their order.
@@ -77,6 +78,7 @@ public struct NetworkPolicyReconciler: Reconciler {
     let arePolicies = keys.contains(where: \.isPolicy)
     let lack = arePolicies ? Self.lack(in: view) : nil
     let intents = keys.compactMap { key -> Intent? in
+      if view.isUnreadable(.policy(key)) { return nil }
       let present = view[.policy(key)]
       guard var value = Self.value(at: key, in: view) else { return present.map(Intent.remove) }
       if key.isPolicy, let lack { value["warning"] = .string(lack) }
@@ -90,7 +92,9 @@ public struct NetworkPolicyReconciler: Reconciler {
   }
 
   private static func value(at key: PolicyKey, in view: ClusterView) -> JSONObject? {
-    guard !view.objects(.networkPolicy).isEmpty else { return nil }
+    if view.objects(.networkPolicy).isEmpty, view.unreadableObjects(.networkPolicy).isEmpty {
+      return nil
+    }
     var value = JSONObject()
     switch key {
     case .pod(let namespace, let name):

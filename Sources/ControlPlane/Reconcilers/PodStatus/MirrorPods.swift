@@ -52,6 +52,8 @@ public struct MirrorPods: Reconciler {
       return .nothing
     }
     let report = view[place]
+    // An invalid report does not mean that the static pod is gone.
+    if report?.json["failure"] != nil { return .nothing }
     let asSeen = [report.map(Guard.unchanged) ?? .absent(place)]
     let manifest = report?.json["staticPod"]
     guard let mirror = view.pods(onNode: node).first(where: { Self.original(of: $0) == uid }) else {
@@ -68,11 +70,11 @@ public struct MirrorPods: Reconciler {
   private static func creation(
     _ manifest: JSONValue, uid: String, on node: String, guards: [Guard], in view: ClusterView
   ) -> Plan {
-    guard let name = manifest["metadata"]?["name"]?.string, name.hasSuffix("-" + node),
+    guard let name = manifest["metadata"]?["name"]?.string, name.hasSuffix(bytes: "-" + node),
       let namespace = manifest["metadata"]?["namespace"]?.string,
-      var spec = manifest["spec"]?.object, isIndependent(spec, in: namespace),
-      let owner = view[ObjectKey(.node, name: node)],
-      view[ObjectKey(.pod, namespace: namespace, name: name)] == nil
+      let key = PodSources.key(.pod, name, in: namespace), view[key] == nil,
+      var spec = manifest["spec"]?.object, isIndependent(spec),
+      let owner = view[ObjectKey(.node, name: node)]
     else { return .nothing }
     // Nothing tells of every namespace that is made.
     guard view[ObjectKey(.namespace, name: namespace)] != nil else {
@@ -104,10 +106,11 @@ public struct MirrorPods: Reconciler {
 
   /// The API lets a node read what its pods name. So a report, which the node writes as it likes,
   /// must not make a pod that names anything.
-  private static func isIndependent(_ spec: JSONObject, in namespace: String) -> Bool {
+  private static func isIndependent(_ spec: JSONObject) -> Bool {
+    let references = PodReferences(of: JSONObject([.init(name: "spec", value: .object(spec))]))
     let fields = (spec["volumes"]?.array ?? []).flatMap { $0.object?.members ?? [] }
     return fields.allSatisfy { volumeFields.contains($0.name) }
       && ["serviceAccountName", "serviceAccount", "resourceClaims"].allSatisfy { spec[$0] == nil }
-      && PodSources.allKeys(of: .object(spec), in: namespace).isEmpty
+      && references.secrets.isEmpty && references.configMaps.isEmpty
   }
 }

@@ -19,14 +19,23 @@ struct PodTrouble {
   /// Each try of a pull goes through both; the node tells of them, and counts the repeats.
   private static let toldByNode: Set<String> = ["ErrImagePull", "ImagePullBackOff"]
 
+  /// Containers beyond this many in a list get no events.
+  private static let containersMax = 32
+
   /// What one write tells: a status, and the event of what is new in it.
   var told: (status: JSONObject, note: EventNote?) {
     var status = status
     var first = noteOfPod
     for list in PodStatusMerge.containerLists {
       var containers = status[list]?.array ?? []
-      for place in containers.indices {
-        let before = before(containers[place], in: list)
+      let earlier = pod.json["status"]?[list]?.array ?? []
+      let byName = Dictionary(earlier.map { ($0["name"], $0) }) { first, _ in first }
+      // Each event costs a write, and a node chooses the length of the list. Duplicate names would
+      // never stop looking new.
+      var seen: Set<JSONValue?> = []
+      for place in containers.indices.prefix(Self.containersMax)
+      where seen.insert(containers[place]["name"]).inserted {
+        let before = byName[containers[place]["name"]]
         guard let note = note(of: containers[place], before: before) else { continue }
         if first == nil {
           first = note
@@ -58,10 +67,6 @@ struct PodTrouble {
 
   /// What stands before the reason why a node did not take a pod (kubelet rejectPod).
   private static let rejection = "Pod was rejected: "
-
-  private func before(_ container: JSONValue, in list: String) -> JSONValue? {
-    pod.json["status"]?[list]?.array?.first { $0["name"] == container["name"] }
-  }
 
   /// A container of which nothing was said before.
   private static func unstarted(_ container: JSONValue) -> JSONValue {

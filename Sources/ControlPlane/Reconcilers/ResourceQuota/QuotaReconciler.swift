@@ -37,6 +37,10 @@ public struct QuotaReconciler: Reconciler {
     }.map { .key($0.key) }
   }
 
+  public func keys(unreadable key: ObjectKey, in view: ClusterView) -> [WorkKey] {
+    view.objects(.resourceQuota, in: key.namespace).map { .key($0.key) }
+  }
+
   /// Quotas may count quotas. One that is new to this reconciler is counted: what went under
   /// another leader may not have been given back. So is one that was charged: its watch may lag, so
   /// that a later deletion was compared with the use before the charge, and seemed no change.

@@ -23,6 +23,7 @@ struct SchedulerIndex: ViewIndex {
   init(for scheduler: Scheduler, of view: ClusterView) {
     (self.scheduler, snapshot) = (scheduler, ClusterSnapshot(view))
     for pod in view.pods(onNode: "") where scheduler.isWaiting(pod) {
+      view.beginProcessing(.key(pod.key))
       queue.replace(nil, by: pod)
       holds[pod.key] = pod.nominatedNode.map { (Resident(pod, standing: .nominated), $0) }
     }
@@ -45,6 +46,7 @@ struct SchedulerIndex: ViewIndex {
     swap(&round.snapshot, &snapshot)
     swap(&round.search, &search)
     take(turns, in: &round, view, into: &plan)
+    view.beginProcessing(.everything)
     let held = round.holds
     round.undo(to: beginning)
     swap(&round.snapshot, &snapshot)
@@ -61,6 +63,7 @@ struct SchedulerIndex: ViewIndex {
     var turns = Heap<Turn>()
     for number in queue.active.sorted() {
       guard let pod = queue.lines[number]?.pods.first else { continue }
+      view.beginProcessing(.key(pod.key))
       let packs = scheduler.configuration.profiles[pod.schedulerName]?.resources.packs ?? false
       turns.insert(Turn(line: number, first: pod, packs: packs, snapshot, view))
     }

@@ -73,6 +73,7 @@ struct SchedulingRound {
 
   /// Filters, scores, and draws among the best; or else looks for victims.
   mutating func place(_ pod: StoredObject, as applicant: Applicant) -> Placement {
+    view.beginProcessing(.key(pod.key))
     endReservation(of: pod.key)
     let placement = decide(pod, applicant)
     if case .preempting(let choice, _) = placement {

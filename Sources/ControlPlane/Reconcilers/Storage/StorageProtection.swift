@@ -47,12 +47,16 @@ public struct StorageProtection: Reconciler {
     else { return .nothing }
     switch key.kind {
     case .persistentVolumeClaim:
-      let isUsed = view.members(of: .users(ofClaim: key)).contains { Self.uses($0, object) }
+      let isUsed =
+        view.members(of: .users(ofClaim: key)).contains { Self.uses($0, object) }
+        || !view.unreadableObjects(.pod, in: key.namespace).isEmpty
       return isUsed ? .nothing : Self.free(object, of: Self.claimFinalizer, in: view)
     case .persistentVolume:
       // The phase follows the binding by one write.
       let volume = PersistentVolume(object)
-      let isBound = volume?.phase == "Bound" || volume?.claim(in: view)?.volumeName == key.name
+      let isBound =
+        volume?.phase == "Bound" || volume?.claim(in: view)?.volumeName == key.name
+        || volume?.claimKey.map { view.isUnreadable(.object($0)) } == true
       return isBound ? .nothing : Self.free(object, of: Self.volumeFinalizer, in: view)
     default: return .nothing
     }

@@ -136,6 +136,9 @@ public enum DefinitionLife {
         let steps = live.prefix(deletionsPerPlanMax).map { Step([.delete($0, DeleteOptions())]) }
         return Plan(Array(steps), order: .independent)
       }
+      if let unreadable = view.unreadableObjects(kind).first {
+        return Plan([Step([.remove(unreadable)])])
+      }
       guard view.reached >= object.modRevision else { return .waiting(for: object.modRevision) }
       // The garbage collector needs the definition to find that their owners are gone.
       guard view.orphans(of: kind).isEmpty else { return Plan(lookAgain: .milliseconds(100)) }

@@ -33,7 +33,10 @@ struct ClusterSnapshot {
 
   init(_ view: ClusterView) {
     for object in view.objects(.namespace) { follow(old: nil, new: object, in: view) }
-    for object in view.objects(.node) { follow(old: nil, new: object, in: view) }
+    for object in view.objects(.node) {
+      view.beginProcessing(.key(object.key))
+      follow(old: nil, new: object, in: view)
+    }
   }
 
   func node(named name: String) -> NodeState? { places[name].map { nodes[$0] } }

@@ -83,6 +83,7 @@ struct VolumeMaking {
 
   /// Only a view that is as new as the order can say that its claim no longer wants it.
   private func abandon() -> Plan {
+    guard view.unreadableObjects(.persistentVolumeClaim).isEmpty else { return .nothing }
     let ordered = errand.entry?.modRevision ?? 0
     return view.reached < ordered ? .waiting(for: ordered) : write([errand.give(.delete)])
   }

@@ -1,0 +1,36 @@
+public import Base
+import Objects
+
+/// The reconciler and key that a process was working on when it crashed.
+public struct CrashRecord: Hashable, Sendable {
+  public let reconciler: String
+  public let key: WorkKey
+  public let revision: Int64
+
+  /// Parses a description that `CrashContext.set(reconciler:key:revision:)` wrote.
+  public init?(_ line: String) {
+    guard let (name, rest) = line.removingPrefix("reconciler ")?.split(atFirst: " "),
+      let (number, tail) = rest.removingPrefix("revision ")?.split(atFirst: " "),
+      let revision = Int64(number), let text = tail.removingPrefix("key "),
+      let key = text == WorkKey.everything.text
+        ? WorkKey.everything : StoreKey(Bytes(text)).map(WorkKey.key)
+    else { return nil }
+    (reconciler, self.key, self.revision) = (String(name), key, revision)
+  }
+}
+
+extension CrashContext {
+  public func set(reconciler: String, key: String, revision: Int64) {
+    set("reconciler", reconciler, "revision", String(revision), "key", key)
+  }
+}
+
+extension WorkKey {
+  /// The key as logs and events show it.
+  public var text: String {
+    switch self {
+    case .key(let key): key.bytes.text
+    case .everything: "*"
+    }
+  }
+}
