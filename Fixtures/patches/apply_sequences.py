@@ -55,6 +55,10 @@ POD = struct(
     securityContext=struct(runAsNonRoot=FLAG),
     volumes=keyed(NAMES[:2], struct({"emptyDir": struct(medium=one_of("", "Memory"))})))
 
+TEMPLATE = struct({"spec": POD, "metadata": struct({"labels": one_of({"app": "web"})}, annotations=TEXTS)})
+WORKLOAD = {"selector": one_of({"matchLabels": {"app": "web"}}), "template": TEMPLATE}
+SELECTOR = struct(matchLabels=TEXTS)
+
 # By plural: the API version, the kind, and the generator of everything but the metadata.
 KINDS: dict[str, tuple[str, str, Generator]] = {
     "configmaps": ("v1", "ConfigMap", struct(data=TEXTS)),
@@ -70,11 +74,19 @@ KINDS: dict[str, tuple[str, str, Generator]] = {
         ports=keyed([{"name": "a", "port": 80}, {"name": "b", "port": 80, "protocol": "UDP"},
                      {"name": "c", "port": 81}], struct(targetPort=one_of(8080, "http"))))})),
     "deployments": ("apps/v1", "Deployment", struct({"spec": struct(
-        {"selector": one_of({"matchLabels": {"app": "web"}}), "paused": one_of(True),
-         "template": struct({"spec": POD, "metadata": struct(
-             {"labels": one_of({"app": "web"})}, annotations=TEXTS)})},
+        WORKLOAD | {"paused": one_of(True)},
         replicas=NUMBER, minReadySeconds=NUMBER,
         strategy=struct(rollingUpdate=struct(maxSurge=one_of(1, "50%"))))})),
+    "statefulsets": ("apps/v1", "StatefulSet", struct({"spec": struct(
+        WORKLOAD | {"replicas": one_of(0)}, minReadySeconds=NUMBER,
+        updateStrategy=struct(rollingUpdate=struct(partition=NUMBER)))})),
+    "daemonsets": ("apps/v1", "DaemonSet", struct({"spec": struct(WORKLOAD, minReadySeconds=NUMBER)})),
+    "networkpolicies": ("networking.k8s.io/v1", "NetworkPolicy", struct({"spec": struct(
+        podSelector=SELECTOR, policyTypes=subset("Ingress", "Egress"),
+        # kube-apiserver increments the generation for `ingress: []` even if nothing changes.
+        ingress=subset({}, {"ports": [{"port": 80}]}, least=1))})),
+    "poddisruptionbudgets": ("policy/v1", "PodDisruptionBudget", struct(
+        spec=struct(selector=SELECTOR, minAvailable=one_of(0, 1, "50%")))),
     "widgets": ("example.com/v1", "Widget", struct({"spec": struct(
         text=TEXT, defaulted=NUMBER, map=TEXTS, atomicMap=TEXTS, set=WORDS, atomicList=WORDS,
         keyedList=keyed(NAMES, struct(text=TEXT, set=WORDS)), nested=struct(text=TEXT, map=TEXTS),
@@ -110,7 +122,7 @@ def definition() -> dict:
 def sequence(seed: int) -> Iterator[tuple[str, dict]]:
     """Yields the request path and the body of each apply to one object."""
     rng = random.Random(seed)
-    plurals = [*KINDS, "deployments", "widgets"]
+    plurals = [*KINDS, "widgets"]
     plural = plurals[seed % len(plurals)]
     version, kind, content = KINDS[plural]
     name = f"seed-{seed}"

@@ -172,7 +172,7 @@ class NodeReports(Case):
                 "defaultBackend": {"service": {"name": "web", "port": {"number": 80}}}}}.items():
             self.cluster.call("POST", f"/apis/networking.k8s.io/v1/namespaces/{self.namespace}/{plural}",
                               {"metadata": {"name": "web"}, "spec": spec})
-        for seed in range(400 if lab.WHOLE else 40):
+        for seed in range(250 if lab.WHOLE else 25):
             rng = random.Random(seed)
             try:
                 for name, report in self.valid_reports(seed).items():

@@ -1,3 +1,4 @@
+import Base
 import EtcdAPI
 import HTTP
 import JSON

@@ -91,7 +91,17 @@ private struct Walker {
     // Most of an object stays as it was, and is told so without a walk.
     guard old != new else { return .none }
     let isEmpty = (old?.isEmptyContainer ?? true) && (new?.isEmptyContainer ?? true)
-    guard !isEmpty, let inside = inside(old, new, shape) else { return leaf(old, new) }
+    if isEmpty { return leaf(old, new) }
+    guard let inside = inside(old, new, shape) else {
+      var difference = leaf(old, new)
+      // A value without a schema can change between a map and a scalar, with all of its entries.
+      if case .unknown = shape {
+        let entries = members(
+          old?.object ?? JSONObject(), new?.object ?? JSONObject(), fields: nil, of: .unknown)
+        (difference.changed, difference.removed) = (entries.changed, entries.removed)
+      }
+      return difference
+    }
     var difference: Difference
     switch inside {
     case .members(let fields, let rest):

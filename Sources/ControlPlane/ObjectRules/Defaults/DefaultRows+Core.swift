@@ -23,6 +23,7 @@ extension DefaultRows {
 
   static let networkPolicy = DefaultsTree(
     """
+    spec = {}
     spec.podSelector = {}
     spec.ingress[].ports[].protocol = "TCP"
     spec.egress[].ports[].protocol = "TCP"

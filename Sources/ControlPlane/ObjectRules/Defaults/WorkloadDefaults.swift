@@ -110,8 +110,12 @@ extension Defaults {
   }
 
   static func statefulSet(_ object: inout JSONObject) {
+    let strategy = object["spec"]?["updateStrategy"]
     DefaultRows.statefulSet.apply(to: &object)
-    rolling("updateStrategy", of: &object, DefaultRows.statefulSetRolling)
+    // Unlike other workloads, a StatefulSet with an explicit type gets no `rollingUpdate`.
+    if (strategy?["type"]?.string ?? "").isEmpty || strategy?["rollingUpdate"]?.object != nil {
+      rolling("updateStrategy", of: &object, DefaultRows.statefulSetRolling)
+    }
     template(of: &object)
   }
 

@@ -127,6 +127,12 @@ extension Validator {
         validator.labels("labels", of: meta)
         validator.annotations(of: meta)
         validator.endless(template, "StatefulSet")
+        // As in Kubernetes 1.34, an update must not remove an image. An apply can do so unnoticed.
+        guard validator.old != nil else { return }
+        for (index, container) in (template["spec"]?["containers"]?.array ?? []).enumerated()
+        where (container["image"]?.string ?? "").isEmpty {
+          validator.required("spec.containers[\(index)].image")
+        }
       }
     }
   }
