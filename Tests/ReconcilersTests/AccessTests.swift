@@ -129,7 +129,7 @@ import Testing
     for step in plan.steps { world.apply(step) }
     let rules = try #require(world.truth[key]?.json["rules"]?.array)
     #expect(rules.first == added && rules.count == 6)
-    #expect(world.truth[kept]?.json["rules"] == [])
+    #expect(world.truth[kept]?.json["rules"]?.isNull == true)
     let subjects = try #require(world.truth[binding]?.json["subjects"]?.array)
     #expect(subjects.count == 2 && subjects.first == alice)
     #expect(world.truth[ObjectKey(.clusterRole, name: "view")] != nil)

@@ -49,7 +49,7 @@ import Testing
       modRevision: made.modRevision)
     #expect(try cluster.commit(.update(from: stored, to: made.json)).writes.isEmpty)
     try cluster.commit(
-      .update(from: stored, to: members(old.with("metadata.annotations", ["a": "b"]))))
+      .update(from: stored, to: members(old.with("metadata.labels", ["a": "b"]))))
     let after = try #require(cluster.current(made))
     #expect(after.meta.generation == 1)
     #expect(after.json["spec"] == made.json["spec"])

@@ -58,8 +58,8 @@ public struct NamespaceReconciler: Reconciler {
       guard let namespace = view[key] else {
         if Self.always.contains(key.name) { return Plan([Self.creation(key.name)]) }
         // Earlier releases left unreadable objects behind when they deleted a namespace.
-        return .burst(
-          of: view.unreadableObjects(in: key.name).map {
+        return Plan(
+          view.unreadableObjects(in: key.name).map {
             Step([.remove($0)], guards: [.absent(.object(key))])
           })
       }
