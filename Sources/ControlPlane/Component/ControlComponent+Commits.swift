@@ -16,6 +16,7 @@ struct Commit: Hashable, Sendable {
   let written: [Int?]
   /// The informers of what it compares.
   let compared: [Int]
+  let ticket: WritePipeline.Ticket
 }
 
 /// The candidate's key that won, and when it was created.
@@ -71,7 +72,7 @@ extension ControlComponent {
     view.reached = hosted[index].informers.map { informers[$0].revision }.min() ?? 0
     // The index is moved, so that the plan changes it in place.
     context.index = hosted[index].viewIndex.take()
-    let plan = hosted[index].reconciler.reconcile(key, in: view, context: &context)
+    let plan = reconcile(index, key, context: &context)
     hosted[index].viewIndex = context.index.take()
     hosted[index].tally.plans += 1
     if let question = plan.asks { ask(question, for: key, of: index) }
@@ -89,6 +90,15 @@ extension ControlComponent {
     if hosted[index][run: key]?.steps.isEmpty == false { hosted[index].unsent.append(key) }
   }
 
+  private mutating func reconcile(_ index: Int, _ key: WorkKey, context: inout PlanContext) -> Plan
+  {
+    if isQuarantined(key, in: index) { return Plan(lookAgain: Quarantine.retryDelay) }
+    // The reconciler would clean up as if the object had been deleted.
+    if case .key(let key) = key, view.isUnreadable(key) { return .nothing }
+    beginProcessing(key, in: index)
+    return hosted[index].reconciler.reconcile(key, in: view, context: &context)
+  }
+
   /// Sends what may be sent of a plan; ends it where nothing is left.
   private mutating func send(_ index: Int, _ key: WorkKey) {
     while hosted[index].inFlight < configuration.commitsMax, var run = hosted[index][run: key],
@@ -100,6 +110,11 @@ extension ControlComponent {
         lease = ready
       }
       run.steps.removeFirst()
+      if case .bind(let pod, _)? = step.intents.first {
+        beginProcessing(.key(pod.key), in: index)
+      } else {
+        beginProcessing(key, in: index)
+      }
       do throws(Rejection) {
         let transaction = try lower(step, &run, of: index)
         hosted[index][run: key] = run
@@ -133,6 +148,7 @@ extension ControlComponent {
       return false
     }
     view.reached = hosted[index].informers.map { informers[$0].revision }.min() ?? 0
+    beginProcessing(key, in: index)
     let plan = hosted[index].reconciler.explain(
       rejection, of: key, in: view, context: &run.context)
     run.explain(with: plan)
@@ -160,6 +176,7 @@ extension ControlComponent {
         transaction.writes += other.writes
       }
     #endif
+    try checkReadable(step, transaction)
     return transaction
   }
 
@@ -167,7 +184,7 @@ extension ControlComponent {
     _ index: Int, _ key: WorkKey, _ transaction: ObjectTransaction, eventLease: Int64
   ) {
     let fence = fence(of: index)
-    let request = request(index, transaction, fence: fence, eventLease: eventLease)
+    var request = request(index, transaction, fence: fence, eventLease: eventLease)
     let operations = max(request.compare.count, request.success.count)
     let bytes = request.encodedLength
     guard operations <= Bounds.operationsMax, bytes <= Bounds.requestBytesMax else {
@@ -186,10 +203,11 @@ extension ControlComponent {
     }
     hosted[index].inFlight += 1
     hosted[index][run: key]?.inFlight += 1
+    let ticket = pipeline.rebase(&request, of: transaction, in: view)
     let commit = Commit(
       reconciler: index, term: hosted[index].term, key: key, fence: fence,
       written: transaction.writes.map { informerOfCollection[$0.key.collection] },
-      compared: compared)
+      compared: compared, ticket: ticket)
     call(.txn(request), for: .commit(commit))
   }
 
@@ -227,6 +245,7 @@ extension ControlComponent {
   // MARK: - Answers
 
   mutating func committed(_ commit: Commit, _ answer: StoreAnswer) {
+    pipeline.complete(commit.ticket, with: answer)
     let index = commit.reconciler
     let isFenced = isRefusedByFence(commit, answer)
     count(answer, isFenced: isFenced, for: index)
@@ -242,6 +261,8 @@ extension ControlComponent {
     case .txn(let response):
       if isFenced, let fence = commit.fence { return fenceLost(index, created: fence.created) }
       run.fail()
+      // A conflict on a shared key says nothing about this plan, so it does not back off.
+      if commit.ticket.isShared { run.isPlannedAgain = true }
       // Planned again with what the store has now.
       let revision = response.header?.revision ?? 0
       for informer in commit.compared where informers[informer].revision < revision {
@@ -312,7 +333,7 @@ extension ControlComponent {
 
   // MARK: - Events' lease
 
-  private mutating func needEventLease() {
+  mutating func needEventLease() {
     needsEventLease = true
     if let grant = eventLease.callDue(now: now.instant) { call(grant, for: .eventLease) }
   }

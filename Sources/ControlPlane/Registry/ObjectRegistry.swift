@@ -93,6 +93,10 @@ public struct ObjectRegistry: Sendable {
       if let old, old.json == json { return }
       transaction.expect(key, modRevision: old?.modRevision ?? 0)
       transaction.writes.append(.put(key: key, value: json.isEmpty ? Bytes() : json.bytes))
+      if case .grant = key, !json.isEmpty {
+        transaction.sharedUpdates.append(
+          SharedUpdate(key: key, old: old?.json ?? JSONObject(), new: json))
+      }
     case .mark(let key):
       precondition(key.isWrittenDirectly, "API objects have values")
       transaction.writes.append(.put(key: key, value: Bytes()))
@@ -100,7 +104,7 @@ public struct ObjectRegistry: Sendable {
       transaction.expect(.record(key), modRevision: old?.modRevision ?? 0)
       transaction.writes.append(.put(key: .record(key), value: value))
     case .remove(let old):
-      precondition(old.key.isWrittenDirectly, "API objects are deleted")
+      precondition(old.key.isWrittenDirectly || old.json.isEmpty, "readable objects are deleted")
       transaction.expect(old.key, modRevision: old.modRevision)
       transaction.writes.append(.delete(key: old.key))
     }
