@@ -148,6 +148,22 @@ import Testing
     }
   }
 
+  @Test(arguments: [60, 2000])
+  func `removals keep the other members of a large object`(count: Int) throws {
+    var random = PRNG(seed: 3)
+    var expected = Set((0..<66).map { "k\($0)" })
+    let target = JSONObject(expected.sorted().map { .init(name: $0, value: .string($0)) })
+    let operations = (0..<count).map { _ -> JSONPatch.Operation in
+      let name = "k\(random.next() % 66)"
+      if expected.remove(name) != nil { return .remove(JSONPointer([name])) }
+      expected.insert(name)
+      return .add(JSONPointer([name]), .string(name))
+    }
+    let result = try JSONPatch(operations).apply(to: .object(target))
+    #expect(result.object?.count == expected.count)
+    for name in expected { #expect(result[name] == .string(name)) }
+  }
+
   @Test func `random patches never trap`() throws {
     var random = PRNG(seed: 9)
     var applied = 0

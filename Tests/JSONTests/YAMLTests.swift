@@ -186,7 +186,8 @@ private func word(_ random: inout PRNG) -> String {
       let alias = Array(repeating: "*a\(level - 1)", count: 10).joined(separator: ", ")
       return text + "a\(level): &a\(level) [\(alias)]\n"
     }
-    #expect(refusal(bomb)?.reason == .tooManyValues(limit: YAMLOptions().valuesMax))
+    #expect(refusal(bomb)?.reason == .aliasesTooLarge(limit: 3 << 20))
+    #expect(refusal(bomb, YAMLOptions(valuesMax: 1000))?.reason == .tooManyValues(limit: 1000))
     #expect(refusal("&a [*a]")?.reason == .unknownAnchor("a"))
     let deep = String(repeating: "[", count: 100_000)
     #expect(refusal(deep)?.reason == .tooDeep(limit: 128))

@@ -14,6 +14,7 @@ public struct JSONError: Error, Hashable, Sendable {
     /// A control character within a string must be escaped.
     case controlCharacter(UInt8)
     case invalidUTF8
+    case tooManyCombiningMarks
     case duplicateMember(String)
     /// Arrays and objects lie deeper in each other than the limit.
     case tooDeep(limit: Int)
@@ -50,6 +51,7 @@ extension JSONError.Reason {
     case .invalidEscape: "unknown escape"
     case .loneSurrogate: "half of a surrogate pair"
     case .controlCharacter(let byte): "control character \(byte) in a string"
+    case .tooManyCombiningMarks: String.combiningMarksMessage
     case .invalidUTF8: "not UTF-8"
     case .duplicateMember(let name): "the member \"\(name)\" comes twice"
     case .tooDeep(let limit): "nested deeper than \(limit)"

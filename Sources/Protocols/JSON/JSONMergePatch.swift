@@ -8,12 +8,11 @@ public enum JSONMergePatch {
 
   public static func apply(_ patch: JSONObject, to target: JSONObject) -> JSONObject {
     var result = target
-    for member in patch.members {
-      if member.value.isNull {
-        result[member.name] = nil
-      } else {
-        result[member.name] = apply(member.value, to: result[member.name] ?? .null)
-      }
+    if patch.members.contains(where: { $0.value.isNull }) {
+      result.removeAll { patch[$0.name]?.isNull == true }
+    }
+    for member in patch.members where !member.value.isNull {
+      result[member.name] = apply(member.value, to: result[member.name] ?? .null)
     }
     return result
   }

@@ -18,7 +18,7 @@ public struct JSONObject: Sendable {
     }
 
     public func hash(into hasher: inout Hasher) {
-      for byte in name.utf8 { hasher.combine(byte) }
+      hasher.combine(ExactString(name))
       hasher.combine(value)
     }
   }
@@ -35,18 +35,17 @@ public struct JSONObject: Sendable {
     members = []
   }
 
-  /// A name that comes twice is a programmer error.
+  /// If a name occurs twice, the last value is used.
   public init(_ members: [Member]) {
     self.init()
-    for member in members {
-      precondition(append(member), "a member's name comes twice")
-    }
+    for member in members { self[member.name] = member.value }
   }
 
   public var count: Int { members.count }
   public var isEmpty: Bool { members.isEmpty }
 
-  /// Setting nil removes the member; setting a new name puts it last.
+  /// Setting nil removes the member; setting a new name puts it last. A removal takes linear
+  /// time, so use `removeAll(where:)` to remove many members.
   public subscript(name: String) -> JSONValue? {
     get { place(of: name).map { members[$0].value } }
     set {
@@ -66,17 +65,32 @@ public struct JSONObject: Sendable {
     return true
   }
 
+  /// Removes the members that match, in one pass.
+  public mutating func removeAll(where isRemoved: (Member) -> Bool) {
+    guard members.contains(where: isRemoved) else { return }
+    self = JSONObject(distinct: members.filter { !isRemoved($0) })
+  }
+
+  /// Removes a member in constant time. In a large object, the last member takes its position.
+  mutating func removeUnordered(_ name: String) {
+    guard let place = places?.removeValue(forKey: Bytes(name)) else { return self[name] = nil }
+    let last = members.removeLast()
+    guard place < members.count else { return }
+    members[place] = last
+    places?[Bytes(last.name)] = place
+  }
+
   private mutating func insert(_ member: Member) {
     members.append(member)
-    if members.count > Self.searchedMax {
+    if places != nil || members.count > Self.searchedMax {
       if places == nil { indexAll() } else { places?[Bytes(member.name)] = members.count - 1 }
     }
   }
 
   private mutating func remove(at place: Int) {
-    members.remove(at: place)
-    places = nil
-    if members.count > Self.searchedMax { indexAll() }
+    let name = members.remove(at: place).name
+    places?[Bytes(name)] = nil
+    places = places?.mapValues { $0 > place ? $0 - 1 : $0 }
   }
 
   private mutating func indexAll() {

@@ -21,15 +21,18 @@ public struct JSONOptions: Hashable, Sendable {
   public var bytesMax: Int
   public var duplicateMembers: DuplicateMembers
   public var brokenText: BrokenText
+  /// Whether strings that exceed `String.combiningMarksMax` are refused.
+  public var limitsCombiningMarks: Bool
 
   public init(
     depthMax: Int = 256, bytesMax: Int = 64 << 20, duplicateMembers: DuplicateMembers = .refused,
-    brokenText: BrokenText = .refused
+    brokenText: BrokenText = .refused, limitsCombiningMarks: Bool = false
   ) {
     self.depthMax = depthMax
     self.bytesMax = bytesMax
     self.duplicateMembers = duplicateMembers
     self.brokenText = brokenText
+    self.limitsCombiningMarks = limitsCombiningMarks
   }
 }
 
@@ -47,7 +50,9 @@ extension JSONValue {
     parsing text: Bytes, duplicates: inout [String]
   ) throws(JSONError) {
     var parser = JSONParser(
-      text: text.array, options: JSONOptions(duplicateMembers: .lastWins, brokenText: .replaced))
+      text: text.array,
+      options: JSONOptions(
+        duplicateMembers: .lastWins, brokenText: .replaced, limitsCombiningMarks: true))
     self = try parser.parseDocument()
     duplicates += parser.duplicates
   }
@@ -130,7 +135,7 @@ struct JSONParser {
       let known = duplicates.count
       let value = try parseMember(name, depth: depth)
       for place in known..<duplicates.count {
-        let inner = duplicates[place]
+        let (name, inner) = (name.truncated(), duplicates[place].truncated())
         duplicates[place] =
           inner.utf8.first == UInt8(ascii: "[") ? name + inner : "\(name).\(inner)"
       }
@@ -364,13 +369,15 @@ struct JSONParser {
   private mutating func decode(
     _ bytes: ArraySlice<UInt8>, from start: Int? = nil
   ) throws(JSONError) -> String {
-    let string =
-      subtrees == nil ? String(utf8: bytes) : subtrees?.text(of: bytes)
-    if let string { return string }
-    guard options.brokenText == .replaced else {
+    let valid = subtrees == nil ? String(utf8: bytes) : subtrees?.text(of: bytes)
+    guard valid != nil || options.brokenText == .replaced else {
       throw failure(.invalidUTF8, at: start ?? bytes.startIndex)
     }
-    return Self.mended(bytes)
+    let string = valid ?? Self.mended(bytes)
+    if options.limitsCombiningMarks, string.hasTooManyCombiningMarks {
+      throw failure(.tooManyCombiningMarks, at: start ?? bytes.startIndex)
+    }
+    return string
   }
 
   /// One U+FFFD for each byte that begins no character, as Go reads texts; Swift would make one of

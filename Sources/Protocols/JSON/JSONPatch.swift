@@ -17,8 +17,12 @@ public struct JSONPatch: Hashable, Sendable {
 
   /// As kube-apiserver bounds a patch.
   public static let operationsMax = 10_000
-  /// Values that all copies of one patch may add: else a short patch could grow without end.
-  public static let copiedValuesMax = 1 << 18
+  /// The number of bytes that one patch may copy, or move to a greater depth.
+  public static let copiedBytesMax = 3 << 20
+  /// The number of array elements that the insertions and removals of one patch may shift.
+  static let shiftsMax = 1 << 26
+  /// A patch with more operations may reorder the members of large objects.
+  private static let orderedOperationsMax = 64
 
   public init(_ operations: [Operation]) {
     self.operations = operations
@@ -38,10 +42,10 @@ public struct JSONPatch: Hashable, Sendable {
   /// The patched value; what it is applied to stays as it is when an operation fails.
   public func apply(to target: JSONValue) throws(JSONPatchError) -> JSONValue {
     var result = target
-    var copiedValues = 0
+    var budget = PatchBudget(keepsOrder: operations.count <= Self.orderedOperationsMax)
     for (index, operation) in operations.enumerated() {
       do {
-        try operation.apply(to: &result, copiedValues: &copiedValues)
+        try operation.apply(to: &result, &budget)
       } catch {
         throw .failed(index: index, error)
       }
@@ -69,6 +73,30 @@ public enum JSONPatchFailure: Error, Hashable, Sendable {
   /// A value cannot move into itself.
   case movedIntoItself(JSONPointer)
   case copiesTooMuch
+  /// The result would be nested deeper than a parser accepts.
+  case tooDeep
+}
+
+/// The work that the remaining operations of a patch may do.
+private struct PatchBudget {
+  let keepsOrder: Bool
+  var bytes = JSONPatch.copiedBytesMax
+  var shifts = JSONPatch.shiftsMax
+
+  /// Checks that `value` may be put at `path`. `isCopy` is false for a value of the patch itself.
+  mutating func admit(_ value: JSONValue, at path: JSONPointer, isCopy: Bool)
+    throws(JSONPatchFailure)
+  {
+    let size = JSONSize(of: value)
+    if isCopy { bytes -= size.bytes }
+    guard bytes >= 0 else { throw .copiesTooMuch }
+    guard path.tokens.count + size.depth <= JSONOptions().depthMax else { throw .tooDeep }
+  }
+
+  mutating func shift(_ count: Int) throws(JSONPatchFailure) {
+    shifts -= count
+    guard shifts >= 0 else { throw .copiesTooMuch }
+  }
 }
 
 extension JSONPatch.Operation {
@@ -96,23 +124,27 @@ extension JSONPatch.Operation {
   }
 
   fileprivate func apply(
-    to target: inout JSONValue, copiedValues: inout Int
+    to target: inout JSONValue, _ budget: inout PatchBudget
   ) throws(JSONPatchFailure) {
     switch self {
-    case .add(let path, let value): try target.edit(.add(value), at: path)
-    case .remove(let path): try target.edit(.remove, at: path)
-    case .replace(let path, let value): try target.edit(.replace(value), at: path)
+    case .add(let path, let value):
+      try budget.admit(value, at: path, isCopy: false)
+      try target.edit(.add(value), at: path, &budget)
+    case .remove(let path): try target.edit(.remove, at: path, &budget)
+    case .replace(let path, let value):
+      try budget.admit(value, at: path, isCopy: false)
+      try target.edit(.replace(value), at: path, &budget)
     case .move(let source, let path):
       guard let value = target[source] else { throw .nothingThere(source) }
       if source == path { return }
       if source.isPrefix(of: path) { throw .movedIntoItself(path) }
-      try target.edit(.remove, at: source)
-      try target.edit(.add(value), at: path)
+      if path.tokens.count > source.tokens.count { try budget.admit(value, at: path, isCopy: true) }
+      try target.edit(.remove, at: source, &budget)
+      try target.edit(.add(value), at: path, &budget)
     case .copy(let source, let path):
       guard let value = target[source] else { throw .nothingThere(source) }
-      copiedValues += value.valueCount
-      if copiedValues > JSONPatch.copiedValuesMax { throw .copiesTooMuch }
-      try target.edit(.add(value), at: path)
+      try budget.admit(value, at: path, isCopy: true)
+      try target.edit(.add(value), at: path, &budget)
     case .test(let path, let value):
       let isMember = target[JSONPointer(path.tokens.dropLast())]?.object != nil
       let found = target[path]
@@ -123,20 +155,13 @@ extension JSONPatch.Operation {
 }
 
 extension JSONValue {
-  /// Values within this one, itself among them.
-  fileprivate var valueCount: Int {
-    switch self {
-    case .null, .bool, .number, .string: 1
-    case .array(let elements): elements.reduce(1) { $0 + $1.valueCount }
-    case .object(let object): object.members.reduce(1) { $0 + $1.value.valueCount }
-    }
-  }
-
   /// RFC 6902 section 4.6: as `==`, but numbers are equal when their values are.
   fileprivate func isSame(as other: JSONValue) -> Bool {
     switch (self, other) {
     case (.number(let left), .number(let right)):
-      left == right || left.double.map { $0 == right.double } ?? false
+      // A very long number would be converted again for each operation.
+      left == right
+        || (left.text.utf8.count <= 1024 && left.double != nil && left.double == right.double)
     case (.array(let left), .array(let right)):
       left.count == right.count && zip(left, right).allSatisfy { $0.isSame(as: $1) }
     case (.object(let left), .object(let right)):
@@ -150,9 +175,9 @@ extension JSONValue {
   }
 
   fileprivate mutating func edit(
-    _ edit: Edit, at pointer: JSONPointer
+    _ edit: Edit, at pointer: JSONPointer, _ budget: inout PatchBudget
   ) throws(JSONPatchFailure) {
-    guard pointer.tokens.isEmpty else { return try descend(edit, pointer, depth: 0) }
+    guard pointer.tokens.isEmpty else { return try descend(edit, pointer, depth: 0, &budget) }
     switch edit {
     case .add(let value), .replace(let value): self = value
     case .remove: throw .nothingThere(pointer)
@@ -161,37 +186,37 @@ extension JSONValue {
 
   /// Each value is taken out on the way down, so that none is copied.
   private mutating func descend(
-    _ edit: Edit, _ pointer: JSONPointer, depth: Int
+    _ edit: Edit, _ pointer: JSONPointer, depth: Int, _ budget: inout PatchBudget
   ) throws(JSONPatchFailure) {
     let token = pointer.tokens[depth]
     let isLast = depth == pointer.tokens.count - 1
-    switch self {
-    case .object(var object):
+    if var object = self.object {
       self = .null
       if isLast {
-        try object.edit(edit, member: token, at: pointer)
+        try object.edit(edit, member: token, at: pointer, &budget)
       } else {
         guard var inner = object[token] else { throw .nothingThere(pointer) }
         object[token] = .null
-        try inner.descend(edit, pointer, depth: depth + 1)
+        try inner.descend(edit, pointer, depth: depth + 1, &budget)
         object[token] = inner
       }
       self = .object(object)
-    case .array(var elements):
+    } else if var elements = self.array {
       self = .null
       if isLast {
-        try elements.edit(edit, place: token, at: pointer)
+        try elements.edit(edit, place: token, at: pointer, &budget)
       } else {
         guard let place = JSONPointer.place(token, count: elements.count) else {
           throw .nothingThere(pointer)
         }
         var inner = elements[place]
         elements[place] = .null
-        try inner.descend(edit, pointer, depth: depth + 1)
+        try inner.descend(edit, pointer, depth: depth + 1, &budget)
         elements[place] = inner
       }
       self = .array(elements)
-    case .null, .bool, .number, .string: throw .nothingThere(pointer)
+    } else {
+      throw .nothingThere(pointer)
     }
   }
 }
@@ -205,27 +230,30 @@ private enum Edit {
 
 extension JSONObject {
   fileprivate mutating func edit(
-    _ edit: Edit, member: String, at pointer: JSONPointer
+    _ edit: Edit, member: String, at pointer: JSONPointer, _ budget: inout PatchBudget
   ) throws(JSONPatchFailure) {
     switch edit {
     case .add(let value), .replace(let value): self[member] = value
     case .remove:
       guard self[member] != nil else { throw .nothingThere(pointer) }
-      self[member] = nil
+      if budget.keepsOrder { self[member] = nil } else { removeUnordered(member) }
     }
   }
 }
 
 extension [JSONValue] {
   fileprivate mutating func edit(
-    _ edit: Edit, place token: String, at pointer: JSONPointer
+    _ edit: Edit, place token: String, at pointer: JSONPointer, _ budget: inout PatchBudget
   ) throws(JSONPatchFailure) {
     if case .add(let value) = edit {
       let place = token == "-" ? count : JSONPointer.place(token, count: count + 1)
       guard let place else { throw .noPlace(pointer) }
+      try budget.shift(count - place)
       return insert(value, at: place)
     }
     guard let place = JSONPointer.place(token, count: count) else { throw .nothingThere(pointer) }
-    if case .replace(let value) = edit { self[place] = value } else { remove(at: place) }
+    if case .replace(let value) = edit { return self[place] = value }
+    try budget.shift(count - place)
+    remove(at: place)
   }
 }

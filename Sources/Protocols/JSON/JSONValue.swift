@@ -67,12 +67,21 @@ extension JSONValue: Hashable {
 
   public func hash(into hasher: inout Hasher) {
     switch self {
+    // Each case has a tag. Otherwise a client could build any number of values that collide.
     case .null: hasher.combine(0)
-    case .bool(let flag): hasher.combine(flag)
-    case .number(let number): hasher.combine(number)
-    case .string(let text): for byte in text.utf8 { hasher.combine(byte) }
-    case .array(let elements): hasher.combine(elements)
-    case .object(let object): hasher.combine(object)
+    case .bool(let flag): hasher.combine(flag ? 1 : 2)
+    case .number(let number):
+      hasher.combine(3)
+      hasher.combine(number)
+    case .string(let text):
+      hasher.combine(4)
+      hasher.combine(ExactString(text))
+    case .array(let elements):
+      hasher.combine(5)
+      hasher.combine(elements)
+    case .object(let object):
+      hasher.combine(6)
+      hasher.combine(object)
     }
   }
 }
@@ -87,7 +96,7 @@ extension JSONValue: ExpressibleByStringLiteral, ExpressibleByBooleanLiteral,
   public init(arrayLiteral elements: JSONValue...) { self = .array(elements) }
   public init(nilLiteral: ()) { self = .null }
 
-  /// A name that comes twice is a programmer error.
+  /// If a name occurs twice, the last value is used.
   public init(dictionaryLiteral members: (String, JSONValue)...) {
     self = .object(JSONObject(members.map { JSONObject.Member(name: $0.0, value: $0.1) }))
   }

@@ -24,8 +24,13 @@ extension JSONValue {
     return buffer.take().text
   }
 
+  /// Deeper values are written on one line, so that indentation cannot multiply the size of the
+  /// output by the depth.
+  static let indentedLevelsMax = 40
+
   /// `level`: nil for compact.
   private func write(into buffer: inout ByteBuffer, level: Int?) {
+    let level = level == Self.indentedLevelsMax ? nil : level
     switch self {
     case .null: buffer.write("null")
     case .bool(true): buffer.write("true")

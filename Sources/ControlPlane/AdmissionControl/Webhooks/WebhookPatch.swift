@@ -13,7 +13,7 @@ public enum WebhookPatch {
   ) throws(Denial) -> JSONObject {
     let document: JSONValue
     do {
-      document = try JSONValue(parsing: patch)
+      document = try JSONValue(parsing: patch, options: JSONOptions(limitsCombiningMarks: true))
     } catch {
       throw .internalError("the webhook's patch is no JSON: \(error)")
     }
@@ -61,6 +61,7 @@ public enum WebhookPatch {
       return "testing value \(text(of: path)) failed: test failed"
     case .failed(_, .movedIntoItself(let path)):
       return "\(text(of: path)) cannot be moved into itself"
+    case .failed(_, .tooDeep): return "the webhook's patch nests the object too deeply"
     case .failed(_, .copiesTooMuch): return "the webhook's patch copies too much"
     }
   }

@@ -117,7 +117,7 @@ extension Validator {
       "invalid character '\(Character(Unicode.Scalar(byte)))' looking for beginning of value"
     case .unexpectedEnd: "unexpected end of JSON input"
     case .unexpectedByte, .trailingBytes, .invalidNumber, .invalidEscape, .loneSurrogate,
-      .controlCharacter, .invalidUTF8, .duplicateMember, .tooDeep, .tooLong:
+      .controlCharacter, .invalidUTF8, .duplicateMember, .tooDeep, .tooLong, .tooManyCombiningMarks:
       "\(error)"
     }
   }

@@ -9,6 +9,8 @@ public struct YAMLOptions: Hashable, Sendable {
   /// Values of one document once its aliases are replaced by what they name: a bound against texts
   /// that grow without end.
   public var valuesMax: Int
+  /// The number of bytes that the aliases of all documents together may add.
+  public var aliasBytesMax = 3 << 20
   public var dialect = Dialect.kubectl
 
   public enum Dialect: Hashable, Sendable {

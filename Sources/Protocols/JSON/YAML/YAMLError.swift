@@ -24,6 +24,9 @@ public struct YAMLError: Error, Hashable, Sendable {
     case tooDeep(limit: Int)
     /// Aliases make more of the text than this many values.
     case tooManyValues(limit: Int)
+    /// Aliases add more than this many bytes.
+    case aliasesTooLarge(limit: Int)
+    case tooManyCombiningMarks
     case controlCharacter(UInt8)
     /// A character that begins nothing: `@`, a backquote, a stray indicator.
     case cannotStart(UInt8)
@@ -72,6 +75,8 @@ extension YAMLError.Reason {
     case .tooLong(let limit): "longer than \(limit) bytes"
     case .tooDeep(let limit): "nested deeper than \(limit)"
     case .tooManyValues(let limit): "aliases make it more than \(limit) values"
+    case .aliasesTooLarge(let limit): "aliases expand to more than \(limit) bytes"
+    case .tooManyCombiningMarks: String.combiningMarksMessage
     case .controlCharacter(let byte): "control character \(byte)"
     case .cannotStart(let byte):
       "'\(Character(Unicode.Scalar(byte)))' cannot begin a value; put it in quotes"

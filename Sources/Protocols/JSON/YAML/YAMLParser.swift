@@ -9,6 +9,7 @@ struct YAMLParser {
   private var next = 0
   private var depth = 0
   private var values = 0
+  private var aliasBytes = 0
   private var positions = FieldPositions()
   private var anchors: [Bytes: Value] = [:]
   private var duplicateKeys: [YAMLDocument.DuplicateKey] = []
@@ -30,6 +31,14 @@ struct YAMLParser {
       text: try YAMLEncoding.utf8(text).array, flowDepthMax: options.depthMax)
     scanFailure = scanner.scan()
     tokens = scanner.tokens
+    for token in scanner.tokens {
+      switch token.content {
+      case .scalar(let text, _), .tag(let text):
+        guard text.hasTooManyCombiningMarks else { continue }
+        throw YAMLError(reason: .tooManyCombiningMarks, position: token.position)
+      default: continue
+      }
+    }
   }
 
   mutating func parseStream() throws(YAMLError) -> [YAMLDocument] {
@@ -124,6 +133,19 @@ struct YAMLParser {
     values = sum
   }
 
+  /// Checks the size and the depth of the document with an alias expanded.
+  private mutating func countAlias(of value: Value, at place: TextPosition) throws(YAMLError) {
+    let size = JSONSize(of: value.json)
+    // Members that a merge has replaced are not in the value, but their positions are copied.
+    aliasBytes += max(size.bytes, 2 * value.count)
+    guard aliasBytes <= options.aliasBytesMax else {
+      throw failure(.aliasesTooLarge(limit: options.aliasBytesMax), at: place)
+    }
+    guard depth + size.depth <= options.depthMax else {
+      throw failure(.tooDeep(limit: options.depthMax), at: place)
+    }
+  }
+
   private mutating func node(at place: TextPosition) -> Int {
     positions.nodes.append(FieldPositions.Node(position: place))
     return positions.nodes.count - 1
@@ -142,6 +164,7 @@ struct YAMLParser {
       guard let value = anchors[Bytes(name)] else { throw failure(.unknownAnchor(name), at: start) }
       next += 1
       try count(value.count, at: start)
+      try countAlias(of: value, at: start)
       return value
     }
     var anchor: String?
@@ -393,7 +416,7 @@ struct YAMLParser {
         mapping.merged.insert(Bytes(member.name))
       }
       positions.nodes[mapping.node].members += positions.nodes[source.node].members.filter {
-        !kept.contains(Bytes($0.name))
+        kept.isEmpty || !kept.contains(Bytes($0.name))
       }
     }
   }

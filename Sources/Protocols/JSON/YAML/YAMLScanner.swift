@@ -246,7 +246,7 @@ struct YAMLScanner {
     let place = position
     let start = offset
     skipComment()
-    let words = String(decoding: text[start + 1..<offset], as: UTF8.self)
+    let words = String(decoding: text[start + 1..<offset].prefix(256), as: UTF8.self)
       .split(whereSeparator: { $0 == " " || $0 == "\t" })
     guard words.first == "YAML", words.count >= 2, words[1] == "1.1" || words[1] == "1.2" else {
       throw failure(.unknownDirective(words.first.map(String.init) ?? ""), at: place)

@@ -11,6 +11,11 @@ extension JSONValue {
 
   /// `isFirst`: the value begins where the buffer is, behind `- ` or at the start of the text.
   private func writeYAML(into buffer: inout ByteBuffer, level: Int, isFirst: Bool) {
+    guard level < Self.indentedLevelsMax else {
+      if !isFirst { buffer.indent(level) }
+      writeYAMLFlow(into: &buffer)
+      return buffer.write("\n")
+    }
     switch self {
     case .null: buffer.write("null\n")
     case .bool(let flag): buffer.write(flag ? "true\n" : "false\n")
@@ -27,9 +32,34 @@ extension JSONValue {
       if object.isEmpty { buffer.write("{}\n") }
       for (place, member) in object.members.enumerated() {
         if place > 0 || !isFirst { buffer.indent(level) }
-        buffer.writeYAML(key: member.name)
+        buffer.writeYAML(key: member.name, level: level)
         member.value.writeYAMLMember(into: &buffer, level: level)
       }
+    }
+  }
+
+  /// Writes the value on one line, in flow style.
+  private func writeYAMLFlow(into buffer: inout ByteBuffer) {
+    switch self {
+    case .null, .bool, .number: write(into: &buffer)
+    case .string(let text): buffer.writeYAML(quoted: text)
+    case .array(let elements):
+      buffer.write("[")
+      for (index, element) in elements.enumerated() {
+        if index > 0 { buffer.write(", ") }
+        element.writeYAMLFlow(into: &buffer)
+      }
+      buffer.write("]")
+    case .object(let object):
+      buffer.write("{")
+      for (index, member) in object.members.enumerated() {
+        if index > 0 { buffer.write(", ") }
+        if member.name.needsExplicitKey { buffer.write("? ") }
+        buffer.writeYAML(quoted: member.name)
+        buffer.write(": ")
+        member.value.writeYAMLFlow(into: &buffer)
+      }
+      buffer.write("}")
     }
   }
 
@@ -54,8 +84,13 @@ extension ByteBuffer {
     for _ in 0..<level { write("  ") }
   }
 
-  fileprivate mutating func writeYAML(key: String) {
+  fileprivate mutating func writeYAML(key: String, level: Int) {
+    if key.needsExplicitKey { write("? ") }
     if key.isPlainYAML, key.utf8.count < 128 { write(key) } else { writeYAML(quoted: key) }
+    if key.needsExplicitKey {
+      write("\n")
+      indent(level)
+    }
     write(":")
   }
 
@@ -92,13 +127,26 @@ extension ByteBuffer {
     }
   }
 
-  /// JSON's strings are YAML's too.
-  private mutating func writeYAML(quoted text: String) {
-    write(jsonString: text)
+  /// Writes a JSON string, and also escapes what YAML forbids or reads as a line break.
+  fileprivate mutating func writeYAML(quoted text: String) {
+    guard text.utf8.contains(where: { $0 >= 0x7F }) else { return write(jsonString: text) }
+    var escaped = ""
+    for scalar in JSONValue.string(text).text().unicodeScalars {
+      switch scalar.value {
+      case 0x7F...0x9F: escaped += "\\u00" + String(scalar.value, radix: 16)
+      case 0x2028, 0x2029, 0xFEFF, 0xFFFE, 0xFFFF:
+        escaped += "\\u" + String(scalar.value, radix: 16)
+      default: escaped.unicodeScalars.append(scalar)
+      }
+    }
+    write(escaped)
   }
 }
 
 extension String {
+  /// Whether the quoted key could exceed YAML's limit of 1,024 characters for a key without `?`.
+  fileprivate var needsExplicitKey: Bool { utf8.count * 6 + 2 > 1024 }
+
   /// Whether the text, without quotes, is read as this text.
   fileprivate var isPlainYAML: Bool {
     guard let first = utf8.first, let last = utf8.last, first != 0x20, last != 0x20 else {
