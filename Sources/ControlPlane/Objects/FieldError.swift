@@ -1,3 +1,5 @@
+import JSON
+
 /// One field that validation refuses (apimachinery field.Error).
 public struct FieldError: Hashable, Sendable {
   /// `spec.template.spec.containers[0].name`
@@ -20,11 +22,12 @@ public struct FieldError: Hashable, Sendable {
     case internalError = "Internal error"
   }
 
+  /// Long strings are truncated, because hundreds of errors can quote the same input.
   public init(path: String, type: ErrorType, value: String? = nil, detail: String = "") {
-    self.path = path
+    self.path = path.truncated(bytesMax: 4096)
     self.type = type
-    self.value = value
-    self.detail = detail
+    self.value = value?.truncated(bytesMax: 8192)
+    self.detail = detail.truncated(bytesMax: 8192)
   }
 }
 

@@ -76,7 +76,8 @@ public struct Quantity: Sendable {
   public var roundedToMilli: Quantity {
     guard nanos % Self.nanosPerMilli != 0 else { return self }
     let milli = nanos / Self.nanosPerMilli + nanos.signum()
-    return Quantity(nanos: milli * Self.nanosPerMilli, format: format)
+    let (rounded, overflow) = milli.multipliedReportingOverflow(by: Self.nanosPerMilli)
+    return overflow ? self : Quantity(nanos: rounded, format: format)
   }
 
   /// Nil where the sum does not fit. Printed in the format of the left one, unless that is zero.

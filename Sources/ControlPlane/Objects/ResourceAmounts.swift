@@ -7,8 +7,13 @@ public struct ResourceAmounts: Hashable, Sendable {
   public var cpuMilli: Int64 = 0
   public var memoryBytes: Int64 = 0
   public var ephemeralStorageBytes: Int64 = 0
-  /// All others (`nvidia.com/gpu`, `hugepages-2Mi`), in the order of their names.
-  public private(set) var others: [Named] = []
+  private var byName: [String: Int64] = [:]
+
+  /// All other resources (`nvidia.com/gpu`, `hugepages-2Mi`), sorted by name.
+  public var others: [Named] {
+    byName.isEmpty
+      ? [] : byName.sorted { $0.key < $1.key }.map { Named(name: $0.key, amount: $0.value) }
+  }
 
   public struct Named: Hashable, Sendable {
     public let name: String
@@ -27,10 +32,9 @@ public struct ResourceAmounts: Hashable, Sendable {
       case "memory": memoryBytes = quantity.value
       case "ephemeral-storage": ephemeralStorageBytes = quantity.value
       case "pods": break
-      case _: others.append(Named(name: member.name, amount: quantity.value))
+      case _: byName[member.name] = quantity.value
       }
     }
-    others.sort { $0.name < $1.name }
   }
 
   public mutating func add(_ other: ResourceAmounts) {
@@ -45,9 +49,17 @@ public struct ResourceAmounts: Hashable, Sendable {
     combine(with: other) { max($0, $1) }
   }
 
+  /// These amounts without the `others` that `other` lacks.
+  func restricted(to other: ResourceAmounts) -> ResourceAmounts {
+    var result = self
+    result.byName = [:]
+    for name in other.byName.keys { result.byName[name] = byName[name] }
+    return result
+  }
+
   /// The amount of one of `others`; 0 for a resource that is not there.
   public func amount(of name: String) -> Int64 {
-    others.first { $0.name == name }?.amount ?? 0
+    byName[name] ?? 0
   }
 
   private mutating func combine(
@@ -56,13 +68,6 @@ public struct ResourceAmounts: Hashable, Sendable {
     cpuMilli = operation(cpuMilli, other.cpuMilli)
     memoryBytes = operation(memoryBytes, other.memoryBytes)
     ephemeralStorageBytes = operation(ephemeralStorageBytes, other.ephemeralStorageBytes)
-    for named in other.others {
-      if let place = others.firstIndex(where: { $0.name == named.name }) {
-        others[place].amount = operation(others[place].amount, named.amount)
-      } else {
-        others.append(Named(name: named.name, amount: operation(0, named.amount)))
-        others.sort { $0.name < $1.name }
-      }
-    }
+    for (name, amount) in other.byName { byName[name] = operation(byName[name] ?? 0, amount) }
   }
 }

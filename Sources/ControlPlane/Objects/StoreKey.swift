@@ -8,8 +8,9 @@ public struct ObjectKey: Hashable, Sendable {
   public let namespace: String
   public let name: String
 
+  /// Accepts any strings. An invalid key, such as that of a pod without a namespace, matches no
+  /// object, and the registry refuses to write it.
   public init(_ kind: Kind, namespace: String = "", name: String) {
-    precondition(kind.isNamespaced != namespace.isEmpty, "a namespace, where the kind has them")
     self.kind = kind
     self.namespace = namespace
     self.name = name

@@ -95,7 +95,17 @@ enum PatchBody: Hashable, Sendable {
       do throws(JSONPatchError) {
         return try patch.apply(to: .object(object))
       } catch {
-        throw Self.unfit
+        switch error {
+        case .failed(let index, .tooDeep):
+          throw .badRequest("operation \(index) of the JSON patch nests the object too deeply")
+        case .failed(let index, .copiesTooMuch):
+          throw APIStatus(
+            413, "RequestEntityTooLarge",
+            "Request entity too large: the JSON patch copies or moves too much data "
+              + "at operation \(index)"
+          )
+        case _: throw Self.unfit
+        }
       }
     case .merge(let patch, _): return .object(JSONMergePatch.apply(patch, to: object))
     case .strategic(let patch, _):
@@ -110,7 +120,7 @@ enum PatchBody: Hashable, Sendable {
   /// As apiserver interpretStrategicMergePatchError has it: 500 for what it does not know.
   private static func status(of error: StrategicMergeError) -> APIStatus {
     switch error {
-    case .retainKeysMalformed, .elementOrderMalformed, .deletionsMalformed:
+    case .retainKeysMalformed, .elementOrderMalformed, .deletionsMalformed, .repeatedMergeKey:
       .badRequest("\(error)")
     case .unknownDirective, .noMergeKey, .listWithoutMergeKey, .mixedList, .elementOrderDiffers:
       APIStatus(500, "", "\(error)")

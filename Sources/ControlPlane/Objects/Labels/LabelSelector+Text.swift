@@ -78,11 +78,8 @@ private struct SelectorParser {
     }
     _ = take()
     if isNegated { return LabelSelector.Requirement(key, .doesNotExist) }
+    if next == .end || next == .sign(",") { return LabelSelector.Requirement(key, .exists) }
     switch take() {
-    case .end: return LabelSelector.Requirement(key, .exists)
-    case .sign(","):
-      tokens = [.sign(",")] + tokens
-      return LabelSelector.Requirement(key, .exists)
     case .sign("="), .sign("=="): return LabelSelector.Requirement(key, .equals(try value()))
     case .sign("!="): return LabelSelector.Requirement(key, .notEquals(try value()))
     case .sign(">"): return LabelSelector.Requirement(key, .greaterThan(try number()))

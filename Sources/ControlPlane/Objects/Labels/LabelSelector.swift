@@ -43,7 +43,9 @@ public struct LabelSelector: Hashable, Sendable {
   }
 
   public init(_ requirements: [Requirement]) {
-    self.requirements = requirements.sorted { $0.sortKey < $1.sortKey }
+    self.requirements =
+      requirements.count < 2
+      ? requirements : requirements.map { ($0.sortKey, $0) }.sorted { $0.0 < $1.0 }.map { $0.1 }
   }
 
   public init(matchLabels: [String: String]) {

@@ -88,6 +88,8 @@ public enum StrategicMergeError: Error, Hashable, Sendable {
   /// The elements of a patched list come in another order than `$setElementOrder` says.
   case elementOrderDiffers(String)
   case deletionsMalformed(String)
+  /// The patch of this list names the same element many times.
+  case repeatedMergeKey(String)
 }
 
 extension StrategicMergeError: CustomStringConvertible {
@@ -99,6 +101,7 @@ extension StrategicMergeError: CustomStringConvertible {
       "map: \(JSONValue.object(object).goText) does not contain declared merge key: \(key)"
     case .listWithoutMergeKey(let list): "cannot merge lists without merge key for \(list)"
     case .mixedList(let list): "list element types are not identical in \(list)"
+    case .repeatedMergeKey(let list): "the patch list \(list) repeats a merge key too often"
     case .retainKeysMalformed: "invalid patch format of retainKeys"
     case .elementOrderMalformed: "invalid patch format of setElementOrder list"
     case .elementOrderDiffers(let list):

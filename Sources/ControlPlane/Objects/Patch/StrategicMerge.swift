@@ -26,6 +26,7 @@ public enum StrategicMerge {
     }
     var result = target
     try retainKeys(of: patch, in: &result)
+    var removed: Set<JSONValue> = []
     for member in patch.members where member.name != PatchDirective.retainKeys {
       if let list = PatchDirective.list(member.name, after: PatchDirective.elementOrder) {
         // With elements of its own the list is merged below, at its own member.
@@ -40,10 +41,13 @@ public enum StrategicMerge {
         result[list] = .array(elements.filter { !gone.contains($0) })
       } else {
         let order = patch[PatchDirective.elementOrder + member.name]
-        result[member.name] = try merged(
+        let value = try merged(
           member, into: result[member.name], order: order, shape.member(member.name))
+        result[member.name] = value ?? JSONValue.null
+        if case .none = value { removed.insert(.string(member.name)) }
       }
     }
+    if !removed.isEmpty { result.removeAll { removed.contains(.string($0.name)) } }
     return result
   }
 
@@ -94,15 +98,16 @@ public enum StrategicMerge {
     for member in patch.members where !member.value.isNull && !member.name.isPatchDirective {
       guard kept.contains(.string(member.name)) else { throw .retainKeysMalformed }
     }
-    for member in target.members where !kept.contains(.string(member.name)) {
-      target[member.name] = nil
-    }
+    target.removeAll { !kept.contains(.string($0.name)) }
   }
 
   /// One list whose elements merge.
   private struct ListMerge {
     let name: String
     let field: PatchShape.Member
+
+    /// The number of times that a patch may merge into one element. Each merge copies the element.
+    private static let repeatsMax = 8
 
     func merge(
       _ patch: [JSONValue], into target: [JSONValue], order: JSONValue?
@@ -174,10 +179,13 @@ public enum StrategicMerge {
       for (place, element) in target.enumerated() {
         if let value = element[key], places[value] == nil { places[value] = place }
       }
+      var merges: [Int: Int] = [:]
       for change in changes {
         let object = change.object ?? JSONObject()
         guard let value = object[key] else { throw .noMergeKey(key, in: object) }
         if let place = places[value] {
+          merges[place, default: 0] += 1
+          guard merges[place, default: 0] <= Self.repeatsMax else { throw .repeatedMergeKey(name) }
           let old = merged[place].object ?? JSONObject()
           merged[place] = .object(try StrategicMerge.merge(object, into: old, field.shape))
         } else {
@@ -237,20 +245,22 @@ private struct ElementOrder {
     let named = merged.enumerated().compactMap { index, element in
       place(of: element).map { (place: $0, index: index) }
     }.sorted { ($0.place, $0.index) < ($1.place, $1.index) }.map { merged[$0.index] }
-    let others = merged.filter { place(of: $0) == nil }
+    let others = merged.filter { place(of: $0) == nil }.map { element in
+      (element: element, oldPlace: Self.identity(element, key).flatMap { oldPlaces[$0] })
+    }
     var result: [JSONValue] = []
     var rest = others[...]
     for element in named {
       let oldPlace = Self.identity(element, key).flatMap { oldPlaces[$0] }
       while let other = rest.first, let oldPlace,
-        let otherPlace = Self.identity(other, key).flatMap({ oldPlaces[$0] }), otherPlace < oldPlace
+        let otherPlace = other.oldPlace, otherPlace < oldPlace
       {
-        result.append(other)
+        result.append(other.element)
         rest = rest.dropFirst()
       }
       result.append(element)
     }
-    return result + rest
+    return result + rest.map { $0.element }
   }
 }
 

@@ -113,7 +113,7 @@ struct MessageDecoding {
       let number = Double(bitPattern: try reader.readFixed64(tag))
       return JSONNumber(number).map(JSONValue.number) ?? .null
     case .boolean: return .bool(try reader.readBool(tag))
-    case .any: return SpecialForms.json(try reader.readBytes(tag))
+    case .any: return try SpecialForms.json(try reader.readBytes(tag), inside: self)
     case .object(let name):
       let bytes = try reader.readBytes(tag)
       guard let type = Schema.kubernetes.type(name) else { return .null }

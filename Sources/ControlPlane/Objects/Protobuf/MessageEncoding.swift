@@ -10,7 +10,8 @@ struct MessageEncoding {
   func message(
     _ value: JSONValue, _ type: TypeSchema, at path: String
   ) throws(ProtobufObjectError) -> Bytes {
-    guard depth < ProtobufReader.depthMax else { throw .tooDeep }
+    // Every stored object must have a protobuf form, so the limit is that of JSON.
+    guard depth <= JSONOptions().depthMax else { throw .tooDeep }
     guard type.form == .fields else {
       guard let bytes = try SpecialForms.encode(value, type.form, inside: self) else {
         throw .badValue(field: path)
@@ -62,7 +63,9 @@ struct MessageEncoding {
         if field.wireType != nil {
           inner.write(bytes: try texts(entry.value, at: path), field: 2)
         } else if !entry.value.isNull {
-          try write(entry.value, element, 2, at: "\(path)[\(entry.name)]", into: &inner)
+          try write(
+            entry.value, element, 2, at: "\(path)[\(entry.name.truncated(bytesMax: 64))]",
+            into: &inner)
         }
         buffer.write(bytes: inner.take(), field: number)
       }

@@ -28,16 +28,25 @@ public enum ProtobufObject {
   /// The object as Kubernetes writes it in JSON: fields that are never left out are there, zero
   /// where the message has none.
   public static func decode(_ bytes: Bytes) throws(ProtobufObjectError) -> JSONObject {
+    guard !bytes.text.hasTooManyCombiningMarks else {
+      throw .badValue(field: String.combiningMarksMessage)
+    }
+    return try decode(bytes, depth: 0, budget: ValueBudget())
+  }
+
+  /// Decodes an object that is inside `depth` messages.
+  static func decode(_ bytes: Bytes, depth: Int, budget: ValueBudget) throws(ProtobufObjectError)
+    -> JSONObject
+  {
     guard bytes.hasPrefix(magic) else { throw .notEnveloped }
     let unknown = try Unknown(bytes.dropFirst(magic.count))
     guard
       let type = Schema.kubernetes.type(apiVersion: unknown.apiVersion, kind: unknown.kind),
       type.form == .fields, type.hasProtobuf
     else { throw .unknownKind(apiVersion: unknown.apiVersion, kind: unknown.kind) }
-    let budget = ValueBudget()
     let content: JSONObject
     do throws(ProtobufObjectError) {
-      content = try MessageDecoding(depth: 0, budget: budget).object(unknown.raw, type)
+      content = try MessageDecoding(depth: depth, budget: budget).object(unknown.raw, type)
     } catch {
       // A message inside another one can only tell that it is malformed.
       if budget.isSpent { throw .tooManyValues }

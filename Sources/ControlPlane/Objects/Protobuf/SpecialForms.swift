@@ -18,20 +18,34 @@ enum SpecialForms {
       while let tag = try reader.nextField() {
         if tag.number == 1 { raw = try reader.readBytes(tag) } else { try reader.skip(tag) }
       }
-      return json(raw)
+      return try json(raw, inside: decoding)
     case .schemaOrSchemas, .schemaOrBoolean, .schemaOrStrings:
       return try schemaUnion(bytes, form, inside: decoding)
     case .fields: preconditionFailure("a message of fields has no special form")
     }
   }
 
-  /// JSON text that an object holds as it is; null for none and for what is no JSON. An object in
-  /// protobuf of its own is told in JSON.
-  static func json(_ raw: Bytes) -> JSONValue {
+  /// Decodes an embedded value, which is JSON or an enveloped protobuf object. Returns null if it
+  /// is neither. An embedded object counts towards the limits of the message around it.
+  static func json(_ raw: Bytes, inside decoding: MessageDecoding) throws(ProtobufError)
+    -> JSONValue
+  {
     if raw.hasPrefix(ProtobufObject.magic) {
-      do { return .object(try ProtobufObject.decode(raw)) } catch { return .null }
+      do throws(ProtobufObjectError) {
+        return .object(
+          try ProtobufObject.decode(raw, depth: decoding.depth + 1, budget: decoding.budget))
+      } catch {
+        if error == .tooDeep || error == .tooManyValues { throw .tooDeep(offset: 0) }
+        return .null
+      }
     }
-    do { return try JSONValue(parsing: raw) } catch { return .null }
+    do throws(JSONError) {
+      return try JSONValue(parsing: raw, options: JSONOptions(limitsCombiningMarks: true))
+    } catch {
+      if case .tooDeep = error.reason { throw .tooDeep(offset: 0) }
+      if error.reason == .tooManyCombiningMarks { throw .invalidUTF8(field: 1) }
+      return .null
+    }
   }
 
   private static func text(_ bytes: Bytes, field: UInt32) throws(ProtobufError) -> String {
@@ -186,7 +200,8 @@ enum SpecialForms {
     _ value: JSONValue, _ form: TypeSchema.Form, inside encoding: MessageEncoding
   ) throws(ProtobufObjectError) -> Bytes? {
     guard let type = Schema.kubernetes.type("apiextensions.v1.JSONSchemaProps") else { return nil }
-    let inner = MessageEncoding(depth: encoding.depth + 1)
+    // The union and the schema in it are the same level of JSON.
+    let inner = encoding
     var buffer = ByteBuffer()
     let schemaField: UInt32 = form == .schemaOrBoolean ? 2 : 1
     switch value {

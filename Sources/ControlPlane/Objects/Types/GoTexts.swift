@@ -1,3 +1,5 @@
+import Base
+
 /// Go's layouts of a time (time.Parse), for the errors that users know from Kubernetes.
 struct GoTime {
   let example: String
@@ -67,6 +69,10 @@ struct GoTime {
       return "parsing time \"\(text)\": extra text: \"\(extra)\""
     }
     guard Self.isDay(parts) else { return "parsing time \"\(text)\": day out of range" }
+    // Go also parses a comma and an offset of 24 hours, but such a time could not be encoded again.
+    guard let time = WallTime(rfc3339: text), (0...9999).contains(CivilTime(time).year) else {
+      return "parsing time \"\(text)\": not an RFC 3339 time in the years 0 to 9999"
+    }
     return nil
   }
 

@@ -79,7 +79,8 @@ public struct SchemaCheck {
   private mutating func check(_ value: JSONValue, _ type: ValueType, _ place: Place) {
     guard !value.isNull else { return }
     switch (type, value) {
-    case (.any, _), (.boolean, .bool), (.double, .number): return
+    case (.any, _), (.boolean, .bool): return
+    case (.double, .number(let number)) where number.double != nil: return
     case (.string, .string(let text)): checkAllowed(text, place.field)
     case (.bytes, .string(let text)): checkBase64(text)
     case (.int32, .number(let number))
@@ -211,7 +212,7 @@ public struct SchemaCheck {
       switch part {
       case .field(let name): text += text.isEmpty ? name : ".\(name)"
       case .index(let index): text += "[\(index)]"
-      case .key(let name): text += key(name)
+      case .key(let name): text += key(name.truncated())
       }
     }
   }
@@ -266,15 +267,12 @@ extension SchemaCheck {
   public static func pruned(
     _ object: JSONObject, type: TypeSchema, schema: Schema = .kubernetes
   ) -> JSONObject {
-    var result = object
-    for member in object.members {
-      if let field = type.field(member.name) {
-        result[member.name] = pruned(member.value, field.type, schema)
-      } else {
-        result[member.name] = nil
-      }
-    }
-    return result
+    JSONObject(
+      distinct: object.members.compactMap { member in
+        type.field(member.name).map {
+          JSONObject.Member(name: member.name, value: pruned(member.value, $0.type, schema))
+        }
+      })
   }
 
   private static func pruned(

@@ -159,7 +159,7 @@ enum AutoscalerVersions {
   private static func note(_ name: String, of object: JSONObject) -> JSONValue? {
     guard let text = object["metadata"]?["annotations"]?[name]?.string else { return nil }
     do throws(JSONError) {
-      return try JSONValue(parsing: Bytes(text))
+      return try JSONValue(parsing: Bytes(text), options: JSONOptions(limitsCombiningMarks: true))
     } catch {
       return nil
     }
