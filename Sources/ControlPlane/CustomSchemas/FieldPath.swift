@@ -1,3 +1,4 @@
+import JSON
 import Objects
 
 /// A walk keeps its place as parts, which become text only for an error.
@@ -23,9 +24,9 @@ struct FieldPath {
   var text: String {
     parts.reduce(into: "") { text, part in
       switch part {
-      case .field(let name): text += text.isEmpty ? name : ".\(name)"
+      case .field(let name): text += text.isEmpty ? name : ".\(name.truncated())"
       case .index(let index): text += "[\(index)]"
-      case .key(let key): text += "[\(key)]"
+      case .key(let key): text += "[\(key.truncated())]"
       }
     }
   }

@@ -1,3 +1,4 @@
+import Base
 import CEL
 import JSON
 import Objects
@@ -16,7 +17,7 @@ final class SchemaNode: Sendable {
   let isEmbedded: Bool
   let preservesUnknownFields: Bool
   let defaultValue: JSONValue?
-  let properties: [String: SchemaNode]
+  let properties: Properties
   /// These properties have a default. They stand in the order of the schema.
   let defaults: [(name: String, value: JSONValue)]
   let required: [String]
@@ -30,6 +31,13 @@ final class SchemaNode: Sendable {
   let contents: Contents
   /// The rules of this node are compiled at their first use.
   let rules: Deferred<[Rule]>?
+
+  /// The schemas of an object's fields. Names are compared by bytes, as in `JSONObject`.
+  struct Properties {
+    let nodes: [ExactString: SchemaNode]
+
+    subscript(name: String) -> SchemaNode? { nodes[ExactString(name)] }
+  }
 
   enum JSONType: String, CaseIterable { case array, boolean, integer, number, object, string }
 
@@ -55,7 +63,8 @@ final class SchemaNode: Sendable {
     let fields = (source["properties"]?.object?.members ?? []).map {
       (name: $0.name, node: SchemaNode($0.value.object ?? JSONObject()))
     }
-    properties = Dictionary(fields.map { ($0.name, $0.node) }) { first, _ in first }
+    properties = Properties(
+      nodes: Dictionary(fields.map { (ExactString($0.name), $0.node) }) { first, _ in first })
     defaults = fields.compactMap { name, node in node.defaultValue.map { (name, $0) } }
     required = source.texts("required")
     entries = source["additionalProperties"]?.object.map { SchemaNode($0) }

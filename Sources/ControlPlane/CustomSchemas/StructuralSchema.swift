@@ -23,8 +23,16 @@ public final class StructuralSchema: Sendable {
   }
 
   /// Fills in the defaults of the fields that are absent from objects that are present.
-  public func defaulted(_ object: JSONObject) -> JSONObject {
-    tree.value.withDefaults(.object(object))?.object ?? object
+  /// If they exceed `defaultBytesMax`, the object is returned unchanged and `check` refuses it.
+  public func defaulted(_ object: JSONObject) -> JSONObject { withDefaults(object) ?? object }
+
+  /// The number of bytes that defaults may add to an object. Nested defaults grow exponentially.
+  private static let defaultBytesMax = 1536 << 10
+
+  private func withDefaults(_ object: JSONObject) -> JSONObject? {
+    var budget = Self.defaultBytesMax
+    let result = tree.value.withDefaults(.object(object), budget: &budget)?.object ?? object
+    return budget < 0 ? nil : result
   }
 
   /// Checks values, list types, embedded resources and rules. An update passes where it leaves a
@@ -33,6 +41,10 @@ public final class StructuralSchema: Sendable {
   public func check(_ object: JSONObject, replacing old: JSONObject?, statusOnly: Bool = false) -> (
     errors: [FieldError], warnings: [String]
   ) {
+    guard withDefaults(object) != nil else {
+      let detail = "the defaults of the schema add more than \(Self.defaultBytesMax) bytes"
+      return ([FieldError(path: FieldPath.rootText, type: .tooLong, detail: detail)], [])
+    }
     let root = tree.value
     let (value, old) = (JSONValue.object(object), old.map(JSONValue.object))
     var errors: [FieldError] = []

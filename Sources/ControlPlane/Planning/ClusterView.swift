@@ -210,8 +210,8 @@ public struct ClusterView: Sendable {
     let before = old?.ties
     if let before, byUID[before.uid] === old { byUID[before.uid] = nil }
     if !ties.uid.isEmpty { byUID[ties.uid] = object }
-    for owner in before?.owners ?? [] where !ties.owners.contains(where: { $0.uid == owner.uid }) {
-      Self.remove(bytes, from: &byOwner, owner.uid)
+    if let owners = before?.owners, !owners.elementsEqual(ties.owners, by: { $0.uid == $1.uid }) {
+      for owner in owners { Self.remove(bytes, from: &byOwner, owner.uid) }
     }
     for owner in ties.owners { byOwner[owner.uid, default: SortedObjects()].put(object, bytes) }
     if key.kind.isNamespaced {

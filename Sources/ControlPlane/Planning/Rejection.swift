@@ -99,10 +99,8 @@ extension Rejection {
 
   /// Each once; in brackets where there are several (field.ErrorList.ToAggregate).
   private static func joined(_ errors: [FieldError]) -> String {
-    var texts: [String] = []
-    for error in errors where !texts.contains(error.description) {
-      texts.append(error.description)
-    }
+    var seen: Set<String> = []
+    let texts = errors.map(\.description).filter { seen.insert($0).inserted }
     return texts.count == 1 ? texts[0] : "[\(texts.joined(separator: ", "))]"
   }
 }

@@ -99,10 +99,11 @@ extension ObjectRegistry {
     of wanted: [JSONValue], into spec: inout JSONObject, _ list: String
   ) {
     guard let containers = spec[list]?.array else { return }
+    let byName = Dictionary(grouping: wanted) { $0["name"] }
     spec[list] = .array(
       containers.map { container in
         guard var object = container.object,
-          let other = wanted.first(where: { $0["name"] == object["name"] })
+          let other = byName[object["name"]]?.first
         else { return container }
         object["resources"] = other["resources"]
         return .object(object)

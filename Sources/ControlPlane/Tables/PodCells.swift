@@ -69,8 +69,9 @@ struct PodCells {
   private var gates: String {
     let gates = spec?["readinessGates"]?.array ?? []
     guard !gates.isEmpty else { return Absent.none }
+    let byType = Dictionary(grouping: status?["conditions"]?.array ?? []) { $0["type"]?.string }
     let met = gates.count { gate in
-      gate["conditionType"]?.string.flatMap(condition)?["status"]?.string == "True"
+      byType[gate["conditionType"]?.string ?? ""]?.first?["status"]?.string == "True"
     }
     return "\(met)/\(gates.count)"
   }

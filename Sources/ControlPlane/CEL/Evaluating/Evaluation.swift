@@ -19,7 +19,18 @@ struct Evaluation {
     budget -= whole
   }
 
+  /// Comparing, printing and releasing a value are recursive. `dyn` hides depth from the checker.
+  private static let depthMax = 300
+
   mutating func value(of term: Term) throws(EvaluationError) -> Value {
+    let value = try uncheckedValue(of: term)
+    guard value.depth <= Self.depthMax else {
+      throw .failed("value is nested deeper than \(Self.depthMax) levels")
+    }
+    return value
+  }
+
+  private mutating func uncheckedValue(of term: Term) throws(EvaluationError) -> Value {
     switch term.form {
     case .constant(let value): return value
     case .variable(let name):

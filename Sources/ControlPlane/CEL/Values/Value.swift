@@ -82,6 +82,16 @@ public indirect enum Value: Sendable {
     }
   }
 
+  /// The number of nested lists, maps and optionals.
+  var depth: Int {
+    switch self {
+    case .list(let list): list.depth
+    case .map(let map): map.depth
+    case .optional(let value): 1 + (value?.depth ?? 0)
+    case _: 0
+    }
+  }
+
   /// What it adds to the extent of a list or a map that holds it.
   var extentAsPart: Double {
     switch self {
@@ -107,6 +117,7 @@ extension OpaqueValue {
 public struct ValueList: Sendable {
   public let items: [Value]
   let extent: Double
+  let depth: Int
   let kind: Kind
 
   /// The kind is a schema's `x-kubernetes-list-type`. It changes what `==` and `+` do.
@@ -119,6 +130,7 @@ public struct ValueList: Sendable {
   public init(_ items: [Value], kind: Kind = .atomic) {
     self.items = items
     self.kind = kind
+    depth = 1 + items.reduce(0) { max($0, $1.depth) }
     extent = items.reduce(0) { $0 + $1.extentAsPart }
   }
 }
@@ -127,6 +139,7 @@ public struct ValueList: Sendable {
 public struct ValueMap: Sendable {
   public private(set) var entries: [(key: Value, value: Value)] = []
   private(set) var extent = 0.0
+  private(set) var depth = 1
   private var places: [Key: Int] = [:]
 
   /// Numbers of different types are one key where they are equal.
@@ -170,6 +183,7 @@ public struct ValueMap: Sendable {
   private mutating func append(_ known: Key, _ key: Value, _ value: Value) {
     places[known] = entries.count
     entries.append((key, value))
+    depth = max(depth, 1 + value.depth)
     extent += key.extentAsPart + value.extentAsPart - 1
   }
 }

@@ -33,10 +33,10 @@ extension SchemaNode {
   /// Rules cannot name a preserved field, but `self == oldSelf` has to notice its change.
   private func ruleValue(of member: JSONObject.Member) -> Value {
     if isResource, member.name == "metadata", var metadata = member.value.object {
-      let known = properties["metadata"]?.properties ?? [:]
+      let known = properties["metadata"]?.properties
       metadata = JSONObject(
         distinct: metadata.members.filter {
-          $0.name == "name" || $0.name == "generateName" || known[$0.name] != nil
+          $0.name == "name" || $0.name == "generateName" || known?[$0.name] != nil
         })
       return Value(json: .object(metadata))
     }

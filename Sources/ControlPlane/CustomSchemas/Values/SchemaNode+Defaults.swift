@@ -3,15 +3,19 @@ import JSON
 extension SchemaNode {
   /// Returns the value with its defaults, or nil where it lacks none. A null that is not nullable
   /// counts as absent.
-  func withDefaults(_ value: JSONValue) -> JSONValue? {
-    guard contents.contains(.defaults) else { return nil }
+  ///
+  /// The added bytes are subtracted from `budget`. The result is incomplete if it is negative.
+  func withDefaults(_ value: JSONValue, budget: inout Int) -> JSONValue? {
+    guard budget >= 0, contents.contains(.defaults) else { return nil }
     switch value {
     case .bool, .number, .string: return nil
-    case .null: return isNullable ? nil : defaultValue.map { withDefaults($0) ?? $0 }
+    case .null:
+      guard !isNullable, let defaultValue else { return .none }
+      return expanded(defaultValue, budget: &budget)
     case .array(let elements):
       var result: [JSONValue]?
       for (index, element) in elements.enumerated() {
-        guard let filled = items?.withDefaults(element) else { continue }
+        guard let filled = items?.withDefaults(element, budget: &budget) else { continue }
         if result == nil { result = elements }
         result?[index] = filled
       }
@@ -24,12 +28,19 @@ extension SchemaNode {
       }
       for field in object.members {
         let node = properties[field.name] ?? entries
-        if let filled = node?.withDefaults(field.value) { set(field.name, filled) }
+        if let filled = node?.withDefaults(field.value, budget: &budget) { set(field.name, filled) }
       }
       for (name, value) in defaults where object[name] == nil {
-        set(name, properties[name]?.withDefaults(value) ?? value)
+        budget -= name.utf8.count + 4
+        set(name, properties[name]?.expanded(value, budget: &budget) ?? value)
       }
       return result.map(JSONValue.object)
     }
+  }
+
+  /// Returns a default value with the defaults of its own parts.
+  private func expanded(_ value: JSONValue, budget: inout Int) -> JSONValue {
+    budget -= JSONSize(of: value).bytes
+    return withDefaults(value, budget: &budget) ?? value
   }
 }

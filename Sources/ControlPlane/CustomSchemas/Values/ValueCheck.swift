@@ -201,6 +201,7 @@ struct ValueCheck {
 
   /// Kubernetes names the place of such an error in its message, and not as its field.
   private mutating func failBranches(_ demand: String, _ causes: [FieldError]) {
+    guard findings.errors.count < Findings.errorsMax else { return }
     let detail = "\(GoText.quoted(findings.path.text)) \(demand)"
     let errors = [FieldError(path: "", type: .invalid, value: "\"\"", detail: detail)] + causes
     findings.errors += errors.prefix(Findings.errorsMax - findings.errors.count)

@@ -60,10 +60,10 @@ extension SigningRequest {
   public static func dateConditions(
     of object: inout JSONObject, after old: JSONObject, at now: WallTime
   ) {
-    let former = Self(old).conditions
+    let former = Dictionary(grouping: Self(old).conditions) { [$0["type"], $0["status"]] }
     let dated = Self(object).conditions.map { condition -> JSONValue in
       guard var new = condition.object else { return condition }
-      let same = former.first { $0["type"] == new["type"] && $0["status"] == new["status"] }
+      let same = former[[new["type"], new["status"]]]?.first
       for field in ["lastUpdateTime", "lastTransitionTime"] where new[field]?.string == nil {
         new[field] = .string(same?[field]?.string ?? now.rfc3339)
       }

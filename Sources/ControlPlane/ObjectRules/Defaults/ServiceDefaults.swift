@@ -128,12 +128,11 @@ enum ServiceDefaults {
     guard types.contains(before.type), types.contains(read.type),
       case .array(var ports)? = spec["ports"]
     else { return }
+    let byName = Dictionary(grouping: before.ports) { $0["name"]?.string ?? "" }
     let used = Set(ports.compactMap { $0["nodePort"]?.int64 })
     var isChanged = false
     for (place, port) in ports.enumerated() where port["nodePort"]?.int64 ?? 0 == 0 {
-      let twin = before.ports.last {
-        $0["name"]?.string ?? "" == port["name"]?.string ?? ""
-      }
+      let twin = byName[port["name"]?.string ?? ""]?.last
       guard let kept = twin?["nodePort"]?.int64, kept != 0, !used.contains(kept),
         var object = port.object
       else { continue }

@@ -22,14 +22,18 @@ public enum LimitRanges {
     let limits = limits(of: "Container", in: namespace, view)
     guard !limits.isEmpty else { return }
     var notes: [String] = []
+    // The notes become an annotation. Validation refuses the pod long before they reach this size.
+    var bytesLeft = 512 << 10
     for limit in limits {
       for (list, prefix) in [("containers", "container"), ("initContainers", "init container")] {
         pod.edit("spec") { spec in
           guard let containers = spec[list]?.array else { return }
           spec[list] = .array(
             containers.map { element in
-              guard var container = element.object else { return element }
-              notes += fill(&container, limit, prefix)
+              guard bytesLeft > 0, var container = element.object else { return element }
+              let added = fill(&container, limit, prefix)
+              for note in added { bytesLeft -= note.utf8.count }
+              notes += added
               return .object(container)
             })
         }
@@ -78,7 +82,7 @@ public enum LimitRanges {
     if kind == .pod {
       for limit in limits(of: "Container", in: namespace, view) {
         for list in ["containers", "initContainers"] {
-          for container in object["spec"]?[list]?.array ?? [] {
+          for container in object["spec"]?[list]?.array ?? [] where complaints.count < 256 {
             complaints += bounds(
               limit, requests: ResourceSums(container["resources"]?["requests"]),
               limits: ResourceSums(container["resources"]?["limits"]))

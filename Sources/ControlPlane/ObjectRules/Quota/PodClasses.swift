@@ -102,7 +102,8 @@ public enum PodClasses {
         spec.edit("nodeSelector") { for member in selector { $0[member.name] = member.value } }
       }
       let present = spec["tolerations"]?.array ?? []
-      let missing = tolerations.filter { !present.contains($0) }
+      let known = Set(present)
+      let missing = tolerations.filter { !known.contains($0) }
       if !missing.isEmpty { spec["tolerations"] = .array(present + missing) }
     }
     return nil

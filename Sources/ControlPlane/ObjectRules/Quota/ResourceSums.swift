@@ -88,9 +88,10 @@ struct PodSums {
       if container["restartPolicy"]?.string == "Always" {
         sum.add(asked)
         beside.add(asked)
-        peak.raise(to: beside)
       } else {
-        var during = beside
+        // For any other resource, the total already covers the sidecars.
+        var during = ResourceSums()
+        for name in asked.names { during[name] = beside[name] }
         during.add(asked)
         peak.raise(to: during)
       }

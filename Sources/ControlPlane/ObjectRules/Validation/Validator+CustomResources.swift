@@ -129,7 +129,8 @@ extension Validator {
         .invalid, field, value: "[]string(nil)", "must have at least one stored version")
     }
     let storage = versions.filter { $0["storage"] == true }.map { $0["name"]?.string ?? "" }
-    for name in storage where !stored.contains(name) {
+    let known = Set(stored)
+    for name in storage.prefix(8) where !known.contains(name) {
       report(.invalid, field, value: GoText.list(stored), "must have the storage version \(name)")
     }
     let names = Set(versions.map { $0["name"]?.string ?? "" })

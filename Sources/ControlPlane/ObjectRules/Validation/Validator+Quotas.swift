@@ -50,7 +50,9 @@ extension Validator {
     guard !scopes.isEmpty else { return }
     let value = "[]core.ResourceQuotaScope{\(scopes.joined(separator: ", "))}"
     let resources = (spec["hard"]?.object?.members ?? []).map(\.name).sorted()
-    for scope in scopes {
+    var seen: Set<String> = []
+    // Few scopes exist, so a longer list already has errors among its first distinct entries.
+    for scope in scopes.filter({ seen.insert($0).inserted }).prefix(2 * Self.scopes.count) {
       if !Self.scopes.contains(scope) {
         report(.invalid, "scopes", value: value, "unsupported scope")
       }
@@ -120,11 +122,12 @@ extension Validator {
 
   private mutating func limit(_ limit: JSONObject, _ type: String) {
     var names: [String] = []
+    var seen: Set<String> = []
     var amounts: [String: [String: Quantity]] = [:]
     for field in Self.limitFields {
       quantities(field, of: limit)
       for member in limit[field]?.object?.members ?? [] {
-        if !names.contains(member.name) { names.append(member.name) }
+        if seen.insert(member.name).inserted { names.append(member.name) }
         amounts[field, default: [:]][member.name] = Quantity(json: member.value)
       }
     }

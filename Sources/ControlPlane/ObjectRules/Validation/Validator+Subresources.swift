@@ -57,16 +57,16 @@ extension Validator {
   private mutating func existingEphemeralContainers(
     _ spec: JSONObject, replacing old: JSONObject
   ) {
-    let now = spec["ephemeralContainers"]?.array ?? []
+    let byName = Dictionary(grouping: spec["ephemeralContainers"]?.array ?? []) { $0["name"] }
     for container in old["ephemeralContainers"]?.array ?? [] {
       let name = container["name"]?.string ?? ""
-      guard let place = now.firstIndex(where: { $0["name"] == container["name"] }) else {
+      guard let current = byName[container["name"]]?.first else {
         forbidden(
           "ephemeralContainers",
           "existing ephemeral containers \(GoText.quoted(name)) may not be removed\n")
         continue
       }
-      if now[place] != container {
+      if current != container {
         forbidden(
           "ephemeralContainers",
           "existing ephemeral containers \(GoText.quoted(name)) may not be changed\n")

@@ -88,11 +88,11 @@ struct Validator {
 
   /// An error of the present field, or of its member `field`; `value` as Go prints it.
   mutating func report(
-    _ type: FieldError.ErrorType, _ field: String? = nil, value: String? = nil,
+    _ type: FieldError.ErrorType, _ field: String? = nil, value: @autoclosure () -> String? = nil,
     _ detail: String = ""
   ) {
     guard errors.count < Self.errorsMax else { return }
-    errors.append(FieldError(path: pathText(field), type: type, value: value, detail: detail))
+    errors.append(FieldError(path: pathText(field), type: type, value: value(), detail: detail))
   }
 
   /// Takes errors whose paths are whole already.
@@ -170,7 +170,7 @@ struct Validator {
       switch part {
       case .field(let name): text += text.isEmpty ? name : ".\(name)"
       case .index(let place): text += "[\(place)]"
-      case .key(let key): text += "[\(key)]"
+      case .key(let key): text += "[\(key.truncated())]"
       }
     }
     guard let last else { return text }

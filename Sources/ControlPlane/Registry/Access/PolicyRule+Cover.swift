@@ -11,7 +11,8 @@ extension PolicyRule {
   public static func missing(from held: [PolicyRule], of wanted: [PolicyRule]) -> [PolicyRule] {
     var missing: [PolicyRule] = []
     for rule in wanted where !held.contains(where: { $0.covers(rule) }) {
-      guard let parts = rule.parts else {
+      // Each rule can expand to thousands of parts, so further rules are reported whole.
+      guard missing.count < partsMax, let parts = rule.parts else {
         missing.append(rule)
         continue
       }

@@ -41,11 +41,12 @@ extension ObjectRegistry {
       "uid": object["metadata"]?["uid"] ?? .null,
     ]
     var writes: [ObjectTransaction.Write] = []
-    for taken in holdings.keys where !held.keys.contains(taken) {
-      transaction.expect(taken, modRevision: 0)
+    let (oldKeys, newKeys) = (Set(held.keys), Set(holdings.keys))
+    for taken in holdings.keys where !oldKeys.contains(taken) {
+      transaction.compares.append(.init(key: taken.bytes, modRevision: 0))
       writes.append(.put(key: taken, value: Bytes(value.text())))
     }
-    for left in held.keys where !holdings.keys.contains(left) {
+    for left in held.keys where !newKeys.contains(left) {
       writes.append(.delete(key: left))
     }
     return writes
@@ -81,7 +82,8 @@ struct ServiceHoldings {
     }
     let numbers =
       spec.ports.map { $0["nodePort"]?.int64 ?? 0 } + [json["healthCheckNodePort"]?.int64 ?? 0]
-    for number in numbers where number != 0 && !ports.contains(number) { ports.append(number) }
+    var seen: Set<Int64> = [0]
+    ports = numbers.filter { seen.insert($0).inserted }
   }
 
   var keys: [StoreKey] {

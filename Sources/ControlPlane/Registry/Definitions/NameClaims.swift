@@ -43,7 +43,8 @@ struct NameClaims {
       _ path: WritableKeyPath<DefinedNames, Name>, _ names: [String], _ reason: String,
       isKind: Bool = false
     ) {
-      let (taken, own) = isKind ? (kinds, held.kindNames) : (resources, held.resourceNames)
+      let taken = isKind ? kinds : resources
+      let own = Set(isKind ? held.kindNames : held.resourceNames)
       let texts = names.filter { taken.contains($0) && !own.contains($0) }.map {
         "\(GoText.quoted($0)) is already in use"
       }
@@ -69,7 +70,7 @@ extension DefinedNames {
   fileprivate var kindNames: [String] { [kind, listKind].filter { !$0.isEmpty } }
 
   func overlaps(_ other: DefinedNames) -> Bool {
-    resourceNames.contains(where: other.resourceNames.contains)
+    !Set(resourceNames).isDisjoint(with: other.resourceNames)
       || kindNames.contains(where: other.kindNames.contains)
   }
 }
