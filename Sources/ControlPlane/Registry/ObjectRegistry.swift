@@ -67,6 +67,8 @@ public struct ObjectRegistry: Sendable {
     for guarded in step.guards {
       transaction.expect(.init(key: guarded.key.bytes, revision: guarded.revision))
     }
+    try WriteCheck.check(
+      transaction, in: view, changesSpec: step.intents.contains { $0.changesSpec })
     return transaction
   }
 

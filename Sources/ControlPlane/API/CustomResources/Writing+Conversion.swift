@@ -3,6 +3,7 @@ import Definitions
 import JSON
 import Objects
 import Planning
+import Registry
 
 /// A custom object is changed in the version that the path names, whichever it is stored in.
 ///
@@ -22,6 +23,12 @@ extension Writing {
           JSONValue.object(custom.read(converted)).sorted.object ?? converted, at: key)
       } catch {
         return .respond(error.response)
+      }
+      do throws(Rejection) {
+        let changesSpec = exchange.info.resource?.subresource.isEmpty == true
+        try WriteCheck.check(commit.transaction, in: serving.view, changesSpec: changesSpec)
+      } catch {
+        return .respond(APIStatus(error).response)
       }
       exchange.warnings = exchange.custom?.warnings ?? []
       return .commit(commit)

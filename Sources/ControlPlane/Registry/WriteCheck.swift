@@ -1,0 +1,109 @@
+import AdmissionControl
+import Base
+import JSON
+import Objects
+public import Planning
+
+/// The last check of a transaction: every key and value that it stores can be read again.
+///
+/// The limits for API objects are below those of the parser and the store. The difference is for
+/// what wraps an object (a list, a table, a watch event, an admission review, a desired pod) and
+/// for what is added to it later (a status, a deletion timestamp). A stored object that already
+/// exceeds a limit can be written as long as it does not exceed it further.
+public enum WriteCheck {
+  /// The maximum nesting depth of an API object.
+  static let depthMax = 240
+  /// The maximum length of a new object's key. Its name must fit in a URL when percent-encoded.
+  static let keyBytesMax = 2048
+  /// The default of the store's `--max-request-bytes`.
+  private static let requestBytesMax = 1536 << 10
+
+  /// Throws if a write is unreadable or exceeds a limit. `changesSpec` is true for a create or an
+  /// update, which must leave more room than a status update or a binding.
+  public static func check(
+    _ transaction: ObjectTransaction, in view: ClusterView, changesSpec: Bool
+  ) throws(Rejection) {
+    for write in transaction.writes {
+      switch write {
+      case .put(let key, let value), .putEvent(let key, let value):
+        try checkKey(key)
+        try checkSyntax(of: value, at: key, in: view)
+      case .delete: break
+      }
+    }
+    for written in transaction.written {
+      let key = StoreKey.object(written.key)
+      guard key.bytes.count <= keyBytesMax || view[key] != nil else {
+        let error = FieldError(
+          path: "metadata.name", type: .tooLong,
+          detail: "the storage key may not be more than \(keyBytesMax) bytes")
+        throw .invalid(written.key.kind, name: written.key.name.truncated(), [error])
+      }
+      guard written.json["metadata"]?["deletionTimestamp"]?.string == nil else { continue }
+      for write in transaction.writes where write.key == key {
+        switch write {
+        case .put(_, let value), .putEvent(_, let value):
+          try checkSize(of: value, at: written.key, in: view, changesSpec: changesSpec)
+        case .delete: break
+        }
+      }
+    }
+  }
+
+  private static func checkKey(_ key: StoreKey) throws(Rejection) {
+    guard StoreKey(key.bytes) != key else { return }
+    throw .badRequest(
+      "invalid storage key \(key.bytes.text.truncated()): a name is empty or contains '/'")
+  }
+
+  private static func checkSyntax(
+    of value: Bytes, at key: StoreKey, in view: ClusterView
+  ) throws(Rejection) {
+    if case .record = key { return }
+    // A text with an outline is valid and shallow, and the outline is much cheaper than parsing.
+    if value.isEmpty || JSONOutline(value) != nil { return }
+    var options = JSONOptions()
+    if case .object(let object) = key {
+      // A ControllerRevision wraps the pod template of another object.
+      options.depthMax = depthMax + (object.kind == .controllerRevision ? 4 : 0)
+      if let old = view[key] {
+        options.depthMax = max(options.depthMax, JSONSize(of: .object(old.json)).depth)
+      }
+    }
+    do throws(JSONError) {
+      _ = try JSONValue(parsing: value, options: options)
+    } catch {
+      guard case .tooDeep(let limit) = error.reason else {
+        throw .badRequest("cannot store \(key.bytes.text): \(error)")
+      }
+      throw .badRequest(
+        "cannot store \(key.bytes.text): the object, including metadata.managedFields, "
+          + "may not be nested deeper than \(limit) levels")
+    }
+  }
+
+  private static func checkSize(
+    of value: Bytes, at key: ObjectKey, in view: ClusterView, changesSpec: Bool
+  ) throws(Rejection) {
+    let reserved = changesSpec && key.kind != .controllerRevision ? 64 << 10 : 16 << 10
+    let limit = requestBytesMax - reserved
+    guard value.count > limit else { return }
+    // A stored object above the default shows that the store has a higher limit, which applies.
+    let stored = view[key]?.json.bytes.count ?? 0
+    guard value.count > stored, stored <= requestBytesMax else { return }
+    let message =
+      "Request entity too large: \(key.kind.plural) \"\(key.name)\" has \(value.count) bytes "
+      + "including defaults and metadata.managedFields; the limit is \(limit)"
+    throw .denied(
+      Denial(status: ["code": 413, "reason": "RequestEntityTooLarge", "message": .string(message)]))
+  }
+}
+
+extension Intent {
+  /// Whether the intent creates an object or updates more than a subresource.
+  var changesSpec: Bool {
+    if case .create = self { return true }
+    if case .update = self { return true }
+    return false
+  }
+}
