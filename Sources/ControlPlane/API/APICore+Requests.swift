@@ -2,6 +2,7 @@ import Base
 import Component
 import EtcdAPI
 import HTTP
+import JSON
 import Objects
 import Planning
 
@@ -14,6 +15,11 @@ extension APICore {
   mutating func begin(_ id: RequestID, _ request: APIRequest) {
     guard let info = request.info else {
       return respond(id, APIStatus.noSuchPath.response)
+    }
+    for field in request.fields where field.value.count > 2 * String.combiningMarksMax {
+      guard field.value.text.hasTooManyCombiningMarks else { continue }
+      return respond(
+        id, APIStatus.badRequest("a header has \(String.combiningMarksMessage)").response)
     }
     advance(Exchange(id: id, request: request, info: info, arrived: now))
   }
@@ -49,6 +55,7 @@ extension APICore {
   private mutating func advance(_ taken: consuming Exchange) {
     var exchange = taken
     let id = exchange.id
+    crashContext.set(exchange.request.method, exchange.info.target.path)
     let verdict: Verdict
     do throws(APIStatus) {
       guard let decided = try decide(&exchange) else {
@@ -77,7 +84,7 @@ extension APICore {
       view: cache.view, revision: cache.revision, isReady: isReady,
       settings: configuration.settings, now: now.wall,
       instant: now.instant, access: access, tokens: tokens, issuerKeys: issuerKeys,
-      labels: cache.labels, extensions: extensions)
+      labels: cache.labels, extensions: extensions, unreadable: cache.unreadable)
     defer { audit?.note(exchange, access) }
     if exchange.user == nil {
       if let verdict = try Authentication.verdict(&exchange, serving) { return verdict }
@@ -265,6 +272,7 @@ extension APICore {
 
   mutating func committed(_ id: RequestID, _ commit: Commit, _ answer: StoreAnswer) {
     guard let exchange = exchanges[id] else { return }
+    crashContext.set(exchange.request.method, exchange.info.target.path)
     switch answer {
     case .txn(let response):
       let revision = response.header?.revision ?? 0

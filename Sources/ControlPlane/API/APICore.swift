@@ -110,6 +110,8 @@ public struct APICore: Core, Sendable {
     let id: RequestID
   }
 
+  /// The request or key that is being processed, for the log if the process crashes.
+  public let crashContext = CrashContext()
   let configuration: Configuration
   var cache: ObjectCache
   var access = AccessRules()
@@ -162,7 +164,7 @@ public struct APICore: Core, Sendable {
 
   public init(_ configuration: Configuration) {
     self.configuration = configuration
-    cache = ObjectCache(limits: configuration.cacheLimits)
+    cache = ObjectCache(limits: configuration.cacheLimits, crashContext: crashContext)
     random = PRNG(seed: configuration.entropy)
     issuerKeys = configuration.settings.oidc.map(IssuerKeys.init)
     audit = configuration.auditPolicy.map { AuditTrail($0, entropy: ~configuration.entropy) }
@@ -175,6 +177,9 @@ public struct APICore: Core, Sendable {
 
   /// Everything up to it is in the view; 0 before it is filled.
   public var revision: Int64 { cache.revision }
+
+  /// The number of keys under `/registry/` that cannot be decoded.
+  public var unreadableKeyCount: Int { cache.unreadable.count }
 
   /// Watches that are open.
   public var watchCount: Int { hub.count }
@@ -189,7 +194,11 @@ public struct APICore: Core, Sendable {
       sharing.beginTurn()
       cache.fillLabelIndex()
     }
-    for event in events { take(event) }
+    defer { crashContext.clear() }
+    for event in events {
+      take(event)
+      crashContext.clear()
+    }
     endGlances()
     sweep()
     effects += outgoing
@@ -234,6 +243,8 @@ public struct APICore: Core, Sendable {
   }
 
   mutating func receive(_ id: RequestID, _ request: APIRequest) {
+    // The query is left out because it can contain secrets, such as the arguments of `exec`.
+    crashContext.set(request.method, request.info?.target.path ?? "")
     deadlines.append(Deadline(at: now.instant + configuration.requestTimeout, id: id))
     audit?.arrived(id, request, at: now.wall)
     begin(id, request)
@@ -404,6 +415,10 @@ public struct APICore: Core, Sendable {
 
   /// The view has reached another revision: watches and waiting requests go on.
   private mutating func moved(_ movement: ObjectCache.Movement) {
+    for entry in cache.takeNewlyUnreadable() {
+      let fields = [["key", entry.key.text], ["reason", entry.reason]]
+      emit(.note(Note(isWarning: true, text: "unreadable key in the store", fields: fields)))
+    }
     access.take(movement.changes)
     flows.take(movement.changes, in: cache.view)
     followExtensions(movement.changes)

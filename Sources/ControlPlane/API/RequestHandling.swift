@@ -22,6 +22,7 @@ struct Serving: Sendable {
   let issuerKeys: IssuerKeys?
   let labels: LabelIndex
   let extensions: ExtensionAPIs
+  let unreadable: UnreadableKeys
 }
 
 /// What an administrator sets for a cluster's API servers; all of them alike.
@@ -69,6 +70,7 @@ enum RequestHandling {
     if GonePodSearch.serves(resource) {
       return try GonePodSearch.verdict(exchange, resource, serving)
     }
+    if let verdict = try serving.unreadable.verdict(exchange, serving) { return verdict }
     if resource.resource?.kind.isCustom != false,
       let verdict = try CustomRequest.verdict(&exchange, serving, &context)
     {
@@ -76,6 +78,9 @@ enum RequestHandling {
     }
     guard let served = resource.resource else {
       return try ResourceMetrics.verdict(exchange, resource, serving)
+    }
+    if served.kind.isNamespaced, resource.namespace.isEmpty, !resource.name.isEmpty {
+      throw .noSuchPath
     }
     exchange.warnings = WriteWarnings.deprecation(served.kind)
     if let verdict = try DocumentAdmission.verdict(&exchange, serving, &context) { return verdict }

@@ -134,6 +134,7 @@ public final class APIServer {
 
   /// Begins to fill the view.
   public func start() {
+    host.core.crashContext.reportCrashes()
     host.take(.start)
   }
 
@@ -225,6 +226,7 @@ public final class APIServer {
     case .callExtensions(let calls):
       frontProxy.make(calls) { [host] in host.take(.answered(id, .called($0))) }
     case .metrics:
+      metrics.unreadableKeys.set(host.core.unreadableKeyCount)
       let page = metrics.page(revision: host.core.revision, watches: host.core.watchCount)
       host.take(.answered(id, .metrics(Bytes(page + host.core.flowControlPage))))
     }

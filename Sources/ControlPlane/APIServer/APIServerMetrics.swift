@@ -6,6 +6,7 @@ final class APIServerMetrics {
   let registry = MetricsRegistry()
   let requests: RequestMetrics
   let stepSeconds: Histogram
+  let unreadableKeys: Gauge
   private let revision: Gauge
   private let watches: Gauge
 
@@ -17,6 +18,8 @@ final class APIServerMetrics {
     revision = registry.gauge(
       "keelson_apiserver_cache_revision", help: "Everything up to it is in the view.")
     watches = registry.gauge("keelson_apiserver_watches", help: "Watches that are open.")
+    unreadableKeys = registry.gauge(
+      "keelson_apiserver_unreadable_keys", help: "Keys under /registry/ that cannot be decoded.")
     registry.addProcessMetrics()
   }
 

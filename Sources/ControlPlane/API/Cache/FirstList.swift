@@ -14,6 +14,7 @@ import Planning
 struct FirstList: Sendable {
   private(set) var view = ClusterView(groupsStorage: false)
   private(set) var changes: [ObjectChange] = []
+  private(set) var unreadable: [UnreadableKey] = []
   /// Pages are numbered on through all lists that a server begins, so that a late page of an
   /// earlier list is told from this one's.
   private var nextNumber: Int
@@ -43,6 +44,7 @@ struct FirstList: Sendable {
   mutating func take(_ page: PageObjects) {
     guard page.number >= awaited else { return }
     ahead[page.number] = page.objects
+    unreadable += page.unreadable
     // In the order of the keys, in which the view takes them fastest.
     while let objects = ahead.removeValue(forKey: awaited) {
       awaited += 1
@@ -62,17 +64,20 @@ public struct ListedPage: Sendable {
 
   /// Checks each text's form and finds the object's uid, owners and node in it; the JSON is parsed
   /// at the first look. This is most of the work of an API server's start, and any thread may do
-  /// it. What cannot be decoded counts as absent.
+  /// it.
   public func objects() -> PageObjects {
     var objects: [StoredObject] = []
+    var unreadable: [UnreadableKey] = []
     objects.reserveCapacity(values.count)
     for value in values {
       do throws(UndecodableObject) {
         objects.append(
           try StoredObject.listed(value, asText: ObjectCache.kindsAsText, sharing: subtrees))
-      } catch {}
+      } catch {
+        unreadable.append(UnreadableKey(value, error))
+      }
     }
-    return PageObjects(number: number, objects: objects)
+    return PageObjects(number: number, objects: objects, unreadable: unreadable)
   }
 }
 
@@ -80,4 +85,5 @@ public struct ListedPage: Sendable {
 public struct PageObjects: Sendable {
   fileprivate let number: Int
   fileprivate let objects: [StoredObject]
+  fileprivate let unreadable: [UnreadableKey]
 }

@@ -35,6 +35,9 @@ struct ObjectCache: Sendable {
   private(set) var view = ClusterView(groupsStorage: false)
   private(set) var window: ChangeWindow
   var labels = LabelIndex()
+  private(set) var unreadable = UnreadableKeys()
+  private var newlyUnreadable: [UnreadableKey] = []
+  private let crashContext: CrashContext
   private let limits: Limits
   private var informer = Informer(Collection.registry.prefix)
   /// Nil once it is read.
@@ -64,7 +67,8 @@ struct ObjectCache: Sendable {
     var isJump = false
   }
 
-  init(limits: Limits = Limits()) {
+  init(limits: Limits = Limits(), crashContext: CrashContext = CrashContext()) {
+    self.crashContext = crashContext
     self.limits = limits
     window = ChangeWindow(countMax: limits.changesMax, bytesMax: limits.changeBytesMax)
     informer.keepsPages = false
@@ -113,6 +117,7 @@ struct ObjectCache: Sendable {
       }
       // In the order of the keys, as the store lists them.
       let known = view.objects(in: .registry)
+      unreadable = UnreadableKeys()
       return .listed(jump(apply(Informer.changes(found, against: known))))
     case .changed(let changes):
       let applied = apply(changes)
@@ -130,6 +135,7 @@ struct ObjectCache: Sendable {
     firstList = nil
     informer.keepsPages = true
     view = first.view
+    for entry in first.unreadable { record(entry) }
     return jump(first.changes)
   }
 
@@ -201,17 +207,33 @@ struct ObjectCache: Sendable {
   /// selected by what they say, many at a time.
   static let kindsAsText: Set<Kind> = [.configMap, .customResourceDefinition, .secret]
 
-  /// What cannot be decoded counts as absent.
+  /// Returns the unreadable keys that were found since the last call.
+  mutating func takeNewlyUnreadable() -> [UnreadableKey] {
+    defer { newlyUnreadable = [] }
+    return newlyUnreadable
+  }
+
+  private mutating func record(_ entry: UnreadableKey) {
+    unreadable[entry.key] = entry
+    newlyUnreadable.append(entry)
+  }
+
+  /// An object that becomes unreadable keeps its last state in the view, so that watches do not
+  /// report a deletion.
   private mutating func apply(_ changes: [Informer.Change]) -> [ObjectChange] {
     var applied: [ObjectChange] = []
     for change in changes {
+      crashContext.set("key", change.key.text)
+      unreadable[change.key] = nil
       if let value = change.value {
         do throws(UndecodableObject) {
           let new = try decoded(value)
           let old = view.put(new)
           applied.append(ObjectChange(revision: new.modRevision, old: old, new: new))
-          continue
-        } catch {}
+        } catch {
+          record(UnreadableKey(value, error))
+        }
+        continue
       }
       guard let key = StoreKey(change.key), let old = view.remove(key) else { continue }
       let revision = change.revision > 0 ? change.revision : informer.revision

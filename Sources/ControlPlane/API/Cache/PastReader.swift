@@ -50,6 +50,11 @@ struct PastReader: Sendable {
       guard case .object(let key)? = StoreKey(change.key) else { continue }
       let old = sides[key] ?? change.previous.flatMap { side(of: $0, key, view) }
       let new = change.value.flatMap { side(of: $0, key, view) }
+      // An unreadable value is not a deletion.
+      if change.value != nil, new == nil {
+        sides[key] = old
+        continue
+      }
       sides[key] = new
       guard old != nil || new != nil else { continue }
       window.append(PastChange(key, revision: change.revision, old: old, new: new))
@@ -58,7 +63,7 @@ struct PastReader: Sendable {
 
   mutating func due(_ now: Instant) -> Informer.Next? { informer.due(now: now) }
 
-  /// The object that the store held; nil for one that cannot be decoded, which counts as absent.
+  /// The object that the store held; nil for one that cannot be decoded.
   private mutating func side(
     of value: KeyValue, _ key: ObjectKey, _ view: ClusterView
   ) -> PastChange.Side? {

@@ -1,5 +1,6 @@
 import Base
 import HTTP
+import Objects
 
 /// These steps stand between a request whose user is known and its handler: a seat, and for costly
 /// work a slice of the server's time.
@@ -62,6 +63,7 @@ extension APICore {
       sharing.charge(TimeSharing.sliceCost, to: claim)
       return emit(effects)
     }
+    if let kind = lists.kind(of: id) { crashContext.set("LIST", kind.folder) }
     guard let slice = lists.slice(id) else { return }
     if slice.goesOn { sharing.add(id, claim) }
     sharing.charge(slice.cost, to: claim)

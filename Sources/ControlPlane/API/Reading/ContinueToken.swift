@@ -22,7 +22,7 @@ struct ContinueToken: Hashable, Sendable {
     guard let bytes = Self.decoded(text) else { return nil }
     let json: JSONValue
     do throws(JSONError) {
-      json = try JSONValue(parsing: bytes)
+      json = try JSONValue(parsing: bytes, options: JSONOptions(limitsCombiningMarks: true))
     } catch {
       return nil
     }

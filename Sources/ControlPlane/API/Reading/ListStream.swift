@@ -42,7 +42,7 @@ public struct ListStream: Sendable {
   static let sliceItemsMax = 128
 
   private var representation: Representation
-  private let kind: Kind
+  let kind: Kind
   private let metadata: ListMetadata
   private let table: TableDocument?
   private let now: WallTime

@@ -1,5 +1,6 @@
 import Base
 import HTTP
+import Objects
 
 /// These lists are on their way to their clients. `TimeSharing` decides whose slice is next.
 ///
@@ -42,6 +43,7 @@ struct ListStreams: Sendable {
   }
 
   var count: Int { places.count }
+  func kind(of id: RequestID) -> Kind? { places[id]?.stream.kind }
   func holds(_ id: RequestID) -> Bool { places.keys.contains(id) }
 
   mutating func open(_ id: RequestID, _ stream: ListStream, _ claim: TimeSharing.Claim) {

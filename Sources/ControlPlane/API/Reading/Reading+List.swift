@@ -122,7 +122,7 @@ struct ListPlan: Sendable {
     switch exchange.answer {
     case .range(let page):
       exchange.answer = nil
-      if let verdict = take(page, at: revision, &progress, serving) { return verdict }
+      if let verdict = try take(page, at: revision, &progress, serving) { return verdict }
     case .compacted:
       // No fresher view brings it back.
       let status = last.map { APIStatus.expiredContinue(ContinueToken(revision: nil, last: $0)) }
@@ -143,12 +143,12 @@ struct ListPlan: Sendable {
   /// Nil: another page is needed.
   private func take(
     _ page: RangeResponse, at revision: Int64, _ progress: inout ListProgress, _ serving: Serving
-  ) -> Verdict? {
+  ) throws(APIStatus) -> Verdict? {
     var metadata = ListMetadata(revision: revision)
     for (place, value) in page.kvs.enumerated() {
       progress.from = Bytes(value.key.array + [0])
       guard case .object(let key)? = StoreKey(value.key) else { continue }
-      guard let state = Reading.state(value, key, serving.view) else { continue }
+      guard let state = try Reading.state(value, key, serving.view) else { continue }
       if !scope.selector.isEverything {
         guard let object = state.object, scope.selector.matches(object) else { continue }
       }

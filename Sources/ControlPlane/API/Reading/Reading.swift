@@ -64,7 +64,9 @@ enum Reading {
     switch try AskedRevision(exchange.info.target["resourceVersion"] ?? "", isWatch: false) {
     case .latest:
       if case .range(let response)? = exchange.answer {
-        state = response.kvs.first.flatMap { self.state($0, key, serving.view) }
+        state = try response.kvs.first.flatMap { value throws(APIStatus) in
+          try self.state(value, key, serving.view)
+        }
       } else if serving.isReady, exchange.storeRevision == nil {
         // One read of the store tells all who ask meanwhile how new the view must be.
         exchange.isGlancing = true
@@ -128,15 +130,15 @@ enum Reading {
     }
   }
 
-  /// What the view has decoded already is not decoded again; nil for what is no object.
+  /// Decodes a stored value, unless the view already has it. Throws 500 if it is unreadable.
   static func state(
     _ value: KeyValue, _ key: ObjectKey, _ view: ClusterView
-  ) -> ObjectState? {
+  ) throws(APIStatus) -> ObjectState? {
     if let known = view[key], known.modRevision == value.modRevision { return ObjectState(known) }
     do throws(UndecodableObject) {
       return ObjectState(try StoredObject(decoding: value, keepsText: true))
     } catch {
-      return nil
+      throw .unreadable([UnreadableKey(value, error)])
     }
   }
 

@@ -127,10 +127,13 @@ extension Representation {
 }
 
 extension JSONValue {
-  /// Reads what this process has written.
+  /// Parses a response that this process has written. The limits for input do not apply, because
+  /// a list or a table is deeper and longer than the objects in it.
   init(written json: Bytes) {
     do throws(JSONError) {
-      try self.init(parsing: json)
+      try self.init(
+        parsing: json,
+        options: JSONOptions(depthMax: .max, bytesMax: .max, duplicateMembers: .lastWins))
     } catch {
       preconditionFailure("what was written here is no JSON: \(error)")
     }

@@ -1,4 +1,5 @@
 import HTTP
+import JSON
 
 /// A request's path and query, percent-decoded (RFC 3986 §2.1; in the query also `+` for a space,
 /// as Go's url.ParseQuery has it).
@@ -18,6 +19,11 @@ public struct RequestTarget: Hashable, Sendable {
     guard bytes.first == UInt8(ascii: "/"),
       let path = PercentEncoding.decoded(bytes[..<mark], plusIsSpace: false)
     else { return nil }
+    if bytes.count > 2 * String.combiningMarksMax,
+      PercentEncoding.decoded(bytes[...], plusIsSpace: false)?.hasTooManyCombiningMarks == true
+    {
+      return nil
+    }
     var parts: [String] = []
     parts.reserveCapacity(8)
     var start = 0

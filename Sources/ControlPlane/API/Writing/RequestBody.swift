@@ -36,6 +36,13 @@ struct RequestBody {
       413, "RequestEntityTooLarge", "Request entity too large: limit is \(bytesMax)")
   }
 
+  /// Options that apply `bytesMax` to the body with its aliases expanded.
+  static func yamlOptions(for body: Bytes) -> YAMLOptions {
+    var options = YAMLOptions()
+    options.aliasBytesMax = bytesMax - body.count
+    return options
+  }
+
   func decode(_ request: APIRequest) throws(APIStatus) -> Decoded {
     try Self.checkLength(request.body)
     var notes = TextNotes()
@@ -77,7 +84,7 @@ struct RequestBody {
   ) throws(APIStatus) -> JSONObject {
     let documents: [YAMLDocument]
     do throws(YAMLError) {
-      documents = try YAMLDocument.documents(in: body)
+      documents = try YAMLDocument.documents(in: body, options: Self.yamlOptions(for: body))
     } catch {
       throw unrecognized("yaml: line \(error.position.line): \(error.reason.text)", body)
     }

@@ -114,7 +114,7 @@ struct StrictFields {
   }
 
   private mutating func enter(_ text: String) {
-    path.append(Step(text: text, hash: Self.hash(path.last?.hash ?? 0, text)))
+    path.append(Step(text: text.truncated(), hash: Self.hash(path.last?.hash ?? 0, text)))
   }
 
   private static func hash(_ parent: Int, _ text: String) -> Int {

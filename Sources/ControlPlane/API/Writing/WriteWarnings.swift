@@ -23,7 +23,7 @@ public enum WriteWarnings {
     switch intent {
     case .create(let kind, let object) where kind.isCustom: return finalizers(of: object, were: [])
     case .update(let old, let object) where old.objectKey?.kind.isCustom == true:
-      return finalizers(of: object, were: old.meta.finalizers)
+      return finalizers(of: object, were: Set(old.meta.finalizers))
     case .create(let kind, let object): return name(of: object, kind) + content(of: object, kind)
     case .update(let old, let object):
       guard case .object(let key) = old.key, object["spec"] != old.json["spec"] else { return [] }
@@ -35,7 +35,7 @@ public enum WriteWarnings {
   }
 
   /// Custom objects may have finalizers without a domain, which other kinds refuse.
-  private static func finalizers(of object: JSONObject, were known: [String]) -> [String] {
+  private static func finalizers(of object: JSONObject, were known: Set<String>) -> [String] {
     let finalizers = (object["metadata"]?["finalizers"]?.array ?? []).compactMap(\.string)
     return finalizers.filter {
       !$0.contains(byte: "/") && !known.contains($0)
@@ -170,8 +170,10 @@ public enum WriteWarnings {
     for (index, variable) in variables.enumerated() {
       guard let name = variable["name"]?.string else { continue }
       // A value that is made of the earlier one of the name needs that one.
-      let refers = variable["value"]?.string?.contains("$(\(name))") ?? false
-      if !seen.insert(name).inserted, !refers {
+      guard !seen.insert(name).inserted else { continue }
+      // The search can take quadratic time, so it uses only the start of a long name.
+      let reference = "$(\(name))".utf8.prefix(64)
+      if variable["value"]?.string?.utf8.firstRange(of: reference) == nil {
         warnings.append(
           "\(place).env[\(index)]: hides previous definition of \(GoText.quoted(name)), "
             + "which may be dropped when using apply")

@@ -66,14 +66,18 @@ extension WriteRequest {
     let body = exchange.request.body
     if let first = body.array.first, first == UInt8(ascii: "{") {
       do throws(JSONError) {
-        if let object = try JSONValue(parsing: body).object { return object }
+        if let object = try JSONValue(
+          parsing: body, options: JSONOptions(limitsCombiningMarks: true)
+        ).object {
+          return object
+        }
       } catch {
         // YAML's reader tells what is wrong.
       }
     }
     let documents: [YAMLDocument]
     do throws(YAMLError) {
-      documents = try YAMLDocument.documents(in: body)
+      documents = try YAMLDocument.documents(in: body, options: RequestBody.yamlOptions(for: body))
     } catch {
       throw .badRequest(
         "error decoding YAML: yaml: line \(error.position.line): \(error.reason.text)")

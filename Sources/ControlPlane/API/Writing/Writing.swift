@@ -153,6 +153,7 @@ struct WriteRequest {
     guard let written = transaction.written.first(where: { $0.key.kind == target.kind }) else {
       preconditionFailure("a write of an object writes it")
     }
+    try serving.unreadable.check(transaction)
     // What is only tried is refused like what is written; a deletion grants nothing.
     if exchange.info.verb != .delete, let user = exchange.user {
       try Escalation.check(transaction, by: user, serving)

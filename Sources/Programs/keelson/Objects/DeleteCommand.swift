@@ -88,6 +88,10 @@ struct ObjectDeletion {
     var code: Int32 = 0
     var waiting: [StoredObject] = []
     for key in keys {
+      if try await access.deleteIfUnreadable(key) {
+        say("\(key.kind.printedName) \"\(key.name)\" deleted")
+        continue
+      }
       guard let deleted = try await delete(key) else {
         if values.boolean("ignore-not-found") { continue }
         complain("Error from server (NotFound): \(Rejection.notFound(key.kind, name: key.name))")

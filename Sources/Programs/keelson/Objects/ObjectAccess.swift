@@ -148,11 +148,30 @@ struct ObjectAccess {
     try await client.txn(transaction.request(eventLease: 0)).succeeded
   }
 
+  /// Deletes the key if it cannot be decoded. Returns whether it did.
+  func deleteIfUnreadable(_ key: ObjectKey) async throws -> Bool {
+    let stored = StoreKey.object(key)
+    guard let kv = try await client.range(RangeRequest(key: stored.bytes)).kvs.first else {
+      return false
+    }
+    do throws(UndecodableObject) {
+      _ = try StoredObject(decoding: kv)
+      return false
+    } catch {
+      return try await commit(
+        ObjectTransaction(
+          compares: [.init(key: kv.key, modRevision: kv.modRevision)],
+          writes: [.delete(key: stored)]))
+    }
+  }
+
   static func object(_ kv: KeyValue) throws -> StoredObject {
     do throws(UndecodableObject) {
       return try StoredObject(decoding: kv)
     } catch {
-      throw ObjectFailure("\(kv.key.text) holds no object: \(error)")
+      throw ObjectFailure(
+        "\(kv.key.text) holds no object: \(error)"
+          + "; delete the object by name, or restore its key")
     }
   }
 }
