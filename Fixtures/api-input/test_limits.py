@@ -230,3 +230,12 @@ class Cost(Case):
             with self.subTest(term):
                 self.check_linear(lambda n, start=start, term=term: Request(
                     "GET", f"{PODS}?{start}" + "".join(term % i for i in range(n))[:-1]), 1000, 200)
+
+    def test_limit_ranges_cost_linear_time(self):
+        self.check_linear(lambda n: Request("POST", "/api/v1/namespaces/v/limitranges" + DRY, {
+            "metadata": {"name": "a"}, "spec": {"limits": [{"type": "Pod", "max": keys(n, 1)}]}}), 300)
+
+    def test_a_message_of_flag_emoji_costs_linear_time(self):
+        path = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies" + DRY
+        self.check_linear(lambda n: Request("POST", path, {"metadata": {"name": "a"}, "spec": {
+            "validations": [{"expression": "true", "message": "\U0001f1e9" * n}]}}), 1000)

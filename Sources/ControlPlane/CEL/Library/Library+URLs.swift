@@ -52,7 +52,9 @@ private struct URLValue: OpaqueValue, CustomStringConvertible {
     guard Self.unescaped(path) != nil else { throw failure("invalid URL escape") }
   }
 
-  private var colon: String.Index? { host.hasSuffix("]") ? nil : host.lastIndex(of: ":") }
+  private var colon: String.Index? {
+    host.hasSuffix("]") ? nil : host.unicodeScalars.lastIndex(of: ":")
+  }
 
   var port: String { colon.map { String(host[$0...].dropFirst()) } ?? "" }
 

@@ -84,7 +84,8 @@ extension Validator {
     expression("expression", validation.expression)
     if let message = validation.messageExpression { expression("messageExpression", message) }
     let message = json["message"]?.string ?? ""
-    let inner = message.drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace)
+    // Iterating backwards over a string of flag emoji takes quadratic time, so use an array.
+    let inner = Array(message.drop(while: \.isWhitespace)).reversed().drop(while: \.isWhitespace)
     if !message.isEmpty, inner.isEmpty {
       invalid("message", message, "message must be non-empty if specified")
     } else if inner.contains(where: \.isNewline) {
