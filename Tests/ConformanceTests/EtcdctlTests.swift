@@ -116,6 +116,8 @@ extension Conformance {
         let health = try await cluster.curl().run(["\(cluster.clientURL(0))/health"])
         #expect(health.output == "{\"health\":\"false\",\"reason\":\"ALARM NOSPACE\"}\n")
         #expect(try await etcdctl.run(["lease", "grant", "10"]).status != 0)
+        #expect(try await etcdctl.run(["alarm", "disarm"]).output == alarms.output)
+        #expect(try await etcdctl.run(["put", "k", "small"]).status != 0)
 
         let got = try await etcdctl.run(["get", "k", "-w", "json"])
         let revision = try #require(got.output.firstMatch(of: /"mod_revision":([0-9]+)/)).1

@@ -41,8 +41,7 @@ final class StartupRepair {
   /// Runs the loop until the repair has finished or is cancelled.
   func run(after damage: MemberError) throws(StartError) -> StoreServer.Ending {
     defer { transport.close() }
-    let isRescue = configuration.forcesNewCluster && !Files.exists(directory + "/rescued")
-    if peers.isEmpty || isRescue {
+    if peers.isEmpty || Rescue.isDue(configuration) {
       guard damage.logPosition == configuration.integrity.discardedLogPosition else {
         throw .damagedAlone(damage, directory: directory)
       }
