@@ -61,9 +61,8 @@ struct StoreAlarms {
     case "CORRUPT":
       """
       Alarm CORRUPT: the data of store member \(member) is damaged. Its log has the details.
-        -> if the alarm stays, replace that member (keelson help members); \
-      without a healthy member, restore a backup (keelson help backups)
-        -> then run: keelson store alarm disarm
+        -> the member repairs itself from the others, which clears the alarm; check its disk
+        -> if the alarm stays: keelson help corruption
       """
     default:
       """
