@@ -65,7 +65,8 @@ class Limits(Case):
         def large(size):
             return {**pod("large", args=["x" * size]),
                     "metadata": {"name": "large", "finalizers": ["a.example/f"]}}
-        self.expect(413, "POST", PODS, large((1536 << 10) - 4000))
+        for size in (1536 << 10) - 4000, 1700 << 10, 2800 << 10:
+            self.expect(413, "POST", PODS, large(size))
         self.expect(201, "POST", PODS, large((1472 << 10) - 4000))
         self.check_deletable(PODS, "large")
 

@@ -330,7 +330,11 @@ extension APICore {
 
   /// What the store certainly has not done, and why, for a client.
   private static func status(of status: EtcdStatus) -> APIStatus {
-    status == .compacted
+    if status == .requestTooLarge || status.text.hasPrefix("grpc: received message larger") {
+      return APIStatus(
+        413, "RequestEntityTooLarge", "Request entity too large for the store: \(status.text)")
+    }
+    return status == .compacted
       ? APIStatus(410, "Expired", "The provided resource version is too old.")
       : .internalError(status.text)
   }

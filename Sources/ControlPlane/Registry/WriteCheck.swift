@@ -87,10 +87,10 @@ public enum WriteCheck {
   ) throws(Rejection) {
     let reserved = changesSpec && key.kind != .controllerRevision ? 64 << 10 : 16 << 10
     let limit = requestBytesMax - reserved
-    guard value.count > limit else { return }
-    // A stored object above the default shows that the store has a higher limit, which applies.
-    let stored = view[key]?.json.bytes.count ?? 0
-    guard value.count > stored, stored <= requestBytesMax else { return }
+    // The store refuses a larger value itself, unless its administrator has raised the limit.
+    guard value.count > limit, value.count <= requestBytesMax,
+      value.count > view[key]?.json.bytes.count ?? 0
+    else { return }
     let message =
       "Request entity too large: \(key.kind.plural) \"\(key.name)\" has \(value.count) bytes "
       + "including defaults and metadata.managedFields; the limit is \(limit)"
