@@ -30,7 +30,8 @@ public enum LastApplied {
   public static func manifest(of current: JSONObject) -> JSONObject? {
     guard let text = current["metadata"]?["annotations"]?[annotation]?.string else { return nil }
     do throws(JSONError) {
-      return try JSONValue(parsing: Bytes(text)).object
+      return try JSONValue(parsing: Bytes(text), options: JSONOptions(limitsCombiningMarks: true))
+        .object
     } catch {
       return nil
     }

@@ -163,7 +163,7 @@ extension PathElement {
 
   private static func value(_ text: String, of name: String) throws(FieldSetError) -> JSONValue {
     do throws(JSONError) {
-      return try JSONValue(parsing: Bytes(text))
+      return try JSONValue(parsing: Bytes(text), options: JSONOptions(limitsCombiningMarks: true))
     } catch {
       throw .malformed(name)
     }
