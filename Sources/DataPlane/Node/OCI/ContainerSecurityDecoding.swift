@@ -56,8 +56,9 @@ extension ContainerSecurity {
   /// Applies the AppArmor annotation to an unconfined container. Admission copies it to the field,
   /// but not for static pods or those that an earlier release stored.
   mutating func confine(_ container: PodReader, by annotations: JSONValue?) throws(PodError) {
-    guard appArmor == .unconfined, !isPrivileged else { return }
+    guard appArmor == .unconfined else { return }
     let profile = AppArmorAnnotation.profile(of: container.value, in: annotations)
+    if isPrivileged, profile?["type"] != "Localhost" { return }
     appArmor = try PodReader(profile, path: "metadata.annotations").profile()
   }
 }
