@@ -37,6 +37,7 @@ keelson down --purge          # stop, and remove the data and the keys
 | `--certificate-validity D`, `--ca-validity D` | how long certificates and CAs last: `keelson help pki` | 8760h, 87600h |
 | `--pki simple` | one CA instead of five, for a new cluster: `keelson help pki` | separate |
 | `--static-pods` | the control plane as pods, for a new cluster: `keelson help static-pods` | off |
+| `--quota-backend-bytes N` | the store's space quota, at least 4 MiB; a change restarts this host's members | 2 GiB |
 | `--tls-san N`, `--force-new-cluster` | for one host of several: `keelson help hosts` | none |
 | `--no-wait` | return once the supervisor runs | off |
 | `--pid-file F` | write the supervisor's pid there, for systemd | none |
@@ -117,7 +118,8 @@ IPv4 forwarding stays switched on. A CNI plugin that fails to let a pod go gives
 
 ## Keeping it well
 
-- **Faults.** `keelson status` ends with exit code 1 where something is missing or not ready. `logs/<process>.log` says
+- **Faults.** `keelson status` ends with exit code 1 where something is missing or not ready, or the store has an alarm, which it
+  prints with the fix. `logs/<process>.log` says
   why, and `logs/supervise.log` tells what was started again.
 - **Reboot.** Call `keelson up`, or let systemd do it: `keelson help install`.
 - **A new version.** `keelson up` leaves running processes as they are, and `keelson upgrade apply` replaces them: `keelson help upgrades`.
@@ -194,6 +196,9 @@ before the first start. If the supervisor dies, systemd starts another, and the 
 `systemctl restart keelson` is a reboot for pods. `journalctl -u keelson` has the steps of `up`, and the cluster's folder
 has the processes' logs.
 
+systemd retries a failed start every 5 seconds, without limit. A new cluster needs 512 MiB of free space. An existing one starts with
+less and prints a warning; on a full disk, `up` releases the 4 MiB that it keeps in `run/reserved-space`.
+
 ## Single processes
 
 `keelson@NAME` runs one process that you set up yourself, and starts it again when it ends. `/etc/keelson/NAME.conf` holds its
@@ -225,7 +230,7 @@ are, and only those that are started again run the new program.
 | command | does |
 |---|---|
 | `apt-get remove keelson` | stops and disables the units, and stops the cluster in `/var/lib/keelson`; the data stays |
-| `apt-get purge keelson` | also deletes that cluster with its keys and volumes, `/etc/default/keelson` and `/etc/keelson/*.conf` |
+| `apt-get purge keelson` | also deletes that cluster's store and keys, `/etc/default/keelson` and `/etc/keelson/*.conf`; keeps volumes and add-on data, and prints their paths |
 
 A purge refuses while anything is mounted within the folder. Stop other clusters, and the pods of agents that you run
 yourself, before the removal: only the program can clean up after them. To remove the archive, stop the cluster and delete
@@ -272,7 +277,7 @@ When a server comes or goes, it starts the processes that call servers anew; pod
 
 `init` also takes the flags of `up` that shape a cluster: `--runtime`, `--cluster-cidr`, `--overlay`, `--proxy-mode`,
 `--dual-stack`, `--policy`, `--ingress`, those of load balancers,
-`--ipvs-scheduler`, `--agent-flag`, `--apiserver-flag`, `--pki`, `--static-pods` and the validities. A host that joins copies them. Where routers lie
+`--ipvs-scheduler`, `--agent-flag`, `--apiserver-flag`, `--quota-backend-bytes`, `--pki`, `--static-pods` and the validities. A host that joins copies them. Where routers lie
 between the nodes, or the network drops unknown addresses as most clouds' do, give `--overlay vxlan`.
 
 ## Tokens
@@ -285,6 +290,9 @@ keelson token                                  # lists them; keelson token delet
 A token is `ID.SECRET.PIN`. The pin names the cluster's CA, so the host sends the secret to nobody else. A token admits any
 number of hosts in its roles until it ends, by default nodes for 24 hours. One for `store` or `control-plane` is worth the whole cluster,
 and lasts 2 hours. With `-` in its place, `join` reads it from the standard input.
+
+A token cannot join under the name of an existing host or Node. To replace a host, create the token with `--replace NAME`.
+It admits only that name, and only once. The replacement keeps the Node's labels, taints and pods.
 
 ## The API's address
 
@@ -300,18 +308,22 @@ then fails its share of pods' calls to the API until it is back or removed. Node
 
 ```sh
 kubectl drain n3 --ignore-daemonsets
-keelson reset                  # on n3: leaves the cluster, stops the pods, and empties its folder, volumes and registries.yaml too
+keelson reset                  # on n3: leaves the cluster, stops the pods, and deletes its keys, settings and images
 keelson hosts remove n3        # on a control host instead, if n3 is gone
 ```
+
+`reset` keeps the volumes in `nodes/NAME/volumes` and the add-ons' data in `addons/NAME/data`, and prints these paths. If the host joins
+again under the same name, its claims work as before; the volumes of claims that you deleted meanwhile follow their reclaim policy.
+`reset --purge` deletes the data, also after an earlier `reset`.
 
 `reset` stops nothing if the cluster cannot be told, or could not go on. `--force` goes ahead, and so ends the last host.
 A removed host that still runs stops itself with its pods, and `up` refuses there.
 
 | trouble | do |
 |---|---|
-| a host's disk is lost | `join` with the same name, address and roles |
+| a host's disk is lost | `keelson token create --replace NAME --roles R`, then `join` with the same address |
 | only `store/` is lost | `keelson up`: the member is replaced and catches up |
-| a host gets another address, name or role | `reset`, and `join` |
+| a host gets another address, name or role | `reset`, and `join`; after a change of name, see "Volumes without a claim" in `keelson help storage` |
 | the store's majority is lost for good | on a survivor `keelson down` and `keelson up --force-new-cluster`, then `hosts remove` the lost; the other members must stay off (`keelson help members`) |
 
 ## Ports
@@ -326,7 +338,7 @@ A removed host that still runs stops itself with its pods, and `up` refuses ther
 ## Limits
 
 - Hosts reach each other by IPv4. Each host takes a /24 of `--cluster-cidr`, so the default has room for 256.
-- The settings of `init` cannot be changed for all hosts at once. `keelson up --agent-flag`, `--apiserver-flag` and `--proxy-mode` change one host.
+- The settings of `init` cannot be changed for all hosts at once. `keelson up --agent-flag`, `--apiserver-flag`, `--quota-backend-bytes` and `--proxy-mode` change one host.
   Each host has its own `registries.yaml` and `scheduler.yaml`.
 - A cluster of `up` cannot be joined. Move its objects by `kubectl get -o yaml` and `apply`.
 - Members elect a new leader after 0.6 s of silence, so their round trips should stay below 50 ms.
@@ -336,7 +348,6 @@ A removed host that still runs stops itself with its pods, and `up` refuses ther
   their label is `node-role.kubernetes.io/control-plane`.
 - A removed host gets no new certificates, but its present ones hold until they end. Roll the CAs over to shut it out:
   `keelson help pki`. Cut a control host off from the network before, since its key opens the new CAs too.
-- Whoever has a token for nodes can take the place of a node by naming its name and address.
 
 """#),
   ManualPage(topic: "fleet", title: "Many hosts from one file", text: #"""
@@ -412,6 +423,19 @@ This works for a cluster of `up`, and on each host of several. There, upgrade on
 An API server that ends answers what it has begun. Watches end and resume at their `resourceVersion`, as every informer
 does. `kubectl get --watch`, `logs -f`, `exec` and `port-forward` end, as with Kubernetes. For servers of your own, start the new one
 with `--take-over PID`.
+
+## Before you upgrade
+
+Earlier releases did not enforce the following. Check whether your cluster depends on that.
+
+| setting | effect | `keelson help` |
+|---|---|---|
+| an Ingress annotation that restricts access | the Ingress answers 503 | `ingress` |
+| a host process in a `baseline` or `restricted` namespace | new pods are refused | `pod-security` |
+| an AppArmor annotation that the node cannot enforce | the container does not start again | `confinement` |
+| seccomp `RuntimeDefault` | containers cannot create namespaces; image builds need the same release on nodes and control hosts | `confinement` |
+| requests for all of a node's memory | part of it is reserved for the host | `nodes` |
+| a store member that requires client certificates but listens on `http://` | the member does not start | `store` |
 
 ## Which versions work together
 
@@ -505,8 +529,8 @@ EndpointSlices themselves. A Service's last pod gets connections until it ends.
 ## Processes instead of containers
 
 A pod with the image `none` or with `runtimeClassName: process` runs its commands on the host, **as the agent's user and
-without walls**: whoever may create pods may do that. So do all pods of a node whose runtime is `process`, unless their
-RuntimeClass has the handler `runc`.
+without isolation**. So do all pods of a node whose runtime is `process`, unless their RuntimeClass has the handler `runc`.
+Anybody who can create pods can do this, unless the namespace or the node forbids it: `keelson help pod-security`.
 
 They share the host's files, network, address and users. Init containers, sidecars, probes, hooks, limits,
 `activeDeadlineSeconds`, and variables from ConfigMaps and Secrets are honoured. Volumes, a `securityContext` and the
@@ -1029,7 +1053,7 @@ The default, `latest`, is that of 1.33. Any other value is refused.
 | level | forbids |
 |---|---|
 | `privileged` | nothing |
-| `baseline` | privileged containers, the host's namespaces, ports and paths, capabilities beyond the usual thirteen, unconfined seccomp or AppArmor, an unmasked `/proc`, SELinux users, roles and unusual types, unsafe sysctls, Windows host processes |
+| `baseline` | privileged containers, the host's namespaces, ports and paths, capabilities beyond the usual thirteen, unconfined seccomp or AppArmor, an unmasked `/proc`, SELinux users, roles and unusual types, unsafe sysctls, host processes |
 | `restricted` | all that, and volumes other than `configMap`, `csi`, `downwardAPI`, `emptyDir`, `ephemeral`, `image`, `persistentVolumeClaim`, `projected` and `secret`; user 0; any capability but `NET_BIND_SERVICE` |
 
 `restricted` also demands these settings of each container. The last two may stand in the pod's `securityContext` instead.
@@ -1040,6 +1064,21 @@ securityContext:
   capabilities: {drop: [ALL]}
   runAsNonRoot: true
   seccompProfile: {type: RuntimeDefault}
+```
+
+## Host processes
+
+A pod that runs as a host process (`keelson help pods`) has the agent's privileges, so only `privileged` allows it.
+
+| way | under `baseline` and `restricted` |
+|---|---|
+| the image `none`, or a RuntimeClass with the handler `process` | refused with 403 |
+| any pod on a node whose runtime is `process` | the node does not start it; it waits with `CreateContainerConfigError` |
+
+The agent's flag `--host-processes=off` refuses them on that node in every namespace, and stops those that run. Static pods are exempt.
+
+```sh
+keelson up --agent-flag host-processes=off    # this host's nodes; with init, also every host that joins
 ```
 
 ## When a pod is judged
@@ -1918,7 +1957,7 @@ A build is a Job in your namespace. It runs the host's buildah with `--isolation
 - It is not privileged, and has no device or folder of the host and no token for the API.
 - It has `hostUsers: false`, so its root is no user of the host. Within that it keeps `SETUID`, `SETGID` and `SETFCAP`, with which buildah makes
   a further user namespace for `RUN`, and `SYS_CHROOT`.
-- It runs under the seccomp profile `RuntimeDefault`, with `allowPrivilegeEscalation: false`.
+- It has `allowPrivilegeEscalation: false`. buildah runs under the seccomp profile `keelson.dev/builds`, and other steps under `RuntimeDefault`.
 
 ## The registry's gateway
 
@@ -2276,7 +2315,7 @@ curl localhost:8080
 keelson compose ps
 keelson compose logs -f web
 kubectl exec -n shop deploy/cache -- redis-cli ping
-keelson compose down                        # remove all but the named volumes; -v deletes them too
+keelson compose down                        # remove the services and anonymous volumes; -v also deletes the named ones
 keelson compose up --exit-code-from tests   # for CI: remove all once that service exits, and end with its code
 keelson compose config                      # the files, merged and checked
 keelson compose up --dry-run > shop.yaml    # manifests, with the secrets in them; needs no cluster
@@ -2285,6 +2324,9 @@ keelson compose up --dry-run > shop.yaml    # manifests, with the secrets in the
 Without `-d`, `up` follows the logs once all services have started, and Ctrl-C removes the services. After a failure, what
 has started stays for `logs` and `keelson why`. Repeat `up` at any time. `keelson app new DIR` is `up --build --wait` where DIR
 has a compose file.
+
+`down` removes only the services that the files declare, unless you give `--remove-orphans`. `down -v` deletes only the volumes that the files
+declare and that nothing else uses. As with Docker, `-p NAME down` without `-f` reads no file and selects the whole project.
 
 ## Files
 
@@ -2309,6 +2351,7 @@ Error: compose.yaml:12: ipv4_address: not supported: call the service by its nam
 | `ports` | host ports; without a number for the host, a node port, which `ps` shows |
 | `networks` | NetworkPolicies: only a service's networks reach its unpublished ports; `internal` has no way out |
 | `volumes` | claims of `--volume-size` (10Gi), which begin with the image's files; bind mounts are `hostPath`s |
+| an image's `VOLUME` that no mount contains | an anonymous volume: a claim that survives restarts and `up`, and that `down` deletes; a short-lived pod `SERVICE-inspect` finds the paths |
 | `secrets`, `configs` | Secrets and ConfigMaps with the key `content`; new content replaces the pods |
 | `external: true` | a claim, Secret or ConfigMap of yours in the project's namespace; such a network admits everybody |
 | `healthcheck` | a readiness probe |
@@ -2328,13 +2371,19 @@ The first row that fits decides how a service runs:
 
 A Job may run for ever. Once it has ended, only the next `up` starts it again.
 
+Names such as `a_b` and `a-b` map to the same Kubernetes name. The second project, service, volume, network, secret or config
+with such a name is refused.
+
+A container that an earlier release started has its image's `VOLUME` data inside the container. `up` warns about it, and replaces
+it only with `--force-recreate`. Save the data with `kubectl cp` first.
+
 ## Limits
 
 - Refused: Docker's socket, fixed addresses, sharing another container's network, PIDs or IPC, volume drivers, GPUs,
   `devices` without `privileged`, groups by name in `group_add`, hooks, and builds from URLs or with secrets.
-- An image's own `HEALTHCHECK` is not run: without a `healthcheck`, a service is healthy once it runs. An image's
-  `VOLUME` that the file does not name goes with its container.
-- Order and the first files of volumes are the work of `up`. Manifests have neither, and after a reboot all services
+- An image's own `HEALTHCHECK` is not run: without a `healthcheck`, a service is healthy once it runs.
+- A service with several replicas gets no claim for its image's `VOLUME`, and `up` warns.
+- Only `up` orders the starts, finds image volumes and copies the first files into volumes. Manifests do not, and after a reboot all services
   start at once. Copying the files takes `sh` and `cp` in the image; otherwise `up` warns.
 - Most `sysctls` need the node's leave: `keelson up --agent-flag allowed-unsafe-sysctls=net.*`.
 - A name with a dot or a leading digit does not resolve. A name leads to one service, on all networks. Projects share
@@ -2387,6 +2436,9 @@ To prepare, join and remove hosts, see `keelson help hosts` and `fleet`.
 
 Within a stack, `web` and its aliases lead to the healthy tasks' own addresses, at every port. A client that remembers
 addresses, as nginx does, needs a virtual IP: list the service's ports under `expose`, or give `--expose`.
+
+Names such as `a_b` and `a-b` map to the same Kubernetes name, so the second stack, service, volume or network with such a name
+is refused. As in Swarm, an image's `VOLUME` lasts only as long as its task unless you mount a named volume there.
 
 ## Updates
 
@@ -2699,6 +2751,11 @@ On disk the use is measured, and a pod is evicted when it is over a
 `sizeLimit` or a limit of `ephemeral-storage`. That limit counts what a container writes outside of volumes and its
 logs; the sum of a pod's limits counts its `emptyDir`s on disk too.
 
+## An image's `VOLUME`
+
+Each `VOLUME` of an image is a directory on the node's disk that starts as a copy of the image's files at that path. It is deleted with
+its container, also at a restart. Mount a claim there to keep the data.
+
 ## Limits
 
 - Refused by name: all other kinds, huge pages, `volumeDevices`, `mountOptions`, and with `hostUsers: false`
@@ -2736,14 +2793,25 @@ A manifest that gives `local-path` another provisioner, as Rancher's does, repla
 
 ## Local volumes
 
-A volume is an ext4 file system in a sparse file of the claim's size, at least 16 MiB, under `volumes/` in the node's
+A volume is an ext4 file system in a preallocated file of the claim's size, at least 16 MiB, under `volumes/` in the node's
 folder. It begins empty and writable for every user. As on any disk the file system takes its share: 1 GiB holds
 about 957 MiB of files. `keelson down` unmounts volumes and keeps their data; `--purge` deletes it.
 
-The node needs loop devices and the packages `e2fsprogs` and `mount`. Without them a volume is a plain folder whose
-size nothing limits; the claim gets a warning, and the volume the annotation `keelson.dev/size-not-enforced`.
+Its space is reserved, so writes succeed even when the node's disk is full. In these cases a volume is a plain directory instead, as in k3s:
 
-To let a volume grow, raise the claim's request. Where the kernel will not resize a mounted file system (that takes
+- The claim would take more than half of the disk's free space, or leave less than 10% (at most 1 GiB) of the disk.
+- The disk has a copy-on-write file system (btrfs, ZFS, bcachefs), which cannot reserve space.
+- The node lacks loop devices, or the packages `e2fsprogs` and `mount`.
+
+Nothing limits the size of a plain directory, and a write fails with `ENOSPC` while the disk is full. The claim gets a warning, and the
+volume the annotation `keelson.dev/size-not-enforced`.
+
+The node runs `e2fsck -p` before each mount and tests each volume every 5 s. If a file system has failed, the claim and its pods get the event
+`VolumeConditionAbnormal`, the containers that mount it are killed, and it is checked and mounted again. A file that is sparse, after `fstrim` or from
+an earlier release, is reserved by the rules above. Until that succeeds it gets the same event, and is mounted with `sync` while the disk has
+less than 8 GiB free, so that a write that cannot be stored fails.
+
+To let a volume grow, raise the claim's request; the added space must be reserved too. Where the kernel will not resize a mounted file system (that takes
 `CAP_SYS_RESOURCE`), the claim shows `FileSystemResizePending` until no pod uses it for a moment, as in a StatefulSet's
 `kubectl rollout restart`. The volume then grows
 as a copy, once the node has room for that with 5% of its disk to spare. To lower the request again takes nothing back.
@@ -2765,13 +2833,32 @@ With `WaitForFirstConsumer` the pod's node is chosen first, and only the free vo
 
 Keelson never deletes the files of such a volume: with `Delete` or `Recycle` it becomes Failed when its claim goes.
 
+## Volumes without a claim
+
+A node keeps a volume that the cluster does not know, for example after a restore from an older backup. To use it again,
+create a PersistentVolume for it, and name that in a claim's `volumeName`. If the node was renamed, first move the volume's directory
+to `nodes/NEW_NAME/volumes/`.
+
+```yaml
+apiVersion: v1
+kind: PersistentVolume
+metadata: {name: recovered}
+spec:
+  storageClassName: local-path
+  accessModes: [ReadWriteOnce]
+  capacity: {storage: 1Gi}
+  local: {path: /var/lib/keelson/nodes/n1/volumes/pvc-UID/files/data}
+  nodeAffinity:
+    required: {nodeSelectorTerms: [{matchFields: [{key: metadata.name, operator: In, values: [n1]}]}]}
+```
+
 ## Limits
 
 - CSI drivers are not called, and nodes mount only `local` and `hostPath` volumes. A claim whose class has another
   provisioner says so in an event.
 - No volume is made for `ReadWriteMany`, `ReadOnlyMany`, `volumeMode: Block`, a `selector`, a `dataSource`, or a class
   with `parameters` or `mountOptions`.
-- Room is not reserved, and the scheduler does not count it. If the node's disk fills up, writes to its volumes fail.
+- The scheduler does not consider the free space of a node's disk.
 - A PersistentVolume names its data by an absolute path, so the node's folder must stay where it is.
 - A pod with `nodeName` passes by the scheduler: no volume is made for it, and `ReadWriteOncePod` does not hold it back.
 
@@ -2996,6 +3083,16 @@ as `edge=true`; `off` deletes the class.
 | `keelson.dev/ingress-ports: 8080,8443` | a Node | its ports for HTTP and HTTPS |
 | `keelson.dev/https-redirect: "true"` | an Ingress | plain requests for its rules get a 308 to HTTPS |
 
+## Annotations of other controllers
+
+Keelson recognizes those of ingress-nginx, NGINX, Traefik, HAProxy, Kong, APISIX, Contour, Pomerium, Higress and cloud load balancers.
+
+| Annotation | Effect |
+|---|---|
+| authentication, client certificates, allow and deny lists, rate limits, firewalls, TLS options, snippets, middlewares, plugins | **the Ingress is not served**: its paths answer 503 and it has no address; kubectl, an event and `keelson why` name the annotation |
+| `force-ssl-redirect`, `ssl-redirect` with `tls`, `allow-http: "false"` and their equivalents | a redirect to HTTPS |
+| any other | none; an event names it |
+
 ## Which backend
 
 The rules of the request's host are tried first, then those of its wildcard, then those without a host. `*.example.com`
@@ -3031,6 +3128,7 @@ On two cores, eight kept-alive clients lost none of 10,576 requests over 100 cha
 | Event | Cause | Effect |
 |---|---|---|
 | `NotServed` | no class, no node, no haproxy, or a port is taken | that node is not in the status, and keeps trying |
+| `NotServed` | an annotation restricts access | all its rules answer 503 |
 | `BadBackend` | no such Service or port; an `ExternalName`, a `resource`, or the `appProtocol` `https` | that rule answers 503 |
 | `BadCertificate` | the Secret is missing, damaged or too weak | its hosts count as having none |
 | `Conflict` | an older Ingress has that host and path, or that host's certificate | the older one holds |
@@ -3551,20 +3649,22 @@ The containers of a pod share a network, a host name and IPC. Each has its own f
 | `supplementalGroups`, `fsGroup` | further groups | |
 | `supplementalGroupsPolicy: Strict` | no groups from the image's `/etc/group` | they are added, also for `USER name:group` |
 | `capabilities` | adds and drops, within those that the agent has | Docker's 14 |
-| `privileged` | all of the agent's capabilities and the host's devices; no profiles or masks | |
+| `privileged` | all of the agent's capabilities and the host's devices; no masks, and no profiles except a `Localhost` one of AppArmor | |
 | `allowPrivilegeEscalation: false` | sets `no_new_privs` | |
 | `readOnlyRootFilesystem` | only volumes, the image's too, and `/dev` can be written | |
 | `procMount: Unmasked` | all of `/proc` | parts are hidden or read-only |
-| `seccompProfile` | `RuntimeDefault` is `/usr/share/containers/seccomp.json`; `Localhost` is a file below `seccomp/` in the node's folder | unconfined |
-| `appArmorProfile` | `Localhost` names a loaded profile; `RuntimeDefault` is refused; both are refused without AppArmor | unconfined |
+| `appArmorProfile`, or the deprecated AppArmor annotation | `Localhost` names a loaded profile; `RuntimeDefault` is refused; both are refused without AppArmor | unconfined |
+| `seccompProfile` | `RuntimeDefault` is described below; `Localhost` is a file below `seccomp/` in the node's folder | unconfined |
 | `seLinuxOptions` | none on a host without SELinux; refused on one with it | |
 | `spec.hostUsers: false` | the pod's root is no user of the host (Linux 5.19) | the host's users |
 
 The pod's annotation `keelson.dev/image-user: NAME[:GROUP]` takes the place of its images' `USER`. Unlike `runAsUser`, which
 overrules it, it may hold names.
 
-Debian has the default seccomp profile in `golang-github-containers-common`. It is applied for the host's own
-architecture alone, so it kills 32-bit programs.
+`RuntimeDefault` is `/usr/share/containers/seccomp.json` (Debian's `golang-github-containers-common`) without the system calls that
+containerd's default denies. Namespaces and mounts need `SYS_ADMIN`; keyrings, io_uring, `AF_VSOCK` and `AF_ALG` are denied. It is applied
+for the host's own architecture alone, so it kills 32-bit programs. The built-in `Localhost` profile `keelson.dev/builds` also allows
+namespaces and mounts. It needs `hostUsers: false` and the capability `SETUID`.
 
 ## Resources
 
@@ -3591,16 +3691,20 @@ A memory limit below what is in use is not applied; the condition `PodResizeInPr
 ## Probes and hooks
 
 HTTP, TCP and gRPC probes are sent from the node. A command runs within all of its container's walls, and is killed at
-its time-out. `keelson probe-runner`, a child of the agent, starts it without runc. The dearer `runc exec` is used for a
+its time-out. `keelson probe-runner`, a child of the agent, starts a probe without runc. The slower `runc exec` is used for hooks, and for a
 container with an AppArmor profile, with `SYS_ADMIN`, `SYS_PTRACE`, `PERFMON` or `CHECKPOINT_RESTORE`, or with a seccomp
-filter that the kernel does not hand out. A hook may be called twice. An HTTP hook succeeds with any status. A process
-that a hook leaves running must send its output elsewhere.
+filter that the kernel does not hand out. While a pod terminates, only its readiness probes run.
+A hook may be called twice. An HTTP hook succeeds with any status. The output
+of a process that a hook leaves running is discarded.
 
 ## Limits
 
 - Containers need root, runc, Linux 5.12, and a node's folder that is not on an overlay. On cgroup v2 within another
   container, the root group must hold no process.
 - An HTTP probe reads the whole answer, up to 16 MiB, within its time-out.
+- After expansion, a variable or argument must be smaller than 128 KiB. A container may have 2 MiB of them, or with more than eight
+  containers an equal share of 16 MiB. A container above that waits with `CreateContainerConfigError`.
+- A pod may have 256 containers, 256 init containers, 1,024 volumes, and 64 MiB of files from ConfigMaps, Secrets and the downward API.
 - An image may have 200 layers. What a container writes outside the pod's volumes is never synced, and goes with it.
 - `resources.claims` and huge pages are refused. Extended resources are counted, but bring no devices. The number of a
   pod's processes is not limited.
@@ -3754,6 +3858,8 @@ This deletes all of its objects. The definition stays, and refuses new ones, unt
 - A server-side apply that does not fit the schema gets 400, not 500. A body in protobuf gets 415.
 - Server-side apply compares the fields of all managers by their paths. If a webhook moves a field between versions, its
   managers in different versions do not conflict.
+- As in Kubernetes 1.34, a server-side apply that leaves a null in a field that is not nullable gets 422. Applying `{}` to remove
+  a map's last entry does that: omit the map instead.
 - Server-side apply takes a set of objects as a whole.
 - Each watch has its own changes converted, so the webhook's load grows with the watches of other versions.
 
@@ -3836,21 +3942,30 @@ keelson store serve --name m1 --data-dir /srv/m1 \
 Start m2 and m3 likewise, each with its own name, folder and URLs: one member alone waits for a second. Ask them with
 `--endpoints http://127.0.0.1:2379`, since the verbs otherwise go to the cluster of `up`.
 
-`--config-file` reads etcd's YAML file in place of flags and environment, but for `--encryption-key-file`, which may
-stand in either. Flags that tune parts of etcd which this store
-does not have, such as `--snapshot-count`, are taken with a warning; other unknown ones are refused by name.
+`--config-file` reads etcd's YAML file in place of flags and environment. `--encryption-key-file` and the settings that
+restrict access still apply next to it. Flags that tune parts of etcd which this store does not have, such as
+`--snapshot-count`, are accepted with a warning; other unknown flags are refused.
+
+Unknown `ETCD_*` variables cause a warning, with two exceptions. `ETCD_HOST_WHITELIST` is refused unless it is `*`. The
+variables for a WAL directory, discovery, proxy mode, separate HTTP URLs and a separate peer client certificate are refused
+when the member has no data yet.
 
 It serves gRPC (KV, Watch, Lease, Cluster and Maintenance) over HTTP/2, plain
 or with TLS, and `/health`, `/livez`, `/readyz`, `/version` and `/metrics` on the same port. Requests may be
-compressed with gzip; answers are not. The pages `members`, `backups`, `import` and `encryption` tell how it is operated.
+compressed with gzip; answers are not. The pages `members`, `backups`, `corruption`, `import` and `encryption` tell how it is operated.
 
 - **History.** With `--auto-compaction-retention 5m` the leader drops history once it is older: every five
   minutes, or every hour where more is kept. `--auto-compaction-mode revision` keeps so many revisions. Off by
   default, as in etcd. Disk and memory come back by themselves: a file of 1 MiB is written anew once a quarter of it is
   stale. `keelson store defrag` gives back the rest, while the member serves on.
-- **Space.** Where data and the kept history come to 2 GiB (`--quota-backend-bytes`), the store takes no more
-  writes and reports NOSPACE, as etcd does. Delete keys, drop the history by `keelson store compact REVISION`, then call
-  `keelson store alarm disarm`.
+- **Space.** When data and history reach 2 GiB (`--quota-backend-bytes`), the store raises the NOSPACE alarm and refuses
+  puts, as etcd does. Delete keys and run `keelson store compact REVISION`. The alarm clears by itself below 95 % of the
+  quota. Nodes and controllers can still write during the alarm: `keelson help roles`.
+- **Leases** do not expire while the store is suspended, has no leader or cannot commit for more than a second (or the
+  election timeout, if longer). Afterwards clients get as long as the outage lasted, up to 10 s, in addition to the remaining TTL.
+- **Connections.** Every Keelson server reserves file descriptors for its own use: an eighth of the open file limit or 256,
+  whichever is more, but at most half. It closes further connections and logs a warning. The peer and metrics ports may
+  use part of the reserve.
 - **Start.** A member that starts again answers serializable reads and opens watches once it has what it had
   before. It asks a leader, or, without one, reads in its data directory how far it was. After a power loss
   without a leader it waits for one, since it may have had more than its disk tells.
@@ -3866,6 +3981,23 @@ compressed with gzip; answers are not. The pages `members`, `backups`, `import` 
   pass phrase are refused: write them without one by `openssl pkey -in FILE -out NEW_FILE`. What a certificate
   may do: `keelson help roles`.
 
+## Restricting access
+
+| flag | effect |
+|---|---|
+| `--trusted-ca-file`, `--peer-trusted-ca-file` | requires a certificate from this CA |
+| `--client-crl-file`, `--peer-crl-file` | rejects revoked certificates; PEM or DER |
+| `--client-cert-allowed-hostname`, `--peer-cert-allowed-hostname` | requires one of these subject alternative names |
+| `--peer-cert-allowed-cn` | requires one of these common names |
+| `--tls-min-version`, `--tls-max-version` | `TLS1.2` or `TLS1.3`, on all ports |
+| `--cipher-suites` | IANA names, on all ports; TLS 1.3 is restricted only if the list has one of its suites |
+
+A revocation list is read at every handshake, and all certificates are rejected while it is unreadable. As in etcd, open
+connections stay open. The clients' list also applies to the port for nodes.
+
+A member does not start if an `http://` listen URL would bypass a required certificate. It only warns about a loopback URL
+next to an `https://` URL, and about the default peer URL.
+
 ## Limits
 
 - etcd's users and roles, its lock and election services, `Downgrade` and the JSON gateway are not served: these calls
@@ -3873,11 +4005,10 @@ compressed with gzip; answers are not. The pages `members`, `backups`, `import` 
 - A full disk stops a member with a message that says so. Nothing acknowledged is lost.
 - While a `DeleteRange` of very many keys is applied, the member keeps its office, but other requests wait: none may see
   half of a revision. A `Txn`, the end of a lease and the installing of a peer's snapshot run in one go, however large.
+- A `Txn` that reads further ranges after 256 MiB of response is executed, but returns an error that says so.
 - Where etcd's versions differ, the store answers as 3.6 does. `Fixtures/store/differences.py` lists the cases.
 - After a restart, or with a new leader, a lease has what was left of it at the last write; etcd gives it its whole time
   anew.
-- A damaged last batch of the log cannot be told from a torn write. It was acknowledged only if a quorum has it
-  elsewhere.
 
 """#),
   ManualPage(topic: "members", title: "Changing the store's members", text: #"""
@@ -3898,7 +4029,7 @@ keelson store member replace m3
 Then start m3 with the flags that it always had and an empty data directory. It finds out from the others of its
 `--initial-cluster` that it is expected, and gets a new id and all data.
 
-Do the same for a damaged directory.
+A member with damaged files repairs itself: `keelson help corruption`.
 
 ## A disk is an older copy
 
@@ -3942,7 +4073,8 @@ the file `peers` of its data directory. Client URLs follow `--advertise-client-u
 Stop the survivor, and start it once with `--force-new-cluster` beside its usual flags. It becomes a cluster of one with
 everything that its log holds; writes that only the others had are lost. Revisions skip a billion, and all before are
 compacted, so that every client lists anew. Add members as above. The flag works once: it is ignored until the
-member has been started without it. Make sure that the others stay off: two of them would still be the old
+member has been started without it, also after `snapshot restore --in-place`. It is refused while this member and
+those that respond form a quorum. Make sure that the others stay off: two of them would still be the old
 cluster. Without a survivor: `keelson help backups`.
 
 ## Upgrades
@@ -3957,6 +4089,69 @@ Once all members are upgraded, or behind a rescue or a restore, the older progra
 - One lost member may be removed although it was never upgraded, but not two.
 - A member that was away while all others were replaced finds them only at addresses that it knew. Else replace it too.
 - `up` always runs the members that it made, at their first addresses. For those of `init` and `join` see `keelson help hosts`.
+
+"""#),
+  ManualPage(topic: "corruption", title: "Data corruption in the store", text: #"""
+# Data corruption in the store
+
+A member verifies checksums before it serves, compares, backs up, compacts or sends data. If it finds damage, it logs
+`alarm CORRUPT` with the file name, closes its connections, gives up leadership and repairs itself. Clients fail over to the
+other members, which keep serving as long as they have a quorum.
+
+## Checks
+
+| check | when |
+|---|---|
+| checksums of all files, and the length of the write-ahead log | at startup |
+| checksums of a record | each time it is read from a file |
+| the data directory, the log and the manifest exist | every second |
+| scrub: checksums of all files | every 30 s, at about 8 MiB/s; a pass over 2 GiB takes over four minutes |
+| the key-value hash is compared with the voting members | after startup, then every 5 minutes |
+
+`--corrupt-check-time` and `--compact-hash-check-time`, with or without `experimental-`, set the time between hash
+comparisons. A value below 30 s also applies to the scrub. Unlike in etcd, 0 selects the default: the checks cannot be
+disabled. With `--feature-gates InitialCorruptCheck=true` or `--experimental-initial-corrupt-check`, a member rejects
+clients until its first comparison has ended or timed out. Members of earlier releases do not compare hashes.
+
+## Repair
+
+| damage | repair | requires |
+|---|---|---|
+| the log or the manifest of a running member; a deleted file | rewritten from memory | nothing |
+| `member` or `peers` | rewritten from the other file | nothing |
+| a segment; the manifest at startup | copied from a peer; the member keeps its ID | one peer with intact data |
+| the log at startup; a hash that differs from the majority | the member is replaced under a new ID, and its files move to `before-rebuild-...` | a quorum of the other members |
+
+A member that needs a peer waits for one. A member that needs a quorum exits with 1 after 10 s without one, and tries again
+at its next start. A member whose data directory is removed exits with 1.
+
+While a member is repaired from its peers, they list a CORRUPT alarm for it in `alarm list` and `endpoint status`, and increment
+`keelson_peer_corruptions_total`. This alarm does not block writes, and it is cleared automatically. Check the member's disk.
+
+If the hashes differ and no majority agrees, the cluster raises etcd's CORRUPT alarm and rejects writes. Compare the members'
+data, replace those that are wrong (`keelson help members`), and run `keelson store alarm disarm`.
+
+## A single member
+
+A member without peers exits with 1 and names the damaged file. Restore a backup: `keelson help backups`.
+
+If only the log is damaged, you can instead keep the writes before the damage. Start the member once with the flag from its
+error message, for example:
+
+```sh
+keelson store serve --data-dir /srv/m1 --discard-log-from=wal/0000000000000001.wal:2560
+```
+
+All later writes are lost. The damaged log moves to `before-discard-...`, and the revision increases by one billion, so that
+clients list again. For the last survivor of a larger cluster, add `--force-new-cluster`.
+
+## Limits
+
+- The file `log-end` records the length of the log, and the kernel writes it to disk within about 30 s. If the machine loses power
+  before that and the last batch of the log is also damaged, the batch is discarded as an incomplete write.
+- Damage to the format version or the encryption key name in a file header is reported at startup as an unknown version or key.
+  Replace the member.
+- The scrub reads through the page cache, so it finds a bad sector only once the page has been evicted.
 
 """#),
   ManualPage(topic: "backups", title: "Backups of the store", text: #"""
@@ -4001,6 +4196,19 @@ keelson store snapshot restore backup.db --data-dir /srv/m1 --name m1 \
 - **The cluster gets a new id**, which follows from the backup, that number and the members' ids. Members that differ in
   these refuse each other, and those that were not restored. Where one was added later or has moved, its id no longer
   follows from flags: restore all in place, or all into new directories.
+
+## Hosts and volumes after a restore
+
+| since the backup | after the restore |
+|---|---|
+| a host has joined | it registers again by itself, or at its next `keelson up` |
+| a host was removed | it stays removed, because the other hosts record removals in `pki/host-history.json` |
+| a pod was created | its node stops it |
+| a claim was created | the claim is gone, but the node keeps its volume: see "Volumes without a claim" in `keelson help storage` |
+| a claim was deleted | the claim is back without its data, because volumes are not part of a backup |
+
+Until a newer host is back, `keelson hosts` shows it as `not registered`. Its name, address and pod range stay reserved
+unless you `keelson hosts remove` it.
 
 ## From etcd
 
@@ -4135,6 +4343,20 @@ while a request is applied, on every member alike.
 `--node-trusted-ca-file`. Every client of that port has the role `node` and no other, whatever the O of its certificate is.
 So whoever signs nodes' certificates cannot make an administrator. A store without any roles restricts nobody, there too.
 
+## Space
+
+A client with the role `node` gets `node quota exceeded` beyond these limits. They count the keys that the role lets it
+write through `{cn}`. The member that receives a request checks it, so they hold once all members are upgraded.
+
+| limit per node | value |
+|---|---|
+| current keys, while the store is at most half full | a sixteenth of the store's quota, at most 32 MiB; 20,000 keys |
+| keys and their uncompacted history, after that | a sixteenth of the store's quota; 100,000 revisions |
+| leases | 1,024 granted through each member since its start |
+
+During a NOSPACE alarm the roles `node`, `controller-manager` and `scheduler` may exceed the store's quota by 10 %, or
+8 MiB if that is more. So nodes reconnect, pods are replaced and Services follow them while users cannot write.
+
 ## The roles that `up` seeds
 
 | role | reads | writes |
@@ -4208,7 +4430,7 @@ cluster that was off for two years comes back by itself.
 
 The CAs stand in the store, their keys sealed by the control hosts' `pki/cluster.key`. A step of a rollover is one write there, which all hosts
 follow at once. Take steps by hand on a control host, while all hosts run: one that misses two steps has to `reset --force` and
-`join` again. A cluster of several hosts that was off until its CAs had ended does not come back.
+`join` again with a token from `keelson token create --replace NAME`. A cluster of several hosts that was off until its CAs had ended does not come back.
 
 ## One CA
 
@@ -4279,6 +4501,9 @@ kubectl create clusterrolebinding node-renewals --group=system:nodes \
   --clusterrole=system:certificates.k8s.io:certificatesigningrequests:selfnodeclient
 ```
 
+The role `...:nodeclient` allows the first certificate of a new node, as with a bootstrap token. Unlike Kubernetes, Keelson
+denies such a request if a Node of that name exists. To replace a node, delete its Node first.
+
 ## Flags of the controller manager
 
 | flag | |
@@ -4325,6 +4550,7 @@ What is wanted and what is so are keys of the store. Every component watches som
 | `/allocations/balancer/<uid>` | the last call for a Service's balancer in a cloud, and its outcome | `load-balancer` | it |
 | `/election/<reconciler>/<lease>` | a copy that would lead; the oldest one does | controller-managers, schedulers | the other copies; API servers, for `componentstatuses` |
 | `/cluster/hosts/<name>` | a host's address, roles and pod range | `init`, `join` and control hosts' keepers | every keeper |
+| `/cluster/removed-hosts/<uid>` | an empty tombstone for a removed or replaced host | `reset`, `hosts remove` and control hosts | every host |
 | `/cluster/authorities` | the CAs, with their keys sealed | control hosts | every keeper |
 | `/join-tokens/<id>` | leased: a token's roles and the hash of its secret | `keelson token` | control hosts' keepers |
 | `/page/{links,sessions}/<hash>` | leased: the credentials behind a link or a session of the page, sealed by its secret | API servers | they |
@@ -4363,6 +4589,8 @@ started.
 - **Forms**: JSON, YAML and protobuf; the four patches; server-side apply with managed fields; tables; discovery
   and OpenAPI for every kind of Kubernetes 1.33. HTTP/1.1 and HTTP/2 share the port. Request headers may have
   1 MiB.
+- **TLS**: `--tls-min-version VersionTLS13` and `--tls-cipher-suites` restrict the port. Agents have the same flags, and `up`
+  passes them on. A variable for a restriction that Keelson lacks, such as `KEELSON_ANONYMOUS_AUTH`, is refused like its flag.
 - **Compression**: answers over 128 KiB are sent with gzip to clients that ask for it and are not on loopback.
   Watches and logs never are.
 - **Logs and streams** of pods are passed through from their agents, and HTTP by `proxy`: `keelson help streams`.
@@ -4405,6 +4633,40 @@ long as a node's heartbeat stands, API servers answer with a `renewTime` of now,
 | FlowSchema, PriorityLevelConfiguration | `keelson help fairness` |
 | CustomResourceDefinition | `keelson help custom-resources` |
 | the kinds of CSI | stored, checked and shown; nothing acts on them yet |
+
+## Size limits
+
+| input | limit | response |
+|---|---|---|
+| request body | 3 MiB | 413 |
+| YAML body with its aliases expanded | 3 MiB, 128 levels | 400 |
+| stored object, with defaults and `managedFields` | 1,472 KiB; status updates may add 48 KiB | 413 |
+| nesting of a stored object | 240 levels | 400 |
+| storage key of a new object | 2,048 bytes | 422 |
+| JSON patch | 10,000 operations, 3 MiB copied, 2^26 array elements shifted | 413 |
+| strategic merge patch | 8 entries for the same list element | 400 |
+| defaults of a custom schema | 1.5 MiB for each object | 422 |
+| consecutive Unicode combining marks | 128 | 400; 404 in a URL |
+
+The store decides about objects over 1,536 KiB, by its `--max-request-bytes`; a dry run does not ask it.
+The other limits for stored objects also apply to dry runs, controllers and `keelson apply`. An existing object that exceeds
+them can be read and deleted, and updated as long as it does not grow. YAML and pretty JSON are indented for 40 levels.
+
+## Unreadable keys
+
+If a key under `/registry/` cannot be decoded, the API server logs `unreadable key in the store` and counts it in
+`keelson_apiserver_unreadable_keys`. These requests fail with 500 `StorageReadError`, which names the key:
+
+- requests for that object, and lists and new watches that would include it;
+- writes that it could restrict, if it is a Namespace, a ResourceQuota, a LimitRange, a webhook configuration or an
+  admission policy or binding, and evictions if it is a PodDisruptionBudget;
+- requests for its custom resources, if it is a CustomResourceDefinition.
+
+Open watches report nothing until the key is restored or deleted. Restore it with `keelson store put`, or delete it by name with
+`kubectl delete` or `keelson delete`. The deletion skips admission, finalizers and the grace period, and removes only
+that key. A key that is not a valid object name fails no list; remove it with `keelson store del`.
+
+If an API server crashes, its log names the request or key: `fatal: crashed while processing POST /api/v1/...`.
 
 ## Limits
 
@@ -4924,6 +5186,40 @@ Writes that a webhook has to see go by the API servers of `--master`: `keelson h
 | `garbage-collector` | dependents go with or before their owner, or are orphaned |
 | `namespace` | the four standard ones; empties those on their way out |
 
+## Node reports
+
+The values under `/nodes/<node>/actual/` are checked before a reconciler sees them. Unknown fields of a status are dropped.
+A report is invalid if a field of its metadata, spec or status has the wrong type, if it exceeds 1 MiB, 32 levels or 100 conditions, or if it
+sets a label that NodeRestriction forbids. The Pod or Node then keeps its last status, and the Node gets an `InvalidNodeReport` event.
+
+## Unreadable keys
+
+An object whose stored value cannot be decoded is logged, gets an `UnreadableObject` event, and counts in
+`keelson_component_unreadable_keys`. Until you restore or delete its key:
+
+| unreadable | effect |
+|---|---|
+| any object | Its dependents and its quota usage stay. Foreground and orphaning deletions in its namespace wait. Deleting the namespace removes it. |
+| Pod | It keeps running, but leaves its Services' endpoints. Its controller does not replace it and reports `FailedCreate`. Deleted claims of its namespace wait. |
+| PersistentVolumeClaim | Its volume is not released. |
+| Service, EndpointSlice, Ingress, NetworkPolicy | Nodes keep the last rules. |
+| ResourceQuota, LimitRange | Controllers create nothing in its namespace. |
+| webhook configuration, admission policy | Controllers create nothing. |
+| CustomResourceDefinition | Deleted namespaces wait. |
+
+## Crashes and quarantine
+
+If a controller manager or scheduler crashes, its log names the work:
+
+```
+fatal: crashed while processing reconciler job revision 812 key /registry/jobs/default/backup
+```
+
+With `--lease-file F`, which `up` and `init` set, the process also appends this to `F.crashes`. SIGKILL adds nothing. After two crashes on
+one key, that reconciler skips the key in that copy, records a `Quarantined` event, and counts it in `keelson_component_quarantined_keys`.
+The quarantine ends when the object changes or is deleted, or when a newer executable starts. Work that belongs to no
+existing object is retried after 5 minutes.
+
 """#),
   ManualPage(topic: "agent", title: "Nodes", text: #"""
 # Nodes
@@ -4949,10 +5245,12 @@ On a host of its own an agent needs `--address`, where API servers reach it; the
   `--kubelet-client-key` and `--kubelet-certificate-authority`.
 
 Tokens and events go through an API server: `--api-servers`, `--api-cacert`, and in `--api-cert` and `--api-key` a
-certificate with CN `system:node:NAME` and O `system:nodes`. A node gets tokens only for its own pods.
+certificate with CN `system:node:NAME` and O `system:nodes`. A node gets tokens only for its own pods, and only for the audiences
+that their volumes name or that the RBAC verb `request-serviceaccounts-token-audience` grants it.
 
 ## Runtime
 
+`--host-processes=off` refuses pods that would run as host processes (`keelson help pod-security`).
 `--runtime containers` or `process` is the class of pods that choose none (`keelson help pods`). The node's folder
 remembers it. A new folder gets containers where the host can run them; one that is older than containers keeps
 processes. Processes need no root.
@@ -5121,8 +5419,23 @@ A node under pressure rejects new pods unless they are critical. If only memory 
 request CPU or memory or tolerate the taint. A ReplicaSet whose new pods have all failed three times over waits 1 s, 2 s
 and up to a minute before it makes more.
 
-Limits: thresholds are not subtracted from `allocatable`. A memory limit around the agent itself is not seen. Files in
+Limits: disk thresholds are not subtracted from `allocatable`. A memory limit around the agent itself is not seen. Files in
 claims and host paths count for no pod. `imagefs` evicts no pod, since containers write to `nodefs`.
+
+## Reserved memory
+
+The agent's `--system-reserved` keeps memory for Keelson and the host. The default, `memory=20%:512Mi`, is the smaller of the two amounts.
+The parent cgroup of all pods, `/keelson`, is limited to the rest. `allocatable` is that limit minus the hard threshold of
+`memory.available`. Nodes on one host share the cgroup, so give them the same value.
+
+| process | `oom_score_adj` |
+|---|---|
+| Keelson's daemons and pod supervisors | -999 |
+| Guaranteed and `system-node-critical` pods | -997 |
+| Burstable pods | 3 to 999, by their requests; 999 for host processes |
+| BestEffort pods | 1000 |
+
+Negative scores need `CAP_SYS_RESOURCE`.
 
 ## Shutdown
 
@@ -5166,8 +5479,12 @@ that read ConfigMaps or Secrets wait for the store, and `imagePullPolicy: Always
 ## Loss
 
 A node that is silent for `--node-lease-duration` (10s) turns NotReady and gets the taint `unreachable`. Its pods leave
-their Services, and are deleted when their toleration ends, by default after 300 s. They stay `Terminating`, since they
+their Services 4 to 5 s later, and are deleted when their toleration ends, by default after 300 s. They stay `Terminating`, since they
 may still run. A Deployment replaces its pods then, a StatefulSet waits, and nobody replaces a bare pod.
+
+If more than 55 % of the nodes are unreachable, the likely cause is their connection to the store. Then no pod is evicted, and
+pods stay in their Services until some other node has been ready for 5 minutes of that time. When the share drops to 55 %,
+the remaining nodes have 20 s to reconnect. An outage of the store itself does not count against heartbeats.
 
 When you know that the machine is off, say so:
 
@@ -5211,6 +5528,16 @@ It is `pods/<uid>` in the node's folder, and goes with the pod; `keelson help go
 | `sandbox/`, `volumes/` | the shared namespaces, and the volumes |
 | `streams`, `calls/`, `exits/`, `pause` | the supervisor's socket and working files |
 
+A state file that cannot be read is kept as `<name>.damaged`, and is written again by the agent or supervisor that has it in memory. Otherwise:
+
+| damaged | result |
+|---|---|
+| `desired` | the pod is left as it is until the store or its manifest provides it again |
+| `record`, `orders` | its containers exit as `ContainerStatusUnknown`, and its `restartPolicy` applies; volumes are kept |
+| a network record in `sandbox/` | the pod is connected again, with a new address |
+
+A pod is not ready while its directory cannot be used, its supervisor cannot start, or a container's exit cannot be recorded.
+
 ## Logs and ends
 
 Logs have the CRI format, `<time> stdout F <text>`; a line over 16 KiB comes in parts marked `P`, as does a last one without an end. At 10 MiB a file
@@ -5225,7 +5552,8 @@ An end is told once the files that the container wrote are removed; its neighbou
 | `ContainerStatusUnknown` | 137 | nobody saw the end |
 | `NodeShutdown` | any | the supervisor got SIGTERM (containers then have 10 s), or the host was restarted |
 
-A command of `exec` ends with its client: by SIGHUP on a terminal, else by SIGKILL. A slow client slows its command,
+A command of `exec` keeps running when its client disconnects: it has an hour to read the input that has arrived, and its output is
+discarded, as is that of its background processes. On a terminal it gets SIGHUP instead. A slow client slows its command,
 but never a container: `attach` is ended once it is 8 MiB behind. A pod takes 128 sessions at once.
 
 A process `/pause`, without privileges or files of the host, is PID 1 under `shareProcessNamespace`. Another one holds
@@ -5341,11 +5669,18 @@ is whole. The changes that led there are read afterwards, for watches that resum
 - **One object of a collection in a transaction**, so that a watch resumed at any revision misses nothing.
 - **The log's time.** Each entry carries cluster time, so leases end while applying, on every member alike, and never by
   the clock of a stalled leader.
-- **Damage is told apart.** Each batch in the write-ahead log names the offset known durable before it. A tear above it
-  is a crash and is cut off; below it is corruption, is reported and never cut.
+- **Corruption is distinguished from a torn write.** Each batch of the write-ahead log, and the file `log-end`, record the
+  offset that is durable. An invalid batch above it is discarded with a warning; one below it is corruption.
+- **A member that reads damaged data discards all effects of that step** and restarts, which Raft tolerates like a crash. A
+  checkpoint can be copied from any peer. A damaged log may have held votes, so its member gets a new ID.
 - **A failed sync stops the member.** What is durable is no longer known.
 - **Raft** has pre-vote, check-quorum and read index; entries are committed in groups and sent to followers without
   waiting for the answers before.
+- **External strings are bytes.** Swift's `String` treats equivalent spellings as equal, and a combining mark hides the separator before it.
+  Identities, keys, paths and shell words use `String+Bytes.swift` instead.
+- **Writes to a quota are pipelined.** A process computes each charge from the value that its previous transaction writes,
+  and compares that value instead of a revision. Many creations are then in flight at once, and the store still checks each. A
+  pipeline ends after 16 round trips so that other processes can write. Grants work the same way.
 - **One admission.** Every write passes the same rules, kubectl's, a controller's and `apply`'s. All quotas over an
   object are charged in the transaction that makes it.
 - **A write that waits for a webhook is run again.** The registry throws the call that it lacks. The next run has the same
@@ -5431,13 +5766,16 @@ ONLY_TARGETS=Raft,RaftTests swift test       # these targets and what they impor
 ```
 
 The first takes two minutes on two cores once it is built, and leaves out whatever starts a process or opens a socket.
-`.ci/run` checks the format, installs the packages that the tests need (as root), runs the tests, and simulates. `.ci/whole` tries the same with every kubectl there is, a
+`.ci/run` lints Swift and Python, installs the packages that the tests need (as root), runs the tests, and simulates. `.ci/whole` tries the same with every kubectl there is, a
 hundred kills, the package, thousands of seeds and optimized tests, which takes hours.
 
 ## What Keelson is held against
 
 - What Kubernetes 1.33 was recorded to answer: bad input, defaults, tables, custom resources, CEL and admission. Each
   row is asserted; a count says which are left out and why.
+- kube-apiserver 1.34, on seeded server-side applies by two managers: `python3 Fixtures/patches/server_side_apply.py` replays a
+  recording of 150 sequences. `--peer DIRECTORY --sequences 1000` runs the real server, and `--record` saves its responses.
+- Generated node reports that vary types, depth, length, numbers and Unicode: `python3 Fixtures/workloads/controller_faults.py`.
 - Every kubectl from 1.27 on that is at hand runs the scripts of `Fixtures/kubectl/`. Python's `kubernetes`,
   `kubernetes_asyncio`, `lightkube`, `pykube` and `kr8s` list and watch every kind, also while API servers are killed.
 - runc, docker-registry, CNI plugins and nft, with images made of Debian packages. These tests need root, and run in
@@ -5446,7 +5784,7 @@ hundred kills, the package, thousands of seeds and optimized tests, which takes 
   suite runs over IPv6 (`--ipv6`), and on IPVS under Debian's kernel, which `second_kernel.py` emulates. `names/name_rig.py` asks the name server
   with dig, glibc, musl and Python, and `cluster/three_nodes.py` lives through a user's first hour.
 - Packets between three nodes: `python3 Fixtures/network/cluster/three_nodes.py test_policies`, and likewise `test_net_check`,
-  `test_balancers`, `test_ingress` (with haproxy) and `test_dual_stack`. `KEELSON_WHOLE=1` gives them their full size and time limits.
+  `test_balancers`, `test_ingress` (with haproxy), `test_store_outage` and `test_dual_stack`. `KEELSON_WHOLE=1` gives them their full size and time limits.
 - Blue-green and canaries under traffic from three nodes: `python3 Fixtures/rollouts/rollout_lab.py`.
 - Kubernetes 1.33's conformance suite, by hand: its `e2e.test` on `keelson up --nodes 2`, with images rebuilt from Debian's
   programs. 371 of its 419 cases pass. 46 need custom resources, webhooks, policies or aggregation, and were not run with these. One compares a
@@ -5464,18 +5802,23 @@ hundred kills, the package, thousands of seeds and optimized tests, which takes 
 - Debian's prometheus, over the same samples, and promtool, on the templates of alerts: `keelson help promql`.
 - Requests to three nodes while a stack rolls, and each of Swarm's verbs: `python3 Fixtures/swarm/swarm_lab.py`.
 - git, buildah and skopeo, from a push to an answer: `python3 Fixtures/pipelines/pipeline_lab.py`.
+- Seeded input that varies depth, length, expansion and Unicode, against an API server with 768 MiB of memory:
+  `python3 Fixtures/api-input/input_lab.py`. No process may die, accepted objects must be readable and deletable, and ten
+  times the input may cost 15 times the CPU. `KEELSON_WHOLE=1` measures every field instead of a sample.
 - etcdctl, and folders that released versions wrote (`Fixtures/released/`).
 - etcd, by the scripts of `Fixtures/store/`:
 
   | script | shows |
   |---|---|
   | `operations.py` | members are replaced, moved, rescued and encrypted under writes; backups go both ways; etcd is imported |
+  | `safeguards.py` | TLS restrictions hold, leaked connections stop no member, and a rescue removes no running quorum |
   | `differential.py` | thousands of seeded calls get the same answers as from etcd, but for `differences.py` |
+  | `integrity.py` | bit flips, truncation and deletion of files cause no wrong response and lose no acknowledged write |
   | `upgrade.py OLD_KEELSON` | members are upgraded one by one from an older program |
   | `move_in.py KUBE_APISERVER` | a real kube-apiserver moves from etcd to three members |
   | `soak.py` | memory stays level and watchers agree through half an hour of load and kills |
 
-  The tests run the first two. `differential.py` and `soak.py` need PyPI's `grpcio` and `protobuf`.
+  The tests run all but `upgrade.py`, `move_in.py` and `soak.py`. `differential.py` and `soak.py` need PyPI's `grpcio` and `protobuf`.
 
 ## Simulating
 
@@ -5490,7 +5833,8 @@ A history of the store is three real members under seeded faults of disk, networ
 own client. Checkers hold it to
 linearizability, whole watches, leases and equal states. In every third seed, and in all of `--scenario members`, members
 lose their disks, get older copies of them or are removed, and their successors join as voters or learners. Every fourth
-seed ends with a restore or a rescue, and in every fifth the members change their keys at each start.
+seed ends with a restore or a rescue, and in every fifth the members change their keys at each start. In another third of the seeds,
+the files of a running member get bit flips, or are truncated or deleted.
 
 A history of the control plane is the real reconcilers, component and agents on such members. Processes are killed behind
 any write, stopped past their lease and resumed, watches fall behind, nodes die, and a seeded user edits, scales and
