@@ -233,6 +233,14 @@ class Scrub(IntegrityCase):
         self.start([a])
         self.assertEqual([get(a, "acct"), get(a, "k")], ["balance=100", "LASTVAL"])
 
+    def test_damaged_identity_files_are_rewritten_at_startup(self):
+        [a] = self.cluster("a")
+        for name in ("member", "peers"):
+            stop(a)
+            flip(f"{a.directory}/{name}", 20)
+            self.start([a])
+            await_log(a, f"{a.directory}/{name}")
+
 
 class HashComparison(IntegrityCase):
     def restored(self, *values):

@@ -18,7 +18,15 @@ extension Affiliation {
     let kept = Result { () throws(StartError) in try read(in: directory) }
     switch (stored, kept) {
     case (.failure(.corrupt), .success(let affiliation?)):
-      try affiliation.rewrite("member", in: directory, logger)
+      logger.error("a file is damaged; rewriting it", ["file": directory + "/member"])
+      do throws(DiskError) {
+        // `disk` keeps the file open, so it would not see a replacement.
+        try disk.perform([
+          .write("member", offset: 0, affiliation.identity.encoded), .sync("member"),
+        ])
+      } catch {
+        throw .member(.disk(error), directory: directory)
+      }
     case (.success, .success(nil)) where !Files.exists(directory + "/log-end"):
       // The first release wrote neither `peers` nor `log-end`.
       break
