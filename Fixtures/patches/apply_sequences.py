@@ -83,8 +83,7 @@ KINDS: dict[str, tuple[str, str, Generator]] = {
     "daemonsets": ("apps/v1", "DaemonSet", struct({"spec": struct(WORKLOAD, minReadySeconds=NUMBER)})),
     "networkpolicies": ("networking.k8s.io/v1", "NetworkPolicy", struct({"spec": struct(
         podSelector=SELECTOR, policyTypes=subset("Ingress", "Egress"),
-        # kube-apiserver increments the generation for `ingress: []` even if nothing changes.
-        ingress=subset({}, {"ports": [{"port": 80}]}, least=1))})),
+        ingress=subset({}, {"ports": [{"port": 80}]}))})),
     "poddisruptionbudgets": ("policy/v1", "PodDisruptionBudget", struct(
         spec=struct(selector=SELECTOR, minAvailable=one_of(0, 1, "50%")))),
     "widgets": ("example.com/v1", "Widget", struct({"spec": struct(

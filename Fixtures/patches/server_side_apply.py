@@ -55,6 +55,10 @@ def outcome(code: int, text: str) -> dict:
     metadata = body["metadata"]
     for name in ("uid", "resourceVersion", "creationTimestamp"):
         del metadata[name]
+    # For this kind alone, kube-apiserver counts every request with an empty list or map in the spec
+    # as a change, although it stores the same spec. Keelson does not.
+    if body["kind"] == "NetworkPolicy":
+        del metadata["generation"]
     metadata["managedFields"] = {
         f"{entry['manager']} {entry['operation']}": entry.get("fieldsV1")
         for entry in metadata.get("managedFields", []) if "subresource" not in entry}
