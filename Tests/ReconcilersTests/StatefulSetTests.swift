@@ -150,7 +150,8 @@ import Testing
 
   @Test func `a refused pod is told once, and the status is still written`() {
     var set = SetWorld(controller, seed: 1)
-    set.world.edit(set.key, ["spec", "template", "spec", "containers"], [["name": "main"]])
+    let invalid: JSONValue = [["name": "Not a name", "image": "i"]]
+    set.world.edit(set.key, ["spec", "template", "spec", "containers"], invalid)
     set.world.run(steps: 200)
     let warnings = set.world.truth.objects(.event).filter { $0.json["reason"] == "FailedCreate" }
     let message = warnings.first?.json["message"]?.string ?? ""
