@@ -156,6 +156,20 @@ import Testing
     #expect(range.json["status"]?["conditions"]?[0]?["status"] == "True")
   }
 
+  @Test func `a node port is released only if its Service does not exist`() {
+    var world = world(ServiceAddressReconciler())
+    world.create(service("web", ["type": "NodePort", "ports": [["port": 80, "nodePort": 30001]]]))
+    let leaked = StoreKey.allocation(.nodePort, name: "30002")
+    let owner = JSONObject([
+      .init(name: "namespace", value: "default"), .init(name: "name", value: "gone"),
+    ])
+    world.apply(Step([.put(leaked, owner, from: nil)]))
+    #expect(world.truth[leaked] != nil)
+    world.settle()
+    #expect(world.truth[leaked] == nil)
+    #expect(world.truth[.allocation(.nodePort, name: "30001")] != nil)
+  }
+
   @Test func `the Service kubernetes says where the API servers are`() throws {
     let servers = [6443, 6444].map { APIServerFacts.Endpoint(address: "127.0.0.1", port: $0) }
     var world = world(KubernetesServiceReconciler(endpoints: servers))

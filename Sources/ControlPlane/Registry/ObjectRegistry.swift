@@ -141,7 +141,6 @@ public struct ObjectRegistry: Sendable {
 extension StoreKey {
   /// Tells whether reconcilers write the key as they please, without defaults or admission.
   fileprivate var isWrittenDirectly: Bool {
-    if case .allocation(.cloudBalancer, _) = self { return true }
-    return collection == .nodes || collection == .network
+    collection == .allocations || collection == .nodes || collection == .network
   }
 }

@@ -100,7 +100,7 @@ public struct Dispatcher: Reconciler {
       let isOver = pod.pod?.hasEnded == true && !pod.meta.isBeingDeleted
       // A node has its static pods from elsewhere.
       if present == nil, isOver || MirrorPods.original(of: pod) != nil { return .nothing }
-      // An unreadable desired pod appears as an empty one, and is written anew.
+      // An unreadable desired pod appears as an empty one, and is written again.
       let told = present?.json.isEmpty == false ? present?.json : nil
       let wanted = DesiredPod(pod, on: node, told: told, in: view)
       // What an earlier version wrote in other words is no news for the node.

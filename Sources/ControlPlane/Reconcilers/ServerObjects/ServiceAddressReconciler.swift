@@ -15,7 +15,7 @@ public struct ServiceAddressReconciler: Reconciler {
   public let name = "service-address"
   public let electsLeader = true
   public let collections: [Collection] = [
-    .objects(.ipAddress), .objects(.serviceCIDR), .allocations,
+    .objects(.ipAddress), .objects(.service), .objects(.serviceCIDR), .allocations,
   ]
 
   static let managerLabel = "ipaddress.kubernetes.io/managed-by"
@@ -30,7 +30,14 @@ public struct ServiceAddressReconciler: Reconciler {
   }
 
   public func keys(old: StoredObject?, new: StoredObject?, in view: ClusterView) -> [WorkKey] {
-    switch (new ?? old)?.key {
+    if let new, Self.missingService(of: new, in: view) != nil {
+      return [.key(new.key)] + Self.keys(for: new.key)
+    }
+    return Self.keys(for: (new ?? old)?.key)
+  }
+
+  private static func keys(for changed: StoreKey?) -> [WorkKey] {
+    switch changed {
     case .allocation(.clusterAddress, let address):
       [.object(ObjectKey(.ipAddress, name: address))]
     case .object(let key) where key == Self.range || key.kind == .ipAddress: [.object(key)]
@@ -48,8 +55,31 @@ public struct ServiceAddressReconciler: Reconciler {
     switch key {
     case .everything, .key(.object(Self.range)): keepRange(in: view, context)
     case .key(.object(let key)): Self.keep(key, in: view)
-    case .key: .nothing
+    case .key(let key): Self.release(key, in: view)
     }
+  }
+
+  // MARK: - Allocations without a Service
+
+  /// Releases an address or node port whose Service was deleted while it was unreadable.
+  private static func release(_ key: StoreKey, in view: ClusterView) -> Plan {
+    guard let allocation = view[key], let service = missingService(of: allocation, in: view) else {
+      return .nothing
+    }
+    guard view.reached >= allocation.modRevision else {
+      return .waiting(for: allocation.modRevision)
+    }
+    return Plan([Step([.remove(allocation)], guards: [.absent(service)])])
+  }
+
+  private static func missingService(of allocation: StoredObject, in view: ClusterView) -> StoreKey?
+  {
+    guard case .allocation(let pool, _) = allocation.key, pool != .cloudBalancer,
+      let namespace = allocation.json["namespace"]?.string,
+      let name = allocation.json["name"]?.string
+    else { return nil }
+    let service = StoreKey.object(ObjectKey(.service, namespace: namespace, name: name))
+    return view[service] == nil && !view.isUnreadable(service) ? service : nil
   }
 
   // MARK: - The range

@@ -12,9 +12,9 @@ extension ObjectRegistry {
   /// belong after the Service's.
   ///
   /// Kubernetes repairs allocations that lost their Service, as it writes the two one after the
-  /// other. Here no such key can arise: what a Service holds is a function of its spec
-  /// (`ServiceHoldings`), and every Txn that makes, changes or removes a spec compares the Service
-  /// and writes just what that function gains and loses.
+  /// other. Only an unreadable Service leaves one: what a Service holds is a function of its
+  /// spec (`ServiceHoldings`), and every Txn that makes, changes or removes a spec compares the
+  /// Service and writes just what that function gains and loses.
   func allocate(
     for key: ObjectKey, _ object: inout JSONObject, replacing old: JSONObject? = nil,
     in view: ClusterView, _ context: inout PlanContext, _ transaction: inout ObjectTransaction
