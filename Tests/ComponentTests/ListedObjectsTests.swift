@@ -94,6 +94,10 @@ private func object(_ number: Int, mod: Int64) throws -> StoredObject {
     #expect(reason("/registry/pods/default", "{}") == .unknownKey)
     #expect(reason(Bytes([0xFF, 0x2F]), "{}") == .unknownKey)
     #expect(reason("/registry/pods/default/web", "[1]") == .notAnObject)
+    #expect(reason("/registry/persistentvolumeclaims/default/a", "{}") == .wrongIdentity)
+    #expect(
+      reason("/registry/persistentvolumeclaims/default/a", #"{"metadata":{"name":"a"}}"#)
+        == .wrongIdentity)
     #expect(
       reason("/registry/pods/default/web", "{\"a\":\n}")
         == .notJSON(.unexpectedByte(UInt8(ascii: "}")), line: 2, column: 1))

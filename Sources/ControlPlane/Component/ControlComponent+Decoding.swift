@@ -108,11 +108,13 @@ extension StoredObject {
 }
 
 extension UndecodableObject {
-  fileprivate var explanation: String {
+  /// The reason as logs, events and API errors show it.
+  public var explanation: String {
     switch self {
     case .unknownKey: "unknown key"
     case .notJSON(let reason, let line, let column): "invalid JSON at \(line):\(column): \(reason)"
     case .notAnObject: "not a JSON object"
+    case .wrongIdentity: "metadata.name or metadata.uid is missing or wrong"
     }
   }
 }

@@ -10,6 +10,8 @@ public enum UndecodableObject: Error, Hashable, Sendable {
   case notJSON(JSONError.Reason, line: Int, column: Int)
   /// A text, a number, an array.
   case notAnObject
+  /// The metadata does not identify the object that the key names.
+  case wrongIdentity
 }
 
 extension StoredObject {
@@ -48,7 +50,7 @@ extension StoredObject {
       key: key, unread: Bytes(kv.value.array), createRevision: kv.createRevision,
       modRevision: kv.modRevision, lease: kv.lease,
       keepsTree: !isTextAlone(key, kv.value, kinds), sharing: subtrees)
-    if let unread { return unread }
+    if let unread, !unread.ties.uid.isEmpty { return unread }
     return try subtrees.with { subtrees throws(UndecodableObject) in
       try StoredObject(decoding: kv, keepsText: true, asText: kinds, sharing: &subtrees)
     }
@@ -89,6 +91,13 @@ extension StoredObject {
       throw .notJSON(error.reason, line: error.line, column: error.column)
     }
     guard let object = value.object else { throw .notAnObject }
+    if case .object(let key) = key {
+      // Such a value would count as a different object, and its dependents or volume be deleted.
+      let metadata = object["metadata"]
+      guard metadata?["name"] == .string(key.name),
+        key.kind != .persistentVolumeClaim || metadata?["uid"]?.string != nil
+      else { throw .wrongIdentity }
+    }
     return object
   }
 }

@@ -20,7 +20,7 @@ struct UnreadableKey: Sendable {
     if case .notJSON(let cause, let line, let column) = error {
       reason = JSONError(reason: cause, line: line, column: column).description.truncated()
     } else {
-      reason = object == nil ? "not the key of an API object" : "not a JSON object"
+      reason = object == nil ? "not the key of an API object" : error.explanation
     }
   }
 }
