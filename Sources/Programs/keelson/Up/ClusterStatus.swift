@@ -15,6 +15,8 @@ struct ClusterStatus {
   var supervisor: ProcessStatus?
   var members: [Member] = []
   var alarms = StoreAlarms()
+  /// The message about unreadable keys, if the store has any.
+  var unreadableKeys: String?
   var nodes: [Node] = []
   var components: [Component] = []
   var apiServers: [APIServer] = []
@@ -124,10 +126,9 @@ struct ClusterStatus {
     await client.close()
     for server in plan.apiServers {
       let servers = try ReadinessProbe(plan: plan, folder: folder, loop: loop)
+      let state = await view.check(server, with: servers, log: folder.log(of: server.name))
       view.apiServers.append(
-        APIServer(
-          plan: server, process: try processes.process(server.name),
-          state: await servers.state(of: server)))
+        APIServer(plan: server, process: try processes.process(server.name), state: state))
     }
     if let network {
       view.network = try await NetworkStatus(
@@ -137,6 +138,24 @@ struct ClusterStatus {
       ($0.name, try processes.process($0.name))
     }
     return view
+  }
+
+  private mutating func check(_ server: ClusterAPIServer, with probe: ReadinessProbe, log: String)
+    async -> Readiness
+  {
+    let state = await probe.state(of: server)
+    guard state == .ready else { return state }
+    do {
+      let count = try await probe.unreadableKeyCount(of: server)
+      if count > 0 {
+        unreadableKeys =
+          "\nUnreadable keys in the store: \(count). \(log) names them.\n"
+          + "  -> restore or delete them: keelson help apiserver\n"
+      }
+      return state
+    } catch {
+      return .unreachable("\(error)")
+    }
   }
 
   private mutating func readAlarms(_ client: StoreClient) async {
@@ -152,7 +171,7 @@ struct ClusterStatus {
       case .failure: false
       }
     }
-    return supervisor != nil && areMembersHealthy && alarms.isEmpty
+    return supervisor != nil && areMembersHealthy && alarms.isEmpty && unreadableKeys == nil
       && nodes.allSatisfy { $0.hasHeartbeat == true && $0.notReady == nil }
       && components.allSatisfy { $0.process != nil && $0.stands }
       && apiServers.allSatisfy { $0.state == .ready } && network?.isHealthy != false
@@ -252,7 +271,7 @@ struct ClusterStatus {
     for member in members {
       let state: String =
         switch member.status {
-        case .failure(let error): "not serving: \(error)"
+        case .failure(let error): "not serving: \(error); see logs/\(member.plan.name).log"
         case .success(let status):
           (status.leader == status.header?.memberID ? "leader" : "follower")
             + ", \(member.plan.clientURL), revision \(status.header?.revision ?? 0)"
@@ -295,7 +314,7 @@ struct ClusterStatus {
       }
     }
     rows += addOns.map { Self.row($0, $1, $1 == nil ? "not running" : "runs") }
-    let footer = (network?.footer ?? "") + alarms.text
+    let footer = (network?.footer ?? "") + alarms.text + (unreadableKeys ?? "")
     return columns(rows + (network?.rows ?? [])) + footer
   }
 

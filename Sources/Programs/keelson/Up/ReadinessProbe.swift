@@ -47,6 +47,15 @@ struct ReadinessProbe: Sendable {
     await state(at: server.url, check: check)
   }
 
+  /// The number of keys under `/registry/` that the server cannot decode.
+  func unreadableKeyCount(of server: ClusterAPIServer) async throws -> Int {
+    let response = try await http.send("GET", URL(server.url + "/metrics"), timeout: Self.timeout)
+    let values = response.body.text.split(byte: "\n").compactMap {
+      $0.removingPrefix("keelson_apiserver_unreadable_keys ")
+    }
+    return values.first.flatMap { Int($0) } ?? 0
+  }
+
   func state(
     of daemon: ClusterNetwork.Daemon, in network: ClusterNetwork, _ processes: ClusterProcesses
   ) async throws -> Readiness {
