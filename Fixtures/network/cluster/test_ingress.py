@@ -234,11 +234,17 @@ class Ingresses(lab.Case):
             self.await_answer("b", "shop.test", path="/admin")
             self.assertIn("not served", self.kubectl("annotate", "ingress/admin", f"{name}={value}").stderr)
             self.await_answer(503, "shop.test", path="/admin")
+            spellings = "//admin/", "/%61dmin", "/%61dmin/%zz", "/admin;a/b", "/admin%2fb"
+            self.assertEqual([self.ask("shop.test", path) for path in spellings], [503] * 5)
             self.await_nodes("admin")
             self.await_event("admin", f"cannot enforce {name}")
             self.assertIn(name, self.why("admin"))
             self.assertEqual(self.ask("shop.test"), "a")
             self.kubectl("annotate", "ingress/admin", f"{name}-")
+        self.await_answer("b", "shop.test", path="/admin")
+        self.kubectl("annotate", "service/b", "haproxy.org/allow-list=192.0.2.1")
+        self.addCleanup(self.kubectl, "annotate", "service/b", "haproxy.org/allow-list-")
+        self.await_answer(503, "shop.test", path="/admin")
         self.kubectl("annotate", "ingress/admin", nginx + "force-ssl-redirect=true")
         self.await_answer(308, "shop.test", path="/admin")
 

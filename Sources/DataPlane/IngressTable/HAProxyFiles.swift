@@ -113,6 +113,7 @@ public struct HAProxyFiles {
         \#(route) str(?),concat(,txn.host),map_str(routes.map)
         \#(route) str(?),concat(,txn.wildcard),map_str(routes.map)
         \#(route) str(?),map_str(routes.map)
+      \#(table.targets.contains { $0.value.backend == nil } ? Self.blocking : "")
         acl plain req.hdr(X-Forwarded-Proto) -m str http
         acl redirects var(txn.route) -m end +redirect
         http-request redirect prefix https://%[var(txn.host)]\#(port) code 308 if plain redirects
@@ -121,6 +122,17 @@ public struct HAProxyFiles {
         default_backend unmatched
       """#
   }
+
+  /// Rules that also apply a route without a backend to other spellings of its path. The route may
+  /// stand for an access restriction, and most backends read `//%61dmin` as `/admin`.
+  private static let blocking = #"""
+      http-request set-var(txn.decoded) 'path,regsub("%(?![0-9a-f]{2})|%00","%25",gi),url_dec'
+      http-request set-var(txn.clean) 'var(txn.decoded),regsub("(;[^/]*)?/+","/",g),concat(/?)'
+      http-request set-var(txn.meant,ifnotset) var(txn.host),concat(,txn.clean),map_beg(routes.map)
+      http-request set-var(txn.meant,ifnotset) var(txn.wildcard),concat(,txn.clean),map_beg(routes.map)
+      http-request set-var(txn.meant,ifnotset) var(txn.clean),map_beg(routes.map)
+      http-request set-var(txn.route) var(txn.meant) if { var(txn.meant),field(1,+) -m str unavailable }
+    """#
 
   private static let ownBackends = #"""
     backend successor

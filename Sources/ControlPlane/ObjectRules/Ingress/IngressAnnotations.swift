@@ -2,7 +2,7 @@ import Base
 public import JSON
 public import Planning
 
-/// The annotations of an Ingress that were written for other controllers, by their effect here.
+/// The annotations of an Ingress or its Service that were written for other controllers.
 public struct IngressAnnotations {
   /// Whether one of them forbids plain HTTP.
   public private(set) var requiresHTTPS = false
@@ -14,7 +14,8 @@ public struct IngressAnnotations {
   private static let domains = [
     "ingress.kubernetes.io", "nginx.org", "nginx.com", "f5.com", "haproxy.org", "haproxy.com",
     "haproxy-ingress.github.io", "konghq.com", "apisix.apache.org", "projectcontour.io",
-    "ingress.pomerium.io", "haproxy.router.openshift.io", "higress.io",
+    "ingress.pomerium.io", "haproxy.router.openshift.io", "higress.io", "zalando.org",
+    "ingress.cilium.io",
   ]
   /// Parts of names that restrict access. Snippets, middlewares and plugins can contain any rule.
   private static let restrictingWords = [
@@ -23,11 +24,12 @@ public struct IngressAnnotations {
     "tls.options", "ssl-passthrough", "ssl-ciphers", "tls-minimum", "modsecurity", "owasp", "waf",
     "app-protect",
     "limit-rp", "limit-req", "limit-connections", "rate-limit", "snippet", "config-backend",
-    "middlewares", "plugin", "policies",
+    "middlewares", "plugin", "policies", "skipper-filter", "skipper-predicate",
   ]
   private static let httpsSettings = [
     "ssl-redirect": "true", "force-ssl-redirect": "true", "redirect-to-https": "true",
-    "router.tls": "true", "router.entrypoints": "websecure",
+    "router.tls": "true", "router.entrypoints": "websecure", "protocols": "https",
+    "force-https": "enabled",
   ]
 
   public init(of ingress: JSONObject) {
@@ -39,18 +41,28 @@ public struct IngressAnnotations {
         Self.domains.contains(where: { ".\(domain)".hasSuffix(bytes: ".\($0)") })
       else { continue }
       let value = (annotation.value.string ?? "").lowercased()
-      let restricts =
-        name == "policy" || Self.restrictingWords.contains { name.contains(bytes: $0) }
       // In ingress-nginx, `ssl-redirect` applies only to an Ingress with TLS.
       if Self.httpsSettings[String(name)] == value, hasTLS || name != "ssl-redirect" {
         requiresHTTPS = true
-      } else if restricts, !["", "false", "off", "none"].contains(value) {
+      } else if Self.restrictsAccess(name, value) {
         unenforced.append(annotation.name)
       } else {
         ignored.append(annotation.name)
       }
     }
     ignored.sort()
+  }
+
+  private static func restrictsAccess(_ name: Substring, _ value: String) -> Bool {
+    if ["", "false", "off", "none"].contains(value) { return false }
+    switch name {
+    case "policy", "methods": return true
+    case "scheme": return value == "internal"
+    case "router.entrypoints":
+      let entryPoints = value.filter { $0 != " " }.split(byte: ",")
+      return !entryPoints.contains { ["web", "websecure", "http", "https"].contains($0) }
+    default: return restrictingWords.contains { name.contains(bytes: $0) }
+    }
   }
 
   /// The reason why the Ingress must not be served, if there is one.

@@ -74,8 +74,12 @@ struct IngressReading {
     guard let name = backend["service"]?["name"]?.string else {
       return refuse("a backend is a resource, and only Services are served")
     }
-    guard let spec = view[ObjectKey(.service, namespace: namespace, name: name)]?.json["spec"]
+    guard let service = view[ObjectKey(.service, namespace: namespace, name: name)]?.json,
+      let spec = service["spec"]
     else { return refuse("service/\(name) does not exist in the namespace \(namespace)") }
+    if let refusal = IngressAnnotations(of: service).refusal {
+      return refuse("on service/\(name), \(refusal)")
+    }
     guard spec["type"] != "ExternalName" else {
       return refuse("service/\(name) is an ExternalName; use a Service with an EndpointSlice")
     }
