@@ -233,6 +233,14 @@ class Scrub(IntegrityCase):
         self.start([a])
         self.assertEqual([get(a, "acct"), get(a, "k")], ["balance=100", "LASTVAL"])
 
+    def test_a_log_damaged_since_the_last_scrub_is_rewritten_at_shutdown(self):
+        [a] = self.cluster("a")
+        etcdctl([a], "put", "k", "LASTVAL")
+        damage(a, "wal/*.wal", b"LASTVAL")
+        stop(a)
+        self.start([a])
+        self.assertEqual(get(a, "k"), "LASTVAL")
+
     def test_damaged_identity_files_are_rewritten_at_startup(self):
         [a] = self.cluster("a")
         for name in ("member", "peers"):

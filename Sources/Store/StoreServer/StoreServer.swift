@@ -34,6 +34,7 @@ final class StoreServer: PeerTransportDelegate {
   private var phase = Phase.serving
   /// The member has stopped because of a damaged file.
   private var isDamaged = false
+  private var hasFoundDamageAtExit = false
 
   /// What the process has set up before the member.
   struct Parts {
@@ -349,7 +350,13 @@ final class StoreServer: PeerTransportDelegate {
       || loop.now - since >= election * Bounds.handOverElections
     let isDrained =
       clients?.isDrained != false || loop.now - since >= configuration.requestTimeout
-    if isHandedOver && isDrained { finish(.exit(code: 0)) }
+    guard isHandedOver, isDrained, case .leaving = phase else { return }
+    // Damaged files can be rewritten only while their content is still in memory.
+    if !hasFoundDamageAtExit, let file = parts.scrubber.findDamage(host.core) {
+      hasFoundDamageAtExit = true
+      return host.take(.verificationFailed(file))
+    }
+    finish(.exit(code: 0))
   }
 
   private func stop(because reason: StopReason) {

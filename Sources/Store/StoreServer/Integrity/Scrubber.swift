@@ -64,6 +64,13 @@ final class Scrubber {
     }
   }
 
+  /// Returns a damaged file of the log or the manifest, or a missing or short segment. Blocks.
+  func findDamage(_ member: borrowing StoreMember) -> FilePath? {
+    let (active, all) = (member.activeFiles, member.storedFiles)
+    let damaged = active.first { !Self.isIntact($0, in: directory, readsContent: true) }
+    return (damaged ?? all.first { !Self.isIntact($0, in: directory, readsContent: false) })?.path
+  }
+
   private static func verify(
     _ checks: [(file: StoredFile, readsContent: Bool)], and identityFiles: [String: Bytes],
     in directory: String
