@@ -96,6 +96,18 @@ class Projects(ProjectCase):
         self.compose("-f", "-", "down", "-v", input=(self.folder / "compose.yaml").read_text())
         self.assertEqual(self.claims(), [])
 
+    def test_down_keeps_the_volume_of_an_inactive_profile(self):
+        self.write("compose.yaml", """
+            services:
+              db: {image: nginx, expose: [80], scale: 0, profiles: [t], volumes: ['rows:/data']}
+            volumes: {rows: }
+            """)
+        self.compose("--profile", "t", "up", "-d")
+        self.compose("down", "-v", "--remove-orphans")
+        self.assertEqual(len(self.claims()), 1)
+        self.compose("--profile", "t", "down", "-v")
+        self.assertEqual(len(self.claims()), 0)
+
     def test_an_image_volume_survives_a_restart_and_a_recreation(self):
         self.write("compose.yaml", """
             services:

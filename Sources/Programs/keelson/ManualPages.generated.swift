@@ -2325,7 +2325,7 @@ Without `-d`, `up` follows the logs once all services have started, and Ctrl-C r
 has started stays for `logs` and `keelson why`. Repeat `up` at any time. `keelson app new DIR` is `up --build --wait` where DIR
 has a compose file.
 
-`down` removes only the services that the files declare, unless you give `--remove-orphans`. `down -v` deletes only the volumes that the files
+`down` removes only the services that the files declare for the active profiles, unless you give `--remove-orphans`. `down -v` deletes only the volumes that the files
 declare and that nothing else uses. As with Docker, `-p NAME down` without `-f` reads no file and selects the whole project.
 
 ## Files
@@ -3085,7 +3085,8 @@ as `edge=true`; `off` deletes the class.
 
 ## Annotations of other controllers
 
-Keelson recognizes those of ingress-nginx, NGINX, Traefik, HAProxy, Kong, APISIX, Contour, Pomerium, Higress and cloud load balancers.
+Keelson recognizes those of ingress-nginx, NGINX, Traefik, HAProxy, Kong, APISIX, Contour, Pomerium, Higress, Skipper, Cilium and cloud load
+balancers. A restriction on a backend Service makes the rules that use it answer 503.
 
 | Annotation | Effect |
 |---|---|
@@ -3106,6 +3107,7 @@ stands for exactly one label. Within each group the longest path wins, and `Exac
 - What no rule matches goes to the `defaultBackend` of an Ingress that names the host, else of one that names no host,
   else of the oldest. Without any it gets 404. A backend without endpoints answers 503.
 - Paths are compared and passed on as they were sent, without decoding. A segment `.` or `..` gets 400.
+  A rule that is not served also matches the decoded path with repeated slashes merged.
 - Requests go to the ready endpoints in turn, and to the next if one takes no connection.
   `X-Forwarded-For`, `-Host`, `-Port`, `-Proto` and `X-Real-IP` replace the client's.
 - Requests come from the node's address, or on the pod's own node from its gateway's. A network policy has to let the nodes in,
@@ -4105,6 +4107,7 @@ other members, which keep serving as long as they have a quorum.
 | checksums of all files, and the length of the write-ahead log | at startup |
 | checksums of a record | each time it is read from a file |
 | the data directory, the log and the manifest exist | every second |
+| checksums of the log and the manifest | at shutdown |
 | scrub: checksums of all files | every 30 s, at about 8 MiB/s; a pass over 2 GiB takes over four minutes |
 | the key-value hash is compared with the voting members | after startup, then every 5 minutes |
 
@@ -4150,7 +4153,7 @@ clients list again. For the last survivor of a larger cluster, add `--force-new-
 - The file `log-end` records the length of the log, and the kernel writes it to disk within about 30 s. If the machine loses power
   before that and the last batch of the log is also damaged, the batch is discarded as an incomplete write.
 - Damage to the format version or the encryption key name in a file header is reported at startup as an unknown version or key.
-  Replace the member.
+  A `member` file that is missing at startup is also refused. Replace the member, or restore a backup.
 - The scrub reads through the page cache, so it finds a bad sector only once the page has been evicted.
 
 """#),
@@ -4654,7 +4657,7 @@ them can be read and deleted, and updated as long as it does not grow. YAML and 
 
 ## Unreadable keys
 
-If a key under `/registry/` cannot be decoded, the API server logs `unreadable key in the store` and counts it in
+If a key under `/registry/` cannot be decoded or its value lacks the object's name, `keelson status` fails, and the API server logs `unreadable key in the store` and counts it in
 `keelson_apiserver_unreadable_keys`. These requests fail with 500 `StorageReadError`, which names the key:
 
 - requests for that object, and lists and new watches that would include it;
@@ -4663,8 +4666,8 @@ If a key under `/registry/` cannot be decoded, the API server logs `unreadable k
 - requests for its custom resources, if it is a CustomResourceDefinition.
 
 Open watches report nothing until the key is restored or deleted. Restore it with `keelson store put`, or delete it by name with
-`kubectl delete` or `keelson delete`. The deletion skips admission, finalizers and the grace period, and removes only
-that key. A key that is not a valid object name fails no list; remove it with `keelson store del`.
+`kubectl delete` or `keelson delete`. The deletion skips admission, finalizers and the grace period.
+A key that is not a valid object name fails no list; remove it with `keelson store del`.
 
 If an API server crashes, its log names the request or key: `fatal: crashed while processing POST /api/v1/...`.
 
@@ -5176,7 +5179,7 @@ Writes that a webhook has to see go by the API servers of `--master`: `keelson h
 | `local-provisioner` | volumes on the nodes' disks: made for claims, grown and deleted |
 | `ephemeral-volume` | a claim for each `ephemeral` volume of a pod |
 | `storage-protection` | claims and volumes go once nothing uses them |
-| `service-address` | the ranges of `--service-cidr` as a ServiceCIDR, and an IPAddress for each address taken |
+| `service-address` | the ranges of `--service-cidr` as a ServiceCIDR, and an IPAddress for each address taken; releases addresses and node ports that have no Service |
 | `validatingadmissionpolicy-status` | what a check of types finds in a policy: `keelson help policies` |
 | `flow-control` | Kubernetes' flow schemas and priority levels: `keelson help fairness` |
 | `apiservice-registration` | an APIService for each group that API servers serve themselves |

@@ -57,7 +57,8 @@ public struct ProjectLoader {
       return nil
     }
     do {
-      return try Declarations(load())
+      let document = try load()
+      return try Declarations(document, profiles: profiles)
     } catch {
       // A project can be removed although a required variable or an env_file is missing.
       var documents: [Field] = []

@@ -1,14 +1,24 @@
 import JSON
 
-/// The names of the services and volumes that a project's files declare, in all profiles.
+/// The names of the services and volumes that a project's files declare for active profiles.
 public struct Declarations: Sendable {
   let services: [String]
   /// External volumes are not included.
   private(set) var volumes: [String] = []
 
-  public init(_ document: Field) throws(Finding) {
-    services = (document["services"]?.members ?? []).map(\.name)
-    for volume in document["volumes"]?.members ?? [] {
+  public init(_ document: Field, profiles: [String]) throws(Finding) {
+    var active: [String] = []
+    var isMountedByActive: [String: Bool] = [:]
+    for service in document["services"]?.members ?? [] {
+      let isActive = try service.isActive(in: profiles)
+      if isActive { active.append(service.name) }
+      for mount in service["volumes"]?.json.array ?? [] {
+        guard let source = mount["source"]?.string else { continue }
+        isMountedByActive[source] = isActive || isMountedByActive[source] == true
+      }
+    }
+    services = active
+    for volume in document["volumes"]?.members ?? [] where isMountedByActive[volume.name] != false {
       if try volume["external"]?.boolean() == true { continue }
       if volume["driver_opts"]?.members.isEmpty == false { continue }
       volumes.append(try volume["name"]?.text() ?? volume.name)
@@ -22,5 +32,13 @@ public struct Declarations: Sendable {
     let all = documents.flatMap { $0["volumes"]?.members ?? [] }
     let uncertain = Set(all.filter { !$0.members.isEmpty }.map(\.name))
     volumes = all.map(\.name).filter { !uncertain.contains($0) }
+  }
+}
+
+extension Field {
+  /// Whether this service has no profile, or one of `profiles`.
+  func isActive(in profiles: [String]) throws(Finding) -> Bool {
+    let own = try self["profiles"]?.texts() ?? []
+    return own.isEmpty || (own + ["*"]).contains(where: profiles.contains)
   }
 }

@@ -27,8 +27,7 @@ public struct Project: Sendable {
       throw document.refusal("a project may have \(Self.servicesMax) services at most")
     }
     for field in all where wanted.isEmpty {
-      let own = try field["profiles"]?.texts() ?? []
-      guard own.isEmpty || (own + ["*"]).contains(where: profiles.contains) else { continue }
+      guard try field.isActive(in: profiles) else { continue }
       try add(field.name, namedBy: field)
     }
     for name in wanted { try add(name, namedBy: document["services"] ?? document) }

@@ -22,7 +22,9 @@ public struct RemovalPlan: Sendable {
     let orphans = inventory.owned { address, found in
       ["Deployment", "Job"].contains(address.kind) && !found.isNamed(in: services)
     }
-    notes = orphans.map { "kept \($0): the files do not declare it; --remove-orphans removes it" }
+    notes = orphans.map {
+      "kept \($0): the files do not declare it for the active profiles; --remove-orphans removes it"
+    }
     let labels = services.map { Set($0.map(ObjectName.label)).subtracting(orphans.map(\.name)) }
     let otherPods = inventory.objects.filter {
       $0.key.kind == "Pod" && $0.value.label(Mark.project) != inventory.project
@@ -44,7 +46,9 @@ public struct RemovalPlan: Sendable {
       withVolumes && address.kind == Inventory.claimKind && !removals.contains(address)
     }
     notes += kept.map {
-      "kept \($0): " + (selected.contains($0) ? "it is in use" : "the files do not declare it")
+      "kept \($0): "
+        + (selected.contains($0)
+          ? "it is in use" : "the files do not declare it for the active profiles")
     }
   }
 }
