@@ -14,7 +14,8 @@ private func key(_ number: Int) -> StoreKey {
 private func value(_ number: Int, mod: Int64) -> KeyValue {
   KeyValue(
     key: key(number).bytes, createRevision: 1, modRevision: mod,
-    value: Bytes("{\"n\":\(number)}"))
+    value: Bytes(#"{"metadata":{"name":"\#(key(number).bytes.text.split(byte: "/").last ?? "")"}}"#)
+  )
 }
 
 private func object(_ number: Int, mod: Int64) throws -> StoredObject {
