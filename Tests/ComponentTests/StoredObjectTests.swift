@@ -38,7 +38,7 @@ private func pair(_ key: String, _ value: String) -> KeyValue {
   @Test func `differs where its text says something else`() throws {
     let one = try read(pair(key, text), asText: [.configMap])
     let other = try read(
-      pair(key, text.replacing("settings", with: "Settings")), asText: [.configMap])
+      pair(key, text.replacing("web", with: "Web")), asText: [.configMap])
     #expect(one != other && !haveSameFields(one.meta, other.meta))
   }
 

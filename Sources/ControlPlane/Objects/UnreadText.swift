@@ -11,12 +11,14 @@ final class UnreadText: Sendable {
   private let subtrees: Guarded<SharedSubtrees>
   private let known = Guarded<ObjectContent?>(nil)
 
-  /// Nil for a text without an outline, or longer than the parser takes: it is to be read at once.
+  /// Returns nil if the text must be parsed at once: it has no outline, is too long for the parser,
+  /// or may have a different name than its key.
   init?(
     _ text: Bytes, at key: StoreKey, keepsTree: Bool, sharing subtrees: Guarded<SharedSubtrees>
   ) {
     guard case .object(let object) = key, text.count <= JSONOptions().bytesMax,
-      let outline = JSONOutline(text)
+      let outline = JSONOutline(text),
+      outline["metadata", "name"] == Bytes(JSONValue.string(object.name).text())
     else { return nil }
     ties = ObjectTies(outline, isPod: object.kind == .pod)
     self.text = text
