@@ -37,8 +37,13 @@ extension StoreMember {
   mutating func updateNoSpaceAlarm() {
     guard !own.isPending(.alarm, pending) else { return }
     let quota = configuration.limits.quotaBytes
-    if let alarm = keySpace.alarms.first(where: { $0.alarm == .nospace }) {
-      guard keySpace.sizeBytes < quota - quota / 20 else { return }
+    if keySpace.hasAlarm(.nospace) {
+      // An alarm that names no member may be an administrator's, and stays until it is disarmed.
+      let members = membership.known
+      let alarm = keySpace.alarms.first {
+        $0.alarm == .nospace && members[NodeID($0.memberID)] != nil
+      }
+      guard let alarm, keySpace.sizeBytes < quota - quota / 20 else { return }
       proposeOwn(.alarm, .memberAlarm, Self.noSpace(.deactivate, alarm.memberID))
     } else if isOverQuota {
       proposeOwn(.alarm, .memberAlarm, Self.noSpace(.activate, configuration.id.value))
