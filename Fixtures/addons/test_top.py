@@ -137,7 +137,8 @@ class RealUse(TopCase):
         pool = self.top("pool")
         memory = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
         self.assertEqual((pool["nodes"], pool["hosts"]), (2, 1))
-        self.assertEqual(pool["memoryBytes"]["total"], 2 * memory)
+        # Each node keeps 512 MiB for the host and 100 MiB as its eviction threshold.
+        self.assertEqual(pool["memoryBytes"]["total"], 2 * (memory - 612 * MI))
         self.assertEqual(pool["memoryBytes"]["physical"], memory)
         disk = os.statvfs(self.cluster.folder)
         taken = (disk.f_blocks - disk.f_bavail) * disk.f_frsize
