@@ -65,6 +65,8 @@ extension World {
     for number in hosts.indices {
       call(.put(PutRequest(key: "k-last", value: Bytes("last\(number)"))), at: number)
     }
+    // Leases pause for up to 10 s after an outage, and the last read must come after their expiry.
+    runUntil(queue.now + .seconds(10)) { false }
     var end: RangeResponse?
     for number in hosts.indices {
       let all = RangeRequest(key: Bytes([0]), rangeEnd: Bytes([0]))
