@@ -139,7 +139,7 @@ class RealUse(TopCase):
         self.assertEqual((pool["nodes"], pool["hosts"]), (2, 1))
         # Each node keeps 512 MiB for the host and 100 MiB as its eviction threshold.
         self.assertEqual(pool["memoryBytes"]["total"], 2 * (memory - 612 * MI))
-        self.assertEqual(pool["memoryBytes"]["physical"], memory)
+        self.assertEqual(pool["memoryBytes"]["physical"], memory - 612 * MI)
         disk = os.statvfs(self.cluster.folder)
         taken = (disk.f_blocks - disk.f_bavail) * disk.f_frsize
         self.assertAlmostEqual(pool["storageBytes"]["used"], taken, delta=taken / 10)
