@@ -31,7 +31,9 @@ import Testing
   }
 
   @Test func `name a session only by the key together with the cookie of their port`() {
-    func secret(_ fields: HeaderFields) -> String? { PageCookie(of: request(fields)).sessionSecret }
+    func secret(_ fields: HeaderFields) -> String? {
+      DashboardCookie(of: request(fields)).sessionSecret
+    }
     let cookies: Bytes = "a=b; __Host-keelson-page-64430=x;__Host-keelson-page-6443=c"
     #expect(secret(["cookie": cookies, "keelson-page-key": "k"]) == "c;k")
     #expect(secret(["cookie": cookies]) == nil)
@@ -40,7 +42,8 @@ import Testing
 
   @Test func `get the link's credentials in place of their own`() throws {
     let asked = request(["authorization": "Bearer t", "impersonate-user": "ada", "accept": "a"])
-    let stored = try #require(PageCredentials(decoding: PageCredentials(of: asked).encoded))
+    let stored = try #require(
+      DashboardCredentials(decoding: DashboardCredentials(of: asked).encoded))
     let lent = stored.lent(to: request(["impersonate-group": "system:masters", "accept": "b"]))
     #expect(lent.fields == ["accept": "b", "authorization": "Bearer t", "impersonate-user": "ada"])
   }
@@ -48,8 +51,8 @@ import Testing
   @Test func `have a session that ends with its certificate`() throws {
     let end = WallTime(milliseconds: 1_060_000)
     let ada = ClientCertificate(commonName: "ada", organizations: ["dev"], notAfter: end)
-    let link = PageCredentials(of: request([:], by: ada)).lasting(seconds: 10, from: now)
-    let stored = try #require(PageCredentials(decoding: link.encoded))
+    let link = DashboardCredentials(of: request([:], by: ada)).lasting(seconds: 10, from: now)
+    let stored = try #require(DashboardCredentials(decoding: link.encoded))
     #expect(stored.expiry.milliseconds == 1_010_000)
     #expect(stored.lasting(seconds: 3600, from: now).expiry == end)
     #expect(stored.lent(to: request([:])).certificate == ada)

@@ -162,13 +162,13 @@ import Testing
   @Test func `holds a page back for its links, unless it is too long`() throws {
     let request = try proxied("pods/web/proxy/")
     let html: HeaderFields = ["content-type": "text/html; charset=utf-8"]
-    var answer = ProxiedAnswer(to: request)
+    var answer = ProxiedResponse(to: request)
     #expect(answer.head(.notFound, html).isEmpty && answer.body("<a hr").isEmpty)
     var long = answer
     #expect(answer.body("ef=/a>").isEmpty)
     let page = Bytes("<a href=\(root)/pods/web/proxy/a>")
     #expect(answer.end() == [.whole(APIResponse(.notFound, html, body: page))])
-    let rest = Bytes([UInt8](repeating: 32, count: ProxiedAnswer.pageBytesMax))
+    let rest = Bytes([UInt8](repeating: 32, count: ProxiedResponse.pageBytesMax))
     let all = Bytes(joining: ["<a hr", rest])
     let isPassedOn = long.body(rest) == [.head(.notFound, html), .body(all, isLast: false)]
     #expect(isPassedOn && long.end() == [.body(Bytes(), isLast: true)])
@@ -176,7 +176,7 @@ import Testing
 
   @Test(arguments: ["/login", "http://10.244.0.7:80/login", "http://10.244.0.7/login"])
   func `leads a redirect through itself`(location: String) throws {
-    var answer = ProxiedAnswer(to: try proxied("pods/web:80/proxy/"))
+    var answer = ProxiedResponse(to: try proxied("pods/web:80/proxy/"))
     let found = StatusCode(rawValue: 302)
     #expect(
       answer.head(

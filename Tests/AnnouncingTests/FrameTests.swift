@@ -22,14 +22,14 @@ import Testing
 
   @Test func `an announcement is no question, so that two holders do not answer each other`() {
     for address in addresses {
-      #expect(NeighbourQuestion(.announcing(address, at: station)) == nil)
+      #expect(NeighbourRequest(.announcing(address, at: station)) == nil)
     }
   }
 
   @Test func `of all forms of a solicitation only the whole one with its checksum counts`() {
     var packet = Frame.announcing(addresses[1], at: station).payload
     func asked(_ packet: [UInt8]) -> IPAddress? {
-      NeighbourQuestion(Frame(kind: .ipv6, target: station, source: station, payload: packet))?
+      NeighbourRequest(Frame(kind: .ipv6, target: station, source: station, payload: packet))?
         .address
     }
     // The type is one less, and a reserved byte makes up for it in the sum.

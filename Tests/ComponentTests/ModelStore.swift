@@ -21,7 +21,7 @@ struct ModelStore {
 
   // MARK: - Requests
 
-  mutating func answer(_ call: StoreCall, now: Instant) -> StoreAnswer {
+  mutating func answer(_ call: StoreCall, now: Instant) -> StoreResult {
     expire(now: now)
     switch call {
     case .range(let request):
@@ -46,7 +46,7 @@ struct ModelStore {
 
   private var header: ResponseHeader { ResponseHeader(revision: revision) }
 
-  private func range(_ request: RangeRequest) -> StoreAnswer {
+  private func range(_ request: RangeRequest) -> StoreResult {
     if request.revision > 0 && request.revision < compacted { return .refused(.compacted) }
     let keys = request.revision > 0 ? keys(at: request.revision) : sorted
     var response = read(request, of: keys)
@@ -84,7 +84,7 @@ struct ModelStore {
     end.isEmpty ? other == key : other >= key && other < end
   }
 
-  mutating func txn(_ request: TxnRequest) -> StoreAnswer {
+  mutating func txn(_ request: TxnRequest) -> StoreResult {
     let operations = request.compare.allSatisfy(holds) ? request.success : request.failure
     let succeeded = request.compare.allSatisfy(holds)
     for case .put(let put)? in operations.map(\.request)

@@ -252,7 +252,7 @@ final class Stage {
     return process
   }
 
-  func answer(_ call: StoreCall, of process: Process) -> StoreAnswer {
+  func answer(_ call: StoreCall, of process: Process) -> StoreResult {
     let before = store.revision
     let answer = store.answer(call, now: now)
     if case .txn = call, store.revision > before {

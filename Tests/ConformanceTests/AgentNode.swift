@@ -168,8 +168,8 @@ actor AgentNode {
     }
   }
 
-  nonisolated func folder(_ uid: String) -> PodFolder {
-    PodFolder("\(scratch.path)/node/pods/\(uid)")
+  nonisolated func folder(_ uid: String) -> PodDirectory {
+    PodDirectory("\(scratch.path)/node/pods/\(uid)")
   }
 
   /// The pod's supervisor; nil where none runs.

@@ -10,13 +10,13 @@ extension Conformance {
     /// A pod's folder, and what its processes wrote into it.
     private struct Pod {
       let scratch: ScratchFolder
-      let folder: PodFolder
+      let folder: PodDirectory
       private let keelson: Program
 
       init(_ keelson: Program? = nil) throws {
         self.keelson = try keelson ?? Program.keelson.get()
         scratch = try ScratchFolder()
-        folder = PodFolder("\(scratch.path)/u1")
+        folder = PodDirectory("\(scratch.path)/u1")
         try folder.make()
       }
 
@@ -41,7 +41,7 @@ extension Conformance {
           ContainerOrder.Stop(graceMilliseconds: $0, generation: generation)
         }
         try folder.write(
-          PodOrders(
+          DesiredPodState(
             generation: generation,
             containers: [ContainerOrder(spec: spec, attempt: attempt, stop: stop)],
             isReleased: isReleased))
@@ -272,7 +272,7 @@ extension Conformance {
           stop: .init(graceMilliseconds: 0, generation: orders.generation + 1))
       }
       try pod.folder.write(
-        PodOrders(
+        DesiredPodState(
           generation: orders.generation + 1, containers: containers, isReleased: true))
       let last = try pod.supervisor()
       #expect(try await last.end(within: .seconds(15)) == .exited(code: 0))

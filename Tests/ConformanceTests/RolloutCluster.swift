@@ -103,7 +103,7 @@ actor RolloutCluster {
     let pods = "\(scratch.path)/\(node)/pods"
     guard Files.exists(pods) else { return nil }
     let held = try Files.list(pods).sorted().compactMap {
-      try PodFolder("\(pods)/\($0)").supervisor()
+      try PodDirectory("\(pods)/\($0)").supervisor()
     }
     return held.isEmpty ? nil : held[choice % held.count]
   }

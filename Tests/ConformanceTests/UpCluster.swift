@@ -115,7 +115,9 @@ struct UpCluster {
     for node in try Files.list("\(path)/nodes") {
       let pods = "\(path)/nodes/\(node)/pods"
       guard Files.exists(pods) else { continue }
-      found += try Files.list(pods).compactMap { try PodFolder("\(pods)/\($0)").supervisor()?.pid }
+      found += try Files.list(pods).compactMap {
+        try PodDirectory("\(pods)/\($0)").supervisor()?.pid
+      }
     }
     return found
   }

@@ -12,25 +12,25 @@ import Testing
 
   @Test func `may register again unless it was removed`() {
     var history = HostHistory()
-    #expect(history.registration(of: node(2), in: Roster([node(1)])) == .missing)
-    history.record(Roster([node(1)]), removed: [node(2).uid])
-    let restored = Roster([node(1), node(2)])
+    #expect(history.registration(of: node(2), in: HostList([node(1)])) == .missing)
+    history.record(HostList([node(1)]), removed: [node(2).uid])
+    let restored = HostList([node(1), node(2)])
     history.record(restored, removed: [])
     #expect(HostHistory(history.json) == history)
     #expect(history.registration(of: node(2), in: restored) == .removed)
-    #expect(history.excludingRemoved(restored) == Roster([node(1)]))
+    #expect(history.excludingRemoved(restored) == HostList([node(1)]))
   }
 
   @Test func `counts as removed if an older release may have removed it`() {
     let old = node(2, uidLength: 16)
     var history = HostHistory()
-    #expect(history.registration(of: old, in: Roster([node(1)])) == .removed)
-    history.record(Roster([node(1), old]), removed: [])
-    #expect(history.registration(of: old, in: Roster([node(1)])) == .missing)
+    #expect(history.registration(of: old, in: HostList([node(1)])) == .removed)
+    history.record(HostList([node(1), old]), removed: [])
+    #expect(history.registration(of: old, in: HostList([node(1)])) == .missing)
   }
 
   @Test func `keeps its name and pod range until it is removed`() {
-    let (all, restored) = (Roster([node(1), node(2)]), Roster([node(1)]))
+    let (all, restored) = (HostList([node(1), node(2)]), HostList([node(1)]))
     var history = HostHistory()
     history.record(all, removed: [])
     #expect(history.includingMissing(restored) == all)
@@ -40,10 +40,10 @@ import Testing
 
   @Test func `was not removed if many records or the last server were deleted`() {
     let server = host("c", 9, .all)
-    let all = Roster([server, node(1), node(2)])
-    #expect(all.host(removedIn: Roster([server, node(1)])) == node(2))
+    let all = HostList([server, node(1), node(2)])
+    #expect(all.host(removedIn: HostList([server, node(1)])) == node(2))
     for rest in [[], [server], [node(1), node(2)]] {
-      #expect(all.host(removedIn: Roster(rest)) == nil)
+      #expect(all.host(removedIn: HostList(rest)) == nil)
     }
   }
 
@@ -52,9 +52,9 @@ import Testing
     sameRange.podRangeIndex = 2
     for other in [host("n2", 1), host("n1", 2), sameRange] {
       var history = HostHistory()
-      #expect(history.registration(of: node(2), in: Roster([other])) == .conflicting(other))
-      history.record(Roster(), removed: [other.uid])
-      #expect(history.registration(of: node(2), in: Roster([other])) == .missing)
+      #expect(history.registration(of: node(2), in: HostList([other])) == .conflicting(other))
+      history.record(HostList(), removed: [other.uid])
+      #expect(history.registration(of: node(2), in: HostList([other])) == .missing)
     }
   }
 }

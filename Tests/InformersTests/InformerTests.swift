@@ -9,7 +9,7 @@ private func value(_ number: Int, mod: Int64) -> KeyValue {
 
 private func page(
   _ values: [KeyValue] = [], at revision: Int64, more: Bool = false
-) -> StoreAnswer {
+) -> StoreResult {
   .range(RangeResponse(header: ResponseHeader(revision: revision), kvs: values, more: more))
 }
 
@@ -18,7 +18,7 @@ private func page(
   private var random = PRNG(seed: 3)
   private var now = Instant(nanoseconds: 5_000_000_000)
 
-  private mutating func take(_ answer: StoreAnswer) -> Informer.Next {
+  private mutating func take(_ answer: StoreResult) -> Informer.Next {
     informer.take(answer, now: now, random: &random)
   }
 

@@ -57,7 +57,7 @@ import Testing
     let store = try filled()
     var writing = try store.space.beginBackup(identity: nil)
     let restored = try restore(&writing) {}
-    restored.space.beginAnew(with: Roster(version: 1), skippingRevisions: 1_000)
+    restored.space.beginAnew(with: MemberList(version: 1), skippingRevisions: 1_000)
     #expect(try restored.range("k", "l").kvs == store.range("k", "l").kvs)
     #expect(try restored.put("k1").header?.revision == store.space.revision + 1_001)
     restored.watch(WatchCreateRequest(key: "k1", startRevision: store.space.revision + 5))

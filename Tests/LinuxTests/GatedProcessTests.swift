@@ -60,7 +60,7 @@ private final class Scratch {
 @Suite struct `A watch over a folder` {
   @Test func `tells what was written, moved in and removed, by name`() throws {
     let scratch = try Scratch()
-    let watch = try FolderWatch()
+    let watch = try DirectoryWatch()
     let token = try watch.add(scratch.path)
     #expect(try watch.take().isEmpty)
     try Files.replace(scratch.path + "/a", with: "1")
@@ -78,7 +78,7 @@ private final class Scratch {
     let scratch = try Scratch()
     let path = scratch.path + "/lock"
     let writer = try Files.open(path, [.write, .create])
-    let watch = try FolderWatch()
+    let watch = try DirectoryWatch()
     _ = try watch.add(scratch.path)
     _ = try Files.read(path)
     #expect(try watch.take().isEmpty)

@@ -18,7 +18,9 @@ struct Rig {
   }
 
   @discardableResult
-  mutating func call(_ method: String, _ target: String, _ body: String = "") throws -> Answer {
+  mutating func call(_ method: String, _ target: String, _ body: String = "") throws
+    -> MarathonResponse
+  {
     let (path, query) = target.cut(at: "?")
     let request = Request(
       Caller(method: method, path: path), query: try #require(URLQuery(Array(query.utf8)[...])),
@@ -30,7 +32,7 @@ struct Rig {
 
   /// Posts the app `/a` with a command and these further members.
   @discardableResult
-  mutating func post(_ members: String) throws -> Answer {
+  mutating func post(_ members: String) throws -> MarathonResponse {
     try call("POST", "/v2/apps", #"{"id": "a", "cmd": "true", \#(members)}"#)
   }
 
@@ -40,7 +42,7 @@ struct Rig {
   }
 }
 
-extension Answer {
+extension MarathonResponse {
   var refusedPaths: [String] { json.list("details").compactMap { $0["path"]?.string } }
 
   /// Returns the apps in each step of a dry run.

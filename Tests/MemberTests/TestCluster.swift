@@ -255,7 +255,7 @@ final class TestCluster {
     return try #require(leader)
   }
 
-  func figures(_ id: NodeID) throws -> MemberFigures {
+  func figures(_ id: NodeID) throws -> MemberStats {
     let figures = nodes[id]?.member?.figures
     return try #require(figures)
   }

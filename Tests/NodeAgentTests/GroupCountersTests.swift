@@ -15,14 +15,14 @@ import Testing
   }
 
   private func read<Value>(
-    _ reading: (ControlGroup) -> Value, _ version: CgroupVersion, _ files: [String: String]
+    _ reading: (Cgroup) -> Value, _ version: CgroupVersion, _ files: [String: String]
   ) throws -> Value {
     let folder = "/tmp/keelson-counters-\(Machine.randomWord())"
     try Files.makeFolders(folder)
     defer { try? Files.removeTree(folder) }
     for (name, text) in files { try SmallFile.write(Bytes(text), at: "\(folder)/\(name)") }
     let folders = ["cpu": folder, "cpuacct": folder, "memory": folder]
-    return reading(ControlGroup(version: version, folders: [folder], controllerFolders: folders))
+    return reading(Cgroup(version: version, folders: [folder], controllerFolders: folders))
   }
 
   @Test func `leave out inactive files, in both versions`() throws {
@@ -54,7 +54,7 @@ import Testing
       "memory.current": "90\n", "memory.peak": "95\n", "memory.max": "max\n",
       "memory.stat": "anon 50\nfile 30\n", "memory.events": "oom 3\noom_kill 2\n",
     ]
-    var figures = GroupFigures()
+    var figures = CgroupStats()
     (figures.periods, figures.throttledPeriods, figures.throttledTime) = (9, 4, .microseconds(5))
     (figures.memoryBytes, figures.anonymousBytes, figures.cacheBytes) = (90, 50, 30)
     figures.outOfMemoryKills = 2

@@ -17,7 +17,7 @@ import Testing
   }
 
   @Test func `files that a loss of power tore leave a pod that is only torn down`() throws {
-    let folder = PodFolder("/tmp/keelson-torn-\(Machine.randomWord())")
+    let folder = PodDirectory("/tmp/keelson-torn-\(Machine.randomWord())")
     try folder.make()
     defer { try? Files.removeTree(folder.path) }
     for torn in [Bytes(), Bytes([0, 0, 0])] {
@@ -27,7 +27,7 @@ import Testing
       #expect(try folder.desired()?.isGone == true)
       #expect(try folder.orders() == nil)
       // A record is always synced: to take it for absent would start its attempts again.
-      #expect(throws: PodFolderError.self) { try folder.record() }
+      #expect(throws: PodDirectoryError.self) { try folder.record() }
     }
   }
 }

@@ -44,8 +44,8 @@ import Testing
       """
     return KeptPod(
       uid: "u1", desired: DesiredPodFile(revision: 3, value: Bytes(value)),
-      orders: try PodOrders(decoding: Bytes(orders)),
-      record: try PodRecord(decoding: Bytes(record)), isSupervised: true)
+      orders: try DesiredPodState(decoding: Bytes(orders)),
+      record: try ObservedPodState(decoding: Bytes(record)), isSupervised: true)
   }
 
   @Test(

@@ -40,7 +40,7 @@ import Testing
       kvs: (0..<random.below(5)).map { _ in entry(&random) })
   }
 
-  private func answer(_ random: inout PRNG) -> StoreAnswer {
+  private func answer(_ random: inout PRNG) -> StoreResult {
     switch random.below(8) {
     case 0: return .range(range(&random))
     case 1, 2:
@@ -68,7 +68,7 @@ import Testing
     let exit = ContainerExit(
       attempt: random.below(3), code: 1, reason: .error, startedAt: WallTime(milliseconds: 1),
       finishedAt: WallTime(milliseconds: 2), ranMilliseconds: .max)
-    let record = PodRecord(
+    let record = ObservedPodState(
       generation: Int64(random.below(4)),
       containers: [ContainerRecord(name: "a", state: .exited(exit))])
     switch random.below(7) {
@@ -78,7 +78,7 @@ import Testing
         KeptPod(
           uid: uid, desired: DesiredPodFile(revision: 1, value: value), record: record))
     case 1: return .notKept(uid: uid)
-    case 2: return .ordered(uid: uid, PodOrders(generation: 1, containers: []))
+    case 2: return .ordered(uid: uid, DesiredPodState(generation: 1, containers: []))
     case 3: return .notOrdered(uid: uid)
     case 5:
       let outcomes: [CallOutcome] = [.succeeded, .failed(""), .seen(.gone), .seen(.waiting)]

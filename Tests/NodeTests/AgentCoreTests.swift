@@ -465,7 +465,8 @@ import Testing
     }
     pod.supervisorEnded(.failed("no space"), now: moment.instant)
     #expect(state() == .waiting(reason: "CreateContainerError", message: "no space"))
-    pod.observe(PodRecord(generation: 1), isLocked: true, backoff: RestartBackoff(), at: moment)
+    pod.observe(
+      ObservedPodState(generation: 1), isLocked: true, backoff: RestartBackoff(), at: moment)
     #expect(state() == .waiting(reason: "ContainerCreating", message: ""))
   }
 

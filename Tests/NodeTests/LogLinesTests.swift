@@ -127,7 +127,7 @@ import Testing
   private func place(_ containers: [ContainerRecord]?) -> PodLogPlace {
     PodLogPlace(
       uid: "u", containers: ["a", "b"],
-      record: containers.map { PodRecord(containers: $0) })
+      record: containers.map { ObservedPodState(containers: $0) })
   }
 
   private static func exit(_ attempt: Int) -> ContainerExit {
@@ -158,7 +158,7 @@ import Testing
 
   /// While it waits to begin again, its last state is that end.
   @Test func `the previous one of a container that restarts is its last`() throws {
-    let record = PodRecord(containers: [
+    let record = ObservedPodState(containers: [
       ContainerRecord(name: "a", state: .exited(Self.exit(1)))
     ])
     let place = PodLogPlace(

@@ -43,7 +43,7 @@ struct ModelStore {
     told = [:]
   }
 
-  mutating func answer(_ call: StoreCall) -> StoreAnswer {
+  mutating func answer(_ call: StoreCall) -> StoreResult {
     switch call {
     case .range(let request): return .range(range(request))
     case .txn(let request): return txn(request)
@@ -110,7 +110,7 @@ struct ModelStore {
       header: header, kvs: found.sorted { $0.key < $1.key }, count: Int64(found.count))
   }
 
-  private mutating func txn(_ request: TxnRequest) -> StoreAnswer {
+  private mutating func txn(_ request: TxnRequest) -> StoreResult {
     let holds = request.compare.allSatisfy { compare in
       let entry = keys[compare.key]
       switch compare.targetUnion {

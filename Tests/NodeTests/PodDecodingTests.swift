@@ -133,7 +133,7 @@ import Testing
 
 /// The files' formats are a promise to later versions: these texts must stay readable.
 @Suite struct `A pod's files` {
-  private let orders = PodOrders(
+  private let orders = DesiredPodState(
     generation: 4,
     containers: [
       ContainerOrder(
@@ -152,7 +152,7 @@ import Testing
 
     """
 
-  private var record: PodRecord {
+  private var record: ObservedPodState {
     let exit = ContainerExit(
       attempt: 1, code: 137, signal: 9, reason: .outOfMemory, message: "m",
       startedAt: WallTime(milliseconds: 5), finishedAt: WallTime(milliseconds: 6),
@@ -160,7 +160,7 @@ import Testing
     let running = RunningProcess(
       attempt: 2, process: ProcessIdentity(pid: 7, startTicks: 99, boot: "b"),
       startedAt: WallTime(milliseconds: 8))
-    return PodRecord(
+    return ObservedPodState(
       generation: 4, firstStart: WallTime(milliseconds: 5),
       containers: [
         ContainerRecord(name: "main", state: .running(running), previous: exit),
@@ -185,9 +185,9 @@ import Testing
 
   @Test func `are written and read as they always were`() throws {
     #expect(orders.encoded.text == ordersText)
-    #expect(try PodOrders(decoding: Bytes(ordersText)) == orders)
+    #expect(try DesiredPodState(decoding: Bytes(ordersText)) == orders)
     #expect(record.encoded.text == recordText)
-    #expect(try PodRecord(decoding: Bytes(recordText)) == record)
+    #expect(try ObservedPodState(decoding: Bytes(recordText)) == record)
     let desired = DesiredPodFile(revision: 17, isGone: true, value: Bytes([0, 255, 123, 125]))
     #expect(desired.encoded.text == desiredText)
     #expect(try DesiredPodFile(decoding: Bytes(desiredText)) == desired)
@@ -195,7 +195,7 @@ import Testing
 
   @Test func `of another format are refused by name`() {
     #expect(throws: PodFileError.otherFormat(expected: "keelson.pod-orders/1")) {
-      try PodOrders(decoding: Bytes(recordText))
+      try DesiredPodState(decoding: Bytes(recordText))
     }
   }
 
@@ -218,7 +218,7 @@ import Testing
 
   /// Numbers that are counted on from must leave room to count.
   @Test func `numbers out of all bounds are refused`() throws {
-    let most = PodOrders(
+    let most = DesiredPodState(
       generation: .max,
       containers: [ContainerOrder(spec: ContainerSpec(name: "a", arguments: ["x"]), attempt: 1)])
     #expect(!Self.orders(most.encoded))
@@ -233,11 +233,11 @@ import Testing
   }
 
   private static func orders(_ bytes: Bytes) -> Bool {
-    (try? PodOrders(decoding: bytes)) != nil
+    (try? DesiredPodState(decoding: bytes)) != nil
   }
 
   private static func record(_ bytes: Bytes) -> Bool {
-    (try? PodRecord(decoding: bytes)) != nil
+    (try? ObservedPodState(decoding: bytes)) != nil
   }
 
   private static func desired(_ bytes: Bytes) -> Bool {

@@ -44,8 +44,8 @@ import Testing
       Issue.record("the plans have no end")
     }
 
-    private mutating func obey(_ orders: PodOrders) {
-      var record = view.record ?? PodRecord()
+    private mutating func obey(_ orders: DesiredPodState) {
+      var record = view.record ?? ObservedPodState()
       record.generation = orders.generation
       record.firstStart = WallTime(milliseconds: 1)
       for order in orders.containers {
@@ -68,14 +68,14 @@ import Testing
     }
 
     private func set(
-      _ name: String, _ state: ContainerRecord.State, _ record: inout PodRecord
+      _ name: String, _ state: ContainerRecord.State, _ record: inout ObservedPodState
     ) {
       record.containers.removeAll { $0.name == name }
       record.containers.append(ContainerRecord(name: name, state: state))
     }
 
     mutating func end(_ name: String, code: Int32 = 0) {
-      var record = view.record ?? PodRecord()
+      var record = view.record ?? ObservedPodState()
       let exit = ContainerExit(
         attempt: record[name]?.attempt ?? 1, code: code, reason: code == 0 ? .completed : .error,
         startedAt: WallTime(milliseconds: 1), finishedAt: WallTime(milliseconds: 2),

@@ -16,30 +16,30 @@ import Testing
       restartPolicy: policy, gracePeriodSeconds: grace)
   }
 
-  private func running(attempt: Int = 1, generation: Int64 = 1) -> PodRecord {
+  private func running(attempt: Int = 1, generation: Int64 = 1) -> ObservedPodState {
     let process = ProcessIdentity(pid: 4711, startTicks: 99, boot: "b")
     let state = RunningProcess(
       attempt: attempt, process: process, startedAt: WallTime(milliseconds: 5))
-    return PodRecord(
+    return ObservedPodState(
       generation: generation, containers: [ContainerRecord(name: "main", state: .running(state))])
   }
 
   private func exited(
     attempt: Int = 1, code: Int32 = 0, ran: Int64 = 1000, generation: Int64 = 1
-  ) -> PodRecord {
+  ) -> ObservedPodState {
     let exit = ContainerExit(
       attempt: attempt, code: code, reason: code == 0 ? .completed : .error,
       startedAt: WallTime(milliseconds: 5), finishedAt: WallTime(milliseconds: 9),
       ranMilliseconds: ran)
-    return PodRecord(
+    return ObservedPodState(
       generation: generation, containers: [ContainerRecord(name: "main", state: .exited(exit))])
   }
 
   private func orders(
     attempt: Int = 1, streak: Int = 0, stop: ContainerOrder.Stop? = nil, generation: Int64 = 1,
     isReleased: Bool = false
-  ) -> PodOrders {
-    PodOrders(
+  ) -> DesiredPodState {
+    DesiredPodState(
       generation: generation,
       containers: [ContainerOrder(spec: shell, attempt: attempt, streak: streak, stop: stop)],
       isReleased: isReleased)
@@ -109,7 +109,7 @@ import Testing
     let exit = ContainerExit(
       attempt: 7, code: 0, reason: .nodeShutdown, startedAt: WallTime(milliseconds: 5),
       finishedAt: WallTime(milliseconds: 9), ranMilliseconds: 4)
-    let record = PodRecord(
+    let record = ObservedPodState(
       generation: 1, containers: [ContainerRecord(name: "main", state: .exited(exit))])
     let view = PodPlanner.View(
       desire: .run(pod(.onFailure)), orders: orders(attempt: 7, streak: 6), record: record,
@@ -181,9 +181,9 @@ import Testing
       desire: .gone(graceSeconds: 30), orders: orders(), isSupervised: true)
     #expect(planner.plan(view, now: now) == [.order(stopping)])
     view.orders = stopping
-    view.record = PodRecord(generation: 1)
+    view.record = ObservedPodState(generation: 1)
     #expect(planner.plan(view, now: now).isEmpty)
-    view.record = PodRecord(generation: 2)
+    view.record = ObservedPodState(generation: 2)
     let released = orders(stop: stop(30_000, 2), generation: 3, isReleased: true)
     #expect(planner.plan(view, now: now) == [.order(released)])
     // The record still names the generation of the stop: that is enough.
@@ -215,7 +215,8 @@ import Testing
     let ended = PodPlanner.View(
       desire: .run(desired), orders: stopping, record: exited(attempt: 4, code: 143),
       isSupervised: true, exitsSeen: ["main": now])
-    let next = PodOrders(generation: 3, containers: [ContainerOrder(spec: changed, attempt: 5)])
+    let next = DesiredPodState(
+      generation: 3, containers: [ContainerOrder(spec: changed, attempt: 5)])
     #expect(planner.plan(ended, now: now) == [.order(next)])
   }
 
@@ -224,7 +225,7 @@ import Testing
     let desired = pod(containers: [other])
     let view = PodPlanner.View(
       desire: .run(desired), orders: orders(), record: running(), isSupervised: true)
-    let both = PodOrders(
+    let both = DesiredPodState(
       generation: 2,
       containers: [
         ContainerOrder(spec: shell, attempt: 1, stop: stop(30_000, 2)),
@@ -233,7 +234,7 @@ import Testing
     #expect(planner.plan(view, now: now) == [.order(both)])
     let ended = PodPlanner.View(
       desire: .run(desired), orders: both, record: exited(generation: 2), isSupervised: true)
-    let rest = PodOrders(generation: 3, containers: [ContainerOrder(spec: other, attempt: 1)])
+    let rest = DesiredPodState(generation: 3, containers: [ContainerOrder(spec: other, attempt: 1)])
     #expect(planner.plan(ended, now: now) == [.order(rest)])
   }
 

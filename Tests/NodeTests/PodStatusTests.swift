@@ -14,8 +14,8 @@ import Testing
       containers: names.map { ContainerSpec(name: $0, arguments: ["x"]) }, restartPolicy: policy)
   }
 
-  private func orders(_ pod: Pod, attempt: Int = 1, streak: Int = 0) -> PodOrders {
-    PodOrders(
+  private func orders(_ pod: Pod, attempt: Int = 1, streak: Int = 0) -> DesiredPodState {
+    DesiredPodState(
       generation: 1,
       containers: pod.containers.map {
         ContainerOrder(spec: $0, attempt: attempt, streak: streak)
@@ -36,14 +36,14 @@ import Testing
         startedAt: WallTime(milliseconds: 3000)))
   }
 
-  private func record(_ states: [(String, ContainerRecord.State)]) -> PodRecord {
-    PodRecord(
+  private func record(_ states: [(String, ContainerRecord.State)]) -> ObservedPodState {
+    ObservedPodState(
       generation: 1, firstStart: WallTime(milliseconds: 1000),
       containers: states.map { ContainerRecord(name: $0.0, state: $0.1) })
   }
 
   private func status(
-    _ desire: PodPlanner.Desire, _ orders: PodOrders?, _ record: PodRecord?,
+    _ desire: PodPlanner.Desire, _ orders: DesiredPodState?, _ record: ObservedPodState?,
     started: Set<String> = ["main"]
   ) -> PodStatus {
     var view = PodPlanner.View(desire: desire, orders: orders, record: record)
@@ -107,7 +107,7 @@ import Testing
     var pod = pod(.always)
     pod.traits["main"] = ContainerTraits()
     pod.traits["main"]?.image = "registry.example/web:7"
-    let record = PodRecord(
+    let record = ObservedPodState(
       generation: 1, firstStart: WallTime(milliseconds: 1000),
       containers: [
         ContainerRecord(name: "main", state: running(attempt: 2), previous: exit(7))

@@ -24,11 +24,11 @@ import Testing
 
   private func orders(
     _ generation: Int64, attempt: Int = 1, stop grace: Int64? = nil, isReleased: Bool = false
-  ) -> PodOrders {
+  ) -> DesiredPodState {
     let stop = grace.map {
       ContainerOrder.Stop(graceMilliseconds: $0, generation: generation)
     }
-    return PodOrders(
+    return DesiredPodState(
       generation: generation,
       containers: [ContainerOrder(spec: shell, attempt: attempt, stop: stop)],
       isReleased: isReleased)
@@ -63,7 +63,7 @@ import Testing
 
   @Test func `two containers are each spawned once`() {
     let second = ContainerSpec(name: "second", arguments: ["/bin/true"])
-    let both = PodOrders(
+    let both = DesiredPodState(
       generation: 1,
       containers: [
         ContainerOrder(spec: shell, attempt: 1), ContainerOrder(spec: second, attempt: 1),
@@ -83,7 +83,7 @@ import Testing
     _ = step(
       &supervision,
       .ordered(
-        PodOrders(
+        DesiredPodState(
           generation: 1,
           containers: [
             ContainerOrder(spec: shell, attempt: 1), ContainerOrder(spec: second, attempt: 1),
@@ -216,7 +216,7 @@ import Testing
   }
 
   @Test func `a container that was made and never recorded is swept and made anew`() {
-    var supervision = PodSupervision(record: PodRecord(generation: 1))
+    var supervision = PodSupervision(record: ObservedPodState(generation: 1))
     #expect(
       step(&supervision, .start(boot: "b", found: ["main": .remains]))
         == [.sweep(name: "main", nil)])
@@ -230,18 +230,18 @@ import Testing
       step(&supervision, .ordered(orders(2, stop: 1000))) == [.sweep(name: "main", nil), .save])
     #expect(step(&supervision, .spawned(name: "main", attempt: 1, identity(7))).isEmpty)
     #expect(step(&supervision, .exited(name: "main", .init(code: 0, signal: 9))).isEmpty)
-    #expect(supervision.record == PodRecord(generation: 2))
+    #expect(supervision.record == ObservedPodState(generation: 2))
   }
 
   @Test func `without containers it waits, writes nothing, and ends when released`() {
     var supervision = PodSupervision()
     #expect(step(&supervision, .start(boot: "b")).isEmpty)
-    #expect(step(&supervision, .ordered(PodOrders(generation: 1, containers: []))).isEmpty)
-    let released = PodOrders(generation: 2, containers: [], isReleased: true)
+    #expect(step(&supervision, .ordered(DesiredPodState(generation: 1, containers: []))).isEmpty)
+    let released = DesiredPodState(generation: 2, containers: [], isReleased: true)
     #expect(step(&supervision, .ordered(released)) == [.end])
   }
 
-  private func sized(_ generation: Int64, memoryBytes: Int64) -> PodOrders {
+  private func sized(_ generation: Int64, memoryBytes: Int64) -> DesiredPodState {
     var orders = orders(generation)
     var oci = OCIContainer(imageName: "busybox", image: LocalImage(id: "sha256:1"))
     oci.resources.limits.memoryBytes = memoryBytes

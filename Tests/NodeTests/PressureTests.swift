@@ -18,8 +18,8 @@ import Testing
     return settings
   }
 
-  private func stocks(_ available: Int64) -> [PressureSignal: Stock] {
-    [.memory: Stock(available: available, capacity: 1000)]
+  private func stocks(_ available: Int64) -> [PressureSignal: AvailableResource] {
+    [.memory: AvailableResource(available: available, capacity: 1000)]
   }
 
   @Test func `a threshold is an amount, a share, or the smaller of both`() {
@@ -52,7 +52,8 @@ import Testing
       #expect(gauge.pressures.contains(.memory) == row.isPressed, "\(row)")
     }
     var uncounted = PressureGauge(settings)
-    uncounted.take([.memory: Stock(available: 0, capacity: 0)], now: Instant(nanoseconds: 0))
+    uncounted.take(
+      [.memory: AvailableResource(available: 0, capacity: 0)], now: Instant(nanoseconds: 0))
     #expect(uncounted.pressures.isEmpty)
   }
 

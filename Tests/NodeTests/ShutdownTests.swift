@@ -63,7 +63,7 @@ import Testing
 
   @Test func `its files are read back, and damaged ones do not trap`() throws {
     let orders = try #require(announced().node.orders("web"))
-    #expect(try PodOrders(decoding: orders.encoded) == orders)
+    #expect(try DesiredPodState(decoding: orders.encoded) == orders)
     #expect(try NodeShutdown(decoding: shutdown.encoded) == shutdown)
     var random = PRNG(seed: 1)
     for _ in 0..<500 {

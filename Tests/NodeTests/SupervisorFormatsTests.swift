@@ -8,7 +8,7 @@ import Testing
   private let process = ProcessIdentity(pid: 7, startTicks: 70, boot: "b")
 
   /// Orders in which no field of a container has its default.
-  private var orders: PodOrders {
+  private var orders: DesiredPodState {
     var image = LocalImage(id: "sha256:1")
     (image.digestName, image.layers, image.sizeBytes) = ("web@sha256:2", ["/a", "/b"], 3)
     (image.entrypoint, image.command, image.environment) = (["web"], ["-v"], ["A=b"])
@@ -26,19 +26,20 @@ import Testing
     sandbox.mounts = [BindMount(source: "/hosts", target: "/etc/hosts", access: .readOnly)]
     var spec = ContainerSpec(name: "main", arguments: ["web", "-v"])
     spec.oci = oci
-    var orders = PodOrders(generation: 4, containers: [ContainerOrder(spec: spec, attempt: 2)])
+    var orders = DesiredPodState(
+      generation: 4, containers: [ContainerOrder(spec: spec, attempt: 2)])
     (orders.sandbox, orders.addresses, orders.resources.quality) = (
       sandbox, ["10.0.0.2"], .burstable
     )
     return orders
   }
 
-  private var record: PodRecord {
+  private var record: ObservedPodState {
     let running = RunningProcess(attempt: 2, process: process, startedAt: WallTime(milliseconds: 5))
     var container = ContainerRecord(name: "main", state: .running(running))
     (container.runtimeID, container.resizeFailure) = ("abc", "in use")
     container.resources = orders.containers[0].spec.oci?.resources
-    return PodRecord(generation: 4, containers: [container])
+    return ObservedPodState(generation: 4, containers: [container])
   }
 
   private var note: ExitNote {
@@ -48,8 +49,8 @@ import Testing
   }
 
   @Test func `files keep every field`() throws {
-    #expect(try PodOrders(decoding: orders.encoded) == orders)
-    #expect(try PodRecord(decoding: record.encoded) == record)
+    #expect(try DesiredPodState(decoding: orders.encoded) == orders)
+    #expect(try ObservedPodState(decoding: record.encoded) == record)
     #expect(try ExitNote(decoding: note.encoded) == note)
   }
 
@@ -97,8 +98,8 @@ import Testing
       _ = try reader.read(bytes)
     }
     let decoders: [(Bytes, (Bytes) throws -> Void)] = [
-      (orders.encoded, { _ = try PodOrders(decoding: $0) }),
-      (record.encoded, { _ = try PodRecord(decoding: $0) }),
+      (orders.encoded, { _ = try DesiredPodState(decoding: $0) }),
+      (record.encoded, { _ = try ObservedPodState(decoding: $0) }),
       (note.encoded, { _ = try ExitNote(decoding: $0) }), (Bytes(frames.flatMap(\.bytes)), read),
     ]
     var random = PRNG(seed: 1)

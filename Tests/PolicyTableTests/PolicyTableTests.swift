@@ -91,7 +91,7 @@ private struct Story {
       source: Self.address(client, family),
       target: IPEndpoint(Self.address(server, family), port: pick([80, 81, 82, 83])),
       transport: pick([.tcp, .tcp, .udp]))
-    let verdict = PolicyJudge(Array(policies.values), namespaces: namespaces).verdict(
+    let verdict = NetworkPolicyEvaluator(Array(policies.values), namespaces: namespaces).verdict(
       direction, from: .init(packet.source, of: pods[client]),
       to: .init(packet.target.address, of: pods[server]), packet.transport, port: packet.target.port
     )

@@ -111,9 +111,9 @@ extension World {
     var balancers: [String: JSONValue] = [:]
     var verbs: [String] = []
     /// The calls of killed leaders, which take effect at the last moment that the contract allows.
-    var late: [(due: Int64, errand: Errand)] = []
+    var late: [(due: Int64, errand: ExternalCall)] = []
 
-    func perform(_ errand: Errand) -> Errand.Outcome {
+    func perform(_ errand: ExternalCall) -> ExternalCall.Outcome {
       verbs.append(errand.arguments[0])
       balancers[errand.arguments[1]] = verbs.last == "ensure" ? errand.input : .none
       return .done(output: #"{"ingress": [{"ip": "198.51.100.7"}]}"#)
@@ -150,9 +150,10 @@ extension World {
   }
 
   @Test(arguments: [
-    Errand.Outcome.failed(reason: "no quota"), .done(output: #"{"ingress": [{"ip": "no quota"}]}"#),
+    ExternalCall.Outcome.failed(reason: "no quota"),
+    .done(output: #"{"ingress": [{"ip": "no quota"}]}"#),
   ])
-  func `is tried again after a pause`(outcome: Errand.Outcome) throws {
+  func `is tried again after a pause`(outcome: ExternalCall.Outcome) throws {
     var world = try World(provider: "/cloud")
     world.errands = { _, _ in outcome }
     world.expose("a")

@@ -167,7 +167,7 @@ import Testing
             let most = ["c": Usage(cpuNanocores: .max, memoryBytes: .max)]
             let window = UsageWindow(end: now, length: .zero)
             let pods = uids.map { PodUsage(uid: $0, window: window, containers: most) }
-            context.usage = UsageAnswer(to: question, .measured(pods), received: now)
+            context.usage = UsageResponse(to: question, .measured(pods), received: now)
             plan = reconciler.reconcile(key, in: view, context: &context)
           }
           plans += 1

@@ -112,7 +112,7 @@ import Testing
     for number in 0..<60 {
       churn.changeNode(of: 20)
       let pod = podObject("p\(number)", requests: ["cpu": "300m"], meta: ["labels": ["app": "web"]])
-      let applicant = Applicant(StoredObject.of(pod))
+      let applicant = PodSignature(StoredObject.of(pod))
       let snapshot = try #require(churn.story.schedulerIndex).snapshot
       let filters = NodeFilters(
         demands: applicant.demands, volumes: nil, around: Neighbourhood(of: applicant, in: snapshot)

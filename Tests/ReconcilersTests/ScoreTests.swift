@@ -16,7 +16,7 @@ import Testing
     var story = NodeStory()
     for json in objects { story.put(json) }
     let (snapshot, applicant) = (
-      ClusterSnapshot(story.view), Applicant(try #require(story.pod("p")))
+      ClusterSnapshot(story.view), PodSignature(try #require(story.pod("p")))
     )
     let places = Array(snapshot.nodes.indices)
     return NodeScores(

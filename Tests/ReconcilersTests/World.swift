@@ -20,9 +20,9 @@ struct World {
   private var random: PRNG
   private let registry = ObjectRegistry(writer: "test")
   /// The metrics API answers every question with this.
-  var usage = UsageAnswer.Outcome.measured([])
+  var usage = UsageResponse.Outcome.measured([])
   /// Runs an errand. Nil kills the reconciler before it hears of the outcome.
-  var errands: (Errand, WallTime) -> Errand.Outcome? = { _, _ in nil }
+  var errands: (ExternalCall, WallTime) -> ExternalCall.Outcome? = { _, _ in nil }
   /// Asked after every revision.
   var check: (ClusterView, Int64) -> Void = { _, _ in }
   /// A reconciler is stopped after each write, and a new one lists the store.
@@ -45,8 +45,8 @@ struct World {
     var needs: [WorkKey: [Collection: Int64]] = [:]
     var timers: [(due: WallTime, key: WorkKey)] = []
     var memories: [WorkKey: any Sendable] = [:]
-    var answers: [WorkKey: UsageAnswer] = [:]
-    var outcomes: [WorkKey: Errand.Outcome] = [:]
+    var answers: [WorkKey: UsageResponse] = [:]
+    var outcomes: [WorkKey: ExternalCall.Outcome] = [:]
 
     mutating func add(_ key: WorkKey) {
       if !queue.contains(key) { queue.append(key) }
@@ -215,7 +215,7 @@ struct World {
       actors[index].timers.append((due, key))
     }
     if let question = plan.asks {
-      actors[index].answers[key] = UsageAnswer(to: question, usage, received: now)
+      actors[index].answers[key] = UsageResponse(to: question, usage, received: now)
       actors[index].add(key)
     }
     if let errand = plan.errand {

@@ -6,14 +6,14 @@ import Testing
 
 @Suite struct `A rollout's progress` {
   private var progress = Rollouts.Progress(stable: "a")
-  private var workload: Workload
+  private var workload: RolloutTarget
   private var now = WallTime(milliseconds: 1_000_000)
 
   init() throws {
     let steps = "[{setWeight: 5}, {pause: {duration: 10}}, {setWeight: 25}, {pause: {}}]"
     let strategy = try Strategy("canary: {steps: \(steps), analysis: {metrics: [\(errorGate)]}}")
-    let sets = ["a", "b", "c"].map { Workload.ReplicaSet(name: "web-" + $0, hash: $0) }
-    workload = Workload(strategy: .success(strategy), replicas: 10, sets: sets, target: "b")
+    let sets = ["a", "b", "c"].map { RolloutTarget.ReplicaSet(name: "web-" + $0, hash: $0) }
+    workload = RolloutTarget(strategy: .success(strategy), replicas: 10, sets: sets, target: "b")
     supplyPods()
   }
 

@@ -22,7 +22,7 @@ final class ScrapeRig {
   @discardableResult
   func scrape(_ page: Bytes, isOpenMetrics: Bool = false) -> Scraper.Report {
     now += 1000
-    let page = ScrapedPage(page, isOpenMetrics: isOpenMetrics)
+    let page = ScrapeResponse(page, isOpenMetrics: isOpenMetrics)
     return scraper.store(.success(page), at: now, took: .milliseconds(3), into: &store.writer)
   }
 

@@ -8,7 +8,7 @@ import Testing
   private var reporter = LeasedReporter(ProxyReport(mode: "ipvs"), at: ProxyReport.key("n1"))
   private var now = Instant(nanoseconds: 0)
   private var random = PRNG(seed: 1)
-  private let done = StoreAnswer.txn(TxnResponse(succeeded: true))
+  private let done = StoreResult.txn(TxnResponse(succeeded: true))
 
   init() {
     register(under: 7)
@@ -21,7 +21,7 @@ import Testing
   }
 
   private mutating func expect(
-    _ call: StoreCall?, answer: StoreAnswer? = nil, at place: SourceLocation = #_sourceLocation
+    _ call: StoreCall?, answer: StoreResult? = nil, at place: SourceLocation = #_sourceLocation
   ) {
     let made = reporter.callDue(now: now)
     #expect(made == call, sourceLocation: place)

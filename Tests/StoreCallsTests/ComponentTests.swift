@@ -22,7 +22,7 @@ private let id = StoreCallID(1)
   }
 
   @Test func `each call is answered in its own kind`() throws {
-    let answers: [(StoreCall, Bytes, StoreAnswer)] = [
+    let answers: [(StoreCall, Bytes, StoreResult)] = [
       (
         .range(RangeRequest(key: "k")), RangeResponse(count: 3).encoded,
         .range(RangeResponse(count: 3))
@@ -45,7 +45,7 @@ private let id = StoreCallID(1)
 
   /// What may have been handed on to the store's leader is unknown; what was refused before is not.
   @Test(arguments: [
-    (CallFailure.status(.noSpace), StoreAnswer.refused(.noSpace)),
+    (CallFailure.status(.noSpace), StoreResult.refused(.noSpace)),
     (.status(.permissionDenied), .refused(.permissionDenied)),
     (.status(.tooManyRequests), .refused(.tooManyRequests)),
     (.status(.leaseNotFound), .refused(.leaseNotFound)),
@@ -54,7 +54,7 @@ private let id = StoreCallID(1)
     (reset, .unknown), (.deadline, .unknown),
   ])
   func `a write that fails is refused or its outcome unknown`(
-    failure: CallFailure, wanted: StoreAnswer
+    failure: CallFailure, wanted: StoreResult
   ) throws {
     #expect(try answer(to: .txn(write), .failure(failure)) == .answered(id, wanted))
   }

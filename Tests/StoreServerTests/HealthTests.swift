@@ -7,7 +7,7 @@ import Testing
 @Suite struct `Health` {
   private static let fine = HealthFindings(alarms: [], hasLeader: true, isLearner: false)
 
-  private static func ask(_ target: String, _ findings: HealthFindings = fine) -> PlainAnswer? {
+  private static func ask(_ target: String, _ findings: HealthFindings = fine) -> PlainResponse? {
     let parts = target.split(separator: "?", maxSplits: 1).map(String.init)
     let request = HealthRequest(path: parts[0], query: parts.count > 1 ? parts[1] : "")
     return request?.answer(findings)

@@ -120,7 +120,7 @@ extension Discovery {
     ),
   ])
   func `a pod's state has the names of kube-state-metrics`(name: String, rest: String) throws {
-    let page = StatePage.text(of: ClusterObjects(try SampleCluster().collections)).text
+    let page = StateMetrics.text(of: ClusterObjects(try SampleCluster().collections)).text
     #expect(page.contains("kube_pod_\(name){namespace=\"shop\",pod=\"web-1\",\(rest)\n"))
   }
 }

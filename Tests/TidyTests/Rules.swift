@@ -228,6 +228,7 @@ enum Rules {
     let name = (path as NSString).lastPathComponent
       .replacingOccurrences(of: "ControllerManager", with: "")
       .replacingOccurrences(of: "FieldManager", with: "")
+      .replacingOccurrences(of: "ControllerRefManager", with: "")
     return banned.filter { name.contains($0) }.map {
       Violation(path: path, line: 0, rule: "\($0) says nothing: name what it is")
     }

@@ -99,7 +99,7 @@ public struct APIClient: Sendable {
     }
   }
 
-  func answer(_ question: APIQuestion) async -> Result<Bytes, APIFailure> {
+  func answer(_ question: APIQuery) async -> Result<Bytes, APIFailure> {
     do {
       let answer = try await send("GET", question.path, timeout: question.timeout)
       let status = Int(answer.status.rawValue)

@@ -16,7 +16,7 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
   private let client: APIClient
   private let logger: Logger
   private var schedule = PlanSchedule(seed: Machine.randomWord())
-  private var openQuestions: Set<APIQuestion> = []
+  private var openQuestions: Set<APIQuery> = []
   private var next: (timer: LoopTimer, time: Instant)?
   /// Decisions leave as much time between them as they take, however fast the objects change.
   private var restsUntil = Machine.now()
@@ -109,7 +109,7 @@ public final class APIController<Decisions: Controller & SendableMetatype> {
     if schedule.end(subject, hasFailed: failure != nil, now: Machine.now()) { wake() }
   }
 
-  private func ask(_ question: APIQuestion) {
+  private func ask(_ question: APIQuery) {
     spawn { client, shell in
       let answer = await client.answer(question)
       shell.value.openQuestions.remove(question)

@@ -3,7 +3,7 @@ public import HTTP
 public import JSON
 public import Transport
 
-/// A request that has passed a `FrontDoor`, and the way to answer it on the loop's thread.
+/// A request that has passed a `AddOnServer`, and the way to answer it on the loop's thread.
 ///
 /// Anything that is sent after the client has left is dropped.
 public final class FrontCall {
@@ -13,12 +13,12 @@ public final class FrontCall {
   /// This runs if the client leaves, falls behind or loses its rights before the answer is whole.
   public var onClose: (() -> Void)?
   let stream: HTTPStreamID
-  private unowned let door: FrontDoor
+  private unowned let door: AddOnServer
 
   /// The reader of a stream is cut off when it is further behind than this.
   private static let unsentBytesMax = 8 << 20
 
-  init(_ request: HTTPRequest, on stream: HTTPStreamID, door: FrontDoor) {
+  init(_ request: HTTPRequest, on stream: HTTPStreamID, door: AddOnServer) {
     self.request = request
     self.stream = stream
     self.door = door

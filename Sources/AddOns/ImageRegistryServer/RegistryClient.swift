@@ -32,7 +32,7 @@ public struct RegistryClient: Sendable {
 
   /// Pushes an image of the folder under the path and tag of `name`. Blobs that the repository has
   /// already are not sent again.
-  public func push(_ image: StoredImage, of folder: ImageFolder, as name: ImageReference)
+  public func push(_ image: StoredImage, of folder: ImageDirectory, as name: ImageReference)
     async throws
   {
     let repository = "\(Self.origin)/v2/\(name.path)"

@@ -38,7 +38,7 @@ public final class RegistryPod {
     try lock.lock()
     Signal.pipe.ignore()
     let signals = try SignalSource([.child, .terminate, .interrupt], loop: loop, handler: received)
-    let watch = try FolderWatchSource(loop: loop) { [self] _ in certificatesChanged() }
+    let watch = try DirectoryWatchSource(loop: loop) { [self] _ in certificatesChanged() }
     _ = try watch.add(PodLayout.certificates)
     let port = try ControlPort(collector: collector, loop: loop, logger: logger)
     try start(.reader)

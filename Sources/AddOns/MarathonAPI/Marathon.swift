@@ -24,16 +24,17 @@ public struct Marathon: Controller {
   }
 
   /// Decides on a request. The writes of one answer must be in the cache before the next change.
-  public mutating func answer(_ request: Request, from cache: ObjectCache, now: WallTime) -> Answer
+  public mutating func answer(_ request: Request, from cache: ObjectCache, now: WallTime)
+    -> MarathonResponse
   {
     view.observe(cache)
-    if let damage = view.damage { return Answer(.serviceUnavailable, message: damage) }
+    if let damage = view.damage { return MarathonResponse(.serviceUnavailable, message: damage) }
     do {
       var answer = try Call(request: request, view: view, now: now).answer()
       if request.flag("dryRun") == true { answer.writes = [] }
       return answer
     } catch {
-      return Answer(error.body, status: error.status)
+      return MarathonResponse(error.body, status: error.status)
     }
   }
 

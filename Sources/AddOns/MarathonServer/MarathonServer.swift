@@ -45,12 +45,14 @@ public final class MarathonServer: FrontService {
   public func serve(_ call: FrontCall) {
     let sent = call.request
     guard controller.hasListed else {
-      return call.respond(Answer(.serviceUnavailable, message: "still starting; try again"))
+      return call.respond(
+        MarathonResponse(.serviceUnavailable, message: "still starting; try again"))
     }
     guard let path = PercentEncoding.decoded(sent.path.array[...], plusIsSpace: false),
       let query = URLQuery(sent.query.array[...])
     else {
-      return call.respond(Answer(.badRequest, message: "the URL is not percent-encoded UTF-8"))
+      return call.respond(
+        MarathonResponse(.badRequest, message: "the URL is not percent-encoded UTF-8"))
     }
     let caller = Caller(
       user: call.user, address: sent.peer.host, method: sent.method.text, path: path)
@@ -60,14 +62,15 @@ public final class MarathonServer: FrontService {
     case ("GET", "/v2/events"): events.attach(call, types: Set(query.values(of: "event_type")))
     case ("GET", _): call.respond(answer(request))
     case _ where changes.count >= Self.changesMax:
-      call.respond(Answer(.serviceUnavailable, message: "too many changes wait; try again"))
+      call.respond(
+        MarathonResponse(.serviceUnavailable, message: "too many changes wait; try again"))
     default:
       changes.append((call, request))
       if changes.count == 1 { beginChange() }
     }
   }
 
-  private func answer(_ request: Request) -> Answer {
+  private func answer(_ request: Request) -> MarathonResponse {
     controller.decisions.answer(request, from: controller.cache, now: Machine.wallTime())
   }
 
@@ -92,12 +95,12 @@ public final class MarathonServer: FrontService {
 
   private func failChange(_ failure: APIFailure, retries: Int) {
     guard failure.status == 409, retries > 0 else {
-      return endChange(with: Answer(failure: failure))
+      return endChange(with: MarathonResponse(failure: failure))
     }
     loop.schedule(after: .milliseconds(100)) { [self] in beginChange(retries: retries - 1) }
   }
 
-  private func endChange(with answer: Answer) {
+  private func endChange(with answer: MarathonResponse) {
     let call = changes.removeFirst().call
     beginChange()
     call.respond(answer)
@@ -105,7 +108,7 @@ public final class MarathonServer: FrontService {
 }
 
 extension FrontCall {
-  fileprivate func respond(_ answer: Answer) {
+  fileprivate func respond(_ answer: MarathonResponse) {
     respond(answer.status, answer.fields, body: answer.body)
   }
 }

@@ -49,8 +49,8 @@ final class ClusterWatch {
   }
 
   /// Makes the page of the `kube_*` series.
-  func renderState(completion: @escaping (PageFetcher.Outcome) -> Void) {
-    compute(StatePage.text) { completion(.success(ScrapedPage($0))) }
+  func renderState(completion: @escaping (MetricsFetcher.Outcome) -> Void) {
+    compute(StateMetrics.text) { completion(.success(ScrapeResponse($0))) }
   }
 
   private func follow(_ paths: Set<String>) {

@@ -40,7 +40,7 @@ public final class Monitor {
     serveStatus(settings, externalURL: externalURL)
 
     let own = builtInTarget(job: "prometheus", every: settings.interval) { completion in
-      completion(.success(ScrapedPage(Bytes(registry.render()))))
+      completion(.success(ScrapeResponse(Bytes(registry.render()))))
     }
     let fixed = settings.staticTargets + [own]
     pool.scrape(fixed)
@@ -72,7 +72,7 @@ public final class Monitor {
   }
 
   private func serveTargets() {
-    let pages = { [pool] in TargetPages(pool.scrapers, parameters: $0) }
+    let pages = { [pool] in TargetEndpoints(pool.scrapers, parameters: $0) }
     port.pages["/api/v1/targets"] = { pages($0).targets }
     port.pages["/api/v1/metadata"] = { pages($0).metadata }
     port.pages["/api/v1/targets/metadata"] = { parameters in
@@ -83,7 +83,7 @@ public final class Monitor {
   }
 
   private func serveStatus(_ settings: MonitorSettings, externalURL: String) {
-    let status = StatusPages(
+    let status = StatusEndpoints(
       start: Machine.wallTime(), interval: settings.interval, retention: settings.limits.retention,
       bytesMax: settings.limits.bytesMax, externalURL: externalURL)
     port.pages["/api/v1/status/config"] = { _ in status.configuration }
@@ -92,7 +92,7 @@ public final class Monitor {
   }
 
   private func builtInTarget(
-    job: String, every interval: Duration, _ page: @escaping PageFetcher.BuiltIn
+    job: String, every interval: Duration, _ page: @escaping MetricsFetcher.BuiltIn
   )
     -> ScrapeTarget
   {

@@ -18,7 +18,7 @@ public struct MonitorSettings: Sendable {
   public var externalURL: String?
   public var staticTargets: [ScrapeTarget] = []
   /// These pages of each node are scraped beside the agent's own.
-  public var nodePages: [NodePage] = []
+  public var nodePages: [NodeMetricsEndpoint] = []
 
   public init(folder: String, interval: Duration) {
     self.folder = folder

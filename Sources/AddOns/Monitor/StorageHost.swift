@@ -29,7 +29,7 @@ final class StorageHost {
     self.loop = loop
     self.logger = logger
     try recover(settings)
-    let figures = StorageFigures(registry)
+    let figures = StorageMetrics(registry)
     host.onStep = { [unowned host] _ in figures.update(from: host.core) }
     host.carryOut { [unowned self] in perform($0) }
     host.take(.tick)

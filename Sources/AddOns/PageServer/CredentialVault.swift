@@ -18,7 +18,9 @@ struct CredentialVault: Sendable {
   private static let entryBytesMax = 32 << 10
 
   /// Stores the credentials for that many seconds. Throws 429 or 431 beyond the vault's bounds.
-  func put(_ credentials: PageCredentials, under secret: String, for seconds: Int64) async throws {
+  func put(_ credentials: DashboardCredentials, under secret: String, for seconds: Int64)
+    async throws
+  {
     let text = credentials.lasting(seconds: seconds, from: Machine.wallTime()).encoded
     guard text.count <= Self.entryBytesMax else {
       throw APIStatus(431, "", "credentials for the page may have \(Self.entryBytesMax) bytes")
@@ -36,11 +38,12 @@ struct CredentialVault: Sendable {
   }
 
   /// Returns nil for a secret that is unknown or has expired.
-  func credentials(under secret: String) async throws -> PageCredentials? {
+  func credentials(under secret: String) async throws -> DashboardCredentials? {
     let key = storeKey(of: secret)
     guard let entry = try await entry(at: key),
       let text = Self.sealingKey(of: secret).open(entry.value, context: key),
-      let credentials = PageCredentials(decoding: text), Machine.wallTime() < credentials.expiry
+      let credentials = DashboardCredentials(decoding: text),
+      Machine.wallTime() < credentials.expiry
     else { return nil }
     return credentials
   }

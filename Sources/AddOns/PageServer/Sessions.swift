@@ -25,13 +25,14 @@ struct Sessions: Sendable {
   }
 
   /// Every authenticated user may have a link, since it gives no more than that user has.
-  func makeLink(_ asked: PageRequest) async throws -> APIResponse {
+  func makeLink(_ asked: DashboardRequest) async throws -> APIResponse {
     guard asked.user != .anonymous else { throw Self.unauthorized("a link needs credentials") }
     guard !asked.request.hasPageKey else {
       throw APIStatus(403, "Forbidden", "a session cannot prolong itself: run 'keelson page'")
     }
     let secret = Self.newSecret()
-    try await links.put(PageCredentials(of: asked.request), under: secret, for: Self.linkSeconds)
+    try await links.put(
+      DashboardCredentials(of: asked.request), under: secret, for: Self.linkSeconds)
     // A browser sends the fragment to no server, so the secret stands in no request line.
     return APIResponse(json: [
       "path": .string("/page/#link=\(secret)"), "user": .string(asked.user.name),
@@ -45,23 +46,24 @@ struct Sessions: Sendable {
       let credentials = try await links.credentials(under: link), try await links.remove(link)
     else { throw Self.unauthorized("this link has been used, or has expired") }
     let (cookie, key) = (Self.newSecret(), Self.newSecret())
-    let secret = PageCookie.sessionSecret(cookie: cookie, key: key)
+    let secret = DashboardCookie.sessionSecret(cookie: cookie, key: key)
     try await sessions.put(credentials, under: secret, for: Self.sessionSeconds)
     var response = APIResponse(json: ["key": .string(key)])
-    response.fields.append(PageCookie(of: request).setting(cookie, seconds: Self.sessionSeconds))
+    response.fields.append(
+      DashboardCookie(of: request).setting(cookie, seconds: Self.sessionSeconds))
     return response
   }
 
   func signOut(_ request: APIRequest) async throws -> APIResponse {
-    let cookie = PageCookie(of: request)
+    let cookie = DashboardCookie(of: request)
     guard let secret = cookie.sessionSecret else { throw Self.unauthorized("nobody is signed in") }
     _ = try await sessions.remove(secret)
     return APIResponse(.noContent, HeaderFields([cookie.setting("", seconds: 0)]))
   }
 
   /// Throws 401 unless the request has both halves of the secret of a session that still lasts.
-  func credentials(of request: APIRequest) async throws -> PageCredentials {
-    guard let secret = PageCookie(of: request).sessionSecret,
+  func credentials(of request: APIRequest) async throws -> DashboardCredentials {
+    guard let secret = DashboardCookie(of: request).sessionSecret,
       let credentials = try await sessions.credentials(under: secret)
     else { throw Self.unauthorized("the session has ended") }
     return credentials

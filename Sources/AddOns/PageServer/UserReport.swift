@@ -8,7 +8,7 @@ import Registry
 ///
 /// A user who may not list namespaces could not find their own ones by the Kubernetes API.
 enum UserReport {
-  static func json(for asked: PageRequest) throws(APIStatus) -> JSONValue {
+  static func json(for asked: DashboardRequest) throws(APIStatus) -> JSONValue {
     guard asked.user != .anonymous else {
       throw APIStatus(401, "Unauthorized", "nobody is signed in")
     }

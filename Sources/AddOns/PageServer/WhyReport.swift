@@ -17,7 +17,7 @@ actor WhyReport {
     self.explain = explain
   }
 
-  func json(for asked: PageRequest) async throws -> JSONValue {
+  func json(for asked: DashboardRequest) async throws -> JSONValue {
     let subject = try Self.subject(of: asked)
     guard questionCount < Self.questionsMax else {
       throw APIStatus(429, "TooManyRequests", "\(Self.questionsMax) questions are open: ask again")
@@ -34,7 +34,7 @@ actor WhyReport {
   }
 
   /// Throws 403 before 404, so that nobody learns the names of objects that they may not read.
-  private static func subject(of asked: PageRequest) throws(APIStatus) -> StoredObject {
+  private static func subject(of asked: DashboardRequest) throws(APIStatus) -> StoredObject {
     guard let kind = Kind.all.first(where: { $0.plural == asked.target["resource"] }),
       let name = asked.target["name"], !name.isEmpty
     else { throw .badRequest("name a built-in object, as in ?resource=pods&namespace=a&name=b") }
@@ -48,7 +48,7 @@ actor WhyReport {
     return found
   }
 
-  private static func evidence(about subject: StoredObject, for asked: PageRequest)
+  private static func evidence(about subject: StoredObject, for asked: DashboardRequest)
     throws(APIStatus) -> Evidence
   {
     do {

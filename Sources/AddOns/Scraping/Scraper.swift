@@ -66,7 +66,7 @@ public struct Scraper: Sendable {
   /// Stores the outcome of a scrape that began at `time`.
   @discardableResult
   public mutating func store(
-    _ outcome: Result<ScrapedPage, ScrapeFailure>, at time: Int64, took duration: Duration,
+    _ outcome: Result<ScrapeResponse, ScrapeFailure>, at time: Int64, took duration: Duration,
     into writer: inout SeriesWriter
   ) -> Report {
     var report = Report(time: time, seconds: Double(duration.nanoseconds / 1000) / 1e6)
@@ -94,7 +94,7 @@ public struct Scraper: Sendable {
     for index in reportSeries.indices { writer.append(marker, to: &reportSeries[index]) }
   }
 
-  private mutating func read(_ page: ScrapedPage, counting report: inout Report)
+  private mutating func read(_ page: ScrapeResponse, counting report: inout Report)
     throws(ScrapeFailure) -> [Reading]
   {
     let text = page.body.array

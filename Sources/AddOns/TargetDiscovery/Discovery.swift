@@ -14,12 +14,15 @@ public struct Discovery: Sendable {
   static let targetsMax = 10_000
 
   /// Targets that name no interval get `interval`.
-  public init(_ objects: ClusterObjects, interval: Duration, nodePages: [NodePage] = []) {
+  public init(_ objects: ClusterObjects, interval: Duration, nodePages: [NodeMetricsEndpoint] = [])
+  {
     let (nodes, candidates) = (objects[.nodes], Candidates(objects))
     let addresses = nodes.flatMap { $0.status.list("addresses") }
     nodeAddresses = Set(addresses.compactMap { IPAddress($0.text("address")) })
     for node in nodes {
-      targets += (NodePage.ofAgents + nodePages).compactMap { $0.target(on: node, every: interval) }
+      targets += (NodeMetricsEndpoint.ofAgents + nodePages).compactMap {
+        $0.target(on: node, every: interval)
+      }
     }
     for role in [Role.pod, .service] {
       for object in candidates.objects(role) where AnnotatedObject.asksForScrapes(object) {

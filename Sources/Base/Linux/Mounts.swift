@@ -53,7 +53,7 @@ public enum Mounts {
       guard try Files.status(path, followLinks: false).kind == .folder else {
         return try Files.remove(path)
       }
-      try FolderWalk.visit(path) { entry throws(Errno) in
+      try DirectoryWalk.visit(path) { entry throws(Errno) in
         do throws(Errno) {
           try entry.remove()
         } catch .busy {

@@ -1,7 +1,7 @@
 import Base
 
 /// An errand is a question that the core asks the shell for itself, and for no one request.
-enum Errand: Sendable {
+enum InternalRequest: Sendable {
   case issuerKeys
   case extensionCheck(ExtensionCheck)
 }
@@ -13,7 +13,7 @@ extension APICore {
     return RequestID(.max - ownIDCount)
   }
 
-  mutating func ask(_ question: ShellQuestion, for errand: Errand) {
+  mutating func ask(_ question: ShellRequest, for errand: InternalRequest) {
     let id = ownID()
     errands[id] = errand
     emit(.ask(id, question))
@@ -26,7 +26,7 @@ extension APICore {
     if let question = issuerKeys?.questionDue(now: now.instant) { ask(question, for: .issuerKeys) }
   }
 
-  mutating func answered(_ errand: Errand, _ answer: ShellAnswer) {
+  mutating func answered(_ errand: InternalRequest, _ answer: ShellResponse) {
     switch errand {
     case .extensionCheck(let check): checked(check.spec) { check.apply(answer.outcomes, to: &$0) }
     case .issuerKeys:
@@ -44,7 +44,7 @@ extension APICore {
   }
 }
 
-extension ShellAnswer {
+extension ShellResponse {
   /// These are the outcomes of the calls that an errand has asked for.
   var outcomes: [OutsideCall.Outcome] {
     switch self {

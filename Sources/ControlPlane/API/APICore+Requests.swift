@@ -146,7 +146,7 @@ extension APICore {
   }
 
   /// The shell has answered what was asked for a request.
-  mutating func answered(_ id: RequestID, _ answer: ShellAnswer) {
+  mutating func answered(_ id: RequestID, _ answer: ShellResponse) {
     if let errand = errands.removeValue(forKey: id) { return answered(errand, answer) }
     guard let asked = exchanges[id]?.asked else { return }
     if case .verify(let token) = asked, case .verified(let claims?) = answer {
@@ -172,7 +172,7 @@ extension APICore {
     wantFreshness.removeAll()
   }
 
-  mutating func readFresh(_ ids: [RequestID], _ answer: StoreAnswer) {
+  mutating func readFresh(_ ids: [RequestID], _ answer: StoreResult) {
     isFreshnessAsked = false
     switch answer {
     case .range(let response):
@@ -215,7 +215,7 @@ extension APICore {
     for id in ids where waiting.removeValue(forKey: id) != nil { advance(id) }
   }
 
-  mutating func read(_ id: RequestID, _ answer: StoreAnswer) {
+  mutating func read(_ id: RequestID, _ answer: StoreResult) {
     switch answer {
     case .range(let response):
       exchanges[id]?.answer = .range(response)
@@ -282,7 +282,7 @@ extension APICore {
     call(.txn(request), for: .commit(id, commit, ticket))
   }
 
-  mutating func committed(_ id: RequestID, _ commit: Commit, _ answer: StoreAnswer) {
+  mutating func committed(_ id: RequestID, _ commit: Commit, _ answer: StoreResult) {
     guard let exchange = exchanges[id] else { return }
     crashContext.set(exchange.request.method, exchange.info.target.path)
     switch answer {
@@ -317,7 +317,7 @@ extension APICore {
     call(due, for: .eventLease)
   }
 
-  mutating func grantedEventLease(_ answer: StoreAnswer) {
+  mutating func grantedEventLease(_ answer: StoreResult) {
     if case .leaseGrant(let granted) = answer {
       eventLease.granted(granted.id, now: now.instant)
     } else {

@@ -47,7 +47,7 @@ public struct APICore: Core, Sendable {
     case congested(RequestID)
     case writable(RequestID)
     case store(StoreEvent)
-    case answered(RequestID, ShellAnswer)
+    case answered(RequestID, ShellResponse)
     /// The shell tells how far it is with the answer to a request that was handed over to it.
     case relayed(RequestID, RelayProgress)
     /// The shell has answered a request that it would not read to its end.
@@ -69,7 +69,7 @@ public struct APICore: Core, Sendable {
     /// The answer is not completed: its stream is reset, so that the client sees that.
     case abort(RequestID)
     /// Answered exactly once by `answered`, unless the request is closed before.
-    case ask(RequestID, ShellQuestion)
+    case ask(RequestID, ShellRequest)
     /// The next effect gives the request to the shell, which adds these fields to its answer.
     case handOver(RequestID, HeaderFields)
     /// The request is the shell's from now on.
@@ -79,7 +79,7 @@ public struct APICore: Core, Sendable {
     /// The request is the shell's from now on, and the server of an extension API answers it.
     case delegate(RequestID, ExtensionCall)
     /// The request is the shell's from now on, and the page answers it.
-    indirect case page(RequestID, PageRequest)
+    indirect case page(RequestID, DashboardRequest)
     /// `objects()` is to be called on another thread, and answered by `made`.
     case makeObjects(ListedPage)
     /// A `tick` is wanted, at this time at the latest; each step asks anew.
@@ -125,12 +125,12 @@ public struct APICore: Core, Sendable {
   var sharing = TimeSharing()
   /// This request has just been given a slice of the server's time.
   var sliceHolder: RequestID?
-  var errands: [RequestID: Errand] = [:]
+  var errands: [RequestID: InternalRequest] = [:]
   var ownIDCount: UInt64 = 0
   var hub = WatchHub()
   /// Long lists on their way.
   var lists = ListStreams()
-  private var stalled = StalledAnswers()
+  private var stalled = StalledResponses()
   var exchanges: [RequestID: Exchange] = [:]
   /// Requests that wait until the view has reached a revision.
   var waiting: [RequestID: Int64] = [:]
@@ -350,7 +350,7 @@ public struct APICore: Core, Sendable {
 
   // MARK: - The view
 
-  private mutating func answered(_ id: StoreCallID, _ answer: StoreAnswer) {
+  private mutating func answered(_ id: StoreCallID, _ answer: StoreResult) {
     guard let purpose = purposes.removeValue(forKey: id) else { return }
     switch purpose {
     case .list: goOn(cache.take(list: answer, now: now.instant, random: &random))

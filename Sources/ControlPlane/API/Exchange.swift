@@ -39,7 +39,7 @@ public struct Exchange: Sendable {
   /// Webhooks have been asked so far. It is nil in a cluster without webhooks and policies.
   var admission: AdmissionProgress?
   /// What the shell was asked last; `answer` may be to it.
-  var asked: ShellQuestion?
+  var asked: ShellRequest?
   /// Asks how the store is: that it refuses, or does not answer, is an answer too.
   var probesStore = false
   /// Where a deletion of a collection stands.
@@ -90,7 +90,7 @@ public struct Exchange: Sendable {
     case range(RangeResponse)
     /// The revision that was to be read is gone.
     case compacted
-    case shell(ShellAnswer)
+    case shell(ShellResponse)
     /// Why the store has not told what it was asked; only for who probes it.
     case storeFailed(String)
     /// The revision of the Txn that was committed last.
@@ -100,7 +100,7 @@ public struct Exchange: Sendable {
 
 extension Exchange {
   /// What the shell answered; nil where it was last asked something else, or has not answered.
-  func answer(to question: ShellQuestion) -> ShellAnswer? {
+  func answer(to question: ShellRequest) -> ShellResponse? {
     guard asked == question, case .shell(let answer)? = answer else { return nil }
     return answer
   }
@@ -121,7 +121,7 @@ public enum Verdict: Sendable {
   /// Asked again with the answer: what the view does not hold, such as an old revision.
   case read(RangeRequest)
   /// Asked again with the shell's answer.
-  case ask(ShellQuestion)
+  case ask(ShellRequest)
   /// The handler is asked again once the OIDC issuer has been asked for its keys.
   case awaitKeys
   /// The handler is asked again with this selection, after others have had their slices of time.
@@ -137,7 +137,7 @@ public enum Verdict: Sendable {
   /// The exchange is the shell's from now on: the server of an extension API answers it.
   case delegate(ExtensionCall)
   /// The exchange is the shell's from now on: the page answers it.
-  indirect case page(PageRequest)
+  indirect case page(DashboardRequest)
 }
 
 /// One Txn on behalf of a request.
@@ -162,7 +162,7 @@ public struct Commit: Sendable {
 }
 
 /// What only the shell can do: signatures cost time and need OpenSSL. Workers answer.
-public enum ShellQuestion: Hashable, Sendable {
+public enum ShellRequest: Hashable, Sendable {
   /// Whether a bearer token bears the signature of one of the cluster's service account keys.
   case verify(token: String)
   /// The shell says whether one of these JWKs (RFC 7517) has signed a token, by `verified`.
@@ -184,7 +184,7 @@ public enum ShellQuestion: Hashable, Sendable {
   case callAgents([AgentRequest])
 }
 
-public enum ShellAnswer: Hashable, Sendable {
+public enum ShellResponse: Hashable, Sendable {
   /// The token's claims, whose signature is good; nil for a bad one. Times are not judged.
   case verified(claims: Bytes?)
   case signed(token: String)

@@ -57,7 +57,7 @@ enum RequestHandling {
       return try DelegatedAdmission.verdict(&exchange, serving, &context)
     }
     if !exchange.isAuthorized {
-      if let verdict = PageRequest.verdict(exchange, serving) { return verdict }
+      if let verdict = DashboardRequest.verdict(exchange, serving) { return verdict }
       if let verdict = try Authorization.verdict(&exchange, serving) { return verdict }
     }
     if let verdict = try ExtensionProxy.verdict(&exchange, serving, random: &context.random) {

@@ -29,9 +29,9 @@ public final class APIServer {
   private let auditLog: AuditLog?
   private var caller: StoreCaller?
   private var desk: RequestDesk?
-  private var answers: GzipAnswers?
+  private var answers: GzipResponses?
   private var upstreams: Upstreams?
-  private var page: PageDesk?
+  private var page: DashboardRequests?
   private var onReady: (() -> Void)?
   private var onStopped: (() -> Void)?
   /// Where it listens, with the port that the kernel chose if 0 was asked for.
@@ -85,10 +85,10 @@ public final class APIServer {
       self?.receive(event)
     }
     self.desk = desk
-    answers = GzipAnswers(desk: desk, workers: workers, loop: loop) { host.take($0) }
+    answers = GzipResponses(desk: desk, workers: workers, loop: loop) { host.take($0) }
     upstreams = Upstreams(
       desk: desk, agentTLS: configuration.agents, workers: workers, loop: loop, logger: logger)
-    page = PageDesk(configuration.page, desk: desk, loop: loop) { host.take($0) }
+    page = DashboardRequests(configuration.page, desk: desk, loop: loop) { host.take($0) }
     var settings = ChannelSettings(tls: configuration.tls, workers: workers)
     settings.marks = Bounds.unsent
     if let pid = configuration.predecessor {
@@ -205,7 +205,7 @@ public final class APIServer {
     }
   }
 
-  private func answer(_ question: ShellQuestion, of id: RequestID) {
+  private func answer(_ question: ShellRequest, of id: RequestID) {
     switch question {
     case .verify(let token): ask(.verify(token), of: id)
     case .sign(let claims): ask(.sign(claims), of: id)
@@ -233,14 +233,14 @@ public final class APIServer {
   }
 
   /// Signatures cost a tenth of a millisecond each: the loop has better things to do.
-  private func ask(_ question: TokenQuestion, of id: RequestID) {
+  private func ask(_ question: TokenOperation, of id: RequestID) {
     guard let tokens else {
       return host.take(.answered(id, .failed("this API server has no keys of service accounts")))
     }
     work(for: id) { tokens.answer(question) }
   }
 
-  private func work(for id: RequestID, _ body: @escaping @Sendable () -> ShellAnswer) {
+  private func work(for id: RequestID, _ body: @escaping @Sendable () -> ShellResponse) {
     loop.offload(to: workers) {
       body()
     } completion: { [host] answer in

@@ -23,7 +23,7 @@ public struct APIServerConfiguration: Sendable {
   /// The events of the core's audit policy go here.
   public var auditLog: AuditFile?
   /// This answers the paths below `/page`. Without it, they are not found.
-  public var page: (any PageService)?
+  public var page: (any DashboardService)?
 
   public init(core: APICore.Configuration, address: SocketAddress, tls: TLSContext) {
     self.core = core
@@ -65,7 +65,7 @@ public struct TokenKeys: Sendable {
   }
 
   /// Carries out one of the core's questions; on any thread.
-  func answer(_ token: TokenQuestion) -> ShellAnswer {
+  func answer(_ token: TokenOperation) -> ShellResponse {
     switch token {
     case .verify(let token):
       do throws(TokenError) {
@@ -85,7 +85,7 @@ public struct TokenKeys: Sendable {
 }
 
 /// What workers answer.
-enum TokenQuestion: Sendable {
+enum TokenOperation: Sendable {
   case verify(String)
   case sign(Bytes)
 }

@@ -22,7 +22,7 @@ final class Upstreams {
 
   private struct Place {
     let stream: HTTPStream
-    var answer: any RelayedAnswer
+    var answer: any RelayedResponse
     let wantsUpgrade: Bool
     /// This is nil for other servers, whose failures are not the cluster's and are not logged.
     let agent: AgentRequest?
@@ -64,7 +64,7 @@ final class Upstreams {
       loop: loop, headTimeout: Bounds.agentHead
     ) { [weak self] in self?.received($0, for: id) }
     streams[id] = Place(
-      stream: stream, answer: AgentAnswer(to: request), wantsUpgrade: !request.fields.isEmpty,
+      stream: stream, answer: AgentResponse(to: request), wantsUpgrade: !request.fields.isEmpty,
       agent: request)
   }
 
@@ -88,7 +88,7 @@ final class Upstreams {
       settings: ChannelSettings(tls: tls, workers: workers), loop: loop, headTimeout: Bounds.podHead
     ) { [weak self] in self?.received($0, for: id) }
     streams[id] = Place(
-      stream: stream, answer: ProxiedAnswer(to: request),
+      stream: stream, answer: ProxiedResponse(to: request),
       wantsUpgrade: !request.fields.upgrades.isEmpty, agent: nil)
   }
 
@@ -97,9 +97,9 @@ final class Upstreams {
     do throws(FrontProxy.Obstacle) {
       streams[id] = Place(
         stream: try proxy.stream(asked) { [weak self] in self?.received($0, for: id) },
-        answer: ExtensionAnswer(), wantsUpgrade: !asked.call.fields.upgrades.isEmpty, agent: nil)
+        answer: ExtensionResponse(), wantsUpgrade: !asked.call.fields.upgrades.isEmpty, agent: nil)
     } catch {
-      desk.respond(id, ExtensionAnswer().failure(error.text))
+      desk.respond(id, ExtensionResponse().failure(error.text))
     }
   }
 
@@ -181,7 +181,7 @@ final class Upstreams {
     }
   }
 
-  private func send(_ parts: [AnswerPart]?, to id: RequestID) {
+  private func send(_ parts: [ResponsePart]?, to id: RequestID) {
     for part in parts ?? [] {
       switch part {
       case .whole(let response): desk.respond(id, response)

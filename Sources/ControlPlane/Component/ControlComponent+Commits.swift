@@ -244,7 +244,7 @@ extension ControlComponent {
 
   // MARK: - Answers
 
-  mutating func committed(_ commit: Commit, _ answer: StoreAnswer) {
+  mutating func committed(_ commit: Commit, _ answer: StoreResult) {
     pipeline.complete(commit.ticket, with: answer)
     let index = commit.reconciler
     let isFenced = isRefusedByFence(commit, answer)
@@ -281,7 +281,7 @@ extension ControlComponent {
     send(index, commit.key)
   }
 
-  private mutating func count(_ answer: StoreAnswer, isFenced: Bool, for index: Int) {
+  private mutating func count(_ answer: StoreResult, isFenced: Bool, for index: Int) {
     switch answer {
     case .txn(let response) where response.succeeded: hosted[index].tally.commits += 1
     case .txn where isFenced: hosted[index].tally.fenceRefusals += 1
@@ -292,7 +292,7 @@ extension ControlComponent {
     }
   }
 
-  private func isRefusedByFence(_ commit: Commit, _ answer: StoreAnswer) -> Bool {
+  private func isRefusedByFence(_ commit: Commit, _ answer: StoreResult) -> Bool {
     guard case .txn(let response) = answer, !response.succeeded, let fence = commit.fence else {
       return false
     }
@@ -338,7 +338,7 @@ extension ControlComponent {
     if let grant = eventLease.callDue(now: now.instant) { call(grant, for: .eventLease) }
   }
 
-  mutating func eventLeaseGranted(_ answer: StoreAnswer) {
+  mutating func eventLeaseGranted(_ answer: StoreResult) {
     guard case .leaseGrant(let response) = answer, response.id != 0 else {
       return eventLease.notGranted(now: now.instant, random: &random)
     }

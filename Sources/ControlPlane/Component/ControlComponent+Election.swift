@@ -28,7 +28,7 @@ extension ControlComponent {
 
   // MARK: - Lease
 
-  mutating func sessionGranted(_ answer: StoreAnswer) {
+  mutating func sessionGranted(_ answer: StoreResult) {
     guard case .leaseGrant(let response) = answer, response.id != 0 else {
       session.notGranted(now: now.instant, random: &random)
       return
@@ -38,7 +38,7 @@ extension ControlComponent {
     for index in hosted.indices where hosted[index].electsLeader { campaign(index) }
   }
 
-  mutating func sessionRenewed(_ lease: Int64, _ answer: StoreAnswer) {
+  mutating func sessionRenewed(_ lease: Int64, _ answer: StoreResult) {
     var left: Int64?
     if case .leaseKeepAlive(let seconds) = answer { left = seconds }
     if answer == .refused(.leaseNotFound) { left = 0 }
@@ -68,7 +68,7 @@ extension ControlComponent {
     call(.txn(txn), for: .campaign(index, lease: lease))
   }
 
-  mutating func campaigned(_ index: Int, lease: Int64, _ answer: StoreAnswer) {
+  mutating func campaigned(_ index: Int, lease: Int64, _ answer: StoreResult) {
     guard lease == session.id, hosted[index].candidacy == .campaigning else { return }
     switch answer {
     case .txn(let response) where response.succeeded:
@@ -158,7 +158,7 @@ extension ControlComponent {
     call(.range(request), for: .freshness(index, created: created))
   }
 
-  mutating func fresh(_ index: Int, created: Int64, _ answer: StoreAnswer) {
+  mutating func fresh(_ index: Int, created: Int64, _ answer: StoreResult) {
     guard hosted[index].candidacy == .reading(created, again: nil) else { return }
     guard case .range(let response) = answer, let revision = response.header?.revision else {
       hosted[index].candidacy = .reading(created, again: soon())
@@ -191,7 +191,7 @@ extension ControlComponent {
       for: .resignation(index, created: created))
   }
 
-  mutating func resigned(_ index: Int, created: Int64, _ answer: StoreAnswer) {
+  mutating func resigned(_ index: Int, created: Int64, _ answer: StoreResult) {
     guard hosted[index].candidacy == .resigning(created, again: nil) else { return }
     switch answer {
     case .txn: campaign(index)

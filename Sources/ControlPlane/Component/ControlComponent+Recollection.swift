@@ -12,10 +12,10 @@ public struct PlanTicket: Hashable, Sendable {
 struct Recollection: Sendable {
   var memory: (any Sendable)?
   /// The question that is under way; a key has one at most.
-  var question: UsageQuestion?
-  var answer: UsageAnswer?
+  var question: UsageRequest?
+  var answer: UsageResponse?
   var isOnErrand = false
-  var errandOutcome: Errand.Outcome?
+  var errandOutcome: ExternalCall.Outcome?
 
   var isEmpty: Bool {
     memory == nil && question == nil && answer == nil && !isOnErrand && errandOutcome == nil
@@ -24,29 +24,29 @@ struct Recollection: Sendable {
 
 /// Questions for usage, errands, and the memory of keys.
 extension ControlComponent {
-  mutating func ask(_ question: UsageQuestion, for key: WorkKey, of index: Int) {
+  mutating func ask(_ question: UsageRequest, for key: WorkKey, of index: Int) {
     guard hosted[index].recollections[key]?.question == nil else { return }
     hosted[index].recollections[key, default: Recollection()].question = question
     emit(.askUsage(PlanTicket(reconciler: index, term: hosted[index].term, key: key), question))
   }
 
-  mutating func answered(_ ticket: PlanTicket, _ outcome: UsageAnswer.Outcome) {
+  mutating func answered(_ ticket: PlanTicket, _ outcome: UsageResponse.Outcome) {
     let (index, key) = (ticket.reconciler, ticket.key)
     guard ticket.term == hosted[index].term,
       let question = hosted[index].recollections[key]?.question.take()
     else { return }
-    hosted[index].recollections[key]?.answer = UsageAnswer(
+    hosted[index].recollections[key]?.answer = UsageResponse(
       to: question, outcome, received: now.wall)
     hosted[index].queue.add(key)
   }
 
-  mutating func begin(_ errand: Errand, for key: WorkKey, of index: Int) {
+  mutating func begin(_ errand: ExternalCall, for key: WorkKey, of index: Int) {
     guard hosted[index].recollections[key]?.isOnErrand != true else { return }
     hosted[index].recollections[key, default: Recollection()].isOnErrand = true
     emit(.runErrand(PlanTicket(reconciler: index, term: hosted[index].term, key: key), errand))
   }
 
-  mutating func errandEnded(_ ticket: PlanTicket, _ outcome: Errand.Outcome) {
+  mutating func errandEnded(_ ticket: PlanTicket, _ outcome: ExternalCall.Outcome) {
     let (index, key) = (ticket.reconciler, ticket.key)
     guard ticket.term == hosted[index].term else { return }
     hosted[index].recollections[key]?.isOnErrand = false

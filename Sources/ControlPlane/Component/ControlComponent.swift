@@ -53,8 +53,8 @@ public struct ControlComponent: Core, Sendable {
     /// First and once.
     case start
     case store(StoreEvent)
-    case usage(PlanTicket, UsageAnswer.Outcome)
-    case errandEnded(PlanTicket, Errand.Outcome)
+    case usage(PlanTicket, UsageResponse.Outcome)
+    case errandEnded(PlanTicket, ExternalCall.Outcome)
     case admitted(DelegationTicket, DelegatedStep.Outcome)
     case tick
     /// The process is asked to end: candidates are withdrawn, so that a standby acts at once.
@@ -66,9 +66,9 @@ public struct ControlComponent: Core, Sendable {
     /// Keep the lease for the next process in this one's place, before anybody stands under it.
     case saveLease(Int64)
     /// Answered exactly once, by `usage`.
-    case askUsage(PlanTicket, UsageQuestion)
+    case askUsage(PlanTicket, UsageRequest)
     /// Answered exactly once, by `errandEnded`.
-    case runErrand(PlanTicket, Errand)
+    case runErrand(PlanTicket, ExternalCall)
     /// An API server is to admit the step. This is answered exactly once, by `admitted`.
     case delegate(DelegationTicket, DelegatedStep)
     /// A `tick` is wanted, at this time at the latest.
@@ -220,7 +220,7 @@ public struct ControlComponent: Core, Sendable {
     for index in informers.indices { goOn(index, informers[index].beginListing()) }
   }
 
-  private mutating func answered(_ id: StoreCallID, _ answer: StoreAnswer) {
+  private mutating func answered(_ id: StoreCallID, _ answer: StoreResult) {
     guard let purpose = purposes.removeValue(forKey: id) else { return }
     noteRevision(of: answer)
     if life == .stopping {
@@ -243,7 +243,7 @@ public struct ControlComponent: Core, Sendable {
     }
   }
 
-  private mutating func noteRevision(of answer: StoreAnswer) {
+  private mutating func noteRevision(of answer: StoreResult) {
     let header: ResponseHeader? =
       switch answer {
       case .range(let response): response.header

@@ -106,7 +106,7 @@ public struct WritePipeline: Sendable {
   }
 
   /// Records the store's response to a transaction.
-  public mutating func complete(_ ticket: Ticket, with answer: StoreAnswer) {
+  public mutating func complete(_ ticket: Ticket, with answer: StoreResult) {
     for position in ticket.positions {
       guard var chain = chains[position.key], chain.id == position.chain else { continue }
       guard case .txn(let response) = answer, response.succeeded else {

@@ -19,7 +19,7 @@ public struct HostHistory: Hashable, Sendable {
   }
 
   public init(_ json: JSONValue? = .none) {
-    for host in Roster(json?["seen"])?.hosts ?? [] { seen[host.uid] = host }
+    for host in HostList(json?["seen"])?.hosts ?? [] { seen[host.uid] = host }
     removed = Set((json?["removed"]?.array ?? []).compactMap(\.string))
   }
 
@@ -31,20 +31,20 @@ public struct HostHistory: Hashable, Sendable {
   }
 
   /// Adds the store's current hosts and the uids of removed ones.
-  public mutating func record(_ roster: Roster, removed uids: Set<String>) {
+  public mutating func record(_ roster: HostList, removed uids: Set<String>) {
     removed.formUnion(uids)
     for host in roster.hosts { seen[host.uid] = host }
     for uid in removed { seen[uid] = nil }
   }
 
   /// Returns the host list without the removed hosts that a restore has brought back.
-  public func excludingRemoved(_ roster: Roster) -> Roster {
-    Roster(roster.hosts.filter { !removed.contains($0.uid) })
+  public func excludingRemoved(_ roster: HostList) -> HostList {
+    HostList(roster.hosts.filter { !removed.contains($0.uid) })
   }
 
   /// Returns the host list with the hosts that have yet to register again after a restore. Their
   /// names, addresses and pod ranges stay reserved until they are removed.
-  public func includingMissing(_ roster: Roster) -> Roster {
+  public func includingMissing(_ roster: HostList) -> HostList {
     var hosts = excludingRemoved(roster).hosts
     var names = Set(hosts.map(\.name))
     for var host in seen.values.sorted(by: { $0.uid < $1.uid })
@@ -52,13 +52,13 @@ public struct HostHistory: Hashable, Sendable {
       host.isServing = false
       hosts.append(host)
     }
-    return Roster(hosts)
+    return HostList(hosts)
   }
 
   /// Returns true if a host of that name was seen and has not been removed.
   public func hasHost(named name: String) -> Bool { seen.values.contains { $0.name == name } }
 
-  public func registration(of host: Host, in roster: Roster) -> Registration {
+  public func registration(of host: Host, in roster: HostList) -> Registration {
     if removed.contains(host.uid) { return .removed }
     if roster[host.name]?.uid == host.uid { return .registered }
     // A release with shorter uids may have removed the host without recording that.
@@ -70,7 +70,7 @@ public struct HostHistory: Hashable, Sendable {
   }
 
   /// Throws unless the host is registered or may register again.
-  public func checkRegistration(of host: Host, in roster: Roster) throws(Roster.Refusal) {
+  public func checkRegistration(of host: Host, in roster: HostList) throws(HostList.Refusal) {
     let advice = ": run keelson reset, which keeps its volumes, and join again"
     switch registration(of: host, in: roster) {
     case .registered, .missing: return

@@ -160,7 +160,7 @@ public struct Informer: Sendable {
 
   /// Takes the answer to what `list` asked for.
   public mutating func take(
-    _ answer: StoreAnswer, now: Instant, random: inout PRNG
+    _ answer: StoreResult, now: Instant, random: inout PRNG
   ) -> Next {
     // It answers a list that was given up.
     guard case .listing(let listing) = phase else { return .changed([]) }

@@ -20,8 +20,8 @@ public struct AdmissionContext: Sendable {
   public var notes = AdmissionNotes()
 
   public struct Server: Sendable {
-    public var answers: WebhookAnswers
-    public var authorizer: AccessQuestion.Authorizer
+    public var answers: WebhookResponses
+    public var authorizer: AuthorizerQuery.Authorizer
     /// This is the resource in the version that the client speaks.
     public var resource: Kind?
     /// These are the members of the client's CreateOptions, UpdateOptions or DeleteOptions.
@@ -29,7 +29,7 @@ public struct AdmissionContext: Sendable {
     /// The client deletes a collection, and so has named no object.
     public var isOfCollection = false
 
-    public init(answers: WebhookAnswers, authorizer: @escaping AccessQuestion.Authorizer) {
+    public init(answers: WebhookResponses, authorizer: @escaping AuthorizerQuery.Authorizer) {
       self.answers = answers
       self.authorizer = authorizer
     }

@@ -11,9 +11,9 @@ public struct Plan: Hashable, Sendable {
   /// that rest on something not being there, such as the last of an owner's dependents.
   public var awaits: Int64?
   /// Plan the key again once this is answered, with the answer in `PlanContext.usage`.
-  public var asks: UsageQuestion?
+  public var asks: UsageRequest?
   /// Plan the key again once this has run, with the outcome in `PlanContext.errandOutcome`.
-  public var errand: Errand?
+  public var errand: ExternalCall?
 
   public enum Order: Hashable, Sendable {
     /// A step waits until the one before it is committed.
@@ -38,14 +38,14 @@ public struct Plan: Hashable, Sendable {
   }
 
   /// Nothing to write before it is known how much some pods use.
-  public static func asking(_ question: UsageQuestion) -> Plan {
+  public static func asking(_ question: UsageRequest) -> Plan {
     var plan = Plan()
     plan.asks = question
     return plan
   }
 
   /// Nothing to write before an errand has run. A key has one errand under way at most.
-  public static func running(_ errand: Errand) -> Plan {
+  public static func running(_ errand: ExternalCall) -> Plan {
     var plan = Plan()
     plan.errand = errand
     return plan

@@ -74,9 +74,9 @@ public struct PlanContext: Sendable {
   /// Whose fields what is written becomes; nil: nobody keeps account of it.
   public var manager: FieldManager?
   /// The answer to the key's last `Plan.asks`. It is handed in until a plan has been carried out.
-  public var usage: UsageAnswer?
+  public var usage: UsageResponse?
   /// The outcome of the key's last `Plan.errand`, which is handed in for just as long.
-  public var errandOutcome: Errand.Outcome?
+  public var errandOutcome: ExternalCall.Outcome?
   /// A plan may leave a value here for the next plan of its key. It is kept only if the plan is
   /// carried out, and it is lost with the lead, so a reconciler must be safe without it.
   public var memory: (any Sendable)?

@@ -15,18 +15,19 @@ public final class ComponentProcess {
   private let leaseFile: LeaseFile?
   private let usage: UsageClient?
   private let delegation: DelegationClient?
-  private let runErrand: RunErrand
+  private let runErrand: RunExternalCall
   private var onStopped: (() -> Void)?
   public let metrics: ComponentMetrics
 
   /// Runs an errand, and hands its outcome over on the loop's thread.
-  public typealias RunErrand = (Errand, @escaping (Errand.Outcome) -> Void) -> Void
+  public typealias RunExternalCall = (ExternalCall, @escaping (ExternalCall.Outcome) -> Void) ->
+    Void
 
   /// `leaseFile`: where the lease of the candidates is remembered, and the last one was.
   public init(
     _ configuration: ControlComponent.Configuration, client: StoreClient, loop: EventLoop,
     logger: Logger, leaseFile: LeaseFile? = nil, usage: UsageClient? = nil,
-    delegation: DelegationClient? = nil, runErrand: @escaping RunErrand
+    delegation: DelegationClient? = nil, runErrand: @escaping RunExternalCall
   ) {
     self.logger = logger
     self.leaseFile = leaseFile
@@ -93,7 +94,7 @@ public final class ComponentProcess {
     }
   }
 
-  private func ask(_ question: UsageQuestion, _ ticket: PlanTicket) {
+  private func ask(_ question: UsageRequest, _ ticket: PlanTicket) {
     guard let usage else {
       let reason = "the controller manager knows no API server: start it with --master"
       return host.take(.usage(ticket, .failed(reason: reason)))

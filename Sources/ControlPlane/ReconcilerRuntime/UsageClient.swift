@@ -11,7 +11,7 @@ public import Transport
 public final class UsageClient {
   private var idle: [KeptHTTPClient]
   /// Bounded by the component, which asks one question at a time for each key.
-  private var waiting = Deque<(UsageQuestion, (UsageAnswer.Outcome) -> Void)>()
+  private var waiting = Deque<(UsageRequest, (UsageResponse.Outcome) -> Void)>()
 
   /// So many questions are under way at once, as with Kubernetes' five workers.
   private static let connectionsMax = 5
@@ -25,7 +25,7 @@ public final class UsageClient {
   }
 
   /// `completion` runs once, never within this call.
-  func ask(_ question: UsageQuestion, completion: @escaping (UsageAnswer.Outcome) -> Void) {
+  func ask(_ question: UsageRequest, completion: @escaping (UsageResponse.Outcome) -> Void) {
     waiting.append((question, completion))
     sendNext()
   }
@@ -46,7 +46,7 @@ public final class UsageClient {
     }
   }
 
-  private static func outcome(of response: HTTPResponse) -> UsageAnswer.Outcome {
+  private static func outcome(of response: HTTPResponse) -> UsageResponse.Outcome {
     let status = "the API server answers with status \(response.status.rawValue)"
     do throws(JSONError) {
       let json = try JSONValue(parsing: response.body)

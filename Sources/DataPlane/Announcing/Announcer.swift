@@ -159,7 +159,7 @@ public struct Announcer: Core, Sendable {
   }
 
   private func answer(_ frame: Frame, on index: UInt32, _ effects: inout [Effect]) {
-    guard let question = NeighbourQuestion(frame), watches[question.address]?.holds == true,
+    guard let question = NeighbourRequest(frame), watches[question.address]?.holds == true,
       let link = link(for: question.address), link.index == index,
       // A bridge may send the host's own question back to it.
       frame.source != link.station

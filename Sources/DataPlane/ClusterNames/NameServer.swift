@@ -10,7 +10,7 @@ public import IP
 public struct NameServer {
   public var zone: ClusterZone
   private let clientRanges: [IPRange]
-  private var cache = AnswerCache()
+  private var cache = ResponseCache()
   private var forwarder: Forwarder
   private var expansion: SearchExpansion
 
@@ -68,7 +68,7 @@ public struct NameServer {
       for request in ended.requests { advance(request, with: answer, at: now, into: &effects) }
     case .upstreamsChanged(let addresses):
       forwarder.use(addresses)
-      cache = AnswerCache()
+      cache = ResponseCache()
     }
   }
 

@@ -13,7 +13,7 @@ struct ImageIntake: Sendable {
   private static let parallelLayersMax = 3
   private static let indexDepthMax = 4
 
-  private var folder: ImageFolder { workspace.folder }
+  private var folder: ImageDirectory { workspace.folder }
 
   /// Adds the image whose index or manifest is `top`.
   func add(_ top: Descriptor, as name: ImageReference) throws -> StoredImage {

@@ -7,7 +7,7 @@ public import Linux
 /// Provides a node's images. It is used on the loop's thread and works on threads of its own;
 /// callbacks run on the loop, never within the call.
 public final class ImageService {
-  private let folder: ImageFolder
+  private let folder: ImageDirectory
   private let registriesFile: String
   private let cluster: TLSSettings?
   private let network: String?
@@ -44,7 +44,7 @@ public final class ImageService {
     folder: String, registriesFile: String, cluster: TLSSettings? = nil, network: String? = nil,
     loop: EventLoop, logger: Logger
   ) throws(Errno) {
-    self.folder = ImageFolder(try Self.absolute(folder))
+    self.folder = ImageDirectory(try Self.absolute(folder))
     self.registriesFile = registriesFile
     self.cluster = cluster
     self.network = network

@@ -7,14 +7,14 @@ import Linux
 ///
 /// The folder is locked while its owner lives; a sweep removes one that is not.
 final class Workspace: Sendable {
-  let folder: ImageFolder
+  let folder: ImageDirectory
   private let path: String
   private let lock: FileDescriptor
 
   static let claimsName = "claims"
 
   /// The caller holds the folder's lock, so that no sweep sees the workspace before it is locked.
-  fileprivate init(in folder: ImageFolder) throws(Errno) {
+  fileprivate init(in folder: ImageDirectory) throws(Errno) {
     let path = Self.freshPath(in: folder.work)
     try Files.makeFolder(path)
     let lock = try Files.open(path, [.read, .folder])
@@ -63,7 +63,7 @@ final class Workspace: Sendable {
   fileprivate func remove() throws(Errno) { try Mounts.removeTree(path) }
 }
 
-extension ImageFolder {
+extension ImageDirectory {
   /// Runs `body` with a workspace, which is gone afterwards.
   func working<Value>(
     to action: String, _ body: (Workspace) throws -> Value

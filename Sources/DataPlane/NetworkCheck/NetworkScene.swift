@@ -9,7 +9,7 @@ import ServiceTable
 public struct NetworkScene: Sendable {
   private let objects: [Kind: [StoredObject]]
   private var pods: [IPAddress: StoredObject] = [:]
-  let judge: PolicyJudge
+  let judge: NetworkPolicyEvaluator
   /// These are the addresses of Services.
   let serviceRanges: [IPRange]
   /// These nodes announce the addresses of load balancers.
@@ -26,7 +26,7 @@ public struct NetworkScene: Sendable {
       NetworkPolicy(namespace: $0.meta.namespace, name: $0.meta.name, spec: $0.json["spec"] ?? [:])
     }
     let labels = (objects[.namespace] ?? []).map { ($0.meta.name, $0.meta.labels) }
-    judge = PolicyJudge(policies, namespaces: Dictionary(labels) { first, _ in first })
+    judge = NetworkPolicyEvaluator(policies, namespaces: Dictionary(labels) { first, _ in first })
     self.serviceRanges = serviceRanges
     for pod in self[.pod] {
       for address in PolicyPod(pod.json)?.addresses ?? [] { pods[address] = pod }

@@ -14,7 +14,7 @@ struct Party: Sendable {
   /// Policies select the party by this.
   var identity: PolicyPod?
 
-  var end: PolicyJudge.End { PolicyJudge.End(address, of: identity) }
+  var end: NetworkPolicyEvaluator.End { NetworkPolicyEvaluator.End(address, of: identity) }
 
   /// Its address is one for documentation, which no real network has (RFC 5737, RFC 3849).
   static func stranger(_ family: IPFamily) -> Party {

@@ -10,7 +10,7 @@ final class FollowedFile {
   private let path: String
   private let logger: Logger
   private let deliver: (NetworkBatch) -> Void
-  private var watch: FolderWatchSource?
+  private var watch: DirectoryWatchSource?
   private var known = KnownRecords()
   private var text: Bytes?
   private var version: Int64 = 0
@@ -23,7 +23,7 @@ final class FollowedFile {
     self.deliver = { batch in loop.atTurnEnd { deliver(batch) } }
     do {
       // The watch comes first, so that no version is missed.
-      watch = try FolderWatchSource(loop: loop) { [weak self] in self?.folderChanged($0) }
+      watch = try DirectoryWatchSource(loop: loop) { [weak self] in self?.folderChanged($0) }
       _ = try watch?.add(Files.folder(of: path))
       try read()
     } catch {
@@ -37,7 +37,7 @@ final class FollowedFile {
     watch = nil
   }
 
-  private func folderChanged(_ changes: [FolderWatchSource.Change]) {
+  private func folderChanged(_ changes: [DirectoryWatchSource.Change]) {
     let name = path.split(byte: "/").last ?? ""
     guard changes.contains(where: { $0.folder == nil || $0.name == name }) else { return }
     do {

@@ -83,7 +83,7 @@ final class AnnouncerShell {
     }
     for post in Set(groups.keys).subtracting(posts) { groups[post] = nil }
     for post in posts where groups[post] == nil {
-      guard let group = post.address.ipv6.map(NeighbourQuestion.group) else { continue }
+      guard let group = post.address.ipv6.map(NeighbourRequest.group) else { continue }
       groups[post] = try GroupMembership(group, link: post.link.index)
     }
   }

@@ -13,7 +13,7 @@ final class HealthCheckPorts {
   private let logger: Logger
   private let isProxyReady: () -> Bool
   private var checks: HealthChecks
-  private var ports: [ServiceName: PagePort] = [:]
+  private var ports: [ServiceName: PlainHTTPPort] = [:]
   private var isRetryPlanned = false
 
   private static let retryPause = Duration.seconds(5)
@@ -41,7 +41,7 @@ final class HealthCheckPorts {
     }
     for (service, number) in checks.ports where ports[service] == nil {
       do {
-        ports[service] = try PagePort(
+        ports[service] = try PlainHTTPPort(
           on: SocketAddress(.anyV4, port: number), limits: Self.limits, loop: loop, logger: logger
         ) { [self] _ in page(of: service) }
       } catch {
@@ -62,9 +62,9 @@ final class HealthCheckPorts {
     }
   }
 
-  private func page(of service: ServiceName) -> PagePort.Page {
+  private func page(of service: ServiceName) -> PlainHTTPPort.Page {
     let count = checks.endpointCount(of: service)
-    return PagePort.Page(
+    return PlainHTTPPort.Page(
       count > 0 && isProxyReady() ? .ok : .serviceUnavailable,
       ["content-type": "application/json", "x-load-balancing-endpoint-weight": Bytes("\(count)")],
       checks.page(of: service, isProxyReady: isProxyReady()).text() + "\n")

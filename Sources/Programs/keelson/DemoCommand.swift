@@ -57,16 +57,16 @@ private struct DemoRun: Sendable {
   }
 
   private func stage(for demonstration: Demonstration) async throws -> Stage {
-    let folder = try ClusterFolder(clusterPath(values))
+    let folder = try ClusterDirectory(clusterPath(values))
     guard Files.exists(folder.kubeconfig) else {
-      throw UpFailure("no cluster serves from \(folder.path)", advice: "keelson up makes one")
+      throw CommandError("no cluster serves from \(folder.path)", advice: "keelson up makes one")
     }
     let client = try APIClient(kubeconfig: folder.kubeconfig, loop: loop)
     let nodes = try DemoNodes(await client.list("/api/v1/nodes")) { Files.exists(folder.node($0)) }
     if nodes.runContainers {
       try buildImage(in: folder)
     } else if demonstration.needsContainers {
-      throw UpFailure(
+      throw CommandError(
         "the demo \(demonstration.name) needs containers, and this cluster's pods are processes",
         advice: "as root: apt-get install runc nftables && keelson up --runtime containers")
     }
@@ -79,12 +79,12 @@ private struct DemoRun: Sendable {
     }
   }
 
-  private func buildImage(in folder: ClusterFolder) throws {
+  private func buildImage(in folder: ClusterDirectory) throws {
     guard let busybox = Process.find("busybox", path: Machine.environmentValue("PATH") ?? "") else {
-      throw UpFailure(
+      throw CommandError(
         "the demos' image is packed from this host's busybox, which is not on the PATH",
         advice: "apt-get install busybox-static")
     }
-    try ImageFolder(folder.images).build(ImageReference(DemoNodes.image), fromHost: [busybox])
+    try ImageDirectory(folder.images).build(ImageReference(DemoNodes.image), fromHost: [busybox])
   }
 }

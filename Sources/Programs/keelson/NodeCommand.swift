@@ -69,9 +69,9 @@ extension Command {
     ]
     for (goal, limit, failure) in stages {
       let advice = "see the agent's log; the shutdown stands until a reboot or keelson node resume"
-      try await loop.awaiting(within: limit, { UpFailure(failure, advice: advice) }) {
+      try await loop.awaiting(within: limit, { CommandError(failure, advice: advice) }) {
         guard let shutdown = try files.announcement() else {
-          throw UpFailure("the shutdown was called off")
+          throw CommandError("the shutdown was called off")
         }
         return try files.progress(of: shutdown).flatMap(goal.firstIndex)
       }
@@ -81,9 +81,9 @@ extension Command {
 
 extension FlagValues {
   fileprivate func shutdownFiles() throws(BadFlag) -> ShutdownFiles {
-    let folder = NodeFolder(text("dir"))
+    let folder = NodeDirectory(text("dir"))
     guard isGiven("dir"), folder.isUsed else {
-      let example = ClusterFolder.defaultPath + "/nodes/n1"
+      let example = ClusterDirectory.defaultPath + "/nodes/n1"
       throw BadFlag("--dir: expected the folder of a node's agent, such as \(example)")
     }
     return ShutdownFiles(folder)

@@ -8,7 +8,7 @@ public final class DiskThread: Disk, @unchecked Sendable {
   // Safety: `queue` and `folder` are under their locks, `available` is safe on every thread, and
   // `completion` is reached on the loop only.
   private let loop: EventLoop
-  private let folder: Mutex<DiskFolder>
+  private let folder: Mutex<DiskDirectory>
   private let queue = Mutex(Queue())
   private let available: EventDescriptor
   private let completion: LoopBound<(DiskToken, DiskError?) -> Void>
@@ -31,7 +31,7 @@ public final class DiskThread: Disk, @unchecked Sendable {
   ) throws(Errno) {
     self.loop = loop
     self.completion = LoopBound(completion, on: loop)
-    folder = Mutex(try DiskFolder(root: root))
+    folder = Mutex(try DiskDirectory(root: root))
     available = try EventDescriptor(blocking: true)
     try Thread.start(name: "disk") { [self] in serve() }
   }
@@ -79,27 +79,27 @@ public final class DiskThread: Disk, @unchecked Sendable {
   }
 
   public func perform(_ operations: [DiskOperation]) throws(DiskError) {
-    try locked { (folder: inout DiskFolder) throws(DiskError) in
+    try locked { (folder: inout DiskDirectory) throws(DiskError) in
       for operation in operations { try folder.perform(operation) }
     }
   }
 
   public func list(_ path: FilePath?) throws(DiskError) -> [String] {
-    try locked { (folder: inout DiskFolder) throws(DiskError) in try folder.list(path) }
+    try locked { (folder: inout DiskDirectory) throws(DiskError) in try folder.list(path) }
   }
 
   public func size(_ file: FilePath) throws(DiskError) -> UInt64 {
-    try locked { (folder: inout DiskFolder) throws(DiskError) in try folder.size(file) }
+    try locked { (folder: inout DiskDirectory) throws(DiskError) in try folder.size(file) }
   }
 
   public func read(_ file: FilePath, offset: UInt64, count: Int) throws(DiskError) -> Bytes {
-    try locked { (folder: inout DiskFolder) throws(DiskError) in
+    try locked { (folder: inout DiskDirectory) throws(DiskError) in
       try folder.read(file, offset: offset, count: count)
     }
   }
 
   private func locked<Value: Sendable>(
-    _ body: (inout DiskFolder) throws(DiskError) -> Value
+    _ body: (inout DiskDirectory) throws(DiskError) -> Value
   ) throws(DiskError) -> Value {
     let result: Result<Value, DiskError> = folder.withLock { folder in
       do throws(DiskError) {

@@ -75,7 +75,7 @@ final class Disaster {
     var revision: Int64 = 0
     for host in world.hosts {
       host.disk = SimulatedDisk(random: world.random.fork())
-      let roster = Roster(version: 1, members: members)
+      let roster = MemberList(version: 1, members: members)
       host.configuration.roster = roster
       let state = try KeySpace.restored(from: reader, configuration: host.configuration.keySpace)
       revision = state.revision

@@ -14,7 +14,7 @@ struct PastState {
   /// What the present process must show.
   private(set) var owed: Int64 = 0
 
-  mutating func note(revision: Int64, figures: MemberFigures) {
+  mutating func note(revision: Int64, figures: MemberStats) {
     self.revision = revision
     if figures.durableIndex >= figures.appliedIndex { kept = max(kept, revision) }
   }

@@ -16,7 +16,7 @@ public enum StoreEffect: Hashable, Sendable {
 }
 
 public enum StoreEvent: Hashable, Sendable {
-  case answered(StoreCallID, StoreAnswer)
+  case answered(StoreCallID, StoreResult)
   case delivered(StoreWatchID, StoreDelivery)
 }
 
@@ -56,7 +56,7 @@ public indirect enum StoreCall: Hashable, Sendable {
   case leaseRevoke(id: Int64)
 }
 
-public enum StoreAnswer: Hashable, Sendable {
+public enum StoreResult: Hashable, Sendable {
   case range(RangeResponse)
   case txn(TxnResponse)
   case leaseGrant(LeaseGrantResponse)

@@ -53,7 +53,7 @@ extension KVError {
       EtcdStatus(
         code: 8,
         text: "the transaction was executed, but its response exceeds "
-          + "\(AnswerWriter.bufferBytesMax >> 20) MiB; read fewer ranges in one transaction")
+          + "\(ResponseWriter.bufferBytesMax >> 20) MiB; read fewer ranges in one transaction")
     // gRPC's own answer to a message that it cannot read.
     case .malformed(let error):
       EtcdStatus(code: 13, text: "grpc: error while unmarshalling request: \(error)")

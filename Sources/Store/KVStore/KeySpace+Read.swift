@@ -5,9 +5,9 @@ public import EtcdAPI
 /// and writes nothing.
 extension KeySpace {
   func answer(
-    _ header: ResponseHeader, into buffer: inout ByteBuffer, _ body: (inout AnswerWriter) -> Void
+    _ header: ResponseHeader, into buffer: inout ByteBuffer, _ body: (inout ResponseWriter) -> Void
   ) {
-    var writer = AnswerWriter(header)
+    var writer = ResponseWriter(header)
     swap(&writer.buffer, &buffer)
     body(&writer)
     swap(&writer.buffer, &buffer)

@@ -41,7 +41,7 @@ public struct KeySpace: ~Copyable {
   /// By member, ascending: what each published of itself.
   public internal(set) var memberAttributes: [MemberAttributes] = []
   /// Nil until the members are changed for the first time.
-  public internal(set) var roster: Roster?
+  public internal(set) var roster: MemberList?
   var compaction: CompactionProgress?
   /// A long deletion that is not finished, and the commands of its batch from its own on.
   var deletion: Deletion?
@@ -118,7 +118,7 @@ extension KeySpace {
     answering local: NodeID, header: ResponseHeader, deletedKeysMax: Int,
     into outcomes: inout AppliedOutcomes
   ) {
-    var writer = AnswerWriter(header)
+    var writer = ResponseWriter(header)
     swap(&writer.buffer, &outcomes.buffer)
     defer { swap(&writer.buffer, &outcomes.buffer) }
     let commands = unapplied
@@ -147,7 +147,7 @@ extension KeySpace {
   }
 
   private mutating func apply(
-    _ command: Command, deletedKeysMax: Int, into writer: inout AnswerWriter
+    _ command: Command, deletedKeysMax: Int, into writer: inout ResponseWriter
   ) throws(KVError) {
     switch command.kind {
     case .put: try applyPut(command, &writer)
@@ -169,7 +169,7 @@ extension KeySpace {
   }
 
   private mutating func applyPut(
-    _ command: Command, _ writer: inout AnswerWriter
+    _ command: Command, _ writer: inout ResponseWriter
   ) throws(KVError) {
     let request: PutRequest = try RequestCheck.decode(command.body)
     if let permissions = try permissions(command.identity) { try check(request, permissions) }
@@ -185,7 +185,7 @@ extension KeySpace {
   }
 
   private mutating func applyDeleteRange(
-    _ command: Command, keysMax: Int, _ writer: inout AnswerWriter
+    _ command: Command, keysMax: Int, _ writer: inout ResponseWriter
   ) throws(KVError) {
     var open = if let begun = deletion.take() { begun } else { try beginDeletion(command) }
     if advance(&open, keysMax: keysMax, &writer, .whole) {
@@ -204,7 +204,7 @@ extension KeySpace {
   }
 
   private mutating func applyTransaction(
-    _ command: Command, _ writer: inout AnswerWriter
+    _ command: Command, _ writer: inout ResponseWriter
   ) throws(KVError) {
     let request: TxnRequest = try RequestCheck.decode(command.body)
     if let permissions = try permissions(command.identity) { try check(request, permissions) }
@@ -220,7 +220,7 @@ extension KeySpace {
   }
 
   private mutating func applyAlarm(
-    _ command: Command, _ writer: inout AnswerWriter
+    _ command: Command, _ writer: inout ResponseWriter
   ) throws(KVError) {
     let request: AlarmRequest = try RequestCheck.decode(command.body)
     let alarm = AlarmMember(memberID: request.memberID, alarm: request.alarm)

@@ -35,7 +35,7 @@ public struct MemberConfiguration: Sendable {
   public var initialMembers: [InitialMember]
   /// The roster that this member knew last, or was told when it joined; nil for a founder's first
   /// start. Where there is one, `initialMembers` only has to name this member.
-  public var roster: Roster?
+  public var roster: MemberList?
   /// The newest format of the log that this member says it knows. Only tests lower it.
   var format = Command.Kind.newestFormat
   /// `--advertise-client-urls`: published to the cluster at every start.
@@ -88,7 +88,7 @@ public struct MemberConfiguration: Sendable {
   }
 
   /// The roster that a start begins with.
-  var firstRoster: Roster { roster ?? Roster(members: initialMembers.map(\.entry)) }
+  var firstRoster: MemberList { roster ?? MemberList(members: initialMembers.map(\.entry)) }
 
   /// This member's name and peer URLs, as it was started with them.
   var ownEntry: Member { initialMembers.filter { $0.id == id }.map(\.entry)[0] }

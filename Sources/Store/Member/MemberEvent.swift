@@ -20,7 +20,7 @@ public enum MemberEvent: Sendable, CoreEvent {
   /// A peer has refused the connection, because this member was removed from the cluster.
   case dismissed
   /// A member of this cluster answers at the address of a former one, and has told its roster.
-  case heardOf(Roster)
+  case heardOf(MemberList)
   /// This peer has found its disk to be an older copy, and wants a successor in its place.
   case replacementAsked(NodeID)
   case diskCompleted(DiskToken)

@@ -24,7 +24,7 @@ enum PeerFrame: Equatable {
   /// The answer: whether the sender's state holds what that member published of itself.
   case introduced(isKnown: Bool)
   /// The newest roster that the sender knows to be committed.
-  case roster(Roster)
+  case roster(MemberList)
   /// The receiver was removed from the cluster, and may stop.
   case dismissed
   /// The sender's promise, the disk that it started with, and what it remembers of the receiver.
@@ -154,7 +154,7 @@ enum PeerFrame: Equatable {
       self = kind == .introduction ? .introduction : .dismissed
     case .roster:
       do throws(ProtobufError) {
-        self = .roster(try Roster(decoding: body))
+        self = .roster(try MemberList(decoding: body))
       } catch {
         throw .malformed
       }

@@ -11,8 +11,8 @@ extension StoreMember {
   public var compactRevision: Int64 { keySpace.compactRevision }
 
   /// What health and metrics show, as of now.
-  public var figures: MemberFigures {
-    MemberFigures(
+  public var figures: MemberStats {
+    MemberStats(
       role: raft.role, term: raft.term, leader: raft.leader,
       isCatchingUp: !catchUp.isOver, leaderChanges: counters.leaderChanges,
       isLearner: isLearner, lastIndex: raft.lastIndex,

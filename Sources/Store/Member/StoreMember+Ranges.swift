@@ -13,7 +13,7 @@ struct OpenRanges {
 
   struct Sending {
     let origin: RequestOrigin
-    var answer: RangeAnswer
+    var answer: RangeResult
   }
 
   /// Ranges of one size, which wait only for each other.
@@ -43,7 +43,7 @@ struct OpenRanges {
   /// The long answers whose clients take more, in the order of their turns.
   var sending = Deque<Sending>()
   /// The long answers whose clients have not taken the last parts. Looked up only.
-  var congested: [RequestOrigin: RangeAnswer] = [:]
+  var congested: [RequestOrigin: RangeResult] = [:]
 
   var count: Int { lanes[0].count + lanes[1].count + sending.count + congested.count }
   var hasWork: Bool { count > congested.count }
@@ -121,7 +121,7 @@ extension StoreMember {
 
   // MARK: - Sending
 
-  private mutating func send(_ answer: RangeAnswer, to origin: RequestOrigin) {
+  private mutating func send(_ answer: RangeResult, to origin: RequestOrigin) {
     var answer = answer
     guard answer.byteCount <= configuration.limits.readBytesPerTurn / 4 else {
       var beginning = ReplyBatch()
@@ -160,7 +160,7 @@ extension StoreMember {
     }
   }
 
-  private mutating func takeAnswer(for origin: RequestOrigin) -> RangeAnswer? {
+  private mutating func takeAnswer(for origin: RequestOrigin) -> RangeResult? {
     var found = ranges.congested.removeValue(forKey: origin)
     for _ in 0..<ranges.sending.count {
       guard let next = ranges.sending.popFirst() else { break }

@@ -32,7 +32,7 @@ extension StoreEvent {
   public init(_ report: ClientCore.Report) {
     switch report {
     case .answered(let id, let method, let result):
-      self = .answered(id, StoreAnswer(to: method, result))
+      self = .answered(id, StoreResult(to: method, result))
     case .delivered(let id, .success(let batch)):
       // A header's revision may lie ahead of a catching-up watch's events: the last event's counts.
       let revision = batch.events.last?.kv?.modRevision ?? batch.header.revision
@@ -56,12 +56,12 @@ extension StoreDelivery {
   }
 }
 
-extension StoreAnswer {
+extension StoreResult {
   init(to method: MethodPath, _ result: Result<Bytes, StoreError>) {
     do throws(StoreError) {
       let bytes = try result.get()
       do throws(ProtobufError) {
-        self = try StoreAnswer(to: method, bytes)
+        self = try StoreResult(to: method, bytes)
       } catch {
         throw .malformedResponse(error)
       }

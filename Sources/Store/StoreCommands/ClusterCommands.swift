@@ -151,16 +151,16 @@ extension CommandSession {
     _ values: FlagValues,
     _ body: @escaping @Sendable (StoreClient) async throws(StoreError) -> Response
   ) async throws(CommandFailure) -> (
-    answers: [EndpointAnswer<Response>], failures: [(endpoint: String, error: StoreError)]
+    answers: [EndpointResponse<Response>], failures: [(endpoint: String, error: StoreError)]
   ) {
     let endpoints = try await endpoints(values)
     let results = await concurrently(endpoints) { endpoint in await ask(endpoint, body) }
-    var answers: [EndpointAnswer<Response>] = []
+    var answers: [EndpointResponse<Response>] = []
     var failures: [(endpoint: String, error: StoreError)] = []
     for (endpoint, result) in zip(endpoints, results) {
       switch result {
       case .success(let response):
-        answers.append(EndpointAnswer(endpoint: endpoint, response: response))
+        answers.append(EndpointResponse(endpoint: endpoint, response: response))
       case .failure(let error): failures.append((endpoint, error))
       }
     }
@@ -168,16 +168,16 @@ extension CommandSession {
   }
 
   /// Returns the status of every endpoint that answers; fails only where none does.
-  func statuses() async throws(CommandFailure) -> [EndpointAnswer<StatusResponse>] {
+  func statuses() async throws(CommandFailure) -> [EndpointResponse<StatusResponse>] {
     let results = await concurrently(configuration.endpoints) { endpoint in
       await ask(endpoint) { (client) async throws(StoreError) in try await client.status() }
     }
-    var answers: [EndpointAnswer<StatusResponse>] = []
+    var answers: [EndpointResponse<StatusResponse>] = []
     var failure = StoreError.timedOut(cause: nil)
     for (endpoint, result) in zip(configuration.endpoints, results) {
       switch result {
       case .success(let status):
-        answers.append(EndpointAnswer(endpoint: endpoint, response: status))
+        answers.append(EndpointResponse(endpoint: endpoint, response: status))
       case .failure(let error): failure = error
       }
     }

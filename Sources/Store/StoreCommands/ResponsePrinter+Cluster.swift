@@ -4,7 +4,7 @@ import JSON
 import Protobuf
 
 /// One endpoint's answer among those of several.
-struct EndpointAnswer<Response: Hashable & Sendable>: Hashable, Sendable {
+struct EndpointResponse<Response: Hashable & Sendable>: Hashable, Sendable {
   /// As the user wrote it.
   let endpoint: String
   let response: Response
@@ -76,7 +76,7 @@ extension ResponsePrinter {
   // MARK: - Endpoints
 
   func render(
-    _ answers: [EndpointAnswer<StatusResponse>], into out: inout ByteBuffer
+    _ answers: [EndpointResponse<StatusResponse>], into out: inout ByteBuffer
   ) throws(CommandFailure) {
     switch style.format {
     case .simple:
@@ -97,7 +97,7 @@ extension ResponsePrinter {
     }
   }
 
-  private func cells(_ answer: EndpointAnswer<StatusResponse>) -> [String] {
+  private func cells(_ answer: EndpointResponse<StatusResponse>) -> [String] {
     let status = answer.response
     let member = status.header?.memberID ?? 0
     return [
@@ -108,7 +108,7 @@ extension ResponsePrinter {
   }
 
   private func renderFields(
-    _ answer: EndpointAnswer<StatusResponse>, into out: inout ByteBuffer
+    _ answer: EndpointResponse<StatusResponse>, into out: inout ByteBuffer
   ) {
     let status = answer.response
     renderHeader(status.header, into: &out)
@@ -125,7 +125,7 @@ extension ResponsePrinter {
   }
 
   func render(
-    _ answers: [EndpointAnswer<HashKVResponse>], into out: inout ByteBuffer
+    _ answers: [EndpointResponse<HashKVResponse>], into out: inout ByteBuffer
   ) throws(CommandFailure) {
     switch style.format {
     case .simple:

@@ -33,7 +33,7 @@ final class ClientPort: HTTPServerDelegate {
   private var server: HTTPServer?
   /// `--listen-metrics-urls`; its streams count from `Bounds.firstPageConnection`.
   private var pages: HTTPServer?
-  private let pagesOnly = PagesOnly()
+  private let pagesOnly = PlainHTTPOnly()
 
   private enum Bounds {
     /// Beyond, the cache starts anew.
@@ -92,7 +92,7 @@ final class ClientPort: HTTPServerDelegate {
     owner = nil
   }
 
-  var figures: HTTPServerFigures? { server?.figures }
+  var figures: HTTPServerMetrics? { server?.figures }
 
   // MARK: - Calls
 
@@ -298,14 +298,14 @@ final class ClientPort: HTTPServerDelegate {
       let cluster = version.split(byte: ".").prefix(2).joined(separator: ".") + ".0"
       let body =
         "{\"etcdserver\":\"\(version)\",\"etcdcluster\":\"\(cluster)\",\"storage\":\"\(cluster)\"}"
-      respond(PlainAnswer(status: 200, contentType: PlainAnswer.json, body: body), on: stream)
+      respond(PlainResponse(status: 200, contentType: PlainResponse.json, body: body), on: stream)
     case "/metrics":
       guard isGet(request, on: stream), let owner else { return }
       let type = "text/plain; version=0.0.4; charset=utf-8"
-      respond(PlainAnswer(status: 200, contentType: type, body: owner.metricsPage), on: stream)
+      respond(PlainResponse(status: 200, contentType: type, body: owner.metricsPage), on: stream)
     default:
       respond(
-        PlainAnswer(status: 404, contentType: PlainAnswer.text, body: "404 page not found\n"),
+        PlainResponse(status: 404, contentType: PlainResponse.text, body: "404 page not found\n"),
         on: stream)
     }
   }
@@ -321,12 +321,12 @@ final class ClientPort: HTTPServerDelegate {
   private func isGet(_ request: HTTPRequest, on stream: HTTPStreamID) -> Bool {
     if request.method == "GET" { return true }
     server(of: stream)?.respond(
-      .methodNotAllowed, ["allow": "GET", "content-type": Bytes(PlainAnswer.text)],
+      .methodNotAllowed, ["allow": "GET", "content-type": Bytes(PlainResponse.text)],
       body: "Method Not Allowed\n", on: stream)
     return false
   }
 
-  private func respond(_ answer: PlainAnswer, on stream: HTTPStreamID) {
+  private func respond(_ answer: PlainResponse, on stream: HTTPStreamID) {
     server(of: stream)?.respond(
       StatusCode(rawValue: answer.status), ["content-type": Bytes(answer.contentType)],
       body: Bytes(answer.body), on: stream)
@@ -384,7 +384,7 @@ final class ClientPort: HTTPServerDelegate {
 }
 
 /// Lets plain requests through to the client port's pages, and no gRPC call.
-private final class PagesOnly: HTTPServerDelegate {
+private final class PlainHTTPOnly: HTTPServerDelegate {
   weak var port: ClientPort?
 
   func callOpened(

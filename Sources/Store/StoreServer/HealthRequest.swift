@@ -95,7 +95,7 @@ public struct HealthFindings: Hashable, Sendable {
 }
 
 /// A small HTTP response.
-public struct PlainAnswer: Hashable, Sendable {
+public struct PlainResponse: Hashable, Sendable {
   public let status: UInt16
   public let contentType: String
   public let body: String
@@ -112,15 +112,15 @@ public struct PlainAnswer: Hashable, Sendable {
 
 extension HealthRequest {
   /// The answer, in etcd's words: status 200 where all is well, 503 where not.
-  public func answer(_ findings: HealthFindings) -> PlainAnswer {
+  public func answer(_ findings: HealthFindings) -> PlainResponse {
     switch self {
     case .health(let serializable, let excludedAlarms):
       let reason = Self.complaint(findings, serializable: serializable, excluding: excludedAlarms)
       let body = "{\"health\":\"\(reason == nil)\",\"reason\":\"\(reason ?? "")\"}"
       guard reason != nil else {
-        return PlainAnswer(status: 200, contentType: PlainAnswer.text, body: body)
+        return PlainResponse(status: 200, contentType: PlainResponse.text, body: body)
       }
-      return PlainAnswer(status: 503, contentType: PlainAnswer.text, body: body + "\n")
+      return PlainResponse(status: 503, contentType: PlainResponse.text, body: body + "\n")
     case .checks(let checks, let verbose):
       var lines = ""
       var isFine = true
@@ -133,10 +133,10 @@ extension HealthRequest {
         }
       }
       guard isFine else {
-        return PlainAnswer(status: 503, contentType: PlainAnswer.text, body: lines + "\n")
+        return PlainResponse(status: 503, contentType: PlainResponse.text, body: lines + "\n")
       }
-      return PlainAnswer(
-        status: 200, contentType: PlainAnswer.text, body: (verbose ? lines : "") + "ok\n")
+      return PlainResponse(
+        status: 200, contentType: PlainResponse.text, body: (verbose ? lines : "") + "ok\n")
     }
   }
 

@@ -11,7 +11,7 @@ import Transport
 /// happens.
 final class StoreMetrics: Sendable {
   let registry: MetricsRegistry
-  private let figures: FiguresBox
+  private let figures: StatsBox
   /// By `Method.rawValue`.
   private let startedCalls: [Counter]
   private let succeededCalls: [Counter]
@@ -30,17 +30,17 @@ final class StoreMetrics: Sendable {
   /// Unix seconds; 0 before the first one of this process.
   let lastCompaction: Gauge
 
-  private final class FiguresBox: Sendable {
-    private let figures: Mutex<MemberFigures>
+  private final class StatsBox: Sendable {
+    private let figures: Mutex<MemberStats>
 
-    init(_ figures: MemberFigures) { self.figures = Mutex(figures) }
+    init(_ figures: MemberStats) { self.figures = Mutex(figures) }
 
-    func set(_ new: MemberFigures) { figures.withLock { $0 = new } }
-    func get() -> MemberFigures { figures.withLock { $0 } }
+    func set(_ new: MemberStats) { figures.withLock { $0 = new } }
+    func get() -> MemberStats { figures.withLock { $0 } }
   }
 
-  init(member: NodeID, version: String, figures initial: MemberFigures, log: QueuedLog) {
-    figures = FiguresBox(initial)
+  init(member: NodeID, version: String, figures initial: MemberStats, log: QueuedLog) {
+    figures = StatsBox(initial)
     let registry = MetricsRegistry()
     self.registry = registry
     startedCalls = Method.allCases.map { Self.startedCounter($0, in: registry) }
@@ -95,13 +95,13 @@ final class StoreMetrics: Sendable {
   }
 
   /// The whole page, with the core's figures as of now.
-  func render(_ current: MemberFigures) -> String {
+  func render(_ current: MemberStats) -> String {
     figures.set(current)
     return registry.render()
   }
 
   /// The client port's bytes, HTTP and TLS framing included.
-  func noteClients(_ figures: HTTPServerFigures) {
+  func noteClients(_ figures: HTTPServerMetrics) {
     receivedBytes.increment(by: figures.bytesReceived - receivedBytes.value)
     sentBytes.increment(by: figures.bytesSent - sentBytes.value)
   }
@@ -157,14 +157,14 @@ final class StoreMetrics: Sendable {
   }
 
   private func gauge(
-    _ name: String, _ help: String, _ value: @escaping @Sendable (MemberFigures) -> Double
+    _ name: String, _ help: String, _ value: @escaping @Sendable (MemberStats) -> Double
   ) {
     let figures = figures
     registry.computedGauge(name, help: help) { value(figures.get()) }
   }
 
   private func counter(
-    _ name: String, _ help: String, _ value: @escaping @Sendable (MemberFigures) -> Double
+    _ name: String, _ help: String, _ value: @escaping @Sendable (MemberStats) -> Double
   ) {
     let figures = figures
     registry.computedCounter(name, help: help) { value(figures.get()) }

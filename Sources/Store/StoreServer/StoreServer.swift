@@ -421,7 +421,7 @@ final class StoreServer: PeerTransportDelegate {
 
   // MARK: - Figures
 
-  var figures: MemberFigures { host.core.figures }
+  var figures: MemberStats { host.core.figures }
   var version: String { host.core.configuration.version }
 
   var metricsPage: String {

@@ -141,7 +141,7 @@ final class APIHarnessServer {
   private(set) var aborted: Set<RequestID> = []
   private(set) var forwarded: [RequestID: AgentRequest] = [:]
   private(set) var delegated: [RequestID: ExtensionCall] = [:]
-  private(set) var pageRequests: [RequestID: PageRequest] = [:]
+  private(set) var pageRequests: [RequestID: DashboardRequest] = [:]
   private(set) var addedFields: [RequestID: HeaderFields] = [:]
   private(set) var proxied: [RequestID: ProxyRequest] = [:]
   /// Calls that it has made of the store.
@@ -361,7 +361,7 @@ final class APIHarnessServer {
   }
 
   /// Signs with a number instead of a key, and knows again what it signed.
-  private func answer(_ question: ShellQuestion) -> ShellAnswer {
+  private func answer(_ question: ShellRequest) -> ShellResponse {
     switch question {
     case .verify(let token): return .verified(claims: harness.tokens[token])
     case .sign(let claims):

@@ -11,7 +11,7 @@ import Testing
 /// and plans only the keys that their changes and its own timers wake.
 final class HarnessReconciler {
   /// The metrics API answers every question with this.
-  var usage = UsageAnswer.Outcome.measured([])
+  var usage = UsageResponse.Outcome.measured([])
   private let harness: APIHarness
   private let reconciler: any Reconciler
   private var view = ClusterView()
@@ -59,7 +59,7 @@ final class HarnessReconciler {
     context.memory = memories[key]
     var plan = reconciler.reconcile(key, in: view, context: &context)
     if let question = plan.asks {
-      context.usage = UsageAnswer(to: question, usage, received: context.now)
+      context.usage = UsageResponse(to: question, usage, received: context.now)
       plan = reconciler.reconcile(key, in: view, context: &context)
     }
     memories[key] = context.memory

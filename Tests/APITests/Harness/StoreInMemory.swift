@@ -20,7 +20,7 @@ final class StoreInMemory {
 
   // MARK: - Calls
 
-  func answer(_ call: StoreCall) -> StoreAnswer {
+  func answer(_ call: StoreCall) -> StoreResult {
     do throws(KVError) {
       switch call {
       case .range(let request): return .range(try range(request))

@@ -12,14 +12,14 @@ public protocol Controller {
   mutating func decide(_ cache: ObjectCache, now: WallTime) -> ControllerStep
 
   /// Takes the body that answers a question. A status other than 2xx is a failure.
-  mutating func take(_ answer: Result<Bytes, APIFailure>, to question: APIQuestion, now: WallTime)
+  mutating func take(_ answer: Result<Bytes, APIFailure>, to question: APIQuery, now: WallTime)
 
   /// Learns how the subject's plan has ended. The failure is nil if all its writes were made.
   mutating func planEnded(for subject: String, failure: APIFailure?)
 }
 
 extension Controller {
-  public func take(_ answer: Result<Bytes, APIFailure>, to question: APIQuestion, now: WallTime) {}
+  public func take(_ answer: Result<Bytes, APIFailure>, to question: APIQuery, now: WallTime) {}
 
   public func planEnded(for subject: String, failure: APIFailure?) {}
 }
@@ -30,7 +30,7 @@ public struct ControllerStep: Hashable, Sendable {
   /// the first that fails. The plans of different subjects run side by side.
   public var plans: [String: [APIWrite]] = [:]
   /// A question is not asked again while its answer is outstanding.
-  public var questions: [APIQuestion] = []
+  public var questions: [APIQuery] = []
   /// The next decision is made at this time at the latest.
   public private(set) var wakeTime: WallTime?
 
@@ -40,7 +40,7 @@ public struct ControllerStep: Hashable, Sendable {
 }
 
 /// A GET of something that cannot be watched, such as a log or the result of a query.
-public struct APIQuestion: Hashable, Sendable {
+public struct APIQuery: Hashable, Sendable {
   /// The controller recognizes the answer by this.
   public let key: String
   public let path: String

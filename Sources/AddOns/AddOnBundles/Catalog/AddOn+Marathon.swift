@@ -21,7 +21,7 @@ private struct MarathonBundle: SchemaParts {
   private let namespace = "marathon"
 
   var bundle: AddOnBundle {
-    let door = FrontDoorParts(addOn: "marathon", context: context)
+    let door = AddOnServerParts(addOn: "marathon", context: context)
     let objects = [
       [ObjectAddress("v1", "Namespace", name: namespace).object(), Self.deployment.definition],
       door.objects, RBAC.rights(of: "marathon", in: namespace, processRules),

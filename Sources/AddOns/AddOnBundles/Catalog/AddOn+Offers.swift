@@ -25,7 +25,7 @@ private struct OffersBundle {
   ]
 
   var bundle: AddOnBundle {
-    let door = FrontDoorParts(addOn: "offers", context: context)
+    let door = AddOnServerParts(addOn: "offers", context: context)
     let namespaces = [own, tasks].map { ObjectAddress("v1", "Namespace", name: $0).object() }
     let account = RBAC.account("framework", in: tasks, [podRule])
     return AddOnBundle(

@@ -28,9 +28,9 @@ extension Demonstration {
   }
 }
 
-extension Workload {
-  fileprivate static func web(version: String) -> Workload {
-    var web = Workload(name: "web", script: #"[ "$VERSION" = 3 ] && exit 1; "# + idling)
+extension RolloutTarget {
+  fileprivate static func web(version: String) -> RolloutTarget {
+    var web = RolloutTarget(name: "web", script: #"[ "$VERSION" = 3 ] && exit 1; "# + idling)
     web.container["env"] = [["name": "VERSION", "value": .string(version)]]
     return web
   }

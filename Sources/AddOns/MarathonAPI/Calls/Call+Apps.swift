@@ -3,7 +3,7 @@ import HTTP
 import JSON
 
 extension Call {
-  func answerApps(_ route: Route) throws(Refusal) -> Answer {
+  func answerApps(_ route: Route) throws(Refusal) -> MarathonResponse {
     let id = route.id
     switch (method, route.verb, route.argument) {
     case ("GET", nil, _) where id == .root, ("GET", "*", nil): return try listApps(within: id)
@@ -14,10 +14,12 @@ extension Call {
     }
   }
 
-  private func answer(_ route: Route, about app: App) throws(Refusal) -> Answer {
+  private func answer(_ route: Route, about app: App) throws(Refusal) -> MarathonResponse {
     switch (method, route.verb, route.argument) {
     case ("GET", nil, _):
-      return Answer(["app": report.app(app, embedding: request.embedded.union(["failures"]))])
+      return MarathonResponse([
+        "app": report.app(app, embedding: request.embedded.union(["failures"]))
+      ])
     case ("DELETE", nil, _):
       var draft = history.draft(at: now)
       draft.remove(app.id)
@@ -27,8 +29,11 @@ extension Call {
       try draft.restart(app.id)
       return try deploy(draft)
     case ("GET", "versions", nil):
-      return Answer(["versions": .array(history.versions(ofApp: app.id).map { .time($0.version) })])
-    case ("GET", "versions", let version?): return Answer(try history.app(app.id, at: version).json)
+      return MarathonResponse([
+        "versions": .array(history.versions(ofApp: app.id).map { .time($0.version) })
+      ])
+    case ("GET", "versions", let version?):
+      return MarathonResponse(try history.app(app.id, at: version).json)
     case ("GET", "tasks", nil): return listTasks(within: app.id)
     case ("DELETE", "tasks", nil): return try killTasks(of: app.id)
     case ("DELETE", "tasks", let task?): return try killTask(task, of: app.id)
@@ -36,7 +41,7 @@ extension Call {
     }
   }
 
-  private func listApps(within group: PathID) throws(Refusal) -> Answer {
+  private func listApps(within group: PathID) throws(Refusal) -> MarathonResponse {
     let selector = try LabelSelector(request.query["label"] ?? "")
     func has(_ name: String, _ app: App) -> Bool {
       guard let part = request.query[name]?.lowercased(), !part.isEmpty else { return true }
@@ -45,10 +50,12 @@ extension Call {
     let apps = view.tree.apps(within: group).filter {
       has("id", $0) && has("cmd", $0) && selector.matches($0.definition.json["labels"] ?? [:])
     }
-    return Answer(["apps": .array(apps.map { report.app($0, embedding: request.embedded) })])
+    return MarathonResponse([
+      "apps": .array(apps.map { report.app($0, embedding: request.embedded) })
+    ])
   }
 
-  private func createApp() throws(Refusal) -> Answer {
+  private func createApp() throws(Refusal) -> MarathonResponse {
     let body = try request.object()
     let id = try Draft.id(of: Field(body), within: .root)
     guard view.tree.apps[id] == nil else {
@@ -62,13 +69,13 @@ extension Call {
     return answer
   }
 
-  private func updateApp(_ id: PathID) throws(Refusal) -> Answer {
+  private func updateApp(_ id: PathID) throws(Refusal) -> MarathonResponse {
     var draft = history.draft(at: now)
     try update(id, by: Field(request.object()), in: &draft)
     return try deploy(draft, creating: view.tree.apps[id] == nil ? "/v2/apps\(id)" : nil)
   }
 
-  private func updateApps() throws(Refusal) -> Answer {
+  private func updateApps() throws(Refusal) -> MarathonResponse {
     let list = Field(try request.json())
     var draft = history.draft(at: now)
     for (id, app) in try Draft.members(list, of: .root) { try update(id, by: app, in: &draft) }

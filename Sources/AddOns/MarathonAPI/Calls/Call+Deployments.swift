@@ -8,11 +8,11 @@ extension Call {
   func deploy(
     _ draft: Draft, creating location: String? = nil, killing tasks: [AppTask] = [],
     undoing undone: Deployment? = nil
-  ) throws(Refusal) -> Answer {
+  ) throws(Refusal) -> MarathonResponse {
     var deployment = try Deployment(number: history.nextNumber, of: draft)
     let trials = try objects(of: deployment).map(\.write)
     if request.flag("dryRun") == true {
-      var answer = Answer(["steps": .array(deployment.stepsJSON)])
+      var answer = MarathonResponse(["steps": .array(deployment.stepsJSON)])
       answer.trials = trials
       return answer
     }
@@ -24,7 +24,7 @@ extension Call {
       throw Refusal(
         .contentTooLarge, "one call may change 1 MiB of definitions; send them in parts")
     }
-    var answer = Answer(
+    var answer = MarathonResponse(
       ["deploymentId": .string(deployment.id), "version": .time(deployment.version)],
       status: location == nil ? .ok : .created, writes: [creation])
     answer.trials = trials
@@ -34,13 +34,14 @@ extension Call {
   }
 
   /// Rolls a running deployment back by a new one. With `force` it just ends, and its change stays.
-  func cancelDeployment(_ id: String) throws(Refusal) -> Answer {
+  func cancelDeployment(_ id: String) throws(Refusal) -> MarathonResponse {
     guard var deployment = history.running.first(where: { $0.id == id }) else {
       throw .unknown("Deployment", id)
     }
     if request.flag("force") == true {
       deployment.phase = .cancelled
-      return Answer(.null, status: StatusCode(rawValue: 202), writes: view.recording(deployment))
+      return MarathonResponse(
+        .null, status: StatusCode(rawValue: 202), writes: view.recording(deployment))
     }
     var draft = history.draft(at: now)
     let changed = deployment.changedIDs

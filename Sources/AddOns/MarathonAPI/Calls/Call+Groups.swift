@@ -3,12 +3,13 @@ import HTTP
 import JSON
 
 extension Call {
-  func answerGroups(_ route: Route) throws(Refusal) -> Answer {
+  func answerGroups(_ route: Route) throws(Refusal) -> MarathonResponse {
     let id = route.id
     switch (method, route.verb, route.argument) {
     case ("GET", nil, _):
       try view.tree.requireGroup(id)
-      return Answer(report.group(id, in: history) { report.app($0, embedding: request.embedded) })
+      return MarathonResponse(
+        report.group(id, in: history) { report.app($0, embedding: request.embedded) })
     case ("POST", nil, _): return try createGroup(in: id)
     case ("PUT", nil, _): return try updateGroup(at: id)
     case ("DELETE", nil, _):
@@ -18,15 +19,16 @@ extension Call {
       return try deploy(draft)
     case ("GET", "versions", nil):
       try view.tree.requireGroup(id)
-      return Answer(.array(history.groupVersions()[id, default: []].map(JSONValue.time)))
+      return MarathonResponse(.array(history.groupVersions()[id, default: []].map(JSONValue.time)))
     case ("GET", "versions", let version?):
-      return Answer(report.group(id, in: try history.ofGroup(id, at: version), describing: \.json))
+      return MarathonResponse(
+        report.group(id, in: try history.ofGroup(id, at: version), describing: \.json))
     case ("PUT", "versions", let version?): return try rollBack(id, to: version)
     default: throw noSuchCall
     }
   }
 
-  private func createGroup(in base: PathID) throws(Refusal) -> Answer {
+  private func createGroup(in base: PathID) throws(Refusal) -> MarathonResponse {
     let body = try request.object()
     let id = try groupID(of: body, at: base)
     guard view.tree.groups[id] == nil || view.tree.apps(within: id).isEmpty else {
@@ -37,7 +39,7 @@ extension Call {
     return try deploy(draft, creating: "/v2/groups\(id)")
   }
 
-  private func updateGroup(at base: PathID) throws(Refusal) -> Answer {
+  private func updateGroup(at base: PathID) throws(Refusal) -> MarathonResponse {
     let body = Field(try request.object())
     let id = try groupID(of: body.value, at: base)
     if let version = body.value.rollbackVersion { return try rollBack(id, to: version) }
@@ -55,7 +57,7 @@ extension Call {
     return try deploy(draft)
   }
 
-  private func rollBack(_ id: PathID, to version: String) throws(Refusal) -> Answer {
+  private func rollBack(_ id: PathID, to version: String) throws(Refusal) -> MarathonResponse {
     var draft = history.draft(at: now)
     try draft.restore(from: history.ofGroup(id, at: version).tree, where: id.contains)
     return try deploy(draft)

@@ -3,21 +3,21 @@ import HTTP
 import JSON
 
 extension Call {
-  func listTasks(within id: PathID) -> Answer {
+  func listTasks(within id: PathID) -> MarathonResponse {
     let states = ["status", "status[]"].flatMap(request.query.values).map {
       "TASK_" + $0.uppercased()
     }
     let tasks = view.tasks.keys.filter(id.contains).sorted().flatMap(report.placedTasks)
       .filter { states.isEmpty || states.contains($0.state.rawValue) }
-    return Answer(["tasks": .array(tasks.map(report.task))])
+    return MarathonResponse(["tasks": .array(tasks.map(report.task))])
   }
 
-  func killTasks(of app: PathID) throws(Refusal) -> Answer {
+  func killTasks(of app: PathID) throws(Refusal) -> MarathonResponse {
     let host = request.query["host"] ?? "*"
     return try kill(report.placedTasks(of: app).filter { ["*", $0.host, $0.node].contains(host) })
   }
 
-  func killTask(_ id: String, of app: PathID) throws(Refusal) -> Answer {
+  func killTask(_ id: String, of app: PathID) throws(Refusal) -> MarathonResponse {
     guard let task = view.tasks[app]?.first(where: { $0.id == id }) else {
       throw .unknown("Task", id)
     }
@@ -26,7 +26,7 @@ extension Call {
     return answer
   }
 
-  func killListedTasks() throws(Refusal) -> Answer {
+  func killListedTasks() throws(Refusal) -> MarathonResponse {
     let body = Field(try request.object())
     let ids = Set(body["ids"].required.texts)
     try body.finish()
@@ -34,13 +34,13 @@ extension Call {
   }
 
   /// The agent pauses for each pod on its own, so a new pod starts without delay.
-  func resetDelay(of app: PathID) throws(Refusal) -> Answer {
+  func resetDelay(of app: PathID) throws(Refusal) -> MarathonResponse {
     _ = try view.tree.app(app)
     let delayed = view.tasks[app, default: []].filter(\.isDelayed)
-    return Answer(.null, status: .noContent, writes: delayed.map { .delete($0.address) })
+    return MarathonResponse(.null, status: .noContent, writes: delayed.map { .delete($0.address) })
   }
 
-  private func kill(_ tasks: [AppTask]) throws(Refusal) -> Answer {
+  private func kill(_ tasks: [AppTask]) throws(Refusal) -> MarathonResponse {
     let wipes = request.flag("wipe") == true
     if request.flag("scale") == true {
       guard !wipes else { throw Refusal(.badRequest, "scale and wipe cannot be used together") }
@@ -51,10 +51,11 @@ extension Call {
       wipes && $0.collection == .claims
     }
     let doomed = claims.map(\.address) + tasks.map(\.address)
-    return Answer(["tasks": .array(tasks.map(report.task))], writes: doomed.map(APIWrite.delete))
+    return MarathonResponse(
+      ["tasks": .array(tasks.map(report.task))], writes: doomed.map(APIWrite.delete))
   }
 
-  private func shrink(by tasks: [AppTask]) throws(Refusal) -> Answer {
+  private func shrink(by tasks: [AppTask]) throws(Refusal) -> MarathonResponse {
     var draft = history.draft(at: now)
     for (id, own) in Dictionary(grouping: tasks, by: \.app).sorted(by: { $0.key < $1.key }) {
       try draft.scale(id, to: max(view.tree.app(id).definition.instances - own.count, 0))

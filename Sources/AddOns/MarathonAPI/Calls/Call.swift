@@ -17,7 +17,7 @@ struct Call {
     Refusal(.notFound, "\(method) \(request.caller.path) is not served; see keelson help marathon")
   }
 
-  func answer() throws(Refusal) -> Answer {
+  func answer() throws(Refusal) -> MarathonResponse {
     let segments = request.caller.path.split(byte: "/").map(String.init)
     let rest = Array(segments.dropFirst(2))
     switch (method, segments.prefix(2).joined(separator: "/"), rest.count) {
@@ -25,14 +25,14 @@ struct Call {
     case (_, "v2/groups", _): return try answerGroups(Route(rest, verbs: ["versions"]))
     case ("GET", "v2/tasks", 0): return listTasks(within: .root)
     case ("POST", "v2/tasks", _) where rest == ["delete"]: return try killListedTasks()
-    case ("GET", "v2/deployments", 0): return Answer(.array(history.running.map(\.json)))
+    case ("GET", "v2/deployments", 0): return MarathonResponse(.array(history.running.map(\.json)))
     case ("DELETE", "v2/deployments", 1): return try cancelDeployment(rest[0])
-    case ("GET", "v2/queue", 0): return Answer(["queue": .array(report.queue)])
+    case ("GET", "v2/queue", 0): return MarathonResponse(["queue": .array(report.queue)])
     case ("DELETE", "v2/queue", _) where rest.last == "delay":
       return try resetDelay(of: Route(rest.dropLast(), verbs: []).id)
-    case ("GET", "v2/info", 0): return Answer(info)
-    case ("GET", "v2/leader", 0): return Answer(["leader": .string(request.authority)])
-    case ("GET", "metrics", 0): return Answer(metrics)
+    case ("GET", "v2/info", 0): return MarathonResponse(info)
+    case ("GET", "v2/leader", 0): return MarathonResponse(["leader": .string(request.authority)])
+    case ("GET", "metrics", 0): return MarathonResponse(metrics)
     case (_, "v2/eventSubscriptions", _):
       throw Refusal(.notFound, "callbacks are not supported; read /v2/events")
     default: throw noSuchCall

@@ -67,7 +67,7 @@ final class QueryQueue {
     let start = Machine.now()
     loop.offload(to: workers) {
       path == "/api/v1/status/tsdb"
-        ? QueryAPI.success(StatusPages.storage(snapshot.headContents()))
+        ? QueryAPI.success(StatusEndpoints.storage(snapshot.headContents()))
         : QueryAPI.answer(path: path, parameters: parameters, now: now, source: snapshot)
     } completion: { [self] answer in
       if path.hasPrefix("/api/v1/query") { durations.observe(Machine.now() - start) }

@@ -6,9 +6,9 @@ import Scraping
 
 /// Scrapes each target at its times. A target has one scrape under way at most.
 final class ScrapePool {
-  let fetcher: PageFetcher
+  let fetcher: MetricsFetcher
   private var running: [ScrapeTarget.Identity: Running] = [:]
-  private let figures: ScrapeFigures
+  private let figures: ScrapeMetrics
   private let storage: StorageHost
   private let loop: EventLoop
   private let logger: Logger
@@ -30,8 +30,8 @@ final class ScrapePool {
     storage: StorageHost, registry: MetricsRegistry, client: APIClient?, loop: EventLoop,
     logger: Logger
   ) throws(Errno) {
-    fetcher = try PageFetcher(client: client, loop: loop)
-    figures = ScrapeFigures(registry)
+    fetcher = try MetricsFetcher(client: client, loop: loop)
+    figures = ScrapeMetrics(registry)
     self.storage = storage
     self.loop = loop
     self.logger = logger
@@ -80,7 +80,7 @@ final class ScrapePool {
   }
 
   private func store(
-    _ outcome: PageFetcher.Outcome, of target: Running, at time: Int64, took: Duration
+    _ outcome: MetricsFetcher.Outcome, of target: Running, at time: Int64, took: Duration
   ) {
     let last = target.scraper.lastScrape
     let report = storage.write { target.scraper.store(outcome, at: time, took: took, into: &$0) }

@@ -20,7 +20,7 @@ final class TargetConnection {
     timeout = settings.effectiveTimeout
     request = PooledHTTPClient.Request("GET", url.target)
     request.fields = [
-      "accept": ScrapedPage.acceptedTypes, "user-agent": "keelson-monitor",
+      "accept": ScrapeResponse.acceptedTypes, "user-agent": "keelson-monitor",
       "x-prometheus-scrape-timeout-seconds": Bytes(String(timeout / .seconds(1))),
     ]
     if let value = settings.authorization { request.fields.append("authorization", Bytes(value)) }

@@ -7,7 +7,7 @@ import JSON
 struct GateChecks {
   /// The outcomes, named as in `Attempt.openRuns`.
   private(set) var measurements: [String: Measurement] = [:]
-  private(set) var questions: [APIQuestion] = []
+  private(set) var questions: [APIQuery] = []
   /// The writes for each Job, by its path.
   private(set) var plans: [String: [APIWrite]] = [:]
   private let rollout: JSONValue
@@ -36,7 +36,7 @@ struct GateChecks {
       switch run.gate.check {
       case .query(let query, let condition):
         let path = Self.queryPath + PercentEncoding.encoded(names.fill(query))
-        let question = APIQuestion(key: rollout.uid + name, path: path, timeout: Self.queryTimeout)
+        let question = APIQuery(key: rollout.uid + name, path: path, timeout: Self.queryTimeout)
         questions.append(question)
         measurements[name] = replies.answers[question].map(condition.judge)
       case .job(let spec):

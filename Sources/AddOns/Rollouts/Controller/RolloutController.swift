@@ -54,7 +54,7 @@ public struct RolloutController: Controller {
   }
 
   public mutating func take(
-    _ answer: Result<Bytes, APIFailure>, to question: APIQuestion, now: WallTime
+    _ answer: Result<Bytes, APIFailure>, to question: APIQuery, now: WallTime
   ) {
     replies.answers[question] = answer
   }
@@ -79,7 +79,7 @@ public struct RolloutController: Controller {
 
 /// The API's replies that no object shows. After a restart they are asked for again.
 struct Replies {
-  var answers: [APIQuestion: Result<Bytes, APIFailure>] = [:]
+  var answers: [APIQuery: Result<Bytes, APIFailure>] = [:]
   /// The reason why a plan was refused, by its subject.
   var refusals: [String: String] = [:]
 

@@ -36,14 +36,14 @@ struct ServiceWeights {
 
   private mutating func weigh(_ service: JSONValue, for pairs: [RolloutPair]) {
     let present = service.annotation(TrafficWeights.annotation)
-    if let present, TrafficWeights(present)?.label != Workload.hashLabel {
+    if let present, TrafficWeights(present)?.label != RolloutTarget.hashLabel {
       for pair in pairs where pair.progress?.attempt != nil {
         obstacles[pair.rollout.uid] =
           "the Service \(service.name) has weights of yours; remove \(TrafficWeights.annotation)"
       }
       return
     }
-    var wanted = TrafficWeights(label: Workload.hashLabel, byGroup: [:])
+    var wanted = TrafficWeights(label: RolloutTarget.hashLabel, byGroup: [:])
     for pair in pairs {
       guard let progress = pair.progress, let workload = pair.workload else { continue }
       wanted.byGroup.merge(progress.weights(at: service.name, in: workload), uniquingKeysWith: max)

@@ -31,7 +31,7 @@ struct StatusUpdate {
   }
 
   /// Begins anew if the stable version is gone, as after a time without the add-on.
-  private static func resumed(_ stored: Progress?, in workload: Workload) -> Progress? {
+  private static func resumed(_ stored: Progress?, in workload: RolloutTarget) -> Progress? {
     guard let target = workload.target else { return stored }
     guard var stored, let stable = workload[stored.stable],
       stable.replicas > 0 || target == stable.hash || target == stored.withdrawn

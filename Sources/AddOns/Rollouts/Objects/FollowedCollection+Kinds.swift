@@ -12,7 +12,7 @@ extension ObjectAddress {
 extension FollowedCollection {
   static let rollouts = Self("keelson.dev/v1", "Rollout")
   static let deployments = Self("apps/v1", "Deployment")
-  static let replicaSets = Self("apps/v1", "ReplicaSet", label: Workload.hashLabel)
+  static let replicaSets = Self("apps/v1", "ReplicaSet", label: RolloutTarget.hashLabel)
   static let services = Self("v1", "Service")
   static let gateJobs = Self("batch/v1", "Job", label: GateChecks.attemptLabel)
 

@@ -12,7 +12,7 @@ struct RolloutPair {
   /// The progress as it is stored. Effects follow only from this, so none runs ahead of a crash.
   let progress: Progress?
   /// This is nil while there is no Deployment that the Rollout can steer.
-  private(set) var workload: Workload?
+  private(set) var workload: RolloutTarget?
 
   /// This annotation of a Deployment says which generation of its Rollout it was made from.
   private static let generationAnnotation = "keelson.dev/rollout-generation"
@@ -30,7 +30,7 @@ struct RolloutPair {
     self.deployment = deployment
     progress = rollout["status"].flatMap(Progress.init(status:))
     guard let deployment, obstacle == nil else { return }
-    workload = Workload(deployment, sets: sets)
+    workload = RolloutTarget(deployment, sets: sets)
     if isDeploymentStale { workload?.target = nil }
   }
 

@@ -51,7 +51,7 @@ struct Attempt: Hashable {
   }
 
   /// Returns the times at which the attempt moves on without any other news.
-  func deadlines(for workload: Workload) -> [WallTime] {
+  func deadlines(for workload: RolloutTarget) -> [WallTime] {
     var end = waitingSince?.adding(workload.progressDeadline)
     if case .pause(let time?) = step, let stepStartTime { end = stepStartTime.adding(time) }
     return openRuns.map(\.run.due) + [end].compactMap(\.self)
@@ -72,7 +72,7 @@ struct Attempt: Hashable {
   }
 
   /// Takes as many steps as are possible now.
-  mutating func advance(_ workload: Workload, now: WallTime) -> Outcome {
+  mutating func advance(_ workload: RolloutTarget, now: WallTime) -> Outcome {
     if let run = (stepRuns + backgroundRuns).first(where: \.hasFailed) {
       return .failed("the gate \(run.gate.name) failed: \(run.lastResult)")
     }

@@ -34,13 +34,13 @@ struct Progress: Hashable {
   }
 
   /// Tells whether the stable version is alone, so that neither weights nor sizes are needed.
-  func isSettled(in workload: Workload) -> Bool {
+  func isSettled(in workload: RolloutTarget) -> Bool {
     attempt == nil && withdrawn == nil && standbyEnd == nil
       && workload.sets.allSatisfy { $0.hash == stable || !$0.hasPods }
   }
 
   /// Returns the weight of each version that has pods or may get some, at the named Service.
-  func weights(at service: String, in workload: Workload) -> [String: UInt8] {
+  func weights(at service: String, in workload: RolloutTarget) -> [String: UInt8] {
     var weights: [String: UInt8] = [:]
     for set in workload.sets where set.hasPods { weights[set.hash] = 0 }
     let share = attempt.map { $0.strategy.previewService == service ? 100 : $0.weight } ?? 0
@@ -52,7 +52,7 @@ struct Progress: Hashable {
   // MARK: - Moving on
 
   /// Follows the Deployment's template, the gates and the clock.
-  mutating func advance(_ workload: Workload, now: WallTime) {
+  mutating func advance(_ workload: RolloutTarget, now: WallTime) {
     if let end = standbyEnd, end <= now { standbyEnd = nil }
     if let target = workload.target, target != withdrawn {
       withdrawn = nil
@@ -67,7 +67,7 @@ struct Progress: Hashable {
     }
   }
 
-  mutating func grant(_ request: RolloutRequest, in workload: Workload, now: WallTime) {
+  mutating func grant(_ request: RolloutRequest, in workload: RolloutTarget, now: WallTime) {
     switch request {
     case .promote:
       attempt?.endPause()
@@ -83,7 +83,7 @@ struct Progress: Hashable {
     }
   }
 
-  private mutating func turn(to version: String, in workload: Workload, now: WallTime) {
+  private mutating func turn(to version: String, in workload: RolloutTarget, now: WallTime) {
     (attempt, failure) = (nil, nil)
     guard version != stable, case .success(let strategy) = workload.strategy else { return }
     attempt = Attempt(candidate: version, strategy: strategy, startTime: now)
@@ -92,7 +92,7 @@ struct Progress: Hashable {
     if standsBy || workload[stable]?.available == 0 { attempt?.skipToEnd() }
   }
 
-  private mutating func takeBack(because reason: String, in workload: Workload) {
+  private mutating func takeBack(because reason: String, in workload: RolloutTarget) {
     guard let candidate = attempt.take()?.candidate else { return }
     withdrawn = candidate
     failure = "\(workload.name(of: candidate)) was taken back: \(reason)"

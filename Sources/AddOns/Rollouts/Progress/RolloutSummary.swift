@@ -39,7 +39,7 @@ public struct RolloutSummary: Hashable, Sendable {
 }
 
 extension Progress {
-  func summary(in workload: Workload) -> RolloutSummary {
+  func summary(in workload: RolloutTarget) -> RolloutSummary {
     if let attempt { return attempt.summary(in: workload) }
     let name = workload.name(of: stable)
     if withdrawn != nil { return .init(.progressing, failure ?? "returning to \(name)") }
@@ -56,7 +56,7 @@ extension Progress {
 }
 
 extension Attempt {
-  fileprivate func summary(in workload: Workload) -> RolloutSummary {
+  fileprivate func summary(in workload: RolloutTarget) -> RolloutSummary {
     let place = "step \(index + 1) of \(strategy.steps.count)"
     let head = "\(place): \(workload.name(of: candidate)) has \(weight) %, and waits"
     if workload.isPaused { return .init(.paused, "\(head) while spec.paused is set") }

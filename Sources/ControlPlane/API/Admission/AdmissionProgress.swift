@@ -14,7 +14,7 @@ import Registry
 struct AdmissionProgress: Sendable {
   let now: WallTime
   let seed: UInt64
-  var answers = WebhookAnswers()
+  var answers = WebhookResponses()
   /// The shell is making these calls.
   var underWay: [Post] = []
   /// The shell is making this call to a definition's webhook.
@@ -27,9 +27,9 @@ struct AdmissionProgress: Sendable {
     let uid: String
     let outside: OutsideCall
 
-    func answer(from outcome: OutsideCall.Outcome) -> WebhookAnswer {
+    func answer(from outcome: OutsideCall.Outcome) -> WebhookResponse {
       do {
-        return WebhookAnswer(try outside.body(of: outcome), to: call, uid: uid)
+        return WebhookResponse(try outside.body(of: outcome), to: call, uid: uid)
       } catch {
         return .unanswered(error.text)
       }
@@ -117,7 +117,7 @@ extension Exchange {
   }
 
   private static func authorizer(for writer: UserInfo, _ serving: Serving)
-    -> AccessQuestion.Authorizer
+    -> AuthorizerQuery.Authorizer
   {
     { [access = serving.access] question in
       let user = question.account.map { UserInfo(account: $0) } ?? writer
@@ -143,7 +143,7 @@ extension Rejection {
 }
 
 extension UserInfo {
-  fileprivate init(account: AccessQuestion.Account) {
+  fileprivate init(account: AuthorizerQuery.Account) {
     self.init(
       name: Self.serviceAccountName(account.namespace, account.name),
       groups: ["system:serviceaccounts", "system:serviceaccounts:\(account.namespace)"])

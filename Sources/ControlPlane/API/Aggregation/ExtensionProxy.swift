@@ -60,23 +60,23 @@ enum ExtensionProxy {
 }
 
 /// Passes an extension server's answer on as it comes, whatever its status.
-public struct ExtensionAnswer: RelayedAnswer {
+public struct ExtensionResponse: RelayedResponse {
   /// An answer that has no body is held until its end.
   private var bodiless: APIResponse?
 
   public init() {}
 
-  public mutating func head(_ status: StatusCode, _ fields: HeaderFields) -> [AnswerPart] {
+  public mutating func head(_ status: StatusCode, _ fields: HeaderFields) -> [ResponsePart] {
     let passed = HeaderFields(fields.endToEnd)
     guard status.forbidsBody else { return [.head(status, passed)] }
     bodiless = APIResponse(status, passed)
     return []
   }
 
-  public func body(_ bytes: Bytes) -> [AnswerPart] { [.body(bytes, isLast: false)] }
+  public func body(_ bytes: Bytes) -> [ResponsePart] { [.body(bytes, isLast: false)] }
 
-  public func end() -> [AnswerPart] {
-    [bodiless.map(AnswerPart.whole) ?? .body(Bytes(), isLast: true)]
+  public func end() -> [ResponsePart] {
+    [bodiless.map(ResponsePart.whole) ?? .body(Bytes(), isLast: true)]
   }
 
   public func failure(_ reason: String) -> APIResponse {

@@ -40,7 +40,7 @@ struct IssuerKeys: Sendable {
   }
 
   enum Next: Sendable {
-    case ask(ShellQuestion)
+    case ask(ShellRequest)
     case done(waiting: [RequestID], failure: String?)
   }
 
@@ -78,7 +78,7 @@ struct IssuerKeys: Sendable {
   }
 
   /// Begins a fetch if one is due. `take` is to be given the answer.
-  mutating func questionDue(now: Instant) -> ShellQuestion? {
+  mutating func questionDue(now: Instant) -> ShellRequest? {
     guard case .resting = state, nextDue.map({ $0 <= now }) ?? true else { return nil }
     if let file = settings.keyFile {
       state = .fetching(since: now)
@@ -94,7 +94,7 @@ struct IssuerKeys: Sendable {
     }
   }
 
-  mutating func take(_ answer: ShellAnswer, now: Instant) -> Next {
+  mutating func take(_ answer: ShellResponse, now: Instant) -> Next {
     switch state {
     case .resting: preconditionFailure("nothing was asked")
     case .discovering(let since):
@@ -124,7 +124,7 @@ struct IssuerKeys: Sendable {
   }
 
   /// OpenID Connect Discovery 1.0 §4.3 demands that the document names the very same issuer.
-  private mutating func discovered(_ document: JSONValue) throws(Failure) -> ShellQuestion {
+  private mutating func discovered(_ document: JSONValue) throws(Failure) -> ShellRequest {
     let named = document["issuer"]?.string ?? ""
     guard named == settings.issuer else {
       throw Failure(text: "it calls itself \(GoText.quoted(named)): give that as --oidc-issuer-url")
@@ -142,7 +142,7 @@ struct IssuerKeys: Sendable {
   }
 
   /// Returns nil for an answer that leads nowhere else (RFC 9110 §15.4).
-  private mutating func redirection(_ answer: ShellAnswer) throws(Failure) -> ShellQuestion? {
+  private mutating func redirection(_ answer: ShellResponse) throws(Failure) -> ShellRequest? {
     guard case .answered(let response) = answer.outcomes.first, let last = asked.last,
       [301, 302, 303, 307, 308].contains(response.status.rawValue),
       let place = response.fields["location"]?.text
@@ -154,7 +154,7 @@ struct IssuerKeys: Sendable {
     return try get(isPath ? "https://\(last.authority)\(place)" : place)
   }
 
-  private mutating func get(_ text: String) throws(Failure) -> ShellQuestion {
+  private mutating func get(_ text: String) throws(Failure) -> ShellRequest {
     let failure = Failure(text: "\(GoText.quoted(text)) is no https URL")
     let url: URL
     do throws(URLError) { url = try URL(text) } catch { throw failure }
@@ -167,7 +167,7 @@ struct IssuerKeys: Sendable {
     return .call([call])
   }
 
-  private static func document(_ answer: ShellAnswer) throws(Failure) -> JSONValue {
+  private static func document(_ answer: ShellResponse) throws(Failure) -> JSONValue {
     switch answer.outcomes.first {
     case nil: preconditionFailure("each call has an outcome")
     case .failed(let text): throw Failure(text: text)

@@ -31,7 +31,7 @@ enum OIDCAuthentication {
     let keys = issuer.keys.filter {
       keyID.isEmpty || JSONValue(ifValid: $0)?["kid"]?.string == keyID
     }
-    let question = ShellQuestion.check(token: token, keys: keys)
+    let question = ShellRequest.check(token: token, keys: keys)
     if !keys.isEmpty, exchange.answer(to: question) == nil { return .verdict(.ask(question)) }
     // The issuer may have a new key, also under an old id.
     let hasAsked = issuer.triedAt.map { $0 >= exchange.arrived.instant } ?? false

@@ -44,7 +44,7 @@ enum TokenAuthentication {
   private static func serviceAccount(
     _ token: String, _ audiences: [String], _ exchange: Exchange, _ serving: Serving
   ) -> Outcome {
-    let question = ShellQuestion.verify(token: token)
+    let question = ShellRequest.verify(token: token)
     guard let claims = serving.tokens[token] else {
       switch exchange.answer(to: question) {
       case nil: return .verdict(.ask(question))

@@ -89,7 +89,7 @@ struct ObjectCache: Sendable {
 
   mutating func follow(_ watch: StoreWatchID) -> WatchCreateRequest { informer.follow(watch) }
 
-  mutating func take(list answer: StoreAnswer, now: Instant, random: inout PRNG) -> Next? {
+  mutating func take(list answer: StoreResult, now: Instant, random: inout PRNG) -> Next? {
     let next = informer.take(answer, now: now, random: &random)
     guard case .range(let page) = answer else { return goOn(next) }
     return goOn(next, after: page.kvs)

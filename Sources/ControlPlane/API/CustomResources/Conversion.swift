@@ -55,10 +55,10 @@ struct Conversion: Sendable {
     self.call = call
   }
 
-  var question: ShellQuestion { .call([call]) }
+  var question: ShellRequest { .call([call]) }
 
   /// Returns the converted objects in their order; throws 500 for an answer that is of no use.
-  func objects(in answer: ShellAnswer) throws(APIStatus) -> [JSONObject] {
+  func objects(in answer: ShellResponse) throws(APIStatus) -> [JSONObject] {
     let response = try response(in: answer)
     guard response["uid"]?.string == uid else {
       let other = GoText.quoted(response["uid"]?.string ?? "")
@@ -79,7 +79,7 @@ struct Conversion: Sendable {
     }
   }
 
-  private func response(in answer: ShellAnswer) throws(APIStatus) -> JSONValue {
+  private func response(in answer: ShellResponse) throws(APIStatus) -> JSONValue {
     guard case .called(let outcomes) = answer, let outcome = outcomes.first else {
       throw failure("this API server calls no webhooks")
     }
@@ -151,7 +151,7 @@ extension Conversion {
   }
 
   /// Returns the states that were asked about, each with its converted text.
-  func states(_ asked: [ObjectState], in answer: ShellAnswer) throws(APIStatus) -> [ObjectState] {
+  func states(_ asked: [ObjectState], in answer: ShellResponse) throws(APIStatus) -> [ObjectState] {
     zip(asked, try objects(in: answer)).map { state, object in
       ObjectState(state.key, object.bytes, revision: state.revision)
     }

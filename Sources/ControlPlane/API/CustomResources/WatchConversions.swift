@@ -61,7 +61,7 @@ struct WatchConversions: Sendable {
   /// converted for earlier batches is dropped.
   mutating func question(
     for batch: Batch, in view: ClusterView, seed: UInt64
-  ) throws(APIStatus) -> ShellQuestion? {
+  ) throws(APIStatus) -> ShellRequest? {
     let needed = batch.states.filter { $0.needsWebhook(for: custom) }
     let texts = Set(needed.map(\.value))
     converted = converted.filter { texts.contains($0.key) }
@@ -72,7 +72,7 @@ struct WatchConversions: Sendable {
     return conversion.question
   }
 
-  mutating func take(_ answer: ShellAnswer) throws(APIStatus) {
+  mutating func take(_ answer: ShellResponse) throws(APIStatus) {
     guard let (states, conversion) = asked.take() else { return }
     for (stored, state) in zip(states, try conversion.states(states, in: answer)) {
       converted[stored.value] = state.value

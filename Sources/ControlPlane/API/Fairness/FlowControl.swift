@@ -25,7 +25,7 @@ struct FlowControl: Sendable {
   /// Requests are refused at these times, unless they have left their queues.
   private var deadlines = Deque<(id: RequestID, at: Instant)>()
   private var waitingCount = 0
-  private var figures = FlowFigures()
+  private var figures = FlowMetrics()
 
   enum Admission: Hashable, Sendable {
     case seated
@@ -204,7 +204,7 @@ struct FlowControl: Sendable {
   var nextDue: Instant? { deadlines.first?.at }
 
   /// The request goes on without its seat, or leaves its queue for this reason.
-  mutating func release(_ id: RequestID, as reason: FlowFigures.Refusal = .cancelled) {
+  mutating func release(_ id: RequestID, as reason: FlowMetrics.Refusal = .cancelled) {
     guard let ticket = tickets[id] else { return }
     tickets[id]?.state = .unseated
     vacate(id, ticket, reason)
@@ -248,7 +248,7 @@ struct FlowControl: Sendable {
     figures[ticket.schema].seat(after: wait)
   }
 
-  private mutating func vacate(_ id: RequestID, _ ticket: Ticket, _ reason: FlowFigures.Refusal) {
+  private mutating func vacate(_ id: RequestID, _ ticket: Ticket, _ reason: FlowMetrics.Refusal) {
     switch ticket.state {
     case .unseated: break
     case .seated:

@@ -16,7 +16,7 @@ public struct ProxyRequest: Hashable, Sendable {
   /// in its pages have to be read. The other fields are made anew.
   private static let withheld: Set<Bytes> = [
     "authorization", "accept-encoding", "host", "expect", "cookie", "x-forwarded-for",
-    "x-forwarded-uri", PageCookie.keyField,
+    "x-forwarded-uri", DashboardCookie.keyField,
   ]
 
   /// Decides about a request that the client is authorized to make. The answer is 400 for a name
@@ -68,7 +68,7 @@ public struct ProxyRequest: Hashable, Sendable {
     var fields = HeaderFields(
       given.endToEnd.filter { !withheld.contains($0.name) && !$0.name.hasPrefix("impersonate-") })
     // HTTP/2 may divide this field, and HTTP/1.1 may not (RFC 9113 §8.2.3).
-    let cookies = PageCookie.others(in: given)
+    let cookies = DashboardCookie.others(in: given)
     if !cookies.isEmpty { fields.append("cookie", Bytes(cookies.joined(separator: "; "))) }
     let clients = given.list("x-forwarded-for") + [request.address]
     fields.append("x-forwarded-for", Bytes(clients.joined(separator: ", ")))

@@ -157,7 +157,7 @@ enum TokenRequest {
   // MARK: - Answering
 
   private static func respond(
-    _ object: inout JSONObject, _ claims: Bytes, _ answer: ShellAnswer,
+    _ object: inout JSONObject, _ claims: Bytes, _ answer: ShellResponse,
     _ asked: RequestInfo.ResourceRequest, _ exchange: Exchange
   ) throws(APIStatus) -> Verdict {
     guard let claims = ServiceAccountClaims(claims) else {

@@ -417,7 +417,7 @@ struct WatchHub: Sendable {
   }
 
   /// Takes a webhook's answer for a watch. One that fails ends the watch with its error.
-  mutating func answered(_ id: RequestID, _ answer: ShellAnswer) -> [APICore.Effect] {
+  mutating func answered(_ id: RequestID, _ answer: ShellResponse) -> [APICore.Effect] {
     guard let slot = slots[id], let watcher = watchers[slot] else { return [] }
     var effects: [APICore.Effect] = []
     do throws(APIStatus) {

@@ -143,7 +143,7 @@ struct WriteRequest {
     _ exchange: Exchange, _ transaction: ObjectTransaction, isDryRun: Bool,
     _ aspect: ObjectAspect = .whole, _ status: StatusCode = .ok
   ) throws(APIStatus) -> Verdict {
-    let answer = ObjectAnswer(
+    let answer = ObjectResponse(
       representation: representation, target: target, aspect: aspect, status: status,
       now: serving.now)
     guard !transaction.writes.isEmpty else {

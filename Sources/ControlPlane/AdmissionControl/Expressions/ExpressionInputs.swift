@@ -8,7 +8,7 @@ public struct ExpressionInputs {
 
   /// `namespace` is nil for an object of the whole cluster.
   public init(
-    _ versioned: VersionedRequest, namespace: JSONObject?, authorizer: AccessQuestion.Authorizer?
+    _ versioned: VersionedRequest, namespace: JSONObject?, authorizer: AuthorizerQuery.Authorizer?
   ) {
     let request = versioned.request
     values = [
@@ -16,7 +16,7 @@ public struct ExpressionInputs {
       "request": Value(versioned.attributes), "namespaceObject": Value(namespace),
     ]
     guard let authorizer else { return }
-    var question = AccessQuestion()
+    var question = AuthorizerQuery()
     (question.group, question.resource) = (request.resource.group, request.resource.plural)
     (question.subresource, question.namespace) = (request.subresource, request.namespace)
     question.name = request.name

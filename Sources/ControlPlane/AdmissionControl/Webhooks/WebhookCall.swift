@@ -55,18 +55,18 @@ public struct ConversionCall: Hashable, Sendable {
 ///
 /// A write is decided anew after each wait, and finds its earlier answers here. Each occasion keeps
 /// its latest answer only.
-public struct WebhookAnswers: Sendable {
-  private var latest: [WebhookCall.Occasion: (call: WebhookCall, answer: WebhookAnswer)] = [:]
+public struct WebhookResponses: Sendable {
+  private var latest: [WebhookCall.Occasion: (call: WebhookCall, answer: WebhookResponse)] = [:]
   public var conversions: [ConversionCall: Result<JSONObject, Denial>] = [:]
 
   public init() {}
 
-  public subscript(call: WebhookCall) -> WebhookAnswer? {
+  public subscript(call: WebhookCall) -> WebhookResponse? {
     guard let known = latest[call.occasion], known.call == call else { return nil }
     return known.answer
   }
 
-  public mutating func record(_ answer: WebhookAnswer, to call: WebhookCall) {
+  public mutating func record(_ answer: WebhookResponse, to call: WebhookCall) {
     latest[call.occasion] = (call, answer)
   }
 }

@@ -1,7 +1,7 @@
 import Base
 
 /// What an expression asks of `authorizer`: whether somebody may do something.
-public struct AccessQuestion: Hashable, Sendable {
+public struct AuthorizerQuery: Hashable, Sendable {
   /// The question is about this service account. If it is nil, it is about the request's user.
   public var account: Account?
   /// The question is about this path if there is one, and else about the resource.
@@ -19,29 +19,29 @@ public struct AccessQuestion: Hashable, Sendable {
   }
 
   /// An authorizer returns why it allows something, or nil if it does not allow it.
-  public typealias Authorizer = @Sendable (AccessQuestion) -> String?
+  public typealias Authorizer = @Sendable (AuthorizerQuery) -> String?
 
   public init() {}
 }
 
 /// An expression builds its question call by call. Each stage is a type of its own, so that the
 /// checker refuses `authorizer.check('get')`.
-private protocol QuestionStage: Sendable {
+private protocol QueryStage: Sendable {
   static var typeName: String { get }
 }
 
-private enum Start: QuestionStage { static let typeName = "kubernetes.authorization.Authorizer" }
-private enum OfPath: QuestionStage { static let typeName = "kubernetes.authorization.PathCheck" }
-private enum OfGroup: QuestionStage { static let typeName = "kubernetes.authorization.GroupCheck" }
-private enum OfResource: QuestionStage {
+private enum Start: QueryStage { static let typeName = "kubernetes.authorization.Authorizer" }
+private enum OfPath: QueryStage { static let typeName = "kubernetes.authorization.PathCheck" }
+private enum OfGroup: QueryStage { static let typeName = "kubernetes.authorization.GroupCheck" }
+private enum OfResource: QueryStage {
   static let typeName = "kubernetes.authorization.ResourceCheck"
 }
 
-private struct Draft<Stage: QuestionStage>: OpaqueValue {
+private struct Draft<Stage: QueryStage>: OpaqueValue {
   static var typeName: String { Stage.typeName }
 
-  let question: AccessQuestion
-  let authorizer: AccessQuestion.Authorizer
+  let question: AuthorizerQuery
+  let authorizer: AuthorizerQuery.Authorizer
 
   static func == (left: Draft, right: Draft) -> Bool { left.question == right.question }
 }
@@ -60,13 +60,13 @@ extension ValueType {
 }
 
 extension Value {
-  public static func authorizer(_ authorizer: @escaping AccessQuestion.Authorizer) -> Value {
-    .opaque(Draft<Start>(question: AccessQuestion(), authorizer: authorizer))
+  public static func authorizer(_ authorizer: @escaping AuthorizerQuery.Authorizer) -> Value {
+    .opaque(Draft<Start>(question: AuthorizerQuery(), authorizer: authorizer))
   }
 
   /// Makes a question about a resource that only lacks its verb.
   public static func resourceCheck(
-    _ question: AccessQuestion, _ authorizer: @escaping AccessQuestion.Authorizer
+    _ question: AuthorizerQuery, _ authorizer: @escaping AuthorizerQuery.Authorizer
   ) -> Value {
     .opaque(Draft<OfResource>(question: question, authorizer: authorizer))
   }
@@ -95,7 +95,7 @@ extension Library {
       addStep(name, from: OfResource.self, to: OfResource.self) { _, _ in }
     }
     add(".serviceAccount", [.authorizer, .string, .string], .authorizer) { arguments in
-      var question = AccessQuestion()
+      var question = AuthorizerQuery()
       question.account = .init(namespace: arguments.text(1), name: arguments.text(2))
       let authorizer = arguments.opaque(0, Draft<Start>.self).authorizer
       return .opaque(Draft<Start>(question: question, authorizer: authorizer))
@@ -109,9 +109,9 @@ extension Library {
     add(".error", [Decision.type], .string) { _ in Value("") }
   }
 
-  private mutating func addStep<From: QuestionStage, To: QuestionStage>(
+  private mutating func addStep<From: QueryStage, To: QueryStage>(
     _ name: String, from: From.Type, to: To.Type,
-    _ change: @escaping @Sendable (inout AccessQuestion, String) -> Void
+    _ change: @escaping @Sendable (inout AuthorizerQuery, String) -> Void
   ) {
     add(name, [Draft<From>.type, .string], Draft<To>.type) { arguments in
       let draft = arguments.opaque(0, Draft<From>.self)
@@ -121,7 +121,7 @@ extension Library {
     }
   }
 
-  private mutating func addCheck<Stage: QuestionStage>(of stage: Stage.Type) {
+  private mutating func addCheck<Stage: QueryStage>(of stage: Stage.Type) {
     add(".check", [Draft<Stage>.type, .string], Decision.type, cost: { _ in Self.checkCost }) {
       let draft = $0.opaque(0, Draft<Stage>.self)
       var question = draft.question

@@ -106,7 +106,7 @@ public struct AutoscalerReconciler: Reconciler {
   }
 
   /// Nil unless the answer at hand is recent and about this target's pods.
-  private func usage(of target: ScaleTarget, _ context: PlanContext) -> UsageAnswer.Outcome? {
+  private func usage(of target: ScaleTarget, _ context: PlanContext) -> UsageResponse.Outcome? {
     guard let answer = context.usage, answer.question == target.question,
       answer.received.isWithin(settings.syncPeriod, before: context.now)
     else { return nil }

@@ -11,7 +11,7 @@ struct ReplicaCalculator {
   let settings: AutoscalerSettings
   let current: Int64
   let pods: [StoredObject]
-  let usage: UsageAnswer.Outcome
+  let usage: UsageResponse.Outcome
   let now: WallTime
 
   struct Proposal {

@@ -46,8 +46,8 @@ struct ScaleTarget {
     (path, replicas) = (scale.path, scale.replicas)
   }
 
-  var question: UsageQuestion {
-    UsageQuestion(namespace: namespace, selector: selector)
+  var question: UsageRequest {
+    UsageRequest(namespace: namespace, selector: selector)
   }
 
   func pods(in view: ClusterView) -> [StoredObject] {

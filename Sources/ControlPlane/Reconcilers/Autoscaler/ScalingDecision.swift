@@ -20,7 +20,7 @@ struct ScalingDecision {
   /// A target outside of the bounds is dealt with whatever its pods use.
   var needsUsage: Bool { (spec.minReplicas...spec.maxReplicas).contains(current) }
 
-  mutating func steps(by usage: UsageAnswer.Outcome, in view: ClusterView) -> [Step] {
+  mutating func steps(by usage: UsageResponse.Outcome, in view: ClusterView) -> [Step] {
     report.state(
       .ableToScale, true, "SucceededGetScale",
       "the HPA controller was able to get the target's current scale")
@@ -52,7 +52,7 @@ struct ScalingDecision {
   }
 
   /// Nil where the metrics allow no decision.
-  private mutating func size(by usage: UsageAnswer.Outcome, in view: ClusterView) -> Size? {
+  private mutating func size(by usage: UsageResponse.Outcome, in view: ClusterView) -> Size? {
     let pods = target.pods(in: view)
     guard isAlone(among: target.autoscalers(of: pods, in: view)) else { return nil }
     let calculator = ReplicaCalculator(

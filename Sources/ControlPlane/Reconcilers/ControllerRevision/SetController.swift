@@ -40,7 +40,7 @@ extension SetController {
 
   func plan(for owner: StoredObject, in view: ClusterView, context: inout PlanContext) -> Plan {
     if owner.meta.isBeingDeleted {
-      let pods = Custody.controlled(.pod, by: owner, in: view)
+      let pods = ControllerRefManager.controlled(.pod, by: owner, in: view)
       let status = status(ofLeaving: owner, pods: pods, now: context.now)
       return status.map { Plan(report($0, of: owner)) } ?? .nothing
     }
@@ -88,12 +88,12 @@ extension SetController {
   /// Returns nil for a set that is malformed or on its way out.
   private func custody(
     by set: StoredObject, in view: ClusterView
-  ) -> (selector: LabelSelector, revisions: Custody, pods: Custody)? {
+  ) -> (selector: LabelSelector, revisions: ControllerRefManager, pods: ControllerRefManager)? {
     guard PodControl(of: set).takesPods(in: view), let selector = LabelSelector(ofWorkload: set)
     else { return nil }
     return (
-      selector, Custody(.controllerRevision, by: set, matching: selector, in: view),
-      Custody(.pod, by: set, matching: selector, in: view) { admits($0, to: set) }
+      selector, ControllerRefManager(.controllerRevision, by: set, matching: selector, in: view),
+      ControllerRefManager(.pod, by: set, matching: selector, in: view) { admits($0, to: set) }
     )
   }
 

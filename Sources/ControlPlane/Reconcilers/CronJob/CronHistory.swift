@@ -22,7 +22,7 @@ struct CronHistory {
 
   init(of cronJob: StoredObject, in view: ClusterView) {
     self.cronJob = cronJob
-    jobs = Custody.controlled(.job, by: cronJob, in: view)
+    jobs = ControllerRefManager.controlled(.job, by: cronJob, in: view)
     let unfinished = jobs.filter { JobEnd($0) == nil }
     active = unfinished.filter { $0.meta.annotations[Self.scheduledKey] != nil }
     manual = unfinished.filter { $0.meta.annotations[Self.scheduledKey] == nil }

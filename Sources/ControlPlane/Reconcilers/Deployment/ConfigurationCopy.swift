@@ -17,7 +17,8 @@ struct ConfigurationCopy {
   /// Lists a Deployment's copies, those of one source in the order of their versions.
   static func all(of deployment: StoredObject, in view: ClusterView) -> [ConfigurationCopy] {
     let copies = ConfigurationPins.kinds.flatMap { kind in
-      Custody.controlled(kind, by: deployment, in: view).compactMap { object -> Self? in
+      ControllerRefManager.controlled(kind, by: deployment, in: view).compactMap {
+        object -> Self? in
         let notes = object.meta.annotations
         guard !object.meta.isBeingDeleted, let name = notes[sourceAnnotation],
           let version = notes[versionAnnotation].flatMap({ Int32($0) })

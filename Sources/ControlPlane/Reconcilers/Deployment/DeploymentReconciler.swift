@@ -30,14 +30,15 @@ public struct DeploymentReconciler: WorkloadController {
     guard let object = new ?? old, let key = object.objectKey else { return [] }
     if key.kind == .pod { return owners(ofPod: old, new, in: view) }
     if key == Rollout.steeringSwitch {
-      return view.objects(.deployment).filter { RolloutWishes(of: $0).isSteered }
+      return view.objects(.deployment).filter { RolloutOptions(of: $0).isSteered }
     }
     let readers = view.objects(.deployment, in: key.namespace).filter { deployment in
-      RolloutWishes(of: deployment).rollsOnChange
+      RolloutOptions(of: deployment).rollsOnChange
         && ConfigurationPins.sources(of: deployment.json["spec"]?["template"] ?? .null)
           .contains(.init(kind: key.kind, name: key.name))
     }
-    return readers + [Custody.controller(of: object, kind, in: view)].compactMap(\.self)
+    return readers
+      + [ControllerRefManager.controller(of: object, kind, in: view)].compactMap(\.self)
   }
 
   /// A pod matters that gets ready, ceases to be, or ends.
@@ -47,8 +48,10 @@ public struct DeploymentReconciler: WorkloadController {
     guard let pod = new ?? old, let controller = pod.meta.controller,
       controller.kind == Kind.replicaSet.name, Self.standing(old) != Self.standing(new)
     else { return [] }
-    if let set = Custody.controller(of: pod, .replicaSet, in: view) {
-      guard let deployment = Custody.controller(of: set, .deployment, in: view) else { return [] }
+    if let set = ControllerRefManager.controller(of: pod, .replicaSet, in: view) {
+      guard let deployment = ControllerRefManager.controller(of: set, .deployment, in: view) else {
+        return []
+      }
       return [deployment]
     }
     // A pod whose ReplicaSet is gone takes a place until it goes too.
@@ -75,10 +78,11 @@ public struct DeploymentReconciler: WorkloadController {
       Rollout(deployment, objectKey, spec, sets: sets, in: view, now: context.now)
     }
     if deployment.meta.isBeingDeleted {
-      let owned = Custody.controlled(.replicaSet, by: deployment, in: view)
+      let owned = ControllerRefManager.controlled(.replicaSet, by: deployment, in: view)
       return Plan([rollout(owned).report(.counts).step].compactMap { $0 })
     }
-    let custody = Custody(.replicaSet, by: deployment, matching: spec.selector, in: view)
+    let custody = ControllerRefManager(
+      .replicaSet, by: deployment, matching: spec.selector, in: view)
     if !custody.steps.isEmpty { return Plan(custody.steps) }
     let present = rollout(custody.owned)
     return Self.grantWishes(present, &context.random) ?? Self.plan(present)
@@ -91,7 +95,7 @@ public struct DeploymentReconciler: WorkloadController {
     guard let deployment = owner(at: key, in: view), !deployment.meta.isBeingDeleted,
       let objectKey = deployment.objectKey, let spec = DeploymentSpec(deployment)
     else { return .nothing }
-    let owned = Custody.controlled(.replicaSet, by: deployment, in: view)
+    let owned = ControllerRefManager.controlled(.replicaSet, by: deployment, in: view)
     let rollout = Rollout(
       deployment, objectKey, spec, sets: owned, in: view, now: context.now)
     if case .forbidden(let kind, _, _) = rejection, ConfigurationPins.kinds.contains(kind) {

@@ -18,7 +18,7 @@ struct DeploymentSpec {
   /// Pods that may be missing during a rolling update; 0 for the strategy Recreate.
   let unavailableMax: Int64
   let isRolling: Bool
-  let wishes: RolloutWishes
+  let wishes: RolloutOptions
 
   /// Nil for one that no validation lets through: it would make ReplicaSets without end.
   init?(_ deployment: StoredObject) {
@@ -28,7 +28,7 @@ struct DeploymentSpec {
     self.template = template
     self.selector = selector
     self.selectorJSON = selectorJSON
-    wishes = RolloutWishes(of: deployment)
+    wishes = RolloutOptions(of: deployment)
     replicas = spec.count("replicas") ?? 1
     minReadySeconds = spec.count("minReadySeconds") ?? 0
     isPaused = spec["paused"]?.bool ?? false

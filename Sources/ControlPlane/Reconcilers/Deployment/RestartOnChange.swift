@@ -62,7 +62,7 @@ public struct RestartOnChange: Reconciler {
   private static func sources(of deployment: StoredObject) -> [ObjectKey] {
     let meta = deployment.meta
     guard meta[.restartOnChange] == "true", !meta.isBeingDeleted,
-      !RolloutWishes(of: deployment).rollsOnChange
+      !RolloutOptions(of: deployment).rollsOnChange
     else { return [] }
     return PodSources.keys(of: deployment.json["spec"]?["template"]?["spec"], in: meta.namespace)
   }

@@ -14,7 +14,7 @@ extension Rollout {
     else { return nil }
     // A sound canary must pass before the rollout is called late.
     let seconds = min(spec.wishes.canarySeconds, (spec.progressDeadlineSeconds ?? .max) / 2)
-    let pods = newSet.map { Custody.controlled(.pod, by: $0.object, in: view) } ?? []
+    let pods = newSet.map { ControllerRefManager.controlled(.pod, by: $0.object, in: view) } ?? []
     let counts = PodCounts(of: pods, minReadySeconds: max(seconds, spec.minReadySeconds), now: now)
     return counts.available > 0 ? nil : Canary(remaining: counts.nextAvailable)
   }

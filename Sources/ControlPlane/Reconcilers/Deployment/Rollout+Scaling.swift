@@ -154,7 +154,7 @@ extension Rollout {
   /// That the pods which cost nothing, since they are not ready, have not become ready meanwhile:
   /// this view may be older than they are.
   private func stillUnready(of set: OwnedReplicaSet) -> [Guard] {
-    let unready = Custody.controlled(.pod, by: set.object, in: view).filter {
+    let unready = ControllerRefManager.controlled(.pod, by: set.object, in: view).filter {
       $0.isActivePod && $0.pod?.isReady == false
     }
     return unready.count <= Self.guardsMax ? unready.map { .unchanged($0) } : []

@@ -52,7 +52,7 @@ struct Rollout {
     if set.isBeingDeleted {
       // Its controller does nothing any more: what the view has is all that there is.
       guard view.reached >= set.object.modRevision else { return counted }
-      let pods = Custody.controlled(.pod, by: set.object, in: view)
+      let pods = ControllerRefManager.controlled(.pod, by: set.object, in: view)
       return Int64(pods.count(where: \.isActivePod))
     }
     return set.isObserved ? counted : nil
@@ -95,7 +95,8 @@ struct Rollout {
   /// have shrunk and grown again since.
   func holding(_ set: OwnedReplicaSet) -> Holding {
     let counts = PodCounts(
-      of: Custody.controlled(.pod, by: set.object, in: view), minReadySeconds: set.minReadySeconds,
+      of: ControllerRefManager.controlled(.pod, by: set.object, in: view),
+      minReadySeconds: set.minReadySeconds,
       now: now)
     guard set.isObserved else { return Holding(available: 0, ready: set.replicas) }
     return Holding(
@@ -118,7 +119,9 @@ struct Rollout {
   var oldPodsRemain: Bool {
     oldSets.contains { set in
       !set.isObserved || set.status.replicas > 0
-        || Custody.controlled(.pod, by: set.object, in: view).contains { $0.pod?.hasEnded == false }
+        || ControllerRefManager.controlled(.pod, by: set.object, in: view).contains {
+          $0.pod?.hasEnded == false
+        }
     }
   }
 

@@ -60,7 +60,7 @@ public struct JobReconciler: WorkloadController {
     backoff.observe(progress.unlisted, now: context.now)
     context.memory = backoff
 
-    let custody = Custody(
+    let custody = ControllerRefManager(
       .pod, by: job, matching: progress.spec.selector, in: view,
       controlled: progress.pods.map(\.object), where: \.isActivePod)
     let changes = custody.steps.isEmpty ? progress.enrolments() : custody.steps

@@ -32,7 +32,7 @@ enum JobTracking {
   /// Tells whether a pod has the finalizer although its Job is gone, over or its owner no longer.
   static func isStray(_ pod: StoredObject, in view: ClusterView) -> Bool {
     guard isTracked(pod) else { return false }
-    if let job = Custody.controller(of: pod, .job, in: view) {
+    if let job = ControllerRefManager.controller(of: pod, .job, in: view) {
       return hasStoppedCounting(job) && !JobSpec.isManagedElsewhere(job)
     }
     // Operators of other kinds of batch work count their pods by the same finalizer.

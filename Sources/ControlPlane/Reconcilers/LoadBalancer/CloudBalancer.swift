@@ -53,7 +53,7 @@ struct CloudBalancer {
     if case .calling(let call)? = context.memory as? Memory {
       guard let outcome = context.errandOutcome else {
         return .running(
-          Errand(
+          ExternalCall(
             program: program, arguments: [call.verb, name], input: call.input,
             patience: settings.patience))
       }
@@ -97,7 +97,7 @@ struct CloudBalancer {
     return pause
   }
 
-  private func end(_ call: ProviderCall, _ outcome: Errand.Outcome) -> Plan {
+  private func end(_ call: ProviderCall, _ outcome: ExternalCall.Outcome) -> Plan {
     var ended = ledger
     ended.isUnderWay = false
     do {

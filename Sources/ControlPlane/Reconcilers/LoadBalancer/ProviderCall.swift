@@ -44,7 +44,7 @@ enum ProviderCall: Hashable, Sendable {
   var input: JSONValue { if case .ensure(let request) = self { request } else { [:] } }
 
   /// Reads the provider's answer, and returns the entries for `status.loadBalancer.ingress`.
-  func ingress(after outcome: Errand.Outcome) throws(Failure) -> [JSONValue] {
+  func ingress(after outcome: ExternalCall.Outcome) throws(Failure) -> [JSONValue] {
     switch outcome {
     case .failed(let reason): throw Failure(reason: reason)
     case .done where self == .delete: return []

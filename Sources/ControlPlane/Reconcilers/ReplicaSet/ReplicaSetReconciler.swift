@@ -35,7 +35,7 @@ public struct ReplicaSetReconciler: WorkloadController {
   ) -> Plan {
     guard let spec = ReplicaSetSpec(set) else { return .nothing }
     if set.meta.isBeingDeleted { return Self.recount(set, spec, in: view, now: context.now) }
-    let custody = Custody(
+    let custody = ControllerRefManager(
       .pod, by: set, matching: spec.selector, in: view, where: \.isActivePod)
     let pods = custody.owned
     let counts = PodCounts(of: pods, minReadySeconds: spec.minReadySeconds, now: context.now)
@@ -50,7 +50,7 @@ public struct ReplicaSetReconciler: WorkloadController {
     #endif
     var pause: Duration?
     if missing > 0 {
-      let all = Custody.controlled(.pod, by: set, in: view)
+      let all = ControllerRefManager.controlled(.pod, by: set, in: view)
       let end = ReplacementBackoff.end(after: all, replicas: Int(spec.replicas), now: context.now)
       pause = end.map { context.wait(until: $0) }
     }
@@ -80,7 +80,7 @@ public struct ReplicaSetReconciler: WorkloadController {
     guard let set = owner(at: key, in: view), !set.meta.isBeingDeleted,
       let spec = ReplicaSetSpec(set)
     else { return .nothing }
-    let pods = Custody.controlled(.pod, by: set, in: view).filter(\.isActivePod)
+    let pods = ControllerRefManager.controlled(.pod, by: set, in: view).filter(\.isActivePod)
     let isShort = pods.count < Int(spec.replicas)
     let counts = PodCounts(of: pods, minReadySeconds: spec.minReadySeconds, now: context.now)
     var status = Self.status(of: set, spec, pods, counts)
@@ -114,7 +114,7 @@ public struct ReplicaSetReconciler: WorkloadController {
     }
     var counts: [String: Int] = [:]
     for set in sets {
-      for pod in Custody.controlled(.pod, by: set, in: view) where pod.isActivePod {
+      for pod in ControllerRefManager.controlled(.pod, by: set, in: view) where pod.isActivePod {
         if let node = pod.pod?.node, !node.isEmpty { counts[node, default: 0] += 1 }
       }
     }
@@ -127,7 +127,7 @@ public struct ReplicaSetReconciler: WorkloadController {
   private static func recount(
     _ set: StoredObject, _ spec: ReplicaSetSpec, in view: ClusterView, now: WallTime
   ) -> Plan {
-    let pods = Custody.controlled(.pod, by: set, in: view).filter(\.isActivePod)
+    let pods = ControllerRefManager.controlled(.pod, by: set, in: view).filter(\.isActivePod)
     let counts = PodCounts(of: pods, minReadySeconds: spec.minReadySeconds, now: now)
     let status = status(of: set, spec, pods, counts)
     return set.isSame(as: status) ? .nothing : Plan([Step([.updateStatus(from: set, to: status)])])

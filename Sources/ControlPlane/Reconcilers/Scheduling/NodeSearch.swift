@@ -22,7 +22,7 @@ struct NodeSearch {
 
   /// Returns a place with the highest score; nil if no node takes the pod.
   mutating func best(
-    for applicant: Applicant, _ filters: NodeFilters, _ profile: SchedulerProfile,
+    for applicant: PodSignature, _ filters: NodeFilters, _ profile: SchedulerProfile,
     in snapshot: ClusterSnapshot, random: inout PRNG
   ) -> Int? {
     for name in [applicant.nominatedNode, applicant.demands.pinnedNode] {

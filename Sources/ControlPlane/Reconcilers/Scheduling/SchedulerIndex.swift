@@ -11,7 +11,7 @@ struct SchedulerIndex: ViewIndex {
   private var search = NodeSearch()
   private var changes = ClusterChanges()
   /// Where the last plan held room. A pod may have been parked for lack of just that.
-  private var holds: [StoreKey: (resident: Resident, node: String)] = [:]
+  private var holds: [StoreKey: (resident: AssignedPod, node: String)] = [:]
   /// How often a pod was put through the filters.
   private(set) var attempts = 0
 
@@ -25,7 +25,7 @@ struct SchedulerIndex: ViewIndex {
     for pod in view.pods(onNode: "") where scheduler.isWaiting(pod) {
       view.beginProcessing(.key(pod.key))
       queue.replace(nil, by: pod)
-      holds[pod.key] = pod.nominatedNode.map { (Resident(pod, standing: .nominated), $0) }
+      holds[pod.key] = pod.nominatedNode.map { (AssignedPod(pod, standing: .nominated), $0) }
     }
   }
 
@@ -151,7 +151,7 @@ struct SchedulerIndex: ViewIndex {
       changes.noteArrival(of: hold.resident)
     }
     for (key, hold) in former {
-      guard holds[key]?.node != hold.node, Resident(bound: view[key])?.node != hold.node else {
+      guard holds[key]?.node != hold.node, AssignedPod(bound: view[key])?.node != hold.node else {
         continue
       }
       changes.noteDeparture(of: hold.resident, from: hold.node)

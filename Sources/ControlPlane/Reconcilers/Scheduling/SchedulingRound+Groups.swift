@@ -20,9 +20,9 @@ extension SchedulingRound {
     }
     let before = mark
     var (placements, refusal) = ([(pod: StoredObject, Placement)](), SchedulingVerdict?.none)
-    var (refused, notes) = ([Applicant: SchedulingVerdict](), [Step]())
+    var (refused, notes) = ([PodSignature: SchedulingVerdict](), [Step]())
     for pod in pods {
-      let applicant = Applicant(pod)
+      let applicant = PodSignature(pod)
       endReservation(of: pod.key)
       let placement = refused[applicant].map(Placement.nowhere) ?? place(pod, as: applicant)
       if case .nowhere(let verdict) = placement {

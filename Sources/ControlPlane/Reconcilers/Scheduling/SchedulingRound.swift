@@ -17,11 +17,11 @@ struct SchedulingRound {
   /// The victims that this plan has chosen.
   private var doomed: Set<StoreKey> = []
   /// Pods alike mostly come in a row, and then need not count their neighbours anew.
-  private var last: (applicant: Applicant, around: Neighbourhood)?
+  private var last: (applicant: PodSignature, around: Neighbourhood)?
 
   /// Room that is held for a pod which is not bound yet.
   struct Hold {
-    let resident: Resident
+    let resident: AssignedPod
     let place: Int
   }
 
@@ -61,7 +61,7 @@ struct SchedulingRound {
   /// was made for it. It would have to preempt a second time.
   mutating func reserve(for pod: StoredObject) {
     guard let place = pod.nominatedNode.flatMap({ snapshot.places[$0] }) else { return }
-    snapshot.add(Resident(pod, standing: .nominated), at: place)
+    snapshot.add(AssignedPod(pod, standing: .nominated), at: place)
     (reservations[pod.key], last) = (place, nil)
   }
 
@@ -72,7 +72,7 @@ struct SchedulingRound {
   }
 
   /// Filters, scores, and draws among the best; or else looks for victims.
-  mutating func place(_ pod: StoredObject, as applicant: Applicant) -> Placement {
+  mutating func place(_ pod: StoredObject, as applicant: PodSignature) -> Placement {
     view.beginProcessing(.key(pod.key))
     endReservation(of: pod.key)
     let placement = decide(pod, applicant)
@@ -81,12 +81,12 @@ struct SchedulingRound {
         doomed.insert(victim.pod.key)
         budgets.spend(on: victim.pod)
       }
-      hold(Resident(pod, standing: .nominated), at: choice.place)
+      hold(AssignedPod(pod, standing: .nominated), at: choice.place)
     }
     return placement
   }
 
-  private mutating func decide(_ pod: StoredObject, _ applicant: Applicant) -> Placement {
+  private mutating func decide(_ pod: StoredObject, _ applicant: PodSignature) -> Placement {
     guard !applicant.claimsDevices else { return .nowhere(.devices(nodes: snapshot.nodes.count)) }
     let claims: VolumeFilter?
     do {
@@ -99,27 +99,27 @@ struct SchedulingRound {
     let found = search.best(
       for: applicant, filters(applicant, claims), profile, in: snapshot, random: &context.random)
     guard let found else { return makeRoom(applicant, filters(applicant, claims), profile) }
-    hold(Resident(pod), at: found)
+    hold(AssignedPod(pod), at: found)
     guard let claims else { return .node(found, guards: []) }
     let steps = volumes.settle(claims, on: snapshot.nodes[found])
     return claims.isReady ? .node(found, guards: claims.guards) : .awaitsVolumes(steps)
   }
 
-  private mutating func filters(_ applicant: Applicant, _ claims: VolumeFilter?) -> NodeFilters {
+  private mutating func filters(_ applicant: PodSignature, _ claims: VolumeFilter?) -> NodeFilters {
     let known = last?.applicant == applicant ? last?.around : nil
     let around = known ?? Neighbourhood(of: applicant, in: snapshot)
     last = (applicant, around)
     return NodeFilters(demands: applicant.demands, volumes: claims, around: around)
   }
 
-  private mutating func hold(_ resident: Resident, at place: Int) {
+  private mutating func hold(_ resident: AssignedPod, at place: Int) {
     snapshot.add(resident, at: place)
     last?.around.count(resident.cohort, on: snapshot.nodes[place], by: 1)
     holds.append(Hold(resident: resident, place: place))
   }
 
   private mutating func makeRoom(
-    _ applicant: Applicant, _ filters: NodeFilters, _ profile: SchedulerProfile
+    _ applicant: PodSignature, _ filters: NodeFilters, _ profile: SchedulerProfile
   ) -> Placement {
     #if PLANTED_BUGS
       var preemption = Preemption(for: applicant, filters)

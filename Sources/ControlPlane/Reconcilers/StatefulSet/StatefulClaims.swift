@@ -63,7 +63,7 @@ struct StatefulClaims {
   /// no pod, so that a change to `Retain` saves them too.
   func ownerChanges() -> [Step] {
     guard !templates.isEmpty else { return [] }
-    let held = Custody.controlled(.persistentVolumeClaim, by: statefulSet, in: view)
+    let held = ControllerRefManager.controlled(.persistentVolumeClaim, by: statefulSet, in: view)
     let ordinals = Set(held.compactMap { OrdinalName($0.meta.name)?.ordinal }).union(
       members.pods.keys)
     return ordinals.sorted().map(members.identity).flatMap { identity in

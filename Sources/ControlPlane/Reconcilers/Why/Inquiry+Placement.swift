@@ -52,7 +52,7 @@ extension Inquiry {
         "it has the scheduling gate \(listed(gates))",
         remedy: "it goes on once spec.schedulingGates is empty")
     }
-    if Applicant(pod).claimsDevices { return Explanation(SchedulingVerdict.noDevices) }
+    if PodSignature(pod).claimsDevices { return Explanation(SchedulingVerdict.noDevices) }
     if let group = PodGroup(pod.meta) {
       if let mistake = group.mistake { return Explanation(mistake, remedy: "correct it") }
       let members = view.objects(.pod, in: group.name.namespace).count {

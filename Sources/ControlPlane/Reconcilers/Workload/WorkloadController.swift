@@ -45,7 +45,7 @@ extension WorkloadController {
     var concerned: [StoredObject] = []
     if owns.contains(key.kind) {
       concerned = [old, new].compactMap {
-        $0.flatMap { Custody.controller(of: $0, kind, in: view) }
+        $0.flatMap { ControllerRefManager.controller(of: $0, kind, in: view) }
       }
       if let new, seeksOwner(new, after: old) { concerned += owners(selecting: new, in: view) }
     } else if watches.contains(key.kind) {

@@ -15,7 +15,7 @@ extension AdmissionChain {
 
   func askPolicies(notes: inout AdmissionNotes) throws(Rejection) {
     guard !Self.unjudgedGroups.contains(request.resource.group) else { return }
-    var judgement = PolicyJudgement()
+    var judgement = PolicyDecisions()
     var byVersion: [String: ExpressionInputs] = [:]
     for (policy, bindings) in view.admission.bound {
       guard let version = try version(for: policy.filter) else { continue }

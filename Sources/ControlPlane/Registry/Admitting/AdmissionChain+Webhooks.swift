@@ -89,7 +89,7 @@ extension AdmissionChain {
 
   /// All of them are called at once. Of several refusals the first by the webhooks' order counts.
   func askValidatingWebhooks(notes: inout AdmissionNotes) throws(Rejection) {
-    var answered: [(Webhook, WebhookAnswer)] = []
+    var answered: [(Webhook, WebhookResponse)] = []
     var missing: [WebhookCall] = []
     for webhook in view.admission.validating {
       guard let call = try match(webhook).map({ webhook.call(about: $0) }) else { continue }
@@ -133,7 +133,7 @@ extension AdmissionChain {
   /// Returns the patch of an answer that lets the request pass. A failure that is ignored is noted
   /// for the audit log under the key `opening`.
   private static func take(
-    _ answer: WebhookAnswer, of webhook: Webhook, opening: String, _ notes: inout AdmissionNotes
+    _ answer: WebhookResponse, of webhook: Webhook, opening: String, _ notes: inout AdmissionNotes
   ) throws(Rejection) -> Bytes? {
     switch answer {
     case .allowed(let patch, let told):

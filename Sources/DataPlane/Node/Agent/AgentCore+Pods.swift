@@ -76,7 +76,7 @@ extension AgentCore {
     }
   }
 
-  mutating func take(_ event: SupplyEvent, of uid: String, _ turn: inout Turn) {
+  mutating func take(_ event: PrerequisiteEvent, of uid: String, _ turn: inout Turn) {
     if case .host(.failed(let failure)) = event {
       turn.note("a step for a pod failed", [["pod", uid], ["error", failure.message]])
     }
@@ -87,10 +87,10 @@ extension AgentCore {
 
   /// Lets a pod see to its supplies, and passes on what follows from that.
   private mutating func withSupplies(
-    of uid: String, _ turn: inout Turn, _ body: (inout AgentPod, inout SupplyTurn) -> Void
+    of uid: String, _ turn: inout Turn, _ body: (inout AgentPod, inout PrerequisiteStep) -> Void
   ) {
     guard let index = pods.index(forKey: uid) else { return }
-    var look = SupplyTurn(at: turn.moment, backoff: configuration.backoff)
+    var look = PrerequisiteStep(at: turn.moment, backoff: configuration.backoff)
     swap(&look.remarks, &pods.values[index].remarks)
     body(&pods.values[index], &look)
     turn.effects += look.commands.map { .supply(uid: uid, $0) }

@@ -45,7 +45,7 @@ extension AgentCore {
       call(.txn(request), &turn), lease: lease)
   }
 
-  mutating func answered(_ id: StoreCallID, _ answer: StoreAnswer, _ turn: inout Turn) {
+  mutating func answered(_ id: StoreCallID, _ answer: StoreResult, _ turn: inout Turn) {
     switch session.heartbeat {
     case .asking(id, let lease): asked(lease, answer, &turn)
     case .granting(id): granted(answer, &turn)
@@ -68,7 +68,7 @@ extension AgentCore {
     }
   }
 
-  private mutating func asked(_ lease: Int64, _ answer: StoreAnswer, _ turn: inout Turn) {
+  private mutating func asked(_ lease: Int64, _ answer: StoreResult, _ turn: inout Turn) {
     switch answer {
     case .leaseKeepAlive(let ttl) where ttl > 0: plant(lease, &turn)
     case .leaseKeepAlive, .refused(.leaseNotFound): grant(&turn)
@@ -77,7 +77,7 @@ extension AgentCore {
     }
   }
 
-  private mutating func granted(_ answer: StoreAnswer, _ turn: inout Turn) {
+  private mutating func granted(_ answer: StoreResult, _ turn: inout Turn) {
     guard case .leaseGrant(let response) = answer else {
       return comeBack("no session with the store", answer, &turn)
     }
@@ -86,7 +86,7 @@ extension AgentCore {
     plant(response.id, &turn)
   }
 
-  private mutating func planted(_ lease: Int64, _ answer: StoreAnswer, _ turn: inout Turn) {
+  private mutating func planted(_ lease: Int64, _ answer: StoreResult, _ turn: inout Turn) {
     guard case .txn(let response) = answer else {
       return comeBack("no session with the store", answer, &turn)
     }
@@ -106,7 +106,7 @@ extension AgentCore {
   }
 
   private mutating func comeBack(
-    _ text: String, _ answer: StoreAnswer, _ turn: inout Turn
+    _ text: String, _ answer: StoreResult, _ turn: inout Turn
   ) {
     let delay = session.failed(&random)
     let fields = [["cause", Self.cause(answer)], ["again_in", "\(delay)"]]
@@ -114,7 +114,7 @@ extension AgentCore {
     session.heartbeat = .apart(until: turn.now + delay)
   }
 
-  static func cause(_ answer: StoreAnswer) -> String {
+  static func cause(_ answer: StoreResult) -> String {
     switch answer {
     case .refused(let status): status.text
     case .unknown: "no answer"
@@ -137,7 +137,7 @@ extension AgentCore {
   }
 
   private mutating func renewed(
-    _ hold: AgentSession.Hold, _ answer: StoreAnswer, _ turn: inout Turn
+    _ hold: AgentSession.Hold, _ answer: StoreResult, _ turn: inout Turn
   ) {
     var hold = hold
     switch answer {
@@ -322,7 +322,7 @@ extension AgentCore {
   }
 
   private mutating func answered(
-    _ write: ReportQueue.Write, _ answer: StoreAnswer, _ turn: inout Turn
+    _ write: ReportQueue.Write, _ answer: StoreResult, _ turn: inout Turn
   ) {
     switch answer {
     case .txn(let response) where response.succeeded:

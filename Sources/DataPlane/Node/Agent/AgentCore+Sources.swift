@@ -33,7 +33,7 @@ extension AgentCore {
     _ = handSources(to: uid, at: turn.moment)
   }
 
-  mutating func sourceAnswered(_ id: StoreCallID, _ answer: StoreAnswer, _ turn: inout Turn) {
+  mutating func sourceAnswered(_ id: StoreCallID, _ answer: StoreResult, _ turn: inout Turn) {
     guard let key = sources.first(where: { $0.value.listing == id })?.key else { return }
     goOn(sources[key]?.informer.take(answer, now: turn.now, random: &random), with: key, &turn)
   }

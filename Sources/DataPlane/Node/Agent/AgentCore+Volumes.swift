@@ -37,7 +37,7 @@ extension AgentCore {
   mutating func take(_ outcome: VolumeOutcome, ofVolume name: String, _ turn: inout Turn) {
     if case .failed(let cause) = outcome {
       turn.note("a step for a volume failed", [["volume", name], ["error", cause]])
-      let remark = Remark.warning("VolumeConditionAbnormal", "Volume \(name): \(cause)")
+      let remark = EventMessage.warning("VolumeConditionAbnormal", "Volume \(name): \(cause)")
       for pod in podUIDs.compactMap({ pods[$0]?.pod }) {
         let paths = pod.setup?.volumes.claimPaths.values
         guard paths?.contains(where: { $0.contains(bytes: "/volumes/\(name)/") }) == true else {

@@ -13,7 +13,7 @@ public import Objects
 ///     clock --------> tick --------------/
 ///
 /// The same core runs pods as containers, as processes and in memory (`HollowNode`): whatever
-/// carries out `PodCommand` and `SupplyCommand` is the runtime.
+/// carries out `PodCommand` and `PrerequisiteCommand` is the runtime.
 public struct AgentCore: Core, Sendable {
   public struct Configuration: Sendable {
     public var node: String
@@ -55,14 +55,15 @@ public struct AgentCore: Core, Sendable {
     case start(Inheritance)
     case store(StoreEvent)
     case runtime(PodEvent)
-    case supply(uid: String, SupplyEvent)
+    case supply(uid: String, PrerequisiteEvent)
     case volume(name: String, VolumeOutcome)
     /// The host describes itself. Until it has, no pod is refused for want of room.
     case nodeReport(NodeReport)
     /// The host tells regularly what it has left.
-    case measured([PressureSignal: Stock])
+    case measured([PressureSignal: AvailableResource])
     /// Answers a `Survey` with the pods' uses by their uids, and the stocks after it.
-    case surveyed(PressureSignal, uses: [String: PodUse], stocks: [PressureSignal: Stock])
+    case surveyed(
+      PressureSignal, uses: [String: PodUse], stocks: [PressureSignal: AvailableResource])
     /// The announcement that stands, if any. The first comes before `start`, in the same step.
     case shutdown(NodeShutdown?)
     /// All pods that the host's manifests name now; no two have one name. It comes after `start`.
@@ -76,7 +77,7 @@ public struct AgentCore: Core, Sendable {
     case store(StoreEffect)
     /// To be carried out in order; `PodCommand` says which event answers it.
     case runtime(PodCommand)
-    case supply(uid: String, SupplyCommand)
+    case supply(uid: String, PrerequisiteCommand)
     /// To be answered once, by the event `volume`.
     case volume(name: String, VolumeOrder)
     /// Record an event for people.
@@ -143,7 +144,7 @@ public struct AgentCore: Core, Sendable {
   var sources: [ObjectKey: SourceWatch] = [:]
   var sourcesByPod: [String: Set<ObjectKey>] = [:]
   var starts: StartQueue
-  var volumes = VolumeOrders()
+  var volumes = DesiredVolumes()
   var reports = ReportQueue()
   var session = AgentSession()
   var firstContact: FirstContact?

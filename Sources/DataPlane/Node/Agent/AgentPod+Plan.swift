@@ -17,7 +17,7 @@ extension AgentPod {
     let holdsBack: Bool
   }
 
-  mutating func plan(in node: Surroundings, _ turn: inout SupplyTurn) -> [PodPlanner.Effect] {
+  mutating func plan(in node: Surroundings, _ turn: inout PrerequisiteStep) -> [PodPlanner.Effect] {
     supplies.defersAPIAccess =
       node.isStranded && sources == nil && record?.firstStart != nil
       && pod?.setup?.readsOnlyAPIAccess == true
@@ -47,7 +47,7 @@ extension AgentPod {
 
   /// Containers that have never run fetch theirs too, so that no pull waits for an init container.
   private mutating func fetchImages(
-    of setup: PodSetup, due: [String: Int], _ turn: inout SupplyTurn
+    of setup: PodSetup, due: [String: Int], _ turn: inout PrerequisiteStep
   ) {
     guard sources != nil || setup.pullSecrets.isEmpty else { return }
     let secrets = setup.pullSecrets.compactMap { key in
@@ -59,7 +59,7 @@ extension AgentPod {
   }
 
   private mutating func spec(
-    of recipe: ContainerRecipe, in setup: PodSetup, on ground: PodPlanner.Ground,
+    of recipe: ContainerRecipe, in setup: PodSetup, on ground: PodPlanner.ReadySandbox,
     _ node: Surroundings
   ) -> ContainerSpec? {
     guard let sources = usableSources else {

@@ -30,12 +30,12 @@ struct AgentPod: Sendable {
   private(set) var sources: SourceContents? = SourceContents()
   /// When this life of the agent found room for the pod.
   var admittedAt: Moment?
-  @Indirect var resizeRefusal: Obstacle?
-  var supplies = PodSupplies()
-  @Indirect private(set) var orders: PodOrders?
+  @Indirect var resizeRefusal: WaitingReason?
+  var supplies = PodPrerequisites()
+  @Indirect private(set) var orders: DesiredPodState?
   /// Orders that are being written: nothing is planned until they are.
-  @Indirect var ordering: PodOrders?
-  @Indirect private(set) var record: PodRecord?
+  @Indirect var ordering: DesiredPodState?
+  @Indirect private(set) var record: ObservedPodState?
   /// Somebody holds the supervisor's lock.
   private var isLocked = false
   /// A supervisor that this agent started has not ended.
@@ -52,7 +52,7 @@ struct AgentPod: Sendable {
   @Indirect private(set) var eviction: PodFailure?
   private(set) var evictedAt: Instant?
   /// Gathered here until the next plan tells them.
-  var remarks: [Remark] = []
+  var remarks: [EventMessage] = []
 
   init(uid: String) {
     self.uid = uid
@@ -167,7 +167,7 @@ struct AgentPod: Sendable {
   /// Takes a pod of which an earlier life of the agent may have left anything on the host.
   mutating func adopt(_ kept: KeptPod, for reading: PodReading, at moment: Moment) {
     take(kept, for: reading, at: moment)
-    supplies.host = HostSupply(mayStand: startedAs != .process)
+    supplies.host = HostPrerequisites(mayStand: startedAs != .process)
   }
 
   mutating func take(
@@ -267,7 +267,7 @@ struct AgentPod: Sendable {
 
   // MARK: - What happens
 
-  mutating func ordered(_ orders: PodOrders) {
+  mutating func ordered(_ orders: DesiredPodState) {
     for order in orders.containers where order.stop != nil && runtime == .containers {
       guard self.orders?[order.spec.name]?.stop == nil else { continue }
       if let remark = health.remark(onStopOf: order.spec.name) { remarks.append(remark) }
@@ -281,7 +281,7 @@ struct AgentPod: Sendable {
 
   /// Takes what the supervisor wrote and remembers when each end was first seen.
   mutating func observe(
-    _ record: PodRecord?, isLocked: Bool, backoff: RestartBackoff, at moment: Moment
+    _ record: ObservedPodState?, isLocked: Bool, backoff: RestartBackoff, at moment: Moment
   ) {
     self.isLocked = isLocked
     if record != self.record { obstacle = nil }
@@ -296,7 +296,9 @@ struct AgentPod: Sendable {
   }
 
   /// Returns the kubelet's event for a container that has newly ended and must wait to restart.
-  private func remark(onEndOf container: ContainerRecord, _ backoff: RestartBackoff) -> Remark? {
+  private func remark(onEndOf container: ContainerRecord, _ backoff: RestartBackoff)
+    -> EventMessage?
+  {
     let name = container.name
     guard case .exited(let exit) = container.state, attemptsSeen[name] != exit.attempt,
       runtime == .containers, isToRun, let pod, let order = orders?[name],
@@ -310,7 +312,7 @@ struct AgentPod: Sendable {
 
   /// Answers the names of the containers that newly run.
   @discardableResult
-  private mutating func take(_ record: PodRecord?, at moment: Moment) -> [String] {
+  private mutating func take(_ record: ObservedPodState?, at moment: Moment) -> [String] {
     self.record = record
     let now = moment.instant
     // Wall time: the deadline counts on through the agent's death and the node's.
@@ -376,7 +378,7 @@ struct AgentPod: Sendable {
     view.runtime = runtime
     view.isBare = supplies.host.isBare
     // The kubelet's word for what its runtime could not make.
-    view.obstacle = obstacle.map { Obstacle(reason: "CreateContainerError", message: $0) }
+    view.obstacle = obstacle.map { WaitingReason(reason: "CreateContainerError", message: $0) }
     guard runtime == .containers else { return view }
     if deadline == nil, let admittedAt, let seconds = pod?.activeDeadlineSeconds {
       view.deadline = admittedAt.instant + .seconds(seconds)
@@ -384,7 +386,7 @@ struct AgentPod: Sendable {
     view.admittedAt = admittedAt?.wall
     view.ground = supplies.ground(orders: orders)
     if view.ground == nil, let trouble = supplies.trouble {
-      view.obstacle = Obstacle(reason: "ContainerCreating", message: trouble)
+      view.obstacle = WaitingReason(reason: "ContainerCreating", message: trouble)
     }
     view.obstacles = supplies.obstacles
     view.resizeRefusal = resizeRefusal

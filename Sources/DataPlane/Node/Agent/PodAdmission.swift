@@ -49,10 +49,10 @@ struct PodAdmission {
 
   /// Why a pod that is here cannot have these requests: never on this node, or not beside the
   /// others.
-  func refusal(ofResizeTo pod: PodDemands) -> Obstacle? {
+  func refusal(ofResizeTo pod: PodDemands) -> WaitingReason? {
     guard let shortage = shortage(for: pod) else { return nil }
     let fitsAlone = PodAdmission(node: node, room: room).shortage(for: pod) == nil
-    return Obstacle(reason: fitsAlone ? "Deferred" : "Infeasible", message: shortage.message)
+    return WaitingReason(reason: fitsAlone ? "Deferred" : "Infeasible", message: shortage.message)
   }
 
   private static func predicate(_ name: String, _ text: String) -> PodFailure {

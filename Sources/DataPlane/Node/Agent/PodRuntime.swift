@@ -8,7 +8,7 @@ public enum PodCommand: Hashable, Sendable {
   case keep(uid: String, DesiredPodFile)
   /// Make these orders durable and let the supervisor read them, if there is one. Answered by
   /// `ordered` or `notOrdered`.
-  case order(uid: String, PodOrders)
+  case order(uid: String, DesiredPodState)
   /// Start a supervisor; it cleans up what a lost one left behind before it obeys the orders.
   /// Answered by `supervisorEnded` once it has ended or could not be started.
   case startSupervisor(uid: String)
@@ -68,10 +68,10 @@ public enum ProcessSight: Hashable, Sendable {
 public enum PodEvent: Hashable, Sendable {
   case kept(KeptPod)
   case notKept(uid: String)
-  case ordered(uid: String, PodOrders)
+  case ordered(uid: String, DesiredPodState)
   case notOrdered(uid: String)
   /// What the supervisor wrote and whether one holds the pod, after either may have changed.
-  case observed(uid: String, PodRecord?, isSupervised: Bool)
+  case observed(uid: String, ObservedPodState?, isSupervised: Bool)
   /// A process that the record lists as running has exited.
   case exitUnrecorded(uid: String, ProcessIdentity)
   case called(ContainerCall, CallOutcome)
@@ -83,12 +83,13 @@ public enum PodEvent: Hashable, Sendable {
 public struct KeptPod: Hashable, Sendable {
   public var uid: String
   public var desired: DesiredPodFile
-  public var orders: PodOrders?
-  public var record: PodRecord?
+  public var orders: DesiredPodState?
+  public var record: ObservedPodState?
   public var isSupervised: Bool
 
   public init(
-    uid: String, desired: DesiredPodFile, orders: PodOrders? = nil, record: PodRecord? = nil,
+    uid: String, desired: DesiredPodFile, orders: DesiredPodState? = nil,
+    record: ObservedPodState? = nil,
     isSupervised: Bool = false
   ) {
     self.uid = uid

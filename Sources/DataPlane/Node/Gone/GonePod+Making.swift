@@ -23,7 +23,7 @@ extension GonePod {
     message = kept.orders?.failure?.message ?? origin?["message"]?.string ?? ""
     events = history.events
 
-    let record = kept.record ?? PodRecord()
+    let record = kept.record ?? ObservedPodState()
     var history = history
     history.add(record)
     let logCount = record.containers.flatMap(\.exits).count
@@ -58,7 +58,7 @@ extension PodHistory {
   }
 
   /// Raises the peaks by the attempts that have ended, which no sample may have met.
-  public mutating func add(_ record: PodRecord) {
+  public mutating func add(_ record: ObservedPodState) {
     for container in record.containers {
       for exit in container.exits {
         guard let used = exit.consumption else { continue }

@@ -2,7 +2,7 @@ public import Base
 import Images
 import Objects
 
-/// Carries out `SupplyCommand`s in memory: the twin of a host with its registry and its API server.
+/// Carries out `PrerequisiteCommand`s in memory: the twin of a host with its registry and its API server.
 /// Everything follows from the seed and the commands.
 public struct HollowHost: Sendable {
   public struct Settings: Hashable, Sendable {
@@ -37,9 +37,9 @@ public struct HollowHost: Sendable {
   /// When the next answer comes; nil where none is awaited.
   var nextDue: Instant? { answers.lazy.map(\.due).min() }
 
-  mutating func perform(_ command: SupplyCommand, for uid: String, at moment: Moment) {
+  mutating func perform(_ command: PrerequisiteCommand, for uid: String, at moment: Moment) {
     let failure = random.chance(settings.failures) ? HostFailure("the seed says no") : nil
-    let event: SupplyEvent
+    let event: PrerequisiteEvent
     switch command {
     case .host(let step):
       let isTaken = failure == nil || random.chance(Ratio(1, in: 2))

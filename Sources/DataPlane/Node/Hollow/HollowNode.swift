@@ -32,7 +32,7 @@ public struct HollowNode: Core, Sendable {
     case start
     case store(StoreEvent)
     /// The host has these stocks left, and its pods, by uid, use so much of whatever is short.
-    case measured([PressureSignal: Stock], uses: [String: PodUse])
+    case measured([PressureSignal: AvailableResource], uses: [String: PodUse])
     /// A shutdown is announced, or with nil called off.
     case shutdown(NodeShutdown?)
     /// The host's manifests name these pods now.
@@ -66,7 +66,7 @@ public struct HollowNode: Core, Sendable {
   private var shutdown: NodeShutdown?
   /// The progress of the shutdown that stands, as the agent last told it.
   public private(set) var shutdownProgress: NodeShutdown.Progress?
-  private var stocks: [PressureSignal: Stock] = [:]
+  private var stocks: [PressureSignal: AvailableResource] = [:]
   private var uses: [String: PodUse] = [:]
   private var agentWake: Instant?
   private var askedFor: Instant?
@@ -81,7 +81,7 @@ public struct HollowNode: Core, Sendable {
   public var podUIDs: [String] { disk.keys.sorted() }
 
   /// What was last ordered for a pod; nil where nothing was.
-  public func orders(_ uid: String) -> PodOrders? { disk[uid]?.orders }
+  public func orders(_ uid: String) -> DesiredPodState? { disk[uid]?.orders }
 
   public var isAgentRunning: Bool { agent != nil }
 

@@ -4,7 +4,7 @@ import Base
 struct HollowPod: Sendable {
   var supervision: PodSupervision?
   /// The record as it was saved last.
-  var record: PodRecord?
+  var record: ObservedPodState?
   /// The containers that the others wait for.
   var workers: Set<String> = []
   var ending: HollowEnding?

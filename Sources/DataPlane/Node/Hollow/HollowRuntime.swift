@@ -90,7 +90,7 @@ public struct HollowRuntime: Sendable {
     }.sorted { $0.pid < $1.pid }
   }
 
-  public func record(of uid: String) -> PodRecord? { pods[uid]?.record }
+  public func record(of uid: String) -> ObservedPodState? { pods[uid]?.record }
   public func isSupervised(_ uid: String) -> Bool { pods[uid]?.supervision != nil }
 
   /// The attempts of a container whose programs began, in order, since its pod was last forgotten.
@@ -120,7 +120,7 @@ public struct HollowRuntime: Sendable {
 
   /// A supervisor begins and reads the orders that are kept.
   public mutating func start(
-    _ uid: String, orders: PodOrders?, at moment: Moment, into changes: inout [Change]
+    _ uid: String, orders: DesiredPodState?, at moment: Moment, into changes: inout [Change]
   ) {
     // The lock is held: the second one ends at once.
     guard !isSupervised(uid) else {
@@ -128,7 +128,7 @@ public struct HollowRuntime: Sendable {
       return
     }
     var pod = pods[uid] ?? HollowPod()
-    pod.supervision = PodSupervision(record: pod.record ?? PodRecord())
+    pod.supervision = PodSupervision(record: pod.record ?? ObservedPodState())
     pods[uid] = pod
     changes.append(.observed(uid: uid))
     step(uid, .start(boot: boot, found: pod.findings), at: moment, into: &changes)
@@ -137,7 +137,7 @@ public struct HollowRuntime: Sendable {
 
   /// The orders were written: a supervisor that runs sees them.
   public mutating func order(
-    _ uid: String, _ orders: PodOrders, at moment: Moment, into changes: inout [Change]
+    _ uid: String, _ orders: DesiredPodState, at moment: Moment, into changes: inout [Change]
   ) {
     step(uid, .ordered(orders), at: moment, into: &changes)
   }

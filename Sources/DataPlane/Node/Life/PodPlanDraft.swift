@@ -9,7 +9,7 @@ struct PodPlanDraft {
   private let view: PodPlanner.View
   private let now: Instant
   private let backoff: RestartBackoff
-  private var orders: PodOrders
+  private var orders: DesiredPodState
   private var effects: [PodPlanner.Effect] = []
   private var wake: Instant?
   private var isPreparing = false
@@ -22,7 +22,7 @@ struct PodPlanDraft {
     self.view = view
     self.now = now
     self.backoff = backoff
-    orders = view.orders ?? PodOrders(generation: 0, containers: [])
+    orders = view.orders ?? DesiredPodState(generation: 0, containers: [])
   }
 
   /// The effects in their order.
@@ -35,7 +35,7 @@ struct PodPlanDraft {
       isIdle && (orders.isReleased || view.isSupervised || !orders.containers.isEmpty)
     // Before its teardown begins: half of a sandbox must never be taken for a whole one.
     if isIdle { orders.sandbox = nil }
-    if orders != view.orders ?? PodOrders(generation: 0, containers: []) {
+    if orders != view.orders ?? DesiredPodState(generation: 0, containers: []) {
       orders.generation += 1
       effects.append(.order(orders))
     }

@@ -32,8 +32,8 @@ public struct PodPlanner: Sendable {
   public struct View: Hashable, Sendable {
     public var desire: Desire
     /// The last orders written; nil before the first.
-    public var orders: PodOrders?
-    public var record: PodRecord?
+    public var orders: DesiredPodState?
+    public var record: ObservedPodState?
     /// The supervisor holds the pod's lock, or was started and has not answered yet.
     public var isSupervised: Bool
     /// When this agent saw each container's last exit; the restart's wait counts from there.
@@ -51,11 +51,11 @@ public struct PodPlanner: Sendable {
     /// The start of the grace period. It lies ahead while the pod waits to leave its Services.
     public var endsSince: Instant?
     /// Why nothing of the pod can be started now.
-    public var obstacle: Obstacle?
+    public var obstacle: WaitingReason?
     /// Why single containers cannot, by their names.
-    public var obstacles: [String: Obstacle] = [:]
+    public var obstacles: [String: WaitingReason] = [:]
     /// Nil until containers have a place to begin in, and for processes of the host.
-    public var ground: Ground?
+    public var ground: ReadySandbox?
     /// The specs that were made for `Effect.prepare`, by the containers' names.
     public var prepared: [String: ContainerSpec] = [:]
     /// Nothing of the pod stands on the host beside its folder.
@@ -63,11 +63,11 @@ public struct PodPlanner: Sendable {
     /// Why the pod must leave the node although it runs.
     public var eviction: PodFailure?
     /// Why the node does not give the pod the resources that it asks for by now.
-    public var resizeRefusal: Obstacle?
+    public var resizeRefusal: WaitingReason?
     public var runtime = RuntimeClass.process
 
     public init(
-      desire: Desire, orders: PodOrders? = nil, record: PodRecord? = nil,
+      desire: Desire, orders: DesiredPodState? = nil, record: ObservedPodState? = nil,
       isSupervised: Bool = false, exitsSeen: [String: Instant] = [:]
     ) {
       self.desire = desire
@@ -79,7 +79,7 @@ public struct PodPlanner: Sendable {
   }
 
   /// A sandbox with its network and its volumes.
-  public struct Ground: Hashable, Sendable {
+  public struct ReadySandbox: Hashable, Sendable {
     public var sandbox: Sandbox
     public var addresses: [String]
   }
@@ -110,7 +110,7 @@ public struct PodPlanner: Sendable {
     /// This attempt is due: make its spec, and plan again with it.
     case prepare(container: String, attempt: Int)
     /// Write these orders durably, then wake the supervisor if there is one.
-    case order(PodOrders)
+    case order(DesiredPodState)
     /// Start a supervisor; it cleans up what a lost one left behind before it obeys the orders.
     case startSupervisor
     /// Do what the container wants done before it ends, unless that is under way.

@@ -1,7 +1,7 @@
 /// Where a pod's containers stand: what was ordered of them beside what was recorded.
 struct PodStanding {
-  let orders: PodOrders?
-  let record: PodRecord?
+  let orders: DesiredPodState?
+  let record: ObservedPodState?
 
   enum Position {
     /// The supervisor has yet to take the order up.

@@ -4,12 +4,12 @@ public struct PodLogPlace: Hashable, Sendable {
   /// The containers' names.
   public let containers: [String]
   /// Nil before the first container has run.
-  public let record: PodRecord?
+  public let record: ObservedPodState?
   /// Containers that have ended and will begin again: their last attempt is the previous one.
   public let restarting: Set<String>
 
   public init(
-    uid: String, containers: [String], record: PodRecord?, restarting: Set<String> = []
+    uid: String, containers: [String], record: ObservedPodState?, restarting: Set<String> = []
   ) {
     self.uid = uid
     self.containers = containers

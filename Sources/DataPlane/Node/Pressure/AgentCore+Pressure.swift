@@ -24,7 +24,7 @@ extension AgentCore {
 
   private static let surveyPause = Duration.seconds(10)
 
-  mutating func measured(_ stocks: [PressureSignal: Stock], _ turn: inout Turn) {
+  mutating func measured(_ stocks: [PressureSignal: AvailableResource], _ turn: inout Turn) {
     gauge(stocks, &turn)
     // Before `start` the agent knows no pods, and a survey would only earn a pause.
     guard firstContact != nil else { return }
@@ -42,7 +42,7 @@ extension AgentCore {
   }
 
   mutating func surveyed(
-    _ signal: PressureSignal, uses: [String: PodUse], stocks: [PressureSignal: Stock],
+    _ signal: PressureSignal, uses: [String: PodUse], stocks: [PressureSignal: AvailableResource],
     _ turn: inout Turn
   ) {
     surveys[signal] = nil
@@ -64,7 +64,7 @@ extension AgentCore {
     plan(victim.uid, &turn)
   }
 
-  private mutating func gauge(_ stocks: [PressureSignal: Stock], _ turn: inout Turn) {
+  private mutating func gauge(_ stocks: [PressureSignal: AvailableResource], _ turn: inout Turn) {
     let before = gauge.pressures
     gauge.take(stocks, now: turn.now)
     guard gauge.pressures != before else { return }

@@ -23,7 +23,7 @@ struct PressureGauge: Sendable {
 
   var pressures: Set<Pressure> { Set(lastFelt.keys) }
 
-  mutating func take(_ stocks: [PressureSignal: Stock], now: Instant) {
+  mutating func take(_ stocks: [PressureSignal: AvailableResource], now: Instant) {
     lastFelt = lastFelt.filter { now - $0.value < settings.transitionPeriod }
     shortages = []
     for isHard in [true, false] {
@@ -33,7 +33,7 @@ struct PressureGauge: Sendable {
     }
   }
 
-  private mutating func compare(_ stock: Stock?, with line: Line, now: Instant) {
+  private mutating func compare(_ stock: AvailableResource?, with line: Line, now: Instant) {
     let (signal, since) = (line.signal, crossedSince.removeValue(forKey: line))
     let thresholds = line.isHard ? settings.hard : settings.soft
     guard let stock, stock.capacity > 0,

@@ -56,7 +56,7 @@ public enum Pressure: String, CaseIterable, Sendable {
 }
 
 /// The amount that a node has of one resource, in bytes or in pieces.
-public struct Stock: Hashable, Sendable {
+public struct AvailableResource: Hashable, Sendable {
   public var available: Int64
   /// Zero means that the host does not count this resource.
   public var capacity: Int64

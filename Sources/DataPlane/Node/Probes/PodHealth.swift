@@ -16,13 +16,13 @@ struct PodHealth: Sendable {
   /// The pod that calls are made for.
   struct Subject {
     let pod: Pod
-    let orders: PodOrders?
+    let orders: DesiredPodState?
     let address: String
     var isTerminating = false
   }
 
   /// Follows the record. Answers the names of the containers that newly run.
-  mutating func take(_ record: PodRecord?, of pod: Pod?, at moment: Moment) -> [String] {
+  mutating func take(_ record: ObservedPodState?, of pod: Pod?, at moment: Moment) -> [String] {
     var (running, begun) = (Set<String>(), [String]())
     for container in record?.containers ?? [] {
       guard case .running(let process) = container.state else { continue }
@@ -64,7 +64,7 @@ struct PodHealth: Sendable {
   }
 
   /// The kubelet's event for a container that is told to end; nil where it does not run.
-  func remark(onStopOf name: String) -> Remark? {
+  func remark(onStopOf name: String) -> EventMessage? {
     guard let health = containers[name] else { return nil }
     let text = health.failedProbe.map {
       "Container \(name) failed \($0.name) probe, will be restarted"
@@ -117,7 +117,9 @@ struct PodHealth: Sendable {
   }
 
   /// Takes an answer. A failure that people should hear of gives a remark.
-  mutating func answered(_ call: ContainerCall, _ outcome: CallOutcome, now: Instant) -> Remark? {
+  mutating func answered(_ call: ContainerCall, _ outcome: CallOutcome, now: Instant)
+    -> EventMessage?
+  {
     let name = call.spec.name
     guard containers[name]?.process == call.process else { return nil }
     if containers[name]?.isTerminating == true, [.liveness, .startup].contains(call.purpose) {
@@ -161,7 +163,7 @@ struct PodHealth: Sendable {
   var isUnsure: Bool { containers.values.contains(where: \.isUnsure) }
 
   /// Takes over what that life knew, out of its report.
-  mutating func inherit(_ report: Bytes, record: PodRecord?) throws(JSONError) {
+  mutating func inherit(_ report: Bytes, record: ObservedPodState?) throws(JSONError) {
     let status = try JSONValue(parsing: report)["status"]
     for list in ["initContainerStatuses", "containerStatuses"] {
       for container in status?[list]?.array ?? [] {

@@ -64,7 +64,7 @@ struct ContainerReading {
     var status = status(of: name, in: pod, isInitial: false)
     status.isReady = false
     if pod.setup == nil {
-      let refusal = Obstacle(.notHonoured(fields: ["spec.ephemeralContainers"]), of: .process)
+      let refusal = WaitingReason(.notHonoured(fields: ["spec.ephemeralContainers"]), of: .process)
       status.state = .waiting(reason: refusal.reason, message: refusal.message)
     }
     return status

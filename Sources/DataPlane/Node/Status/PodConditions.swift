@@ -57,7 +57,7 @@ struct PodConditions {
     let failure = view.record?.containers.lazy.compactMap(\.resizeFailure).first
     let obstacles = [
       ("PodResizePending", view.resizeRefusal),
-      ("PodResizeInProgress", failure.map { Obstacle(reason: "Error", message: $0) }),
+      ("PodResizeInProgress", failure.map { WaitingReason(reason: "Error", message: $0) }),
     ]
     return obstacles.compactMap { type, obstacle in
       obstacle.map {

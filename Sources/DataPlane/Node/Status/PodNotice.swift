@@ -31,18 +31,20 @@ public struct PodNotice: Hashable, Sendable {
 }
 
 /// A notice before it is addressed: the parts of a pod that make one need not know the pod's name.
-struct Remark: Hashable, Sendable {
+struct EventMessage: Hashable, Sendable {
   let isWarning: Bool
   let reason: String
   let message: String
   let container: String?
 
-  static func normal(_ reason: String, _ message: String, container: String? = nil) -> Remark {
-    Remark(isWarning: false, reason: reason, message: message, container: container)
+  static func normal(_ reason: String, _ message: String, container: String? = nil) -> EventMessage
+  {
+    EventMessage(isWarning: false, reason: reason, message: message, container: container)
   }
 
-  static func warning(_ reason: String, _ message: String, container: String? = nil) -> Remark {
-    Remark(isWarning: true, reason: reason, message: message, container: container)
+  static func warning(_ reason: String, _ message: String, container: String? = nil) -> EventMessage
+  {
+    EventMessage(isWarning: true, reason: reason, message: message, container: container)
   }
 
   func notice(of pod: Pod) -> PodNotice {

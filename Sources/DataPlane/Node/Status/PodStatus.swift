@@ -96,7 +96,7 @@ public struct PodStatus: Hashable, Sendable {
     case .invalid(let error, let isDeleted):
       // It waits, as under the kubelet: one that failed would be replaced by its controller at
       // once, by another that fails, without end.
-      let obstacle = Obstacle(error, of: view.runtime)
+      let obstacle = WaitingReason(error, of: view.runtime)
       self.init(
         phase: isDeleted ? .failed : .pending, reason: obstacle.reason, message: obstacle.message,
         view: view)

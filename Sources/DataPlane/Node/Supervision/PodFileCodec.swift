@@ -46,7 +46,7 @@ public struct DesiredPodFile: Hashable, Sendable {
   }
 }
 
-extension PodOrders {
+extension DesiredPodState {
   private static let format = "keelson.pod-orders/1"
 
   public var encoded: Bytes {
@@ -149,7 +149,7 @@ extension ContainerOrder {
   }
 }
 
-extension PodRecord {
+extension ObservedPodState {
   private static let format = "keelson.pod-record/1"
 
   public var encoded: Bytes {

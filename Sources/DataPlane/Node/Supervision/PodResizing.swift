@@ -18,7 +18,7 @@ struct PodResizing: Sendable {
 
   /// The effect that is due now, if there is one.
   mutating func plan(
-    _ orders: PodOrders, _ record: PodRecord, now: Instant
+    _ orders: DesiredPodState, _ record: ObservedPodState, now: Instant
   ) -> PodSupervision.Effect? {
     var wanted = Sizes(pod: orders.resources)
     for order in orders.containers where record[order.spec.name]?.running != nil {
@@ -32,7 +32,7 @@ struct PodResizing: Sendable {
     return .resize(wanted.pod, containers: wanted.containers)
   }
 
-  mutating func answered(failure: String?, in record: inout PodRecord, now: Instant) {
+  mutating func answered(failure: String?, in record: inout ObservedPodState, now: Instant) {
     guard let sizes = asked.take() else { return }
     inForce = failure == nil ? sizes.pod : nil
     refused = failure == nil ? nil : (sizes, now + Self.retryDelay)

@@ -6,7 +6,7 @@ extension PodSupervision {
     /// Comes first and once, with the host's present boot and with everything that an earlier
     /// supervisor left, by container.
     case start(boot: String, found: [String: Finding] = [:])
-    case ordered(PodOrders)
+    case ordered(DesiredPodState)
     /// The process exists and waits at its gate.
     case spawned(name: String, attempt: Int, ProcessIdentity, runtimeID: String = "")
     /// The process could not be made, or its command could not be executed.

@@ -12,8 +12,8 @@ public import Base
 ///     on record and alive    adopted; its gate is opened, in case it still waits there
 ///     on record and dead     swept, and its end recorded as far as anybody saw it
 public struct PodSupervision: Core, Sendable {
-  public private(set) var record: PodRecord
-  public private(set) var orders: PodOrders?
+  public private(set) var record: ObservedPodState
+  public private(set) var orders: DesiredPodState?
   private var live: [String: Live] = [:]
   /// The orders that were told to spawn and have not been answered.
   private var starting: [ContainerOrder] = []
@@ -31,7 +31,7 @@ public struct PodSupervision: Core, Sendable {
     var killAt: Instant?
   }
 
-  public init(record: PodRecord = PodRecord()) {
+  public init(record: ObservedPodState = ObservedPodState()) {
     self.record = record
   }
 
@@ -61,7 +61,9 @@ public struct PodSupervision: Core, Sendable {
       guard new.generation > orders?.generation ?? -1 else { return }
       orders = new
       // A pod that has had no container yet needs no record.
-      if !new.containers.isEmpty || record != PodRecord() { record.generation = new.generation }
+      if !new.containers.isEmpty || record != ObservedPodState() {
+        record.generation = new.generation
+      }
       callOffSpawns(into: &effects)
     case .spawned(let name, let attempt, let process, let runtimeID):
       guard let order = takeStarting(name, attempt: attempt) else { return }
@@ -122,7 +124,7 @@ public struct PodSupervision: Core, Sendable {
 
   // MARK: - Starting
 
-  private mutating func spawn(_ orders: PodOrders, into effects: inout [Effect]) {
+  private mutating func spawn(_ orders: DesiredPodState, into effects: inout [Effect]) {
     for order in orders.containers where order.stop == nil {
       let name = order.spec.name
       guard order.attempt > record[name]?.attempt ?? 0, live[name] == nil,

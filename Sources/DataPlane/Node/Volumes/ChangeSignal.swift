@@ -48,7 +48,7 @@ public struct ChangeSignal: Hashable, Sendable {
 }
 
 extension ChangeSignal.Outcome {
-  var remark: Remark {
+  var remark: EventMessage {
     switch self {
     case .sent(let wish):
       .normal(

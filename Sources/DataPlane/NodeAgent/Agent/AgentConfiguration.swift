@@ -48,7 +48,7 @@ public struct AgentConfiguration: Sendable {
   public static let sessionName = "session"
 
   var sessionPath: String { folder + "/" + Self.sessionName }
-  var podsFolder: String { NodeFolder(folder).podsPath }
+  var podsFolder: String { NodeDirectory(folder).podsPath }
   var lockPath: String { folder + "/lock" }
-  var leasePath: String { NodeFolder(folder).leasePath }
+  var leasePath: String { NodeDirectory(folder).leasePath }
 }

@@ -22,8 +22,8 @@ struct DiskReserve {
   }
 
   /// Runs a write, and runs it once more with the reserve's room if the disk is full.
-  func backing(_ write: () throws(PodFolderError) -> Void) throws(PodFolderError) {
-    do throws(PodFolderError) {
+  func backing(_ write: () throws(PodDirectoryError) -> Void) throws(PodDirectoryError) {
+    do throws(PodDirectoryError) {
       try write()
     } catch .system(_, .noSpace) where Files.exists(path) {
       release()

@@ -4,19 +4,19 @@ import Node
 struct HostWork: Sendable {
   let network: PodNetwork
 
-  func take(_ step: HostStep, in folder: PodFolder) -> HostStep.Answer {
+  func take(_ step: HostStep, in folder: PodDirectory) -> HostStep.Answer {
     do throws(HostFailure) {
       switch step {
       case .makeSandbox(let spec): return .sandbox(try PodSandbox(folder).ensure(spec))
       case .attachNetwork(let spec, let sandbox):
         return .addresses(try network.attach(folder, spec, in: sandbox))
       case .writeVolumes(let contents, let sandbox):
-        try VolumeFolders(folder).ensure(contents, in: sandbox)
+        try VolumeDirectories(folder).ensure(contents, in: sandbox)
         let outcomes = try contents.signals.map(ChangeSignaller(pod: folder).deliver).compactMap(
           \.self)
         if !outcomes.isEmpty { return .signalled(outcomes) }
       case .measureStorage(let limits):
-        if let excess = VolumeFolders(folder).excess(over: limits) { return .excess(excess) }
+        if let excess = VolumeDirectories(folder).excess(over: limits) { return .excess(excess) }
       case .remove(let part): try remove(part, in: folder)
       }
       return .done
@@ -25,11 +25,11 @@ struct HostWork: Sendable {
     }
   }
 
-  private func remove(_ part: HostStep.Part, in folder: PodFolder) throws(HostFailure) {
+  private func remove(_ part: HostStep.Part, in folder: PodDirectory) throws(HostFailure) {
     switch part {
     case .containers: try ContainerRemains.remove(folder)
     case .network: try network.detach(folder)
-    case .volumes: try VolumeFolders(folder).remove()
+    case .volumes: try VolumeDirectories(folder).remove()
     case .sandbox: try PodSandbox(folder).remove()
     }
   }

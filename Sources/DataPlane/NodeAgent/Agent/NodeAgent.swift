@@ -20,10 +20,10 @@ public final class NodeAgent {
   let configuration: AgentConfiguration
   let host: CoreHost<AgentCore>
   let logger: Logger
-  let supplier: Supplier
+  let supplier: PrerequisiteRunner
   private let loop: EventLoop
   private let caller: StoreCaller
-  private let lookout: Lookout
+  private let lookout: PressureMonitor
   private let metrics: AgentMetrics
   private let archive: PodArchive
   /// It is nil on a node that enforces no network policies.
@@ -31,7 +31,7 @@ public final class NodeAgent {
   private let lock: FileDescriptor
   private var runtime: ProcessRuntime?
   private(set) var agentPort: AgentPort?
-  private var manifests: ManifestFolder?
+  private var manifests: ManifestDirectory?
   private var reports: RepeatingTimer?
   var podMemoryBytesMax: Int64 = 0
   private var onStopped: (() -> Void)?
@@ -41,7 +41,7 @@ public final class NodeAgent {
     /// Another agent works in the folder.
     case locked(String)
     case system(String, Errno)
-    case folder(PodFolderError)
+    case folder(PodDirectoryError)
 
     public var message: String {
       switch self {
@@ -84,7 +84,7 @@ public final class NodeAgent {
       Files.spreadFolders(in: configuration.podsFolder)
       lock = try Files.open(configuration.lockPath, [.write, .create], mode: 0o600)
       guard try lock.tryLock() else { throw Errno.wouldBlock }
-      supplier = try Supplier(configuration, loop: loop, logger: logger) { uid, event in
+      supplier = try PrerequisiteRunner(configuration, loop: loop, logger: logger) { uid, event in
         guard case .host(.addresses(let addresses)) = event, let policies else {
           return host.take(.supply(uid: uid, event))
         }
@@ -92,8 +92,8 @@ public final class NodeAgent {
           host.take(.supply(uid: uid, refusal.map { .host(.failed($0)) } ?? event))
         }
       }
-      archive = try PodArchive(of: NodeFolder(configuration.folder), loop: loop, logger: logger)
-      lookout = try Lookout(
+      archive = try PodArchive(of: NodeDirectory(configuration.folder), loop: loop, logger: logger)
+      lookout = try PressureMonitor(
         configuration, host: host, images: supplier.images, loop: loop, logger: logger)
     } catch {
       if error == .wouldBlock { throw .locked(configuration.lockPath) }
@@ -124,7 +124,7 @@ public final class NodeAgent {
     }
     self.runtime = runtime
     let pods: [KeptPod]
-    do throws(PodFolderError) {
+    do throws(PodDirectoryError) {
       pods = try runtime.inherited()
     } catch {
       throw .folder(error)
@@ -159,7 +159,7 @@ public final class NodeAgent {
     }
     policies.start(
       with: pods.map { pod in
-        (pod, PodNetwork.addresses(of: PodFolder("\(configuration.podsFolder)/\(pod.uid)")))
+        (pod, PodNetwork.addresses(of: PodDirectory("\(configuration.podsFolder)/\(pod.uid)")))
       })
   }
 
@@ -167,7 +167,8 @@ public final class NodeAgent {
     guard let path = configuration.manifestFolder else { return host.take(.staticPods([])) }
     do throws(Errno) {
       if path.hasPrefix(bytes: configuration.folder + "/") { try Files.makeFolders(path) }
-      manifests = try ManifestFolder(path, node: configuration.node, loop: loop, logger: logger) {
+      manifests = try ManifestDirectory(path, node: configuration.node, loop: loop, logger: logger)
+      {
         [host] in host.take(.staticPods($0))
       }
     } catch {
@@ -179,7 +180,7 @@ public final class NodeAgent {
     guard let wanted = configuration.agentPort else { return }
     do throws(Errno) {
       let places = OwnPods(host: host)
-      let pages = try NodePages(
+      let pages = try NodeEndpoints(
         configuration, host: host, metrics: metrics, archive: archive, loop: loop, logger: logger)
       let port = try AgentPort(
         wanted, agent: configuration, places: places, pages: pages, loop: loop,

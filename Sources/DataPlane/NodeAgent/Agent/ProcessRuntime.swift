@@ -18,18 +18,18 @@ final class ProcessRuntime {
   private let supervisors: SupervisorProcesses
   private let reserve: DiskReserve
   private let archive: PodArchive
-  private var watch: FolderWatchSource?
+  private var watch: DirectoryWatchSource?
   private var pods: [String: Place] = [:]
-  private var podsByToken: [FolderWatchSource.Token: String] = [:]
+  private var podsByToken: [DirectoryWatchSource.Token: String] = [:]
   private var caller: ContainerCaller?
   private var exitCheck: RepeatingTimer?
 
   private static let exitCheckInterval = Duration.seconds(5)
 
   private struct Place {
-    let folder: PodFolder
-    let watch: FolderWatchSource.Token
-    var orders: PodOrders?
+    let folder: PodDirectory
+    let watch: DirectoryWatchSource.Token
+    var orders: DesiredPodState?
   }
 
   /// `deliver` is called at once, also from within `perform`.
@@ -46,7 +46,7 @@ final class ProcessRuntime {
     if configuration.runtime == .containers { reserve.hold() }
     supervisors = try SupervisorProcesses(
       executable: configuration.executable, loop: loop, logger: logger)
-    watch = try FolderWatchSource(loop: loop) { [weak self] changes in self?.changed(changes) }
+    watch = try DirectoryWatchSource(loop: loop) { [weak self] changes in self?.changed(changes) }
     if watch?.isPolling == true {
       logger.warn("the user's inotify limit is reached: looking for changes twice a second")
     }
@@ -76,7 +76,7 @@ final class ProcessRuntime {
   // MARK: - What is there
 
   /// What an earlier agent left; to be called once, before any command.
-  func inherited() throws(PodFolderError) -> [KeptPod] {
+  func inherited() throws(PodDirectoryError) -> [KeptPod] {
     let names: [String]
     do throws(Errno) {
       names = try Files.list(configuration.podsFolder)
@@ -86,7 +86,7 @@ final class ProcessRuntime {
     var kept: [KeptPod] = []
     for uid in names.sorted() where Pod.isValidUID(uid) {
       let folder = folder(uid)
-      do throws(PodFolderError) {
+      do throws(PodDirectoryError) {
         // A folder without it was made by an agent that ended before the pod was taken up.
         guard let desired = try folder.recoverDesired(logger: logger) else { continue }
         kept.append(try add(folder, desired))
@@ -97,15 +97,15 @@ final class ProcessRuntime {
     return kept
   }
 
-  private func folder(_ uid: String) -> PodFolder {
-    PodFolder("\(configuration.podsFolder)/\(uid)")
+  private func folder(_ uid: String) -> PodDirectory {
+    PodDirectory("\(configuration.podsFolder)/\(uid)")
   }
 
   private func add(
-    _ folder: PodFolder, _ desired: DesiredPodFile
-  ) throws(PodFolderError) -> KeptPod {
+    _ folder: PodDirectory, _ desired: DesiredPodFile
+  ) throws(PodDirectoryError) -> KeptPod {
     guard let watch else { preconditionFailure("pods are added while the agent runs") }
-    let token: FolderWatchSource.Token
+    let token: DirectoryWatchSource.Token
     do throws(Errno) {
       token = try watch.add(folder.path)
     } catch {
@@ -123,14 +123,14 @@ final class ProcessRuntime {
     return kept
   }
 
-  private func changed(_ changes: [FolderWatchSource.Change]) {
+  private func changed(_ changes: [DirectoryWatchSource.Change]) {
     var touched: Set<String> = []
     for change in changes {
       guard let token = change.folder else {
         touched.formUnion(pods.keys)
         continue
       }
-      let isOfSupervisor = [PodFolder.recordName, PodFolder.lockName].contains(change.name)
+      let isOfSupervisor = [PodDirectory.recordName, PodDirectory.lockName].contains(change.name)
       if isOfSupervisor, let uid = podsByToken[token] { touched.insert(uid) }
     }
     for uid in touched.sorted() { deliver(observed(uid)) }
@@ -139,7 +139,7 @@ final class ProcessRuntime {
   /// What the supervisor wrote, and whether it lives.
   private func observed(_ uid: String) -> [PodEvent] {
     guard let folder = pods[uid]?.folder else { return [] }
-    do throws(PodFolderError) {
+    do throws(PodDirectoryError) {
       let (record, isSupervised) = try observe(folder)
       if let record { archive.note(record, of: uid) }
       return [.observed(uid: uid, record, isSupervised: isSupervised)]
@@ -150,8 +150,8 @@ final class ProcessRuntime {
   }
 
   private func observe(
-    _ folder: PodFolder
-  ) throws(PodFolderError) -> (record: PodRecord?, isSupervised: Bool) {
+    _ folder: PodDirectory
+  ) throws(PodDirectoryError) -> (record: ObservedPodState?, isSupervised: Bool) {
     try supervisors.observe(folder) { [self] in deliver(observed(folder.uid)) }
   }
 
@@ -174,9 +174,9 @@ final class ProcessRuntime {
 
   private func keep(_ uid: String, _ desired: DesiredPodFile) {
     let folder = folder(uid)
-    do throws(PodFolderError) {
+    do throws(PodDirectoryError) {
       if pods[uid] == nil { try folder.make() }
-      try reserve.backing { () throws(PodFolderError) in try folder.write(desired) }
+      try reserve.backing { () throws(PodDirectoryError) in try folder.write(desired) }
       let kept =
         pods[uid] == nil
         ? try add(folder, desired) : KeptPod(uid: uid, desired: desired)
@@ -188,9 +188,9 @@ final class ProcessRuntime {
     }
   }
 
-  private func order(_ uid: String, _ orders: PodOrders) {
-    do throws(PodFolderError) {
-      try reserve.backing { () throws(PodFolderError) in try folder(uid).write(orders) }
+  private func order(_ uid: String, _ orders: DesiredPodState) {
+    do throws(PodDirectoryError) {
+      try reserve.backing { () throws(PodDirectoryError) in try folder(uid).write(orders) }
       pods[uid]?.orders = orders
       deliver([.ordered(uid: uid, orders)])
     } catch {
@@ -202,9 +202,9 @@ final class ProcessRuntime {
   /// Writes the orders again if their file was damaged, since a new supervisor depends on it.
   private func restoreOrders(of uid: String) {
     guard let folder = pods[uid]?.folder, let orders = pods[uid]?.orders else { return }
-    do throws(PodFolderError) {
-      guard try PodFolder.unlessDamaged(folder.orders) == nil else { return }
-      folder.setAside(PodFolder.ordersName, logger: logger)
+    do throws(PodDirectoryError) {
+      guard try PodDirectory.unlessDamaged(folder.orders) == nil else { return }
+      folder.setAside(PodDirectory.ordersName, logger: logger)
       try folder.write(orders)
     } catch {
       logger.error("cannot restore orders", ["pod": uid, "error": error.message])

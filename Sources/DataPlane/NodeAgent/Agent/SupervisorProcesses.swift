@@ -12,10 +12,10 @@ final class SupervisorProcesses {
   private let children = Children()
   private var template: SupervisorTemplateLink?
   /// The pods whose supervisor is a child of this agent.
-  private var parented: Set<PodFolder> = []
+  private var parented: Set<PodDirectory> = []
   /// The supervisors that an earlier agent started.
-  private var inherited: [PodFolder: Inherited] = [:]
-  private var records: [PodFolder: PodRecord] = [:]
+  private var inherited: [PodDirectory: Inherited] = [:]
+  private var records: [PodDirectory: ObservedPodState] = [:]
 
   private enum Inherited {
     case watched(ProcessWatcher)
@@ -35,7 +35,7 @@ final class SupervisorProcesses {
   }
 
   /// `onEnd` runs once, and within this call if the supervisor cannot be started.
-  func start(for pod: PodFolder, onEnd: @escaping (SupervisorEnd) -> Void) {
+  func start(for pod: PodDirectory, onEnd: @escaping (SupervisorEnd) -> Void) {
     do throws(Errno) {
       let pid = try runningTemplate(in: Files.folder(of: pod.path)).startSupervisor(for: pod)
       parented.insert(pod)
@@ -70,7 +70,7 @@ final class SupervisorProcesses {
     }
   }
 
-  private func end(_ exit: ProcessExit, in pod: PodFolder) -> SupervisorEnd {
+  private func end(_ exit: ProcessExit, in pod: PodDirectory) -> SupervisorEnd {
     switch exit {
     case .exited(0), .exited(PodSupervisor.Failure.locked.exitCode): .inOrder
     case .exited(let code): .failed(lastWords(in: pod) ?? "its supervisor ended with \(code)")
@@ -78,7 +78,7 @@ final class SupervisorProcesses {
     }
   }
 
-  private func lastWords(in pod: PodFolder) -> String? {
+  private func lastWords(in pod: PodDirectory) -> String? {
     do throws(Errno) {
       let text = try Files.tail(pod.supervisorLogPath, bytes: Self.lastWordsBytesMax).text
       return text.split(byte: "\n").last.map(String.init)
@@ -91,13 +91,13 @@ final class SupervisorProcesses {
   /// Reads a pod's record and whether a supervisor holds the pod. If one does that is no child,
   /// `onChange` runs when it may have ended.
   func observe(
-    _ pod: PodFolder, onChange: @escaping () -> Void
-  ) throws(PodFolderError) -> (record: PodRecord?, isSupervised: Bool) {
+    _ pod: PodDirectory, onChange: @escaping () -> Void
+  ) throws(PodDirectoryError) -> (record: ObservedPodState?, isSupervised: Bool) {
     // The lock first: a record read before the supervisor's end might not be its last.
     let isSupervised = try pod.isSupervised()
     if !isSupervised, !parented.contains(pod) {
       records[pod] = try pod.recoverRecord(lastKnown: records[pod], logger: logger)
-    } else if let record = try PodFolder.unlessDamaged(pod.record) {
+    } else if let record = try PodDirectory.unlessDamaged(pod.record) {
       records[pod] = record
     } else if records[pod] != nil {
       // The supervisor writes its record again.
@@ -135,7 +135,7 @@ final class SupervisorProcesses {
   }
 
   /// Watching the lock's file is not enough: the kernel tells of its closing before it unlocks it.
-  private func watchHolder(of pod: PodFolder, onChange: @escaping () -> Void) -> Inherited {
+  private func watchHolder(of pod: PodDirectory, onChange: @escaping () -> Void) -> Inherited {
     do throws(Errno) {
       guard let holder = try pod.lockHolder() else { throw .noProcess }
       return .watched(try ProcessWatcher(pid: holder.pid, loop: loop, onExit: onChange))
@@ -144,7 +144,7 @@ final class SupervisorProcesses {
     }
   }
 
-  private func unwatch(_ pod: PodFolder) {
+  private func unwatch(_ pod: PodDirectory) {
     switch inherited.removeValue(forKey: pod) {
     case .watched(let watcher): watcher.cancel()
     case .awaited(let timer): loop.cancel(timer)
@@ -152,7 +152,7 @@ final class SupervisorProcesses {
     }
   }
 
-  func forget(_ pod: PodFolder) {
+  func forget(_ pod: PodDirectory) {
     unwatch(pod)
     records[pod] = nil
   }
@@ -176,7 +176,7 @@ final class SupervisorProcesses {
     for (pod, record) in records {
       for container in record.containers {
         guard let process = container.running?.process, process.pid == pid else { continue }
-        let folder = AttemptFolder(pod: pod, container: container.name)
+        let folder = AttemptDirectory(pod: pod, container: container.name)
         do throws(Errno) {
           guard try process.hasExecuted(), folder.notedEnd(of: process) == nil else { continue }
           try folder.write(ExitNote(process: process, end: ProcessEnd(exit)))

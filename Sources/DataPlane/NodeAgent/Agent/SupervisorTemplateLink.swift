@@ -26,7 +26,7 @@ final class SupervisorTemplateLink {
   }
 
   /// Has a supervisor made and answers its pid. It blocks for as long as a fork takes.
-  func startSupervisor(for pod: PodFolder) throws(Errno) -> Int32 {
+  func startSupervisor(for pod: PodDirectory) throws(Errno) -> Int32 {
     try requests.write(Bytes(pod.uid))
     var epoll = try Epoll()
     try epoll.add(answers.rawValue, .readable, data: 0)

@@ -14,7 +14,7 @@ import Objects
 /// pod that went before it. A failure is logged and never holds a pod up. Every verb is for the
 /// loop's thread.
 final class PodArchive {
-  private let folder: ArchiveFolder
+  private let folder: ArchiveDirectory
   private let loop: EventLoop
   private let logger: Logger
   private let worker: WorkerPool
@@ -29,8 +29,8 @@ final class PodArchive {
   /// More searches than this are refused, since the folders of pods wait behind them.
   private static let searchesMax = 32
 
-  init(of node: NodeFolder, loop: EventLoop, logger: Logger) throws(Errno) {
-    folder = ArchiveFolder(of: node)
+  init(of node: NodeDirectory, loop: EventLoop, logger: Logger) throws(Errno) {
+    folder = ArchiveDirectory(of: node)
     self.loop = loop
     self.logger = logger
     worker = try WorkerPool(threads: 1)
@@ -78,7 +78,9 @@ final class PodArchive {
     changeHistory(of: notice.pod.uid) { $0.add(notice, at: Machine.wallTime()) }
   }
 
-  func note(_ record: PodRecord, of uid: String) { changeHistory(of: uid) { $0.add(record) } }
+  func note(_ record: ObservedPodState, of uid: String) {
+    changeHistory(of: uid) { $0.add(record) }
+  }
 
   func note(_ usage: NodeUsage) {
     for (uid, pod) in usage.pods {
@@ -105,7 +107,7 @@ final class PodArchive {
 
   /// Takes over the folder of a pod of which nothing runs. Where the folder cannot be moved, as on
   /// a full disk, it is removed.
-  func take(_ pod: PodFolder) throws(Errno) {
+  func take(_ pod: PodDirectory) throws(Errno) {
     let history = histories.removeValue(forKey: pod.uid)
     do {
       condense(try folder.receive(pod), history: history)
@@ -127,7 +129,7 @@ final class PodArchive {
     }
   }
 
-  private func condense(_ arrival: ArchiveFolder.Arrival, history: PodHistory?) {
+  private func condense(_ arrival: ArchiveDirectory.Arrival, history: PodHistory?) {
     work("keep a pod that is gone") { folder in
       try folder.condense(arrival, history: history ?? PodHistory())
     } then: { [self] file in
@@ -136,7 +138,7 @@ final class PodArchive {
     work("remove a pod's folder") { try $0.remove(arrival) }
   }
 
-  private func retain(_ file: ArchiveFolder.File) {
+  private func retain(_ file: ArchiveDirectory.File) {
     remove(retention.add(file.name, bytes: file.bytes))
   }
 
@@ -146,7 +148,7 @@ final class PodArchive {
 
   /// Runs `body` on the worker. If it fails, that is logged and `completion` is not called.
   private func work<Value: Sendable>(
-    _ purpose: String, _ body: @escaping @Sendable (ArchiveFolder) throws -> Value,
+    _ purpose: String, _ body: @escaping @Sendable (ArchiveDirectory) throws -> Value,
     then completion: @escaping (Value) -> Void = { _ in }
   ) {
     loop.offload(to: worker) { [folder] in

@@ -21,10 +21,10 @@ final class LogDesk {
   private let logger: Logger
   private let podsFolder: String
   private let places: any LogPlaces
-  private var watch: FolderWatchSource?
+  private var watch: DirectoryWatchSource?
   private var streams: [HTTPStreamID: LogStream] = [:]
   /// Streams by the folder that their log is in.
-  private var watched: [FolderWatchSource.Token: Set<HTTPStreamID>] = [:]
+  private var watched: [DirectoryWatchSource.Token: Set<HTTPStreamID>] = [:]
 
   init(
     server: HTTPServer, podsFolder: String, places: any LogPlaces, loop: EventLoop, logger: Logger
@@ -33,7 +33,7 @@ final class LogDesk {
     self.podsFolder = podsFolder
     self.places = places
     self.logger = logger
-    watch = try FolderWatchSource(loop: loop) { [weak self] changes in self?.changed(changes) }
+    watch = try DirectoryWatchSource(loop: loop) { [weak self] changes in self?.changed(changes) }
   }
 
   func close() {
@@ -50,7 +50,7 @@ final class LogDesk {
     for id in streams.keys.sorted(by: Self.order) { pump(id) }
   }
 
-  private func changed(_ changes: [FolderWatchSource.Change]) {
+  private func changed(_ changes: [DirectoryWatchSource.Change]) {
     var touched: Set<HTTPStreamID> = []
     for change in changes {
       guard let token = change.folder else {
@@ -142,7 +142,7 @@ final class LogDesk {
     _ place: PodLogPlace, _ container: String, _ attempt: Int, _ options: LogOptions,
     on id: HTTPStreamID
   ) {
-    let path = PodFolder("\(podsFolder)/\(place.uid)")
+    let path = PodDirectory("\(podsFolder)/\(place.uid)")
       .logPath(container: container, attempt: attempt)
     do throws(Errno) {
       let stream = try LogStream(

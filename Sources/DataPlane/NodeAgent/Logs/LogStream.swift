@@ -10,7 +10,7 @@ final class LogStream {
   private var reader: LogFileReader?
   private var lines: LogLines
   /// Of the folder that the log is in, where it is followed.
-  var watch: FolderWatchSource.Token?
+  var watch: DirectoryWatchSource.Token?
   /// Nil until the request has been answered.
   var outlet: (any LogOutlet)?
 

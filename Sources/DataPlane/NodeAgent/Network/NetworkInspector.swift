@@ -9,7 +9,7 @@ import ServiceTable
 /// Answers a `NetworkProbe` in the network of the node or of one pod. It blocks for some seconds.
 struct NetworkInspector: Sendable {
   /// It is nil for the node itself.
-  let pod: PodFolder?
+  let pod: PodDirectory?
   /// It is nil where the pod shares the node's network.
   let namespace: String?
   let enforcesPolicies: Bool

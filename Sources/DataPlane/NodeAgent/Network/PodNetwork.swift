@@ -25,7 +25,7 @@ public final class PodNetwork: Sendable {
   /// Connects the pod and completes its sandbox. It answers the pod's addresses, which stay the
   /// same as long as the sandbox stands; a pod on the host's network has none.
   func attach(
-    _ pod: PodFolder, _ spec: SandboxSpec, in sandbox: Sandbox
+    _ pod: PodDirectory, _ spec: SandboxSpec, in sandbox: Sandbox
   ) throws(HostFailure) -> [String] {
     let folder = PodSandbox(pod)
     // A pod that runs already is not judged by settings that came later.
@@ -45,7 +45,7 @@ public final class PodNetwork: Sendable {
   }
 
   /// Returns the addresses of a pod that is connected. A damaged record counts as none.
-  static func addresses(of pod: PodFolder) -> [String] {
+  static func addresses(of pod: PodDirectory) -> [String] {
     do {
       let path = PodSandbox(pod).resultPath
       return try SmallFile.read(at: path, as: NetworkResult.init(decoding:))?.addresses ?? []
@@ -55,7 +55,7 @@ public final class PodNetwork: Sendable {
   }
 
   /// Undoes whatever was done for the pod, by its records alone.
-  public func detach(_ pod: PodFolder) throws(HostFailure) {
+  public func detach(_ pod: PodDirectory) throws(HostFailure) {
     let folder = PodSandbox(pod)
     let result = try SmallFile.read(at: folder.resultPath, as: NetworkResult.init(decoding:))
     try resolvers.remove(addresses: result?.addresses ?? [])
@@ -100,7 +100,7 @@ public final class PodNetwork: Sendable {
   }
 
   private func connect(
-    _ pod: PodFolder, _ spec: SandboxSpec, sandboxID: String, namespace: String
+    _ pod: PodDirectory, _ spec: SandboxSpec, sandboxID: String, namespace: String
   ) throws(HostFailure) -> [String] {
     let folder = PodSandbox(pod)
     let isDamaged = try folder.attachment() == nil && Files.exists(folder.attachmentPath)

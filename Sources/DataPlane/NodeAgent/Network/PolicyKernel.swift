@@ -12,7 +12,7 @@ final class PolicyKernel {
   let family: IPFamily
   private let name: String
   private let markPath: String
-  private var keeper: NFTableKeeper?
+  private var keeper: NFTableWriter?
 
   init(_ family: IPFamily, nodeFolder: String) {
     self.family = family
@@ -47,7 +47,7 @@ final class PolicyKernel {
   }
 
   private func connect() throws(Errno) {
-    if keeper == nil { keeper = try NFTableKeeper(table: name, family: family) }
+    if keeper == nil { keeper = try NFTableWriter(table: name, family: family) }
   }
 
   private func removeTable() throws(Errno) {

@@ -36,13 +36,13 @@ struct CgroupHome: Sendable {
   }
 
   /// A group below the home, which need not exist.
-  func group(_ name: String) -> ControlGroup {
+  func group(_ name: String) -> Cgroup {
     var controllerFolders: [String: String] = [:]
     for controller in Self.countingControllers {
       guard let mount = hierarchy.mount(of: controller), mounts.contains(mount) else { continue }
       controllerFolders[controller] = "\(mount)\(Self.path)/\(name)"
     }
-    return ControlGroup(
+    return Cgroup(
       version: version, folders: mounts.map { "\($0)\(Self.path)/\(name)" },
       controllerFolders: controllerFolders, name: "\(Self.path)/\(name)")
   }

@@ -15,12 +15,12 @@ import Node
 /// Each attempt gets a new one, and none outlasts a reboot, so nothing in it is synced.
 struct ContainerBundle: Sendable {
   let path: String
-  private let folder: PodFolder
+  private let folder: PodDirectory
   private let container: String
 
   private static let defaultProfile = "/usr/share/containers/seccomp.json"
 
-  init(_ folder: PodFolder, container: String) {
+  init(_ folder: PodDirectory, container: String) {
     self.folder = folder
     self.container = container
     path = "\(folder.path)/containers/\(container)"
@@ -67,7 +67,7 @@ struct ContainerBundle: Sendable {
     do {
       return try ContainerProcess(decoding: bytes)
     } catch {
-      throw HostFailure(PodFolderError.contents(path: file, error).message)
+      throw HostFailure(PodDirectoryError.contents(path: file, error).message)
     }
   }
 
@@ -106,7 +106,7 @@ struct ContainerBundle: Sendable {
       )
       .restricted(for: security, allowsNamespaces: security.seccomp != .runtimeDefault)
     case .localhost(let name):
-      try Self.profile(at: "\(NodeFolder(holding: folder).path)/seccomp/\(name)")
+      try Self.profile(at: "\(NodeDirectory(holding: folder).path)/seccomp/\(name)")
     }
   }
 

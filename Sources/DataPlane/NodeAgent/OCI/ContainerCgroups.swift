@@ -12,18 +12,18 @@ struct ContainerCgroups: Sendable {
   private let home: CgroupHome
   private let name: String
 
-  init(_ folder: PodFolder) throws(HostFailure) {
+  init(_ folder: PodDirectory) throws(HostFailure) {
     self.init(folder, in: try trying(to: "find the control groups", CgroupHome.discover))
   }
 
-  init(_ folder: PodFolder, in home: CgroupHome) {
+  init(_ folder: PodDirectory, in home: CgroupHome) {
     self.home = home
     name = "pod-" + folder.hostWideName
   }
 
-  var pod: ControlGroup { home.group(name) }
+  var pod: Cgroup { home.group(name) }
 
-  func group(container: String) -> ControlGroup { home.group(name(of: container)) }
+  func group(container: String) -> Cgroup { home.group(name(of: container)) }
 
   /// The container's group from the root of a hierarchy, as config.json names it.
   func path(container: String) -> String { "\(CgroupHome.path)/\(name(of: container))" }

@@ -9,7 +9,7 @@ extension ContainerHost {
   ]
 
   /// Reads the facts from /proc and /sys, as the calling process finds them.
-  static func read(podGroup: ControlGroup, withDevices: Bool) throws(Errno) -> ContainerHost {
+  static func read(podGroup: Cgroup, withDevices: Bool) throws(Errno) -> ContainerHost {
     let kibibytes = Int64(word(after: "MemTotal:", in: "/proc/meminfo")) ?? 0
     var host = ContainerHost(architecture: HostFacts.ownArchitecture, memoryBytes: kibibytes << 10)
     host.capabilities = ownCapabilities

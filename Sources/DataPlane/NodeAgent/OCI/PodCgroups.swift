@@ -5,7 +5,7 @@ import Node
 /// Control groups for pods that are processes of the host: one for each process, in each hierarchy
 /// that the caller may write. On a host that lets it write none, they run without.
 struct PodCgroups {
-  typealias Group = ControlGroup
+  typealias Group = Cgroup
 
   private let home: CgroupHome
   /// Which limits can be kept on this host.

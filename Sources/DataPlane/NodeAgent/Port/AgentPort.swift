@@ -26,7 +26,7 @@ import Transport
 /// On the loop's thread only.
 final class AgentPort {
   private let configuration: AgentPortConfiguration
-  private let pages: NodePages
+  private let pages: NodeEndpoints
   private let loop: EventLoop
   private let logger: Logger
   private let podsFolder: String
@@ -42,7 +42,7 @@ final class AgentPort {
 
   init(
     _ configuration: AgentPortConfiguration, agent: AgentConfiguration, places: any LogPlaces,
-    pages: NodePages, loop: EventLoop, logger: Logger
+    pages: NodeEndpoints, loop: EventLoop, logger: Logger
   ) throws(Errno) {
     self.places = places
     self.loop = loop
@@ -102,7 +102,7 @@ final class AgentPort {
     if page.dropLast() == ["metrics"], let other = NeighbourMetrics.Component(rawValue: page[1]) {
       return neighbours.relay(other, to: id, of: server)
     }
-    let reply: NodePages.Reply = { [server] result in
+    let reply: NodeEndpoints.Reply = { [server] result in
       switch result {
       case .success(let page):
         server.respond(.ok, ["content-type": page.contentType], body: page.body, on: id)
@@ -130,7 +130,7 @@ final class AgentPort {
     guard probe.pod == nil || place != nil else {
       throw StreamRefusal(.notFound, "pod does not exist")
     }
-    let pod = place.map { PodFolder("\(podsFolder)/\($0.uid)") }
+    let pod = place.map { PodDirectory("\(podsFolder)/\($0.uid)") }
     let inspector: NetworkInspector
     let pool: WorkerPool
     do {
@@ -153,7 +153,7 @@ final class AgentPort {
   private func beginSession(
     _ purpose: StreamPurpose, in pod: PodLogPlace, _ fields: HeaderFields, on id: HTTPStreamID
   ) throws(StreamRefusal) {
-    let entrance = PodEntrance(PodFolder("\(podsFolder)/\(pod.uid)"), places: places, loop: loop)
+    let entrance = PodEntrance(PodDirectory("\(podsFolder)/\(pod.uid)"), places: places, loop: loop)
     if case .command(let request) = purpose, !entrance.runningContainers.contains(request.container)
     {
       throw StreamRefusal(

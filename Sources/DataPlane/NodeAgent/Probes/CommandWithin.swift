@@ -10,7 +10,7 @@ import Node
 final class CommandWithin: TCPConnectionDelegate {
   private let arguments: [String]
   private let call: ContainerCall
-  private let folder: PodFolder
+  private let folder: PodDirectory
   private let loop: EventLoop
   private var result: CommandResult
   private var frames = SupervisorFrameReader()
@@ -21,7 +21,7 @@ final class CommandWithin: TCPConnectionDelegate {
 
   private static let retryDelay = Duration.milliseconds(100)
 
-  init(_ arguments: [String], _ call: ContainerCall, folder: PodFolder, loop: EventLoop) {
+  init(_ arguments: [String], _ call: ContainerCall, folder: PodDirectory, loop: EventLoop) {
     self.arguments = arguments
     self.call = call
     self.folder = folder

@@ -30,7 +30,7 @@ final class ContainerCaller {
 
   /// Never answers from within this call.
   func perform(_ call: ContainerCall) {
-    let folder = PodFolder("\(podsFolder)/\(call.uid)")
+    let folder = PodDirectory("\(podsFolder)/\(call.uid)")
     let isContainer = call.spec.oci != nil
     switch call.action {
     case .look(let process):
@@ -62,7 +62,9 @@ final class ContainerCaller {
     for command in commands.values { command.process.killWithGroup() }
   }
 
-  private func executeOnHost(_ arguments: [String], for call: ContainerCall, in folder: PodFolder) {
+  private func executeOnHost(
+    _ arguments: [String], for call: ContainerCall, in folder: PodDirectory
+  ) {
     let group = cgroups.group(folder.groupName(container: call.spec.name))
     do throws(Errno) {
       let command = try CommandBeside(

@@ -72,7 +72,7 @@ public final class ProbeRunner: EventSource {
   private func entry(
     for command: [String], in target: ProbeTarget
   ) throws(HostFailure) -> ContainerEntry {
-    let folder = PodFolder("\(podsFolder)/\(target.uid)")
+    let folder = PodDirectory("\(podsFolder)/\(target.uid)")
     let bundle = ContainerBundle(folder, container: target.container)
     let process = try bundle.process()
     var entry = ContainerEntry()
@@ -100,7 +100,7 @@ public final class ProbeRunner: EventSource {
   }
 
   /// Only these paths are remembered: a container's variables would reach other containers' probes.
-  private func groupFiles(of target: ProbeTarget, in folder: PodFolder) -> [String] {
+  private func groupFiles(of target: ProbeTarget, in folder: PodDirectory) -> [String] {
     if let known = groupFiles[target.process] { return known }
     if groupFiles.count == Self.rememberedMax { groupFiles.removeAll() }
     let files = ContainerCgroups(folder, in: cgroups).group(container: target.container).entryFiles

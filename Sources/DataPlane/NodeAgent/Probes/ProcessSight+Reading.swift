@@ -6,7 +6,7 @@ extension ProcessSight {
   private static let threadsMax = 128
 
   /// Looks at a process in /proc. With its container's `group`, it can be found `resting`.
-  init(of process: ProcessIdentity, boot: String, group: ControlGroup? = nil) {
+  init(of process: ProcessIdentity, boot: String, group: Cgroup? = nil) {
     do throws(Errno) {
       self = try Self.read(process, boot: boot, group: group)
     } catch {
@@ -16,7 +16,7 @@ extension ProcessSight {
   }
 
   private static func read(
-    _ process: ProcessIdentity, boot: String, group: ControlGroup?
+    _ process: ProcessIdentity, boot: String, group: Cgroup?
   ) throws(Errno) -> ProcessSight {
     guard process.boot == boot, let status = try ProcessStatus.read(pid: process.pid),
       status.startTicks == process.startTicks, !status.isZombie

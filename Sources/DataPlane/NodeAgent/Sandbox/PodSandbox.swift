@@ -20,7 +20,7 @@ struct PodSandbox: Sendable {
   /// The size that Docker chose, and that containerd kept.
   private static let sharedMemoryBytes = 64 << 20
 
-  init(_ pod: PodFolder) {
+  init(_ pod: PodDirectory) {
     path = pod.path + "/sandbox"
   }
 

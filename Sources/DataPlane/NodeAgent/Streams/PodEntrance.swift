@@ -4,14 +4,14 @@ import Node
 
 /// Makes connections into one pod: to its supervisor, and within its network.
 struct PodEntrance {
-  let folder: PodFolder
+  let folder: PodDirectory
   let loop: EventLoop
   private let places: any LogPlaces
 
   static let marks = TCPConnection.Marks(low: 64 << 10, high: 256 << 10)
   private static let connectTimeout = Duration.seconds(30)
 
-  init(_ folder: PodFolder, places: any LogPlaces, loop: EventLoop) {
+  init(_ folder: PodDirectory, places: any LogPlaces, loop: EventLoop) {
     self.folder = folder
     self.places = places
     self.loop = loop

@@ -8,7 +8,7 @@ final class Attempt {
   private let spec: ContainerSpec
   private let number: Int
   private let context: SupervisorContext
-  private let folder: AttemptFolder
+  private let folder: AttemptDirectory
   private let driver: any ContainerDriver
   private let streams: ContainerStreams
   private let report: (PodSupervision.Event) -> Void
@@ -34,7 +34,7 @@ final class Attempt {
     self.number = number
     self.context = context
     self.report = report
-    folder = AttemptFolder(pod: context.folder, container: spec.name)
+    folder = AttemptDirectory(pod: context.folder, container: spec.name)
     if let oci = spec.oci {
       driver = try RuncDriver(spec, oci, context)
     } else {

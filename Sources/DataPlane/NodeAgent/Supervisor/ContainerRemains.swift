@@ -5,13 +5,13 @@ public import Node
 /// runc's state. It blocks, needs only the pod's folder, and may be repeated from any point.
 public enum ContainerRemains {
   /// Removes those of all containers. No supervisor may hold the pod.
-  public static func remove(_ pod: PodFolder) throws(HostFailure) {
+  public static func remove(_ pod: PodDirectory) throws(HostFailure) {
     let (boot, folders) = try trying(to: "look into \(pod.path)") { () throws(Errno) in
-      (try HostIdentity.boot(), try AttemptFolder.all(in: pod))
+      (try HostIdentity.boot(), try AttemptDirectory.all(in: pod))
     }
     let processes = recordedProcesses(of: pod)
     for name in Set(folders.map(\.container)).union(processes.keys).sorted() {
-      try remove(AttemptFolder(pod: pod, container: name), process: processes[name], boot: boot)
+      try remove(AttemptDirectory(pod: pod, container: name), process: processes[name], boot: boot)
     }
     try trying(to: "end the pod's pause process") { () throws(Errno) in
       try pod.pause.end(boot: boot)
@@ -21,7 +21,7 @@ public enum ContainerRemains {
 
   /// Removes those of one attempt. `process` is its first one, where that is known.
   static func remove(
-    _ folder: AttemptFolder, process: ProcessIdentity?, boot: String
+    _ folder: AttemptDirectory, process: ProcessIdentity?, boot: String
   ) throws(HostFailure) {
     if Files.exists(folder.runcRoot) {
       try RuncDriver.removeRemains(in: folder)
@@ -35,8 +35,8 @@ public enum ContainerRemains {
     }
   }
 
-  private static func recordedProcesses(of pod: PodFolder) -> [String: ProcessIdentity] {
-    do throws(PodFolderError) {
+  private static func recordedProcesses(of pod: PodDirectory) -> [String: ProcessIdentity] {
+    do throws(PodDirectoryError) {
       return try pod.record()?.containers.reduce(into: [:]) { $0[$1.name] = $1.running?.process }
         ?? [:]
     } catch {

@@ -34,7 +34,7 @@ struct PauseProcess {
   }
 }
 
-extension PodFolder {
+extension PodDirectory {
   /// The first process of the namespace that `shareProcessNamespace` asks for.
   var pause: PauseProcess { PauseProcess(file: path + "/pause") }
 }

@@ -5,7 +5,7 @@ import Node
 
 /// The one process that starts, watches and ends a pod's containers, as `PodSupervision` decides.
 /// It outlives the node agent and talks to it through files: `orders` in, `record` out (see
-/// `PodFolder`). It has one thread, and sleeps while its containers are silent.
+/// `PodDirectory`). It has one thread, and sleeps while its containers are silent.
 public final class PodSupervisor {
   private let context: SupervisorContext
   private let lock: FileDescriptor
@@ -18,7 +18,7 @@ public final class PodSupervisor {
   public enum Failure: Error {
     /// Another supervisor holds the lock.
     case locked
-    case folder(PodFolderError)
+    case folder(PodDirectoryError)
     case system(String, Errno)
     /// A container that a lost supervisor left cannot be taken over; it runs on.
     case adoption(container: String, cause: String)
@@ -50,7 +50,8 @@ public final class PodSupervisor {
   private static let runcCopyLife = Duration.seconds(10)
 
   /// Takes the pod's lock, or fails at once. Call it before any other thread is started.
-  public init(folder: PodFolder, runc: RuncCopy, loop: EventLoop, logger: Logger) throws(Failure) {
+  public init(folder: PodDirectory, runc: RuncCopy, loop: EventLoop, logger: Logger) throws(Failure)
+  {
     do throws(Errno) {
       lock = try Files.open(folder.lockPath, [.write, .create], mode: 0o600)
       let boot = try HostIdentity.boot()
@@ -61,9 +62,10 @@ public final class PodSupervisor {
     }
     guard try Self.take(lock, of: folder) else { throw .locked }
     // Only now: until it ended, the supervisor before this one may still have written.
-    do throws(PodFolderError) {
+    do throws(PodDirectoryError) {
       host = CoreHost(
-        PodSupervision(record: try folder.recoverRecord(logger: logger) ?? PodRecord()), on: loop)
+        PodSupervision(record: try folder.recoverRecord(logger: logger) ?? ObservedPodState()),
+        on: loop)
     } catch {
       throw .folder(error)
     }
@@ -75,7 +77,7 @@ public final class PodSupervisor {
   /// supervisor until its exec. It never waits for a living supervisor: if that one were told to
   /// end, this one would take its place unnoticed, on a node that is going down.
   private static func take(
-    _ lock: borrowing FileDescriptor, of folder: PodFolder
+    _ lock: borrowing FileDescriptor, of folder: PodDirectory
   ) throws(Failure) -> Bool {
     let deadline = Machine.now() + .milliseconds(500)
     do throws(Errno) {
@@ -94,17 +96,17 @@ public final class PodSupervisor {
   /// Serves until nothing runs and nothing is expected.
   public func run() throws(Failure) {
     let port: StreamPort
-    let remains: [AttemptFolder]
+    let remains: [AttemptDirectory]
     do throws(Errno) {
       port = try listen()
-      remains = try AttemptFolder.all(in: context.folder)
+      remains = try AttemptDirectory.all(in: context.folder)
       try Files.removeTree(context.folder.callsPath)
     } catch {
       throw .system("start in \(context.folder.path)", error)
     }
     // The orders are read behind `listen`, so that the bell for newer ones is heard.
-    let orders: PodOrders?
-    do throws(PodFolderError) {
+    let orders: DesiredPodState?
+    do throws(PodDirectoryError) {
       orders = try context.folder.orders()
     } catch {
       throw .folder(error)
@@ -132,7 +134,7 @@ public final class PodSupervisor {
   }
 
   private func adopt(
-    _ remains: [AttemptFolder], _ orders: PodOrders?
+    _ remains: [AttemptDirectory], _ orders: DesiredPodState?
   ) throws(Failure) -> [String: PodSupervision.Finding] {
     var found: [String: PodSupervision.Finding] = [:]
     for folder in remains { found[folder.container] = .remains }
@@ -155,11 +157,11 @@ public final class PodSupervisor {
   }
 
   private func readFiles() {
-    do throws(PodFolderError) {
+    do throws(PodDirectoryError) {
       if !host.core.record.containers.isEmpty,
-        try PodFolder.unlessDamaged(context.folder.record) == nil
+        try PodDirectory.unlessDamaged(context.folder.record) == nil
       {
-        context.folder.setAside(PodFolder.recordName, logger: context.logger)
+        context.folder.setAside(PodDirectory.recordName, logger: context.logger)
         save()
       }
       if let orders = try context.folder.orders() { host.take(.ordered(orders)) }
@@ -211,7 +213,7 @@ public final class PodSupervisor {
 
   private func sweep(_ name: String, _ process: ProcessIdentity?) {
     attempts.removeValue(forKey: name)?.close()
-    let folder = AttemptFolder(pod: context.folder, container: name)
+    let folder = AttemptDirectory(pod: context.folder, container: name)
     context.tolerating("sweep container \(name)") {
       try ContainerRemains.remove(folder, process: process, boot: context.boot)
     }
@@ -232,7 +234,7 @@ public final class PodSupervisor {
   /// restarted would run again after a loss of power.
   private func save() {
     while true {
-      do throws(PodFolderError) {
+      do throws(PodDirectoryError) {
         try context.folder.write(host.core.record)
         return try syncFolder()
       } catch {
@@ -243,7 +245,7 @@ public final class PodSupervisor {
   }
 
   /// Makes the agent's files durable. Once the pod has begun, the agent syncs what it writes.
-  private func syncFolder() throws(PodFolderError) {
+  private func syncFolder() throws(PodDirectoryError) {
     if !isFolderSynced { try context.folder.sync() }
     isFolderSynced = true
   }

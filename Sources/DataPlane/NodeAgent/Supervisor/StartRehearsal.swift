@@ -15,22 +15,23 @@ enum StartRehearsal {
     spec.oci = OCIContainer(imageName: "image", image: LocalImage(id: "id"))
     var sandbox = Sandbox(id: "id")
     sandbox.mounts = [BindMount(source: "/source", target: "/target")]
-    var orders = PodOrders(generation: 1, containers: [ContainerOrder(spec: spec, attempt: 1)])
+    var orders = DesiredPodState(
+      generation: 1, containers: [ContainerOrder(spec: spec, attempt: 1)])
     orders.sandbox = sandbox
     try planBundle(of: spec, in: sandbox)
-    try supervise(PodOrders(decoding: orders.encoded))
+    try supervise(DesiredPodState(decoding: orders.encoded))
   }
 
-  private static func supervise(_ orders: PodOrders) throws {
-    var supervision = PodSupervision(record: PodRecord())
+  private static func supervise(_ orders: DesiredPodState) throws {
+    var supervision = PodSupervision(record: ObservedPodState())
     var effects: [PodSupervision.Effect] = []
     let moment = Moment(instant: Machine.now(), wall: Machine.wallTime())
     supervision.step([.start(boot: "", found: [:]), .ordered(orders)], at: moment, into: &effects)
-    _ = try PodRecord(decoding: supervision.record.encoded)
+    _ = try ObservedPodState(decoding: supervision.record.encoded)
   }
 
   private static func planBundle(of spec: ContainerSpec, in sandbox: Sandbox) throws {
-    let group = try ContainerCgroups(PodFolder("/rehearsal")).pod
+    let group = try ContainerCgroups(PodDirectory("/rehearsal")).pod
     let host = try ContainerHost.read(podGroup: group, withDevices: false)
     var plan = BundlePlan(spec, in: sandbox, on: host)
     plan.accounts = ImageAccounts(passwd: "root:x:0:0::/root:", group: "root:x:0:")

@@ -3,7 +3,7 @@ import Node
 
 /// The things that all parts of one supervisor share. They are for its only thread.
 struct SupervisorContext {
-  let folder: PodFolder
+  let folder: PodDirectory
   let loop: EventLoop
   let logger: Logger
   let boot: String

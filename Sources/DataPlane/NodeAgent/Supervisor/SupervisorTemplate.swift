@@ -14,7 +14,7 @@ public enum SupervisorTemplate {
 
   /// Makes supervisors until the agent has ended, and then returns nil. Within each supervisor it
   /// returns that pod's folder, and `runc` holds the present copy.
-  public static func serve(podsFolder: String, runc: RuncCopy) throws(Errno) -> PodFolder? {
+  public static func serve(podsFolder: String, runc: RuncCopy) throws(Errno) -> PodDirectory? {
     let program = try Machine.executablePath()
     do {
       try StartRehearsal.run()
@@ -24,7 +24,7 @@ public enum SupervisorTemplate {
     while true {
       let uid = try StandardStream.input.read(messageBytesMax).text
       guard Pod.isValidUID(uid), try !hasAgentEnded() else { return nil }
-      let pod = PodFolder("\(podsFolder)/\(uid)")
+      let pod = PodDirectory("\(podsFolder)/\(uid)")
       runc.renew(findingBy: OCIRuntime.program)
       let answer: Int32
       do throws(Errno) {

@@ -6,13 +6,13 @@ import Node
 /// kubelet's.
 struct TerminationMessage {
   private let oci: OCIContainer
-  private let folder: AttemptFolder
+  private let folder: AttemptDirectory
 
   private static let fileBytesMax = 4096
   private static let logBytesMax = 2048
   private static let logLinesMax = 80
 
-  init(_ oci: OCIContainer, in folder: AttemptFolder) {
+  init(_ oci: OCIContainer, in folder: AttemptDirectory) {
     self.oci = oci
     self.folder = folder
   }

@@ -26,8 +26,8 @@ extension UsageSample {
 }
 
 extension RunningContainer {
-  func group(in home: CgroupHome, podsFolder: String) -> ControlGroup {
-    let folder = PodFolder("\(podsFolder)/\(pod)")
+  func group(in home: CgroupHome, podsFolder: String) -> Cgroup {
+    let folder = PodDirectory("\(podsFolder)/\(pod)")
     return switch runtime {
     case .containers: ContainerCgroups(folder, in: home).group(container: name)
     case .process: home.group(folder.groupName(container: name))

@@ -7,7 +7,7 @@ import Node
 /// The versions that a container knows of are noted after its signal, in
 /// `volumes/.signalled-<container>`. An agent that dies may thus repeat a signal, but loses none.
 struct ChangeSignaller {
-  let pod: PodFolder
+  let pod: PodDirectory
 
   /// Call it once the volumes are written. Returns nil if no signal was due.
   func deliver(_ wish: ChangeSignal) throws(HostFailure) -> ChangeSignal.Outcome? {
@@ -29,7 +29,9 @@ struct ChangeSignaller {
   private func versions(of volumes: [String]) throws(HostFailure) -> Bytes {
     try trying(to: "read the volumes of \(pod.path)") { () throws(Errno) in
       var text = ""
-      for name in volumes { text += try ProjectedFolder.version(at: "\(pod.path)/volumes/\(name)") }
+      for name in volumes {
+        text += try ProjectedDirectory.version(at: "\(pod.path)/volumes/\(name)")
+      }
       return Bytes(text)
     }
   }
@@ -37,7 +39,7 @@ struct ChangeSignaller {
   /// Returns false for a container whose program has not begun: it will read the new files anyway.
   private func send(_ signal: Signal, to container: String) throws(HostFailure) -> Bool {
     let process: ProcessIdentity?
-    do throws(PodFolderError) {
+    do throws(PodDirectoryError) {
       process = try pod.record()?[container]?.running?.process
     } catch {
       throw HostFailure(error.message)

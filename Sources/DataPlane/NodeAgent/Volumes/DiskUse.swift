@@ -10,7 +10,7 @@ struct DiskUse {
     var counted: Set<UInt64> = []
     for folder in folders {
       do throws(Errno) {
-        try FolderWalk.visit(folder) { entry in
+        try DirectoryWalk.visit(folder) { entry in
           let status = entry.status
           guard status.linkCount == 1 || counted.insert(status.inode).inserted else { return }
           bytes += Int64(clamping: status.allocatedBytes)
@@ -23,9 +23,9 @@ struct DiskUse {
   }
 
   /// Measures the files that a container has written outside of volumes, and its logs.
-  init(ofContainer name: String, in pod: PodFolder) {
+  init(ofContainer name: String, in pod: PodDirectory) {
     self.init(of: [
-      ContainerBundle(pod, container: name).path, AttemptFolder(pod: pod, container: name).path,
+      ContainerBundle(pod, container: name).path, AttemptDirectory(pod: pod, container: name).path,
       "\(pod.path)/logs/\(name)",
     ])
   }

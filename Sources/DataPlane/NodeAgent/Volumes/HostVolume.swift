@@ -68,7 +68,7 @@ struct HostVolume {
     if policy == .onRootMismatch, isShared(root) { return }
     // The path itself may be a link of the administrator's, which is to be followed.
     let folder = host.path + "/."
-    try FolderWalk.visit(folder) { entry throws(Errno) in
+    try DirectoryWalk.visit(folder) { entry throws(Errno) in
       if !isShared(entry.status) { try entry.share(with: group, adding: missingBits(entry.status)) }
     }
     // The root comes last, since `onRootMismatch` takes it for a sign that all is done.

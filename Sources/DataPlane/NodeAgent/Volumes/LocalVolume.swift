@@ -14,17 +14,17 @@ import Objects
 /// Pods get a folder within the file system, so they do not see `lost+found`, and while nothing is
 /// mounted there is no folder that they could write to by mistake.
 struct LocalVolume {
-  private let node: NodeFolder
+  private let node: NodeDirectory
   private let name: String
 
-  init(_ name: String, of node: NodeFolder) {
+  init(_ name: String, of node: NodeDirectory) {
     self.name = name
     // A PersistentVolume keeps the path, so it must not depend on how `--dir` was spelled.
     self.node = node.resolved
   }
 
   /// Returns nil for a path of the host that is none of the node's volumes.
-  init?(serving path: String, of node: NodeFolder) {
+  init?(serving path: String, of node: NodeDirectory) {
     guard let name = path.split(byte: "/").dropLast(2).last else { return nil }
     self.init(String(name), of: node)
     guard path == data, Files.exists(folder) else { return nil }
@@ -170,7 +170,7 @@ struct LocalVolume {
           + "its containers are killed so that it can be checked and mounted again")
     } catch {
       try unmount()
-      for pod in try node.pods() { try VolumeFolders(pod).release(hostPath: data) }
+      for pod in try node.pods() { try VolumeDirectories(pod).release(hostPath: data) }
       throw error
     }
   }
@@ -199,7 +199,7 @@ struct LocalVolume {
 
   /// A pod that has ended does not count, since its successor may come before it is cleared away.
   private func isInUse() throws(HostFailure) -> Bool {
-    try node.pods().filter { VolumeFolders($0).hostPaths.contains(data) }.contains { pod in
+    try node.pods().filter { VolumeDirectories($0).hostPaths.contains(data) }.contains { pod in
       do { return try pod.orders()?.isReleased != true } catch { return true }
     }
   }

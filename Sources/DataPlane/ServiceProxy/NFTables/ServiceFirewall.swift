@@ -5,7 +5,7 @@ import ServiceTable
 /// Carries an `NFTablesPlan` out. Its calls mean what those of a `ProxyBackend` mean.
 final class ServiceFirewall {
   private var plan: NFTablesPlan
-  private var keeper: NFTableKeeper
+  private var keeper: NFTableWriter
 
   init(_ network: NodeNetwork, mode: ProxyMode) throws(ProxyFailure) {
     plan = NFTablesPlan(network, mode: mode)
@@ -35,10 +35,10 @@ final class ServiceFirewall {
   }
 
   private static func keeper(_ family: IPFamily, for mode: ProxyMode) throws(ProxyFailure)
-    -> NFTableKeeper
+    -> NFTableWriter
   {
     try trying(to: "reach nftables") {
-      try NFTableKeeper(table: NFTablesPlan.tableName(for: mode), family: family)
+      try NFTableWriter(table: NFTablesPlan.tableName(for: mode), family: family)
     }
   }
 }

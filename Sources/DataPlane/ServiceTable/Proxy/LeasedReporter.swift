@@ -78,7 +78,7 @@ public struct LeasedReporter<Report: LeasedReport>: Sendable {
     return .txn(TxnRequest(success: [RequestOp(request: .put(put))]))
   }
 
-  public mutating func take(_ answer: StoreAnswer, now: Instant, random: inout PRNG) {
+  public mutating func take(_ answer: StoreResult, now: Instant, random: inout PRNG) {
     defer { pending = nil }
     switch (pending, answer) {
     case (.grant, .leaseGrant(let granted)):

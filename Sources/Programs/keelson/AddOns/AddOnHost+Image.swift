@@ -9,20 +9,20 @@ import NodeAgent
 extension AddOnHost {
   /// No registry can have this host name (RFC 2606), so no pull ever replaces the image.
   private var repository: String { "keelson.invalid/addons/\(addOn.name)" }
-  private var images: ImageFolder { ImageFolder(folder.images) }
+  private var images: ImageDirectory { ImageDirectory(folder.images) }
 
   /// Finds the programs of the add-on's image, and throws unless this host can make and run it.
   func programsToPack() throws -> [String] {
     guard !addOn.packedPrograms.isEmpty else { return [] }
     guard !plan.nodes.isEmpty, plan.nodeSettings.runtime == .containers, plan.network.isOn else {
-      throw UpFailure(
+      throw CommandError(
         "the add-on \(addOn.name) needs a node with containers and Services on this host",
         advice: "as root: keelson up --runtime containers")
     }
     let searchPath = (Machine.environmentValue("PATH") ?? "") + ":/usr/bin:/usr/sbin"
     let missing = addOn.packedPrograms.filter { Process.find($0.name, path: searchPath) == nil }
     guard missing.isEmpty else {
-      throw UpFailure(
+      throw CommandError(
         "missing: \(missing.map(\.name).joined(separator: ", "))",
         advice: "apt-get install -y \(missing.map(\.package).joined(separator: " "))")
     }
@@ -42,7 +42,7 @@ extension AddOnHost {
   func removeImages() throws(ImageError) -> Bool {
     for image in try images.catalog().images where image.repository == repository {
       do {
-        try images.remove(image.names[0]) { PodFolder($0).title }
+        try images.remove(image.names[0]) { PodDirectory($0).title }
       } catch .inUse {
         return false
       }

@@ -15,7 +15,7 @@ import Linux
 struct AddOnHost {
   let addOn: AddOn
   let plan: ClusterPlan
-  let folder: ClusterFolder
+  let folder: ClusterDirectory
 
   var path: String { "\(folder.addOns)/\(addOn.name)" }
   var dataFolder: String { path + "/data" }
@@ -27,7 +27,7 @@ struct AddOnHost {
   /// Lists the add-ons of this host with their bundles. One whose file is damaged must not hold up
   /// the cluster, so it is left out here, and `keelson addon list` tells of it.
   static func enabled(
-    _ plan: ClusterPlan, in folder: ClusterFolder
+    _ plan: ClusterPlan, in folder: ClusterDirectory
   ) -> [(host: AddOnHost, bundle: AddOnBundle)] {
     guard plan.roles.contains(.controlPlane) else { return [] }
     return AddOn.all.compactMap { addOn in
@@ -49,7 +49,7 @@ struct AddOnHost {
   func newInstallation() throws -> AddOnInstallation {
     let port = try addOn.preferredPort.map { preferred in
       guard let free = (preferred ... .max).first(where: isFree) else {
-        throw UpFailure("no port from \(preferred) on is free")
+        throw CommandError("no port from \(preferred) on is free")
       }
       return free
     }

@@ -37,7 +37,7 @@ struct AddOnObjects {
     do {
       try await api.apply(object, at: address.path, manager: "keelson-addon")
     } catch {
-      throw UpFailure("\(address): \(error)", advice: "mend that, and repeat the command")
+      throw CommandError("\(address): \(error)", advice: "mend that, and repeat the command")
     }
   }
 
@@ -108,7 +108,7 @@ struct AddOnObjects {
 
   private func awaitEnd(of address: ObjectAddress) async throws {
     if try await wait(for: address, until: { $0 == nil }) { return }
-    throw UpFailure(
+    throw CommandError(
       "\(address) is not gone yet", advice: "see \(address.whyCommand), and repeat the command")
   }
 

@@ -5,7 +5,7 @@ import Linux
 /// Has the supervisor run the processes of the add-ons that are enabled on this host.
 struct AddOnProcesses {
   let plan: ClusterPlan
-  let folder: ClusterFolder
+  let folder: ClusterDirectory
 
   static let grace = Duration.seconds(10)
 

@@ -40,7 +40,7 @@ extension AddOnSession {
   private func checkDependents() async throws {
     for other in AddOn.all where other.prerequisites.contains(where: { $0.name == addOn.name }) {
       guard try await session(for: other).isEnabled() else { continue }
-      throw UpFailure(
+      throw CommandError(
         "the add-on \(other.name) needs \(addOn.name)",
         advice: "keelson addon disable \(other.name) comes first")
     }
@@ -49,7 +49,8 @@ extension AddOnSession {
   /// A node lets go of an image a moment after the pod has left the API.
   private func removeImages() async throws {
     try await loop.awaiting(within: objects.timeLeft) {
-      UpFailure("a pod still uses the add-on's image", advice: "delete it, and repeat the command")
+      CommandError(
+        "a pod still uses the add-on's image", advice: "delete it, and repeat the command")
     } _: {
       try host.removeImages() ? true : nil
     }

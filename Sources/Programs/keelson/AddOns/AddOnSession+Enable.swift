@@ -48,7 +48,7 @@ extension AddOnSession {
   private func checkProgram() throws {
     let supervisor = try RunningCommand(try ClusterProcesses(folder: folder).supervisor())
     guard try supervisor?.runs(try Machine.executablePath()) == true else {
-      throw UpFailure(
+      throw CommandError(
         "the cluster runs another version of Keelson", advice: "keelson upgrade apply comes first")
     }
   }

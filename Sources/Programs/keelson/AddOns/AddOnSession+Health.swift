@@ -34,7 +34,8 @@ extension AddOnSession {
   func awaitHealth(of address: ObjectAddress) async throws {
     if try await objects.wait(for: address, until: { address.trouble(of: $0) == nil }) { return }
     guard let trouble = try await trouble(of: address) else { return }
-    throw UpFailure("\(addOn.name) is not healthy: \(trouble)", advice: "see \(address.whyCommand)")
+    throw CommandError(
+      "\(addOn.name) is not healthy: \(trouble)", advice: "see \(address.whyCommand)")
   }
 
   /// A workload's trouble comes with that of its pods.

@@ -14,7 +14,7 @@ struct AddOnSession {
 
   var addOn: AddOn { host.addOn }
   var plan: ClusterPlan { host.plan }
-  var folder: ClusterFolder { host.folder }
+  var folder: ClusterDirectory { host.folder }
   var processes: AddOnProcesses { AddOnProcesses(plan: plan, folder: folder) }
   /// A record names this host so.
   var hostName: String { plan.membership?.host.name ?? "" }
@@ -23,7 +23,7 @@ struct AddOnSession {
   init(_ host: AddOnHost, timeout: Duration, loop: EventLoop) throws {
     if host.plan.membership != nil { try host.plan.requireControlPlane() }
     guard try ClusterProcesses(folder: host.folder).isSupervised() else {
-      throw UpFailure("the cluster does not run on this host", advice: "keelson up starts it")
+      throw CommandError("the cluster does not run on this host", advice: "keelson up starts it")
     }
     let api = try APIClient(kubeconfig: host.folder.kubeconfig, loop: loop)
     objects = AddOnObjects(addOn: host.addOn.name, api: api, deadline: Machine.now() + timeout)
@@ -43,7 +43,7 @@ struct AddOnSession {
   func takeLock() async throws -> FileDescriptor {
     let lock = try Files.open(folder.upLock, [.write, .create], mode: 0o600)
     try await loop.awaiting(within: objects.timeLeft) {
-      UpFailure("another keelson up, upgrade or addon is at work", advice: "wait for its end")
+      CommandError("another keelson up, upgrade or addon is at work", advice: "wait for its end")
     } _: {
       try lock.tryLock() ? true : nil
     }
@@ -55,7 +55,7 @@ struct AddOnSession {
   func ownRecord() async throws -> AddOnRecord? {
     guard let record = try await objects.record() else { return nil }
     guard !plan.others(with: .controlPlane).contains(where: { $0.name == record.host }) else {
-      throw UpFailure(
+      throw CommandError(
         "the add-on \(addOn.name) lies on the host \(record.host)",
         advice: "run this there; if that host is lost, first: keelson hosts remove \(record.host)")
     }

@@ -11,11 +11,11 @@ struct CertificateTable {
   private(set) var isSound = true
   private let now: WallTime
 
-  init(_ plan: ClusterPlan, folder: ClusterFolder, now: WallTime) throws {
+  init(_ plan: ClusterPlan, folder: ClusterDirectory, now: WallTime) throws {
     self.now = now
-    let files = PKIFolder(cluster: folder)
+    let files = PKIDirectory(cluster: folder)
     // A damaged key of tokens stops the next start, so it is an error here too.
-    _ = try files.key(PKIFolder.serviceAccounts)
+    _ = try files.key(PKIDirectory.serviceAccounts)
     let leaves = Leaf.all(of: plan, in: folder).sorted { $0.name < $1.name }
     for door in plan.doors {
       if !plan.roles.contains(.controlPlane) {
@@ -23,7 +23,7 @@ struct CertificateTable {
           rows.append(
             row(door.authority, door, authority.lifetime, next: "up to the control hosts"))
         }
-      } else if let authorities = try DoorAuthorities(reading: door, from: files) {
+      } else if let authorities = try TrustDomainAuthorities(reading: door, from: files) {
         add(authorities.succession, of: door, under: plan.certificateTerms)
       } else {
         add(door.authority, door, nil, next: "")
@@ -43,8 +43,9 @@ struct CertificateTable {
     return table.lines(rows)
   }
 
-  private mutating func add(_ succession: Succession, of door: Door, under terms: CertificateTerms)
-  {
+  private mutating func add(
+    _ succession: Succession, of door: TrustDomain, under terms: CertificateTerms
+  ) {
     var own = succession
     own.predecessors = []
     let due = when(own.next(under: terms).due)
@@ -59,7 +60,7 @@ struct CertificateTable {
     }
   }
 
-  private mutating func add(_ name: String, _ door: Door, _ life: Lifetime?, next: String) {
+  private mutating func add(_ name: String, _ door: TrustDomain, _ life: Lifetime?, next: String) {
     isSound = isSound && life.map { $0.end > now && !$0.isAhead(of: now) } == true
     rows.append(
       life.map { row(name, door, $0, next: next) } ?? [
@@ -67,7 +68,8 @@ struct CertificateTable {
       ])
   }
 
-  private func row(_ name: String, _ door: Door, _ life: Lifetime, next: String) -> [String] {
+  private func row(_ name: String, _ door: TrustDomain, _ life: Lifetime, next: String) -> [String]
+  {
     let left = life.isAhead(of: now) ? "not begun" : left(until: life.end) ?? "ended"
     return [name, door.title, life.end.rfc3339, left, next]
   }

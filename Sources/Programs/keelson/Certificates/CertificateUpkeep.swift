@@ -10,9 +10,9 @@ import PKI
 /// Running processes read their files again for each new connection.
 struct CertificateUpkeep {
   let plan: ClusterPlan
-  let folder: ClusterFolder
+  let folder: ClusterDirectory
   /// These doors take the next step of a rollover now, whether it is due or not.
-  var rotated: Set<Door> = []
+  var rotated: Set<TrustDomain> = []
   /// All leaves are replaced, whether they are due or not.
   var renewsAll = false
   /// A door without an authority gets one. That shuts everybody out, so only `up` may do it.
@@ -24,15 +24,15 @@ struct CertificateUpkeep {
   enum Scope { case everything, authorities, leaves }
 
   struct Outcome {
-    var founded: [Door] = []
-    var steps: [(door: Door, step: Succession.Step)] = []
+    var founded: [TrustDomain] = []
+    var steps: [(door: TrustDomain, step: Succession.Step)] = []
     /// The number of certificates that were made, authorities among them.
     var made = 0
     /// Nothing is to be done before this time.
     var nextDue = WallTime(milliseconds: .max)
   }
 
-  private var files: PKIFolder { PKIFolder(cluster: folder) }
+  private var files: PKIDirectory { PKIDirectory(cluster: folder) }
   private var terms: CertificateTerms { plan.certificateTerms }
 
   /// Waits for its turn, since `up`, `certs` and the supervisor may all be at it. One door's
@@ -42,7 +42,7 @@ struct CertificateUpkeep {
     try lock.lock()
     let now = Machine.wallTime()
     var outcome = Outcome()
-    var failures: [UpFailure] = []
+    var failures: [CommandError] = []
     let leaves = scope == .authorities ? [] : Leaf.all(of: plan, in: folder)
     for door in plan.doors {
       do {
@@ -51,12 +51,12 @@ struct CertificateUpkeep {
           try settle(leaf, by: signer, at: now, &outcome)
         }
         if door == plan.door(for: .api), scope != .authorities { try updateKubeconfig() }
-      } catch let failure as UpFailure {
+      } catch let failure as CommandError {
         failures.append(failure)
       }
     }
     if let first = failures.first {
-      throw UpFailure(failures.map(\.message).joined(separator: "\n"), advice: first.advice)
+      throw CommandError(failures.map(\.message).joined(separator: "\n"), advice: first.advice)
     }
     try files.completeTokenKey()
     for (host, bundle) in AddOnHost.enabled(plan, in: folder) { try host.updateTrust(of: bundle) }
@@ -67,10 +67,10 @@ struct CertificateUpkeep {
 
   /// Returns the authority that signs from now on.
   private func settle(
-    _ door: Door, at now: WallTime, _ outcome: inout Outcome
+    _ door: TrustDomain, at now: WallTime, _ outcome: inout Outcome
   ) throws -> CertificateAuthority {
     var authorities =
-      try DoorAuthorities(reading: door, from: files) ?? found(door, at: now, &outcome)
+      try TrustDomainAuthorities(reading: door, from: files) ?? found(door, at: now, &outcome)
     try checkClock(now, against: authorities)
     guard scope != .leaves else { return authorities.signer }
     try authorities.mendOrder()
@@ -91,25 +91,25 @@ struct CertificateUpkeep {
     return authorities.signer
   }
 
-  private func found(_ door: Door, at now: WallTime, _ outcome: inout Outcome) throws
-    -> DoorAuthorities
+  private func found(_ door: TrustDomain, at now: WallTime, _ outcome: inout Outcome) throws
+    -> TrustDomainAuthorities
   {
     guard foundsAuthorities else {
-      throw UpFailure(
+      throw CommandError(
         "\(folder.certificate(door.authority)) and its key are missing",
         advice: "restore them from a backup, or have keelson up make a new CA")
     }
     outcome.founded.append(door)
     outcome.made += 1
-    return try DoorAuthorities(founding: door, in: files, terms: terms, now: now)
+    return try TrustDomainAuthorities(founding: door, in: files, terms: terms, now: now)
   }
 
   /// A host that has lost its time must not replace good certificates by some that ended long ago.
-  private func checkClock(_ now: WallTime, against authorities: DoorAuthorities) throws {
+  private func checkClock(_ now: WallTime, against authorities: TrustDomainAuthorities) throws {
     let start = authorities.signer.certificate.notBefore
     guard now < start else { return }
     let path = folder.certificate(authorities.door.authority)
-    throw UpFailure(
+    throw CommandError(
       "this host's clock says \(now.rfc3339), and \(path) begins only at \(start.rfc3339)",
       advice: "set the clock; if it is right, remove what is named here and its .key, for new CAs")
   }
@@ -142,7 +142,7 @@ struct CertificateUpkeep {
   private func restartOutdatedControllerManagers() throws {
     let processes = try ClusterProcesses(folder: folder)
     guard try processes.isSupervised() else { return }
-    let changes = try [Door.api, .agents].map {
+    let changes = try [TrustDomain.api, .agents].map {
       try Files.status(plan.trusted($0, in: folder)).modifiedNanoseconds
     }
     for component in plan.components where component.role == .controllerManager {

@@ -4,7 +4,7 @@ import Linux
 
 /// The supervisor's part in the upkeep of certificates: it sees to them when something falls due.
 final class CertificateWatch {
-  private let folder: ClusterFolder
+  private let folder: ClusterDirectory
   private let loop: EventLoop
   private let logger: Logger
   private var timer: LoopTimer?
@@ -18,7 +18,7 @@ final class CertificateWatch {
   private static let restMax = Duration.seconds(3600)
   private static let retryDelay = Duration.seconds(30)
 
-  init(folder: ClusterFolder, loop: EventLoop, logger: Logger) {
+  init(folder: ClusterDirectory, loop: EventLoop, logger: Logger) {
     self.folder = folder
     self.loop = loop
     self.logger = logger
@@ -59,7 +59,7 @@ final class CertificateWatch {
       if outcome.made > 0 { logger.info("certificates renewed", ["count": outcome.made]) }
       return now..<max(later(by: .seconds(1)), min(outcome.nextDue, later(by: Self.restMax)))
     } catch {
-      let reason = (error as? UpFailure)?.message ?? "\(error)"
+      let reason = (error as? CommandError)?.message ?? "\(error)"
       logger.error("cannot renew the certificates", ["error": reason])
       return now..<later(by: Self.retryDelay)
     }

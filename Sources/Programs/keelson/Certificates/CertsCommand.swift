@@ -39,11 +39,11 @@ extension Command {
   private static let certsRotate = Command(
     "rotate-ca",
     summary: "Take the next step in replacing CAs: trust the new, sign by it, drop the old.",
-    operands: .words(Door.allCases.map(\.authority)),
+    operands: .words(TrustDomain.allCases.map(\.authority)),
     flags: {
       .ofCluster(
         "keelson certs rotate-ca",
-        operands: "[\(Door.allCases.map(\.authority).joined(separator: "|"))]...")
+        operands: "[\(TrustDomain.allCases.map(\.authority).joined(separator: "|"))]...")
     },
     run: { flags, arguments in
       runOnCluster(flags, arguments) { values, plan, folder, loop in
@@ -63,10 +63,10 @@ extension Command {
       }
     })
 
-  private static func checkOwner(of folder: ClusterFolder) throws {
+  private static func checkOwner(of folder: ClusterDirectory) throws {
     let owner = try Files.status(folder.clusterFile).owner
     guard owner == Machine.userID else {
-      throw UpFailure(
+      throw CommandError(
         "the cluster in \(folder.path) belongs to the user \(owner), who could not read your files",
         advice: "run this command as that user")
     }
@@ -76,8 +76,10 @@ extension Command {
     for (door, step) in outcome.steps { say("\(door.authority): \(step.result)") }
   }
 
-  private static func door(ofAuthority name: String, in plan: ClusterPlan) throws(BadFlag) -> Door {
-    guard let door = Door(rawValue: name), plan.doors.contains(door) else {
+  private static func door(ofAuthority name: String, in plan: ClusterPlan) throws(BadFlag)
+    -> TrustDomain
+  {
+    guard let door = TrustDomain(rawValue: name), plan.doors.contains(door) else {
       let names = plan.doors.map(\.authority).joined(separator: ", ")
       throw BadFlag("no CA is named \"\(name)\": expected \(names)")
     }

@@ -9,12 +9,12 @@ import PKI
 /// itself, and another one asks a registrar.
 struct HostUpkeep {
   let plan: ClusterPlan
-  let folder: ClusterFolder
+  let folder: ClusterDirectory
   let loop: EventLoop
 
   typealias Outcome = CertificateUpkeep.Outcome
 
-  private var files: PKIFolder { PKIFolder(cluster: folder) }
+  private var files: PKIDirectory { PKIDirectory(cluster: folder) }
 
   /// Replaces the leaves that are due, or all. It takes no step of a rollover that other hosts
   /// would have to know of.
@@ -28,10 +28,10 @@ struct HostUpkeep {
     }
     var outcome = Outcome()
     if try renewsAll || nextRenewal() == nil {
-      outcome.made = try await RegistrarClient(folder: folder, loop: loop).renew(plan)
+      outcome.made = try await BootstrapClient(folder: folder, loop: loop).renew(plan)
     }
     guard let due = try nextRenewal() else {
-      throw UpFailure("the new certificates are due already", advice: "set this host's clock")
+      throw CommandError("the new certificates are due already", advice: "set this host's clock")
     }
     outcome.nextDue = due
     return outcome
@@ -55,14 +55,14 @@ struct HostUpkeep {
   func nextStep() throws -> WallTime {
     let (now, terms) = (Machine.wallTime(), plan.certificateTerms)
     let times = try folder.withFilesLocked {
-      try plan.doors.compactMap { try DoorAuthorities(reading: $0, from: files)?.succession }
+      try plan.doors.compactMap { try TrustDomainAuthorities(reading: $0, from: files)?.succession }
     }.map { $0.step(at: now, under: terms) == nil ? $0.next(under: terms).due : now }
     return times.min() ?? WallTime(milliseconds: .max)
   }
 
   /// Takes the steps of rollovers that are due, and the next one of each of `doors`. Several hosts
   /// take them in the store, where every keeper sees them.
-  func rotate(_ doors: Set<Door>) async throws -> Outcome {
+  func rotate(_ doors: Set<TrustDomain>) async throws -> Outcome {
     guard plan.membership != nil else {
       return try CertificateUpkeep(plan: plan, folder: folder, rotated: doors).run()
     }
@@ -70,7 +70,7 @@ struct HostUpkeep {
     let key = try SymmetricKey.ofControlHost(in: folder)
     // A host whose clock is far off fails at another host's member, and so ends nobody's CAs.
     let elsewhere = plan.otherEndpoints
-    let store = RosterStore(
+    let store = HostStore(
       try StoreAccess(plan: plan, folder: folder, loop: loop)
         .client(elsewhere.isEmpty ? plan.endpoints : elsewhere))
     return try await store.closing {
@@ -81,7 +81,7 @@ struct HostUpkeep {
         return outcome
       }
       guard try await store.replace(authoritiesOf: revision, with: next) else {
-        throw UpFailure("another host has just changed the CAs", advice: "see keelson certs")
+        throw CommandError("another host has just changed the CAs", advice: "see keelson certs")
       }
       try next.keep(in: folder)
       _ = try await run()
@@ -91,9 +91,9 @@ struct HostUpkeep {
 
   /// The steps are taken in a folder apart, since they count only once the store has them.
   private func draft(
-    from present: SharedAuthorities, key: SymmetricKey, rotating doors: Set<Door>
+    from present: SharedAuthorities, key: SymmetricKey, rotating doors: Set<TrustDomain>
   ) throws -> (Outcome, SharedAuthorities) {
-    let apart = try ClusterFolder("\(folder.run)/draft-\(Machine.processID)")
+    let apart = try ClusterDirectory("\(folder.run)/draft-\(Machine.processID)")
     let result = Result {
       try apart.make()
       try present.unpack(into: apart, key: key)

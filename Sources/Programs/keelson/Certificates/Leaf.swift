@@ -9,7 +9,7 @@ import PKI
 struct Leaf {
   /// The name of its files in `pki`, such as `clients/root`.
   let name: String
-  var door: Door
+  var door: TrustDomain
   let user: String
   var groups: [String] = []
   var usage = CertificateProfile.Usage.client
@@ -43,7 +43,7 @@ struct Leaf {
   }
 
   /// Lists the leaves that the plan's host needs.
-  static func all(of plan: ClusterPlan, in folder: ClusterFolder) -> [Leaf] {
+  static func all(of plan: ClusterPlan, in folder: ClusterDirectory) -> [Leaf] {
     let outer = plan.outerAddress(in: folder).map { ["\($0)"] } ?? []
     var leaves = plan.members.flatMap { Self.leaves(of: $0, in: plan, at: outer) }
     leaves += plan.apiServers.flatMap { Self.leaves(of: $0, in: plan, at: outer) }
@@ -100,7 +100,7 @@ struct Leaf {
   private static func leaves(
     of member: ClusterPlan.Member, in plan: ClusterPlan, at outer: [String]
   ) -> [Leaf] {
-    func leaf(_ suffix: String, _ door: Door, _ usage: CertificateProfile.Usage) -> Leaf {
+    func leaf(_ suffix: String, _ door: TrustDomain, _ usage: CertificateProfile.Usage) -> Leaf {
       let isPeer = door == .storePeers
       return Leaf(
         name: "members/\(member.name)-\(suffix)", door: door,

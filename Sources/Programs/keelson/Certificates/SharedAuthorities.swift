@@ -18,7 +18,8 @@ struct SharedAuthorities: Hashable, Sendable {
   private static let context = Bytes("authorities")
 
   /// Takes what the files of a folder hold.
-  init(of plan: ClusterPlan, in folder: ClusterFolder, key: SymmetricKey, generation: Int64) throws
+  init(of plan: ClusterPlan, in folder: ClusterDirectory, key: SymmetricKey, generation: Int64)
+    throws
   {
     self.generation = generation
     var trusted: [String: String] = [:]
@@ -52,13 +53,13 @@ struct SharedAuthorities: Hashable, Sendable {
   }
 
   /// Returns a host's copy; nil where it has none.
-  static func kept(in folder: ClusterFolder) throws -> SharedAuthorities? {
+  static func kept(in folder: ClusterDirectory) throws -> SharedAuthorities? {
     guard Files.exists(folder.authoritiesFile) else { return nil }
     return SharedAuthorities(JSONValue(ifValid: try Files.read(folder.authoritiesFile)))
   }
 
   /// Makes this the host's copy, unless that is newer, and has the files agree with the copy.
-  func keep(in folder: ClusterFolder) throws {
+  func keep(in folder: ClusterDirectory) throws {
     try folder.withFilesLocked {
       var newest = self
       if let known = try Self.kept(in: folder), known.generation > generation { newest = known }
@@ -68,7 +69,7 @@ struct SharedAuthorities: Hashable, Sendable {
   }
 
   /// Writes the certificates, and with the cluster's key the keys too.
-  func unpack(into folder: ClusterFolder, key: SymmetricKey?) throws {
+  func unpack(into folder: ClusterDirectory, key: SymmetricKey?) throws {
     if let key {
       let keys = try keys(openedBy: key)
       for name in Self.keyNames {
@@ -79,16 +80,16 @@ struct SharedAuthorities: Hashable, Sendable {
         }
       }
     }
-    for door in Door.allCases {
+    for door in TrustDomain.allCases {
       guard let pem = trusted[door.authority] else { continue }
       try Files.update(folder.certificate(door.authority), to: Bytes(pem), mode: 0o644)
     }
   }
 
   /// Returns the authorities that sign now.
-  func signers(key: SymmetricKey) throws -> [Door: CertificateAuthority] {
+  func signers(key: SymmetricKey) throws -> [TrustDomain: CertificateAuthority] {
     let keys = try keys(openedBy: key)
-    return try Door.allCases.reduce(into: [:]) { signers, door in
+    return try TrustDomain.allCases.reduce(into: [:]) { signers, door in
       guard let certificates = trusted[door.authority], let pem = keys[door.authority]?.string
       else { return }
       signers[door] = CertificateAuthority(
@@ -100,34 +101,36 @@ struct SharedAuthorities: Hashable, Sendable {
   private func keys(openedBy key: SymmetricKey) throws -> JSONValue {
     guard let keys = key.open(sealedKeys, context: Self.context).flatMap(JSONValue.init(ifValid:))
     else {
-      throw UpFailure(
+      throw CommandError(
         "pki/cluster.key does not open the CAs' keys", advice: "copy it from another control host")
     }
     return keys
   }
 
   private static var keyNames: [String] {
-    Door.allCases.flatMap { [$0.authority, $0.authority + DoorAuthorities.successorSuffix] }
-      + [PKIFolder.serviceAccounts]
+    TrustDomain.allCases.flatMap {
+      [$0.authority, $0.authority + TrustDomainAuthorities.successorSuffix]
+    }
+      + [PKIDirectory.serviceAccounts]
   }
 }
 
 extension SymmetricKey {
   /// Reads the key that control hosts share; nil on other hosts.
-  static func ofCluster(in folder: ClusterFolder) throws -> SymmetricKey? {
+  static func ofCluster(in folder: ClusterDirectory) throws -> SymmetricKey? {
     guard Files.exists(folder.clusterKey) else { return nil }
     let digits = try Files.read(folder.clusterKey).text.filter { !$0.isWhitespace }
     guard let key = Hex.decode(digits).flatMap(SymmetricKey.init) else {
-      throw UpFailure(
+      throw CommandError(
         "\(folder.clusterKey) is damaged", advice: "copy it from another control host")
     }
     return key
   }
 
   /// Reads that key where the host has to have it.
-  static func ofControlHost(in folder: ClusterFolder) throws -> SymmetricKey {
+  static func ofControlHost(in folder: ClusterDirectory) throws -> SymmetricKey {
     guard let key = try ofCluster(in: folder) else {
-      throw UpFailure(
+      throw CommandError(
         "\(folder.clusterKey) is missing", advice: "copy it from another control host")
     }
     return key

@@ -9,7 +9,7 @@ extension EventLoop {
   @discardableResult
   func awaiting<Value>(
     within limit: Duration, every interval: Duration = .milliseconds(25),
-    _ failure: () -> UpFailure, _ condition: () async throws -> Value?
+    _ failure: () -> CommandError, _ condition: () async throws -> Value?
   ) async throws -> Value {
     let deadline = Machine.now() + limit
     while true {

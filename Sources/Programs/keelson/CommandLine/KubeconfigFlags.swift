@@ -24,7 +24,7 @@ extension FlagValues {
 
   func kubeconfigPath() throws -> String {
     if !text("kubeconfig").isEmpty { return text("kubeconfig") }
-    let clusters = try ClusterFolder(clusterPath(self)).kubeconfig
+    let clusters = try ClusterDirectory(clusterPath(self)).kubeconfig
     if !text("dir").isEmpty { return clusters }
     let isChosen = Machine.environmentValue("KUBECONFIG")?.isEmpty == false
     if !isChosen, Files.exists(clusters) { return clusters }
@@ -32,7 +32,7 @@ extension FlagValues {
       let users = try KubeconfigFile.users().path
       if isChosen || Files.exists(users) { return users }
     }
-    throw UpFailure(
+    throw CommandError(
       "no cluster in \(clusterPath(self)), and no kubeconfig",
       advice: "keelson up makes a cluster, and --kubeconfig names one that runs elsewhere")
   }

@@ -45,7 +45,7 @@ func onLoop(_ body: sending @escaping (EventLoop) async throws -> Int32) -> Int3
   } catch let failure as HostFailure {
     complain("Error: \(failure.message)")
     return 1
-  } catch let failure as UpFailure {
+  } catch let failure as CommandError {
     complain("Error: \(failure.message)")
     if !failure.advice.isEmpty { complain("  -> \(failure.advice)") }
     return 1

@@ -52,8 +52,8 @@ struct LiveNames: Sendable {
   }
 
   private func images() throws -> [String] {
-    let cluster = try ClusterFolder(flags["dir"] ?? ClusterFolder.defaultPath)
-    return try ImageFolder(cluster.images).catalog().images.flatMap(\.tags).sorted()
+    let cluster = try ClusterDirectory(flags["dir"] ?? ClusterDirectory.defaultPath)
+    return try ImageDirectory(cluster.images).catalog().images.flatMap(\.tags).sorted()
   }
 
   /// Reads one key of each name, so that a folder of a million keys costs no more than one key.

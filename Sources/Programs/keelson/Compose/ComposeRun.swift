@@ -41,7 +41,7 @@ struct ComposeRun: Sendable {
     logs.showsTimes = values.boolean("timestamps")
     if values.boolean("no-log-prefix") { logs.prefix = { _ in "" } }
     guard try await access.table(of: services).count > 1 else {
-      throw UpFailure(
+      throw CommandError(
         "the project \(access.name) has no such container", advice: "keelson compose ps")
     }
     if values.boolean("follow") { try await logs.follow() } else { try await logs.show() }
@@ -115,7 +115,7 @@ struct ComposeRun: Sendable {
     let address = ObjectAddress("v1", "Namespace", name: access.name)
     let namespace = try await access.client.get(address.path)
     guard namespace?["metadata"]?["labels"]?[SwarmMark.managed]?.string == nil else {
-      throw UpFailure(
+      throw CommandError(
         "the namespace \(access.name) belongs to `keelson stack` and `keelson service`",
         advice: "give this project another name by -p NAME")
     }

@@ -250,7 +250,7 @@ private func serve(
     try Machine.raiseOpenFilesLimit()
     let client = try values.storeClient(loop: loop)
     var configuration = configuration
-    configuration.page = try PageServer(values, store: client, loop: loop)
+    configuration.page = try DashboardServer(values, store: client, loop: loop)
     let server = try APIServer(
       configuration, client: client, workers: try WorkerPool(), loop: loop, logger: logger)
     logger.info(

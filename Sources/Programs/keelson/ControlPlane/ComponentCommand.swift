@@ -219,7 +219,7 @@ struct ComponentCommand: Sendable {
         usage: api.map { UsageClient(servers: $0.endpoints, settings: $0.settings, loop: loop) },
         delegation: api.map {
           DelegationClient(servers: $0.endpoints, settings: $0.settings, loop: loop)
-        }, runErrand: try ErrandRunner(loop: loop).run)
+        }, runErrand: try ExternalCallRunner(loop: loop).run)
       let port = try HealthPort(
         metricsAddress: address, loop: loop, logger: logger, metrics: { process.metricsPage },
         obstacles: { process.obstacles })

@@ -71,7 +71,7 @@ struct AgentAccess: Sendable {
     var files = ["client-certificate", "client-key", "certificate-authority"].map {
       values.text("kubelet-\($0)")
     }
-    if files.allSatisfy(\.isEmpty), let folder = try folder.map(ClusterFolder.init),
+    if files.allSatisfy(\.isEmpty), let folder = try folder.map(ClusterDirectory.init),
       let plan = try ClusterPlan.read(folder)
     {
       let leaf = "agents/kube-apiserver"

@@ -28,7 +28,7 @@ private func runAgent(_ values: FlagValues) -> Int32 {
     // Every forwarded connection takes a descriptor, and containers inherit the limit.
     try Machine.raiseOpenFilesLimit()
     var configuration = try AgentFlags(values: values).configuration()
-    let folder = NodeFolder(configuration.folder)
+    let folder = NodeDirectory(configuration.folder)
     configuration.runtime = try values.runtime() ?? folder.runtime()
     let client = try values.storeClient(loop: loop)
     let agent = try NodeAgent(configuration, client: client, loop: loop, logger: logger)

@@ -125,7 +125,7 @@ struct AgentFlags {
     guard NodeKeys.isValidName(node) else {
       throw BadFlag("--node: expected a name of lower-case letters, digits, '-' and '.'")
     }
-    let folder = try path("dir") ?? ClusterFolder(ClusterFolder.defaultPath).node(node)
+    let folder = try path("dir") ?? ClusterDirectory(ClusterDirectory.defaultPath).node(node)
     var configuration = AgentConfiguration(
       node: node, folder: try resolvedFolder(folder),
       address: address, backoff: try backoff(),

@@ -17,7 +17,7 @@ extension Command {
         complain("--folder is missing: the agent names the pod's folder")
         return 2
       }
-      return supervisePod(folder: PodFolder(values.text("folder")))
+      return supervisePod(folder: PodDirectory(values.text("folder")))
     }
   }
 
@@ -47,7 +47,7 @@ extension Command {
   }
 }
 
-private func supervisePod(folder: PodFolder, runc: RuncCopy = RuncCopy()) -> Int32 {
+private func supervisePod(folder: PodDirectory, runc: RuncCopy = RuncCopy()) -> Int32 {
   do {
     let loop = try EventLoop()
     let logger = Logger("pod-supervisor")

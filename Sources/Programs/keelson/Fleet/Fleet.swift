@@ -30,14 +30,14 @@ struct Fleet {
     }
     do {
       inventory = try Inventory(try read(path))
-      _ = try ClusterWishes(try FlagSet.ofInit.parse(inventory.clusterFlags))
+      _ = try ClusterOptions(try FlagSet.ofInit.parse(inventory.clusterFlags))
     } catch let fault as Inventory.Fault {
       throw BadFlag("\(path): \(fault.message)")
     } catch let error as FlagError {
       throw BadFlag("\(path): cluster: \(error)")
     }
     guard let ssh = Process.find("ssh", path: Machine.environmentValue("PATH") ?? "/usr/bin") else {
-      throw UpFailure("missing: ssh", advice: "apt-get install -y openssh-client")
+      throw CommandError("missing: ssh", advice: "apt-get install -y openssh-client")
     }
     let settings = inventory.ssh
     let flags = [
@@ -64,7 +64,7 @@ struct Fleet {
       clusters.count { $0 == first } < clusters.count { $0 == second }
     }
     guard plan.cluster != nil || failed.isEmpty else {
-      throw UpFailure("no cluster is made while a host that may have one cannot be asked")
+      throw CommandError("no cluster is made while a host that may have one cannot be asked")
     }
     // Those that are in the cluster come first: the others need them to join.
     let joined = hosts.filter { findings[$0.name]?.hasCluster == true }
@@ -76,7 +76,7 @@ struct Fleet {
         if onlyTelling { try fleet.tell(host, finding) } else { try fleet.settle(host) }
       }
       if !onlyTelling, host.entry.host.roles.isServer, failed.count > failedBefore {
-        throw UpFailure("\(host.name) is a server, so the hosts behind it are left as they are")
+        throw CommandError("\(host.name) is a server, so the hosts behind it are left as they are")
       }
     }
   }
@@ -108,7 +108,7 @@ struct Fleet {
       try body(&self)
     } catch {
       failed.append(host.name)
-      complain("Error: \(host.name): \((error as? UpFailure)?.message ?? "\(error)")")
+      complain("Error: \(host.name): \((error as? CommandError)?.message ?? "\(error)")")
     }
   }
 
@@ -118,7 +118,7 @@ struct Fleet {
 
   private mutating func tell(_ host: RemoteHost, _ finding: FleetPlan.Finding) throws {
     for change in plan.changes(for: host.entry.host, found: finding) {
-      if case .conflict(let reason) = change { throw UpFailure(reason) }
+      if case .conflict(let reason) = change { throw CommandError(reason) }
       if change == .found { plan.cluster = "" }
       steps.done(host.name, change.description)
       changeCount += 1
@@ -131,7 +131,7 @@ struct Fleet {
       let finding = try inspect(host)
       plan.cluster = plan.cluster ?? finding.report?.cluster
       guard let change = plan.changes(for: host.entry.host, found: finding).first else { break }
-      guard done.insert(change).inserted else { throw UpFailure("this did not help: \(change)") }
+      guard done.insert(change).inserted else { throw CommandError("this did not help: \(change)") }
       try carryOut(change, on: host)
       steps.done(host.name, change.description)
       changeCount += 1
@@ -153,7 +153,7 @@ struct Fleet {
       )
     case .join:
       guard let registrar else {
-        throw UpFailure("no control host of the cluster is sound, to join at")
+        throw CommandError("no control host of the cluster is sound, to join at")
       }
       // The host may have lost its disk. Older programs lack --replace, and ignore its variable.
       let line = try registrar.run(
@@ -161,12 +161,12 @@ struct Fleet {
       guard
         let token = line.split(whereSeparator: \.isWhitespace).compactMap({ JoinToken(String($0)) })
           .last
-      else { throw UpFailure("\(registrar.name) printed no token") }
+      else { throw CommandError("\(registrar.name) printed no token") }
       try host.run(
         "keelson join \(registrar.entry.host.address) - \(identity)", input: Bytes("\(token)\n"))
     case .start: try host.run("keelson up")
     case .upgrade: try host.run("keelson upgrade apply")
-    case .conflict(let reason): throw UpFailure(reason)
+    case .conflict(let reason): throw CommandError(reason)
     }
   }
 }

@@ -29,11 +29,12 @@ struct RemoteHost {
       run = try ProgramRun(
         ProcessSpecification(ssh[0], Array(arguments)), input: input, patience: Self.patience)
     } catch {
-      throw UpFailure(error.message)
+      throw CommandError(error.message)
     }
     guard run.hasSucceeded else {
       let said = run.errors.text.split(whereSeparator: \.isNewline).suffix(12).map { "\n  | \($0)" }
-      throw UpFailure("ssh \(entry.destination) ended with \(run.exit.shellCode)" + said.joined())
+      throw CommandError(
+        "ssh \(entry.destination) ended with \(run.exit.shellCode)" + said.joined())
     }
     return run.output.text
   }

@@ -8,7 +8,7 @@ import Linux
 /// Keeps this host's record in the store, which loses it when it is restored from an older backup.
 struct HostRegistration {
   let plan: ClusterPlan
-  let folder: ClusterFolder
+  let folder: ClusterDirectory
   let loop: EventLoop
 
   /// The error for a host that is no longer part of the cluster and must not run.
@@ -17,7 +17,7 @@ struct HostRegistration {
   }
 
   /// Registers the host again if the store has lost its record, and returns true in that case.
-  func ensure(in records: ClusterRecords, _ store: RosterStore) async throws -> Bool {
+  func ensure(in records: ClusterRecords, _ store: HostStore) async throws -> Bool {
     let membership = try plan.requireMembership()
     var host = membership.host
     host.isServing = membership.isAnnounced
@@ -32,7 +32,7 @@ struct HostRegistration {
       } else {
         try await registerNode(host, history, records.roster)
       }
-    } catch let refusal as Roster.Refusal {
+    } catch let refusal as HostList.Refusal {
       throw Rejected(message: refusal.message)
     }
     return true
@@ -40,10 +40,10 @@ struct HostRegistration {
 
   /// A node cannot write the host list, so the bootstrap server does that as part of a renewal. The
   /// server's history may be more complete than the node's.
-  private func registerNode(_ host: Host, _ history: HostHistory, _ roster: Roster) async throws {
+  private func registerNode(_ host: Host, _ history: HostHistory, _ roster: HostList) async throws {
     if history.removed.contains(host.uid) { try history.checkRegistration(of: host, in: roster) }
     do {
-      _ = try await RegistrarClient(folder: folder, loop: loop).renew(plan)
+      _ = try await BootstrapClient(folder: folder, loop: loop).renew(plan)
     } catch {
       try history.checkRegistration(of: host, in: roster)
       throw error
@@ -62,10 +62,10 @@ struct HostRegistration {
   }
 }
 
-extension RosterStore {
-  /// Writes the record of a host that the store has lost. Throws `Roster.Refusal` if the host was
+extension HostStore {
+  /// Writes the record of a host that the store has lost. Throws `HostList.Refusal` if the host was
   /// removed or conflicts with another.
-  func registerAgain(_ host: Host, historyIn folder: ClusterFolder) async throws {
+  func registerAgain(_ host: Host, historyIn folder: ClusterDirectory) async throws {
     _ = try await update { records in
       try HostHistory(in: folder, adding: records).checkRegistration(of: host, in: records.roster)
       return records.roster.hosts.first { $0.uid == host.uid } ?? host
@@ -75,21 +75,21 @@ extension RosterStore {
 
 extension ClusterRecords {
   /// Returns the cluster's hosts, including those that have yet to register again after a restore.
-  func allHosts(historyIn folder: ClusterFolder) throws -> Roster {
+  func allHosts(historyIn folder: ClusterDirectory) throws -> HostList {
     try HostHistory(in: folder, adding: self).includingMissing(roster)
   }
 }
 
 extension HostHistory {
   /// Reads this host's history, and adds the store's records.
-  init(in folder: ClusterFolder, adding records: ClusterRecords) throws {
+  init(in folder: ClusterDirectory, adding records: ClusterRecords) throws {
     let path = folder.hostHistoryFile
     self.init(JSONValue(ifValid: Files.exists(path) ? try Files.read(path) : Bytes()))
     record(records.roster, removed: records.removed)
   }
 
   /// Only the host agent writes the file, so this takes no lock.
-  func save(in folder: ClusterFolder) throws {
+  func save(in folder: ClusterDirectory) throws {
     try Files.update(folder.hostHistoryFile, to: Bytes(json.text(.indented) + "\n"))
   }
 }

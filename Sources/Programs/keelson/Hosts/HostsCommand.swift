@@ -19,7 +19,7 @@ extension Command {
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { _, plan, folder, loop in
       _ = try plan.requireMembership()
-      let store = RosterStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
+      let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
       let records = try await store.records()
       let listed = records.roster
       let rows = try records.allHosts(historyIn: folder).hosts.map { host in
@@ -50,18 +50,18 @@ extension Command {
       guard values.operands.count == 1 else { throw BadFlag("expected the name of one host") }
       let name = values.operands[0]
       guard try plan.requireMembership().host.name != name else {
-        throw UpFailure("\(name) is this host", advice: "keelson reset removes it")
+        throw CommandError("\(name) is this host", advice: "keelson reset removes it")
       }
       try plan.requireControlPlane()
-      let store = RosterStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
+      let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
       let roster = try await store.records().allHosts(historyIn: folder)
-      do throws(Roster.Refusal) {
+      do throws(HostList.Refusal) {
         try roster.checkRemoval(of: name)
       } catch {
-        throw UpFailure(error.message)
+        throw CommandError(error.message)
       }
       if !values.boolean("force"), try await store.hasHeartbeat(name) {
-        throw UpFailure(
+        throw CommandError(
           "\(name) runs, or has until a few seconds ago",
           advice: "keelson reset there, or give --force")
       }
@@ -89,7 +89,7 @@ extension Command {
       if try !processes.isSupervised() { report.stopped.insert("supervise", at: 0) }
       report.outdated = try Upgrade(plan: plan, folder: folder, loop: loop).outdated().map(\.name)
       report.unsound = try Leaf.all(of: plan, in: folder).map(\.name).filter {
-        try PKIFolder(cluster: folder).leaf($0).map { $0.lifetime.end <= Machine.wallTime() }
+        try PKIDirectory(cluster: folder).leaf($0).map { $0.lifetime.end <= Machine.wallTime() }
           ?? true
       }
       try lock.unlock()

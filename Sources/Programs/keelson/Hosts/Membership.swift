@@ -16,7 +16,7 @@ struct Membership: Hashable, Sendable {
   /// The API servers' certificates have these names and addresses too.
   var apiNames: [String] = []
   /// The hosts that serve, as far as this one knows.
-  var servers = Roster()
+  var servers = HostList()
 
   /// A host's IPv6 address, and the network in which it lies.
   struct IPv6Place: Hashable, Sendable {
@@ -45,7 +45,7 @@ struct Membership: Hashable, Sendable {
 
   /// Fails if the value is not one that `json` gives.
   init?(_ json: JSONValue) {
-    guard let host = Host(json["host"]), let servers = Roster(json["servers"]),
+    guard let host = Host(json["host"]), let servers = HostList(json["servers"]),
       let network = json["hostNetwork"]?.string.flatMap({ IPv4Range($0) })
     else { return nil }
     self.init(host: host, hostNetwork: network)
@@ -80,12 +80,12 @@ struct Membership: Hashable, Sendable {
 
   /// The keeper writes a file of its own, so that it never writes the plan beside `up`. Without
   /// that file the plan's older list counts.
-  mutating func readServers(in folder: ClusterFolder) throws {
+  mutating func readServers(in folder: ClusterDirectory) throws {
     guard Files.exists(folder.serversFile) else { return }
-    servers = Roster(JSONValue(ifValid: try Files.read(folder.serversFile))) ?? servers
+    servers = HostList(JSONValue(ifValid: try Files.read(folder.serversFile))) ?? servers
   }
 
-  static func keep(_ servers: Roster, in folder: ClusterFolder) throws {
+  static func keep(_ servers: HostList, in folder: ClusterDirectory) throws {
     try folder.withFilesLocked {
       try Files.update(folder.serversFile, to: Bytes(servers.json.text(.indented) + "\n"))
     }
@@ -108,7 +108,7 @@ extension ClusterPlan {
 
   func requireMembership() throws -> Membership {
     guard let membership else {
-      throw UpFailure(
+      throw CommandError(
         "this is a cluster of keelson up, which has one host",
         advice: "keelson init makes one that others can join: keelson help hosts")
     }
@@ -118,7 +118,7 @@ extension ClusterPlan {
   func requireControlPlane() throws {
     guard !roles.contains(.controlPlane) else { return }
     let names = others(with: .controlPlane).map(\.name).joined(separator: ", ")
-    throw UpFailure("this host has no control plane", advice: "run this on one of \(names)")
+    throw CommandError("this host has no control plane", advice: "run this on one of \(names)")
   }
 }
 

@@ -16,7 +16,7 @@ extension Command {
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
       onLoop { loop in
-        let folder = try ClusterFolder(clusterPath(values))
+        let folder = try ClusterDirectory(clusterPath(values))
         guard let plan = try ClusterPlan.read(folder) else {
           say("No cluster is in \(folder.path), so there is nothing to reset.")
           if Files.exists(folder.resetMarker) {
@@ -35,7 +35,7 @@ extension Command {
 }
 
 /// Lists or deletes the data that an earlier reset kept.
-private func handleKeptData(in folder: ClusterFolder, purges: Bool) throws {
+private func handleKeptData(in folder: ClusterDirectory, purges: Bool) throws {
   let steps = Steps()
   for directory in try folder.dataDirectories() {
     if purges { try Mounts.removeTree(directory) }
@@ -48,7 +48,7 @@ private func handleKeptData(in folder: ClusterFolder, purges: Bool) throws {
 /// insists.
 private struct Departure {
   let plan: ClusterPlan
-  let folder: ClusterFolder
+  let folder: ClusterDirectory
   let loop: EventLoop
   let isForced: Bool
   let purges: Bool
@@ -72,7 +72,9 @@ private struct Departure {
 
   /// Returns this host's record; nil where the cluster has removed it already.
   private func check() async throws -> Host? {
-    guard let own = plan.membership?.host else { throw UpFailure("the cluster has no other host") }
+    guard let own = plan.membership?.host else {
+      throw CommandError("the cluster has no other host")
+    }
     let store = try store()
     let roster = try await store.closing {
       do {
@@ -80,7 +82,7 @@ private struct Departure {
         _ = try await HostRegistration(plan: plan, folder: folder, loop: loop).ensure(
           in: store.records(), store)
       } catch is HostRegistration.Rejected {
-        return Roster()
+        return HostList()
       }
       return try await store.records().roster
     }
@@ -94,15 +96,15 @@ private struct Departure {
       let store = try store()
       try await store.closing { try await store.remove(host) }
     } else {
-      try await RegistrarClient(folder: folder, loop: loop).leave(plan)
+      try await BootstrapClient(folder: folder, loop: loop).leave(plan)
     }
     steps.done("cluster", "has removed \(host.name)")
   }
 
   /// This host's own member ends when it is removed.
-  private func store() throws -> RosterStore {
+  private func store() throws -> HostStore {
     let endpoints = plan.roles.isServer && !plan.otherEndpoints.isEmpty ? plan.otherEndpoints : nil
-    return RosterStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client(endpoints))
+    return HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client(endpoints))
   }
 
   private func unlessForced(_ body: () async throws -> Void) async throws {
@@ -110,12 +112,12 @@ private struct Departure {
       try await body()
     } catch {
       let reason =
-        (error as? UpFailure)?.message ?? (error as? Roster.Refusal)?.message
+        (error as? CommandError)?.message ?? (error as? HostList.Refusal)?.message
         ?? "the store does not answer: \(error)"
       guard isForced else {
         let risk =
           plan.roles.contains(.store) ? ", and delete what may be the store's last copy" : ""
-        throw UpFailure(
+        throw CommandError(
           reason,
           advice: "nothing is removed; --force would reset this host anyway" + risk)
       }

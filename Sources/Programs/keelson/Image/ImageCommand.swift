@@ -107,7 +107,7 @@ extension Command {
   } run: { flags, arguments in
     ImageVerb.run(flags, arguments, operandsMin: 1) { values, images, _ in
       for name in values.operands {
-        try images.remove(name) { PodFolder($0).title }
+        try images.remove(name) { PodDirectory($0).title }
         say("Removed \(name)")
       }
     }
@@ -129,13 +129,13 @@ private enum ImageVerb {
 
   static func run(
     _ flags: FlagSet, _ arguments: [String], operandsMin: Int,
-    _ body: (FlagValues, ImageFolder, ClusterFolder) throws -> Void
+    _ body: (FlagValues, ImageDirectory, ClusterDirectory) throws -> Void
   ) -> Int32 {
     runCommand(flags, arguments) { values in
       do {
         guard values.operands.count >= operandsMin else { throw Misuse() }
-        let cluster = try ClusterFolder(clusterPath(values))
-        try body(values, ImageFolder(cluster.images), cluster)
+        let cluster = try ClusterDirectory(clusterPath(values))
+        try body(values, ImageDirectory(cluster.images), cluster)
         return 0
       } catch is Misuse {
         complain(flags.usage)

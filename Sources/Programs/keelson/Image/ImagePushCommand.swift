@@ -16,7 +16,7 @@ extension Command {
         throw BadFlag("name an image and, if you wish, the name that it gets in the registry")
       }
       let target = try ClusterRegistry.name(for: wanted)
-      let images = ImageFolder(folder.images)
+      let images = ImageDirectory(folder.images)
       guard let image = try images.catalog().image(named: source) else {
         throw ImageError.unknownImage(source.description)
       }

@@ -4,7 +4,7 @@ import IP
 
 extension ClusterPlan {
   /// Says where the cluster's components serve their metrics, under kube-prometheus' job names.
-  func monitoredComponents(in folder: ClusterFolder) -> AddOnContext.Components {
+  func monitoredComponents(in folder: ClusterDirectory) -> AddOnContext.Components {
     var found = AddOnContext.Components()
     let own = membership?.host.address ?? .loopback
     let stores = members.map { $0.clientURL(at: own) } + otherEndpoints

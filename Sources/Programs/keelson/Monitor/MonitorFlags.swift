@@ -47,7 +47,7 @@ struct MonitorFlags {
     settings.nodePages = try byJob("node-target", like: "JOB=/PATH[,LABEL]") { job, text in
       let words = Self.words(text)
       guard words.count <= 2, text.hasPrefix(bytes: "/") else { return nil }
-      return NodePage(job: job, path: words[0], nodeLabel: words.dropFirst().first)
+      return NodeMetricsEndpoint(job: job, path: words[0], nodeLabel: words.dropFirst().first)
     }
     settings.addresses = try Self.each(
       Self.words(values.text("listen")), of: "listen", like: "127.0.0.1:9090",

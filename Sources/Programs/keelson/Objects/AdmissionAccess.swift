@@ -42,7 +42,8 @@ struct AdmissionAccess: Sendable {
   }
 
   private func ownServers() throws -> (endpoints: [Endpoint], settings: ChannelSettings)? {
-    guard let folder = try folder.map(ClusterFolder.init), let plan = try ClusterPlan.read(folder)
+    guard let folder = try folder.map(ClusterDirectory.init),
+      let plan = try ClusterPlan.read(folder)
     else { return nil }
     let endpoints = plan.apiEndpoints(from: .loopback).map {
       Endpoint(host: "\($0.address)", port: $0.port)

@@ -58,7 +58,7 @@ private struct Questioning {
 
   private func scheduling() throws -> SchedulerConfiguration {
     do {
-      let own = ClusterFolder.defaultPath + ClusterFolder.schedulerFileName
+      let own = ClusterDirectory.defaultPath + ClusterDirectory.schedulerFileName
       let isOwn = !values.isGiven("scheduler-config") && !values.isGiven("endpoints")
       return isOwn && Files.exists(own)
         ? try SchedulerConfiguration(file: own)

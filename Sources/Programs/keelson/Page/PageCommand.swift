@@ -25,7 +25,7 @@ extension Command {
 /// Only the link goes to standard output, so that `xdg-open "$(keelson page)"` works.
 private func printLink(from client: APIClient) async throws {
   let server = client.context.server
-  let noPage = UpFailure(
+  let noPage = CommandError(
     "the API server at \(server.authority) has no page",
     advice: "if it is an older Keelson, run 'keelson upgrade apply' on its host")
   let link: JSONValue

@@ -23,7 +23,7 @@ struct DockerfileApp {
   init(folder: String, values: FlagValues, loop: EventLoop) throws {
     let candidates = values.givenText("file").map { [$0] } ?? ["Dockerfile", "Containerfile"]
     guard let dockerfile = candidates.first(where: { Files.exists("\(folder)/\($0)") }) else {
-      throw UpFailure("there is no \(folder)/\(candidates[0])", advice: "--file names another")
+      throw CommandError("there is no \(folder)/\(candidates[0])", advice: "--file names another")
     }
     let folderName = try resolvedFolder(folder).split(byte: "/").suffix(1).joined()
     let name = values.givenText("name") ?? Application.name(from: folderName)
@@ -83,7 +83,7 @@ struct DockerfileApp {
         Application.directoryAnnotation),
       !other.hasBytes(of: application.directoryName ?? "")
     {
-      throw UpFailure(
+      throw CommandError(
         "\(application.deployment) was built from the directory \(other)",
         advice: "choose another --name, or replace it with --name \(application.name)")
     }
@@ -91,7 +91,7 @@ struct DockerfileApp {
       guard let object = try await client.get(address.path), !Application.owns(object) else {
         continue
       }
-      throw UpFailure(
+      throw CommandError(
         "\(address) exists, and was not made by this command", advice: "choose another --name")
     }
     for write in application.writes(image: "unbuilt") {
@@ -110,12 +110,12 @@ struct DockerfileApp {
     let paths = [deployment.watchPath] + (isCanary ? [rollout.watchPath] : [])
     var told: Set<String> = []
     for try await found in client.snapshots(of: paths, for: values.duration("timeout")) {
-      guard let object = found[0].first else { throw UpFailure("\(deployment) was deleted") }
+      guard let object = found[0].first else { throw CommandError("\(deployment) was deleted") }
       let workload = Workload(object, rollout: isCanary ? found[1].first : nil)
       let outcome = workload.outcome(of: image, in: application.name)
       switch outcome {
       case .succeeded: return outcome
-      case .failed(let reason, _): throw UpFailure(reason, advice: deployment.whyCommand)
+      case .failed(let reason, _): throw CommandError(reason, advice: deployment.whyCommand)
       case .running(let step):
         guard isCanary, let step, told.insert(step).inserted else { continue }
         say("  rollout | \(step)")
@@ -123,9 +123,9 @@ struct DockerfileApp {
       }
     }
     guard isCanary else {
-      throw UpFailure("\(deployment) is not ready", advice: deployment.whyCommand)
+      throw CommandError("\(deployment) is not ready", advice: deployment.whyCommand)
     }
-    throw UpFailure(
+    throw CommandError(
       "the rollout has not ended within --timeout, and goes on",
       advice: "keelson rollout status \(application.name) -n \(application.namespace)")
   }

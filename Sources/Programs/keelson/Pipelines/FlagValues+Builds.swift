@@ -33,7 +33,7 @@ extension FlagValues {
     do {
       _ = try await client.toolbox()
     } catch let missing as BuildFailure {
-      let folder = try ClusterFolder(clusterPath(self))
+      let folder = try ClusterDirectory(clusterPath(self))
       guard try kubeconfigPath() == folder.kubeconfig else { throw missing }
       let host = AddOnHost(addOn: .pipelines, plan: try .existing(in: folder), folder: folder)
       try await AddOnSession(host, timeout: .seconds(120), loop: loop).enable(assigning: [])

@@ -32,7 +32,8 @@ struct Releases {
     }
     if let release = try await named(name).last { return release }
     let problem = found?.first?.at("status", "message").string
-    throw UpFailure("\(name) has no release yet", advice: problem ?? "keelson pipeline run \(name)")
+    throw CommandError(
+      "\(name) has no release yet", advice: problem ?? "keelson pipeline run \(name)")
   }
 
   func start(_ name: String, revision: String?) async throws -> Release {
@@ -47,13 +48,13 @@ struct Releases {
         guard error.status == 409 else { throw error }
       }
     }
-    throw UpFailure("the next release's name is taken", advice: "see kubectl get releases")
+    throw CommandError("the next release's name is taken", advice: "see kubectl get releases")
   }
 
   func approve(_ name: String) async throws -> Release {
     let releases = try await named(name)
     guard let release = releases.last(where: { $0.status.phase == .awaitingApproval }) else {
-      throw UpFailure(
+      throw CommandError(
         "\(name) does not wait for approval",
         advice: releases.last?.status.message ?? "keelson pipeline logs \(name)")
     }
@@ -86,7 +87,7 @@ struct Releases {
       let isSilent = status.stages.contains { $0.phase == .running && $0.job == nil }
       if isSilent || status.phase == .pending, let text = status.message { sayOnce("  " + text) }
     }
-    throw UpFailure("\(release.name) was deleted")
+    throw CommandError("\(release.name) was deleted")
   }
 
   private func releases(of pipeline: Pipeline) async throws -> [Release] {
@@ -98,8 +99,8 @@ struct Releases {
     try await client.get(collection.address(of: PercentEncoding.encoded(name), in: namespace).path)
   }
 
-  private func missing(_ what: String) -> UpFailure {
-    UpFailure(
+  private func missing(_ what: String) -> CommandError {
+    CommandError(
       "there is no \(what) in the namespace \(namespace)",
       advice: "kubectl get pipelines -A lists them")
   }

@@ -17,7 +17,7 @@ struct RolloutSession {
 
   private static let kinds = ["deployment", "deployments", "deploy", "deployment.apps", "rollout"]
   private static let answerTimeMax = Duration.seconds(15)
-  private static let silence = UpFailure(
+  private static let silence = CommandError(
     "the controller does not answer", advice: "keelson addon list rollouts")
 
   /// The operands are a name, which may follow its kind as with kubectl.
@@ -37,10 +37,10 @@ struct RolloutSession {
     // The kind outlives the add-on if it has objects. Not every user may read the switch.
     let isOff = try await api.send("GET", ObjectAddress.steeringSwitch.path).status.rawValue == 404
     guard !isOff, let found = try await api.get(address.watchPath)?["items"]?.array else {
-      throw UpFailure("the add-on is not enabled", advice: "keelson addon enable rollouts")
+      throw CommandError("the add-on is not enabled", advice: "keelson addon enable rollouts")
     }
     if found.isEmpty, metadata?["annotations"]?[SteeringOrder.strategyAnnotation]?.string == nil {
-      throw UpFailure(
+      throw CommandError(
         "\(namespace)/\(name) is neither a Rollout nor a Deployment with a strategy",
         advice: "kubectl get rollouts -A lists them; see also keelson help canaries")
     }
@@ -58,9 +58,9 @@ struct RolloutSession {
         return summary.phase == .healthy || summary.phase == .degraded
       }
       guard let ended else {
-        throw UpFailure("the rollout has not ended within --timeout", advice: "it goes on")
+        throw CommandError("the rollout has not ended within --timeout", advice: "it goes on")
       }
-      if ended.isEmpty { throw UpFailure("\(address) was deleted", advice: "") }
+      if ended.isEmpty { throw CommandError("\(address) was deleted", advice: "") }
     }
     return shown.phase == .degraded ? 1 : 0
   }
@@ -69,7 +69,7 @@ struct RolloutSession {
   func send(_ request: RolloutRequest) async throws -> Int32 {
     let (rollout, summary) = try await present()
     if let objection = request.objection(to: rollout) {
-      throw UpFailure("\(address.name): \(objection)", advice: summary.message)
+      throw CommandError("\(address.name): \(objection)", advice: summary.message)
     }
     try await write(request: .string(request.rawValue))
     do {

@@ -30,7 +30,7 @@ extension Command {
       let code = runCommand(flags, own) { values in
         onLoop { loop in
           guard counts.contains(values.operands.count) else {
-            throw UpFailure("wrong number of arguments", advice: "usage: keelson \(usage)")
+            throw CommandError("wrong number of arguments", advice: "usage: keelson \(usage)")
           }
           let swarm = SwarmSession(
             try values.apiClient(loop: loop), say: { say($0) }, warn: { complain($0) })

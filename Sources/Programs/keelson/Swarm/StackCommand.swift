@@ -24,7 +24,7 @@ extension Command {
     var loader = try ProjectLoader.ofThisProcess()
     (loader.name, loader.files) = (call.operands[0], call.values.list("compose-file"))
     guard !loader.files.isEmpty else {
-      throw UpFailure("specify a compose file with --compose-file")
+      throw CommandError("specify a compose file with --compose-file")
     }
     let project = try Project(loader.load())
     let stack = try Stack(
@@ -44,7 +44,7 @@ extension Command {
     "stack ps STACK", "List a stack's tasks.", flags: SwarmFlags.tasks
   ) { call in
     let tasks = try await call.swarm.tasks(of: call.stackServices())
-    guard !tasks.isEmpty else { throw UpFailure("nothing found in stack: \(call.operands[0])") }
+    guard !tasks.isEmpty else { throw CommandError("nothing found in stack: \(call.operands[0])") }
     try call.list(tasks: tasks)
   }
 

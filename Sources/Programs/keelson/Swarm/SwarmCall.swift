@@ -77,7 +77,7 @@ struct SwarmCall: Sendable {
     do {
       return path == "-" ? try ManifestFiles.standardInput() : try Files.read(path)
     } catch {
-      throw UpFailure("cannot read \(path): \(error)")
+      throw CommandError("cannot read \(path): \(error)")
     }
   }
 }

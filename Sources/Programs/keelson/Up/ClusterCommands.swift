@@ -7,7 +7,7 @@ import ServiceTable
 /// The command lines of a cluster's processes.
 struct ClusterCommands {
   private let plan: ClusterPlan
-  private let folder: ClusterFolder
+  private let folder: ClusterDirectory
   private let network: ClusterNetwork?
   private let executable: String
 
@@ -19,7 +19,7 @@ struct ClusterCommands {
     "nsenter", path: "/usr/bin:/bin:" + (Machine.environmentValue("PATH") ?? "/usr/sbin"))
 
   /// `program` is the path that they run; nil stands for this program.
-  init(_ plan: ClusterPlan, folder: ClusterFolder, program: String? = nil) throws(Errno) {
+  init(_ plan: ClusterPlan, folder: ClusterDirectory, program: String? = nil) throws(Errno) {
     self.plan = plan
     self.folder = folder
     network = plan.activeNetwork(in: folder)
@@ -102,7 +102,7 @@ struct ClusterCommands {
     plan.network.ipv6 == nil ? [] : ["--service-cidr", plan.serviceRanges.commaList]
   }
 
-  private func trusted(_ door: Door) -> String { plan.trusted(door, in: folder) }
+  private func trusted(_ door: TrustDomain) -> String { plan.trusted(door, in: folder) }
 
   /// Tells a part of the control plane how to reach the store.
   private func clientFlags(_ name: String) -> [String] {
@@ -127,7 +127,8 @@ struct ClusterCommands {
     plan.otherEndpoints.isEmpty ? [] : ["--keepalive-time", time, "--keepalive-timeout", timeout]
   }
 
-  private func storeAccess(at endpoints: [String], as leaf: String, through door: Door) -> [String]
+  private func storeAccess(at endpoints: [String], as leaf: String, through door: TrustDomain)
+    -> [String]
   {
     [
       "--endpoints", endpoints.joined(separator: ","), "--cacert", trusted(door),
@@ -202,8 +203,8 @@ struct ClusterCommands {
       "--tls-cert-file", folder.certificate("api/\(server.name)"),
       "--tls-private-key-file", folder.key("api/\(server.name)"),
       "--client-ca-file", trusted(.api),
-      "--service-account-key-file", folder.publicKey(PKIFolder.serviceAccounts),
-      "--service-account-signing-key-file", folder.key(PKIFolder.serviceAccounts),
+      "--service-account-key-file", folder.publicKey(PKIDirectory.serviceAccounts),
+      "--service-account-signing-key-file", folder.key(PKIDirectory.serviceAccounts),
       "--kubelet-client-certificate", folder.certificate("agents/kube-apiserver"),
       "--kubelet-client-key", folder.key("agents/kube-apiserver"),
       "--kubelet-certificate-authority", trusted(.agents),
@@ -248,9 +249,9 @@ struct ClusterCommands {
     guard !plan.hasOneAuthority else { return [] }
     return [
       "--cluster-signing-cert-file", trusted(.api),
-      "--cluster-signing-key-file", folder.key(Door.api.authority),
+      "--cluster-signing-key-file", folder.key(TrustDomain.api.authority),
       "--cluster-signing-kubelet-serving-cert-file", trusted(.agents),
-      "--cluster-signing-kubelet-serving-key-file", folder.key(Door.agents.authority),
+      "--cluster-signing-kubelet-serving-key-file", folder.key(TrustDomain.agents.authority),
     ]
   }
 

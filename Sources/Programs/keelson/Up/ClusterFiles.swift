@@ -5,7 +5,7 @@ import Linux
 /// Writes the files that follow from a host's plan: what is to run, and where clients find the
 /// store.
 struct ClusterFiles {
-  let folder: ClusterFolder
+  let folder: ClusterDirectory
 
   /// Goes by the plan that the folder has at this moment, since the keeper may have learnt of a
   /// server. `program` is what the processes run; nil stands for this one.
@@ -38,7 +38,7 @@ struct ClusterFiles {
     do {
       return try ProcessTable(decoding: try Files.read(path))
     } catch {
-      throw UpFailure("\(path): \(error)")
+      throw CommandError("\(path): \(error)")
     }
   }
 

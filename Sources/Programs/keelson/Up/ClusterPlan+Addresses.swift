@@ -5,7 +5,7 @@ import IP
 extension ClusterPlan {
   /// Returns the address at which this host's servers listen beside loopback: the host's own in a
   /// cluster of several, or that of the bridge.
-  func outerAddress(in folder: ClusterFolder) -> IPv4Address? {
+  func outerAddress(in folder: ClusterDirectory) -> IPv4Address? {
     membership?.host.address ?? activeNetwork(in: folder)?.hostAddress
   }
 

@@ -220,27 +220,27 @@ struct ClusterPlan: Hashable, Sendable {
   }
 
   /// Returns what an earlier `up`, `init` or `join` decided; nil where there was none.
-  static func read(_ folder: ClusterFolder) throws -> ClusterPlan? {
+  static func read(_ folder: ClusterDirectory) throws -> ClusterPlan? {
     let bytes: Bytes
     do throws(Errno) {
       bytes = try Files.read(folder.clusterFile)
     } catch {
       if error == .notFound { return nil }
-      throw UpFailure("\(folder.clusterFile): \(error)")
+      throw CommandError("\(folder.clusterFile): \(error)")
     }
     var plan: ClusterPlan
     do throws(Failure) {
       plan = try ClusterPlan(decoding: bytes)
     } catch {
-      throw UpFailure("\(folder.clusterFile): \(error)", advice: "restore it from a backup")
+      throw CommandError("\(folder.clusterFile): \(error)", advice: "restore it from a backup")
     }
     try plan.membership?.readServers(in: folder)
     return plan
   }
 
-  static func existing(in folder: ClusterFolder) throws -> ClusterPlan {
+  static func existing(in folder: ClusterDirectory) throws -> ClusterPlan {
     guard let plan = try read(folder) else {
-      throw UpFailure(
+      throw CommandError(
         "no cluster in \(folder.path)",
         advice: "keelson up makes one, and keelson init one that other hosts can join")
     }

@@ -7,8 +7,8 @@ import NodeAgent
 
 /// Decides a cluster's plan from the earlier one, the user's wishes and what the host offers.
 struct ClusterPlanning {
-  let folder: ClusterFolder
-  let wishes: ClusterWishes
+  let folder: ClusterDirectory
+  let wishes: ClusterOptions
   let steps: Steps
 
   private static let membersDefault = 3
@@ -20,7 +20,7 @@ struct ClusterPlanning {
       try checkPorts(of: earlier)
     }
     guard wishes.apiNames == nil || earlier?.membership != nil else {
-      throw UpFailure(
+      throw CommandError(
         "--tls-san is for a cluster of keelson init: other hosts do not reach this one")
     }
     var plan = try earlier ?? newPlan()
@@ -46,7 +46,7 @@ struct ClusterPlanning {
 
   private func checkWishes(against plan: ClusterPlan) throws {
     if plan.membership != nil, let flag = wishes.flagOfWholeCluster {
-      throw UpFailure(
+      throw CommandError(
         "--\(flag) is not for one host of a cluster that has several", advice: "leave it out")
     }
     let fixed = [
@@ -54,12 +54,12 @@ struct ClusterPlanning {
       ("static-pods", wishes.hasStaticPods, plan.hasStaticPods),
     ]
     for (flag, wished, present) in fixed where wished == !present {
-      throw UpFailure(
+      throw CommandError(
         "--\(flag) was decided when the cluster in \(folder.path) was made",
         advice: "leave it out, or choose another --dir")
     }
     if let members = wishes.members, members != plan.members.count {
-      throw UpFailure(
+      throw CommandError(
         "the cluster in \(folder.path) has \(plan.members.count) members, not \(members)",
         advice: "leave --members out, or choose another --dir")
     }
@@ -67,7 +67,7 @@ struct ClusterPlanning {
     if let range = wishes.ranges.pods?.v4, range != present,
       try ClusterProcesses(folder: folder).isSupervised()
     {
-      throw UpFailure(
+      throw CommandError(
         "the pods in \(folder.path) have addresses of \(present)", advice: "keelson down first")
     }
   }
@@ -77,7 +77,7 @@ struct ClusterPlanning {
     let processes = try ClusterProcesses(folder: folder)
     guard try !processes.isSupervised() else { return }
     for (name, port) in plan.listeners where try processes.process(name) == nil && !isFree(port) {
-      throw UpFailure(
+      throw CommandError(
         "port \(port), which \(name) has had since the first up, is taken",
         advice: "stop what listens there, such as another cluster: ss -ltnp sport = :\(port)")
     }
@@ -105,7 +105,7 @@ struct ClusterPlanning {
     guard runtime == .containers else {
       return steps.done("runtime", "process: pods are commands of this host")
     }
-    guard let obstacle = NodeFolder(folder.path).obstacleToContainers() else {
+    guard let obstacle = NodeDirectory(folder.path).obstacleToContainers() else {
       return steps.done("runtime", "containers")
     }
     guard isOpen else {
@@ -172,7 +172,7 @@ struct ClusterPlanning {
         return (port, port + 1)
       }
     }
-    throw UpFailure("no two free ports in a row between 20000 and 29000")
+    throw CommandError("no two free ports in a row between 20000 and 29000")
   }
 
   private func isFree(_ port: UInt16) -> Bool { Socket.isFree(port, at: .loopbackV4) }

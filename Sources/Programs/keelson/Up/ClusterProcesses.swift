@@ -5,10 +5,10 @@ import NodeAgent
 
 /// The processes of a cluster as its folder names them.
 struct ClusterProcesses {
-  let folder: ClusterFolder
+  let folder: ClusterDirectory
   private let boot: String
 
-  init(folder: ClusterFolder) throws(Errno) {
+  init(folder: ClusterDirectory) throws(Errno) {
     self.folder = folder
     boot = try HostIdentity.boot()
   }
@@ -43,8 +43,8 @@ struct ClusterProcesses {
   /// The supervisors of all pods of a node.
   func podSupervisors(of node: String) throws -> [ProcessStatus] {
     var found: [ProcessStatus] = []
-    for pod in try NodeFolder(folder.node(node)).pods() {
-      do throws(PodFolderError) {
+    for pod in try NodeDirectory(folder.node(node)).pods() {
+      do throws(PodDirectoryError) {
         guard try pod.isSupervised() else { continue }
       } catch {
         // Gone between the list and the look.

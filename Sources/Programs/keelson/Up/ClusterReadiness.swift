@@ -13,7 +13,7 @@ import StoreClient
 /// the end of the process's log.
 struct ClusterReadiness {
   let plan: ClusterPlan
-  let folder: ClusterFolder
+  let folder: ClusterDirectory
   let loop: EventLoop
 
   private static let storeLimit = Duration.seconds(30)
@@ -56,7 +56,7 @@ struct ClusterReadiness {
   func awaitIPv6Services() async throws {
     let objects = ObjectAccess(client: try access.client())
     try await loop.awaiting(within: Self.limit) {
-      UpFailure(
+      CommandError(
         "the ServiceCIDR kubernetes gets no IPv6 range",
         advice: "see the controller-managers' logs in \(folder.logs)")
     } _: {
@@ -108,7 +108,7 @@ struct ClusterReadiness {
     }
   }
 
-  func failure(_ text: String, of process: String) -> UpFailure {
+  func failure(_ text: String, of process: String) -> CommandError {
     let path = folder.log(of: process)
     let tail: String
     do throws(Errno) {
@@ -116,8 +116,8 @@ struct ClusterReadiness {
         .joined()
     } catch {
       let place = plan.nodes.first.map { "\(folder.node($0))/pods/static-*/logs" }
-      return UpFailure(text, advice: "see \(plan.hasStaticPods ? place ?? path : folder.logs)")
+      return CommandError(text, advice: "see \(plan.hasStaticPods ? place ?? path : folder.logs)")
     }
-    return UpFailure(text + tail, advice: "see \(path)")
+    return CommandError(text + tail, advice: "see \(path)")
   }
 }

@@ -10,7 +10,7 @@ import StoreClient
 /// written stays: then only what this version has and the earlier one had not is added.
 struct ClusterRolesUpdate {
   let plan: ClusterPlan
-  let folder: ClusterFolder
+  let folder: ClusterDirectory
   let loop: EventLoop
   let steps: Steps
 
@@ -36,7 +36,7 @@ struct ClusterRolesUpdate {
     do throws(JSONError) {
       return try JSONValue(parsing: document)["roles"]?.array ?? []
     } catch {
-      throw UpFailure(
+      throw CommandError(
         "the certificate roles are no JSON: \(error)",
         advice: "restore \(folder.rolesFile) from a backup")
     }

@@ -11,9 +11,9 @@ import StoreClient
 
 /// Brings a cluster up, or what is missing of it.
 struct ClusterStart {
-  let folder: ClusterFolder
+  let folder: ClusterDirectory
   let loop: EventLoop
-  let wishes: ClusterWishes
+  let wishes: ClusterOptions
   let steps: Steps
   /// It returns only once every process does its work.
   var waits = true
@@ -35,7 +35,7 @@ struct ClusterStart {
     try writeFiles(of: plan)
     if let earlier { try endOutdated(from: earlier, to: plan) }
     try AddOnProcesses(plan: plan, folder: folder).endOutdated()
-    let arrival = Arrival(plan: plan, folder: folder, loop: loop, steps: steps)
+    let arrival = HostJoin(plan: plan, folder: folder, loop: loop, steps: steps)
     try await arrival.checkStanding()
     try await arrival.addMember()
     try await startSupervisor(plan)
@@ -59,7 +59,7 @@ struct ClusterStart {
     do {
       _ = try SchedulerConfiguration(file: folder.schedulerFile)
     } catch {
-      throw UpFailure(error.message, advice: "correct the file, or remove it")
+      throw CommandError(error.message, advice: "correct the file, or remove it")
     }
   }
 
@@ -68,7 +68,7 @@ struct ClusterStart {
     let needed = [("sh", "dash"), ("sleep", "coreutils")]
     let missing = needed.filter { Process.find($0.0, path: searchPath) == nil }
     guard missing.isEmpty else {
-      throw UpFailure(
+      throw CommandError(
         "missing: \(missing.map(\.0).joined(separator: ", "))",
         advice: "apt-get install -y \(missing.map(\.1).joined(separator: " "))")
     }
@@ -77,13 +77,13 @@ struct ClusterStart {
       try folder.make()
       space = try Files.space(folder.path)
     } catch {
-      throw UpFailure(
+      throw CommandError(
         "\(folder.path): \(error)", advice: "choose a folder that you may write with --dir")
     }
     let shortage = "\(folder.path): only \(mebibytes(space.availableBytes)) free"
     if space.availableBytes < 512 << 20 {
       guard Files.exists(folder.clusterFile) else {
-        throw UpFailure(
+        throw CommandError(
           "\(shortage), 512 MiB are needed",
           advice: "free some space there, or give a new cluster another --dir")
       }
@@ -116,7 +116,7 @@ struct ClusterStart {
   func takeLock() throws -> FileDescriptor {
     let lock = try Files.open(folder.upLock, [.write, .create], mode: 0o600)
     guard try lock.tryLock() else {
-      throw UpFailure("another keelson up works in \(folder.path)", advice: "wait for its end")
+      throw CommandError("another keelson up works in \(folder.path)", advice: "wait for its end")
     }
     return lock
   }
@@ -130,7 +130,7 @@ struct ClusterStart {
         plan.membership == nil
         ? try CertificateUpkeep(plan: plan, folder: folder, foundsAuthorities: true).run()
         : try await HostUpkeep(plan: plan, folder: folder, loop: loop).run()
-    } catch let failure as UpFailure where !plan.roles.contains(.controlPlane) {
+    } catch let failure as CommandError where !plan.roles.contains(.controlPlane) {
       // The control hosts may only be slower to start, and the keeper goes on asking.
       return steps.done("certificates", "not renewed yet: \(failure.message)")
     }
@@ -148,10 +148,11 @@ struct ClusterStart {
     guard plan.membership != nil,
       let index = table.rows.firstIndex(where: { $0.name == plan.members.first?.name })
     else {
-      throw UpFailure("--force-new-cluster is for one host of several that has the role store")
+      throw CommandError("--force-new-cluster is for one host of several that has the role store")
     }
     guard try ClusterProcesses(folder: folder).process(table.rows[index].name) == nil else {
-      throw UpFailure("--force-new-cluster needs the member stopped", advice: "keelson down first")
+      throw CommandError(
+        "--force-new-cluster needs the member stopped", advice: "keelson down first")
     }
     // The member heeds it once, and the keeper writes the table without it.
     table.rows[index].arguments.append("--force-new-cluster")
@@ -186,10 +187,10 @@ struct ClusterStart {
     specification.newSession = true
     let process = try Process.spawn(specification)
     try await loop.awaiting(within: .seconds(10)) {
-      UpFailure("the supervisor does not start", advice: "see \(folder.log(of: "supervise"))")
+      CommandError("the supervisor does not start", advice: "see \(folder.log(of: "supervise"))")
     } _: {
       if let exit = try process.poll() {
-        throw UpFailure(
+        throw CommandError(
           "the supervisor ended with \(exit.shellCode)",
           advice: "see \(folder.log(of: "supervise"))")
       }

@@ -23,7 +23,7 @@ struct ClusterStatus {
   /// Nil for a cluster that goes without one.
   var network: NetworkStatus?
   /// Nil for a cluster on one host.
-  var keeper: KeeperStatus?
+  var keeper: HostAgentStatus?
   var addOns: [(name: String, process: ProcessStatus?)] = []
 
   struct APIServer {
@@ -74,7 +74,7 @@ struct ClusterStatus {
   }
 
   static func read(
-    _ plan: ClusterPlan, folder: ClusterFolder, loop: EventLoop
+    _ plan: ClusterPlan, folder: ClusterDirectory, loop: EventLoop
   ) async throws -> ClusterStatus {
     let processes = try ClusterProcesses(folder: folder)
     let access = StoreAccess(plan: plan, folder: folder, loop: loop)
@@ -122,7 +122,7 @@ struct ClusterStatus {
           leads: process.flatMap { elections?.leads(component, $0) },
           stands: process.flatMap { elections?.stands(component, $0) } ?? false))
     }
-    view.keeper = try await KeeperStatus(plan, processes: processes, store: RosterStore(client))
+    view.keeper = try await HostAgentStatus(plan, processes: processes, store: HostStore(client))
     await client.close()
     for server in plan.apiServers {
       let servers = try ReadinessProbe(plan: plan, folder: folder, loop: loop)

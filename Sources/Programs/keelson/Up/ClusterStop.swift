@@ -6,7 +6,7 @@ import NodeAgent
 /// Stops a cluster: first who would start things again, then the pods, then the store.
 struct ClusterStop {
   let plan: ClusterPlan
-  let folder: ClusterFolder
+  let folder: ClusterDirectory
   let steps: Steps
 
   /// Pods' supervisors give their processes 10 s between SIGTERM and SIGKILL.
@@ -77,15 +77,15 @@ struct ClusterStop {
     }
     let failures = remains.flatMap(\.failures)
     guard failures.isEmpty else {
-      throw UpFailure(
+      throw CommandError(
         failures.map(\.message).joined(separator: "\n"),
         advice: "mend that and call keelson down again; the folder records what is left")
     }
     steps.done("host", "no process, mount, link or control group of a pod is left")
   }
 
-  private func release(node: String) throws -> NodeFolder.Remains {
-    let nodeFolder = NodeFolder(try resolvedFolder(folder.node(node)))
+  private func release(node: String) throws -> NodeDirectory.Remains {
+    let nodeFolder = NodeDirectory(try resolvedFolder(folder.node(node)))
     let namespace = folder.namespace(of: node)
     guard Mounts.isMountPoint(namespace) else { return nodeFolder.releaseHost() }
     return try Namespaces.within(network: namespace) { nodeFolder.releaseHost() }
@@ -115,7 +115,7 @@ struct ClusterStop {
       do throws(Errno) {
         try Self.remove(path, except: keepsData ? data : [])
       } catch {
-        throw UpFailure("cannot remove \(path): \(error)")
+        throw CommandError("cannot remove \(path): \(error)")
       }
     }
     for directory in data { steps.done(keepsData ? "data kept" : "data deleted", directory) }

@@ -10,7 +10,7 @@ extension Files {
       try makeFolders(folder(of: path))
       try replace(path, with: bytes, mode: mode)
     } catch {
-      throw UpFailure("\(path): \(error)")
+      throw CommandError("\(path): \(error)")
     }
   }
 }

@@ -15,7 +15,7 @@ struct Kubeconfig {
   var encoded: Bytes { Bytes(value.yaml) }
 
   /// With everything in it, so that it can be copied elsewhere: as secret as the key that it holds.
-  static func of(_ plan: ClusterPlan, folder: ClusterFolder) throws(Errno) -> Kubeconfig {
+  static func of(_ plan: ClusterPlan, folder: ClusterDirectory) throws(Errno) -> Kubeconfig {
     let authority = try data(plan.trusted(.api, in: folder))
     let clusters = servers(of: plan).map { server -> JSONValue in
       let cluster: JSONValue = [
@@ -46,7 +46,7 @@ struct Kubeconfig {
       return plan.apiServers.map { ($0.number == 1 ? name : "\(name)-\($0.number)", $0.url) }
     }
     func url(_ address: IPv4Address) -> String { "https://\(address):\(Membership.apiPort)" }
-    let hosts = Roster(plan.others(with: .controlPlane) + [membership.host]).hosts
+    let hosts = HostList(plan.others(with: .controlPlane) + [membership.host]).hosts
     return [(name, url(membership.apiAddress ?? membership.host.address))]
       + hosts.map { ("\(name)-\($0.name)", url($0.address)) }
   }
@@ -132,7 +132,7 @@ struct KubeconfigFile {
     let listed = (Machine.environmentValue("KUBECONFIG") ?? "").split(byte: ":")
     if let first = listed.first { return KubeconfigFile(path: String(first)) }
     guard let home = Machine.environmentValue("HOME"), !home.isEmpty else {
-      throw UpFailure(
+      throw CommandError(
         "neither $KUBECONFIG nor $HOME says where kubectl's file is",
         advice: "set KUBECONFIG, or leave --merge-kubeconfig out")
     }
@@ -150,7 +150,7 @@ struct KubeconfigFile {
     do throws(Kubeconfig.Failure) {
       return (text, try Kubeconfig(decoding: text))
     } catch {
-      throw UpFailure(
+      throw CommandError(
         "\(path) is left as it is: \(error.message)",
         advice: "use KUBECONFIG with the cluster's own file")
     }
@@ -170,7 +170,7 @@ struct KubeconfigFile {
         if !isThere { try Files.makeFolders(Files.folder(of: target)) }
         try Files.replace(target, with: merged.encoded, mode: mode)
       } catch {
-        throw UpFailure("\(target): \(error)", advice: "leave --merge-kubeconfig out")
+        throw CommandError("\(target): \(error)", advice: "leave --merge-kubeconfig out")
       }
     }
     return "context \(Kubeconfig.name) is in \(path) and chosen there"

@@ -32,7 +32,7 @@ struct ReadinessProbe: Sendable {
   }
 
   /// Makes a probe for the API servers, which asks as their administrator.
-  init(plan: ClusterPlan, folder: ClusterFolder, loop: EventLoop) throws(CryptoError) {
+  init(plan: ClusterPlan, folder: ClusterDirectory, loop: EventLoop) throws(CryptoError) {
     let administrator = TLSCredentials(
       certificateFile: folder.certificate("api/kubernetes-admin"),
       privateKeyFile: folder.key("api/kubernetes-admin"))

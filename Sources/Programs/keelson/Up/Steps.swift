@@ -2,7 +2,7 @@ import Base
 import Linux
 
 /// What went wrong on the way, and what to do about it.
-struct UpFailure: Error {
+struct CommandError: Error {
   let message: String
   let advice: String
 

@@ -9,7 +9,7 @@ import StoreClient
 /// The store as this host asks it: as its administrator, or as a node if that is all it is.
 struct StoreAccess {
   let plan: ClusterPlan
-  let folder: ClusterFolder
+  let folder: ClusterDirectory
   let loop: EventLoop
 
   /// Without `endpoints` it asks all members.
@@ -23,7 +23,7 @@ struct StoreAccess {
 
 extension ClusterPlan {
   fileprivate func storeAccess(
-    in folder: ClusterFolder
+    in folder: ClusterDirectory
   ) -> (endpoints: [String], credentials: StoreCredentials) {
     let leaf = roles.isServer ? Leaf.root : Leaf.storeClient(ofNode: nodes[0], in: self)
     let credentials = StoreCredentials(
@@ -33,7 +33,7 @@ extension ClusterPlan {
   }
 
   /// Returns `client.json`, which tells the other commands on this host the same.
-  func clientFile(folder: ClusterFolder) -> Bytes {
+  func clientFile(folder: ClusterDirectory) -> Bytes {
     let (endpoints, credentials) = storeAccess(in: folder)
     let value: JSONValue = [
       "endpoints": .array(endpoints.map { .string($0) }),

@@ -10,13 +10,13 @@ import NodeAgent
 /// SIGTERM ends it and nothing else: `keelson down` stops the processes themselves. At SIGHUP it
 /// becomes the table's program, and keeps its pid for systemd.
 final class Supervise {
-  private let folder: ClusterFolder
+  private let folder: ClusterDirectory
   private let loop: EventLoop
   private let logger: Logger
   private let boot: String
   private let lock: FileDescriptor
   private let certificates: CertificateWatch
-  private var watch: FolderWatchSource?
+  private var watch: DirectoryWatchSource?
   private var signals: SignalSource?
   private var processes: [String: Supervised] = [:]
   private var program: String?
@@ -59,7 +59,7 @@ final class Supervise {
     }
   }
 
-  init(folder: ClusterFolder, loop: EventLoop, logger: Logger) throws(Failure) {
+  init(folder: ClusterDirectory, loop: EventLoop, logger: Logger) throws(Failure) {
     self.folder = folder
     self.loop = loop
     self.logger = logger
@@ -86,7 +86,7 @@ final class Supervise {
         self?.received($0)
       }
       Signal.pipe.ignore()
-      let watch = try FolderWatchSource(loop: loop) { [weak self] changes in
+      let watch = try DirectoryWatchSource(loop: loop) { [weak self] changes in
         if changes.contains(where: { $0.folder == nil || $0.name == "processes.json" }) {
           self?.readAgain()
         }

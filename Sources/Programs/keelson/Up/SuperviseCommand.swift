@@ -16,7 +16,7 @@ extension Command {
     runCommand(flags, arguments, environment: environmentVariables()) { values in
       do {
         let loop = try EventLoop()
-        let folder = try ClusterFolder(clusterPath(values))
+        let folder = try ClusterDirectory(clusterPath(values))
         try Supervise(folder: folder, loop: loop, logger: Logger("supervise")).run()
         return 0
       } catch let failure as Supervise.Failure {

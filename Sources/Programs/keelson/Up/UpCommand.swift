@@ -9,7 +9,7 @@ extension Command {
     "up", aliases: ["start"], summary: "Start a cluster on this host, or what is missing of it."
   ) {
     var flags = FlagSet.ofCluster("keelson up")
-    ClusterWishes.declare(in: &flags)
+    ClusterOptions.declare(in: &flags)
     flags.declare(
       "merge-kubeconfig", .boolean,
       help: "add the cluster to $KUBECONFIG or ~/.kube/config too, and make it kubectl's choice")
@@ -25,10 +25,10 @@ extension Command {
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
       onLoop { loop in
-        let folder = try ClusterFolder(clusterPath(values))
+        let folder = try ClusterDirectory(clusterPath(values))
         let steps = Steps()
         let start = ClusterStart(
-          folder: folder, loop: loop, wishes: try ClusterWishes(values), steps: steps,
+          folder: folder, loop: loop, wishes: try ClusterOptions(values), steps: steps,
           waits: !values.boolean("no-wait"), forcesNewCluster: values.boolean("force-new-cluster"))
         let users = values.boolean("merge-kubeconfig") ? try KubeconfigFile.users() : nil
         try users?.check()
@@ -78,7 +78,7 @@ extension Command {
   } run: { flags, arguments in
     runOnCluster(flags, arguments) { values, plan, folder, _ in
       if values.boolean("purge"), plan.membership != nil {
-        throw UpFailure(
+        throw CommandError(
           "the other hosts would go on counting on this one", advice: "keelson reset tells them")
       }
       let stop = ClusterStop(plan: plan, folder: folder, steps: Steps())
@@ -90,9 +90,9 @@ extension Command {
 }
 
 /// Writes `--pid-file`, and returns the exit code of `up`.
-private func recordSupervisor(of folder: ClusterFolder, _ values: FlagValues) throws -> Int32 {
+private func recordSupervisor(of folder: ClusterDirectory, _ values: FlagValues) throws -> Int32 {
   guard let pid = try ClusterProcesses(folder: folder).supervisor()?.pid else {
-    throw UpFailure(
+    throw CommandError(
       "the supervisor ended: nothing that dies is started again",
       advice: "keelson up starts another; see \(folder.log(of: "supervise"))")
   }
@@ -102,14 +102,14 @@ private func recordSupervisor(of folder: ClusterFolder, _ values: FlagValues) th
     try Files.replace(path, with: Bytes("\(pid)\n"), mode: 0o644)
     return 0
   } catch {
-    throw UpFailure("the cluster runs, but --pid-file \(path) cannot be written: \(error)")
+    throw CommandError("the cluster runs, but --pid-file \(path) cannot be written: \(error)")
   }
 }
 
 /// Commands to try, as they can be typed here.
-private func hints(_ plan: ClusterPlan, _ folder: ClusterFolder) throws -> String {
+private func hints(_ plan: ClusterPlan, _ folder: ClusterDirectory) throws -> String {
   let place =
-    try folder == ClusterFolder(ClusterFolder.defaultPath)
+    try folder == ClusterDirectory(ClusterDirectory.defaultPath)
     ? "" : "KEELSON_DIR=\(folder.path.shellWord) "
   let program = try place + ownName().shellWord
   let workload =

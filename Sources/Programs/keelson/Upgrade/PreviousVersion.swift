@@ -4,7 +4,7 @@ import Linux
 /// The folder `previous`, which has what ran before the last upgrade: the program, and the table of
 /// processes that runs it.
 struct PreviousVersion {
-  let folder: ClusterFolder
+  let folder: ClusterDirectory
 
   var program: Program { Program(folder.previous + "/keelson") }
   private var tableFile: String { folder.previous + "/processes.json" }
@@ -34,7 +34,8 @@ struct PreviousVersion {
 
   func table() throws -> ProcessTable {
     guard Files.exists(successorFile) else {
-      throw UpFailure("no upgrade was applied in \(folder.path), so there is nothing to go back to")
+      throw CommandError(
+        "no upgrade was applied in \(folder.path), so there is nothing to go back to")
     }
     return try ClusterFiles(folder: folder).table(at: tableFile)
   }

@@ -5,7 +5,7 @@ import Linux
 /// Has running processes replaced by what the table of processes says now, one at a time.
 struct ProcessReplacement {
   let plan: ClusterPlan
-  let folder: ClusterFolder
+  let folder: ClusterDirectory
   let loop: EventLoop
 
   /// It is longer than an API server gives requests to be answered.
@@ -21,7 +21,7 @@ struct ProcessReplacement {
   func takeLock() async throws -> FileDescriptor {
     let lock = try Files.open(folder.replacementLock, [.write, .create], mode: 0o600)
     try await loop.awaiting(within: .seconds(300)) {
-      UpFailure("an upgrade or the keeper is replacing processes", advice: "wait for its end")
+      CommandError("an upgrade or the keeper is replacing processes", advice: "wait for its end")
     } _: {
       try lock.tryLock() ? true : nil
     }

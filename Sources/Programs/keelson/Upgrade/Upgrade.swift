@@ -9,7 +9,7 @@ import StoreServer
 /// goes by what runs, so one that was cut short is finished by the next.
 struct Upgrade {
   let plan: ClusterPlan
-  let folder: ClusterFolder
+  let folder: ClusterDirectory
   let loop: EventLoop
   /// Members are replaced even where the store then has no majority for a moment.
   var isForced = false
@@ -54,23 +54,23 @@ struct Upgrade {
   /// Throws what stands against an upgrade now.
   func check(_ changes: [Outdated]) async throws {
     guard try ClusterProcesses(folder: folder).isSupervised() else {
-      throw UpFailure(
+      throw CommandError(
         "the cluster does not run on this host", advice: "keelson up starts it with this version")
     }
     if changes.contains(where: { isMember($0.name) }) { try await checkMembers() }
     guard let old = changes.first(where: \.runsOtherProgram).map({ Program($0.running.program) })
     else { return }
     if !plan.members.isEmpty, old.storeFormat > StoreConfiguration.newestFormat {
-      throw UpFailure(
+      throw CommandError(
         "the store has a newer format than this program knows",
         advice: "keelson help upgrades says how to go back")
     }
     guard plan.membership != nil, !isForced, !plan.roles.contains(.controlPlane) else { return }
-    for version in try await RegistrarClient(folder: folder, loop: loop).versions(plan) {
+    for version in try await BootstrapClient(folder: folder, loop: loop).versions(plan) {
       if let objection = VersionSkew.objection(
         to: ProductVersion.text, roles: plan.roles, controlPlane: version)
       {
-        throw UpFailure(objection)
+        throw CommandError(objection)
       }
     }
   }
@@ -78,11 +78,11 @@ struct Upgrade {
   /// Every member has to be up to date, or stopping one more may stop the store.
   private func checkMembers() async throws {
     for endpoint in plan.endpoints where !isForced {
-      let store = RosterStore(try access.client([endpoint]))
+      let store = HostStore(try access.client([endpoint]))
       do {
         _ = try await store.closing { try await store.records() }
       } catch {
-        throw UpFailure(
+        throw CommandError(
           "the member at \(endpoint) does not serve: \(error)",
           advice: "start or remove it first; --force goes on all the same")
       }
@@ -157,7 +157,7 @@ struct Upgrade {
     let processes = try ClusterProcesses(folder: folder)
     try processes.signal(old, .hangUp)
     let isInPlace = try await loop.awaiting(within: .seconds(10)) {
-      UpFailure(
+      CommandError(
         "the supervisor does not become the new program",
         advice: "see \(folder.log(of: "supervise"))")
     } _: { () -> Bool? in

@@ -24,7 +24,7 @@ extension Command {
   {
     let query = try GoneQuery(values, namespace: values.reportedNamespace(of: client))
     guard let answer = try await client.get(query.apiTarget), let list = GoneList(answer) else {
-      throw UpFailure(
+      throw CommandError(
         "this API server keeps no pods that are gone", advice: "keelson help upgrades")
     }
     let place = query.namespace.isEmpty ? "any namespace" : "the namespace \(query.namespace)"

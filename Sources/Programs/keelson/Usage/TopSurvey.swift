@@ -46,7 +46,7 @@ struct TopSurvey: Sendable {
       throw BadFlag("--selector: \(error)")
     }
     let objects = try await client.list("/api/v1/\(collection)\(query)")
-    if objects.isEmpty, !name.isEmpty { throw UpFailure("\(collection)/\(name) is not found") }
+    if objects.isEmpty, !name.isEmpty { throw CommandError("\(collection)/\(name) is not found") }
     return objects
   }
 

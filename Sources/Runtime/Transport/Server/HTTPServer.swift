@@ -158,7 +158,7 @@ public struct HTTPServerLimits: Sendable {
 }
 
 /// What a server has seen, for metrics.
-public struct HTTPServerFigures: Hashable, Sendable {
+public struct HTTPServerMetrics: Hashable, Sendable {
   public var connectionsAccepted: UInt64 = 0
   public var connectionsRefused: UInt64 = 0
   public var handshakesFailed: UInt64 = 0
@@ -177,7 +177,7 @@ public final class HTTPServer {
   let limits: HTTPServerLimits
   let logger: Logger
   weak var delegate: (any HTTPServerDelegate)?
-  public internal(set) var figures = HTTPServerFigures()
+  public internal(set) var figures = HTTPServerMetrics()
 
   private var listeners: [TCPListener] = []
   private var connections = IntegerMap<UInt64, ServerConnection>()

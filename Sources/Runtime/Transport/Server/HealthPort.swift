@@ -6,14 +6,14 @@ public import Linux
 /// The pages of a component over plain HTTP, for a loopback address: health as
 /// kube-controller-manager and kube-scheduler tell it, and metrics.
 public final class HealthPort {
-  private let port: PagePort
+  private let port: PlainHTTPPort
 
   /// `obstacles` gives the reasons for which the component is not ready, and none once it is.
   public init(
     on address: SocketAddress, loop: EventLoop, logger: Logger,
     metrics: @escaping () -> String, obstacles: @escaping () -> [String]
   ) throws(Errno) {
-    port = try PagePort(on: address, loop: loop, logger: logger) { request in
+    port = try PlainHTTPPort(on: address, loop: loop, logger: logger) { request in
       guard request.method == "GET" else {
         return Self.page(.methodNotAllowed, "Method Not Allowed\n")
       }
@@ -34,7 +34,7 @@ public final class HealthPort {
 
   public func close() { port.close() }
 
-  private static func page(_ status: StatusCode, _ body: String) -> PagePort.Page {
-    PagePort.Page(status, ["content-type": "text/plain; version=0.0.4; charset=utf-8"], body)
+  private static func page(_ status: StatusCode, _ body: String) -> PlainHTTPPort.Page {
+    PlainHTTPPort.Page(status, ["content-type": "text/plain; version=0.0.4; charset=utf-8"], body)
   }
 }

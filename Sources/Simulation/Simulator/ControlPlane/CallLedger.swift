@@ -36,7 +36,7 @@ struct CallLedger {
     return entries.count - 1
   }
 
-  mutating func settle(_ entry: Int, _ answer: StoreAnswer) {
+  mutating func settle(_ entry: Int, _ answer: StoreResult) {
     switch answer {
     case .txn(let response):
       entries[entry].outcome =

@@ -13,7 +13,7 @@ final class ControlCluster {
   enum Happening {
     case start(process: Int)
     case tick(process: Int, life: Int)
-    case usage(process: Int, life: Int, PlanTicket, UsageAnswer.Outcome)
+    case usage(process: Int, life: Int, PlanTicket, UsageResponse.Outcome)
     case resume(process: Int)
     case nodeStart(Int)
     case nodeTick(Int)

@@ -127,7 +127,7 @@ final class SimulatedProcess {
   }
 
   func hand(
-    _ outcome: UsageAnswer.Outcome, for ticket: PlanTicket, life: Int, in cluster: ControlCluster
+    _ outcome: UsageResponse.Outcome, for ticket: PlanTicket, life: Int, in cluster: ControlCluster
   ) {
     if self.life == life { give(.usage(ticket, outcome), in: cluster) }
   }

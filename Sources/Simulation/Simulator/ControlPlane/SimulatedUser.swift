@@ -116,7 +116,7 @@ final class SimulatedUser {
     caller?.perform(.call(id, .txn(txn)))
   }
 
-  private func answered(_ id: StoreCallID, _ answer: StoreAnswer, in cluster: ControlCluster) {
+  private func answered(_ id: StoreCallID, _ answer: StoreResult, in cluster: ControlCluster) {
     guard let call = pending, call.id == id else { return }
     pending = nil
     cluster.ledger.settle(call.entry, answer)

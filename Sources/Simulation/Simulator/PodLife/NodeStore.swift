@@ -37,7 +37,7 @@ struct NodeStore {
     }
   }
 
-  private mutating func answer(_ call: StoreCall) -> StoreAnswer {
+  private mutating func answer(_ call: StoreCall) -> StoreResult {
     switch call {
     case .range(let request):
       guard case .range(var response)? = apply(.range(request)) else { return .unknown }

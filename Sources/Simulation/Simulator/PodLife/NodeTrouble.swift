@@ -22,7 +22,7 @@ enum NodeTrouble: CaseIterable {
     if self == .shutdown {
       return .shutdown(NodeShutdown(id: "1", boot: "", graceSeconds: 20, criticalGraceSeconds: 10))
     }
-    let stock = Stock(available: self == .hardPressure ? 5 : 15, capacity: 100)
+    let stock = AvailableResource(available: self == .hardPressure ? 5 : 15, capacity: 100)
     return .measured([.memory: stock], uses: [PodScript.uid: PodUse(total: 50)])
   }
 

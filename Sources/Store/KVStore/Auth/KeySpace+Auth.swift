@@ -12,7 +12,7 @@ extension KeySpace {
   /// The roles take effect with this entry of the log, for open watches too. An empty document puts
   /// them out of force.
   mutating func applyCertificateRoles(
-    _ command: Command, _ writer: inout AnswerWriter
+    _ command: Command, _ writer: inout ResponseWriter
   ) throws(KVError) {
     try authorize(.administrator, command.identity)
     if command.body.isEmpty {

@@ -156,7 +156,7 @@ extension KeySpace {
   ///
   /// Clients may have seen revisions that the state lacks. So it skips as many as it is told, and
   /// marks all before them compacted: every watch then ends, and its client lists anew.
-  public mutating func beginAnew(with roster: Roster, skippingRevisions skipped: Int64) {
+  public mutating func beginAnew(with roster: MemberList, skippingRevisions skipped: Int64) {
     precondition((0...1 << 60).contains(skipped), "revisions have room to count on")
     adopt(roster)
     guard skipped > 0 else { return }

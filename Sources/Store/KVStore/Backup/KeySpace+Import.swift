@@ -16,7 +16,7 @@ extension KeySpace {
   /// How many changes of keys there have ever been.
   private var changeCount: Int64 { Int64(log.nextOrdinal - 1) }
 
-  mutating func applyImport(_ command: Command, _ writer: inout AnswerWriter) throws(KVError) {
+  mutating func applyImport(_ command: Command, _ writer: inout ResponseWriter) throws(KVError) {
     let request: ImportRequest = try RequestCheck.decode(command.body)
     try authorize(.administrator, command.identity)
     try refuseWhenCorrupt()

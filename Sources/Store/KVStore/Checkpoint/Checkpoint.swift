@@ -40,7 +40,7 @@ struct Manifest {
   var alarms: [AlarmMember] = []
   var leases: [LeaseRecord] = []
   var attributes: [KeySpace.MemberAttributes] = []
-  var roster: Roster?
+  var roster: MemberList?
   var segments: [SegmentID] = []
   /// For each of the segments, this lists where its holes start.
   var holes: [[UInt32]] = []
@@ -165,7 +165,7 @@ struct Manifest {
   private mutating func readRoster(_ reader: inout FormatReader) throws(KVFormatError) {
     let bytes = try reader.readPrefixed()
     do throws(ProtobufError) {
-      roster = try Roster(decoding: bytes)
+      roster = try MemberList(decoding: bytes)
     } catch {
       throw .inconsistentRecord(offset: reader.offset - bytes.count)
     }

@@ -10,7 +10,7 @@ extension KeySpace {
   }
 
   mutating func applyLeaseGrant(
-    _ command: Command, _ writer: inout AnswerWriter
+    _ command: Command, _ writer: inout ResponseWriter
   ) throws(KVError) {
     let request: LeaseGrantRequest = try RequestCheck.decode(command.body)
     try authorize(.authenticated, command.identity)
@@ -27,7 +27,7 @@ extension KeySpace {
   }
 
   mutating func applyLeaseRevoke(
-    _ command: Command, _ writer: inout AnswerWriter
+    _ command: Command, _ writer: inout ResponseWriter
   ) throws(KVError) {
     let request: LeaseRevokeRequest = try RequestCheck.decode(command.body)
     let permissions = try permissions(command.identity)
@@ -40,7 +40,7 @@ extension KeySpace {
 
   /// An unknown lease is answered with TTL 0, as etcd's keep-alive stream does.
   mutating func applyLeaseRenew(
-    _ command: Command, _ writer: inout AnswerWriter
+    _ command: Command, _ writer: inout ResponseWriter
   ) throws(KVError) {
     let request: LeaseKeepAliveRequest = try RequestCheck.decode(command.body)
     let permissions = try permissions(command.identity)

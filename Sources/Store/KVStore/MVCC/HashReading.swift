@@ -58,7 +58,7 @@ public struct HashReading {
   /// Writes the HashKVResponse or HashResponse of a finished reading.
   public func write(header: ResponseHeader, into buffer: inout ByteBuffer) {
     precondition(isFinished, "a hash is told once it is whole")
-    var writer = AnswerWriter(header)
+    var writer = ResponseWriter(header)
     writer.writeHeader(revision)
     if let rest {
       var whole = ByteBuffer()

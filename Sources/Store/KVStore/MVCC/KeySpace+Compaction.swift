@@ -36,7 +36,7 @@ struct CompactionProgress {
 extension KeySpace {
   /// Compacts logically at once; the memory comes back in slices.
   mutating func applyCompact(
-    _ command: Command, _ writer: inout AnswerWriter
+    _ command: Command, _ writer: inout ResponseWriter
   ) throws(KVError) {
     let request: CompactionRequest = try RequestCheck.decode(command.body)
     try authorize(.administrator, command.identity)

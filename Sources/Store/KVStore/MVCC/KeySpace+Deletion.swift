@@ -20,8 +20,8 @@ extension KeySpace {
   /// Deletes at most `keysMax` further keys. Once none is left, it writes the response and returns
   /// true.
   mutating func advance(
-    _ deletion: inout Deletion, keysMax: Int, _ writer: inout AnswerWriter,
-    _ form: AnswerWriter.HeaderForm
+    _ deletion: inout Deletion, keysMax: Int, _ writer: inout ResponseWriter,
+    _ form: ResponseWriter.HeaderForm
   ) -> Bool {
     for value in nextValues(of: &deletion, keysMax: keysMax) {
       guard let record = log.record(value) else {

@@ -13,8 +13,8 @@ extension KeySpace {
 
   /// Writes a RangeResponse straight from the log. `readRevision` was asked before.
   func answerRange(
-    _ request: RangeRequest, at readRevision: Int64, current: Int64, _ writer: inout AnswerWriter,
-    _ form: AnswerWriter.HeaderForm
+    _ request: RangeRequest, at readRevision: Int64, current: Int64, _ writer: inout ResponseWriter,
+    _ form: ResponseWriter.HeaderForm
   ) {
     guard writer.isWanted, form == .whole || writer.admitRange() else { return }
     let range = KeyRange(key: request.key, rangeEnd: request.rangeEnd)

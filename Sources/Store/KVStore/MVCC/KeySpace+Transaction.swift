@@ -43,7 +43,7 @@ extension KeySpace {
   }
 
   mutating func run(
-    _ path: TransactionPath, _ write: inout WriteContext, _ writer: inout AnswerWriter,
+    _ path: TransactionPath, _ write: inout WriteContext, _ writer: inout ResponseWriter,
     isNested: Bool = false
   ) {
     // The outer header has the revision after the Txn, which is known once it ran: a Txn of which
@@ -99,7 +99,7 @@ extension KeySpace {
   }
 
   /// The same for a Txn that only reads.
-  func read(_ path: TransactionPath, _ writer: inout AnswerWriter, isNested: Bool = false) {
+  func read(_ path: TransactionPath, _ writer: inout ResponseWriter, isNested: Bool = false) {
     writer.writeHeader(revision, isNested ? .empty : .whole)
     writer.write(path.succeeded, field: 2)
     var nested = path.nested.makeIterator()

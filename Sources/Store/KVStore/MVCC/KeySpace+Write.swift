@@ -34,8 +34,8 @@ extension KeySpace {
   }
 
   mutating func put(
-    _ request: PutRequest, _ write: inout WriteContext, _ writer: inout AnswerWriter,
-    _ form: AnswerWriter.HeaderForm
+    _ request: PutRequest, _ write: inout WriteContext, _ writer: inout ResponseWriter,
+    _ form: ResponseWriter.HeaderForm
   ) {
     let replaced = tree.set(request.key, to: log.nextOrdinal)
     var value = request.value

@@ -20,7 +20,7 @@ public struct RangeReading {
   fileprivate var isCut = false
   fileprivate var ordering: RangeOrdering?
   /// The response, which is whole once the reading is finished.
-  public fileprivate(set) var answer: RangeAnswer
+  public fileprivate(set) var answer: RangeResult
   public fileprivate(set) var isFinished = false
 
   /// Sorting a key takes about as long as reading so many.
@@ -43,7 +43,7 @@ extension KeySpace {
     if let permissions = try permissions(identity) { try check(request, permissions) }
     let readRevision = try readRevision(request, current: revision)
     let range = KeyRange(key: request.key, rangeEnd: request.rangeEnd).detached
-    var (head, answer) = (AnswerWriter(header), RangeAnswer(isKeysOnly: request.keysOnly))
+    var (head, answer) = (ResponseWriter(header), RangeResult(isKeysOnly: request.keysOnly))
     head.writeHeader(revision)
     answer.head = head.buffer.take()
     pins.append(readRevision)

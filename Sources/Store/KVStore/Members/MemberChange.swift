@@ -22,7 +22,7 @@ public struct MemberChange: Hashable, Sendable {
   public var member: Member
   /// The id of the member that takes the place of one that is replaced.
   public var successor: UInt64 = 0
-  public var verdict: Result<Roster, MemberRefusal> = .failure(.overtaken)
+  public var verdict: Result<MemberList, MemberRefusal> = .failure(.overtaken)
 
   public init(_ action: Action, _ member: Member) {
     self.action = action
@@ -50,7 +50,7 @@ public struct MemberChange: Hashable, Sendable {
       switch field.number {
       case 1: action = Action(rawValue: try reader.readUInt64(field)) ?? .update
       case 2: member = try Member(decoding: reader.readBytes(field))
-      case 3: verdict = .success(try Roster(decoding: reader.readBytes(field)))
+      case 3: verdict = .success(try MemberList(decoding: reader.readBytes(field)))
       case 4:
         verdict = .failure(MemberRefusal(rawValue: try reader.readUInt64(field)) ?? .overtaken)
       case 5: successor = try reader.readUInt64(field)
@@ -112,7 +112,7 @@ extension KeySpace {
   }
 
   /// Takes a roster, and forgets what was known of those who are not on it.
-  mutating func adopt(_ next: Roster) {
+  mutating func adopt(_ next: MemberList) {
     roster = next
     memberAttributes.removeAll { next[$0.member] == nil }
     alarmMembers.removeAll { next.hasRemoved(NodeID($0.memberID)) }

@@ -14,7 +14,7 @@ extension StoreMember {
   /// Makes an empty directory that of a member whose state is a backup's. Every member of `roster`
   /// must be made of the same backup.
   public static func restore(
-    _ backup: consuming KeySpace, as configuration: MemberConfiguration, among roster: Roster,
+    _ backup: consuming KeySpace, as configuration: MemberConfiguration, among roster: MemberList,
     skippingRevisions skipped: Int64, disk: any Disk, salt: UInt64
   ) throws(MemberError) {
     try create(configuration, [], disk, salt: salt)
@@ -31,7 +31,7 @@ extension StoreMember {
   /// atomic. Returns the new roster, or nil where the member is alone already and nothing changed.
   public static func forceNewCluster(
     _ configuration: MemberConfiguration, disk: any Disk
-  ) throws(MemberError) -> Roster? {
+  ) throws(MemberError) -> MemberList? {
     var stored = try StateLoader(configuration, disk).load()
     let snapshot = stored.checkpoint.snapshot
     // Raft decides which of the entries follow the checkpoint, and which configuration is in force.
@@ -59,7 +59,7 @@ extension StoreMember {
   /// The damaged log is moved to `archive`. Returns the new roster and the last revision kept.
   public static func discardDamagedLog(
     _ configuration: MemberConfiguration, movingTo archive: FilePath, disk: any Disk, salt: UInt64
-  ) throws(MemberError) -> (roster: Roster, revision: Int64) {
+  ) throws(MemberError) -> (roster: MemberList, revision: Int64) {
     var loader = StateLoader(configuration, disk)
     let manifest = try loader.loadManifest()
     var state = try loader.loadKeySpace(manifest.state)
@@ -92,8 +92,9 @@ extension StoreMember {
 
   /// Everybody else counts as removed, so that one who comes back is sent away.
   private static func soleRoster(
-    _ configuration: MemberConfiguration, after applied: Roster?, among raft: ClusterConfiguration
-  ) -> Roster {
+    _ configuration: MemberConfiguration, after applied: MemberList?,
+    among raft: ClusterConfiguration
+  ) -> MemberList {
     let known = configuration.firstRoster
     let last = applied.flatMap { $0.version > known.version ? $0 : nil } ?? known
     let others = Set((last.members + last.removed).map(\.id) + raft.members.map(\.value))
@@ -102,7 +103,8 @@ extension StoreMember {
       member.id = id
       return member
     }
-    return Roster(version: last.version + 1, members: [configuration.ownEntry], removed: removed)
+    return MemberList(
+      version: last.version + 1, members: [configuration.ownEntry], removed: removed)
   }
 
   /// Writes a state as the directory's checkpoint. The next start finds the log behind it, and

@@ -9,7 +9,7 @@ import Raft
 /// A new voter is a learner of Raft until it has started and caught up. So adding one never costs
 /// the quorum, not even under a wrong address.
 struct MemberVetting {
-  var roster: Roster
+  var roster: MemberList
   /// Those that vote in Raft's configuration now.
   var voters: [NodeID]
   /// These have published their names.
@@ -27,7 +27,7 @@ struct MemberVetting {
 
   /// Returns the roster that follows from a change. The rules are those of etcd's
   /// `--strict-reconfig-check`.
-  func roster(after change: MemberChange) throws(MemberRefusal) -> Roster {
+  func roster(after change: MemberChange) throws(MemberRefusal) -> MemberList {
     var (members, removed) = (roster.members, roster.removed)
     let place = members.firstIndex { $0.id == change.member.id }
     switch (change.action, place) {
@@ -55,7 +55,7 @@ struct MemberVetting {
       members[place].isLearner = false
     case (.remove, nil), (.update, nil), (.promote, nil), (.replace, nil): throw .notFound
     }
-    return Roster(version: roster.version + 1, members: members, removed: removed)
+    return MemberList(version: roster.version + 1, members: members, removed: removed)
   }
 
   /// The configuration that the roster calls for by now; nil where it would have no quorum.

@@ -10,7 +10,7 @@ struct Membership {
   /// The configuration that was applied last. It is empty at a member that has just joined.
   var configuration: ClusterConfiguration
   /// The newest roster that this member has applied or heard of, with the names that it knows.
-  var known: Roster
+  var known: MemberList
   /// These peers were last handed to the server, by the effect `peers` or at the start.
   var peers = Peers()
   /// Something was applied or heard from which other peers, or another configuration, may follow.

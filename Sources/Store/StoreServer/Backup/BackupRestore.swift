@@ -122,7 +122,7 @@ public struct BackupRestore {
     }
     return Affiliation(
       identity: MemberIdentity(cluster: cluster | 1, member: planned.identity.member),
-      roster: Roster(version: 1, members: planned.roster.members))
+      roster: MemberList(version: 1, members: planned.roster.members))
   }
 
   private func roles() throws(RestoreError) -> CertificateRoles? {

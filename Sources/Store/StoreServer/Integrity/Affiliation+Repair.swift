@@ -39,7 +39,7 @@ extension Affiliation {
         for index in members.indices where members[index].id == affiliation.identity.member.value {
           members[index].id = identity.member.value
         }
-        affiliation = Affiliation(identity: identity, roster: Roster(members: members))
+        affiliation = Affiliation(identity: identity, roster: MemberList(members: members))
       }
       try affiliation.rewrite("peers", in: directory, logger)
     case (.success, _), (.failure, _): break

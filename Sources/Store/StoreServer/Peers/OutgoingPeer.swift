@@ -228,7 +228,7 @@ final class OutgoingPeer: ChannelDelegate {
       greeted(answer, on: channel)
       // It leaves in one write with the answer. Where it comes apart, the next attempt brings it.
       if answer.verdict == .otherMember, payloads.count > 1 {
-        transport.onRoster(try Roster(decoding: payloads[1]))
+        transport.onRoster(try MemberList(decoding: payloads[1]))
       }
     } catch {
       complain("it is no member: \(error)")

@@ -14,7 +14,7 @@ final class PeerInquiry: ChannelDelegate {
     let cluster: UInt64
     let member: NodeID
     /// Only members that have started have a name in it.
-    let roster: Roster
+    let roster: MemberList
   }
 
   private let url: MemberURL
@@ -62,7 +62,7 @@ final class PeerInquiry: ChannelDelegate {
         reason = "it runs a release that takes no new members"
       } else if payloads.count > 1 {
         answer = Answer(
-          cluster: hello.cluster, member: hello.from, roster: try Roster(decoding: payloads[1]))
+          cluster: hello.cluster, member: hello.from, roster: try MemberList(decoding: payloads[1]))
       } else {
         return
       }

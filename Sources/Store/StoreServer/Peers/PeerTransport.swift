@@ -27,13 +27,13 @@ package final class PeerTransport: Network {
   let logger: Logger
   let channelSettings: ChannelSettings
   /// Answers the inquiry of somebody who wants to join.
-  var listRoster: () -> Roster = { Roster() }
+  var listRoster: () -> MemberList = { MemberList() }
   /// Runs when a peer says that this member was removed.
   var onDismissal: () -> Void = {}
   /// Runs when a peer whose disk is an older copy asks for a successor.
   var onReplacementWish: (NodeID) -> Void = { _ in }
   /// Takes the roster of a member that has answered in the place of the one that was dialled.
-  var onRoster: (Roster) -> Void = { _ in }
+  var onRoster: (MemberList) -> Void = { _ in }
   private let flagged: InitialCluster
   private let workers: WorkerPool
   private var dismissed: [NodeID] = []

@@ -17,7 +17,7 @@ struct Affiliation: Equatable {
   let identity: MemberIdentity
   /// The token under which this member founded its cluster; empty if it joined or was restored.
   var token = ""
-  var roster: Roster
+  var roster: MemberList
 
   private static let magic: Bytes = "KEELPRS\n"
   private static let version: UInt32 = 1
@@ -40,7 +40,7 @@ extension Affiliation {
     guard var kept, kept.identity == stored else {
       // The first release kept no such file, and a rescue needs no peers.
       let isRescue = configuration.forcesNewCluster && stored.cluster != founding.identity.cluster
-      return isRescue ? Affiliation(identity: stored, roster: Roster()) : founding
+      return isRescue ? Affiliation(identity: stored, roster: MemberList()) : founding
     }
     guard stored == founding.identity || kept.admits(configuration) else { return founding }
     // Until the cluster keeps a roster, a name in the flags says where that member is now.
@@ -108,7 +108,8 @@ extension Affiliation {
       let member = NodeID(try reader.readInteger(littleEndian: UInt64.self))
       self.init(
         identity: MemberIdentity(cluster: cluster, member: member),
-        token: try reader.readPrefixed().text, roster: try Roster(decoding: reader.readPrefixed()))
+        token: try reader.readPrefixed().text,
+        roster: try MemberList(decoding: reader.readPrefixed()))
     } catch {
       return nil
     }

@@ -43,8 +43,8 @@ public struct InitialCluster: Hashable, Sendable {
     id = Self.clusterID(members.map(\.id))
   }
 
-  var roster: Roster {
-    Roster(
+  var roster: MemberList {
+    MemberList(
       members: members.map { member in
         var entry = EtcdAPI.Member()
         (entry.id, entry.name) = (member.id.value, member.name)

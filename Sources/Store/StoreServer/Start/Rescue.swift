@@ -46,7 +46,7 @@ enum Rescue {
   /// Returns the new roster, or nil where nothing has changed.
   static func run(
     _ setup: MemberConfiguration, isAsked: Bool, in folder: String, disk: any Disk, _ logger: Logger
-  ) throws(StartError) -> Roster? {
+  ) throws(StartError) -> MemberList? {
     let marker = "\(folder)/\(Self.marker)"
     switch (isAsked, Files.exists(marker)) {
     case (false, false): return nil
@@ -59,7 +59,7 @@ enum Rescue {
           + "to rescue this member again, start it once without the flag")
       return nil
     case (true, false):
-      let roster: Roster?
+      let roster: MemberList?
       do {
         roster = try StoreMember.forceNewCluster(setup, disk: disk)
       } catch {

@@ -43,13 +43,13 @@ struct NodeTrial {
 
   var fits: Bool { filters.admits(node) }
 
-  mutating func remove(_ resident: Resident) {
+  mutating func remove(_ resident: AssignedPod) {
     guard node.remove(resident.pod.key) != nil else { return }
     filters.around.count(resident.cohort, on: node, by: -1)
     filters.volumes?.rivals.remove(resident.pod.key)
   }
 
-  mutating func add(_ resident: Resident) {
+  mutating func add(_ resident: AssignedPod) {
     node.add(resident)
     filters.around.count(resident.cohort, on: node, by: 1)
     if rivals.contains(resident.pod.key) { filters.volumes?.rivals.insert(resident.pod.key) }

@@ -7,7 +7,7 @@ import Objects
 /// break a disruption budget. And pods that are leaving anyway count as gone, so the question can
 /// be asked again at any time, by any scheduler, and names only the victims that are still needed.
 struct Preemption {
-  let applicant: Applicant
+  let applicant: PodSignature
   let filters: NodeFilters
   /// Pods below this priority may be victims.
   var priorityLimit: Int64
@@ -16,7 +16,7 @@ struct Preemption {
   struct Choice {
     let place: Int
     /// The most important one comes first.
-    let victims: [Resident]
+    let victims: [AssignedPod]
     let brokenBudgets: Int
     let isForced: Bool
   }
@@ -32,7 +32,7 @@ struct Preemption {
   /// So many nodes on which room can be made are enough to choose from.
   private static let choicesMax = 100
 
-  init(for applicant: Applicant, _ filters: NodeFilters) {
+  init(for applicant: PodSignature, _ filters: NodeFilters) {
     (self.applicant, self.filters, priorityLimit) = (applicant, filters, applicant.priority)
     mayBreakBudgets = applicant.priority >= Self.criticalPriority
   }
@@ -74,7 +74,7 @@ struct Preemption {
     guard StandingFilters.refusal(of: applicant.demands, by: node) == nil else {
       return .failure(.useless)
     }
-    var (trial, lesser) = (NodeTrial(filters, on: node), [Resident]())
+    var (trial, lesser) = (NodeTrial(filters, on: node), [AssignedPod]())
     for resident in node.residents where !resident.node.isEmpty {
       let isGone = resident.cohort.standing == .leaving || doomed.contains(resident.pod.key)
       guard isGone || resident.priority < priorityLimit else { continue }
@@ -85,7 +85,7 @@ struct Preemption {
     guard trial.fits else { return .failure(.useless) }
     lesser.sort(by: Self.isMoreImportant)
     let protected = budgets.protected(among: lesser.reversed().map(\.pod))
-    var victims: [Resident] = []
+    var victims: [AssignedPod] = []
     for isProtected in [true, false] {
       for resident in lesser where protected.contains(resident.pod.key) == isProtected {
         trial.add(resident)
@@ -102,7 +102,7 @@ struct Preemption {
   }
 
   /// A higher priority is more important, and then a longer life.
-  private static func isMoreImportant(_ left: Resident, _ right: Resident) -> Bool {
+  private static func isMoreImportant(_ left: AssignedPod, _ right: AssignedPod) -> Bool {
     guard left.priority == right.priority else { return left.priority > right.priority }
     return left.pod.createRevision < right.pod.createRevision
   }

@@ -23,7 +23,7 @@ struct ClusterChanges {
     guard let key = (new ?? old)?.objectKey else { return }
     switch key.kind {
     case .pod:
-      let (before, after) = (Resident(bound: old), Resident(bound: new))
+      let (before, after) = (AssignedPod(bound: old), AssignedPod(bound: new))
       if old?.pod?.isReady ?? false != new?.pod?.isReady ?? false { concernsBudgets = true }
       if let before, let after, before.isAlike(after) { return }
       if let before { noteDeparture(of: before, from: before.node) }
@@ -38,19 +38,19 @@ struct ClusterChanges {
     }
   }
 
-  mutating func noteArrival(of resident: Resident) {
+  mutating func noteArrival(of resident: AssignedPod) {
     cohorts.insert(resident.cohort)
     if let group = resident.group, !resident.node.isEmpty { grownGroups.insert(group) }
   }
 
-  mutating func noteDeparture(of resident: Resident, from node: String) {
+  mutating func noteDeparture(of resident: AssignedPod, from node: String) {
     freed.insert(node)
     cohorts.insert(resident.cohort)
     if resident.pod.pod?.claims.isEmpty == false { concernsStorage = true }
   }
 
   /// Tells whether the pod might fit now, or whether a node refuses it for another reason.
-  func mayHelp(_ applicant: Applicant, in snapshot: ClusterSnapshot) -> Bool {
+  func mayHelp(_ applicant: PodSignature, in snapshot: ClusterSnapshot) -> Bool {
     let (pod, hasClaims) = (applicant.demands, applicant.claimant != nil)
     let minds = applicant.cohort.neighbours != nil || !snapshot.minding.isEmpty
     if (concernsStorage && hasClaims) || (concernsNamespaces && minds) { return true }

@@ -19,7 +19,7 @@ struct SchedulingQueue {
 
   struct Line {
     enum Name: Hashable {
-      case alike(Applicant)
+      case alike(PodSignature)
       /// The pods of a group are placed as one, however they differ.
       case group(PodGroup.Name)
     }
@@ -71,7 +71,7 @@ struct SchedulingQueue {
 
   private mutating func add(_ pod: StoredObject) {
     let group = PodGroup(pod.meta)
-    let name = group.map { Line.Name.group($0.name) } ?? .alike(Applicant(pod))
+    let name = group.map { Line.Name.group($0.name) } ?? .alike(PodSignature(pod))
     let number = numbers[name] ?? open(name)
     let place = lines[number]?.place(of: pod) ?? 0
     lineOfPod[pod.key] = number
@@ -104,10 +104,10 @@ struct SchedulingQueue {
     guard hasParked, !changes.isEmpty else { return }
     active.formUnion(changes.grownGroups.compactMap { numbers[.group($0)] })
     for (number, line) in lines where !active.contains(number) {
-      let applicants: Set<Applicant> =
+      let applicants: Set<PodSignature> =
         switch line.name {
         case .alike(let applicant): [applicant]
-        case .group: Set(line.pods.map(Applicant.init))
+        case .group: Set(line.pods.map(PodSignature.init))
         }
       let isHeldByBudget = line.verdict?.preemption == .budget
       if applicants.contains(where: { changes.mayHelp($0, in: snapshot) })

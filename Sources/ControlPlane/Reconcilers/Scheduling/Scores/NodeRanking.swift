@@ -36,7 +36,7 @@ struct NodeRanking {
 
   /// Every call must be for pods that are alike, by the same profile.
   mutating func candidates(
-    for applicant: Applicant, _ profile: SchedulerProfile, in snapshot: ClusterSnapshot,
+    for applicant: PodSignature, _ profile: SchedulerProfile, in snapshot: ClusterSnapshot,
     random: inout PRNG
   ) -> Candidates {
     if let changed = version.flatMap(snapshot.changes) {
@@ -56,7 +56,7 @@ struct NodeRanking {
   }
 
   private mutating func rank(
-    _ place: Int, for applicant: Applicant, _ profile: SchedulerProfile,
+    _ place: Int, for applicant: PodSignature, _ profile: SchedulerProfile,
     in snapshot: ClusterSnapshot, lot: UInt64
   ) {
     let (pod, node) = (applicant.demands, snapshot.nodes[place])

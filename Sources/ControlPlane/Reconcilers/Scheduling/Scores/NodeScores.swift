@@ -9,7 +9,7 @@ struct Candidates {
 
 /// How well each candidate suits a pod.
 struct NodeScores {
-  let applicant: Applicant
+  let applicant: PodSignature
   let around: Neighbourhood
   let profile: SchedulerProfile
   let candidates: Candidates

@@ -50,7 +50,7 @@ struct ClusterSnapshot {
 
   // MARK: - Pods
 
-  mutating func add(_ resident: Resident, at place: Int) {
+  mutating func add(_ resident: AssignedPod, at place: Int) {
     nodes[place].add(resident)
     count(resident, at: place, by: 1)
   }
@@ -59,7 +59,7 @@ struct ClusterSnapshot {
     if let resident = nodes[place].remove(pod) { count(resident, at: place, by: -1) }
   }
 
-  private mutating func count(_ resident: Resident, at place: Int, by step: Int64) {
+  private mutating func count(_ resident: AssignedPod, at place: Int, by step: Int64) {
     let cohort = resident.cohort
     cohorts[cohort, default: [:]].count(place, by: step)
     if step < 0, cohorts[cohort]?.isEmpty == true {
@@ -91,14 +91,14 @@ struct ClusterSnapshot {
   mutating func follow(old: StoredObject?, new: StoredObject?, in view: ClusterView) {
     guard let key = (new ?? old)?.objectKey else { return }
     switch key.kind {
-    case .pod: replace(Resident(bound: old), by: Resident(bound: new))
+    case .pod: replace(AssignedPod(bound: old), by: AssignedPod(bound: new))
     case .node: replaceNode(named: key.name, by: new.flatMap(NodeState.init), in: view)
     case .namespace: namespaceLabels[key.name] = new?.meta.labels
     case _: break
     }
   }
 
-  private mutating func replace(_ old: Resident?, by new: Resident?) {
+  private mutating func replace(_ old: AssignedPod?, by new: AssignedPod?) {
     if let old, let new, old.isAlike(new) {
       if let place = places[new.node] { nodes[place].refresh(new.pod) }
       return
@@ -127,7 +127,7 @@ struct ClusterSnapshot {
     }
     guard let new else { return }
     nodes.append(new)
-    settle(new, view.pods(onNode: name).compactMap(Resident.init(bound:)), at: nodes.count - 1)
+    settle(new, view.pods(onNode: name).compactMap(AssignedPod.init(bound:)), at: nodes.count - 1)
   }
 
   private mutating func vacate(_ place: Int) {
@@ -137,7 +137,7 @@ struct ClusterSnapshot {
     places[node.name] = nil
   }
 
-  private mutating func settle(_ empty: NodeState, _ residents: [Resident], at place: Int) {
+  private mutating func settle(_ empty: NodeState, _ residents: [AssignedPod], at place: Int) {
     nodes[place] = empty
     places[empty.name] = place
     for image in empty.images.keys { imageHolders.count(image, by: 1) }

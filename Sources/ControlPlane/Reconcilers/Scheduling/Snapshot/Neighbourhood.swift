@@ -39,7 +39,7 @@ struct Neighbourhood {
     (self.own, self.namespaceLabels) = (own, namespaceLabels)
   }
 
-  init(of applicant: Applicant, in snapshot: ClusterSnapshot) {
+  init(of applicant: PodSignature, in snapshot: ClusterSnapshot) {
     self.init(of: applicant.cohort, namespaceLabels: snapshot.namespaceLabels)
     let terms = own.neighbours?.spread ?? []
     spreads = terms.map { SpreadCount($0, among: terms, for: applicant, snapshot.nodes) }

@@ -7,7 +7,7 @@ struct NodeState {
   /// A bind compares this, so it follows every write of the Node.
   var object: StoredObject
   private let outline: Outline
-  private(set) var residents: [Resident] = []
+  private(set) var residents: [AssignedPod] = []
   private(set) var requested = ResourceAmounts()
   /// As `requested`, but containers that ask for nothing count a little: for scores.
   private(set) var scoredCPUMilli: Int64 = 0
@@ -71,13 +71,13 @@ struct NodeState {
     facts.allocatable == other.facts.allocatable && facts.podsMax == other.facts.podsMax
   }
 
-  mutating func add(_ resident: Resident) {
+  mutating func add(_ resident: AssignedPod) {
     residents.append(resident)
     count(resident.demands)
   }
 
   /// Takes a pod off the node and returns it; nil if it was not there.
-  mutating func remove(_ pod: StoreKey) -> Resident? {
+  mutating func remove(_ pod: StoreKey) -> AssignedPod? {
     guard let place = place(of: pod) else { return nil }
     let resident = residents.remove(at: place)
     // Sums stop at the largest number, so nothing can be subtracted from them.

@@ -15,7 +15,7 @@ struct SpreadCount {
   private(set) var least: Int64 = 0
 
   /// Begins with empty domains: those of the nodes that could take the pod at all.
-  init(_ term: SpreadTerm, among terms: [SpreadTerm], for pod: Applicant, _ nodes: [NodeState]) {
+  init(_ term: SpreadTerm, among terms: [SpreadTerm], for pod: PodSignature, _ nodes: [NodeState]) {
     (self.term, demands) = (term, pod.demands)
     ownCount = term.selects(pod.cohort.labels) ? 1 : 0
     keys = terms.filter { $0.isRequired == term.isRequired }.map(\.topologyKey)

@@ -49,7 +49,7 @@ public struct LocalProvisioner: Reconciler {
     guard case .key(.desiredVolume(let node, let name)) = key,
       let place = VolumePlace(node: node, name: name)
     else { return .nothing }
-    let errand = VolumeErrand(place: place, view: view)
+    let errand = LocalVolumeOperation(place: place, view: view)
     guard let volume = PersistentVolume(view[place.volumeKey]),
       VolumePlace(of: volume.object) == place
     else { return VolumeMaking(errand: errand, view: view).plan }

@@ -3,7 +3,7 @@ import Planning
 
 /// Decides the next write for a local volume that has no PersistentVolume.
 struct VolumeMaking {
-  let errand: VolumeErrand
+  let errand: LocalVolumeOperation
   let view: ClusterView
 
   private var place: VolumePlace { errand.place }

@@ -6,7 +6,7 @@ import Planning
 /// Decides the next write for a local volume that has its PersistentVolume.
 struct VolumeUpkeep {
   let volume: PersistentVolume
-  let errand: VolumeErrand
+  let errand: LocalVolumeOperation
   let view: ClusterView
   let now: WallTime
 

@@ -4,7 +4,7 @@ import Planning
 /// One pod, put through the filters and scores of every node as the scheduler would do it now.
 struct PlacementTrial {
   let pod: StoredObject
-  let applicant: Applicant
+  let applicant: PodSignature
   let snapshot: ClusterSnapshot
   let filters: NodeFilters
   /// The nodes that the pod may use at all, in the order of their names.
@@ -16,14 +16,14 @@ struct PlacementTrial {
 
   /// A pod that has a node is tried as if it had none.
   init(_ pod: StoredObject, in view: ClusterView, by profile: SchedulerProfile) {
-    let applicant = Applicant(pod)
+    let applicant = PodSignature(pod)
     var snapshot = ClusterSnapshot(view)
     snapshot.follow(old: pod, new: nil, in: view)
     for other in view.pods(onNode: "") where other.key != pod.key && other.isActivePod {
       guard let place = other.nominatedNode.flatMap({ snapshot.places[$0] }),
         other.pod?.priority ?? 0 >= applicant.priority, !other.isInGroup(of: pod)
       else { continue }
-      snapshot.add(Resident(other, standing: .nominated), at: place)
+      snapshot.add(AssignedPod(other, standing: .nominated), at: place)
     }
     group = Self.holdGroup(of: pod, in: &snapshot, view)
     (self.pod, self.applicant, self.snapshot, self.profile) = (pod, applicant, snapshot, profile)
@@ -44,12 +44,12 @@ struct PlacementTrial {
     for other in view.pods(onNode: "")
     where held < needed - 1 && other.key != pod.key && other.isActivePod && other.isInGroup(of: pod)
     {
-      let applicant = Applicant(other)
+      let applicant = PodSignature(other)
       let filters = NodeFilters(
         demands: applicant.demands, volumes: volumes(of: other, in: view),
         around: Neighbourhood(of: applicant, in: snapshot))
       guard let place = snapshot.nodes.firstIndex(where: filters.admits) else { continue }
-      snapshot.add(Resident(other), at: place)
+      snapshot.add(AssignedPod(other), at: place)
       held += 1
     }
     return (group.name.text, needed, held)
@@ -74,7 +74,7 @@ struct PlacementTrial {
     for node in nodes {
       let refusals = filters.refusals(by: node)
       names[
-        listed(refusals.map(RefusalFigures(filters: filters, node: node).obstacle)), default: []
+        listed(refusals.map(RefusalMetrics(filters: filters, node: node).obstacle)), default: []
       ].append(node.name)
     }
     let groups = names.sorted { ($1.value.count, $0.key) < ($0.value.count, $1.key) }
@@ -88,7 +88,7 @@ struct PlacementTrial {
   var verdicts: [[String]] {
     let rows = nodes.flatMap { node in
       filters.allRefusals(by: node).map {
-        [node.name, $0.filter, RefusalFigures(filters: filters, node: node).text(of: $0)]
+        [node.name, $0.filter, RefusalMetrics(filters: filters, node: node).text(of: $0)]
       }
     }
     return [["NODE", "FILTER", "VERDICT"]] + rows

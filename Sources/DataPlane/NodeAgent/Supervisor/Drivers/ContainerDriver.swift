@@ -42,8 +42,8 @@ struct Launch {
 
 /// The pod as a new container finds it.
 struct PodSetting {
-  let orders: PodOrders
-  let record: PodRecord
+  let orders: DesiredPodState
+  let record: ObservedPodState
 }
 
 /// A descriptor that can be put in arrays and closures; it is closed with its last reference.

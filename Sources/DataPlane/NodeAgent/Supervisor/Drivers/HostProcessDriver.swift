@@ -15,7 +15,7 @@ final class HostProcessDriver: ContainerDriver {
   /// How long a killed process may take to die.
   private static let sweepLimit = Duration.seconds(10)
 
-  init(_ spec: ContainerSpec, in pod: PodFolder, oomScore: Int) throws(HostFailure) {
+  init(_ spec: ContainerSpec, in pod: PodDirectory, oomScore: Int) throws(HostFailure) {
     self.oomScore = oomScore
     self.spec = spec
     groupName = pod.groupName(container: spec.name)
@@ -106,7 +106,7 @@ final class HostProcessDriver: ContainerDriver {
   }
 
   static func removeRemains(
-    in folder: AttemptFolder, process: ProcessIdentity?, boot: String
+    in folder: AttemptDirectory, process: ProcessIdentity?, boot: String
   ) throws(HostFailure) {
     let cgroups = try findCgroups()
     let group = cgroups.existing(folder.pod.groupName(container: folder.container))

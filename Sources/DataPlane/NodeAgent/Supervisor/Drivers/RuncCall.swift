@@ -25,7 +25,7 @@ final class RuncCall {
   /// An attempt has only one `create`, whose files lie in the `attempt`'s folder and go with it.
   /// Any other call gets a folder of its own.
   init(
-    _ program: String, _ context: SupervisorContext, of attempt: AttemptFolder? = nil
+    _ program: String, _ context: SupervisorContext, of attempt: AttemptDirectory? = nil
   ) throws(Errno) {
     self.program = program
     self.context = context

@@ -10,7 +10,7 @@ final class RuncDriver: ContainerDriver {
   private let spec: ContainerSpec
   private let oci: OCIContainer
   private let context: SupervisorContext
-  private let folder: AttemptFolder
+  private let folder: AttemptDirectory
   private let bundle: ContainerBundle
   private let cgroups: ContainerCgroups
   private var id = ""
@@ -22,7 +22,7 @@ final class RuncDriver: ContainerDriver {
     self.spec = spec
     self.oci = oci
     self.context = context
-    folder = AttemptFolder(pod: context.folder, container: spec.name)
+    folder = AttemptDirectory(pod: context.folder, container: spec.name)
     bundle = ContainerBundle(context.folder, container: spec.name)
     cgroups = try ContainerCgroups(context.folder)
   }
@@ -45,7 +45,7 @@ final class RuncDriver: ContainerDriver {
     try cgroups.ensure(pod.orders.resources)
     try bundle.make(
       spec, in: sandbox, quality: pod.orders.oomQuality,
-      mounts: VolumeFolders(context.folder).bind(oci.mounts, container: spec.name) + ownMounts,
+      mounts: VolumeDirectories(context.folder).bind(oci.mounts, container: spec.name) + ownMounts,
       processNamespace: namespaceOwner(in: sandbox, pod.record).map { "/proc/\($0)/ns/pid" })
     // Tools that read a pod's status expect 64 hexadecimal digits.
     let id = (0..<4).map { _ in Hex.digits(Machine.randomWord()) }.joined()
@@ -63,7 +63,7 @@ final class RuncDriver: ContainerDriver {
 
   /// The process whose PID namespace the container joins, if it joins one.
   private func namespaceOwner(
-    in sandbox: Sandbox, _ record: PodRecord
+    in sandbox: Sandbox, _ record: ObservedPodState
   ) throws(HostFailure) -> Int32? {
     switch sandbox.processes {
     case .host: return nil
@@ -133,7 +133,7 @@ final class RuncDriver: ContainerDriver {
   }
 
   /// `runc delete` would not do: it forgets the control groups of a `create` that was killed.
-  static func removeRemains(in folder: AttemptFolder) throws(HostFailure) {
+  static func removeRemains(in folder: AttemptDirectory) throws(HostFailure) {
     try ContainerCgroups(folder.pod).remove(container: folder.container)
     try ContainerBundle(folder.pod, container: folder.container).remove()
   }

@@ -12,7 +12,7 @@ import Node
 final class ContainerStreams: StreamTarget {
   private(set) var input: ContainerInput?
   private let console: ContainerConsole
-  private let folder: AttemptFolder
+  private let folder: AttemptDirectory
   private let context: SupervisorContext
   private let log: LogFile
   private var isLogBroken = false
@@ -25,7 +25,7 @@ final class ContainerStreams: StreamTarget {
   init(_ spec: ContainerSpec, attempt: Int, _ context: SupervisorContext) throws(Errno) {
     self.context = context
     console = spec.oci?.console ?? ContainerConsole()
-    folder = AttemptFolder(pod: context.folder, container: spec.name)
+    folder = AttemptDirectory(pod: context.folder, container: spec.name)
     log = try LogFile(path: context.folder.logPath(container: spec.name, attempt: attempt))
   }
 

@@ -45,7 +45,7 @@ final class LogFile {
   }
 
   /// Removes a container's logs but those of this attempt and of the one before it.
-  static func removeOld(of container: String, attempt: Int, in pod: PodFolder) throws(Errno) {
+  static func removeOld(of container: String, attempt: Int, in pod: PodDirectory) throws(Errno) {
     let folder = Files.folder(of: pod.logPath(container: container, attempt: attempt))
     for name in try Files.list(folder) {
       guard let number = Int(name.prefix { $0 != "." }), number < attempt - 1 else { continue }

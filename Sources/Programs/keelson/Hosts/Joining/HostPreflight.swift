@@ -12,7 +12,7 @@ import ServiceTable
 /// missing is named at once.
 struct HostPreflight {
   let plan: ClusterPlan
-  let folder: ClusterFolder
+  let folder: ClusterDirectory
 
   /// Reads `--name`, `--address` and `--roles`. Without `--address` the host has the one from which
   /// it reaches `peer`, or else the outside.
@@ -23,13 +23,13 @@ struct HostPreflight {
       let address = given ?? peer.map({ kernel.route(to: .v4($0))?.source?.ipv4 })
         ?? kernel.outwardAddress()
     else {
-      throw UpFailure(
+      throw CommandError(
         "this host has no default route to choose its address by", advice: "give --address")
     }
     let name = values.isGiven("name") ? values.text("name") : try Machine.hostName().lowercased()
     let host = Host(name: name, address: address, roles: try values.roles())
     if let objection = host.objection {
-      throw UpFailure(objection, advice: "give another --name or --address")
+      throw CommandError(objection, advice: "give another --name or --address")
     }
     return host
   }
@@ -42,7 +42,7 @@ struct HostPreflight {
     let all = try kernel.addresses(.v4)
     guard let entry = all.first(where: { $0.address == .v4(address) }) else {
       let own = all.filter { !$0.address.isLoopback }.map { "\($0.address)" }
-      throw UpFailure(
+      throw CommandError(
         "this host does not have the address \(address)",
         advice: "give --address one of: \(own.joined(separator: ", "))")
     }
@@ -54,7 +54,7 @@ struct HostPreflight {
     }
     guard let second = lasting.first(where: { $0.linkIndex == entry.linkIndex }) ?? lasting.first
     else {
-      throw UpFailure(
+      throw CommandError(
         "the cluster has dual stack, and this host has no lasting IPv6 address",
         advice: "add one to the device that has \(address)")
     }
@@ -67,7 +67,7 @@ struct HostPreflight {
     let membership = try plan.requireMembership()
     let lacks = try ofNode(peer) + ofControlPlane(membership) + ofPorts()
     guard lacks.isEmpty else {
-      throw UpFailure(
+      throw CommandError(
         "this host cannot take the roles \(plan.roles):" + lacks.map { "\n  - " + $0 }.joined(),
         advice: "mend that, and run this command again")
     }
@@ -84,7 +84,7 @@ struct HostPreflight {
       lacks.append(
         "it lacks \(programs.joined(separator: " and ")): apt-get install -y "
           + packages.joined(separator: " "))
-    } else if let obstacle = NodeFolder(folder.path).obstacleToContainers() {
+    } else if let obstacle = NodeDirectory(folder.path).obstacleToContainers() {
       lacks.append(obstacle.message)
     }
     if plan.network.proxyMode == .ipvs, !ProxyKernel.hasIPVS {

@@ -12,7 +12,7 @@ extension Command {
   } run: { flags, arguments in
     runCommand(flags, arguments, environment: environmentVariables()) { values in
       onLoop { loop in
-        let folder = try ClusterFolder(clusterPath(values))
+        let folder = try ClusterDirectory(clusterPath(values))
         let steps = Steps()
         let start = ClusterStart(folder: folder, loop: loop, wishes: try .none(), steps: steps)
         var plan = try firstPlan(values)
@@ -22,14 +22,14 @@ extension Command {
         try HostPreflight(plan: plan, folder: folder).run(towards: nil)
         if let address = plan.membership?.apiAddress, try await isAnswered(at: address, loop: loop)
         {
-          throw UpFailure(
+          throw CommandError(
             "a host has the address \(address) already", advice: "give a free one as --api-address")
         }
         plan.sharesFolder = try !folder.foreignPaths().isEmpty
         try foundAuthorities(of: plan, in: folder)
         try Files.replace(folder.clusterFile, with: plan.encoded)
         plan = try await start.run(holding: lock)
-        try await IngressWish(values)?.fulfil(
+        try await IngressOption(values)?.fulfil(
           in: StoreAccess(plan: plan, folder: folder, loop: loop), steps: steps)
         steps.heading("Up after \(seconds(steps.elapsed)) s. For your own kubectl:")
         say("  export KUBECONFIG=\(folder.kubeconfig.shellWord)")
@@ -51,27 +51,27 @@ extension FlagSet {
     flags.declare(
       "api-address", .text,
       help: "a free address of the control hosts' network, which one of them has at a time")
-    ClusterWishes.declareSettings(in: &flags)
+    ClusterOptions.declareSettings(in: &flags)
     return flags
   }
 }
 
-extension ClusterFolder {
+extension ClusterDirectory {
   func requireNoCluster() throws {
     guard let plan = try ClusterPlan.read(self) else { return }
     guard let host = plan.membership?.host else {
-      throw UpFailure(
+      throw CommandError(
         "\(path) holds a cluster of keelson up",
         advice: "keelson down --purge removes it with its data")
     }
-    throw UpFailure(
+    throw CommandError(
       "this host is in a cluster already, as \(host.name)",
       advice: "keelson up starts what is missing; keelson reset leaves the cluster")
   }
 }
 
 private func firstPlan(_ values: FlagValues) throws -> ClusterPlan {
-  let wishes = try ClusterWishes(values)
+  let wishes = try ClusterOptions(values)
   var plan = ClusterPlan(
     token: "keelson-" + String(Machine.randomWord(), radix: 16), members: [], nodes: [])
   plan.nodeSettings.runtime = .containers
@@ -106,7 +106,7 @@ private func isAnswered(at address: IPv4Address, loop: EventLoop) async throws -
 }
 
 /// CAs that the user has put into `pki` beforehand are used.
-private func foundAuthorities(of plan: ClusterPlan, in folder: ClusterFolder) throws {
+private func foundAuthorities(of plan: ClusterPlan, in folder: ClusterDirectory) throws {
   _ = try CertificateUpkeep(
     plan: plan, folder: folder, foundsAuthorities: true, scope: .authorities
   ).run()

@@ -35,7 +35,7 @@ private struct Joining {
   let steps = Steps()
   private let values: FlagValues
   private let loop: EventLoop
-  private let folder: ClusterFolder
+  private let folder: ClusterDirectory
   private let address: String
   private let token: JoinToken
 
@@ -54,7 +54,7 @@ private struct Joining {
     self.values = values
     self.loop = loop
     self.token = token
-    folder = try ClusterFolder(clusterPath(values))
+    folder = try ClusterDirectory(clusterPath(values))
     // Users of kubeadm and k3s give the API server's port or its URL.
     let place = values.operands[0].trimmingPrefix("https://")
     address = String(place.prefix { $0 != ":" && $0 != "/" })
@@ -65,7 +65,7 @@ private struct Joining {
     try start.preflight()
     let lock = try start.takeLock()
     try folder.requireNoCluster()
-    let client = RegistrarClient(folder: folder, loop: loop)
+    let client = BootstrapClient(folder: folder, loop: loop)
     let registrar = try await client.discover(at: address, for: token)
     steps.done("cluster", "\(registrar.address) has the CA that the token pins")
     let applicant = try HostPreflight.host(values, towards: registrar.address)
@@ -77,10 +77,10 @@ private struct Joining {
     let key = try PrivateKey.generate()
     let papers = try await client.apply(as: applicant, by: token, key: key, at: registrar)
     guard let host = Host(papers["host"]) else {
-      throw UpFailure("the registrar's answer cannot be read")
+      throw CommandError("the registrar's answer cannot be read")
     }
     var plan = try plan(offer, for: host)
-    plan.membership?.servers = Roster(papers["servers"]) ?? Roster()
+    plan.membership?.servers = HostList(papers["servers"]) ?? HostList()
     plan.sharesFolder = try !folder.foreignPaths().isEmpty
     // An attempt that was cut short may have left the CAs of another cluster.
     try Files.removeTree(folder.pki)

@@ -63,7 +63,7 @@ extension Command {
       let store = try Tokens(plan: plan, folder: folder, loop: loop).store()
       for id in values.operands.map({ String($0.prefix { $0 != "." }) }) {
         guard try await store.removeGrant(id: id) else {
-          throw UpFailure("no token has the id \"\(id)\"")
+          throw CommandError("no token has the id \"\(id)\"")
         }
         say("token \(id) deleted")
       }
@@ -75,13 +75,13 @@ extension Command {
 /// The tokens of a cluster, as one of its control hosts makes them.
 struct Tokens {
   let plan: ClusterPlan
-  let folder: ClusterFolder
+  let folder: ClusterDirectory
   let loop: EventLoop
 
-  func store() throws -> RosterStore {
+  func store() throws -> HostStore {
     _ = try plan.requireMembership()
     try plan.requireControlPlane()
-    return RosterStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
+    return HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
   }
 
   /// Makes a token, and returns the line by which a host joins with it.

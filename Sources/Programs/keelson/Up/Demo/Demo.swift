@@ -17,7 +17,7 @@ import Tables
 /// go.
 struct Demo {
   let plan: ClusterPlan
-  let folder: ClusterFolder
+  let folder: ClusterDirectory
   let loop: EventLoop
   let steps: Steps
   private let runtime: RuntimeClass
@@ -26,13 +26,14 @@ struct Demo {
   /// A killed leader's lease lasts 10 s before a standby acts.
   static let takeoverLimit = Duration.seconds(30)
 
-  init(plan: ClusterPlan, folder: ClusterFolder, loop: EventLoop, steps: Steps) {
+  init(plan: ClusterPlan, folder: ClusterDirectory, loop: EventLoop, steps: Steps) {
     self.plan = plan
     self.folder = folder
     self.loop = loop
     self.steps = steps
     let wanted = plan.nodeSettings.runtime
-    let isHindered = wanted == .containers && NodeFolder(folder.path).obstacleToContainers() != nil
+    let isHindered =
+      wanted == .containers && NodeDirectory(folder.path).obstacleToContainers() != nil
     runtime = isHindered ? .process : wanted
   }
 
@@ -66,7 +67,7 @@ struct Demo {
 
   private func awaitReadyNodes(_ access: ObjectAccess) async throws {
     try await loop.awaiting(within: Self.takeoverLimit) {
-      UpFailure("the nodes are not Ready", advice: "keelson get nodes")
+      CommandError("the nodes are not Ready", advice: "keelson get nodes")
     } _: {
       let nodes = try await access.list(.node, in: nil).objects
       let ready = nodes.filter { $0.node?.isReady == true }.map(\.meta.name)
@@ -79,7 +80,7 @@ struct Demo {
 
   private func buildImage() throws(ImageError) {
     let (name, programs) = (DemoManifest.image, DemoManifest.programs)
-    try ImageFolder(folder.images).build(ImageReference(name), fromHost: programs)
+    try ImageDirectory(folder.images).build(ImageReference(name), fromHost: programs)
     steps.done("image", "\(name), built of this host's \(programs.joined(separator: " and "))")
   }
 
@@ -127,7 +128,7 @@ struct Demo {
   private func awaitRollout(_ manifest: DemoManifest, _ access: ObjectAccess) async throws {
     let key = ObjectKey(.deployment, namespace: "default", name: DemoManifest.name)
     try await loop.awaiting(within: Self.limit) {
-      UpFailure(
+      CommandError(
         "the Deployment's pods do not become ready", advice: "keelson get pods -o wide")
     } _: { () -> Bool? in
       guard let object = try await access.object(key) else { return nil }
@@ -161,7 +162,7 @@ struct Demo {
     steps.heading("A pod is deleted:")
     let before = try await pods(access)
     guard let victim = before.first, let key = victim.objectKey else {
-      throw UpFailure("the Deployment has no pods", advice: "keelson get pods")
+      throw CommandError("the Deployment has no pods", advice: "keelson get pods")
     }
     let began = Machine.now()
     var context = ObjectAccess.context()
@@ -169,12 +170,12 @@ struct Demo {
       for: Step([.delete(victim, DeleteOptions(propagation: .background))]),
       in: ClusterView([victim]), context: &context)
     guard try await access.commit(transaction) else {
-      throw UpFailure("pod \(key.name) changed while it was deleted", advice: "try again")
+      throw CommandError("pod \(key.name) changed while it was deleted", advice: "try again")
     }
     steps.done("delete", "pod \(key.name)")
     let known = Set(before.map(\.meta.uid))
     let next = try await loop.awaiting(within: Self.limit) {
-      UpFailure("no other pod takes its place", advice: "keelson get pods")
+      CommandError("no other pod takes its place", advice: "keelson get pods")
     } _: {
       try await pods(access).first { !known.contains($0.meta.uid) && $0.pod?.isReady == true }
     }
@@ -192,7 +193,7 @@ struct Demo {
     let processes = try ClusterProcesses(folder: folder)
     let schedulers = plan.components.filter { $0.role == .scheduler }
     let active = try await loop.awaiting(within: Self.takeoverLimit) {
-      UpFailure("no scheduler leads", advice: "keelson status")
+      CommandError("no scheduler leads", advice: "keelson status")
     } _: { () -> (name: String, process: ProcessStatus)? in
       let elections = try await Elections.read(access.client)
       for component in schedulers {

@@ -7,7 +7,7 @@ import StoreClient
 /// Kills the store's leader while writes go on: none that was acknowledged is lost.
 struct LostLeaderDemo {
   let plan: ClusterPlan
-  let folder: ClusterFolder
+  let folder: ClusterDirectory
   let loop: EventLoop
   let steps: Steps
 
@@ -17,7 +17,7 @@ struct LostLeaderDemo {
     steps.heading("The store's leader is killed while writes go on:")
     let view = try await ClusterStatus.read(plan, folder: folder, loop: loop)
     guard let leader = view.leader, let process = leader.process else {
-      throw UpFailure("no member leads", advice: "keelson status")
+      throw CommandError("no member leads", advice: "keelson status")
     }
     let client = try StoreAccess(plan: plan, folder: folder, loop: loop).client(
       plan.endpoints, timeout: .seconds(1))
@@ -56,7 +56,7 @@ struct LostLeaderDemo {
           times.append(Machine.now())
         } catch {
           guard Machine.now() < deadline else {
-            throw UpFailure("the store takes no writes: \(error)", advice: "keelson status")
+            throw CommandError("the store takes no writes: \(error)", advice: "keelson status")
           }
           try await Task.sleep(for: .milliseconds(20))
         }
@@ -69,7 +69,7 @@ struct LostLeaderDemo {
       for number in 0..<acknowledged {
         let stored = try await client.get(Bytes("\(Self.prefix)\(number)"))
         guard stored?.value == Bytes("\(number)") else {
-          throw UpFailure("write \(number) was acknowledged and is lost")
+          throw CommandError("write \(number) was acknowledged and is lost")
         }
       }
     }
@@ -79,7 +79,7 @@ struct LostLeaderDemo {
     let client = try StoreAccess(plan: plan, folder: folder, loop: loop).client(
       [member.clientURL], timeout: .seconds(1))
     try await loop.awaiting(within: Demo.limit) {
-      UpFailure(
+      CommandError(
         "member \(member.name) does not come back", advice: "see \(folder.log(of: member.name))")
     } _: {
       do throws(StoreError) {

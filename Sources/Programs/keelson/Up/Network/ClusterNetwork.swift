@@ -18,7 +18,7 @@ struct ClusterNetwork {
   let sites: [Site]
   private let podRanges: [IPRange]
   private let serviceRanges: [IPRange]
-  private let folder: ClusterFolder
+  private let folder: ClusterDirectory
 
   /// One network namespace, with its proxy and its name server. Both act as its first node.
   struct Site {
@@ -46,7 +46,7 @@ struct ClusterNetwork {
   }
 
   /// Describes the network that the plan has, or would have if it were on.
-  init(_ plan: ClusterPlan, folder: ClusterFolder) {
+  init(_ plan: ClusterPlan, folder: ClusterDirectory) {
     (podRanges, serviceRanges) = (plan.clusterRanges, plan.serviceRanges)
     self.folder = folder
     nodeRanges = plan.nodeRanges
@@ -133,7 +133,7 @@ struct ClusterNetwork {
 
 extension ClusterPlan {
   /// Returns the cluster's network; nil if it goes without one.
-  func activeNetwork(in folder: ClusterFolder) -> ClusterNetwork? {
+  func activeNetwork(in folder: ClusterDirectory) -> ClusterNetwork? {
     network.isOn ? ClusterNetwork(self, folder: folder) : nil
   }
 }

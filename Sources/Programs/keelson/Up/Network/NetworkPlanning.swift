@@ -8,8 +8,8 @@ import ServiceTable
 /// Decides whether a cluster gets its network, and makes it. A cluster that cannot have one starts
 /// all the same, with all its nodes in the host's namespace.
 struct NetworkPlanning {
-  let folder: ClusterFolder
-  let wishes: ClusterWishes
+  let folder: ClusterDirectory
+  let wishes: ClusterOptions
   let earlier: ClusterPlan?
   let steps: Steps
 
@@ -69,7 +69,7 @@ struct NetworkPlanning {
       ("--overlay", plan.network.overlay != earlier.network.overlay),
     ]
     for (flag, isChanged) in changes where isChanged {
-      throw UpFailure(
+      throw CommandError(
         "\(flag) cannot change while the cluster's network is up", advice: "keelson down first")
     }
   }
@@ -77,7 +77,7 @@ struct NetworkPlanning {
   /// A proxy that refuses its mode would only be started again and again.
   private func checkProxyMode(of plan: ClusterPlan) throws {
     guard plan.network.proxyMode == .ipvs, !ProxyKernel.hasIPVS else { return }
-    throw UpFailure(
+    throw CommandError(
       "this kernel has no IPVS", advice: "modprobe ip_vs, or keelson up --proxy-mode nftables")
   }
 
@@ -85,7 +85,7 @@ struct NetworkPlanning {
   private func lack(of plan: inout ClusterPlan) throws -> String? {
     guard Machine.userID == 0 else { return "it needs root" }
     guard plan.nodeSettings.runtime == .containers else { return "it needs --runtime containers" }
-    if let obstacle = NodeFolder(folder.path).obstacleToContainers() { return obstacle.message }
+    if let obstacle = NodeDirectory(folder.path).obstacleToContainers() { return obstacle.message }
     guard ClusterCommands.nsenter != nil else { return "it needs nsenter (package util-linux)" }
     let network = ClusterNetwork(plan, folder: folder)
     switch try network.bridge?.owner() {
@@ -125,7 +125,7 @@ struct NetworkPlanning {
     guard let objection = try plan.overlapOnThisHost() else { return nil }
     let advice = "pods are moved by --cluster-cidr, nodes by --node-cidr"
     guard !wishes.ranges.isAnyGiven else {
-      throw UpFailure(objection, advice: advice)
+      throw CommandError(objection, advice: advice)
     }
     return "\(objection); \(advice)"
   }

@@ -4,7 +4,7 @@ import Planning
 
 extension ControlCluster {
   /// Stands in for the metrics API. It asks the hollow nodes, and fails now and then among faults.
-  func answer(_ question: UsageQuestion) -> UsageAnswer.Outcome {
+  func answer(_ question: UsageRequest) -> UsageResponse.Outcome {
     if !isCalm, world.random.chance(Ratio(1, in: 10)) {
       return .failed(reason: "no API server answers")
     }

@@ -1,0 +1,47 @@
+import APICalls
+import IP
+import JSON
+
+/// The parts of a bundle whose process has a `AddOnServer`. The add-on has the setting `address`.
+struct AddOnServerParts {
+  let addOn: String
+  let context: AddOnContext
+
+  var url: String { "https://\(context["address"]):\(context.port)" }
+
+  /// Clients verify the door by this CA.
+  var authorityFile: String { context.folder + "/ca.crt" }
+
+  var serverNames: [String] { ["localhost"] + hosts }
+
+  var arguments: [String] {
+    ["--kubeconfig", context.kubeconfig, "--cert-dir", context.certificateFolder]
+      + hosts.flatMap { ["--listen", "\($0):\(context.port)"] }
+  }
+
+  /// These let the process ask whose a token is, and what its user may do.
+  var objects: [JSONValue] {
+    let (group, user) = ("rbac.authorization.k8s.io", AddOn.user(of: addOn))
+    return [
+      ObjectAddress(group + "/v1", "ClusterRoleBinding", name: user + ":reviews").object([
+        "roleRef": [
+          "apiGroup": .string(group), "kind": "ClusterRole", "name": "system:auth-delegator",
+        ],
+        "subjects": [["apiGroup": .string(group), "kind": "User", "name": .string(user)]],
+      ])
+    ]
+  }
+
+  private var hosts: [String] {
+    Set(["127.0.0.1", context.hostAddress, context["address"]].compactMap(\.self)).sorted()
+  }
+}
+
+extension AddOnSetting {
+  static let address = AddOnSetting(
+    name: "address", defaultValue: "127.0.0.1",
+    help: "an address of this host at which other machines may call",
+    format: Format(description: "one IPv4 address of this host") {
+      IPv4Address(canonical: $0) != nil && $0 != "0.0.0.0"
+    })
+}

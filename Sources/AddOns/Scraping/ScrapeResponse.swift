@@ -1,0 +1,54 @@
+public import Base
+import Deflate
+public import HTTP
+
+/// A target's answer.
+public struct ScrapeResponse: Sendable {
+  let body: Bytes
+  let isOpenMetrics: Bool
+
+  /// A scrape asks for these formats.
+  public static let acceptedTypes: Bytes =
+    "application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5,*/*;q=0.1"
+  private static let bytesMax = 16 << 20
+
+  public init(_ body: Bytes, isOpenMetrics: Bool = false) {
+    self.body = body
+    self.isOpenMetrics = isOpenMetrics
+  }
+
+  /// Fails unless the status is 200. Some targets compress their page without being asked.
+  public init(status: StatusCode, fields: HeaderFields, body: Bytes) throws(ScrapeFailure) {
+    guard status == .ok else { throw .status(status, location: fields["location"]?.text) }
+    isOpenMetrics = fields["content-type"]?.hasPrefix("application/openmetrics-text") == true
+    do {
+      let isCompressed = fields["content-encoding"] == "gzip"
+      self.body = isCompressed ? try Inflater.inflate(body, .gzip, bytesMax: Self.bytesMax) : body
+    } catch {
+      throw .noPage(reason: "gzip: \(error)")
+    }
+  }
+}
+
+/// The reason why a scrape has failed.
+public enum ScrapeFailure: Error, Equatable, Sendable, CustomStringConvertible {
+  /// The request failed, for the reason that its client gave.
+  case noPage(reason: String)
+  case status(StatusCode, location: String?)
+  case syntax(SyntaxProblem, line: Int)
+  case tooManySamples(limit: Int)
+  /// The samples of the series that the storage had room for are stored all the same.
+  case tooManySeries(limit: Int)
+
+  public var description: String {
+    switch self {
+    case .noPage(let reason): reason
+    case .status(let status, nil): "server returned HTTP status \(status.rawValue) \(status.reason)"
+    case .status(_, let location?): "the target redirects to \(location): scrape that instead"
+    case .syntax(let problem, let line): "line \(line): \(problem.rawValue)"
+    case .tooManySamples(let limit): "sample limit exceeded: the page has more than \(limit)"
+    case .tooManySeries(let limit):
+      "the monitor holds its limit of \(limit) series or KiB of labels, and new ones are left out"
+    }
+  }
+}

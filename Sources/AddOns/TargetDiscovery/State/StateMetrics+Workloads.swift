@@ -1,0 +1,92 @@
+import JSON
+
+extension StateMetrics {
+  /// A kind of controller, whose series are mostly counts from its status.
+  private struct Workload {
+    let collection: ClusterObjects.Collection
+    let kind: String
+    /// This series tells `spec.replicas`.
+    var wantedReplicas: String?
+    /// Each entry is the name of a series behind `status_`, and the field that it tells.
+    let counts: KeyValuePairs<String, String>
+  }
+
+  private static let workloads = [
+    Workload(
+      collection: .deployments, kind: "deployment", wantedReplicas: "spec_replicas",
+      counts: [
+        "replicas": "replicas", "replicas_ready": "readyReplicas",
+        "replicas_available": "availableReplicas", "replicas_unavailable": "unavailableReplicas",
+        "replicas_updated": "updatedReplicas", "observed_generation": "observedGeneration",
+      ]),
+    Workload(
+      collection: .replicaSets, kind: "replicaset", wantedReplicas: "spec_replicas",
+      counts: ["replicas": "replicas", "ready_replicas": "readyReplicas"]),
+    Workload(
+      collection: .statefulSets, kind: "statefulset", wantedReplicas: "replicas",
+      counts: [
+        "replicas": "replicas", "replicas_ready": "readyReplicas",
+        "replicas_available": "availableReplicas", "replicas_updated": "updatedReplicas",
+        "observed_generation": "observedGeneration",
+      ]),
+    Workload(
+      collection: .daemonSets, kind: "daemonset",
+      counts: [
+        "desired_number_scheduled": "desiredNumberScheduled",
+        "current_number_scheduled": "currentNumberScheduled",
+        "updated_number_scheduled": "updatedNumberScheduled", "number_ready": "numberReady",
+        "number_available": "numberAvailable", "number_unavailable": "numberUnavailable",
+        "number_misscheduled": "numberMisscheduled",
+      ]),
+    Workload(
+      collection: .jobs, kind: "job",
+      counts: ["active": "active", "succeeded": "succeeded", "failed": "failed"]),
+  ]
+
+  mutating func addWorkloads(of objects: ClusterObjects) {
+    for workload in Self.workloads {
+      for object in objects[workload.collection] { add(object, as: workload) }
+    }
+  }
+
+  private mutating func add(_ object: ClusterObject, as workload: Workload) {
+    // The label `job` is the target's.
+    let label = workload.collection == .jobs ? "job_name" : workload.kind
+    begin(
+      object, kind: workload.kind,
+      identity: [("namespace", object.namespace), (label, object.name)])
+    if let name = workload.wantedReplicas { add(name, count: object.spec["replicas"]) }
+    for (name, field) in workload.counts { add("status_" + name, count: object.status[field]) }
+    if workload.collection == .jobs { return addOutcome(ofJob: object) }
+    add("metadata_generation", count: object.json["metadata"]?["generation"])
+    if workload.collection == .deployments { addConditions(of: object) }
+    if workload.collection == .replicaSets { addOwners(of: object) }
+    if workload.collection == .statefulSets { addRevisions(of: object) }
+  }
+
+  private mutating func addRevisions(of statefulSet: ClusterObject) {
+    add("status_current_revision", [("revision", statefulSet.status.text("currentRevision"))])
+    add("status_update_revision", [("revision", statefulSet.status.text("updateRevision"))])
+  }
+
+  private mutating func addOutcome(ofJob job: ClusterObject) {
+    addOwners(of: job)
+    add("status_start_time", time: job.status.text("startTime"))
+    add("status_completion_time", time: job.status.text("completionTime"))
+    for type in ["Complete", "Failed"] {
+      guard let status = job.condition(type) else { continue }
+      add(type.lowercased(), label: ("condition", status), among: Self.truths)
+    }
+  }
+
+  mutating func add(cronJob: ClusterObject) {
+    let (spec, status) = (cronJob.spec, cronJob.status)
+    begin(cronJob, kind: "cronjob")
+    let policy = ("concurrency_policy", spec.text("concurrencyPolicy"))
+    add("info", [("schedule", spec.text("schedule")), policy])
+    add("spec_suspend", holds: spec["suspend"]?.bool == true)
+    add("status_active", value: Double(status.list("active").count))
+    add("status_last_schedule_time", time: status.text("lastScheduleTime"))
+    add("status_last_successful_time", time: status.text("lastSuccessfulTime"))
+  }
+}

@@ -1,0 +1,104 @@
+internal import CLinux
+
+// Safety: the calls read names up to their zero and keep no pointer.
+
+/// A walk through a tree that somebody else fills, such as a container.
+///
+/// It follows no link and enters no mount, also while the tree changes. Names need not be UTF-8,
+/// and the tree may be deeper than a path can be long.
+public enum DirectoryWalk {
+  /// One name in a folder. It is valid only during its visit.
+  public struct Entry {
+    public let status: FileStatus
+    fileprivate let folder: Int32
+    /// Ends with a zero.
+    fileprivate let name: [CChar]
+
+    /// Gives the file to a group and adds permission bits. A link is refused.
+    public func share(with group: UInt32, adding bits: UInt32) throws(Errno) {
+      let withoutLinks: UInt64 = 0x04
+      let file = FileDescriptor(
+        owning: try check(unsafe clinux_open_path(folder, name, withoutLinks)))
+      // The name may have been given to another file since `status` was taken.
+      let mode = try file.status().mode
+      _ = try check(clinux_set_group(file.rawValue, group))
+      try Files.setMode(file.procPath, mode | bits)
+      try file.close()
+    }
+
+    var path: String { text(ofCString: rawPath) }
+
+    func remove() throws(Errno) {
+      _ = try check(unsafe clinux_unlink(folder, name, status.kind == .folder ? 1 : 0))
+    }
+
+    fileprivate var isMountPoint: Bool { unsafe clinux_is_mount_point(rawPath) == 1 }
+
+    private var rawPath: [CChar] { Array("/proc/self/fd/\(folder)/".utf8CString.dropLast()) + name }
+  }
+
+  /// A folder on the way down from the root.
+  private struct Level {
+    let name: [CChar]
+    let status: FileStatus
+    var unvisited: [[CChar]] = []
+
+    init(_ folder: borrowing FileDescriptor, name: [CChar]) throws(Errno) {
+      self.name = name
+      status = try folder.status()
+      let descriptor = folder.rawValue
+      // Safety: the closure runs only during the call, and its context is the array.
+      let outcome = unsafe withUnsafeMutablePointer(to: &unvisited) { list in
+        unsafe clinux_list(descriptor, ".", list) { context, name in
+          guard let context = unsafe context, let name = unsafe name else { return }
+          var count = 1
+          while unsafe name[count - 1] != 0 { count += 1 }
+          let copy = unsafe Array(UnsafeBufferPointer(start: name, count: count))
+          unsafe context.assumingMemoryBound(to: [[CChar]].self).pointee.append(copy)
+        }
+      }
+      _ = try check(outcome)
+    }
+  }
+
+  /// Visits everything below `root`, each folder after its contents. A file that vanishes meanwhile
+  /// is passed over. Throws `.wouldBlock` where a folder was moved while the walk was in it.
+  public static func visit(_ root: String, _ body: (Entry) throws(Errno) -> Void) throws(Errno) {
+    let options: OpenOptions = [.read, .folder, .noFollow]
+    var folder = try Files.open(root, options)
+    var level = try Level(folder, name: [])
+    var above: [Level] = []
+    while true {
+      do throws(Errno) {
+        if let name = level.unvisited.popLast() {
+          var status = clinux_status()
+          _ = try check(unsafe clinux_status(folder.rawValue, name, 0, &status))
+          let entry = Entry(status: FileStatus(status), folder: folder.rawValue, name: name)
+          guard entry.status.kind == .folder, !entry.isMountPoint else {
+            try body(entry)
+            continue
+          }
+          let inner = FileDescriptor(
+            owning: try check(unsafe clinux_open(folder.rawValue, name, options.rawValue, 0)))
+          let next = try Level(inner, name: name)
+          above.append(level)
+          level = next
+          folder = inner
+        } else {
+          guard let outer = above.popLast() else { return }
+          // Climbing by ".." keeps one descriptor open, however deep the tree is.
+          folder = try Files.open("..", in: folder, options)
+          let found = try folder.status()
+          guard (found.device, found.inode) == (outer.status.device, outer.status.inode) else {
+            throw .wouldBlock
+          }
+          let entry = Entry(status: level.status, folder: folder.rawValue, name: level.name)
+          level = outer
+          try body(entry)
+        }
+      } catch {
+        guard error == .notFound else { throw error }
+      }
+    }
+  }
+}

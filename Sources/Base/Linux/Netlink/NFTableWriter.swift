@@ -1,0 +1,108 @@
+public import IP
+public import Netlink
+
+/// Keeps one nftables table as it should be. Each write is one transaction, so packets never meet
+/// half of a change.
+public struct NFTableWriter: ~Copyable {
+  public let name: String
+  private let family: IPFamily
+  private var kernel: NetlinkSocket
+  /// The ruleset's generation, provided that nobody else has written since the table was read.
+  private var generation: UInt32?
+
+  private static let attemptsMax = 5
+
+  public init(table name: String, family: IPFamily) throws(Errno) {
+    self.name = name
+    self.family = family
+    kernel = try NetlinkSocket(.netfilter)
+  }
+
+  /// Reads the table and writes what differs. Sets that rules fill keep their elements.
+  ///
+  /// - Returns: The number of differences.
+  /// - Throws: The kernel's reason for refusing even a new table.
+  public mutating func synchronize(
+    _ layout: NFTLayout, elements: [String: [NFTElement]]
+  ) throws(Errno) -> Int {
+    for attempt in 1...Self.attemptsMax {
+      generation = try currentGeneration()
+      do throws(Errno) {
+        guard let repairs = try repairs(toward: layout, elements) else { break }
+        return try commit(repairs)
+      } catch .interrupted where attempt == Self.attemptsMax {
+        // Writes to other tables are no reason to give up what the rules of this one have learnt.
+        throw .interrupted
+      } catch {
+        // A dump is no snapshot, so the next may do better. If none does, the table holds something
+        // that cannot be read or deleted by itself.
+        continue
+      }
+    }
+    let contents = layout.sets.flatMap {
+      NFTChange.turning([], into: elements[$0.name] ?? [], in: $0.name)
+    }
+    let clearing: [NFTChange] = try findTable() == nil ? [] : [.deleteTable]
+    return try commit(clearing + [.addTable] + layout.creation + contents)
+  }
+
+  /// Makes all of the changes or none, and returns the number of differences that they stand for.
+  @discardableResult
+  public mutating func commit(_ changes: [NFTChange]) throws(Errno) -> Int {
+    guard !changes.isEmpty else { return 0 }
+    try kernel.perform(NFTTransaction(changes, table: name, family: family).batch)
+    generation? &+= 1
+    return changes.reduce(0) { $0 + $1.differenceCount }
+  }
+
+  /// Tells whether somebody else has written to any table since this one was read.
+  public mutating func mayHaveDrifted() throws(Errno) -> Bool {
+    try currentGeneration() != generation
+  }
+
+  public mutating func removeTable() throws(Errno) {
+    if try findTable() != nil { try commit([.deleteTable]) }
+  }
+
+  /// Returns nil if the table has to be made anew.
+  private mutating func repairs(
+    toward layout: NFTLayout, _ elements: [String: [NFTElement]]
+  ) throws(Errno) -> [NFTChange]? {
+    guard let table = try findTable() else { return nil }
+    var answers = [table]
+    for request in NFTQuery.layout(of: name, family: family) {
+      answers += try kernel.dump(request) { $0 }
+    }
+    let repairs: [NFTChange]?
+    do {
+      repairs = try NFTListing(of: name, family: family, from: answers).changes(toward: layout)
+    } catch {
+      throw .badMessage
+    }
+    guard var repairs else { return nil }
+    for set in layout.sets where !set.isLearned {
+      let found = repairs.contains(.addSet(set)) ? [] : try read(set)
+      repairs += NFTChange.turning(found, into: elements[set.name] ?? [], in: set.name)
+    }
+    return repairs
+  }
+
+  /// The kernel calls a dump interrupted after a write to any table, so on a busy host a long one
+  /// would never succeed. A write to this set shows in the generation, and is found the next time.
+  private mutating func read(_ set: NFTSet) throws(Errno) -> [NFTElement] {
+    let request = NFTQuery.elements(of: set.name, in: name, family: family)
+    return Array(try kernel.dump(request, despiteChanges: true, NFTElement.all).joined())
+  }
+
+  private mutating func findTable() throws(Errno) -> NetlinkMessage? {
+    do {
+      return try kernel.answer(to: NFTQuery.table(named: name, family: family))
+    } catch .notFound {
+      return nil
+    }
+  }
+
+  private mutating func currentGeneration() throws(Errno) -> UInt32 {
+    try kernel.answer(to: NFTQuery.generation, NFTQuery.generation(in:))
+  }
+}

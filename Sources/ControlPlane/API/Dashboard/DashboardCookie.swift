@@ -1,0 +1,55 @@
+import Base
+public import HTTP
+
+/// The cookie of a browser that has signed in to the page. It holds half of the session's secret.
+///
+/// A browser sends a cookie to every port of its host, and so also to a pod behind `port-forward`.
+/// The other half therefore travels in the header `Keelson-Page-Key`. The page keeps that half in
+/// its origin's storage, and no other site can send the header, since no answer allows it (CORS).
+public struct DashboardCookie: Sendable {
+  /// `__Host-` keeps other hosts of the domain from setting the cookie (RFC 6265bis §4.1.3.2).
+  private static let namePrefix = "__Host-keelson-page-"
+  static let keyField: Bytes = "keelson-page-key"
+
+  private let name: String
+  private let fields: HeaderFields
+
+  /// The cookie is named after the port, so that tunnels to two clusters keep their own sessions.
+  public init(of request: APIRequest) {
+    let port = request.authority.split(byte: ":").last.flatMap { UInt16($0) }
+    name = Self.namePrefix + String(port ?? 443)
+    fields = request.fields
+  }
+
+  /// This is the session's whole secret, or nil if the request lacks one of its halves.
+  public var sessionSecret: String? {
+    guard let pair = Self.pairs(in: fields).first(where: { $0.hasPrefix(name + "=") }),
+      let key = fields[Self.keyField]
+    else { return nil }
+    return Self.sessionSecret(cookie: String(pair.dropFirst(name.count + 1)), key: key.text)
+  }
+
+  /// Joins the two halves of a session's secret.
+  public static func sessionSecret(cookie: String, key: String) -> String { cookie + ";" + key }
+
+  /// Returns the header field that sets the cookie. A lifetime of 0 seconds removes it.
+  public func setting(_ value: String, seconds: Int64) -> HeaderField {
+    let attributes = "Path=/; Max-Age=\(seconds); Secure; HttpOnly; SameSite=Strict"
+    return HeaderField("set-cookie", Bytes("\(name)=\(value); \(attributes)"))
+  }
+
+  /// Returns the request's other cookies as `name=value`. Only these may reach another server.
+  static func others(in fields: HeaderFields) -> [Substring] {
+    pairs(in: fields).filter { !$0.hasPrefix(namePrefix) }
+  }
+
+  private static func pairs(in fields: HeaderFields) -> [Substring] {
+    fields.values(of: "cookie").flatMap { $0.text.split(byte: ";") }
+      .map { $0.drop(while: \.isWhitespace) }
+  }
+}
+
+extension APIRequest {
+  /// The request claims to belong to a session of the page. A cookie alone claims nothing.
+  public var hasPageKey: Bool { fields[DashboardCookie.keyField] != nil }
+}

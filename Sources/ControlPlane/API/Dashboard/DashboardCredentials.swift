@@ -1,0 +1,85 @@
+public import Base
+import HTTP
+import JSON
+
+/// The credentials with which a link to the page was asked for.
+///
+/// Each request of the resulting session is authenticated as if it had shown them itself. So a
+/// session ends when its token expires or is revoked, and impersonates only while RBAC allows that.
+public struct DashboardCredentials: Hashable, Sendable {
+  private static let version: JSONValue = 1
+
+  private let certificate: ClientCertificate?
+  private let fields: [HeaderField]
+  /// The link or session is not believed from this time on.
+  public private(set) var expiry = WallTime(milliseconds: 0)
+
+  /// Takes the request's credentials. They are expired until `lasting` gives them a lifetime.
+  public init(of request: APIRequest) {
+    certificate = request.certificate
+    fields = request.fields.filter(Self.isCredential)
+  }
+
+  /// Returns the same credentials with a new lifetime, which ends with the certificate at latest.
+  public func lasting(seconds: Int64, from now: WallTime) -> DashboardCredentials {
+    let wanted = WallTime(milliseconds: now.milliseconds + seconds * 1000)
+    var credentials = self
+    credentials.expiry = min(wanted, certificate?.notAfter ?? wanted)
+    return credentials
+  }
+
+  /// Returns the request with these credentials instead of its own. A browser that shows a client
+  /// certificate stays that certificate's user, since pods' pages can load under it unconfined.
+  public func lent(to request: APIRequest) -> APIRequest {
+    guard request.certificate == nil else { return request }
+    var request = request
+    request.certificate = certificate
+    request.fields = HeaderFields(request.fields.filter { !Self.isCredential($0) } + fields)
+    return request
+  }
+
+  private static func isCredential(_ field: HeaderField) -> Bool {
+    field.name == "authorization" || field.name.hasPrefix("impersonate-")
+  }
+
+  // MARK: - The stored form
+
+  /// The JSON text may hold a bearer token, so it has to be sealed before it is stored.
+  public var encoded: Bytes {
+    let pairs = fields.map { JSONValue.array([.string($0.name.text), .string($0.value.text)]) }
+    let json: JSONValue = [
+      "version": Self.version, "expiry": .number(JSONNumber(expiry.milliseconds)),
+      "certificate": certificate?.json ?? .null, "fields": .array(pairs),
+    ]
+    return Bytes(json.text())
+  }
+
+  /// Fails for a text that `encoded` of this version has not written.
+  public init?(decoding text: Bytes) {
+    guard let json = JSONValue(ifValid: text), json["version"] == Self.version,
+      let milliseconds = json["expiry"]?.int64, let pairs = json["fields"]?.array
+    else { return nil }
+    expiry = WallTime(milliseconds: milliseconds)
+    certificate = json["certificate"].flatMap { ClientCertificate(json: $0) }
+    fields = pairs.map { HeaderField(Bytes($0[0]?.string ?? ""), Bytes($0[1]?.string ?? "")) }
+  }
+}
+
+extension ClientCertificate {
+  fileprivate var json: JSONValue {
+    [
+      "commonName": .string(commonName), "fingerprint": .string(fingerprint),
+      "organizations": .array(organizations.map(JSONValue.string)),
+      "notAfter": notAfter.map { JSONValue.number(JSONNumber($0.milliseconds)) } ?? .null,
+    ]
+  }
+
+  fileprivate init?(json: JSONValue) {
+    guard let commonName = json["commonName"]?.string else { return nil }
+    self.init(
+      commonName: commonName,
+      organizations: (json["organizations"]?.array ?? []).compactMap(\.string),
+      fingerprint: json["fingerprint"]?.string ?? "",
+      notAfter: json["notAfter"]?.int64.map { WallTime(milliseconds: $0) })
+  }
+}

@@ -1,0 +1,102 @@
+import Base
+
+/// Flow control counts these figures for each flow schema, under kube-apiserver's names
+/// (apiserver/pkg/util/flowcontrol/metrics).
+struct FlowMetrics: Sendable {
+  private var rows: [Labels: Row] = [:]
+
+  enum Refusal: String, CaseIterable, Sendable {
+    case cancelled
+    case concurrencyLimit = "concurrency-limit"
+    case queueFull = "queue-full"
+    case timeOut = "time-out"
+  }
+
+  private struct Labels: Hashable, Sendable {
+    let schema: String
+    let level: String
+
+    init(_ schema: FlowSchema) {
+      (self.schema, level) = (schema.name, schema.level)
+    }
+
+    var text: String {
+      "flow_schema=\(GoText.quoted(schema)),priority_level=\(GoText.quoted(level))"
+    }
+  }
+
+  struct Row: Sendable {
+    var waiting = 0
+    var seated = 0
+    var refused: [Refusal: Int] = [:]
+    fileprivate var dispatched = 0
+    fileprivate var waitSeconds = 0.0
+    /// Each bound has the count of the waits that it is the first to hold.
+    fileprivate var waits = [Int](repeating: 0, count: FlowMetrics.bounds.count)
+
+    mutating func seat(after wait: Duration) {
+      let seconds = Double(wait.nanoseconds) / 1e9
+      seated += 1
+      dispatched += 1
+      waitSeconds += seconds
+      if let place = FlowMetrics.bounds.firstIndex(where: { seconds <= $0 }) { waits[place] += 1 }
+    }
+  }
+
+  /// The waits' histogram has these bounds, in seconds.
+  private static let bounds = [0, 0.005, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30]
+
+  subscript(schema: FlowSchema) -> Row {
+    get { rows[Labels(schema)] ?? Row() }
+    _modify { yield &rows[Labels(schema), default: Row()] }
+  }
+
+  /// Forgets the schemas that are gone and have no requests any more.
+  mutating func keep(only schemas: [FlowSchema]) {
+    let kept = Set(schemas.map(Labels.init))
+    rows = rows.filter { kept.contains($0) || $1.waiting + $1.seated > 0 }
+  }
+
+  /// Writes the figures in Prometheus' text format, with the nominal seats of each level.
+  func page(seats: [(level: String, count: Int)]) -> String {
+    let rows = rows.map { (labels: $0.text, row: $1) }.sorted { $0.labels < $1.labels }
+    func each(_ value: (Row) -> Int) -> [String] { rows.map { "{\($0)} \(value($1))" } }
+    let refusals = rows.flatMap { labels, row in
+      Refusal.allCases.compactMap { reason in
+        row.refused[reason].map { "{\(labels),reason=\"\(reason.rawValue)\"} \($0)" }
+      }
+    }
+    let limits = seats.map { "{priority_level=\(GoText.quoted($0))} \($1)" }
+    let families: [(name: String, type: String, help: String, lines: [String])] = [
+      ("current_executing_requests", "gauge", "Requests that have a seat.", each(\.seated)),
+      ("current_executing_seats", "gauge", "Seats that are taken.", each(\.seated)),
+      ("current_inqueue_requests", "gauge", "Requests that wait for a seat.", each(\.waiting)),
+      ("dispatched_requests_total", "counter", "Requests that got a seat.", each(\.dispatched)),
+      ("nominal_limit_seats", "gauge", "Seats that a priority level owns.", limits),
+      ("rejected_requests_total", "counter", "Requests that got no seat.", refusals),
+      (
+        "request_wait_duration_seconds", "histogram", "Time that requests waited for their seats.",
+        rows.flatMap { Self.histogram("execute=\"true\",\($0)", $1) }
+      ),
+    ]
+    return families.map { family in
+      let name = "apiserver_flowcontrol_" + family.name
+      return "# HELP \(name) \(family.help)\n# TYPE \(name) \(family.type)\n"
+        + family.lines.map { "\(name)\($0)\n" }.joined()
+    }.joined()
+  }
+
+  private static func histogram(_ labels: String, _ row: Row) -> [String] {
+    var lines: [String] = []
+    var count = 0
+    for (bound, waits) in zip(bounds, row.waits) {
+      count += waits
+      let text = bound == Double(Int(bound)) ? "\(Int(bound))" : "\(bound)"
+      lines.append("_bucket{\(labels),le=\"\(text)\"} \(count)")
+    }
+    return lines + [
+      "_bucket{\(labels),le=\"+Inf\"} \(row.dispatched)", "_sum{\(labels)} \(row.waitSeconds)",
+      "_count{\(labels)} \(row.dispatched)",
+    ]
+  }
+}

@@ -1,0 +1,51 @@
+public import Base
+public import HTTP
+
+/// Passes a pod's answer on, whatever its status, with links that lead through the proxy again.
+public struct ProxiedResponse: RelayedResponse {
+  /// A page of HTML is held until it is whole. A longer one is passed on with its links unchanged.
+  static let pageBytesMax = 4 << 20
+
+  private let links: ProxyLinks
+  private let isHead: Bool
+  /// The answer so far, while nothing of it has been passed on.
+  private var held: APIResponse?
+  private var page: [UInt8] = []
+
+  public init(to request: ProxyRequest) {
+    links = request.links
+    isHead = request.method == "HEAD"
+  }
+
+  public mutating func head(_ status: StatusCode, _ fields: HeaderFields) -> [ResponsePart] {
+    let passed = HeaderFields(
+      fields.endToEnd.map { field in
+        field.name == "location"
+          ? HeaderField(field.name, Bytes(links.link(field.value.array[...]))) : field
+      })
+    let isPage =
+      fields["content-type"]?.text.lowercased().hasPrefix("text/html") == true
+      && fields["content-encoding"] == nil && fields["content-range"] == nil && !isHead
+    guard isPage || status.forbidsBody else { return [.head(status, passed)] }
+    held = APIResponse(status, passed)
+    return []
+  }
+
+  public mutating func body(_ bytes: Bytes) -> [ResponsePart] {
+    guard let response = held else { return [.body(bytes, isLast: false)] }
+    page += bytes.array
+    guard page.count > Self.pageBytesMax else { return [] }
+    defer { (held, page) = (nil, []) }
+    return [.head(response.status, response.fields), .body(Bytes(page), isLast: false)]
+  }
+
+  public func end() -> [ResponsePart] {
+    guard var response = held else { return [.body(Bytes(), isLast: true)] }
+    response.body = Bytes(links.page(page))
+    return [.whole(response)]
+  }
+
+  public func failure(_ reason: String) -> APIResponse {
+    APIStatus(503, "ServiceUnavailable", "error trying to reach service: \(reason)").response
+  }
+}

@@ -1,0 +1,61 @@
+public import Base
+public import HTTP
+
+/// Passes a log on from an agent, and makes a Status of what the agent refuses.
+public struct AgentResponse: RelayedResponse {
+  /// No more of a refusal's words are kept.
+  private static let refusalBytesMax = 50_000
+
+  private let request: AgentRequest
+  private var refusal: StatusCode?
+  private var words: [UInt8] = []
+
+  public init(to request: AgentRequest) {
+    self.request = request
+  }
+
+  public mutating func head(_ status: StatusCode, _ fields: HeaderFields) -> [ResponsePart] {
+    guard (200...206).contains(status.rawValue) else {
+      refusal = status
+      return []
+    }
+    var own: HeaderFields = ["cache-control": "no-cache, private"]
+    if let type = fields["content-type"] { own.append("content-type", type) }
+    return [.head(status, own)]
+  }
+
+  public mutating func body(_ bytes: Bytes) -> [ResponsePart] {
+    guard refusal != nil else { return [.body(bytes, isLast: false)] }
+    words += bytes.prefix(min(Self.refusalBytesMax - words.count, bytes.count)).array
+    return []
+  }
+
+  public func end() -> [ResponsePart] {
+    guard let refusal else { return [.body(Bytes(), isLast: true)] }
+    return [.whole(Self.status(refusal, Bytes(words).text).response)]
+  }
+
+  /// The words are those of kube-apiserver's transport: `Get "https://...": dial tcp ...`.
+  public func failure(_ reason: String) -> APIResponse {
+    let method = request.method.prefix(1) + request.method.dropFirst().lowercased()
+    let host = request.address.contains(":") ? "[\(request.address)]" : request.address
+    let url = "https://\(host):\(request.port)\(request.target)"
+    return APIStatus(500, "", "\(method) \"\(url)\": \(reason)").response
+  }
+
+  /// Words a refusal as kube-apiserver does a kubelet's (registry GenericHttpResponseChecker).
+  private static func status(_ code: StatusCode, _ words: String) -> APIStatus {
+    switch code {
+    case .badRequest: .badRequest(words)
+    case .internalServerError: .internalError(words)
+    case .notFound:
+      APIStatus(
+        404, "NotFound", "the server could not find the requested resource: \(words)",
+        APIStatus.Details())
+    default:
+      APIStatus(
+        Int(code.rawValue), "", "the agent answered \(code.rawValue): \(words)",
+        APIStatus.Details())
+    }
+  }
+}

@@ -1,0 +1,102 @@
+public import API
+import EventLoop
+
+/// The page is an add-on, which the control plane cannot import. An API server reaches it through
+/// this seam, from tasks off its loop.
+public protocol DashboardService: Sendable {
+  /// Returns the request with the credentials of its session, or throws 401.
+  func authenticate(_ request: APIRequest) async throws(APIStatus) -> APIRequest
+
+  /// Answers a request for a path below `/page`.
+  func answer(_ request: DashboardRequest) async -> APIResponse
+}
+
+/// Runs the page's work for requests in tasks, and brings the results back to the loop.
+///
+///     RequestDesk --a request with the page's key--> authenticate --> APICore
+///     APICore --a request below /page--> answer --> RequestDesk
+///
+/// Every method is for the loop's thread.
+final class DashboardRequests {
+  /// Anybody may start a look-up in the store here, so further requests are answered with 429.
+  private static let tasksMax = 1024
+
+  private let service: (any DashboardService)?
+  private let desk: RequestDesk
+  private let loop: EventLoop
+  private let deliver: (APICore.Event) -> Void
+  /// The clients of these requests still wait. A task outlasts a client that has gone.
+  private var waiting: Set<RequestID> = []
+  private var taskCount = 0
+
+  /// `deliver` hands an event to the core. Without a service, the page's paths are not found.
+  init(
+    _ service: (any DashboardService)?, desk: RequestDesk, loop: EventLoop,
+    deliver: @escaping (APICore.Event) -> Void
+  ) {
+    self.service = service
+    self.desk = desk
+    self.loop = loop
+    self.deliver = deliver
+  }
+
+  /// Returns false for an event that is not the page's.
+  func take(_ event: APICore.Event) -> Bool {
+    if case .closed(let id) = event { return !waiting.isEmpty && waiting.remove(id) != nil }
+    guard case .request(let id, let request) = event, request.hasPageKey else { return false }
+    run(for: id) { service async throws(APIStatus) -> APIRequest in
+      try await service.authenticate(request)
+    } then: { [desk, deliver] result in
+      switch result {
+      case .success(let authenticated): deliver(.request(id, authenticated))
+      case .failure(let status):
+        deliver(.turnedAway(request, status.response))
+        desk.respond(id, status.response)
+      }
+    }
+    return true
+  }
+
+  /// Answers a request that the core has handed over.
+  func open(_ id: RequestID, _ request: DashboardRequest) {
+    run(for: id) { service async throws(APIStatus) -> APIResponse in
+      await service.answer(request)
+    } then: { [desk] result in
+      switch result {
+      case .success(let response): desk.respond(id, response)
+      case .failure(let status): desk.respond(id, status.response)
+      }
+    }
+  }
+
+  /// Drops the results that are still to come.
+  func close() { waiting = [] }
+
+  private func run<Value: Sendable>(
+    for id: RequestID,
+    _ work: @escaping @Sendable (any DashboardService) async throws(APIStatus) -> Value,
+    then finish: @escaping (Result<Value, APIStatus>) -> Void
+  ) {
+    guard let service else { return finish(.failure(.noSuchPath)) }
+    guard taskCount < Self.tasksMax else {
+      return finish(.failure(APIStatus(429, "TooManyRequests", "the page is busy: try again")))
+    }
+    waiting.insert(id)
+    taskCount += 1
+    let complete = { [self] (result: Result<Value, APIStatus>) in
+      taskCount -= 1
+      if waiting.remove(id) != nil { finish(result) }
+    }
+    let completion = LoopBound(complete, on: loop)
+    // The task needs no cancelling: each of its calls to the store has a time limit.
+    Task { [loop] in
+      let result: Result<Value, APIStatus>
+      do throws(APIStatus) {
+        result = .success(try await work(service))
+      } catch {
+        result = .failure(error)
+      }
+      loop.submit { completion.value(result) }
+    }
+  }
+}

@@ -1,0 +1,109 @@
+public import Base
+import JSON
+import Objects
+
+/// What has come of a call to a webhook.
+public enum WebhookResponse: Hashable, Sendable {
+  /// No usable answer came, for this reason. The webhook's failure policy decides.
+  case failed(String)
+  case allowed(patch: Bytes?, AdmissionNotes)
+  case denied(Denial, AdmissionNotes)
+
+  /// The call itself failed.
+  public static func unanswered(_ reason: String) -> WebhookResponse {
+    .failed("failed to call webhook: \(reason)")
+  }
+
+  /// Reads the body that a webhook has answered to the review with this uid.
+  public init(_ body: Bytes, to call: WebhookCall, uid: String) {
+    let review: JSONValue
+    do {
+      review = try JSONValue(parsing: body)
+    } catch {
+      self = .unanswered(Self.noReview("string"))
+      return
+    }
+    if let reason = Self.undecodable(review) {
+      self = .unanswered(reason)
+    } else if let fault = Self.fault(of: review, to: call, uid: uid) {
+      self = .failed("received invalid webhook response: \(fault)")
+    } else {
+      self.init(review["response"] ?? .null, from: call.occasion.webhook)
+    }
+  }
+
+  private init(_ response: JSONValue, from webhook: String) {
+    var notes = AdmissionNotes()
+    notes.warnings = response.texts("warnings").filter { !$0.isEmpty }
+    for member in response["auditAnnotations"]?.object?.members ?? [] {
+      notes.auditAnnotations["\(webhook)/\(member.name)"] = member.value.string
+    }
+    if response["allowed"] == true {
+      let patch = response["patch"]?.string.flatMap(Base64.decode)
+      self = .allowed(patch: patch?.isEmpty == false ? patch : nil, notes)
+      return
+    }
+    var status = response["status"]?.object ?? JSONObject()
+    let said = [status["message"]?.string, status["reason"]?.string].compactMap { $0 }
+    let why = said.first { !$0.isEmpty }.map { ": \($0)" } ?? " without explanation"
+    status["message"] = .string(
+      "admission webhook \(GoText.quoted(webhook)) denied the request\(why)")
+    self = .denied(Denial(status: .object(status)), notes)
+  }
+
+  // MARK: - Faults
+
+  /// Returns why Go's decoder would not make an AdmissionReview of it.
+  private static func undecodable(_ review: JSONValue) -> String? {
+    guard review.object != nil else { return noReview(review.goKind) }
+    let version = review["apiVersion"]?.string ?? ""
+    let kind = review["kind"]?.string ?? ""
+    let isKnown =
+      kind == "AdmissionReview"
+      && ["admission.k8s.io/v1", "admission.k8s.io/v1beta1"].contains(version)
+    guard isKnown || version.isEmpty || kind.isEmpty else {
+      return "no kind \(GoText.quoted(kind)) is registered for version \(GoText.quoted(version)) "
+        + "in scheme \"k8s.io/apiserver/pkg/util/webhook/client.go:71\""
+    }
+    for (field, type) in [("allowed", "bool"), ("patch", "string"), ("warnings", "array")] {
+      guard let value = review["response"]?[field], !value.isNull, value.goKind != type else {
+        continue
+      }
+      return "json: cannot unmarshal \(value.goKind) into Go struct field "
+        + "AdmissionResponse.response.\(field)"
+    }
+    let patch = review["response"]?["patch"]?.string ?? ""
+    return Base64.decode(patch) == nil ? "illegal base64 data in response.patch" : nil
+  }
+
+  private static func noReview(_ goKind: String) -> String {
+    "couldn't get version/kind; json parse error: json: cannot unmarshal \(goKind) into Go value "
+      + #"of type struct { APIVersion string "json:\"apiVersion,omitempty\""; "#
+      + #"Kind string "json:\"kind,omitempty\"" }"#
+  }
+
+  private static func fault(of review: JSONValue, to call: WebhookCall, uid: String) -> String? {
+    guard let response = review["response"]?.object else { return "webhook response was absent" }
+    // The older version of reviews asked for none of the following.
+    guard call.reviewVersion == "v1" else { return nil }
+    let echoed = response["uid"]?.string ?? ""
+    guard echoed == uid else {
+      return "expected response.uid=\(GoText.quoted(uid)), got \(GoText.quoted(echoed))"
+    }
+    let (version, kind) = (review["apiVersion"]?.string ?? "", review["kind"]?.string ?? "")
+    guard version == call.apiVersion, kind == "AdmissionReview" else {
+      return "expected webhook response of \(call.apiVersion), Kind=AdmissionReview, got "
+        + "\(version.isEmpty ? "/" : version), Kind=\(kind)"
+    }
+    let hasPatch = response["patch"]?.string?.isEmpty == false
+    let type = response["patchType"]?.string
+    switch (call.occasion.isMutating, hasPatch, type) {
+    case (_, false, nil), (true, true, "JSONPatch"): return nil
+    case (false, true, _): return "validating webhook may not return response.patch"
+    case (false, false, _): return "validating webhook may not return response.patchType"
+    case (true, true, nil): return "webhook returned response.patch but not response.patchType"
+    case (true, false, _): return "webhook returned response.patchType but not response.patch"
+    case (true, true, let other?): return "unsupported patch type \(GoText.quoted(other))"
+    }
+  }
+}

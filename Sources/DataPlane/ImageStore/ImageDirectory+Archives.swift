@@ -1,0 +1,84 @@
+public import Base
+public import Images
+import Linux
+
+extension ImageDirectory {
+  /// Adds the images of an OCI archive or of one that `docker save` wrote, packed or not. A `file`
+  /// of nil is standard input. A `name` replaces those that the archive has for its one image.
+  public func load(
+    _ file: String?, as name: ImageReference?, observer: @escaping LayerProgress.Observer
+  ) throws(ImageError) -> [StoredImage] {
+    try working(to: "load the archive") { workspace in
+      let archive = try LoadedArchive(Self.seekable(file, in: workspace), into: workspace)
+      let entries = try archive.entries()
+      guard name == nil || Set(entries.map(\.content)).count == 1 else {
+        throw LoadedArchive.failure("it holds several images, and --name can name only one")
+      }
+      return try entries.prefix(name == nil ? entries.count : 1).map { entry in
+        guard let name = try name ?? entry.name.map(ImageReference.init) else {
+          throw LoadedArchive.failure("an image in it has no name; give one by --name")
+        }
+        return try ImageIntake(workspace: workspace, observer: observer)
+          .add(archive.manifest(of: entry.content), as: name)
+      }
+    }
+  }
+
+  /// A pipe is copied to a file, since its first bytes must be read twice.
+  private static func seekable(_ file: String?, in workspace: Workspace) throws -> String {
+    let kind = try file.map { try Files.status($0).kind }
+    if let file, kind == .file { return file }
+    if kind == .folder { throw LoadedArchive.failure("it is a folder; pack it with tar first") }
+    let path = workspace.freshPath()
+    let copy = try Files.open(path, [.write, .create])
+    if let file {
+      try Files.open(file, .read).forEachPart { try copy.write($0) }
+    } else {
+      while case let part = try StandardStream.input.read(FileDescriptor.partBytes), !part.isEmpty {
+        try copy.write(part)
+      }
+    }
+    return path
+  }
+
+  /// Writes images as one tar, which is an OCI archive and also what `docker load` expects.
+  public func save(
+    _ names: [ImageReference], to write: @escaping (Bytes) throws(ImageError) -> Void
+  ) throws(ImageError) {
+    try working(to: "read the images") { workspace in
+      let images = try names.map { try prepare($0, workspace) }
+      let output = TarOutput(write: write)
+      for file in ArchiveIndex.files(for: images) {
+        try output.add(file.path, contents: file.contents)
+      }
+      for path in ["blobs", "blobs/sha256"] {
+        try write(TarWriter.folder(TarPath(path), mode: 0o755))
+      }
+      let parts = images.flatMap { [$0.blob, $0.manifest.configuration] + $0.manifest.layers }
+      var written: Set<Descriptor> = []
+      for part in parts where written.insert(part).inserted {
+        try output.add(ArchiveIndex.path(of: part), copyOf: blob(part.digest))
+      }
+      try write(TarWriter.ending)
+    }
+  }
+
+  private func prepare(_ name: ImageReference, _ workspace: Workspace) throws -> ArchiveIndex.Saved
+  {
+    guard let image = try catalog().image(named: name) else {
+      throw ImageError.unknownImage(name.description)
+    }
+    try workspace.claim(image.contents)
+    let text = try document(image.manifest)
+    guard case .manifest(let manifest) = try ImageManifest.read(text, for: .host) else {
+      throw ImageError.malformed(blob(image.manifest), reason: "it is no manifest")
+    }
+    let saved =
+      try ImageManifest.isOCI(text)
+      ? workspace.store(text)
+      : workspace.storeManifest(configuration: manifest.configuration, layers: manifest.layers)
+    guard case .digest = name.version else { return (name, saved, manifest) }
+    // The archive holds one platform, so the digest of an index is not that of its content.
+    return (try ImageReference("\(name.repository)@\(saved.digest)"), saved, manifest)
+  }
+}

@@ -1,0 +1,28 @@
+import Base
+public import Images
+import Linux
+
+extension ImageDirectory {
+  /// Makes an image of programs of this host, given by name or path, and of their libraries. Its
+  /// command is the first program, or `sh` where that is busybox. Equal files give an equal image.
+  @discardableResult
+  public func build(
+    _ name: ImageReference, fromHost programs: [String]
+  ) throws(ImageError) -> StoredImage {
+    precondition(!programs.isEmpty, "an image is built of at least one program")
+    return try working(to: "build the image") { workspace in
+      var tree = HostTree()
+      for program in programs { try tree.add(HostProgram(program)) }
+      let draft = try BlobDraft(workspace.freshPath())
+      try tree.write(to: TarOutput(write: draft.append))
+      let layer = try workspace.store(draft)
+      let first = TarPath(programs[0]).name
+      let configuration = ImageConfiguration(
+        diffID: layer.digest, command: [first == HostTree.busybox ? "sh" : first],
+        environment: ["PATH=" + HostProgram.usualFolders])
+      let manifest = try workspace.storeManifest(
+        configuration: workspace.store(configuration.encoded), layers: [layer])
+      return try ImageIntake(workspace: workspace).add(manifest, as: name)
+    }
+  }
+}

@@ -1,0 +1,124 @@
+import Base
+public import Images
+import Linux
+
+extension ImageDirectory {
+  /// The downloads of a pull that failed wait this long for the next attempt.
+  private static let leftoverAgeMax = Duration.seconds(3600)
+
+  /// Removes a tag or an image, see `ImageCatalog.remove`, and the layers that no other needs.
+  /// A refusal names the image's user as `describe` does, which is given that user's folder.
+  public func remove(_ name: String, describe: (String) -> String) throws(ImageError) {
+    guard try !catalog().images.isEmpty else { throw .unknownImage(name) }
+    try trying(to: "remove \(name)") {
+      try updateCatalog { try $0.remove(name, holders: holders().mapValues(describe)) }
+      try sweep()
+    }
+  }
+
+  /// Removes the files that interrupted pulls and builds have left.
+  public func removeLeftovers() throws(ImageError) {
+    guard Files.exists(work) else { return }
+    try trying(to: "remove leftovers") { try sweep() }
+  }
+
+  /// Removes leftovers, and where the disk is too full the images that have been idle longest.
+  /// Answers those images. An urgent collection takes all that are idle.
+  func collectGarbage(isUrgent: Bool) throws(ImageError) -> [StoredImage] {
+    guard Files.exists(work) else { return [] }
+    return try trying(to: "collect garbage") {
+      let isTooFull = try isUrgent || diskUsePercent() >= ImageCatalog.diskUsePercent.upper
+      _ = try locked(holders)
+      try sweep(sparing: isTooFull ? nil : Self.leftoverAgeMax)
+      var evicted: [StoredImage] = []
+      while isTooFull, try isUrgent || diskUsePercent() > ImageCatalog.diskUsePercent.lower,
+        let image = try updateCatalog({ try $0.evict(idleTimes: idleTimes(of: $0.images)) })
+      {
+        evicted.append(image)
+        try sweep()
+      }
+      return evicted
+    }
+  }
+
+  /// Removes all that neither the catalog nor a living workspace needs, unless it is younger than
+  /// `youth`.
+  func sweep(sparing youth: Duration? = nil) throws {
+    let abandoned = try locked {
+      var (needed, abandoned) = try readWorkspaces()
+      needed.formUnion(try catalog().images.flatMap(\.contents).map(\.hex))
+      for place in [partial, blobs, layers] {
+        for name in try Files.list(place) where !needed.contains(name) {
+          let path = place + "/" + name
+          if let youth, try age(of: path) < youth { continue }
+          if place == layers {
+            let aside = Workspace.freshPath(in: work)
+            try Files.rename(path, to: aside)
+            abandoned.append(aside)
+          } else {
+            try Files.remove(path)
+          }
+        }
+      }
+      return abandoned
+    }
+    // A layer must have lost its name for good before it loses its files. Removing them takes
+    // long, and so it is done without the lock.
+    if !abandoned.isEmpty { try Files.syncFolder(layers) }
+    for path in abandoned { try Mounts.removeTree(path) }
+  }
+
+  private func readWorkspaces() throws -> (claims: Set<String>, abandoned: [String]) {
+    var found = (claims: Set<String>(), abandoned: [String]())
+    for path in try Files.list(work).map({ work + "/" + $0 }) {
+      do throws(Errno) {
+        if try Files.open(path, [.read, .folder]).tryLock(exclusive: false) {
+          found.abandoned.append(path)
+        } else if let claims = try Files.read(path + "/" + Workspace.claimsName).utf8 {
+          found.claims.formUnion(claims.split(byte: "\n").map(String.init))
+        }
+      } catch {
+        // It has claimed nothing yet, or it is being removed.
+        guard error == .notFound else { throw error }
+      }
+    }
+    return found
+  }
+
+  /// Names one holder for each image in use, and drops the holds of those that are gone. The
+  /// caller has the lock.
+  private func holders() throws -> [ContentDigest: String] {
+    var holders: [ContentDigest: String] = [:]
+    for name in try Files.list(holds) {
+      guard let id = ContentDigest("sha256:" + name.prefix { $0 != "-" }) else { continue }
+      let link = holds + "/" + name
+      if Files.exists(link) {
+        holders[id] = try Files.linkTarget(link)
+      } else {
+        try Files.remove(link)
+        if Files.exists(blob(id)) { try markUsed(id) }
+      }
+    }
+    return holders
+  }
+
+  private func idleTimes(of images: [StoredImage]) throws -> [ContentDigest: Duration] {
+    let held = try holders()
+    var times: [ContentDigest: Duration] = [:]
+    for image in images where held[image.id] == nil {
+      times[image.id] = try age(of: blob(image.id))
+    }
+    return times
+  }
+
+  private func age(of path: String) throws(Errno) -> Duration {
+    let modified = Duration.nanoseconds(try Files.status(path).modifiedNanoseconds)
+    return .milliseconds(Machine.wallTime().milliseconds) - modified
+  }
+
+  private func diskUsePercent() throws(Errno) -> Double {
+    let space = try Files.space(path)
+    guard space.totalBytes > 0 else { return 0 }
+    return 100 - 100 * Double(space.availableBytes) / Double(space.totalBytes)
+  }
+}

@@ -1,0 +1,135 @@
+import Base
+public import Images
+import Linux
+
+/// The images of a host, shared by any number of processes and threads. Every call blocks.
+///
+///     catalog.json       the images that are whole; it is replaced last, when all else is durable
+///     blobs/<digest>     manifests, configurations and packed layers, all verified
+///     layers/<diff id>/  unpacked layers, as overlayfs takes them
+///     partial/<digest>   downloads that can be resumed
+///     holds/<id>-<hash>  a link to the folder of a pod that uses the image
+///     work/<random>/     see `Workspace`
+///     lock               is held briefly, to change the catalog, the holds or the claims
+///
+/// Blobs and layers come and go by a rename, so that a crash leaves none half.
+public struct ImageDirectory: Sendable {
+  public let path: String
+
+  /// `path` is absolute. Nothing is made there until an image comes.
+  public init(_ path: String) {
+    self.path = path
+  }
+
+  var catalogFile: String { path + "/catalog.json" }
+  var blobs: String { path + "/blobs" }
+  var layers: String { path + "/layers" }
+  var partial: String { path + "/partial" }
+  var holds: String { path + "/holds" }
+  var work: String { path + "/work" }
+
+  /// Returns the file of a manifest, a configuration or a packed layer.
+  public func blob(_ digest: ContentDigest) -> String { blobs + "/" + digest.hex }
+  func layer(_ diffID: ContentDigest) -> String { layers + "/" + diffID.hex }
+
+  public func catalog() throws(ImageError) -> ImageCatalog {
+    guard let bytes = try trying(to: "read the catalog", { try Files.readIfPresent(catalogFile) })
+    else { return ImageCatalog() }
+    do throws(ImageError) {
+      return try ImageCatalog(bytes, file: catalogFile)
+    } catch {
+      // The spare file holds a copy of the last catalog that was written.
+      let spare = try trying(to: "read the catalog") {
+        try Files.readIfPresent(catalogFile + ".spare")
+      }
+      return try ImageCatalog(spare ?? bytes, file: catalogFile)
+    }
+  }
+
+  /// Keeps the image that `choose` picks from removal, as long as the path `holder` exists.
+  func hold(
+    for holder: String, _ choose: (ImageCatalog) -> StoredImage?
+  ) throws(ImageError) -> LocalImage? {
+    guard Files.exists(catalogFile) else { return nil }
+    return try trying(to: "hold the image") {
+      try locked {
+        guard let image = choose(try catalog()) else { return nil }
+        let link = "\(holds)/\(image.id.hex)-\(ContentDigest(of: Bytes(holder)).hex)"
+        do throws(Errno) {
+          try Files.makeLink(link, to: holder)
+        } catch {
+          guard error == .exists else { throw error }
+        }
+        try markUsed(image.id)
+        return try ImageConfiguration(document(image.id)).describe(image, layerPath: layer)
+      }
+    }
+  }
+
+  /// The time of an image's configuration file is that of its last use.
+  func markUsed(_ id: ContentDigest) throws(Errno) {
+    try Files.setTimes(blob(id), seconds: Machine.wallTime().milliseconds / 1000)
+  }
+
+  /// Reads a blob that is small enough to be a manifest or a configuration.
+  func document(_ digest: ContentDigest) throws(Errno) -> Bytes {
+    let file = try Files.open(blob(digest), .read)
+    return try file.read(min(Int(file.status().size), Descriptor.documentBytesMax), at: 0)
+  }
+
+  /// Only the owner may enter, since layers hold devices and programs that change the user.
+  func make() throws(Errno) {
+    for folder in [path, blobs, layers, partial, holds, work] { try Files.makeFolders(folder) }
+  }
+
+  func locked<Value>(_ body: () throws -> Value) throws -> Value {
+    let lock = try Files.open(path + "/lock", [.write, .create])
+    try lock.lock()
+    let value = try body()
+    try lock.unlock()
+    return value
+  }
+
+  /// Changes the catalog under the lock, and writes it if it differs.
+  func updateCatalog<Value>(_ change: (inout ImageCatalog) throws -> Value) throws -> Value {
+    try locked {
+      let before = try catalog()
+      var after = before
+      let value = try change(&after)
+      if after != before { try write(after.encoded) }
+      return value
+    }
+  }
+
+  /// Removing an image must work on a full disk. So the next catalog goes into a spare file that
+  /// has its room already, and the room of the old catalog goes to a new spare file.
+  private func write(_ catalog: Bytes) throws(Errno) {
+    let spare = catalogFile + ".spare"
+    try Files.syncFolder(blobs)
+    try Files.syncFolder(layers)
+    let file = try Files.open(spare, [.write, .create])
+    try file.write(catalog)
+    try file.truncate(to: UInt64(catalog.count))
+    try file.sync()
+    try Files.rename(spare, to: catalogFile)
+    try Files.syncFolder(path)
+    do throws(Errno) {
+      try Files.open(spare, [.write, .create]).write(catalog)
+    } catch {
+      guard error == .noSpace else { throw error }
+    }
+  }
+
+  /// The border of this target: below it the system's errors fly as they are.
+  func trying<Value>(to action: String, _ body: () throws -> Value) throws(ImageError) -> Value {
+    do {
+      return try body()
+    } catch let error as ImageError {
+      throw error
+    } catch let error as Errno where error.isDiskFull {
+      throw .diskFull(folder: path)
+    } catch {
+      throw .host(action: "\(action) in \(path)", reason: "\(error)")
+    }
+  }
+}

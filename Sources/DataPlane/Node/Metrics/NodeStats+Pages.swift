@@ -1,0 +1,125 @@
+import Base
+
+/// The pages have the kubelet's names and labels, so that dashboards for Kubernetes read them.
+extension NodeStats {
+  private typealias Row = MetricsWriter.Row
+
+  private static let timeHelp = "Processor time used, in seconds."
+  private static let workingSetHelp = "Memory in use without inactive cached files, in bytes."
+
+  /// This is the text of `/metrics/resource`.
+  public var resourcePage: String {
+    var page = MetricsWriter()
+    let containers = pods.flatMap { pod in
+      pod.containers.map { Row($0, pod.labels(adding: ["container": $0.container.name])) }
+    }
+    Self.addUsage("node", of: [Row(host)], to: &page) { $0 }
+    Self.addUsage("pod", of: pods.map { Row($0, $0.labels(adding: [:])) }, to: &page) { $0.total }
+    Self.addUsage("container", of: containers, to: &page) { $0.counters }
+    Self.addStarts(of: containers, to: &page)
+    return page.text
+  }
+
+  /// This is the text of `/metrics/cadvisor`.
+  public var cadvisorPage: String {
+    var page = MetricsWriter()
+    page.add("machine_cpu_cores", "Number of logical processors.", of: [Row(processors)]) { $0 }
+    page.add("machine_memory_bytes", "Memory of the host, in bytes.", of: [Row(memoryBytes)]) { $0 }
+    let labelled = pods.flatMap { pod in pod.containers.map { ($0, pod.cadvisorLabels(of: $0)) } }
+    let counters = [(host, ["id": "/"])] + labelled.map { ($0.counters, $1) }
+    let times = counters.map { Row($0.cpuTime, $1.merging(["cpu": "total"]) { $1 }) }
+    let workingSets = counters.map { Row($0.workingSetBytes, $1) }
+    page.add("container_cpu_usage_seconds_total", Self.timeHelp, of: times) { $0.inSeconds }
+    page.add("container_memory_working_set_bytes", Self.workingSetHelp, of: workingSets) { $0 }
+    Self.addStarts(of: labelled.map { Row($0, $1) }, to: &page)
+    let groups = labelled.compactMap { container, labels in container.group.map { Row($0, labels) }
+    }
+    Self.addThrottling(of: groups.filter { $0.subject.periods > 0 }, to: &page)
+    Self.addMemory(of: groups, to: &page)
+    addTraffic("receive", to: &page) { $0.received }
+    addTraffic("transmit", to: &page) { $0.transmitted }
+    return page.text
+  }
+
+  private static func addUsage<Subject>(
+    _ prefix: String, of rows: [Row<Subject>], to page: inout MetricsWriter,
+    _ counters: (Subject) -> UsageSample.Counters
+  ) {
+    page.add("\(prefix)_cpu_usage_seconds_total", timeHelp, of: rows) {
+      counters($0).cpuTime.inSeconds
+    }
+    page.add("\(prefix)_memory_working_set_bytes", workingSetHelp, of: rows) {
+      counters($0).workingSetBytes
+    }
+  }
+
+  private static func addStarts(of rows: [Row<ContainerStats>], to page: inout MetricsWriter) {
+    page.add("container_start_time_seconds", "Time of the start, since 1970.", of: rows) {
+      Double($0.container.run.startedAt.milliseconds) / 1000
+    }
+  }
+
+  private static func addThrottling(of rows: [Row<CgroupStats>], to page: inout MetricsWriter) {
+    let prefix = "container_cpu_cfs"
+    page.add("\(prefix)_periods_total", "Periods under a CPU limit.", of: rows) { $0.periods }
+    page.add("\(prefix)_throttled_periods_total", "Periods that reached the limit.", of: rows) {
+      $0.throttledPeriods
+    }
+    page.add("\(prefix)_throttled_seconds_total", "Time held back by the limit.", of: rows) {
+      $0.throttledTime.inSeconds
+    }
+  }
+
+  private static func addMemory(of rows: [Row<CgroupStats>], to page: inout MetricsWriter) {
+    page.add("container_memory_usage_bytes", "All memory in use.", of: rows) { $0.memoryBytes }
+    page.add("container_memory_rss", "Anonymous memory, in bytes.", of: rows) { $0.anonymousBytes }
+    page.add("container_memory_cache", "Cached files, in bytes.", of: rows) { $0.cacheBytes }
+    page.add("container_spec_memory_limit_bytes", "Memory limit, or 0 for none.", of: rows) {
+      group -> Int64 in group.memoryLimitBytes ?? 0
+    }
+    page.add("container_oom_events_total", "Processes killed for lack of memory.", of: rows) {
+      $0.outOfMemoryKills
+    }
+  }
+
+  private func addTraffic(
+    _ verb: String, to page: inout MetricsWriter,
+    _ direction: (InterfaceCounters) -> InterfaceCounters.Direction
+  ) {
+    let rows = pods.flatMap { pod in
+      pod.interfaces.map { Row(direction($0), pod.cadvisorLabels(of: $0)) }
+    }
+    let prefix = "container_network_\(verb)"
+    page.add("\(prefix)_bytes_total", "Bytes on the interface.", of: rows) { $0.bytes }
+    page.add("\(prefix)_packets_total", "Packets on the interface.", of: rows) { $0.packets }
+    page.add("\(prefix)_errors_total", "Errors on the interface.", of: rows) { $0.errors }
+    page.add("\(prefix)_packets_dropped_total", "Packets dropped.", of: rows) { $0.drops }
+  }
+}
+
+extension PodStats {
+  fileprivate var total: UsageSample.Counters {
+    UsageSample.Counters(
+      cpuTime: containers.map(\.counters.cpuTime).reduce(.zero, +),
+      workingSetBytes: containers.map(\.counters.workingSetBytes).reduce(0, +))
+  }
+
+  fileprivate func labels(adding others: [String: String]) -> [String: String] {
+    others.merging(["namespace": pod.name.namespace, "pod": pod.name.name]) { $1 }
+  }
+
+  fileprivate func cadvisorLabels(of figures: ContainerStats) -> [String: String] {
+    let container = figures.container
+    return labels(adding: [
+      "container": container.name, "id": figures.group?.path ?? "",
+      "image": pod.images[container.name] ?? "",
+      "name": "\(container.pod)-\(container.name)-\(container.run.attempt)",
+    ])
+  }
+
+  /// Kubernetes counts a pod's traffic at its pause container, and dashboards select that by
+  /// `image!=""` or `name!=""`.
+  fileprivate func cadvisorLabels(of interface: InterfaceCounters) -> [String: String] {
+    labels(adding: ["image": "pause", "interface": interface.name, "name": pod.name.uid])
+  }
+}

@@ -1,0 +1,83 @@
+import Base
+import Objects
+
+/// The orders for a node's local volumes, of which each volume has at most one under way.
+///
+///     ordered --> due --> under way --> answered
+///                  ^----------/ after a failure, or where the order has changed meanwhile
+///
+/// Nothing of this is durable. Every order may be repeated, so an agent that starts again simply
+/// carries them all out once more.
+struct DesiredVolumes: Sendable {
+  /// The interval at which the order of a ready volume is repeated, which checks its health.
+  var checkInterval: Duration?
+  private var entries: [String: Entry] = [:]
+  private var due: [String: Instant] = [:]
+  /// The revisions of the orders that the host is working on.
+  private var underWay: [String: Int64] = [:]
+  /// The volumes that can grow once their pods have let go of them.
+  private var awaitingRestart: Set<String> = []
+
+  private struct Entry {
+    let order: VolumeOrder
+    let revision: Int64
+    var retries = Retries()
+  }
+
+  var names: Set<String> { Set(entries.keys) }
+
+  var nextDue: Instant? { due.lazy.filter { underWay[$0.key] == nil }.map(\.value).min() }
+
+  mutating func take(_ order: VolumeOrder, for name: String, revision: Int64, now: Instant) {
+    guard entries[name]?.revision != revision else { return }
+    entries[name] = Entry(order: order, revision: revision)
+    due[name] = now
+  }
+
+  /// Forgets the order. The volume itself stays as it is.
+  mutating func withdraw(_ name: String) {
+    entries[name] = nil
+    due[name] = nil
+    awaitingRestart.remove(name)
+  }
+
+  /// A pod may have taken or left a volume.
+  mutating func podsChanged(now: Instant) {
+    for name in awaitingRestart { due[name] = now }
+  }
+
+  /// Returns the orders that the host is to carry out now.
+  mutating func begin(now: Instant) -> [(name: String, order: VolumeOrder)] {
+    due.filter { $0.value <= now && underWay[$0.key] == nil }.keys.sorted().compactMap { name in
+      due[name] = nil
+      underWay[name] = entries[name]?.revision
+      return entries[name].map { (name, $0.order) }
+    }
+  }
+
+  /// Returns the revision that the outcome answers, or nil where that order no longer stands.
+  mutating func finish(_ name: String, with outcome: VolumeOutcome, now: Instant) -> Int64? {
+    guard let revision = underWay.removeValue(forKey: name), entries[name]?.revision == revision
+    else { return nil }
+    awaitingRestart.remove(name)
+    switch outcome {
+    case .deleted: break
+    case .ready:
+      entries[name]?.retries = Retries()
+      due[name] = due[name] ?? checkInterval.map { now + $0 }
+    case .failed(let cause): retry(name, cause, now: now)
+    case .awaitsRestart:
+      awaitingRestart.insert(name)
+      // A process of the host may hold it too, and nothing tells when that lets go.
+      retry(name, "in use", now: now)
+    }
+    return revision
+  }
+
+  private mutating func retry(_ name: String, _ cause: String, now: Instant) {
+    // A new failure, such as of the file system, must not inherit the back-off of an old one.
+    if entries[name]?.retries.cause != cause { entries[name]?.retries = Retries() }
+    entries[name]?.retries.failed(cause, now: now)
+    due[name] = due[name] ?? entries[name]?.retries.due
+  }
+}

@@ -1,0 +1,89 @@
+import Base
+import Crypto
+import EventLoop
+import Linux
+import Node
+
+/// Follows the folder of a node's static pods. It is used on the loop's thread only.
+final class ManifestDirectory {
+  private let path: String
+  private let node: String
+  private let logger: Logger
+  private let tell: ([StaticPod]) -> Void
+  private var watch: DirectoryWatchSource?
+  private var timer: RepeatingTimer?
+  /// By file name. A file that has become wrong keeps its pod, so a typing error stops nothing.
+  private var pods: [String: StaticPod] = [:]
+  private var complaints: [String: String] = [:]
+
+  /// This finds a folder that is made later, and links whose targets change. It is the kubelet's
+  /// `--file-check-frequency`.
+  private static let interval = Duration.seconds(20)
+  private static let endings = [".yaml", ".yml", ".json"]
+  private static let fileBytesMax: UInt64 = 1 << 20
+
+  init(
+    _ path: String, node: String, loop: EventLoop, logger: Logger,
+    tell: @escaping ([StaticPod]) -> Void
+  ) throws(Errno) {
+    self.path = path
+    self.node = node
+    self.logger = logger
+    self.tell = tell
+    watch = try DirectoryWatchSource(loop: loop) { [weak self] _ in self?.read() }
+    timer = loop.scheduleRepeating(every: Self.interval) { [weak self] in self?.read() }
+    read()
+  }
+
+  func close() {
+    watch?.close()
+    timer?.cancel()
+  }
+
+  private func read() {
+    var names: [String] = []
+    do throws(Errno) {
+      _ = try watch?.add(path)
+      names = try Files.list(path).sorted()
+    } catch {
+      guard error == .notFound else { return complain(of: "", "\(error)") }
+    }
+    // Editors keep their copies under names with a dot or a further ending.
+    names = names.filter { !$0.hasPrefix(bytes: ".") && Self.endings.contains(where: $0.hasSuffix) }
+    pods = pods.filter { names.contains($0.key) }
+    var distinct: [StaticPod] = []
+    for name in names {
+      guard let pod = readPod(name) ?? pods[name] else { continue }
+      pods[name] = pod
+      if distinct.contains(where: { StaticPod.haveOneName($0.uid, pod.uid) }) {
+        complain(of: name, "an earlier file has a pod of the same name")
+      } else {
+        distinct.append(pod)
+      }
+    }
+    tell(distinct)
+  }
+
+  private func readPod(_ name: String) -> StaticPod? {
+    do {
+      let status = try Files.status("\(path)/\(name)")
+      guard status.kind == .file, status.size <= Self.fileBytesMax else {
+        complain(of: name, "expected a file of at most 1 MiB")
+        return nil
+      }
+      return try StaticPod(manifest: try Files.read("\(path)/\(name)"), node: node) {
+        Hex.encode(Digest.hash($0, .sha256).prefix(8))
+      }
+    } catch {
+      complain(of: name, (error as? StaticPod.Refusal)?.message ?? "\(error)")
+      return nil
+    }
+  }
+
+  /// A fault that lasts is logged once.
+  private func complain(of name: String, _ reason: String) {
+    guard complaints.updateValue(reason, forKey: name) != reason else { return }
+    logger.warn(
+      "a static pod's manifest is not used", ["file": "\(path)/\(name)", "error": reason])
+  }
+}

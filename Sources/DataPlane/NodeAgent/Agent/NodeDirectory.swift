@@ -1,0 +1,91 @@
+public import Node
+
+import Base
+import Linux
+
+/// A node's folder, as it is used before its agent starts and after that has ended.
+public struct NodeDirectory: Sendable {
+  public let path: String
+
+  public init(_ path: String) {
+    self.path = path
+  }
+
+  init(holding pod: PodDirectory) {
+    path = Files.folder(of: Files.folder(of: pod.path))
+  }
+
+  /// The same folder by a path without links and dots.
+  var resolved: NodeDirectory {
+    do throws(Errno) {
+      let folder = try Files.open(path, [.read, .folder])
+      defer { extendLifetime(folder) }
+      return NodeDirectory(try Files.linkTarget(folder.procPath))
+    } catch {
+      // Whoever uses the folder meets the failure and reports it.
+      return self
+    }
+  }
+
+  var podsPath: String { path + "/pods" }
+  var volumesPath: String { path + "/volumes" }
+  /// Holds the lease under which the node's heartbeat stands, for the next start.
+  var leasePath: String { path + "/lease" }
+  private var runtimePath: String { path + "/runtime" }
+
+  /// Tells whether an agent has ever worked here.
+  public var isUsed: Bool { Files.exists(podsPath) }
+
+  /// Returns the runtime class that the node had so far. A new node gets containers if its host can
+  /// run them.
+  public func runtime() throws(HostFailure) -> RuntimeClass {
+    guard Files.exists(runtimePath) else {
+      // A folder that was used and has no mark is older than containers.
+      guard !Files.exists(leasePath), try pods().isEmpty else { return .process }
+      return obstacleToContainers() == nil ? .containers : .process
+    }
+    let mark = try trying(to: "read \(runtimePath)") { () throws(Errno) in
+      try Files.read(runtimePath).text
+    }
+    guard let runtime = RuntimeClass(rawValue: mark.filter { !$0.isWhitespace }) else {
+      throw HostFailure("\(runtimePath) names no runtime; choose one with --runtime")
+    }
+    return runtime
+  }
+
+  public func remember(_ runtime: RuntimeClass) throws(HostFailure) {
+    try trying(to: "write \(runtimePath)") { () throws(Errno) in
+      let mark = Bytes(runtime.rawValue + "\n")
+      // An agent has to start on a full disk too.
+      if Files.exists(runtimePath), try Files.read(runtimePath) == mark { return }
+      try Files.replace(runtimePath, with: mark)
+    }
+  }
+
+  /// Says why no container can run from this folder; nil if one can.
+  public func obstacleToContainers() -> HostFailure? {
+    guard !path.contains(byte: ",") else {
+      return HostFailure("runc takes no path with a comma: choose another folder than \(path)")
+    }
+    do throws(HostFailure) {
+      _ = try (OCIRuntime.find(nodeFolder: path).get(), NFTable.program())
+      return nil
+    } catch {
+      return error
+    }
+  }
+
+  func volumes() throws(HostFailure) -> [LocalVolume] {
+    guard Files.exists(volumesPath) else { return [] }
+    return try trying(to: "list \(volumesPath)") { () throws(Errno) in
+      try Files.list(volumesPath).map { LocalVolume($0, of: self) }
+    }
+  }
+
+  public func pods() throws(HostFailure) -> [PodDirectory] {
+    guard Files.exists(podsPath) else { return [] }
+    return try trying(to: "list \(podsPath)") { () throws(Errno) in
+      try Files.list(podsPath).map { PodDirectory("\(podsPath)/\($0)") }
+    }
+  }
+}

@@ -1,0 +1,113 @@
+import Crypto
+import EventLoop
+import ImageStore
+import Images
+import Linux
+import Node
+import Objects
+import Transport
+
+/// Carries out the core's `PrerequisiteCommand`s: by worker threads on the host, by the image service and
+/// by the API server. On the loop's thread only.
+final class PrerequisiteRunner {
+  let images: ImageService
+  let apiServer: APIServerClient
+  private let configuration: AgentConfiguration
+  private let loop: EventLoop
+  let work: HostWork
+  private let makers: WorkerPool
+  /// Removals and measurements wait for the kernel or walk whole trees; no start waits behind them.
+  private let cleaners: WorkerPool
+  /// A volume may take minutes to grow; no pod waits behind that unless the volume is its own.
+  private let provisioners: WorkerPool
+  private let warmer: CgroupLockWarmer
+  private let deliver: (_ uid: String, PrerequisiteEvent) -> Void
+  private var foundRuntime: OCIRuntime?
+  private var repairs: RepeatingTimer?
+
+  /// The proxy looks for drift as often.
+  private static let repairInterval = Duration.seconds(10)
+
+  init(
+    _ configuration: AgentConfiguration, loop: EventLoop, logger: Logger,
+    deliver: @escaping (_ uid: String, PrerequisiteEvent) -> Void
+  ) throws(Errno) {
+    self.configuration = configuration
+    self.loop = loop
+    self.deliver = deliver
+    work = HostWork(network: PodNetwork(configuration.network, nodeFolder: configuration.folder))
+    makers = try WorkerPool(threads: 8)
+    cleaners = try WorkerPool(threads: 4)
+    provisioners = try WorkerPool(threads: 2)
+    warmer = try CgroupLockWarmer()
+    images = try ImageService(
+      folder: configuration.imageFolder, registriesFile: configuration.registriesFile,
+      cluster: configuration.apiServers?.settings.tls?.settings,
+      network: configuration.pullNetwork, loop: loop, logger: logger.named("images"))
+    apiServer = APIServerClient(configuration, loop: loop, logger: logger)
+    repairs = loop.scheduleRepeating(every: Self.repairInterval) { [weak self] in
+      self?.repairNetwork(logger)
+    }
+  }
+
+  private func repairNetwork(_ logger: Logger) {
+    guard foundRuntime != nil else { return }
+    loop.offload(
+      to: cleaners, { [work] in Result { () throws(HostFailure) in try work.network.repair() } },
+      completion: { outcome in
+        guard case .failure(let failure) = outcome else { return }
+        logger.warn("cannot restore the pods' firewall tables", ["error": failure.message])
+      })
+  }
+
+  func close() {
+    repairs?.cancel()
+    images.close()
+    apiServer.close()
+  }
+
+  /// The host's OCI runtime, or why it has none. It is looked for until it is found, so that a
+  /// package may be installed under an agent that runs.
+  func runtime() -> Result<OCIRuntime, HostFailure> {
+    if let foundRuntime { return .success(foundRuntime) }
+    let outcome = OCIRuntime.find(nodeFolder: configuration.folder)
+    if case .success(let runtime) = outcome { foundRuntime = runtime }
+    return outcome
+  }
+
+  func perform(_ command: PrerequisiteCommand, for uid: String) {
+    let folder = PodDirectory("\(configuration.podsFolder)/\(uid)")
+    let answer = { [deliver] event in deliver(uid, event) }
+    switch command {
+    case .host(let step): take(step, in: folder) { answer(.host($0)) }
+    case .image(let container, let request):
+      images.provide(
+        request, holder: folder.path,
+        progress: { answer(.pulling(container: container, request, $0)) },
+        completion: { answer(.image(container: container, request, $0)) })
+    case .token(let request): apiServer.token(request) { answer(.token(request, $0)) }
+    }
+  }
+
+  func perform(
+    _ order: VolumeOrder, forVolume name: String, completion: @escaping (VolumeOutcome) -> Void
+  ) {
+    let volume = LocalVolume(name, of: NodeDirectory(configuration.folder))
+    loop.offload(to: provisioners, { volume.carryOut(order) }, completion: completion)
+  }
+
+  private func take(
+    _ step: HostStep, in folder: PodDirectory, completion: @escaping (HostStep.Answer) -> Void
+  ) {
+    if case .makeSandbox = step, case .failure(let lack) = runtime() {
+      return completion(.failed(lack))
+    }
+    let pool =
+      switch step {
+      case .makeSandbox, .attachNetwork, .writeVolumes: makers
+      case .measureStorage, .remove: cleaners
+      }
+    if pool === makers { warmer.warm() }
+    loop.offload(to: pool, { [work] in work.take(step, in: folder) }, completion: completion)
+  }
+}

@@ -1,0 +1,170 @@
+import Base
+import Linux
+import Node
+
+/// One control group, which has a folder in each hierarchy.
+struct Cgroup: Sendable {
+  let version: CgroupVersion
+  let folders: [String]
+  /// The folders that hold the files of the controllers `memory`, `cpu`, `cpuacct` and `pids`.
+  let controllerFolders: [String: String]
+  /// This is the group's path from the root of a hierarchy.
+  var name = ""
+
+  /// How long killed processes may take to leave.
+  private static let patience = Duration.seconds(5)
+
+  /// A process joins the group by writing to each of these.
+  var processFiles: [String] { folders.map { $0 + "/cgroup.procs" } }
+
+  /// The like for a process of one thread, in the hierarchies that have the group. Moving a thread,
+  /// as version 1 can, takes no lock that every fork of the host waits for.
+  var entryFiles: [String] {
+    folders.compactMap { [$0 + "/tasks", $0 + "/cgroup.procs"].first(where: Files.exists) }
+  }
+
+  // MARK: - Limits
+
+  /// Whether the group has a controller's file, such as `memory.max`.
+  func has(_ file: String) -> Bool { path(of: file).map(Files.exists) ?? false }
+
+  /// The limits that are in force.
+  var values: CgroupValues {
+    CgroupValues(quota: text(of: version.quotaFile), memory: text(of: version.memoryFile))
+  }
+
+  func write(_ setting: CgroupValues.Setting) throws(Errno) {
+    guard let path = path(of: setting.file) else { throw .notFound }
+    try Files.open(path, .write).write(Bytes(setting.text))
+  }
+
+  /// Refuses a memory limit below what the group uses.
+  func set(_ wanted: CgroupValues) throws(HostFailure) {
+    let old = values.memoryBytes
+    let limit = wanted.memoryBytes ?? .max
+    let tooLow = HostFailure("cannot decrease the memory limit to \(limit) bytes: more is in use")
+    // Version 2 would make room by killing, whereas version 1 answers that it is busy.
+    if version == .v2, limit < old ?? .max, heldBytes >= limit { throw tooLow }
+    for one in wanted.settings(version, countsSwap: has(version.swapFile), oldMemoryBytes: old) {
+      do throws(Errno) {
+        try write(one)
+      } catch {
+        if error == .busy { throw tooLow }
+        throw HostFailure("cannot set \(path(of: one.file) ?? one.file) to \(one.text): \(error)")
+      }
+    }
+  }
+
+  /// How often the kernel killed a process of the group for want of memory.
+  var outOfMemoryKills: Int { Int(figure("oom_kill", in: version.killsFile)) }
+
+  /// The memory that the kernel cannot free by dropping cached files; on version 2 only.
+  private var heldBytes: Int64 {
+    let all = number(in: "memory.current") ?? 0
+    return all - figure("active_file", in: "memory.stat")
+      - figure("inactive_file", in: "memory.stat")
+  }
+
+  // MARK: - Members
+
+  var threads: [Int32] {
+    controllerFolders["cpu"].map { Self.numbers(in: "\($0)/\(version.threadsFile)") } ?? []
+  }
+
+  func hasGroupsBelow() throws(Errno) -> Bool {
+    guard let folder = controllerFolders["memory"] else { return false }
+    // A folder has two links of its own, and one for each folder in it.
+    return try Files.status(folder).linkCount > 2
+  }
+
+  /// Removes the group and those below it, and kills the processes that are still in them.
+  func remove() throws(Errno) {
+    // A removed group of version 1 lingers for a while, and its parent's quota cannot go below its
+    // own until then.
+    if version == .v1, has(version.quotaFile) { try write(.init(version.quotaFile, "-1")) }
+    let deadline = Machine.now() + Self.patience
+    for folder in folders { try Self.remove(folder, by: deadline) }
+  }
+
+  private static func remove(_ folder: String, by deadline: Instant) throws(Errno) {
+    while Files.exists(folder) {
+      do throws(Errno) {
+        return try Files.removeFolder(folder)
+      } catch {
+        if error == .notFound { return }
+        guard error == .busy, Machine.now() < deadline else { throw error }
+      }
+      for name in try Files.list(folder) where Files.exists("\(folder)/\(name)/cgroup.procs") {
+        try remove("\(folder)/\(name)", by: deadline)
+      }
+      try killMembers(of: folder)
+    }
+  }
+
+  /// Waits a moment for the last of them to end.
+  private static func killMembers(of folder: String) throws(Errno) {
+    let members = numbers(in: folder + "/cgroup.procs")
+    for pid in members {
+      do throws(Errno) {
+        let handle = try ProcessDescriptor(pid: pid)
+        // The handle is on whoever has the pid now: only a member may be killed.
+        guard isMember(pid, of: folder) else { continue }
+        try handle.signal(.kill)
+        guard pid == members.last else { continue }
+        var epoll = try Epoll()
+        try epoll.add(handle.rawValue, .readable, data: 0)
+        var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
+        try epoll.wait(milliseconds: 20, into: &events)
+      } catch {
+        if error != .noProcess { throw error }
+      }
+    }
+  }
+
+  private static func isMember(_ pid: Int32, of folder: String) -> Bool {
+    Files.kernelText("/proc/\(pid)/cgroup").split(byte: "\n").contains { line in
+      let group = line.drop { $0 != "/" }
+      return group.hasPrefix(CgroupHome.path) && folder.hasSuffix(group)
+    }
+  }
+
+  // MARK: - Files
+
+  private func path(of file: String) -> String? {
+    controllerFolders[String(file.prefix { $0 != "." })].map { "\($0)/\(file)" }
+  }
+
+  private func text(of file: String) -> String { path(of: file).map(Files.kernelText) ?? "" }
+
+  func number(in file: String) -> Int64? { Int64(text(of: file).prefix { $0.isNumber }) }
+
+  /// Reads a line `name number`; 0 where there is none.
+  func figure(_ name: String, in file: String) -> Int64 { figures(in: file)(name) }
+
+  /// Reads such a file once, for looking up several of its lines.
+  func figures(in file: String) -> (_ name: String) -> Int64 {
+    let lines = text(of: file).utf8.split(separator: UInt8(ascii: "\n"))
+    return { name in
+      let head = "\(name) ".utf8
+      let line = lines.first { $0.starts(with: head) }
+      return line.flatMap { Int64(Substring($0.dropFirst(head.count))) } ?? 0
+    }
+  }
+
+  /// Leaves out members of other process namespaces, which are listed as 0.
+  private static func numbers(in path: String) -> [Int32] {
+    Files.kernelText(path).split(byte: "\n").compactMap { Int32($0) }.filter { $0 > 0 }
+  }
+}
+
+extension Files {
+  /// The text of a file of /proc or /sys. It is empty where the kernel lacks the feature, or where
+  /// the process or group that it tells of has just gone.
+  static func kernelText(_ path: String) -> String {
+    do {
+      return try read(path).text
+    } catch {
+      return ""
+    }
+  }
+}

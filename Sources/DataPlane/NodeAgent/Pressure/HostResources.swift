@@ -1,0 +1,64 @@
+import Base
+import Linux
+import Node
+
+/// Reads how much memory, disk and process ids the host has left.
+struct HostResources {
+  let nodeFolder: String
+  let imageFolder: String
+
+  /// A signal that cannot be read is left out, and so evicts nobody. The images' folder, for one,
+  /// does not exist before the first image.
+  func read() -> [PressureSignal: AvailableResource] {
+    var stocks: [PressureSignal: AvailableResource] = [:]
+    stocks[.memory] = Self.ifReadable(Self.memory)
+    stocks[.processes] = Self.ifReadable(Self.processes)
+    let disks: [(String, bytes: PressureSignal, inodes: PressureSignal)] = [
+      (nodeFolder, .nodeBytes, .nodeInodes), (imageFolder, .imageBytes, .imageInodes),
+    ]
+    for (folder, bytes, inodes) in disks {
+      guard let space = Self.ifReadable({ try Files.space(folder) }) else { continue }
+      stocks[bytes] = AvailableResource(space.availableBytes, of: space.totalBytes)
+      stocks[inodes] = AvailableResource(space.freeInodes, of: space.totalInodes)
+    }
+    return stocks
+  }
+
+  /// Tells whether the removal of images would free any of this resource.
+  func isUsedByImages(_ signal: PressureSignal) -> Bool {
+    guard signal.pressure == .disk else { return false }
+    let isOneDisk = Self.ifReadable {
+      try Files.status(nodeFolder).device == Files.status(imageFolder).device
+    }
+    return !signal.isUsedByPods || isOneDisk == true
+  }
+
+  private static func ifReadable<Value>(_ read: () throws -> Value?) -> Value? {
+    if case .success(let value) = Result(catching: read) { value } else { nil }
+  }
+
+  private static func memory() throws(Errno) -> AvailableResource? {
+    let kibibytes = try HostFacts.memory()
+    guard let available = kibibytes["MemAvailable"], let total = kibibytes["MemTotal"] else {
+      return nil
+    }
+    return AvailableResource(available: available << 10, capacity: total << 10)
+  }
+
+  /// Every thread takes an id. Their number stands behind the slash in /proc/loadavg.
+  private static func processes() throws(Errno) -> AvailableResource? {
+    let count = try Files.read("/proc/loadavg").text.drop { $0 != "/" }.dropFirst()
+    guard let threads = Int64(count.prefix { $0 != " " }),
+      let idsMax = try HostFacts.number("/proc/sys/kernel/pid_max"),
+      let threadsMax = try HostFacts.number("/proc/sys/kernel/threads-max")
+    else { return nil }
+    let capacity = min(idsMax, threadsMax)
+    return AvailableResource(available: max(0, capacity - threads), capacity: capacity)
+  }
+}
+
+extension AvailableResource {
+  fileprivate init(_ available: UInt64, of capacity: UInt64) {
+    self.init(available: Int64(clamping: available), capacity: Int64(clamping: capacity))
+  }
+}

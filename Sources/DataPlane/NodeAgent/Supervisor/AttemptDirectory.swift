@@ -1,0 +1,60 @@
+import Base
+import Linux
+import Node
+
+/// The supervisor's own files for a container's present attempt, in `<pod>/run/<container>`.
+///
+/// The folder is made before anything else of an attempt and removed after everything else, so its
+/// presence tells a later supervisor that there is something to adopt or to sweep. Nothing in it is
+/// synced: it describes processes, which a loss of power ends as well.
+struct AttemptDirectory {
+  let pod: PodDirectory
+  let container: String
+
+  /// Every such folder of a pod.
+  static func all(in pod: PodDirectory) throws(Errno) -> [AttemptDirectory] {
+    guard Files.exists(pod.attemptsPath) else { return [] }
+    return try Files.list(pod.attemptsPath).map { AttemptDirectory(pod: pod, container: $0) }
+  }
+
+  var path: String { "\(pod.attemptsPath)/\(container)" }
+  var exists: Bool { Files.exists(path) }
+  /// The folder of runc's state; a process of the host has none.
+  var runcRoot: String { path + "/runc" }
+  var terminationLog: String { path + "/termination-log" }
+  /// Holds the container's input or terminal open while the pod has no supervisor.
+  var keeper: PauseProcess { PauseProcess(file: path + "/keeper") }
+
+  func fifo(_ stream: ContainerLog.Stream) -> String { "\(path)/\(stream.rawValue)" }
+
+  /// The note lies outside the folder, because the record is saved only after the sweep.
+  private var notePath: String { "\(pod.path)/exits/\(container)" }
+
+  func write(_ note: ExitNote) throws(Errno) {
+    try Files.makeFolders(Files.folder(of: notePath))
+    try Files.replaceUnsynced(notePath, with: note.encoded)
+  }
+
+  func notedEnd(of process: ProcessIdentity) -> ProcessEnd? {
+    lastNote.flatMap { $0.process == process ? $0.end : nil }
+  }
+
+  var lastNote: ExitNote? {
+    do {
+      return try ExitNote(decoding: Files.read(notePath))
+    } catch {
+      // Nobody has noted an end since the host was started.
+      return nil
+    }
+  }
+}
+
+extension Files {
+  /// Replaces a file so that readers see the old contents or the new ones, whoever is killed. After
+  /// a loss of power the file may be empty.
+  static func replaceUnsynced(_ path: String, with bytes: Bytes) throws(Errno) {
+    let draft = "\(path).\(Machine.processID)"
+    try open(draft, [.write, .create, .truncate]).write(bytes)
+    try rename(draft, to: path)
+  }
+}

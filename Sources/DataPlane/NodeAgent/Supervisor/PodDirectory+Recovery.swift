@@ -1,0 +1,95 @@
+import Base
+import EventLoop
+import Linux
+import Node
+
+extension PodDirectoryError {
+  /// Whether the file itself is unusable, so that reading it again would not help.
+  var isDamage: Bool {
+    switch self {
+    case .contents: true
+    case .system(_, let errno): [.inputOutput, .badMessage, .isFolder].contains(errno)
+    }
+  }
+}
+
+/// Replaces damaged state files. Each is kept as `<name>.damaged`.
+extension PodDirectory {
+  /// Reads a file, and returns nil if it is damaged.
+  static func unlessDamaged<Value>(_ read: () throws(PodDirectoryError) -> Value?)
+    throws(PodDirectoryError) -> Value?
+  {
+    do { return try read() } catch {
+      guard error.isDamage else { throw error }
+      return nil
+    }
+  }
+
+  /// Reads the desired pod. A pod that has begun is left as it is until its spec is known again,
+  /// since stopping it would delete its volumes.
+  func recoverDesired(logger: Logger) throws(PodDirectoryError) -> DesiredPodFile? {
+    let found = try Self.unlessDamaged(desired)
+    guard found?.value.isEmpty != false, hasBegun else { return found }
+    setAside("desired", logger: logger)
+    return .unknown
+  }
+
+  /// Reads the record. A damaged or missing one is replaced by `lastKnown`, or else rebuilt from
+  /// the orders. No other process may supervise the pod.
+  func recoverRecord(lastKnown: ObservedPodState? = nil, logger: Logger) throws(PodDirectoryError)
+    -> ObservedPodState?
+  {
+    if let intact = try Self.unlessDamaged(record) { return intact }
+    guard lastKnown != nil || Files.exists("\(path)/\(Self.recordName)") else { return nil }
+    let orders = try Self.unlessDamaged(orders)
+    let replacement =
+      lastKnown
+      ?? ObservedPodState(rebuiltFrom: orders, at: Machine.wallTime()) {
+        AttemptDirectory(pod: self, container: $0).lastNote?.end
+      }
+    setAside(Self.recordName, logger: logger)
+    try write(replacement)
+    return replacement
+  }
+
+  /// Reads the orders. If those of a pod that has begun are lost, its containers have no spec any
+  /// more. The supervisor is then replaced, and the next one stops them.
+  func recoverOrders(after record: ObservedPodState?, logger: Logger) throws(PodDirectoryError)
+    -> DesiredPodState?
+  {
+    if let intact = try Self.unlessDamaged(orders) { return intact }
+    guard hasBegun || Files.exists("\(path)/\(Self.ordersName)") else { return nil }
+    setAside(Self.ordersName, logger: logger)
+    do throws(Errno) {
+      guard hasBegun else {
+        try Files.removeTree("\(path)/\(Self.ordersName)")
+        return nil
+      }
+      if let holder = try lockHolder(),
+        Files.kernelText("/proc/\(holder.pid)/cmdline").contains(bytes: path)
+      {
+        try Process(pid: holder.pid).signal(.kill)
+      }
+    } catch {
+      throw .system(path: path, error)
+    }
+    let empty = DesiredPodState(generation: (record?.generation ?? 0) + 1, containers: [])
+    try write(empty)
+    return empty
+  }
+
+  /// Keeps a file for diagnosis. It stays in place until it is replaced, because a missing record
+  /// means that no container has started.
+  func setAside(_ name: String, logger: Logger) {
+    let (file, copy) = ("\(path)/\(name)", "\(path)/\(name).damaged")
+    logger.warn("replacing a damaged or missing state file", ["path": file])
+    guard Files.exists(file) else { return }
+    do throws(Errno) {
+      try Files.removeTree(copy)
+      if try Files.status(file).kind == .folder { return try Files.rename(file, to: copy) }
+      try Files.makeHardLink(copy, to: file)
+    } catch {
+      logger.warn("cannot keep the damaged file", ["path": file, "error": error])
+    }
+  }
+}

@@ -1,0 +1,149 @@
+import Linux
+import Node
+
+/// A pod's volumes on its node. Every call blocks, and may be cut short and repeated.
+///
+///     volumes/<name>                     a folder, a tmpfs, or a link to a path of the host
+///     volumes/.subpaths/<container>/<n>  the subPath of the container's mount n, bound here
+struct VolumeDirectories: Sendable {
+  private let pod: PodDirectory
+  private let path: String
+
+  init(_ pod: PodDirectory) {
+    self.pod = pod
+    path = pod.path + "/volumes"
+  }
+
+  /// Makes the volumes that are missing and replaces the files that differ; writes nothing else.
+  func ensure(_ contents: VolumeContents, in sandbox: Sandbox) throws(HostFailure) {
+    if contents.volumes.isEmpty { return }
+    let owners = try VolumeOwners(of: contents, in: sandbox.users)
+    try trying(to: "make \(path)") { () throws(Errno) in
+      // Closed to the host's users, since the volumes in it are open to all.
+      try Files.makeFolders(path, mode: 0o700)
+      guard sandbox.users != nil, try Files.status(path).owner != owners.root else { return }
+      try Files.setOwner(path, user: owners.root, group: nil)
+    }
+    for volume in contents.volumes {
+      do throws(HostFailure) {
+        try ensure(volume.backing, at: "\(path)/\(volume.name)", owners)
+      } catch {
+        throw HostFailure(VolumeContents.failure(of: volume.name, error.message))
+      }
+    }
+  }
+
+  private func ensure(
+    _ backing: VolumeContents.Backing, at place: String, _ owners: VolumeOwners
+  ) throws(HostFailure) {
+    switch backing {
+    case .disk: try ensureFolder(at: place, owners)
+    case .memory(let bytesMax): try ensureMemory(at: place, bytesMax: bytesMax, owners)
+    case .host(let host):
+      func link() throws(HostFailure) {
+        try HostVolume(host).ensure(linkedAt: place, group: owners.sharedGroup)
+      }
+      guard let local = LocalVolume(serving: host.path, of: NodeDirectory(holding: pod)) else {
+        return try link()
+      }
+      try local.lend(link)
+    case .files(let files):
+      try ensureMemory(at: place, bytesMax: nil, owners)
+      try trying(to: "write the files of \(place)") { () throws(Errno) in
+        try ProjectedDirectory(path: place, owners: owners).ensure(files)
+      }
+    }
+  }
+
+  private func ensureFolder(at place: String, _ owners: VolumeOwners) throws(HostFailure) {
+    if Files.exists(place) { return }
+    // It appears complete, so that a mode which a container has chosen is never set back.
+    let draft = path + "/.new"
+    try trying(to: "make \(place)") { () throws(Errno) in
+      try owners.makeFolder(draft, mode: 0o777)
+      try Files.rename(draft, to: place)
+    }
+  }
+
+  private func ensureMemory(
+    at place: String, bytesMax: Int64?, _ owners: VolumeOwners
+  ) throws(HostFailure) {
+    if Mounts.isMountPoint(place) { return }
+    let mode = String(owners.folderMode(0o1777), radix: 8)
+    let size = bytesMax.map { ",size=\($0)" } ?? ""
+    let options = "mode=\(mode),uid=\(owners.root),gid=\(owners.group)\(size)"
+    try trying(to: "mount a tmpfs at \(place)") { () throws(Errno) in
+      try Files.makeFolders(place)
+      do throws(Errno) {
+        try Mounts.mount("tmpfs", at: place, type: "tmpfs", options: options + ",noswap")
+      } catch .invalid {
+        // Linux knows that option since 6.4.
+        try Mounts.mount("tmpfs", at: place, type: "tmpfs", options: options)
+      }
+    }
+  }
+
+  /// The paths of the host that the pod has as volumes.
+  var hostPaths: [String] {
+    do {
+      return try Files.list(path).compactMap { name in
+        try unless(.invalid) { () throws(Errno) in try Files.linkTarget("\(path)/\(name)") }
+      }
+    } catch {
+      // The pod has no volumes yet, or they are being removed.
+      return []
+    }
+  }
+
+  /// Kills the containers that mount a path of the host, and removes their subPath mounts. SIGTERM
+  /// would let a Job exit with 0 although its writes were lost.
+  func release(hostPath: String) throws(HostFailure) {
+    guard hostPaths.contains(hostPath) else { return }
+    do {
+      for spec in try pod.orders()?.containers.map(\.spec) ?? [] {
+        let sources = try (spec.oci?.mounts ?? []).map { mount in
+          try unless(.invalid) { () throws(Errno) in try Files.linkTarget("\(path)/\(mount.volume)")
+          }
+        }
+        guard sources.contains(hostPath) else { continue }
+        try pod.record()?[spec.name]?.running?.process.signal(.kill, boot: HostIdentity.boot())
+        try Mounts.removeTree("\(path)/.subpaths/\(spec.name)")
+      }
+    } catch {
+      throw HostFailure("cannot stop pod \(pod.uid), whose volume has failed: \(error)")
+    }
+  }
+
+  /// Finds the sources of a container's mounts. Call it before each start of the container, since
+  /// a subPath may lead to another file by then.
+  func bind(_ mounts: [VolumeMount], container: String) throws(HostFailure) -> [BindMount] {
+    try MountSources(volumes: path, pins: "\(path)/.subpaths/\(container)").prepare(mounts)
+  }
+
+  /// The message with which the pod is to be evicted; nil while it is within its limits.
+  func excess(over limits: StorageLimits) -> String? {
+    limits.excess { consumer in
+      switch consumer {
+      case .volume(let name): DiskUse(of: ["\(path)/\(name)"]).bytes
+      case .container(let name): DiskUse(ofContainer: name, in: pod).bytes
+      case .sandbox: DiskUse(of: [PodSandbox(pod).path]).bytes
+      }
+    }
+  }
+
+  /// Detaches every mount, as a reboot would. Volumes on disk keep their files.
+  func unmount() throws(HostFailure) {
+    guard Files.exists(path) else { return }
+    try trying(to: "unmount the volumes in \(path)") { () throws(Errno) in
+      try Mounts.removeTree(path + "/.subpaths")
+      for name in try Files.list(path) { try Mounts.detach("\(path)/\(name)") }
+    }
+  }
+
+  /// Removes all volumes. Paths of the host keep their files.
+  func remove() throws(HostFailure) {
+    // First, since a walk fails at the mount of a FUSE server that has ended.
+    try unmount()
+    try trying(to: "remove \(path)") { () throws(Errno) in try Mounts.removeTree(path) }
+  }
+}

@@ -1,0 +1,70 @@
+import Base
+public import EventLoop
+public import HTTP
+public import Linux
+
+/// A port of plain HTTP at which each request gets a short page at once.
+public final class PlainHTTPPort {
+  private let pages: Pages
+  private let server: HTTPServer
+  /// Where it listens, with the port that the kernel chose if 0 was asked for.
+  public let address: SocketAddress
+
+  public struct Page {
+    fileprivate let status: StatusCode
+    fileprivate let fields: HeaderFields
+    fileprivate let body: String
+
+    public init(_ status: StatusCode, _ fields: HeaderFields, _ body: String) {
+      (self.status, self.fields, self.body) = (status, fields, body)
+    }
+  }
+
+  public init(
+    on address: SocketAddress, limits: HTTPServerLimits = HTTPServerLimits(), loop: EventLoop,
+    logger: Logger, page: @escaping (HTTPRequest) -> Page
+  ) throws(Errno) {
+    pages = Pages(page)
+    server = HTTPServer(loop: loop, delegate: pages, logger: logger, limits: limits)
+    pages.server = server
+    do {
+      self.address = try server.listen(on: address, settings: ChannelSettings(tls: nil))
+    } catch {
+      server.close()
+      throw error
+    }
+  }
+
+  public func close() { server.close() }
+}
+
+private final class Pages: HTTPServerDelegate {
+  private let page: (HTTPRequest) -> PlainHTTPPort.Page
+  weak var server: HTTPServer?
+
+  init(_ page: @escaping (HTTPRequest) -> PlainHTTPPort.Page) {
+    self.page = page
+  }
+
+  func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
+    let page = page(request)
+    server?.respond(page.status, page.fields, body: Bytes(page.body), on: stream)
+  }
+
+  func requestClosed(on stream: HTTPStreamID) {
+    // Answers are whole: nothing is kept for a request.
+  }
+
+  // MARK: - No calls
+
+  func callOpened(
+    _ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer
+  ) -> CallAdmission {
+    .refuse(GRPCStatus(.unimplemented, "this port serves health and metrics only"))
+  }
+
+  func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}
+  func callHalfClosed(on stream: HTTPStreamID, tag: UInt32) {}
+  func callClosed(on stream: HTTPStreamID, tag: UInt32) {}
+  func callWritable(on stream: HTTPStreamID, tag: UInt32) {}
+}

@@ -1,0 +1,68 @@
+public import Base
+
+/// A RangeResponse whose length is known, and whose bytes are written when they can be sent.
+///
+/// It refers to the records of the log, and so takes 32 bytes for each key, however long the values
+/// are. Writes and compactions do not change it.
+public struct RangeResult {
+  /// The header, which stands before the keys.
+  var head = Bytes()
+  /// The fields `more` and `count`, which stand behind them.
+  var tail = Bytes()
+  private let isKeysOnly: Bool
+  /// A million records in one array would hold a turn up whenever it grows, and when it is freed.
+  private var fullBlocks = Deque<[LogRecord]>()
+  private var lastBlock: [LogRecord] = []
+  private var recordBytes = 0
+  /// How many records of the first block are written.
+  private var recordsWritten = 0
+  private var isBegun = false
+  /// Whether the last byte was written.
+  public private(set) var isWritten = false
+
+  private static let blockRecords = 2048
+
+  init(isKeysOnly: Bool) {
+    self.isKeysOnly = isKeysOnly
+  }
+
+  /// The length of the whole message in bytes.
+  public var byteCount: Int { head.count + recordBytes + tail.count }
+
+  mutating func add(_ record: LogRecord) {
+    let body = record.bodyLength - (isKeysOnly ? record.knownFields.valueField.count : 0)
+    recordBytes += 1 + varintLength(UInt64(body)) + body
+    if lastBlock.count == Self.blockRecords {
+      fullBlocks.append(lastBlock)
+      lastBlock = []
+      lastBlock.reserveCapacity(Self.blockRecords)
+    }
+    lastBlock.append(record)
+  }
+
+  /// Writes the next part of the message: as many whole keys as fit into `bytesMax`, but at least
+  /// one.
+  public mutating func write(bytesMax: Int = .max, into buffer: inout ByteBuffer) {
+    precondition(!isWritten, "an answer ends once")
+    buffer.reserve(min(bytesMax, byteCount))
+    let start = buffer.count
+    if !isBegun { buffer.write(head) }
+    isBegun = true
+    let firstKey = buffer.count
+    while true {
+      for record in (fullBlocks.first ?? lastBlock)[recordsWritten...] {
+        if buffer.count > firstKey, buffer.count - start + record.length > bytesMax { return }
+        if isKeysOnly {
+          record.verified.writeWithoutValue(into: &buffer, field: 2)
+        } else {
+          record.write(into: &buffer, field: 2)
+        }
+        recordsWritten += 1
+      }
+      guard fullBlocks.popFirst() != nil else { break }
+      recordsWritten = 0
+    }
+    buffer.write(tail)
+    isWritten = true
+  }
+}

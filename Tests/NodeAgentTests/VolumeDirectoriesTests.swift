@@ -1,0 +1,94 @@
+import Base
+import Linux
+import Node
+import Testing
+
+@testable import NodeAgent
+
+/// These need no privilege: the volumes belong to whoever runs the tests, and nothing is mounted.
+@Suite final class `Volumes on the host` {
+  private let path = "/tmp/keelson-volumes-\(Machine.processID)-\(Machine.randomWord())"
+  private let folder: ProjectedDirectory
+
+  init() throws {
+    try Files.makeFolder(path)
+    let status = try Files.status(path)
+    folder = ProjectedDirectory(
+      path: path, owners: VolumeOwners(root: status.owner, sharedGroup: status.group))
+  }
+
+  deinit { try? Mounts.removeTree(path) }
+
+  private func project(_ files: [String: Bytes], mode: UInt32 = 0o644) throws {
+    try folder.ensure(files.mapValues { .init($0, mode: mode) })
+  }
+
+  private func statuses() throws -> Set<FileStatus> {
+    var all: Set = [try Files.status(path)]
+    try DirectoryWalk.visit(path) { all.insert($0.status) }
+    return all
+  }
+
+  @Test func `projected files are written only when they differ`() throws {
+    try project(["a": "1", "b/c": "2"])
+    let before = try statuses()
+    try project(["a": "1", "b/c": "2"])
+    #expect(try statuses() == before)
+    try project(["b/c": "2"])
+    #expect(try Files.list(path) == ["..2", "..data", "b"])
+    try project(["b": "3"])
+    try project(["b": "4"])
+    #expect(try Files.read(path + "/b") == "4")
+    try project(["b": "4"], mode: 0o400)
+    #expect(try Files.status(path + "/b").mode == 0o400)
+  }
+
+  @Test(arguments: ["old", "new"] as [Bytes])
+  func `a swap that was cut short is mended`(wanted: Bytes) throws {
+    try project(["a": "old"])
+    try Files.makeFolders(path + "/..2/a")
+    try Files.makeLink(path + "/..data_tmp", to: "..2")
+    try Files.rename(path + "/a", to: path + "/stale")
+    try project(["a": wanted])
+    #expect(try Files.read(path + "/a") == wanted)
+    #expect(try Files.list(path).count == 3)
+  }
+
+  @Test func `a tree deeper than any path is removed, and no link is followed`() throws {
+    try Files.makeFolders(path + "/host/kept")
+    try Files.makeFolders(path + "/volumes/v")
+    try HostVolume(HostPath(path + "/host", .folder)).ensure(
+      linkedAt: path + "/volumes/h", group: nil)
+    var level = try Files.open(path + "/volumes/v", [.read, .folder])
+    for _ in 0..<1100 {
+      try Files.makeFolder("deep", in: level)
+      level = try Files.open("deep", in: level, [.read, .folder])
+    }
+    for _ in 0..<2 { try VolumeDirectories(PodDirectory(path)).remove() }
+    #expect(try Files.list(path) == ["host"] && Files.exists(path + "/host/kept"))
+  }
+
+  @Test func `OnRootMismatch looks no further than the root`() throws {
+    let file = path + "/host/file"
+    try Files.makeFolders(path + "/host")
+    let modes = try [HostPath.GroupChange.onRootMismatch, .onRootMismatch, .always, nil].map {
+      policy in
+      try Files.replace(file, with: "", mode: 0o600)
+      try Files.removeTree(path + "/link")
+      try HostVolume(HostPath(path + "/host", .folder, groupChange: policy))
+        .ensure(linkedAt: path + "/link", group: folder.owners.group)
+      return try Files.status(file).mode
+    }
+    #expect(modes == [0o660, 0o600, 0o660, 0o600])
+  }
+
+  @Test func `a local volume has one path, however the node's folder is spelled`() throws {
+    let data = path + "/n1/volumes/v/files/data"
+    try Files.makeFolders(data)
+    try Files.makeLink(path + "/link", to: "n1")
+    for spelling in ["/n1", "/n1/", "/n1/../n1", "/link"] {
+      #expect(LocalVolume(serving: data, of: NodeDirectory(path + spelling)) != nil, "\(spelling)")
+    }
+    #expect(LocalVolume(serving: data, of: NodeDirectory(path)) == nil)
+  }
+}
