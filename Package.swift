@@ -1,14 +1,15 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-// The manifest is a table. A row names a target, its layer, whether it is pure, and what it may
-// import. The checks below refuse an upward edge, an impure edge and a row that nothing defines,
-// so that the layering of README.md cannot rot. TidyTests check what a manifest cannot see.
+// Each row of the table names a target, its layer, whether it is pure, and what it may import. The
+// checks below refuse imports from a higher layer, and impure imports into a pure target.
+// TidyTests check the source files against the table.
 
-/// Folders under `Sources/`, lowest first: imports go down or sideways, never up.
+/// The directories under `Sources/`, lowest first, and then `Bench/`.
 let layers = [
-  "Base", "Protocols", "Runtime", "Store", "ControlPlane", "DataPlane", "AddOns", "Simulation",
-  "Programs",
+  "Base", "Protocols", "Runtime", "Store", "Kubernetes", "ControlPlane", "DataPlane", "AddOns",
+  "Cluster", "Simulation",
+  "Programs", "Bench",
 ]
 
 enum Kind {
@@ -20,10 +21,6 @@ enum Kind {
   case c
   case systemLibrary
   case program
-  /// A program under `Bench/`: measures, and is no part of the product.
-  case bench
-  /// What those programs share, under `Bench/` too.
-  case benchParts
 }
 
 struct Row {
@@ -31,7 +28,7 @@ struct Row {
   let layer: String
   let kind: Kind
   let imports: [String]
-  /// Folders within the target's that the compiler is not to see.
+  /// Paths within the target's directory that are not compiled.
   let excluded: [String]
 
   init(
@@ -48,18 +45,15 @@ struct Row {
 
 let table = [
   Row("Base", "Base", .pure),
-  Row("IP", "Base", .pure),
-  Row("Netlink", "Base", .pure, ["Base", "IP"]),
+  Row("Netlink", "Base", .pure, ["Base"]),
   Row("CLinux", "Base", .c),
-  Row("Linux", "Base", .shell, ["Base", "IP", "Netlink", "CLinux"]),
+  Row("Linux", "Base", .shell, ["Base", "Netlink", "CLinux"]),
 
   Row("JSON", "Protocols", .pure, ["Base"]),
   Row("Protobuf", "Protocols", .pure, ["Base"]),
   Row("Deflate", "Protocols", .pure, ["Base"]),
   Row("HTTP", "Protocols", .pure, ["Base", "Deflate"]),
-  Row("WebSocket", "Protocols", .pure, ["Base", "HTTP"]),
-  Row("SPDY", "Protocols", .pure, ["Base", "Deflate", "HTTP"]),
-  Row("DNS", "Protocols", .pure, ["Base", "IP"]),
+  Row("DNS", "Protocols", .pure, ["Base"]),
   Row("Regex", "Protocols", .pure, ["Base"], excluded: ["generate_scripts.pl"]),
   Row("COpenSSL", "Protocols", .systemLibrary),
   Row("Crypto", "Protocols", .shell, ["Base", "JSON", "COpenSSL"]),
@@ -70,458 +64,281 @@ let table = [
   Row("Raft", "Store", .pure, ["Base"]),
   Row("WAL", "Store", .pure, ["Base", "Raft"]),
   Row("EtcdAPI", "Store", .pure, ["Base", "Protobuf"], excluded: ["schema"]),
-  Row("Bolt", "Store", .pure, ["Base"]),
-  Row("KVStore", "Store", .pure, ["Base", "JSON", "Protobuf", "EtcdAPI", "Bolt"]),
-  Row("Member", "Store", .pure, ["Base", "Protobuf", "Raft", "WAL", "EtcdAPI", "KVStore"]),
+  Row("KVStore", "Store", .pure, ["Base", "JSON", "Protobuf", "EtcdAPI"]),
+  Row(
+    "StoreServerCore", "Store", .pure, ["Base", "Protobuf", "Raft", "WAL", "EtcdAPI", "KVStore"]),
   Row(
     "StoreServer", "Store", .shell,
     [
       "Base", "Linux", "JSON", "Protobuf", "HTTP", "Crypto", "EventLoop", "Transport", "Raft",
-      "WAL", "EtcdAPI", "Bolt", "KVStore", "Member",
+      "WAL", "EtcdAPI", "KVStore", "StoreServerCore",
     ]),
-  Row("StoreCalls", "Store", .pure, ["Base", "Protobuf", "EtcdAPI"]),
+  Row("StoreClientCore", "Store", .pure, ["Base", "Protobuf", "EtcdAPI"]),
   Row(
     "StoreClient", "Store", .shell,
     [
       "Base", "Linux", "Protobuf", "HTTP", "Crypto", "EventLoop", "Transport", "EtcdAPI",
-      "StoreCalls",
+      "StoreClientCore",
     ]),
   Row(
     "StoreCommands", "Store", .shell,
     ["Base", "Linux", "JSON", "Protobuf", "Crypto", "EtcdAPI", "StoreClient"]),
 
-  Row("Informers", "ControlPlane", .pure, ["Base", "EtcdAPI"]),
-  Row("NetworkRecords", "ControlPlane", .pure, ["Base", "IP", "JSON"]),
+  Row("Objects", "Kubernetes", .pure, ["Base", "JSON", "Protobuf"], excluded: ["schema"]),
+  Row("Informers", "Kubernetes", .pure, ["Base", "EtcdAPI"]),
+  Row("CEL", "Kubernetes", .pure, ["Base", "JSON", "Regex", "Objects"]),
+  Row("Schemas", "Kubernetes", .pure, ["Base", "JSON", "Regex", "Objects", "CEL"]),
+  Row("NetworkModel", "Kubernetes", .pure, ["Base", "JSON", "Objects"]),
+  Row("PodHistory", "Kubernetes", .pure, ["Base", "JSON", "HTTP", "Objects"]),
+  Row("KubeClientCore", "Kubernetes", .pure, ["Base", "JSON", "HTTP"]),
   Row(
-    "Objects", "ControlPlane", .pure, ["Base", "JSON", "Protobuf", "NetworkRecords"],
-    excluded: ["schema"]),
-  Row("NetworkPolicies", "ControlPlane", .pure, ["IP", "JSON", "NetworkRecords", "Objects"]),
-  Row("GonePods", "ControlPlane", .pure, ["Base", "JSON", "HTTP", "Objects"]),
-  Row("IngressRecords", "ControlPlane", .pure, ["Base", "JSON", "NetworkRecords"]),
-  Row("Balancing", "ControlPlane", .pure, ["Base", "IP", "JSON", "NetworkRecords"]),
-  Row("Steering", "ControlPlane", .pure, ["Base", "JSON"]),
-  Row("CEL", "ControlPlane", .pure, ["Base", "IP", "JSON", "Regex", "Objects"]),
-  Row("AdmissionControl", "ControlPlane", .pure, ["Base", "JSON", "Objects", "CEL"]),
-  Row("CustomSchemas", "ControlPlane", .pure, ["Base", "JSON", "Regex", "CEL", "Objects"]),
-  Row("Definitions", "ControlPlane", .pure, ["Base", "JSON", "Objects", "CustomSchemas"]),
-  Row("FieldOwnership", "ControlPlane", .pure, ["Base", "JSON", "Objects", "Definitions"]),
+    "KubeClient", "Kubernetes", .shell,
+    ["Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "KubeClientCore"]),
+
   Row(
-    "Tables", "ControlPlane", .pure, ["Base", "JSON", "Objects", "CustomSchemas", "Definitions"]),
+    "ReconcilerKit", "ControlPlane", .pure,
+    ["Base", "JSON", "Objects", "CEL", "Schemas", "NetworkModel"]),
   Row(
-    "Planning", "ControlPlane", .pure,
-    [
-      "Base", "JSON", "NetworkRecords", "Objects", "CEL", "AdmissionControl", "Definitions",
-      "FieldOwnership",
-    ]),
-  Row(
-    "ObjectRules", "ControlPlane", .pure,
-    ["Base", "JSON", "Objects", "AdmissionControl", "CustomSchemas", "Definitions", "Planning"],
+    "ObjectRules", "ControlPlane", .pure, ["Base", "JSON", "Objects", "Schemas", "ReconcilerKit"],
     excluded: ["Batch/generate_zones.py"]),
   Row(
     "Registry", "ControlPlane", .pure,
-    [
-      "Base", "JSON", "Objects", "CustomSchemas", "CEL", "AdmissionControl", "Definitions",
-      "FieldOwnership", "Planning", "ObjectRules", "IP",
-    ]),
+    ["Base", "JSON", "Objects", "CEL", "Schemas", "ReconcilerKit", "ObjectRules"]),
   Row(
     "Reconcilers", "ControlPlane", .pure,
     [
-      "Base", "JSON", "Objects", "Definitions", "Tables", "Planning", "ObjectRules", "Registry",
-      "NetworkRecords", "IP", "AdmissionControl", "NetworkPolicies", "IngressRecords", "Balancing",
-      "Steering",
+      "Base", "JSON", "Objects", "Schemas", "NetworkModel", "ReconcilerKit", "ObjectRules",
+      "Registry",
     ]),
   Row(
-    "Component", "ControlPlane", .pure,
-    [
-      "Base", "JSON", "EtcdAPI", "Informers", "Objects", "Definitions", "FieldOwnership",
-      "Planning", "Registry",
-    ]),
+    "ReconcilerRuntimeCore", "ControlPlane", .pure,
+    ["Base", "JSON", "EtcdAPI", "Objects", "Informers", "Schemas", "ReconcilerKit", "Registry"]),
   Row(
     "ReconcilerRuntime", "ControlPlane", .shell,
     [
       "Base", "Linux", "JSON", "HTTP", "EventLoop", "Transport", "StoreClient", "Objects",
-      "Planning", "Registry", "Component",
+      "ReconcilerKit", "Registry", "ReconcilerRuntimeCore",
     ]),
-
   Row(
-    "API", "ControlPlane", .pure,
+    "APIServerCore", "ControlPlane", .pure,
     [
-      "Base", "IP", "JSON", "Protobuf", "HTTP", "EtcdAPI", "Informers", "Objects", "Definitions",
-      "FieldOwnership", "Tables", "Planning", "ObjectRules", "Registry", "Component",
-      "CustomSchemas", "CEL", "AdmissionControl", "GonePods", "NetworkRecords", "Steering",
+      "Base", "JSON", "Protobuf", "HTTP", "EtcdAPI", "Objects", "Informers", "CEL", "Schemas",
+      "NetworkModel", "PodHistory", "ReconcilerKit", "ObjectRules", "Registry",
+      "ReconcilerRuntimeCore",
     ]),
   Row(
     "APIServer", "ControlPlane", .shell,
     [
       "Base", "Linux", "JSON", "Deflate", "HTTP", "Crypto", "EventLoop", "Transport", "StoreClient",
-      "Objects", "API",
+      "Objects", "APIServerCore",
     ]),
 
-  Row("PKI", "ControlPlane", .pure, ["Base"]),
-  Row("Hosts", "ControlPlane", .pure, ["Base", "IP", "JSON"]),
-
-  Row("Images", "DataPlane", .pure, ["Base", "JSON", "HTTP"]),
+  Row("ImageStoreCore", "DataPlane", .pure, ["Base", "JSON", "HTTP"]),
   Row(
     "ImageStore", "DataPlane", .shell,
-    ["Base", "Linux", "HTTP", "Crypto", "EventLoop", "Transport", "Images"]),
-
+    ["Base", "Linux", "HTTP", "Crypto", "EventLoop", "Transport", "ImageStoreCore"]),
   Row(
-    "Node", "DataPlane", .pure,
-    ["Base", "IP", "JSON", "DNS", "HTTP", "EtcdAPI", "Informers", "Objects", "Images", "GonePods"]),
+    "NodeNetworkCore", "DataPlane", .pure,
+    ["Base", "Netlink", "JSON", "HTTP", "DNS", "EtcdAPI", "Objects", "Informers", "NetworkModel"]),
   Row(
-    "PolicyTable", "DataPlane", .pure,
-    ["Base", "IP", "Netlink", "JSON", "EtcdAPI", "Informers", "NetworkRecords", "NetworkPolicies"]),
-  Row("PodStreams", "DataPlane", .pure, ["Base", "JSON", "HTTP", "WebSocket", "SPDY", "Node"]),
+    "NodeNetwork", "DataPlane", .shell,
+    [
+      "Base", "Netlink", "Linux", "JSON", "HTTP", "DNS", "Crypto", "EventLoop", "Transport",
+      "StoreClient", "Objects", "NetworkModel", "NodeNetworkCore",
+    ]),
+  Row(
+    "NodeAgentCore", "DataPlane", .pure,
+    [
+      "Base", "JSON", "HTTP", "DNS", "EtcdAPI", "Objects", "Informers", "PodHistory",
+      "ImageStoreCore",
+    ]),
   Row(
     "NodeAgent", "DataPlane", .shell,
     [
-      "Base", "IP", "Netlink", "Linux", "JSON", "DNS", "Protobuf", "HTTP", "Crypto", "EventLoop",
-      "Transport",
-      "StoreClient", "Objects", "Images", "ImageStore", "Node", "PodStreams", "PolicyTable",
-      "ServiceTable", "NetworkCheck", "GonePods",
+      "Base", "Netlink", "Linux", "JSON", "Protobuf", "HTTP", "DNS", "Crypto", "EventLoop",
+      "Transport", "StoreClient", "Objects", "PodHistory", "ImageStoreCore", "ImageStore",
+      "NodeNetworkCore", "NodeAgentCore",
     ]),
 
+  Row("PromQL", "AddOns", .pure, ["Base", "JSON", "Regex"]),
   Row(
-    "ServiceTable", "DataPlane", .pure,
-    ["Base", "IP", "Netlink", "EtcdAPI", "Informers", "NetworkRecords", "Balancing"]),
+    "MonitoringCore", "AddOns", .pure,
+    ["Base", "JSON", "Deflate", "HTTP", "Regex", "Objects", "PromQL"]),
   Row(
-    "IngressTable", "DataPlane", .pure,
+    "Monitoring", "AddOns", .shell,
     [
-      "Base", "IP", "JSON", "EtcdAPI", "Informers", "NetworkRecords", "IngressRecords",
-      "ServiceTable",
+      "Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "KubeClientCore",
+      "KubeClient", "PromQL", "MonitoringCore",
     ]),
   Row(
-    "IngressServer", "DataPlane", .shell,
+    "DeliveryCore", "AddOns", .pure,
     [
-      "Base", "IP", "Linux", "Crypto", "EventLoop", "StoreClient", "IngressRecords", "ServiceTable",
-      "IngressTable",
+      "Base", "JSON", "HTTP", "Regex", "Objects", "NetworkModel", "KubeClientCore",
+      "ImageStoreCore",
     ]),
   Row(
-    "NetworkSource", "DataPlane", .shell,
-    ["Base", "Linux", "EventLoop", "StoreClient", "NetworkRecords", "ServiceTable"]),
-  Row(
-    "ServiceProxy", "DataPlane", .shell,
+    "Delivery", "AddOns", .shell,
     [
-      "Base", "IP", "Netlink", "Linux", "EventLoop", "StoreClient", "NetworkRecords",
-      "ServiceTable", "NetworkSource", "IngressServer", "NodeBalancer",
+      "Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "KubeClientCore",
+      "KubeClient", "ImageStoreCore", "ImageStore", "DeliveryCore",
     ]),
-
+  Row("DockerCore", "AddOns", .pure, ["Base", "JSON", "Objects", "KubeClientCore", "PromQL"]),
   Row(
-    "Announcing", "DataPlane", .pure,
-    ["Base", "IP", "JSON", "EtcdAPI", "NetworkRecords", "Balancing", "ServiceTable"]),
-  Row(
-    "NodeBalancer", "DataPlane", .shell,
+    "Docker", "AddOns", .shell,
     [
-      "Base", "IP", "Netlink", "Linux", "JSON", "HTTP", "EventLoop", "Transport", "StoreClient",
-      "NetworkRecords", "Balancing", "ServiceTable", "Announcing",
+      "Base", "Linux", "JSON", "HTTP", "Transport", "KubeClientCore", "KubeClient", "DeliveryCore",
+      "Delivery", "DockerCore",
     ]),
-
+  Row("MesosCore", "AddOns", .pure, ["Base", "JSON", "HTTP", "Objects", "KubeClientCore"]),
   Row(
-    "NetworkCheck", "DataPlane", .pure,
-    ["Base", "IP", "JSON", "HTTP", "NetworkRecords", "Objects", "NetworkPolicies", "ServiceTable"]),
-
-  Row("ClusterNames", "DataPlane", .pure, ["Base", "IP", "DNS", "NetworkRecords"]),
+    "Mesos", "AddOns", .shell,
+    [
+      "Base", "Linux", "JSON", "HTTP", "EventLoop", "Transport", "KubeClientCore", "KubeClient",
+      "MesosCore",
+    ]),
   Row(
-    "ClusterDNS", "DataPlane", .shell,
-    ["Base", "IP", "Linux", "DNS", "EventLoop", "NetworkRecords", "ClusterNames"]),
-
+    "Dashboard", "AddOns", .shell,
+    [
+      "Base", "Linux", "JSON", "HTTP", "Crypto", "EtcdAPI", "StoreClient", "Objects",
+      "ReconcilerKit", "Registry", "Reconcilers", "APIServerCore", "APIServer",
+    ], excluded: ["Assets/Web", "Assets/generate.py"]),
   Row(
     "AddOnBundles", "AddOns", .pure,
+    ["Base", "JSON", "KubeClientCore", "ImageStoreCore", "DeliveryCore", "MesosCore"]),
+
+  Row(
+    "CommandKit", "Cluster", .shell,
     [
-      "Base", "IP", "JSON", "Images", "ImageRegistry", "APICalls", "BuildJobs", "Offers",
-      "Rollouts",
+      "Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "EtcdAPI", "StoreClient",
+      "Objects", "Schemas", "NetworkModel", "KubeClient", "ReconcilerKit", "Registry",
+      "Reconcilers", "ReconcilerRuntimeCore", "APIServerCore", "NodeNetwork", "NodeAgentCore",
+      "NodeAgent",
     ]),
-  Row("ImageRegistry", "AddOns", .pure, ["Base", "JSON", "HTTP", "Images"]),
   Row(
-    "ImageRegistryServer", "AddOns", .shell,
+    "Daemons", "Cluster", .shell,
     [
-      "Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "Images", "ImageStore",
-      "ImageRegistry",
+      "Base", "Linux", "JSON", "HTTP", "DNS", "Crypto", "EventLoop", "Transport", "StoreServer",
+      "StoreClient", "Objects", "NetworkModel", "KubeClient", "ReconcilerKit", "ObjectRules",
+      "Registry", "Reconcilers", "ReconcilerRuntimeCore", "ReconcilerRuntime", "APIServerCore",
+      "APIServer", "NodeNetworkCore", "NodeNetwork", "NodeAgentCore", "NodeAgent", "MonitoringCore",
+      "Monitoring", "Mesos", "Dashboard", "CommandKit",
     ]),
-
-  Row("APICalls", "AddOns", .pure, ["Base", "JSON", "HTTP"]),
+  Row("ClusterCore", "Cluster", .pure, ["Base", "JSON"]),
   Row(
-    "APIClient", "AddOns", .shell,
-    ["Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "APICalls"]),
-  Row(
-    "FrontDoor", "AddOns", .shell,
-    ["Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "APICalls", "APIClient"]),
-
-  Row("Compose", "AddOns", .pure, ["Base", "JSON", "APICalls"]),
-  Row(
-    "ComposeClient", "AddOns", .shell,
+    "Cluster", "Cluster", .shell,
     [
-      "Base", "Linux", "JSON", "HTTP", "Transport", "APICalls", "APIClient", "BuildJobs",
-      "ImageBuilding", "Compose",
-    ]),
-
-  Row("UsageReports", "AddOns", .pure, ["Base", "JSON", "Objects", "Tables", "GonePods"]),
-  Row(
-    "Demos", "AddOns", .shell,
-    [
-      "Base", "Linux", "JSON", "HTTP", "Transport", "Objects", "APICalls", "APIClient",
-      "UsageReports",
-    ]),
-
-  Row(
-    "Rollouts", "AddOns", .pure,
-    ["Base", "JSON", "HTTP", "NetworkRecords", "Steering", "APICalls"]),
-  Row("Offers", "AddOns", .pure, ["Base", "JSON", "Objects", "APICalls"]),
-  Row(
-    "OffersServer", "AddOns", .shell,
-    ["Base", "Linux", "HTTP", "EventLoop", "Transport", "APIClient", "FrontDoor", "Offers"]),
-
-  Row("Swarm", "AddOns", .pure, ["Base", "JSON", "Objects", "APICalls", "GoTemplates", "Compose"]),
-  Row(
-    "SwarmClient", "AddOns", .shell,
-    ["JSON", "APICalls", "APIClient", "Compose", "ComposeClient", "Swarm"]),
-
-  Row(
-    "BuildJobs", "AddOns", .pure, ["Base", "JSON", "Regex", "Images", "ImageRegistry", "APICalls"]),
-  Row("Pipelines", "AddOns", .pure, ["Base", "JSON", "APICalls", "BuildJobs"]),
-  Row(
-    "ImageBuilding", "AddOns", .shell,
-    ["Base", "Linux", "JSON", "Images", "APICalls", "APIClient", "BuildJobs"]),
-  Row(
-    "RegistryGateway", "AddOns", .shell,
-    [
-      "Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "Images",
-      "ImageRegistry", "APICalls", "APIClient",
-    ]),
-
-  Row("Series", "AddOns", .pure, ["Base", "JSON", "Regex"]),
-  Row("PromQL", "AddOns", .pure, ["Base", "Regex", "Series"]),
-  Row("QueryAPI", "AddOns", .pure, ["Base", "JSON", "Series", "PromQL"]),
-  Row("GoTemplates", "AddOns", .pure, ["Base", "JSON", "Regex", "Series", "PromQL"]),
-  Row("Alerting", "AddOns", .pure, ["Base", "JSON", "GoTemplates", "Series", "PromQL"]),
-  Row("SeriesStorage", "AddOns", .pure, ["Base", "Deflate", "Series"]),
-  Row(
-    "Scraping", "AddOns", .pure,
-    ["Base", "Deflate", "HTTP", "JSON", "Regex", "Series", "SeriesStorage"]),
-  Row(
-    "TargetDiscovery", "AddOns", .pure,
-    ["Base", "IP", "JSON", "HTTP", "Objects", "Series", "Scraping"]),
-  Row(
-    "Monitor", "AddOns", .shell,
-    [
-      "Base", "IP", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "APICalls",
-      "APIClient", "Series", "PromQL", "QueryAPI", "Alerting", "SeriesStorage", "Scraping",
-      "TargetDiscovery",
-    ]),
-
-  Row("MarathonAPI", "AddOns", .pure, ["Base", "JSON", "HTTP", "APICalls"]),
-  Row(
-    "MarathonServer", "AddOns", .shell,
-    [
-      "Base", "Linux", "JSON", "HTTP", "EventLoop", "Transport", "APICalls", "APIClient",
-      "FrontDoor", "MarathonAPI",
-    ]),
-
-  Row("PageFiles", "AddOns", .pure, ["Base", "HTTP"], excluded: ["Web", "generate.py"]),
-  Row(
-    "PageServer", "AddOns", .shell,
-    [
-      "Base", "Linux", "JSON", "HTTP", "Crypto", "EtcdAPI", "StoreClient", "Objects", "Planning",
-      "Registry", "Reconcilers", "API", "APIServer", "PageFiles",
+      "Base", "Netlink", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "EtcdAPI",
+      "StoreServer", "StoreClient", "Objects", "Schemas", "NetworkModel", "KubeClientCore",
+      "KubeClient", "ReconcilerKit", "ObjectRules", "Registry", "Reconcilers",
+      "ReconcilerRuntimeCore", "ImageStoreCore", "ImageStore", "NodeNetworkCore", "NodeNetwork",
+      "NodeAgentCore", "NodeAgent", "DeliveryCore", "Delivery", "AddOnBundles", "CommandKit",
+      "Daemons", "ClusterCore",
     ]),
 
   Row(
     "Simulator", "Simulation", .shell,
     [
-      "Base", "JSON", "Protobuf", "Raft", "WAL", "EtcdAPI", "Bolt", "KVStore", "Member",
-      "StoreCalls", "Objects", "Planning", "ObjectRules", "Registry", "Reconcilers", "Component",
-      "Node",
+      "Base", "JSON", "Protobuf", "Raft", "WAL", "EtcdAPI", "KVStore", "StoreServerCore",
+      "StoreClientCore", "Objects", "ReconcilerKit", "ObjectRules", "Registry", "Reconcilers",
+      "ReconcilerRuntimeCore", "NodeAgentCore",
     ]),
 
+  Row("Manual", "Programs", .shell, ["CommandKit"], excluded: ["Pages", "generate.py"]),
+  Row("CLICore", "Programs", .pure, ["Base", "JSON", "Objects", "Schemas", "PodHistory"]),
   Row(
-    "keelson", "Programs", .program,
+    "CLI", "Programs", .shell,
     [
-      "Base", "IP", "Netlink", "Linux", "JSON", "DNS", "HTTP", "Crypto", "EventLoop", "Transport",
-      "EtcdAPI", "StoreServer", "StoreCalls", "StoreClient", "StoreCommands", "Objects",
-      "Definitions", "Tables", "Planning", "ObjectRules", "Registry", "Reconcilers", "Component",
-      "ReconcilerRuntime", "API", "APIServer", "Images", "ImageStore", "Node", "NodeAgent",
-      "ClusterDNS", "ServiceTable", "NetworkSource", "ServiceProxy", "NetworkRecords", "PKI",
-      "Hosts", "Simulator", "IngressServer", "NetworkCheck", "Balancing", "APICalls", "APIClient",
-      "PageServer", "Rollouts", "Steering", "OffersServer", "FrontDoor", "MarathonServer",
-      "Compose", "ComposeClient", "SeriesStorage", "Scraping", "TargetDiscovery", "Monitor",
-      "BuildJobs", "Pipelines", "ImageBuilding", "RegistryGateway", "Swarm", "SwarmClient",
-      "GonePods", "UsageReports", "Demos", "AddOnBundles", "ImageRegistry", "ImageRegistryServer",
-    ],
-    excluded: ["Manual"]),
+      "Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "EtcdAPI", "StoreServer",
+      "StoreClientCore", "StoreClient", "StoreCommands", "Objects", "Schemas", "NetworkModel",
+      "PodHistory", "KubeClientCore", "KubeClient", "ReconcilerKit", "Registry", "Reconcilers",
+      "ReconcilerRuntime", "APIServerCore", "ImageStoreCore", "ImageStore", "NodeNetworkCore",
+      "NodeAgentCore", "NodeAgent", "DeliveryCore", "Delivery", "DockerCore", "Docker",
+      "AddOnBundles", "CommandKit", "Daemons", "Cluster", "Simulator", "Manual", "CLICore",
+    ]),
+  Row("keelson", "Programs", .program, ["CLI"]),
   Row("simulate", "Programs", .program, ["Base", "Linux", "Simulator"]),
+
   Row(
-    "Benchmark", "Programs", .benchParts,
+    "Benchmark", "Bench", .shell,
     ["Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport"]),
+  Row("apibench", "Bench", .program, ["Base", "Linux", "JSON", "EventLoop", "Benchmark"]),
   Row(
-    "apibench", "Programs", .bench,
-    ["Base", "Linux", "JSON", "EventLoop", "Benchmark"]),
-  Row(
-    "controlbench", "Programs", .bench,
+    "controlbench", "Bench", .program,
     [
-      "Base", "Linux", "JSON", "EventLoop", "EtcdAPI", "StoreClient", "Objects", "Planning",
+      "Base", "Linux", "JSON", "EventLoop", "EtcdAPI", "StoreClient", "Objects", "ReconcilerKit",
       "Registry", "Reconcilers", "Benchmark",
     ]),
-  Row("httpbench", "Programs", .bench, ["Base", "Linux", "HTTP", "Benchmark"]),
+  Row("httpbench", "Bench", .program, ["Base", "Linux", "HTTP", "Benchmark"]),
   Row(
-    "netbench", "Programs", .bench,
+    "netbench", "Bench", .program,
     [
-      "Base", "IP", "Linux", "JSON", "EventLoop", "EtcdAPI", "StoreClient", "NetworkRecords",
-      "Benchmark", "Netlink", "Crypto",
+      "Base", "Netlink", "Linux", "JSON", "Crypto", "EventLoop", "EtcdAPI", "StoreClient",
+      "Objects", "NetworkModel", "Benchmark",
     ]),
   Row(
-    "podbench", "Programs", .bench, ["Base", "Linux", "JSON", "Crypto", "EventLoop", "Benchmark"]),
+    "podbench", "Bench", .program, ["Base", "Linux", "JSON", "Crypto", "EventLoop", "Benchmark"]),
   Row(
-    "registrybench", "Programs", .bench,
+    "registrybench", "Bench", .program,
     [
-      "Base", "Linux", "JSON", "EtcdAPI", "Objects", "FieldOwnership", "Planning", "Registry",
-      "Component", "Benchmark",
+      "Base", "Linux", "JSON", "EtcdAPI", "Objects", "Schemas", "ReconcilerKit", "Registry",
+      "ReconcilerRuntimeCore", "Benchmark",
     ]),
   Row(
-    "storebench", "Programs", .bench,
+    "storebench", "Bench", .program,
     ["Base", "Linux", "Protobuf", "HTTP", "EventLoop", "EtcdAPI", "Benchmark"]),
 ]
 
-/// Test targets: what each imports beside the target of its own name.
-let tests: [(name: String, imports: [String])] = [
-  ("APICallsTests", ["Base", "JSON", "APICalls"]),
-  (
-    "APIServerTests",
-    [
-      "Base", "Linux", "HTTP", "Crypto", "EventLoop", "Transport", "StoreClient", "Objects", "API",
-      "APIServer",
-    ]
-  ),
-  (
-    "APITests",
-    [
-      "Base", "JSON", "Protobuf", "HTTP", "EtcdAPI", "KVStore", "Objects", "Definitions",
-      "FieldOwnership", "Planning", "ObjectRules", "Registry", "Component", "API", "CustomSchemas",
-      "Reconcilers",
-    ]
-  ),
-  ("AddOnBundlesTests", ["JSON", "APICalls", "AddOnBundles"]),
-  ("AlertingTests", ["Base", "JSON", "Series", "PromQL", "Alerting"]),
-  ("AnnouncingTests", ["Base", "IP", "NetworkRecords", "Balancing", "Announcing"]),
-  ("BaseTests", ["Base"]),
-  ("BoltTests", ["Base", "Bolt"]),
-  ("BuildJobsTests", ["Base", "BuildJobs"]),
-  ("CELTests", ["Base", "JSON", "CEL"]),
-  ("ClusterNamesTests", ["Base", "IP", "DNS", "NetworkRecords", "ClusterNames"]),
-  (
-    "ComponentTests",
-    [
-      "Base", "JSON", "EtcdAPI", "Informers", "Objects", "Planning", "Registry", "Reconcilers",
-      "Component",
-    ]
-  ),
-  (
-    "ConformanceTests",
-    [
-      "Base", "Linux", "HTTP", "JSON", "Crypto", "EventLoop", "Transport", "StoreClient", "Node",
-      "NodeAgent", "API", "APIServer",
-    ]
-  ),
-  ("ComposeTests", ["Base", "JSON", "APICalls", "Compose"]),
-  ("CryptoTests", ["Base", "Linux", "JSON", "Crypto"]),
-  ("CustomSchemasTests", ["Base", "JSON", "CEL", "Objects", "CustomSchemas"]),
-  ("DNSTests", ["Base", "IP", "DNS"]),
-  ("DeflateTests", ["Base", "Deflate"]),
-  ("EtcdAPITests", ["Base", "Linux", "Protobuf", "EtcdAPI"]),
-  ("EventLoopTests", ["Base", "Linux", "EventLoop"]),
-  ("FuzzTests", ["Base", "HTTP"]),
-  ("GonePodsTests", ["Base", "JSON", "HTTP", "Objects", "GonePods"]),
-  ("HTTPTests", ["Base", "HTTP"]),
-  ("HostsTests", ["Base", "IP", "JSON", "Hosts"]),
-  ("IPTests", ["IP"]),
-  ("ImageRegistryTests", ["Base", "JSON", "HTTP", "Images", "ImageRegistry"]),
-  ("ImagesTests", ["Base", "HTTP", "Images"]),
-  ("InformersTests", ["Base", "EtcdAPI", "Informers"]),
-  (
-    "IngressTableTests",
-    [
-      "Base", "IP", "JSON", "EtcdAPI", "NetworkRecords", "IngressRecords", "ServiceTable",
-      "IngressTable",
-    ]
-  ),
-  ("JSONTests", ["Base", "JSON"]),
-  ("KVStoreTests", ["Base", "Protobuf", "EtcdAPI", "Bolt", "KVStore"]),
-  ("LinuxTests", ["Base", "Linux", "Netlink"]),
-  ("MarathonAPITests", ["Base", "JSON", "HTTP", "APICalls", "MarathonAPI"]),
-  ("MemberTests", ["Base", "Protobuf", "Raft", "WAL", "EtcdAPI", "KVStore", "Member"]),
-  ("NetlinkTests", ["Base", "IP", "Netlink"]),
-  ("NetworkCheckTests", ["Base", "IP", "JSON", "HTTP", "Objects", "NetworkCheck"]),
-  ("NetworkRecordsTests", ["Base", "IP", "NetworkRecords"]),
-  ("NodeAgentTests", ["Base", "Linux", "JSON", "EventLoop", "Images", "Node", "NodeAgent"]),
-  ("NodeTests", ["Base", "IP", "JSON", "DNS", "EtcdAPI", "Objects", "Images", "Node"]),
-  ("ObjectsTests", ["Base", "JSON", "Protobuf", "Objects"]),
-  ("OffersTests", ["Base", "JSON", "APICalls", "Offers"]),
-  ("PKITests", ["Base", "PKI"]),
-  ("PipelinesTests", ["Base", "JSON", "APICalls", "BuildJobs", "Pipelines"]),
-  ("PodStreamsTests", ["Base", "JSON", "HTTP", "WebSocket", "SPDY", "Node", "PodStreams"]),
-  (
-    "PolicyTableTests",
-    [
-      "Base", "IP", "JSON", "EtcdAPI", "Netlink", "NetworkRecords", "NetworkPolicies",
-      "PolicyTable",
-    ]
-  ),
-  ("PromQLTests", ["Base", "Series", "PromQL"]),
-  ("PrometheusTests", ["Base", "JSON", "Series", "PromQL", "QueryAPI", "GoTemplates", "Alerting"]),
-  ("ProtobufTests", ["Base", "Protobuf"]),
-  ("QueryAPITests", ["Base", "Series", "PromQL", "QueryAPI"]),
-  ("RaftTests", ["Base", "Raft"]),
-  (
-    "ReconcilersTests",
-    [
-      "Base", "JSON", "Objects", "Planning", "ObjectRules", "Registry", "Reconcilers",
-      "NetworkRecords", "IP", "Balancing",
-    ]
-  ),
-  ("RegexTests", ["Base", "JSON", "Regex"]),
-  (
-    "RegistryTests",
-    ["Base", "JSON", "Objects", "FieldOwnership", "Tables", "Planning", "ObjectRules", "Registry"]
-  ),
-  ("SPDYTests", ["Base", "Deflate", "HTTP", "SPDY"]),
-  ("ScrapingTests", ["Base", "HTTP", "Series", "SeriesStorage", "Scraping"]),
-  ("RolloutsTests", ["Base", "JSON", "APICalls", "Rollouts"]),
-  ("SeriesStorageTests", ["Base", "Series", "SeriesStorage"]),
-  ("ServiceTableTests", ["Base", "IP", "EtcdAPI", "Netlink", "NetworkRecords", "ServiceTable"]),
-  ("SimulationTests", ["Base", "EtcdAPI", "JSON", "Objects", "Raft", "Planning", "Simulator"]),
-  ("StoreCallsTests", ["Base", "Protobuf", "EtcdAPI", "StoreCalls"]),
-  (
-    "StoreClientTests",
-    [
-      "Base", "JSON", "Protobuf", "EventLoop", "EtcdAPI", "StoreCalls", "StoreClient",
-      "StoreCommands",
-    ]
-  ),
-  (
-    "StoreServerTests",
-    ["Base", "Linux", "Crypto", "EventLoop", "EtcdAPI", "KVStore", "Member", "StoreServer"]
-  ),
-  ("SwarmTests", ["Base", "JSON", "APICalls", "Compose", "Swarm"]),
-  ("TargetDiscoveryTests", ["Base", "IP", "JSON", "Series", "Scraping", "TargetDiscovery"]),
-  ("TidyTests", []),
-  ("TransportTests", ["Base", "Linux", "HTTP", "Crypto", "EventLoop", "Transport"]),
-  ("UsageReportsTests", ["Base", "JSON", "GonePods", "UsageReports"]),
-  ("WALTests", ["Base", "Raft", "WAL"]),
-  ("WebSocketTests", ["Base", "HTTP", "WebSocket"]),
+/// The test targets. `XTests` may import `X`, the targets listed here, and all that these import.
+let tests: [String: [String]] = [
+  "APIServerCoreTests": ["KVStore", "Reconcilers"],
+  "APIServerTests": [],
+  "AddOnBundlesTests": [],
+  "BaseTests": [],
+  "CELTests": [],
+  "CLICoreTests": [],
+  "ClusterCoreTests": [],
+  "ConformanceTests": ["APIServer", "NodeAgent"],
+  "CryptoTests": ["Linux"],
+  "DNSTests": [],
+  "DeflateTests": [],
+  "DeliveryCoreTests": [],
+  "DockerCoreTests": [],
+  "EtcdAPITests": ["Linux"],
+  "EventLoopTests": [],
+  "FuzzTests": ["HTTP"],
+  "HTTPTests": [],
+  "ImageStoreCoreTests": [],
+  "InformersTests": [],
+  "JSONTests": [],
+  "KVStoreTests": [],
+  "KubeClientCoreTests": [],
+  "LinuxTests": [],
+  "MesosCoreTests": [],
+  "MonitoringCoreTests": [],
+  "NetlinkTests": [],
+  "NetworkModelTests": [],
+  "NodeAgentCoreTests": [],
+  "NodeAgentTests": [],
+  "NodeNetworkCoreTests": [],
+  "ObjectsTests": [],
+  "PodHistoryTests": [],
+  "PromQLTests": [],
+  "ProtobufTests": [],
+  "RaftTests": [],
+  "ReconcilerRuntimeCoreTests": ["Reconcilers"],
+  "ReconcilersTests": [],
+  "RegexTests": ["JSON"],
+  "RegistryTests": [],
+  "SchemasTests": [],
+  "SimulatorTests": [],
+  "StoreClientCoreTests": [],
+  "StoreClientTests": ["StoreCommands"],
+  "StoreServerCoreTests": [],
+  "StoreServerTests": [],
+  "TidyTests": [],
+  "TransportTests": [],
+  "WALTests": [],
 ]
-
-/// `ONLY_TARGETS=Raft,RaftTests` narrows the package to these targets and what they import: a
-/// change in one leaf then compiles nothing else. `pure` stands for the tests of all pure targets.
-let only = Context.environment["ONLY_TARGETS"].map { names in
-  Set(names.split(separator: ",").map(String.init).flatMap { $0 == "pure" ? pureTests : [$0] })
-}
-
-/// The tests of what decides by itself. They start no process and wait for nothing, so they may run
-/// side by side: a newcomer learns from them in two minutes whether a change is sound.
-var pureTests: [String] {
-  tests.map(\.name).filter { test in
-    table.contains { $0.kind == .pure && $0.name + "Tests" == test }
-  }
-}
 
 // MARK: - Checks
 
@@ -530,8 +347,13 @@ for row in table {
   precondition(layers.contains(row.layer), "\(row.name): unknown layer \(row.layer)")
   precondition(rows.updateValue(row, forKey: row.name) == nil, "\(row.name): two rows")
 }
-precondition(Set(tests.map(\.name)).count == tests.count, "a test target has two rows")
 for row in table {
+  if row.name.hasSuffix("Core") {
+    precondition(row.kind == .pure, "\(row.name) must be pure")
+    precondition(
+      rows[String(row.name.dropLast("Core".count))]?.imports.contains(row.name) == true,
+      "\(row.name) needs a target of the same name without Core, which does its I/O")
+  }
   for name in row.imports {
     guard let imported = rows[name], let ownLevel = layers.firstIndex(of: row.layer),
       let importedLevel = layers.firstIndex(of: imported.layer)
@@ -545,10 +367,11 @@ for row in table {
 
 // MARK: - Settings
 
-// `KEELSON_PLANTED_BUGS=1` compiles in the mistakes that the simulation must find, each chosen at
-// run time. No release has them.
-let planted: [SwiftSetting] =
-  Context.environment["KEELSON_PLANTED_BUGS"] == "1" ? [.define("PLANTED_BUGS")] : []
+// The bugs that the simulator must find, each selected at run time. Debug builds have them, and
+// release builds only with `KEELSON_PLANTED_BUGS=1`.
+let planted: SwiftSetting = .define(
+  "PLANTED_BUGS",
+  Context.environment["KEELSON_PLANTED_BUGS"] == "1" ? nil : .when(configuration: .debug))
 
 let common: [SwiftSetting] =
   [
@@ -557,7 +380,8 @@ let common: [SwiftSetting] =
     .enableUpcomingFeature("InternalImportsByDefault"),
     .enableUpcomingFeature("MemberImportVisibility"),
     .treatAllWarnings(as: .error),
-  ] + planted
+    planted,
+  ]
 
 // Without cross-module optimization: other modules would then know a class's properties, and more
 // uses of them are checked for exclusive access at run time.
@@ -587,21 +411,30 @@ let linkage = Context.environment["KEELSON_STATIC"] == "1" ? "-static-executable
 
 // MARK: - Targets
 
-var wanted = Set(table.map(\.name)).union(tests.map(\.name))
-if let only {
-  wanted = []
-  var pending = Array(only)
-  while let name = pending.popLast() {
-    guard wanted.insert(name).inserted else { continue }
-    pending += rows[name]?.imports ?? tests.first { $0.name == name }?.imports ?? []
-  }
+@MainActor func imports(of name: String) -> [String] {
+  guard let listed = tests[name] else { return rows[name]?.imports ?? [] }
+  return table.map(\.name).filter { $0 + "Tests" == name } + listed
 }
 
-func isBench(_ row: Row) -> Bool { row.kind == .bench || row.kind == .benchParts }
+// `ONLY_TARGETS=RaftTests` narrows the package to these targets and their imports, so that nothing
+// else is compiled. `pure` stands for the tests of all pure targets.
+let pureTests = table.filter { $0.kind == .pure }.map { $0.name + "Tests" }.filter {
+  tests[$0] != nil
+}
+var pending =
+  Context.environment["ONLY_TARGETS"]?.split(separator: ",").flatMap {
+    $0 == "pure" ? pureTests : [String($0)]
+  }
+  ?? table.map(\.name) + tests.keys
+var wanted: Set<String> = []
+while let name = pending.popLast() {
+  precondition(rows[name] != nil || tests[name] != nil, "no target is named \(name)")
+  if wanted.insert(name).inserted { pending += imports(of: name) }
+}
 
 let targets: [Target] = table.filter { wanted.contains($0.name) }.map { row in
   let dependencies = row.imports.map { Target.Dependency.target(name: $0) }
-  let path = isBench(row) ? "Bench/\(row.name)" : "Sources/\(row.layer)/\(row.name)"
+  let path = row.layer == "Bench" ? "Bench/\(row.name)" : "Sources/\(row.layer)/\(row.name)"
   switch row.kind {
   case .systemLibrary:
     return .systemLibrary(name: row.name, path: path, providers: [.apt(["libssl-dev"])])
@@ -611,11 +444,11 @@ let targets: [Target] = table.filter { wanted.contains($0.name) }.map { row in
     return .target(
       name: row.name, dependencies: dependencies, path: path, exclude: row.excluded,
       swiftSettings: pureSettings + (optimizedLayers.contains(row.layer) ? [optimized] : []))
-  case .shell, .benchParts:
+  case .shell:
     return .target(
       name: row.name, dependencies: dependencies, path: path, exclude: row.excluded,
       swiftSettings: shellSettings + [directMetadata])
-  case .program, .bench:
+  case .program:
     return .executableTarget(
       name: row.name, dependencies: dependencies, path: path, exclude: row.excluded,
       swiftSettings: shellSettings,
@@ -629,10 +462,10 @@ let targets: [Target] = table.filter { wanted.contains($0.name) }.map { row in
   }
 }
 
-let testTargets: [Target] = tests.filter { wanted.contains($0.name) }.map { test in
+let testTargets: [Target] = tests.keys.sorted().filter(wanted.contains).map { name in
   .testTarget(
-    name: test.name, dependencies: test.imports.map { .target(name: $0) },
-    path: "Tests/\(test.name)", swiftSettings: common)
+    name: name, dependencies: imports(of: name).map { .target(name: $0) },
+    path: "Tests/\(name)", swiftSettings: common)
 }
 
 let package = Package(name: "keelson", targets: targets + testTargets)

@@ -5,7 +5,7 @@ import EventLoop
 import JSON
 import Linux
 import Objects
-import Planning
+import ReconcilerKit
 import StoreClient
 
 /// One run: waits until the nodes are ready, applies, waits by watch, reads back, prints.

@@ -5,7 +5,7 @@ import EventLoop
 import JSON
 import Linux
 import Objects
-import Planning
+import ReconcilerKit
 import Registry
 import StoreClient
 

@@ -3,7 +3,7 @@ import Benchmark
 import JSON
 import Linux
 import Objects
-import Planning
+import ReconcilerKit
 import Reconcilers
 
 /// Times the scheduler's pure part: its index follows new pods, plans them, and follows the binds.

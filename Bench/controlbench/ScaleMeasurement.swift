@@ -4,7 +4,7 @@ import EtcdAPI
 import EventLoop
 import Linux
 import Objects
-import Planning
+import ReconcilerKit
 import StoreClient
 
 /// Measures the scheduler in a large cluster, from a pod's creation to its bind in the store. The

@@ -3,7 +3,7 @@ import Benchmark
 import EtcdAPI
 import EventLoop
 import Linux
-import NetworkRecords
+import NetworkModel
 import StoreClient
 
 /// Makes this process's fresh namespaces a node with a store, and runs programs in them.

@@ -1,5 +1,6 @@
-import IP
-import NetworkRecords
+import Base
+import NetworkModel
+import Objects
 
 /// A numbered Service with one TCP port, and five endpoints that no other Service has.
 struct BenchService {

@@ -1,7 +1,7 @@
 import Base
 import Benchmark
 import Linux
-import NetworkRecords
+import NetworkModel
 
 /// Measures how many questions for the Services' names the name server's one thread answers.
 struct DNSRate {

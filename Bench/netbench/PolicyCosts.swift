@@ -1,6 +1,5 @@
 import Base
 import Benchmark
-import IP
 import JSON
 import Linux
 

@@ -1,5 +1,5 @@
+import Base
 import Benchmark
-import IP
 import JSON
 import Linux
 

@@ -1,13 +1,13 @@
 import Base
 import Benchmark
-import Component
 import EtcdAPI
-import FieldOwnership
 import JSON
 import Linux
 import Objects
-import Planning
+import ReconcilerKit
+import ReconcilerRuntimeCore
 import Registry
+import Schemas
 
 // Usage: swift run -c release registrybench
 //

@@ -25,7 +25,7 @@ import lab
 import second_kernel
 
 BUILD = runpy.run_path(str(HERE / "build"))
-MANUAL = HERE.parents[1] / "Sources/Programs/keelson/Manual"
+MANUAL = HERE.parents[1] / "Sources/Programs/Manual/Pages"
 # dpkg keeps its own books there.
 UNCOMPARED = ("var/lib/dpkg", "var/log", "var/cache")
 ROOT = None  # The folder of debootstrap, which is not to be changed.

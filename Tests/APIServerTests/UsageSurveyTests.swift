@@ -2,7 +2,7 @@ import Base
 import Objects
 import Testing
 
-@testable import API
+@testable import APIServerCore
 
 @Suite final class `A survey of the agents` {
   private var survey = UsageSurvey()

@@ -1,5 +1,5 @@
-import APICalls
 import JSON
+import KubeClientCore
 import Testing
 
 @testable import AddOnBundles

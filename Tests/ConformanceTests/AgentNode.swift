@@ -1,8 +1,8 @@
 import Base
 import JSON
 import Linux
-import Node
 import NodeAgent
+import NodeAgentCore
 
 /// One node with its agent against a store of one member, and what tests ask of it.
 actor AgentNode {

@@ -2,8 +2,8 @@ import Base
 import HTTP
 import JSON
 import Linux
-import Node
 import NodeAgent
+import NodeAgentCore
 import Testing
 
 extension Conformance {

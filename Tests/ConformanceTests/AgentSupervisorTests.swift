@@ -1,7 +1,7 @@
 import Base
 import Linux
-import Node
 import NodeAgent
+import NodeAgentCore
 import Testing
 
 extension Conformance {

@@ -3,10 +3,10 @@ import Linux
 import Testing
 
 extension Conformance {
-  /// The pages of `Sources/Programs/keelson/Manual`, as a user reads them.
+  /// The pages of `Sources/Programs/Manual/Pages`, as a user reads them.
   @Suite struct `The manual` {
     private static let root = Files.folder(of: Files.folder(of: Files.folder(of: #filePath)))
-    private static let folder = "\(root)/Sources/Programs/keelson/Manual"
+    private static let folder = "\(root)/Sources/Programs/Manual/Pages"
 
     private static func topics() throws -> [String] {
       try Files.list(folder).filter { $0.hasSuffix(".md") }.map { String($0.dropLast(3)) }
@@ -24,7 +24,7 @@ extension Conformance {
         #expect(printed.status == 0)
         #expect(
           printed.output.hasSuffix(page),
-          "run Sources/Programs/keelson/Manual/generate.py after a change of \(topic).md")
+          "run Sources/Programs/Manual/generate.py after a change of \(topic).md")
         #expect(list.output.contains("\n  \(topic) "), "\(topic)")
       }
     }

@@ -1,5 +1,5 @@
-import API
 import APIServer
+import APIServerCore
 import Base
 import Crypto
 import EventLoop

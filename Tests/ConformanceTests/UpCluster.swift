@@ -1,8 +1,8 @@
 import Base
 import JSON
 import Linux
-import Node
 import NodeAgent
+import NodeAgentCore
 
 /// A cluster that `keelson up` made in a folder of its own, seen from outside.
 struct UpCluster {

@@ -1,8 +1,8 @@
 import Base
 import JSON
 import Linux
-import Node
 import NodeAgent
+import NodeAgentCore
 import Testing
 
 extension Conformance {

@@ -1,6 +1,5 @@
 import Base
 import DNS
-import IP
 import Testing
 
 @Suite struct `DNS messages` {

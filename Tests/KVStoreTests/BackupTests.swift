@@ -1,5 +1,4 @@
 import Base
-import Bolt
 import EtcdAPI
 import KVStore
 import Testing

@@ -1,5 +1,4 @@
 import Base
-import IP
 import Netlink
 import Testing
 

@@ -1,5 +1,5 @@
 import Linux
-import Node
+import NodeAgentCore
 import Testing
 
 @testable import NodeAgent

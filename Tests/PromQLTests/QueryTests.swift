@@ -1,6 +1,5 @@
 import Base
 import PromQL
-import Series
 import Testing
 
 /// The meaning of queries is held against Prometheus in `PrometheusTests`. These are the rest.

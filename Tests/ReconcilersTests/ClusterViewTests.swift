@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 import Testing
 
 @Suite struct `Objects without a controller` {

@@ -1,8 +1,8 @@
 import Base
 import JSON
-import NetworkRecords
+import NetworkModel
 import Objects
-import Planning
+import ReconcilerKit
 import Testing
 
 @testable import Reconcilers

@@ -1,10 +1,8 @@
-import Balancing
 import Base
-import IP
 import JSON
-import NetworkRecords
+import NetworkModel
 import Objects
-import Planning
+import ReconcilerKit
 import Testing
 
 @testable import Reconcilers

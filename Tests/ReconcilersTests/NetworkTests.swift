@@ -1,9 +1,8 @@
 import Base
-import IP
 import JSON
-import NetworkRecords
+import NetworkModel
 import Objects
-import Planning
+import ReconcilerKit
 import Testing
 
 @testable import Reconcilers

@@ -1,6 +1,6 @@
 import Base
 import JSON
-import NetworkRecords
+import NetworkModel
 import Objects
 import Testing
 

@@ -1,8 +1,7 @@
 import Base
-import IP
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 import Registry
 import Testing
 

@@ -4,7 +4,7 @@ import Objects
 import Testing
 
 @testable import ObjectRules
-@testable import Planning
+@testable import ReconcilerKit
 
 /// Go's netutils.ParseIPSloppy, and what apimachinery's util/validation/ip.go of 1.33 adds.
 @Suite struct `Addresses` {

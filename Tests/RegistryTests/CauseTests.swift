@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 import Testing
 
 /// Causes of kube-apiserver 1.33 for objects that are wrong in one place or in several, all at

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 import Testing
 
 /// A client that reads an object into Go's types and writes it back has changed nothing.

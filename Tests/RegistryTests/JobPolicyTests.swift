@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 import Testing
 
 /// What Kubernetes' documentation of Jobs asks of policies and indexes (concepts/workloads/

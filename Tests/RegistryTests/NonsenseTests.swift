@@ -2,7 +2,7 @@ import Base
 import Foundation
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 import Registry
 import Testing
 

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 import Testing
 
 /// What the API reference of PodSecurityContext, SecurityContext, PodOS and ContainerResizePolicy

@@ -2,7 +2,7 @@ import Base
 import JSON
 import ObjectRules
 import Objects
-import Planning
+import ReconcilerKit
 import Registry
 import Testing
 

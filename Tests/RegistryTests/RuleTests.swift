@@ -4,7 +4,7 @@ import Objects
 import Testing
 
 @testable import ObjectRules
-@testable import Planning
+@testable import ReconcilerKit
 
 @Suite struct `Rules` {
   // Go net.ParseIP and net.ParseCIDR; RFC 4291 section 2.2.

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Tables
+import Schemas
 import Testing
 
 private let now = WallTime(milliseconds: 1_770_000_000_000)

@@ -3,8 +3,8 @@ import EtcdAPI
 import EventLoop
 import JSON
 import Protobuf
-import StoreCalls
 import StoreClient
+import StoreClientCore
 import Synchronization
 import Testing
 

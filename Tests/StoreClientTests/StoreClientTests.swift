@@ -2,7 +2,7 @@ import Base
 import EtcdAPI
 import EventLoop
 import Protobuf
-import StoreCalls
+import StoreClientCore
 import Synchronization
 import Testing
 

@@ -1,8 +1,8 @@
 import Base
 import EventLoop
 import Linux
-import Member
 import Raft
+import StoreServerCore
 import Testing
 
 @testable import StoreServer

@@ -1,8 +1,8 @@
 import Base
 import EtcdAPI
 import KVStore
-import Member
 import StoreServer
+import StoreServerCore
 import Testing
 
 @Suite struct `Calls of clients` {

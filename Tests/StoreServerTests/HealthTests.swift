@@ -1,7 +1,7 @@
 import Base
 import EtcdAPI
-import Member
 import StoreServer
+import StoreServerCore
 import Testing
 
 @Suite struct `Health` {

@@ -1,5 +1,5 @@
 import Base
-import Member
+import StoreServerCore
 import Testing
 
 @testable import StoreServer

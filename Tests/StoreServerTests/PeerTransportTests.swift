@@ -2,8 +2,8 @@ import Base
 import Crypto
 import EventLoop
 import Linux
-import Member
 import StoreServer
+import StoreServerCore
 import Synchronization
 import Testing
 

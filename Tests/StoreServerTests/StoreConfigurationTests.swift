@@ -1,6 +1,6 @@
 import Base
-import Member
 import StoreServer
+import StoreServerCore
 import Testing
 
 @Suite struct `A member's flags` {

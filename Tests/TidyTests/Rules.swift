@@ -95,7 +95,7 @@ enum Rules {
       }
     }
     if target != "EventLoop" { banned.append(("DispatchQueue", "EventLoop.offload")) }
-    if target != "keelson" && target != "storebench" { banned.append((" print(", "Logger")) }
+    if target != "CommandKit" { banned.append((" print(", "Logger")) }
     return file.code.enumerated().flatMap { number, line in
       banned.filter { (" " + line).contains($0.0) && isCall($0.0, in: " " + line) }.map {
         Violation(path: file.path, line: number + 1, rule: "\($0.0): \($0.1)")
@@ -105,8 +105,10 @@ enum Rules {
 
   /// String operations that miss a separator which is followed by a combining mark.
   static func characterOperations(_ file: SourceFile) -> [Violation] {
-    // IP imports nothing, and its parsers accept only ASCII.
-    if !file.path.hasPrefix("Sources/") || file.isGenerated || file.target == "IP" { return [] }
+    // The address parsers accept only ASCII.
+    if !file.path.hasPrefix("Sources/") || file.isGenerated || file.path.contains("/Base/IP/") {
+      return []
+    }
     let banned =
       [#".replacing(""#, #".hasPrefix("/")"#]
       + ["/", ".", ":", ",", "=", " ", #"\n"#].map { "split(separator: \"\($0)\"" }

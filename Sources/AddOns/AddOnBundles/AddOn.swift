@@ -1,4 +1,4 @@
-public import APICalls
+public import KubeClientCore
 
 /// An optional part of a cluster, which `keelson addon` enables and disables.
 ///

@@ -1,4 +1,4 @@
-public import APICalls
+public import KubeClientCore
 
 /// The reasons for which an add-on is refused before anything is changed.
 public enum AddOnError: Error, Hashable, CustomStringConvertible {

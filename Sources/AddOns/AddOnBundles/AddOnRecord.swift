@@ -1,6 +1,6 @@
-public import APICalls
 import Base
 public import JSON
+public import KubeClientCore
 
 /// The cluster's memory of an add-on, which is a ConfigMap in `kube-system`.
 ///

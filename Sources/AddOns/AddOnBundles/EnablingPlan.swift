@@ -1,5 +1,5 @@
-public import APICalls
 public import JSON
+public import KubeClientCore
 
 /// The changes that lead from the objects of a cluster to those of a bundle.
 public struct EnablingPlan: Sendable {

@@ -1,5 +1,5 @@
-public import APICalls
 public import JSON
+public import KubeClientCore
 
 extension ObjectAddress {
   /// Says why the object at this address does not do its work, or returns nil if it does.

@@ -1,5 +1,4 @@
 import Base
-public import Series
 
 extension Labels {
   /// A computed value is no longer that of the metric, so most operations drop its name.

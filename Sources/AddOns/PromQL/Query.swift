@@ -1,5 +1,3 @@
-public import Series
-
 /// A PromQL expression whose syntax and types are right. It means what it does in Prometheus 2.42.
 ///
 /// Times count milliseconds since 1970 and lie within `QueryLimits.times`. An evaluation throws an

@@ -1,5 +1,3 @@
-public import Series
-
 /// One series of a result. Its samples are ordered by time.
 public struct TimeSeries: Sendable {
   public var labels: Labels

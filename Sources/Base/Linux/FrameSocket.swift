@@ -1,6 +1,5 @@
 public import Base
 internal import CLinux
-public import IP
 
 // Safety: the kernel reads the arrays during the calls, and their lengths are checked before.
 

@@ -1,5 +1,4 @@
-import Base
-public import IP
+public import Base
 
 /// The switches of IPv4 and IPv6 in the calling thread's network namespace; see the kernel's
 /// "IP Sysctl".

@@ -1,5 +1,5 @@
+public import Base
 internal import CLinux
-public import IP
 
 /// An IP address as sockets take it. Unlike an `IPAddress`, it may name a link.
 public enum SocketHost: Hashable, Sendable {

@@ -1,5 +1,4 @@
 public import Base
-public import IP
 
 /// A numbered value within a netlink message. It may hold further attributes.
 public struct NetlinkAttribute: Hashable, Sendable {

@@ -1,5 +1,4 @@
 public import Base
-import IP
 
 /// Writes attributes one behind the other. A length is filled in once its content is written.
 public struct NetlinkWriter: Sendable {

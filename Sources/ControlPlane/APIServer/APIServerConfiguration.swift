@@ -1,4 +1,4 @@
-public import API
+public import APIServerCore
 import Base
 public import Crypto
 public import Linux

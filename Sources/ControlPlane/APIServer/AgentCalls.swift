@@ -1,4 +1,4 @@
-import API
+import APIServerCore
 import Base
 import EventLoop
 import HTTP

@@ -1,4 +1,4 @@
-public import API
+public import APIServerCore
 public import Base
 public import Linux
 

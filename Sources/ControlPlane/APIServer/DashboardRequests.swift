@@ -1,4 +1,4 @@
-public import API
+public import APIServerCore
 import EventLoop
 
 /// The page is an add-on, which the control plane cannot import. An API server reaches it through

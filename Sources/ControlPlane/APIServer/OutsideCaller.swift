@@ -1,4 +1,4 @@
-import API
+import APIServerCore
 import Base
 import Crypto
 import EventLoop

@@ -1,6 +1,6 @@
 public import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// What Kubernetes' admission plugins add to new objects and refuse. Volumes with service account
 /// tokens, and that the account exists, come with the API server.

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Configuration, identity, network and the cluster itself.
 extension KindRules {

@@ -1,7 +1,7 @@
-import Definitions
 public import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
+import Schemas
 
 /// What the registry does for a kind beside what it does for all. A kind without a row is kept with
 /// its metadata checked and its fields held against the schema.

@@ -1,7 +1,7 @@
 public import Base
-public import Component
 import EventLoop
 import Objects
+public import ReconcilerRuntimeCore
 import Synchronization
 
 /// What a component's process tells Prometheus: under Kubernetes' names where it has them

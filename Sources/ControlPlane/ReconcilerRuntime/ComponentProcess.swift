@@ -1,9 +1,9 @@
 import Base
-public import Component
 public import EventLoop
 import Linux
 import Objects
-public import Planning
+public import ReconcilerKit
+public import ReconcilerRuntimeCore
 import Registry
 public import StoreClient
 

@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Planning
+import ReconcilerKit
 
 /// A file with one line for each crash of a component. The handler of the fatal signal appends the
 /// line, so a process that is killed leaves none.

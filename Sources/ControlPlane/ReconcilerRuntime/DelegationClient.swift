@@ -1,7 +1,7 @@
 import Base
 public import EventLoop
 import HTTP
-import Planning
+import ReconcilerKit
 public import Registry
 public import Transport
 

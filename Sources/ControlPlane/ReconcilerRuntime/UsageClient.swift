@@ -3,7 +3,7 @@ public import EventLoop
 import HTTP
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 public import Transport
 
 /// Asks the API servers' `metrics.k8s.io` how much pods use. It dials nobody before the first

@@ -1,5 +1,5 @@
 public import Objects
-public import Planning
+public import ReconcilerKit
 public import Registry
 
 /// Every reconciler by its name: what `--only` names and what a simulation starts.

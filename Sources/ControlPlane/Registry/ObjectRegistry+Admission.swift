@@ -1,9 +1,8 @@
-import AdmissionControl
 import Base
 public import JSON
 import ObjectRules
 import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Shows the registry's writes to webhooks and policies.
 extension ObjectRegistry {

@@ -1,10 +1,9 @@
-import AdmissionControl
 import Base
-import FieldOwnership
 import JSON
 import ObjectRules
 import Objects
-import Planning
+import ReconcilerKit
+import Schemas
 
 extension ObjectRegistry {
   /// Makes a new object in Kubernetes' steps: system fields, defaults, mutating admission,

@@ -2,7 +2,7 @@ import Base
 import JSON
 import ObjectRules
 import Objects
-import Planning
+import ReconcilerKit
 
 extension ObjectRegistry {
   /// A user's DELETE (apiserver rest.BeforeDelete and registry.Store.Delete): the object goes, or

@@ -1,8 +1,8 @@
 import Base
-import Definitions
 import JSON
 import Objects
-public import Planning
+public import ReconcilerKit
+import Schemas
 
 extension ObjectRegistry {
   /// Bytes of an event's message, as Kubernetes' recorder cuts it.

@@ -1,8 +1,8 @@
 import Base
-import FieldOwnership
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
+import Schemas
 
 extension ObjectRegistry {
   /// What is applied through a subresource brings its account with it.

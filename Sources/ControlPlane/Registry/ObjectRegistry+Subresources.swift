@@ -1,10 +1,9 @@
-import AdmissionControl
 import Base
-import FieldOwnership
 import JSON
 import ObjectRules
 import Objects
-import Planning
+import ReconcilerKit
+import Schemas
 
 extension ObjectRegistry {
   /// Only what the subresource is about; everything else stays as it is. Who finalizes or approves

@@ -1,11 +1,9 @@
-import AdmissionControl
 import Base
-import Definitions
-import FieldOwnership
 import JSON
 import ObjectRules
 import Objects
-import Planning
+import ReconcilerKit
+import Schemas
 
 extension ObjectRegistry {
   /// Everything but the status (apiserver rest.BeforeUpdate). The last finalizer of an object on

@@ -1,8 +1,7 @@
-import AdmissionControl
 import Base
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Turns intents into values: defaults, admission, validation, uid and generation, owner
 /// references, finalizers, unknown fields kept. The same code serves the reconcilers, the

@@ -1,7 +1,7 @@
 import Base
 public import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// A new pod runs as a service account that is there, and gets what that gives it: a token that the
 /// node keeps fresh, and secrets to pull images with (Kubernetes' ServiceAccount admission).

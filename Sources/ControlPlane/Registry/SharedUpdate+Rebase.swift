@@ -1,7 +1,7 @@
 public import JSON
 import ObjectRules
 import Objects
-public import Planning
+public import ReconcilerKit
 
 extension SharedUpdate {
   /// Returns `latest` with this update, or nil if the update must be decided again.

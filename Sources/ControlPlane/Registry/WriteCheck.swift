@@ -1,8 +1,7 @@
-import AdmissionControl
 import Base
 import JSON
 import Objects
-public import Planning
+public import ReconcilerKit
 
 /// The last check of a transaction: every key and value that it stores can be read again.
 ///

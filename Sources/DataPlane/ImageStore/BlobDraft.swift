@@ -1,6 +1,6 @@
 import Base
 import Crypto
-import Images
+import ImageStoreCore
 import Linux
 
 /// A blob while it is written, with the hash of what it holds so far.

@@ -1,6 +1,6 @@
 import Base
 import Crypto
-import Images
+import ImageStoreCore
 import Linux
 
 // Files are read, unpacked and hashed part by part, so that memory does not grow with a layer.

@@ -1,5 +1,5 @@
 import Base
-import Images
+import ImageStoreCore
 import Linux
 
 /// A program of this host whose output is wanted.

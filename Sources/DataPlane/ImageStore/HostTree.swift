@@ -1,5 +1,5 @@
 import Base
-import Images
+import ImageStoreCore
 import Linux
 
 /// The files of an image that is built from the host, by their paths within the image.

@@ -1,5 +1,5 @@
 public import Base
-public import Images
+public import ImageStoreCore
 import Linux
 
 extension ImageDirectory {

@@ -1,5 +1,5 @@
 import Base
-public import Images
+public import ImageStoreCore
 import Linux
 
 extension ImageDirectory {

@@ -1,6 +1,6 @@
 import Base
 public import Crypto
-public import Images
+public import ImageStoreCore
 import Linux
 
 extension ImageDirectory {

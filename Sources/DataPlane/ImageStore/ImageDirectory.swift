@@ -1,5 +1,5 @@
 import Base
-public import Images
+public import ImageStoreCore
 import Linux
 
 /// The images of a host, shared by any number of processes and threads. Every call blocks.

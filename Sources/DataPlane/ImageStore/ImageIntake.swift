@@ -1,5 +1,5 @@
 import Base
-import Images
+import ImageStoreCore
 import Linux
 
 /// The one way by which an image enters the folder, whether it is pulled, loaded or built:

@@ -1,7 +1,7 @@
 import Base
 public import Crypto
 public import EventLoop
-public import Images
+public import ImageStoreCore
 public import Linux
 
 /// Provides a node's images. It is used on the loop's thread and works on threads of its own;

@@ -1,4 +1,4 @@
-public import Images
+public import ImageStoreCore
 
 /// How far one layer of an image has come. Once all its bytes are here it is being unpacked.
 public struct LayerProgress: Hashable, Sendable {

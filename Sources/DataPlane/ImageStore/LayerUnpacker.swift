@@ -1,5 +1,5 @@
 import Base
-import Images
+import ImageStoreCore
 import Linux
 
 /// Turns a layer's tar into a lower folder for overlayfs.

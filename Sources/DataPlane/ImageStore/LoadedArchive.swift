@@ -1,5 +1,5 @@
 import Base
-import Images
+import ImageStoreCore
 import Linux
 
 /// An archive whose files have all become blobs. Its own names never reach the disk.

@@ -1,7 +1,7 @@
 import Base
 import Crypto
 import HTTP
-import Images
+import ImageStoreCore
 import Transport
 
 /// Carries out the fetches of one pull on one route. They may run on several threads at once, and

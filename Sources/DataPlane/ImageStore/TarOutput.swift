@@ -1,5 +1,5 @@
 import Base
-import Images
+import ImageStoreCore
 import Linux
 
 /// Writes a tar, piece by piece, to wherever `write` puts it.

@@ -1,5 +1,5 @@
 import Base
-import Images
+import ImageStoreCore
 import Linux
 
 /// The private folder of one pull, load, build or save. Its file `claims` lists the blobs and

@@ -1,4 +1,4 @@
-public import IP
+public import Base
 
 /// The names under which addresses are looked up.
 extension DomainName {

@@ -1,4 +1,4 @@
-import IP
+import Base
 
 /// The contents of a resolv.conf(5).
 public struct ResolverConfiguration: Hashable, Sendable {

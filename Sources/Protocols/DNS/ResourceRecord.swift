@@ -1,6 +1,4 @@
-public import IP
-
-import Base
+public import Base
 
 /// One statement about a name (RFC 1035 §3.2.1).
 public struct ResourceRecord: Hashable, Sendable {

@@ -1,9 +1,9 @@
 import Base
 import EtcdAPI
 import KVStore
-import Member
 import Protobuf
 import Raft
+import StoreServerCore
 
 /// Replaces one member after another while the faults last, as the manual tells a person to.
 ///

@@ -1,7 +1,7 @@
 import Base
 import EtcdAPI
-import Member
 import Protobuf
+import StoreServerCore
 
 /// A client's connection to one member's process.
 struct ClientConnection {

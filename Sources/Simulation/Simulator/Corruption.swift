@@ -1,5 +1,5 @@
 import Base
-import Member
+import StoreServerCore
 
 /// Damages the files of one running member, and does what its process does to detect and repair it.
 final class Corruption {

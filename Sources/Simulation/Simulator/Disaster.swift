@@ -1,9 +1,8 @@
 import Base
-import Bolt
 import EtcdAPI
 import KVStore
-import Member
 import Protobuf
+import StoreServerCore
 
 /// Ends a history with the loss of the majority, and with what the manual says to do then.
 ///

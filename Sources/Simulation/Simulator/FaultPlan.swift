@@ -1,7 +1,7 @@
 import Base
 import EtcdAPI
 import KVStore
-import Member
+import StoreServerCore
 import WAL
 
 /// How rough one seed is: sizes, times and the chances of each fault.

@@ -1,7 +1,7 @@
 import Base
 import EtcdAPI
-import Member
 import Protobuf
+import StoreServerCore
 
 /// What a member had when its last process ended. Whoever asks it as soon as its port is open must
 /// be told no less.

@@ -1,8 +1,8 @@
 import Base
 import EtcdAPI
 import KVStore
-import Member
 import Raft
+import StoreServerCore
 import WAL
 
 /// A machine: its disk, its clocks, and the member that runs on it or does not.

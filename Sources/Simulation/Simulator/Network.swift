@@ -1,5 +1,5 @@
 import Base
-import Member
+import StoreServerCore
 
 /// One direction of what lies between two machines.
 struct Link {

@@ -1,7 +1,7 @@
 import Base
 import EtcdAPI
-import Member
-import StoreCalls
+import StoreClientCore
+import StoreServerCore
 
 /// Runs the product's own client of the store, `ClientCore`, on simulated connections: one to each
 /// member that it turns to.

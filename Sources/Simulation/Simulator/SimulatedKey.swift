@@ -1,5 +1,5 @@
 import Base
-import Member
+import StoreServerCore
 
 /// Stands in for a cipher. It hides nothing, but what it has sealed opens only under the same key
 /// and in the same place.

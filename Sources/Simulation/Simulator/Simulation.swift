@@ -2,9 +2,9 @@ import Base
 
 #if PLANTED_BUGS
   import KVStore
-  import Member
+  import StoreServerCore
   import Raft
-  import StoreCalls
+  import StoreClientCore
   import WAL
 #endif
 

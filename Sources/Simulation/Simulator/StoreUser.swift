@@ -1,7 +1,7 @@
 import Base
 import EtcdAPI
 import Protobuf
-import StoreCalls
+import StoreClientCore
 
 /// Somebody who uses the store through the product's client: a call at a time, each with a new
 /// value, and perhaps a lease that is kept alive beside them.

@@ -1,6 +1,6 @@
 import Base
 import EtcdAPI
-import StoreCalls
+import StoreClientCore
 
 /// Somebody who watches through the product's client, which goes on where it was when a connection
 /// is lost.

@@ -1,7 +1,7 @@
 import Base
 import EtcdAPI
 import Protobuf
-import StoreCalls
+import StoreClientCore
 
 extension World {
   /// What a client asks next. Every value is written once, so that a value names its write.

@@ -1,7 +1,7 @@
 import Base
 import EtcdAPI
-import Member
 import Protobuf
+import StoreServerCore
 
 extension World {
   // MARK: - Hashes of states

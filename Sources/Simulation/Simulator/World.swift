@@ -1,8 +1,8 @@
 import Base
 import EtcdAPI
-import Member
 import Raft
-import StoreCalls
+import StoreClientCore
+import StoreServerCore
 
 /// Three real members and their clients under one clock, one random source and one list of what
 /// happens next: nothing else decides anything, so a seed replays.

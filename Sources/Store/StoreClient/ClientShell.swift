@@ -1,7 +1,7 @@
 import Base
 import EtcdAPI
 import EventLoop
-import StoreCalls
+import StoreClientCore
 
 /// Runs one `ClientCore` on a loop, on connections that it shares with its client's other shells.
 final class ClientShell {

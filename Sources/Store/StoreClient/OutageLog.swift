@@ -1,7 +1,7 @@
 import Base
 import EtcdAPI
 import EventLoop
-import StoreCalls
+import StoreClientCore
 
 /// Logs why no member can be reached. A component tries again for ever, and would not say.
 struct OutageLog {

@@ -1,7 +1,7 @@
 public import Base
 public import EtcdAPI
 import Protobuf
-import StoreCalls
+import StoreClientCore
 
 /// A backup as one member sends it: a bbolt file, and behind it its SHA-256.
 ///

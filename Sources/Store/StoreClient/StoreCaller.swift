@@ -1,6 +1,6 @@
 public import EtcdAPI
 public import EventLoop
-import StoreCalls
+import StoreClientCore
 
 /// Carries out what a pure component asks of the store, on a client's connections.
 ///

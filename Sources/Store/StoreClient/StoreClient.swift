@@ -3,7 +3,7 @@ public import EtcdAPI
 public import EventLoop
 import Linux
 import Protobuf
-import StoreCalls
+import StoreClientCore
 import Synchronization
 
 /// A client of the store for tasks: etcd v3 over gRPC, with its endpoints balanced.

@@ -2,7 +2,7 @@ import Base
 import EtcdAPI
 import EventLoop
 import Protobuf
-import StoreCalls
+import StoreClientCore
 
 /// Knows which task waits for which call, watch or renewal of a client. Only the loop's thread uses
 /// it.

@@ -1,7 +1,7 @@
 import Base
 import EventLoop
 import Linux
-import Member
+import StoreServerCore
 
 /// Keeps a member's mark beyond the end of its process.
 ///

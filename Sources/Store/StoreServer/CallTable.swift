@@ -1,7 +1,7 @@
 public import Base
 public import EtcdAPI
 public import KVStore
-public import Member
+public import StoreServerCore
 
 /// The calls that clients have open.
 ///

@@ -5,8 +5,8 @@ import EventLoop
 import HTTP
 import KVStore
 import Linux
-import Member
 import Protobuf
+import StoreServerCore
 import Transport
 
 /// The client port: gRPC calls to the core and back, and the plain pages beside them.

@@ -1,6 +1,6 @@
 public import Base
 public import EtcdAPI
-public import Member
+public import StoreServerCore
 
 /// What a gRPC path asks for.
 public enum StoreCall: Hashable, Sendable {

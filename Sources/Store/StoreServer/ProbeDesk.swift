@@ -1,7 +1,7 @@
 import Base
 import EtcdAPI
 import KVStore
-import Member
+import StoreServerCore
 import Transport
 
 /// Health questions that wait for the reads which answer them.

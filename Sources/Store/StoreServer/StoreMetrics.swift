@@ -1,7 +1,7 @@
 import Base
 import EventLoop
-import Member
 import Raft
+import StoreServerCore
 import Synchronization
 import Transport
 

@@ -4,8 +4,8 @@ import EtcdAPI
 import EventLoop
 import KVStore
 import Linux
-import Member
 import Raft
+import StoreServerCore
 import Transport
 
 /// One member as a process: the shell around `StoreMember`.

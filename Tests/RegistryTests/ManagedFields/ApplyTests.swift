@@ -3,8 +3,8 @@ import JSON
 import Objects
 import Testing
 
-@testable import FieldOwnership
-@testable import Planning
+@testable import ReconcilerKit
+@testable import Schemas
 
 /// A literal as text: `JSONValue("...")` would be a string.
 private func parsed(_ text: String) throws -> JSONValue { try JSONValue(text) }

@@ -2,7 +2,7 @@ import Base
 import JSON
 import Testing
 
-@testable import FieldOwnership
+@testable import Schemas
 
 @Suite struct `A set of fields` {
   private func set(_ text: String) throws -> FieldSet {

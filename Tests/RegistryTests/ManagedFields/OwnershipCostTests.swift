@@ -1,8 +1,8 @@
 import Base
-import FieldOwnership
 import Foundation
 import JSON
 import Objects
+import Schemas
 import Testing
 
 @Suite struct `The cost of field ownership` {

@@ -3,7 +3,7 @@ import JSON
 import Objects
 import Testing
 
-@testable import FieldOwnership
+@testable import Schemas
 
 /// Appliers and updaters of a ConfigMap's entries, as Kubernetes' documentation of server-side
 /// apply describes them: who owns what, told with plain sets.

@@ -1,5 +1,5 @@
-import APICalls
 import JSON
+import KubeClientCore
 
 extension AddOn {
   static let marathon = AddOn(

@@ -1,6 +1,6 @@
-import APICalls
 import Base
 import JSON
+import KubeClientCore
 
 extension AddOn {
   static let monitoring = AddOn(

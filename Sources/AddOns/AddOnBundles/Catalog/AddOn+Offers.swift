@@ -1,6 +1,6 @@
-import APICalls
 import JSON
-import Offers
+import KubeClientCore
+import MesosCore
 
 extension AddOn {
   static let offers = AddOn(

@@ -1,6 +1,6 @@
-import APICalls
-import BuildJobs
+import DeliveryCore
 import JSON
+import KubeClientCore
 
 extension AddOn {
   public static let pipelines = AddOn(

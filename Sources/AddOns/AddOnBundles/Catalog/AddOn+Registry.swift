@@ -1,8 +1,8 @@
-public import APICalls
 import Base
-import ImageRegistry
-import Images
+import DeliveryCore
+import ImageStoreCore
 import JSON
+public import KubeClientCore
 
 extension AddOn {
   static let registry = AddOn(

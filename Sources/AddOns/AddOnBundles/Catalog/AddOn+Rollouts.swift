@@ -1,6 +1,6 @@
-import APICalls
+import DeliveryCore
 import JSON
-import Rollouts
+import KubeClientCore
 
 extension AddOn {
   static let rollouts = AddOn(

@@ -1,6 +1,6 @@
-import APICalls
-import IP
+import Base
 import JSON
+import KubeClientCore
 
 /// The parts of a bundle whose process has a `AddOnServer`. The add-on has the setting `address`.
 struct AddOnServerParts {

@@ -1,5 +1,5 @@
-import APICalls
 import JSON
+import KubeClientCore
 
 /// The alerts that the add-on `monitoring` brings for the cluster itself.
 enum ClusterAlerts {

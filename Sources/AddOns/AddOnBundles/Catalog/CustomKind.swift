@@ -1,5 +1,5 @@
-import APICalls
 import JSON
+import KubeClientCore
 
 /// A namespaced kind that an add-on defines.
 struct CustomKind: SchemaParts {

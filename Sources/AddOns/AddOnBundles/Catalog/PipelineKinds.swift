@@ -1,6 +1,6 @@
-import APICalls
-import BuildJobs
+import DeliveryCore
 import JSON
+import KubeClientCore
 
 /// The definitions of Pipeline and Release.
 ///

@@ -1,5 +1,5 @@
-import APICalls
 import JSON
+import KubeClientCore
 
 /// The roles and bindings of add-ons.
 enum RBAC {

@@ -1,5 +1,3 @@
-import Series
-
 /// The samples of several series, ordered by step. A column holds the values of one step, in the
 /// order of their series.
 struct Columns {

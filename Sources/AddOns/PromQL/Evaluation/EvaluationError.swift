@@ -1,5 +1,4 @@
 import Base
-public import Series
 
 /// Says why a well-formed query has no value, in Prometheus' words where it has the same error.
 public enum EvaluationError: Error, Equatable, Sendable, CustomStringConvertible {

@@ -1,5 +1,3 @@
-import Series
-
 /// Evaluates `sum`, `topk` and their like, one group at a time.
 extension Evaluator {
   func aggregate(_ aggregation: Aggregation, at steps: Steps) throws -> [TimeSeries] {

@@ -1,5 +1,3 @@
-import Series
-
 /// Evaluates binary operators. Series are paired once by their labels, and then step by step.
 extension Evaluator {
   func combine(_ operation: BinaryOperation, at steps: Steps) throws -> [TimeSeries] {

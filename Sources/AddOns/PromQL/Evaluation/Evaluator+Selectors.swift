@@ -1,5 +1,3 @@
-import Series
-
 /// Reads samples from the source. Only one series' stored samples are in memory at a time.
 extension Evaluator {
   /// Evaluates an instant selector: at each step the latest sample, unless it is old or stale.

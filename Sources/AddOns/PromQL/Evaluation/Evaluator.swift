@@ -1,5 +1,3 @@
-import Series
-
 /// Evaluates one query, and counts what that takes.
 ///
 /// Each node of the tree is evaluated once, for all steps. So labels are compared once for each

@@ -1,5 +1,3 @@
-import Series
-
 /// The span of time that a selector looks at, as it moves from step to step. All are milliseconds.
 struct SlidingWindow {
   let steps: Steps

@@ -1,5 +1,3 @@
-import Series
-
 /// Pairs the series of two instant vectors, as `on`, `ignoring` and `group_left` say.
 ///
 /// A match has to be unique at each step, but not over the whole range: a pod's series may be

@@ -1,5 +1,4 @@
 import Base
-import Series
 
 /// Writes a tree as a query that means the same.
 extension Expression {

@@ -1,5 +1,3 @@
-import Series
-
 /// Evaluates calls of functions.
 extension Evaluator {
   func call(_ function: Function, _ arguments: [Expression], at steps: Steps) throws -> [TimeSeries]

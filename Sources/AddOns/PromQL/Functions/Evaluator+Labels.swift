@@ -1,5 +1,4 @@
 import Regex
-import Series
 
 /// Evaluates `label_replace` and `label_join`. Nested calls can double a label again and again, so
 /// its bytes are charged before they are made.

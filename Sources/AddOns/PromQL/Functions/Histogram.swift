@@ -1,5 +1,3 @@
-import Series
-
 /// The cumulative buckets of one histogram at one step, by rising upper bound.
 struct Histogram {
   private var buckets: [(bound: Double, count: Double)] = []

@@ -1,5 +1,3 @@
-import Series
-
 /// The samples of one series that a range vector has at one step. There is at least one.
 struct Window {
   private let samples: [Sample]

@@ -1,5 +1,3 @@
-import Series
-
 /// A query as a tree. The parser builds only trees whose types fit.
 indirect enum Expression: Sendable {
   case number(Double)

@@ -1,6 +1,5 @@
 import Base
 import Regex
-import Series
 
 /// Reads a metric's name and the matchers in braces behind it.
 extension Parser {

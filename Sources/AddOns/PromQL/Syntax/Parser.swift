@@ -1,5 +1,4 @@
 import Base
-import Series
 
 /// Reads a query by recursive descent, and checks each node's types as it is made.
 ///

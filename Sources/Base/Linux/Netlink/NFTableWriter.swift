@@ -1,4 +1,4 @@
-public import IP
+public import Base
 public import Netlink
 
 /// Keeps one nftables table as it should be. Each write is one transaction, so packets never meet

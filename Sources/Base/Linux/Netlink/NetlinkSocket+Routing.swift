@@ -1,4 +1,4 @@
-public import IP
+public import Base
 public import Netlink
 
 /// Questions about links, addresses and routes, for a socket of the family `.route`.

@@ -1,5 +1,5 @@
+public import Base
 internal import CLinux
-public import IP
 public import Netlink
 
 extension NetworkLink {

@@ -1,5 +1,4 @@
-import Base
-public import IP
+public import Base
 
 /// A flow of packets that the kernel tracks. It keeps the translation of its first packet.
 public struct TrackedFlow: Hashable, Sendable {

@@ -1,4 +1,4 @@
-public import IP
+public import Base
 
 /// One change of the IPVS table. Adding what exists fails, as does any other change of what is
 /// absent.

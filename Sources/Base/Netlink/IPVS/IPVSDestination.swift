@@ -1,4 +1,4 @@
-public import IP
+public import Base
 
 /// A real server behind a virtual service of IPVS.
 public struct IPVSDestination: Hashable, Sendable {

@@ -1,5 +1,4 @@
 import Base
-import IP
 
 /// Makes the requests to IPVS, for a `NetlinkSocket` of `.generic`; linux/ip_vs.h.
 public struct IPVSFamily: Hashable, Sendable {

@@ -1,5 +1,4 @@
 public import Base
-import IP
 
 /// Reads the destinations of all services from /proc/net/ip_vs. Netlink needs a request for each
 /// service, which takes seven times as long.

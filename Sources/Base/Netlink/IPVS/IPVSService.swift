@@ -1,5 +1,4 @@
-import Base
-public import IP
+public import Base
 
 /// A virtual service of IPVS, without its destinations.
 public struct IPVSService: Hashable, Sendable {

@@ -1,5 +1,4 @@
-import Base
-public import IP
+public import Base
 
 /// Fields in a row, such as `10.96.0.1 . tcp . 443`. It needs no allocation.
 public struct NFTTuple: Hashable, Sendable {

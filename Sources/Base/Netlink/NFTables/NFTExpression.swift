@@ -1,5 +1,4 @@
 import Base
-import IP
 
 /// One instruction of the machine that runs nftables' rules; `nft --debug=netlink` shows them.
 ///

@@ -1,4 +1,4 @@
-public import IP
+public import Base
 
 /// The sets, chains and rules that the kernel lists for a table.
 ///

@@ -1,4 +1,4 @@
-public import IP
+public import Base
 
 /// The kernel's `NFT_MSG_` numbers, with nftables' subsystem in the high byte.
 enum NFTMessageType: UInt16 {

@@ -1,4 +1,4 @@
-import IP
+import Base
 
 /// The declaration of a set in which rules look packets up. With a `value` it is a map.
 public struct NFTSet: Hashable, Sendable {

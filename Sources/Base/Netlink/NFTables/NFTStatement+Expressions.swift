@@ -1,4 +1,4 @@
-import IP
+import Base
 
 extension NFTStatement {
   /// Compiles the statement to instructions, for a table of one family.

@@ -1,4 +1,4 @@
-public import IP
+public import Base
 
 /// A property of a packet that a rule can read. Each comment shows how `nft` spells it.
 public enum NFTField: Hashable, Sendable {

@@ -1,5 +1,4 @@
-import Base
-public import IP
+public import Base
 
 /// Changes to one table, encoded so that the kernel makes all of them at once, or none.
 public struct NFTTransaction {

@@ -1,5 +1,4 @@
 import Base
-import IP
 
 /// The notes on a set's types that the kernel keeps, unread, for the program `nft`.
 ///

@@ -1,5 +1,4 @@
-import Base
-public import IP
+public import Base
 
 /// An address that one of the host's devices carries; rtnetlink(7).
 public struct LinkAddress: Hashable, Sendable {

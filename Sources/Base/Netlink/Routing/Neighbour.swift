@@ -1,5 +1,4 @@
-import Base
-public import IP
+public import Base
 
 /// A permanent pair of an IP address and a hardware address on one device; rtnetlink(7).
 public struct Neighbour: Hashable, Sendable {

@@ -1,5 +1,4 @@
-import Base
-public import IP
+public import Base
 
 /// A network device, and the requests about devices and their addresses; rtnetlink(7).
 public struct NetworkLink: Hashable, Sendable {

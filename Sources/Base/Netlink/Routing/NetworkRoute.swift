@@ -1,5 +1,4 @@
-import Base
-public import IP
+public import Base
 
 /// A route, and the requests about routes; rtnetlink(7).
 public struct NetworkRoute: Hashable, Sendable {

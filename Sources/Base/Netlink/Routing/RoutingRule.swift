@@ -1,5 +1,4 @@
-import Base
-public import IP
+public import Base
 
 /// A rule by which certain packets try another table of routes first; ip-rule(8).
 public struct RoutingRule: Hashable, Sendable {

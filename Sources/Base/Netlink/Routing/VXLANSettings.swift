@@ -1,4 +1,4 @@
-public import IP
+public import Base
 
 /// The settings of a VXLAN device (RFC 7348) that sends only where a `Neighbour` tells it to.
 public struct VXLANSettings: Hashable, Sendable {

@@ -1,6 +1,6 @@
 import Base
 import Objects
-public import Planning
+public import ReconcilerKit
 
 /// The StorageClass of claims that name none.
 public enum DefaultStorageClass {

@@ -1,7 +1,7 @@
 import Base
 public import JSON
 import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Rows of storage.
 extension DefaultRows {

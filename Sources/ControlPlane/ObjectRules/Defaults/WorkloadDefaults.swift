@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Rows of what runs, beside Deployments and ReplicaSets.
 extension DefaultRows {

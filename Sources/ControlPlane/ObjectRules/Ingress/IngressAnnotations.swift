@@ -1,6 +1,6 @@
 import Base
 public import JSON
-public import Planning
+public import ReconcilerKit
 
 /// The annotations of an Ingress or its Service that were written for other controllers.
 public struct IngressAnnotations {

@@ -1,6 +1,6 @@
 public import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Tells which Ingresses are Keelson's to serve: those of a class that names its controller.
 public enum IngressClasses {

@@ -1,6 +1,6 @@
 public import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Admission by the LimitRanges of a namespace (plugin LimitRanger): what pods ask for where they
 /// do not say, and the bounds of what they may.

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Admission of new pods by the classes that they name (plugins Priority and RuntimeClass).
 public enum PodClasses {

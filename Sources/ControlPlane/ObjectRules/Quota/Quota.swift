@@ -1,7 +1,7 @@
-import Definitions
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
+import Schemas
 
 /// One ResourceQuota, read for a decision.
 struct Quota {

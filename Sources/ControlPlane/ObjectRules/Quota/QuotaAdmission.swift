@@ -1,7 +1,7 @@
 import Base
 public import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Admission by the quotas of a namespace (plugin ResourceQuota).
 ///

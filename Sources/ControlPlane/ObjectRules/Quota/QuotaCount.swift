@@ -1,6 +1,6 @@
 public import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// What the reconciler of quotas asks of one.
 public enum QuotaCount {

@@ -1,8 +1,7 @@
-public import AdmissionControl
-import CustomSchemas
-public import Definitions
 public import JSON
 public import Objects
+public import ReconcilerKit
+public import Schemas
 
 extension CustomVersion {
   /// Returns what the schema and the scale subresource refuse of a changed object. A rule that is

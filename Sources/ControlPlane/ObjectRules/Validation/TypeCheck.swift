@@ -1,6 +1,6 @@
 public import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Values of another type than their field's are refused before anything is made of the object, as
 /// Kubernetes' decoder refuses them. Unknown fields are kept, so they are no problem here; missing

@@ -1,7 +1,7 @@
-import Definitions
 public import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
+import Schemas
 
 /// What is wrong with an object, with Kubernetes' paths and texts: empty for a good one.
 public enum Validation {

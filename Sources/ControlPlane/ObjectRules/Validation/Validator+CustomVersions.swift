@@ -1,7 +1,7 @@
 import Base
-import CustomSchemas
 import JSON
 import Objects
+import Schemas
 
 /// These are the rules of the versions of a CustomResourceDefinition. Kubernetes reports a part
 /// that all versions share once, directly under `spec`, and any other part under its version.

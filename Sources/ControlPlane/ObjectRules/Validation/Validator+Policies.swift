@@ -1,7 +1,7 @@
-import AdmissionControl
 import Base
 import JSON
 import Objects
+import ReconcilerKit
 
 /// ValidatingAdmissionPolicies and their bindings (apis/admissionregistration/validation).
 extension Validator {

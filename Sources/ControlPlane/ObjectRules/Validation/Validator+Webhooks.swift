@@ -1,7 +1,7 @@
-import AdmissionControl
 import Base
 import JSON
 import Objects
+import ReconcilerKit
 
 /// admissionregistration.k8s.io/v1 (apis/admissionregistration/validation).
 extension Validator {

@@ -1,6 +1,6 @@
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 import Registry
 
 /// Makes the roles and bindings that every cluster begins with, and gives back to them what they

@@ -1,6 +1,6 @@
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Gathers into each ClusterRole with an aggregation rule the rules of those that it selects
 /// (kube-controller-manager's clusterrole-aggregation controller).

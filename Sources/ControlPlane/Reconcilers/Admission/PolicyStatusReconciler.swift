@@ -1,7 +1,6 @@
-import AdmissionControl
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Checks the expressions of each ValidatingAdmissionPolicy against the types of the kinds that it
 /// names, and writes what it finds into the policy's status.

@@ -1,7 +1,7 @@
 import Base
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Sets the replicas of each HorizontalPodAutoscaler's target by how much its pods use.
 ///

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 import Registry
 
 /// Gathers the status and the warnings of one decision, and turns them into steps.

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Finds the number of replicas at which a metric would meet its target: the number of pods times
 /// the ratio of usage to target, rounded up. Pods whose usage is not known always count against a

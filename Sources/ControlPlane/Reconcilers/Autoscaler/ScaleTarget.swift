@@ -1,8 +1,8 @@
 import Base
-import Definitions
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
+import Schemas
 
 /// The workload whose replicas an autoscaler sets.
 struct ScaleTarget {

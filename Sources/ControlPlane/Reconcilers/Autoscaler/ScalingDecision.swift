@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// One decision of an autoscaler. Reasons and texts are those of Kubernetes.
 ///

@@ -2,7 +2,7 @@ import Base
 import JSON
 import ObjectRules
 public import Objects
-public import Planning
+public import ReconcilerKit
 import Registry
 
 /// Approves requests for nodes' client certificates where RBAC lets the requester create

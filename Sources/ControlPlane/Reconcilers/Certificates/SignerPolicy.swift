@@ -1,7 +1,7 @@
 import Base
 import ObjectRules
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Says what each of Kubernetes' signers never certifies, whoever has approved it.
 enum SignerPolicy {

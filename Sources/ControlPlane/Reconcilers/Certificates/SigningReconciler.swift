@@ -2,7 +2,7 @@ import Base
 import JSON
 import ObjectRules
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Issues the certificate of each approved CertificateSigningRequest, or says why it never will.
 public struct SigningReconciler: Reconciler {

@@ -1,7 +1,7 @@
 import JSON
 import ObjectRules
 import Objects
-import Planning
+import ReconcilerKit
 
 extension SigningRequest.Decision {
   /// Returns the request with this decision as its last condition. The registry adds the times.

@@ -2,7 +2,7 @@ import Base
 import JSON
 import ObjectRules
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Removes a CertificateSigningRequest an hour after it was settled, or after a day in which
 /// nothing was decided about it.

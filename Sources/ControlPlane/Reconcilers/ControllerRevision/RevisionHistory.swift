@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// The templates that a StatefulSet or a DaemonSet has had.
 struct RevisionHistory {

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// The Jobs of a CronJob: those that run, and the finished ones that are kept.
 ///

@@ -2,7 +2,7 @@ import Base
 import JSON
 import ObjectRules
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Starts a CronJob's Jobs when they are due, and removes old ones (kube-controller-manager's
 /// cronjob controller).

@@ -1,8 +1,8 @@
-import Definitions
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 import Registry
+import Schemas
 
 /// Keeps an APIService for each version that definitions serve, as kube-apiserver's
 /// autoregistration does. One that lacks its label is somebody's own, and is left alone.

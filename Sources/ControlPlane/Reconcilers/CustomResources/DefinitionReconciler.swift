@@ -1,7 +1,7 @@
-import Definitions
 public import Objects
-public import Planning
+public import ReconcilerKit
 import Registry
+import Schemas
 
 /// Establishes CustomResourceDefinitions whose names have come free, and empties those that are
 /// deleted. `DefinitionLife` decides; API servers run the same for what they write themselves.

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// The pods of a DaemonSet, node by node.
 struct DaemonCensus {

@@ -1,6 +1,6 @@
 import Base
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Keeps one pod of a DaemonSet on each node that suits its template.
 ///

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// An immutable copy of a ConfigMap or Secret, which a Deployment owns and its pods read.
 struct ConfigurationCopy {

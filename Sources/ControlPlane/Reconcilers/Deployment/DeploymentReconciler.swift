@@ -1,7 +1,7 @@
 import Base
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Rolls a Deployment's template out through ReplicaSets, one for each template
 /// (kube-controller-manager's deployment controller).

@@ -1,7 +1,6 @@
 import Base
 import JSON
 import Objects
-import Steering
 
 /// A ReplicaSet of a Deployment, with what a rollout asks of it.
 struct OwnedReplicaSet {

@@ -1,7 +1,7 @@
 import Base
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 import Registry
 
 /// Rolls a Deployment out anew when a ConfigMap or Secret changes that its variables come from,

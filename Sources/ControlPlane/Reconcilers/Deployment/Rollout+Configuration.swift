@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Makes a change of configuration a revision, for a Deployment that asks for it.
 ///

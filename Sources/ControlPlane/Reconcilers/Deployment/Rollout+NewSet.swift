@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// The ReplicaSet of the Deployment's present template.
 extension Rollout {

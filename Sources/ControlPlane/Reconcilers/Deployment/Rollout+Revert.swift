@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Takes back a rollout that is late, for a Deployment that asks for it.
 ///

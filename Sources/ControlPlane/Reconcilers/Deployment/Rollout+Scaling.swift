@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// How large each ReplicaSet should be. Every step leaves a legal state: no more pods than
 /// `replicas` and the surge, no fewer available ones than the strategy allows.

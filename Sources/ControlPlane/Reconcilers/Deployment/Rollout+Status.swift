@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// What a Deployment says of its rollout (apps/v1 DeploymentStatus).
 extension Rollout {

@@ -1,7 +1,6 @@
 import JSON
 import Objects
-import Planning
-import Steering
+import ReconcilerKit
 
 /// Leaves the sizes of the sets to another controller: see `SteeringOrder`.
 extension Rollout {

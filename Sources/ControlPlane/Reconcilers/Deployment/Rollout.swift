@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// A Deployment and its ReplicaSets as one view shows them.
 struct Rollout {

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 import Registry
 
 /// The value that tells a node of a pod. Beside the pod's metadata and spec it holds what the node

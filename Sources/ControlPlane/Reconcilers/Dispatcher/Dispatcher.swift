@@ -1,6 +1,6 @@
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Tells each node which pods it must run: for every bound pod the key
 /// `/nodes/<node>/desired/pods/<uid>` equals what the node needs of it (`DesiredPod`), and the node

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// The keys by which the store lets a node read the ConfigMaps and Secrets that its pods name.
 ///

@@ -1,7 +1,7 @@
-import Definitions
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
+import Schemas
 
 /// Works out how many pods a disruption budget expects, and how many of them must stay healthy.
 struct BudgetDemand {

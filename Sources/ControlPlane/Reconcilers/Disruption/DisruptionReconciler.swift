@@ -1,9 +1,9 @@
 import Base
-import Definitions
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 import Registry
+import Schemas
 
 /// Keeps the status of each PodDisruptionBudget, which `VoluntaryEviction` spends.
 public struct DisruptionReconciler: Reconciler {

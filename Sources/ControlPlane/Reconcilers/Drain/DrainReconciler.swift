@@ -1,8 +1,8 @@
 import Base
 import JSON
-import NetworkRecords
+import NetworkModel
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Lets a deleted pod stop as soon as no proxy chooses it for new connections any more.
 ///

@@ -1,8 +1,8 @@
-import IP
+import Base
 import JSON
-import NetworkRecords
+import NetworkModel
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Tells whether an ending pod must wait for the proxies, and how far it has left its Services.
 struct PodDrain {

@@ -1,7 +1,7 @@
 import JSON
-import NetworkRecords
+import NetworkModel
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Keeps the EndpointSlices of Services that select pods (kube-controller-manager's
 /// endpointslice controller). Slices that others made are left alone; what a Service leaves behind

@@ -1,6 +1,6 @@
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Copies the hand-written Endpoints of a Service without a selector into EndpointSlices, which are
 /// all that proxies follow (kube-controller-manager's endpointslice-mirroring controller).

@@ -1,6 +1,6 @@
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Keeps the Endpoints of Services that select pods, for clients that read them still
 /// (kube-controller-manager's endpoints controller). Endpoints of other Services are users'.

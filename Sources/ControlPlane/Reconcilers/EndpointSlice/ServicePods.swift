@@ -1,7 +1,7 @@
 import JSON
-import NetworkRecords
+import NetworkModel
 import Objects
-import Planning
+import ReconcilerKit
 
 /// A Service that selects pods, and what of them stands behind it. Both reconcilers of endpoints
 /// read pods through this.

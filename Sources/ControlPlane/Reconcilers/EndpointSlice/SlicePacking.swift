@@ -1,8 +1,8 @@
 import Base
 import JSON
-import NetworkRecords
+import NetworkModel
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Puts the wanted endpoints of one address family into slices with few writes: slices that must
 /// change anyway are filled first, then one that has room, then new ones (KEP-752; k8s.io/

@@ -1,7 +1,7 @@
-import Definitions
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
+import Schemas
 
 /// Removes what has lost its owners (kube-controller-manager's garbage collector):
 ///

@@ -1,7 +1,7 @@
-import Definitions
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
+import Schemas
 
 /// An object's owners, sorted by what has become of them, and what follows for the object
 /// (garbagecollector.attemptToDeleteItem).

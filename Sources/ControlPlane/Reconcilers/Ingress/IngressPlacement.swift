@@ -1,8 +1,8 @@
-import IngressRecords
 import JSON
+import NetworkModel
 import ObjectRules
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Says which nodes are to serve an Ingress, which of them do, and what is wrong.
 struct IngressPlacement {

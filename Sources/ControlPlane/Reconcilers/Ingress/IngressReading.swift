@@ -1,10 +1,9 @@
 import Base
-import IngressRecords
 import JSON
+import NetworkModel
 import ObjectRules
-import NetworkRecords
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Makes the record of an Ingress from it, its Services and its Secrets. A part that is wrong
 /// becomes a fault, and leaves the other parts working.

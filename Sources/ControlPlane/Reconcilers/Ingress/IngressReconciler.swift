@@ -1,9 +1,9 @@
 import Base
-import IngressRecords
 import JSON
+import NetworkModel
 import ObjectRules
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Hands each of Keelson's Ingresses to the nodes that its class chooses, and tells what they
 /// answer in its status and its events.

@@ -2,7 +2,7 @@ import Base
 import JSON
 import ObjectRules
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Decides which pods come and go. Every step compares the Job.
 extension JobProgress {

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 extension JobProgress {
   /// Returns the write of the Job's status with its event; nil where the status is as it should be.

@@ -2,7 +2,7 @@ import Base
 import JSON
 import ObjectRules
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Decides whether a Job has failed or succeeded. Where several reasons hold, the order is
 /// Kubernetes': any failure comes before any success.

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Where an unfinished Job stands, by its stored status and by the pods that have ended since.
 struct JobProgress {

@@ -1,6 +1,6 @@
 import Base
 public import Objects
-public import Planning
+public import ReconcilerKit
 import Registry
 
 /// Runs the pods of a Job until enough have succeeded or too many have failed

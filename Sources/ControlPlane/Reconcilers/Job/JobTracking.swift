@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// The finalizer that keeps a pod until its Job has counted it, and its removal from strays: pods
 /// that no Job will count any more.

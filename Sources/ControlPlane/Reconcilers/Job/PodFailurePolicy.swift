@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Decides what a failed pod means for its Job. The first rule that matches holds
 /// (batch/v1 PodFailurePolicy).

@@ -1,7 +1,7 @@
 import Base
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Deletes a Job and its pods `ttlSecondsAfterFinished` after it has finished, whoever manages it
 /// (kube-controller-manager's ttl-after-finished controller).

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// The Endpoints and EndpointSlices of the Service `kubernetes`: one slice for each port that API
 /// servers have, the first of them under the Service's own name.

@@ -1,6 +1,6 @@
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 public import Registry
 
 /// Keeps the Service `kubernetes` in `default`, by whose address pods reach the API server, and

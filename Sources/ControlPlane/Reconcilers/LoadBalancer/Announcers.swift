@@ -1,8 +1,7 @@
-import Balancing
-import IP
-import NetworkRecords
+import Base
+import NetworkModel
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Keeps the record of one address: it names nodes that can announce the address, and it goes when
 /// its Service no longer shows the address.

@@ -1,10 +1,8 @@
-import Balancing
 import Base
-import IP
 import JSON
-import NetworkRecords
+import NetworkModel
 import Objects
-import Planning
+import ReconcilerKit
 
 /// The values of `loadBalancerClass` that are Keelson's.
 enum BalancerClass: String {

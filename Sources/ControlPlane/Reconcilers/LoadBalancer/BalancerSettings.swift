@@ -1,4 +1,4 @@
-public import Balancing
+public import NetworkModel
 
 /// Says where Services of type LoadBalancer get their addresses. By default they get none.
 public struct BalancerSettings: Hashable, Sendable {

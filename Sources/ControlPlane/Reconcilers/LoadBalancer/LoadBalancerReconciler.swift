@@ -1,9 +1,8 @@
-import Balancing
-import IP
+import Base
 import JSON
-import NetworkRecords
+import NetworkModel
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Gives Services of type LoadBalancer their way in. Each kind of key has a planner of its own:
 ///

@@ -1,10 +1,8 @@
-import Balancing
 import Base
-import IP
 import JSON
-import NetworkRecords
+import NetworkModel
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Gives a Service one address of the pool for each of its families.
 ///

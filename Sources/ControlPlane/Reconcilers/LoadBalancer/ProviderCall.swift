@@ -1,9 +1,8 @@
 import Base
-import IP
 import JSON
-import NetworkRecords
+import NetworkModel
 import Objects
-import Planning
+import ReconcilerKit
 
 /// One request to a cloud's provider. The manual's page `cloud-balancers` has the contract.
 enum ProviderCall: Hashable, Sendable {

@@ -1,7 +1,7 @@
-import Definitions
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
+import Schemas
 
 /// Makes the namespaces that every cluster has, and empties those on their way out
 /// (kube-controller-manager's namespace controller).

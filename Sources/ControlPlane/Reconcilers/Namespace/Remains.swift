@@ -1,5 +1,5 @@
 import Objects
-import Planning
+import ReconcilerKit
 
 /// What is left in a namespace on its way out, and how its conditions say so
 /// (pkg/controller/namespace/deletion).

@@ -1,6 +1,6 @@
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 public import Registry
 
 /// Keeps the Service `kube-dns` in `kube-system`, by which tools find the cluster's name server.

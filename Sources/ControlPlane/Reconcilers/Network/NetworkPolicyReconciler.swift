@@ -1,9 +1,8 @@
 import Base
 import JSON
-import NetworkPolicies
-import NetworkRecords
+import NetworkModel
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Keeps what nodes need to enforce network policies under `/network/policy/`: each policy, and the
 /// labels of each pod and namespace. A cluster without policies has none of these, and pays

@@ -1,7 +1,7 @@
 import Base
-import NetworkRecords
+import NetworkModel
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Keeps one record under `/network/` for each Service, EndpointSlice and Node.
 ///

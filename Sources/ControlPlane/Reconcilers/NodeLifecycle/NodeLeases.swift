@@ -1,6 +1,6 @@
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Keeps a Lease in `kube-node-lease` for every node that one of Keelson's agents speaks for, where
 /// `kubectl describe node` and monitoring look for it.

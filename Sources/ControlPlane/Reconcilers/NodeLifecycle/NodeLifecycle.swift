@@ -1,7 +1,7 @@
 import Base
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Keeps Node objects as their agents report them, says which nodes are silent, and moves pods away
 /// from those that stay so.

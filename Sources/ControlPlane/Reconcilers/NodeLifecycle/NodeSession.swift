@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Whether a node is heard, and by what: Keelson's own agents hold a heartbeat key in the store,
 /// whose lease ends when they fall silent; a kubelet renews a Lease in `kube-node-lease`, and the

@@ -1,8 +1,8 @@
-import IP
+import Base
 import JSON
-import NetworkRecords
+import NetworkModel
 import Objects
-import Planning
+import ReconcilerKit
 
 extension NodeUpkeep {
   /// Returns the spec of a Node whose agent has sent this report.

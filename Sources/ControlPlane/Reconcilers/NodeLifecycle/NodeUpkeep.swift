@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// What a Node object must say: its status as the agent reports it, its conditions as far as the
 /// agent can be heard, and the taints that follow from them.

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Sends pods away from a node whose NoExecute taints they do not tolerate any longer, and says of
 /// a silent node's pods that they are not ready (kube-controller-manager's taint eviction and node

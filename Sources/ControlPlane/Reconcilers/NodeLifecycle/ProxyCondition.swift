@@ -1,8 +1,8 @@
 import Base
 import JSON
-import NetworkRecords
+import NetworkModel
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Turns the report of a node's proxy into the Node's condition `ServiceProxyReady`, and its news
 /// into Events. A node that has never had a proxy has no such condition.

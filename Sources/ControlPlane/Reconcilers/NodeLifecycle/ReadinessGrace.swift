@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// The time for which the pods of an unreachable node stay ready.
 ///

@@ -1,7 +1,7 @@
 import Base
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Removes pods that nobody else can: those of a node that no longer exists, deleted ones that have
 /// no node or one that is out of service, and the oldest ended ones when there are too many

@@ -1,7 +1,7 @@
 import Base
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Keeps a mirror in the API for each static pod that a node reports, with the pod's status. A
 /// mirror only shows the pod: one that is deleted comes back, and the pod notices nothing.

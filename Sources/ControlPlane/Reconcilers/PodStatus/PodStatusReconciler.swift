@@ -1,7 +1,7 @@
 import Base
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Merges what a node reports of a pod into the pod's status, and removes a deleted pod once its
 /// node has stopped it.

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// What a status that a node reports has to tell people: a pod or a container that newly waits for
 /// something that is wrong, in the kubelet's words.

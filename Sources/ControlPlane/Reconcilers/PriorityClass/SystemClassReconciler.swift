@@ -1,6 +1,6 @@
 import ObjectRules
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Makes the priority classes that every cluster has, at the start and whenever one is gone
 /// (kube-apiserver's hook bootstrap-system-priority-classes).

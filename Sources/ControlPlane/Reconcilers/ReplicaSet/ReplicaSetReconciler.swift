@@ -1,7 +1,7 @@
 import Base
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Keeps as many pods of a template as a ReplicaSet asks for (kube-controller-manager's replicaset
 /// controller).

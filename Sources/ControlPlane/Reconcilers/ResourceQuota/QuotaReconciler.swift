@@ -1,7 +1,7 @@
 import JSON
 import ObjectRules
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Counts what a namespace's objects use of its quotas (kube-controller-manager's resourcequota
 /// controller).

@@ -1,6 +1,6 @@
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Makes the RuntimeClass `process`, by which a pod asks to run as processes of its host: at the
 /// start, and whenever it is gone.

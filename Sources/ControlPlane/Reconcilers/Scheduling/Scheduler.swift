@@ -1,5 +1,5 @@
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Finds a node for each pod that has none.
 ///

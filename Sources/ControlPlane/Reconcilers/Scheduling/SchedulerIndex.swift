@@ -1,6 +1,6 @@
 import Base
 import Objects
-import Planning
+import ReconcilerKit
 
 /// The scheduler keeps this between plans, so that a plan's cost grows with the pods that it
 /// places, and not with the cluster.

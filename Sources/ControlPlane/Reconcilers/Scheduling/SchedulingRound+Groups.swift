@@ -1,5 +1,5 @@
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Pods that start together or not at all.
 extension SchedulingRound {

@@ -1,5 +1,5 @@
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Turns a placement into the writes that carry it out.
 extension SchedulingRound {

@@ -1,6 +1,6 @@
 import Base
 import Objects
-import Planning
+import ReconcilerKit
 
 /// One plan's placements. Each holds room in the snapshot, so that it counts for the next.
 struct SchedulingRound {

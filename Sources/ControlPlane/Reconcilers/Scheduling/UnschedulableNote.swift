@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Tells a pod that fits nowhere why: its condition PodScheduled, with an event for each change of
 /// reason, and what each node said as an annotation.

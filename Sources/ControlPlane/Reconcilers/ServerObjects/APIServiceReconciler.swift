@@ -1,6 +1,6 @@
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Says which groups and versions the API servers serve themselves, each time that it begins to act
 /// (kube-apiserver's autoregistration: what somebody deletes or changes is made right by the next

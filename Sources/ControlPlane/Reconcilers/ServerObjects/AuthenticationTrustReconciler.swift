@@ -1,7 +1,7 @@
 import Base
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Keeps the ConfigMap `extension-apiserver-authentication`, by which API servers of others know
 /// whose client certificates are good (kube-apiserver's cluster-authentication-trust controller).

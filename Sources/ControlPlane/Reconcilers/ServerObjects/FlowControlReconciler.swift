@@ -1,6 +1,6 @@
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Keeps the priority levels and flow schemas that every cluster begins with, and says of each
 /// schema whether its level is there (kube-apiserver's priority-and-fairness-config-producer and

@@ -1,7 +1,7 @@
-import IP
+import Base
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 public import Registry
 
 /// Shows where Services' addresses come from and who has which: the ServiceCIDR `kubernetes`, and

@@ -1,6 +1,6 @@
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Keeps a service account `default` in every namespace, for pods that name none
 /// (kube-controller-manager's serviceaccount controller).

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Makes the claims of a StatefulSet and applies its `persistentVolumeClaimRetentionPolicy`.
 ///

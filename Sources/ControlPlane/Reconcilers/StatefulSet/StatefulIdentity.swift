@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Everything that stays the same when the pod of one ordinal is replaced.
 struct StatefulIdentity {

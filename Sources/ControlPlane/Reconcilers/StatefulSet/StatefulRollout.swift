@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Decides which pods of a StatefulSet come and go next.
 ///

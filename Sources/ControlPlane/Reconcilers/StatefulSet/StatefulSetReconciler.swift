@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Keeps one pod with a stable name and stable claims for each ordinal of a StatefulSet.
 ///

@@ -1,6 +1,6 @@
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Makes a claim for each `ephemeral` volume of a pod. The pod owns it, and so takes it along.
 public struct EphemeralClaims: Reconciler {

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// A PersistentVolume, as the reconcilers of storage and the scheduler read it.
 struct PersistentVolume {

@@ -1,5 +1,5 @@
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Lets claims and volumes go once nothing uses them (kube-controller-manager's pvc-protection and
 /// pv-protection controllers): admission gives each a finalizer, and this takes it off again.

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// A PersistentVolumeClaim, as the reconcilers of storage and the scheduler read it.
 struct VolumeClaim {

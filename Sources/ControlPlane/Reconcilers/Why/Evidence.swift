@@ -1,6 +1,6 @@
-import Definitions
 public import Objects
-public import Planning
+public import ReconcilerKit
+import Schemas
 
 /// The objects that bear on one question, as far as the asking user may list them.
 ///

@@ -1,4 +1,4 @@
-import Tables
+import Schemas
 
 /// A chain of causes from what was wanted of an object to what blocks it.
 public struct Explanation: Hashable, Sendable {

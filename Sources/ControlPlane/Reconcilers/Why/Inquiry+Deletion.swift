@@ -1,9 +1,9 @@
 import Base
-import Definitions
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 import Registry
+import Schemas
 
 /// Explains objects that were deleted and are still there.
 extension Inquiry {

@@ -1,10 +1,9 @@
 public import Base
-import IngressRecords
 import JSON
+import NetworkModel
 import ObjectRules
-import NetworkRecords
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Explains Ingresses.
 extension Inquiry {

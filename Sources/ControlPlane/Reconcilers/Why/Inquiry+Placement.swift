@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 import Registry
 
 /// Explains pods that have no node.

@@ -1,8 +1,7 @@
 import JSON
-import NetworkPolicies
-import NetworkRecords
+import NetworkModel
 import Objects
-import Planning
+import ReconcilerKit
 
 extension Inquiry {
   /// Says whether a NetworkPolicy has any effect. The view needs the policy's record for nodes.

@@ -1,10 +1,9 @@
 public import Base
-public import Definitions
 import JSON
 import ObjectRules
 public import Objects
-public import Planning
-import Tables
+public import ReconcilerKit
+public import Schemas
 
 /// Finds out why an object is not as it is wanted.
 ///

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Which objects an owner controls: those that name it as their controller and that its selector
 /// matches. Matching ones that nobody controls are adopted, own ones that match no longer are

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// The steps by which a workload makes and deletes pods, with Kubernetes' events.
 ///

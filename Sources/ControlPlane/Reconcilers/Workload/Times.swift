@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 extension JSONValue {
   /// Reads a member that is a time; nil for an absent one and for nonsense.

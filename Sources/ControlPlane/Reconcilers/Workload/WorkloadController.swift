@@ -1,5 +1,5 @@
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// A reconciler that keeps dependents, mostly pods, for each object of one kind. It declares the
 /// kinds once; its collections, and which owner a change concerns, follow from them.

@@ -1,7 +1,7 @@
-import Definitions
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
+import Schemas
 
 /// What the scale subresource of a workload tells: how many pods it wants, and which are its own.
 struct WorkloadScale {

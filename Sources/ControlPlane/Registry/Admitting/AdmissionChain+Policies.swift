@@ -1,8 +1,7 @@
-import AdmissionControl
-import Definitions
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
+import Schemas
 
 extension AdmissionChain {
   /// Says why a binding's params cannot be had.

@@ -1,8 +1,7 @@
-import AdmissionControl
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 extension AdmissionChain {
   typealias Edit = (inout JSONObject) throws(Rejection) -> Void

@@ -1,9 +1,8 @@
-public import AdmissionControl
 import CEL
-import Definitions
 public import JSON
 import Objects
-public import Planning
+public import ReconcilerKit
+import Schemas
 
 /// Leads one request past the cluster's webhooks and policies.
 ///

@@ -1,8 +1,7 @@
-import AdmissionControl
-import Definitions
 public import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
+import Schemas
 
 /// What admission asks about kinds and their versions.
 extension ClusterView {

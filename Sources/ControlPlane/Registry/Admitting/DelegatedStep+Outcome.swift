@@ -1,8 +1,7 @@
-import AdmissionControl
 public import Base
 import JSON
 import Objects
-public import Planning
+public import ReconcilerKit
 
 extension DelegatedStep {
   /// What an API server has made of a step.

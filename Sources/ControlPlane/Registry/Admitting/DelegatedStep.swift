@@ -1,9 +1,8 @@
 public import Base
-import Definitions
-public import FieldOwnership
 import JSON
 import Objects
-public import Planning
+public import ReconcilerKit
+public import Schemas
 
 /// A step that its writer cannot turn into a Txn by itself, because a webhook or a policy has to be
 /// asked that only an API server can ask.

@@ -1,9 +1,8 @@
 import Base
-import IP
 import JSON
 import ObjectRules
 import Objects
-import Planning
+import ReconcilerKit
 
 extension ObjectRegistry {
   /// Gives a new or changed Service its families, address and ports, each taken by a key of its own

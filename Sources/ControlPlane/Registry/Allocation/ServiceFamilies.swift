@@ -1,5 +1,4 @@
 import Base
-import IP
 import JSON
 import ObjectRules
 import Objects

@@ -1,9 +1,8 @@
-import Base
-public import IP
+public import Base
 import JSON
 import ObjectRules
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Where the addresses and node ports of Services come from (kube-apiserver's
 /// `--service-cluster-ip-range` and `--service-node-port-range`), and how free ones are drawn.

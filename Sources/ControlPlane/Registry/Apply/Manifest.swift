@@ -1,7 +1,7 @@
 import Base
 public import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// One object of a manifest: what a user wants, and where it is written.
 public struct Manifest: Sendable {

@@ -1,8 +1,8 @@
 import Base
-public import Definitions
 import JSON
 import Objects
-public import Planning
+public import ReconcilerKit
+public import Schemas
 
 /// Manifests of custom kinds, whose definitions may be among the same manifests.
 extension ManifestApply {

@@ -1,9 +1,8 @@
 public import Base
-import Definitions
-public import FieldOwnership
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
+public import Schemas
 
 /// Makes objects as manifests want them, as kubectl does it.
 ///

@@ -1,8 +1,7 @@
 public import Base
-import CustomSchemas
-public import Definitions
 import JSON
 import Objects
+public import Schemas
 
 /// Reads manifests, YAML or JSON, with any number of documents and lists in a file. Goes on after a
 /// bad one, so that all that is wrong is told at once.

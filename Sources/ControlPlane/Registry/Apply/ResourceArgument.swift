@@ -1,6 +1,6 @@
 import Base
-public import Definitions
 public import Objects
+public import Schemas
 
 /// Objects as a command line names them: `pods`, `deploy/web`, `deploy web db`, `pods,rs`.
 public struct ResourceArgument: Hashable, Sendable {

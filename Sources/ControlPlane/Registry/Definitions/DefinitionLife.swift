@@ -1,9 +1,8 @@
 public import Base
-import Definitions
-import FieldOwnership
 import JSON
 import Objects
-public import Planning
+public import ReconcilerKit
+import Schemas
 
 /// The life of a CustomResourceDefinition (apiextensions' naming, establishing, approval and
 /// finalizing controllers).

@@ -1,6 +1,6 @@
 import Base
-import Definitions
 import Objects
+import Schemas
 
 /// Decides which of its names a definition gets, among those of its group (apiextensions
 /// NamingConditionController).

@@ -1,9 +1,7 @@
-import AdmissionControl
-import CustomSchemas
-import Definitions
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
+import Schemas
 
 /// What the registry does for custom objects beside what it does for all.
 extension ObjectRegistry {

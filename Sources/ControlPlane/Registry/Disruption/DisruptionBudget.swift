@@ -1,7 +1,7 @@
 public import Base
 public import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// A PodDisruptionBudget with the status that its reconciler fills and evictions spend.
 public struct DisruptionBudget: Sendable {

@@ -1,7 +1,7 @@
 public import Base
 import JSON
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Deletes a pod if its disruption budget allows it: the decision behind `pods/NAME/eviction`.
 ///

@@ -1,7 +1,6 @@
-import AdmissionControl
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Holds pods and the templates of workloads to the standards that their namespace's labels choose,
 /// as Kubernetes' PodSecurity admission does.

@@ -1,7 +1,7 @@
 import Base
 import JSON
 public import Objects
-import Planning
+import ReconcilerKit
 
 /// A level of the Pod Security Standards, as one release of Kubernetes defined it.
 struct SecurityStandard: Hashable, CustomStringConvertible {

@@ -1,7 +1,7 @@
 import Base
 import EventLoop
 import HTTP
-import Node
+import NodeAgentCore
 import Transport
 
 /// Asks the API servers for pods' tokens and writes pods' Events, as `system:node:NAME`.

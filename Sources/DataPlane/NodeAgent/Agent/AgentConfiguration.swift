@@ -1,4 +1,4 @@
-public import Node
+public import NodeAgentCore
 
 /// What one node agent is told at its start.
 public struct AgentConfiguration: Sendable {

@@ -1,9 +1,8 @@
+import Base
 public import EventLoop
 public import Linux
-public import Node
+public import NodeAgentCore
 public import StoreClient
-
-import Base
 
 /// Many hollow nodes in one process, sharing one client: the real `AgentCore` of each against the
 /// real store, with containers in memory. For tests of scale. On the loop's thread only.

@@ -1,5 +1,5 @@
 import Linux
-import Node
+import NodeAgentCore
 
 /// Runs system calls. Their error becomes a failure that reads "cannot `what`: the error".
 func trying<Value: ~Copyable>(

@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 extension HostFacts {
   /// From /proc and /etc. `folder`: where pods write.

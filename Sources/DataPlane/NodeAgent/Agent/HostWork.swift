@@ -1,4 +1,4 @@
-import Node
+import NodeAgentCore
 
 /// Takes the steps that make and remove a pod's parts on this host. Each blocks its thread.
 struct HostWork: Sendable {

@@ -2,7 +2,7 @@ import Base
 import Crypto
 import EventLoop
 import Linux
-import Node
+import NodeAgentCore
 
 /// Follows the folder of a node's static pods. It is used on the loop's thread only.
 final class ManifestDirectory {

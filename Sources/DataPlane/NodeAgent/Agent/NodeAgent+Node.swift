@@ -2,7 +2,7 @@ import Base
 import EventLoop
 import ImageStore
 import Linux
-import Node
+import NodeAgentCore
 
 /// What the node reports of itself.
 extension NodeAgent {

@@ -1,10 +1,9 @@
-public import EventLoop
-public import Linux
-public import StoreClient
-
 import Base
+public import EventLoop
 import ImageStore
-import Node
+public import Linux
+import NodeAgentCore
+public import StoreClient
 
 /// Runs one `AgentCore` on a real host: files, folder watches, supervisors, connections.
 ///

@@ -1,5 +1,5 @@
 import Linux
-public import Node
+public import NodeAgentCore
 
 extension NodeDirectory {
   /// The troubles that `releaseHost` met.

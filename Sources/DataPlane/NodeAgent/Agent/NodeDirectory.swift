@@ -1,7 +1,6 @@
-public import Node
-
 import Base
 import Linux
+public import NodeAgentCore
 
 /// A node's folder, as it is used before its agent starts and after that has ended.
 public struct NodeDirectory: Sendable {

@@ -1,9 +1,9 @@
 import Crypto
 import EventLoop
 import ImageStore
-import Images
+import ImageStoreCore
 import Linux
-import Node
+import NodeAgentCore
 import Objects
 import Transport
 

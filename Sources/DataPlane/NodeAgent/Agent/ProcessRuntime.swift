@@ -1,7 +1,7 @@
 import Base
 import EventLoop
 import Linux
-import Node
+import NodeAgentCore
 
 /// Runs pods as processes: carries out the core's commands by files, folder watches and
 /// supervisors.

@@ -1,7 +1,7 @@
 import Base
 import EventLoop
 import Linux
-import Node
+import NodeAgentCore
 
 /// The agent's hold on its pods' supervisors: it starts them, notices their ends, and as a
 /// subreaper inherits the containers of one that is killed. For the main thread only.

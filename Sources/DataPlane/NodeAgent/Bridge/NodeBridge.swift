@@ -1,7 +1,7 @@
-public import IP
+public import Base
 import Linux
 import Netlink
-public import Node
+public import NodeAgentCore
 
 /// A `BridgeLayout` as it is set up in the kernel. Every verb does only what is missing, so it may
 /// be repeated after a crash.

@@ -1,7 +1,7 @@
 import Base
-import GonePods
 import Linux
-import Node
+import NodeAgentCore
+import PodHistory
 
 /// Reads and writes the folder `gone` of a node. Its calls block their thread.
 ///

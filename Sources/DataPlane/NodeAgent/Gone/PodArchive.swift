@@ -1,9 +1,9 @@
 import Base
 import EventLoop
-import GonePods
 import Linux
-import Node
+import NodeAgentCore
 import Objects
+import PodHistory
 
 /// Keeps the last lines, exits, peaks and events of the pods that have left this node.
 ///

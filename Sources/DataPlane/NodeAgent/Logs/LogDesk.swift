@@ -3,8 +3,7 @@ import Crypto
 import EventLoop
 import HTTP
 import Linux
-import Node
-import PodStreams
+import NodeAgentCore
 import Transport
 
 /// Knows the pods of a node.

@@ -1,6 +1,6 @@
 import Base
 import HTTP
-import PodStreams
+import NodeAgentCore
 import Transport
 
 /// The way by which a log reaches its client. On the loop's thread only.

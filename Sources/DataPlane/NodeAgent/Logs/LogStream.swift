@@ -1,7 +1,7 @@
 import Base
 import EventLoop
 import Linux
-import Node
+import NodeAgentCore
 
 /// One client's way through one log.
 final class LogStream {

@@ -1,7 +1,7 @@
 import Base
 import EventLoop
 import Linux
-import Node
+import NodeAgentCore
 
 /// Counts what the agent itself does, for `/metrics`. It is used on the loop's thread only.
 final class AgentMetrics {

@@ -1,5 +1,5 @@
 import Linux
-import Node
+import NodeAgentCore
 
 extension NodeStats {
   /// Reads the kernel's counters, on any thread. A container that has just ended is left out.

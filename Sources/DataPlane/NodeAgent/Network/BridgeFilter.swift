@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 /// Sees to it that the host's rules are shown the packets between pods on a CNI plugin's bridge.
 ///

@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 /// Calls the plugins of a CNI chain for one pod.
 struct CNIPlugins {

@@ -1,7 +1,7 @@
-import IP
+import Base
 import Linux
 import Netlink
-import Node
+import NodeAgentCore
 
 /// Opens and closes the host ports of one pod. A pod without any costs nothing here.
 struct HostPorts {

@@ -1,8 +1,7 @@
 import Base
-import IP
 import Linux
 import Netlink
-import Node
+import NodeAgentCore
 
 /// One of our tables in the host's nftables. The program `nft` is started only to change it.
 struct NFTable {

@@ -1,9 +1,8 @@
 import Base
 import DNS
 import EventLoop
-import IP
 import Linux
-import NetworkCheck
+import NodeNetworkCore
 
 /// Looks a name up by a pod's `hosts` and `resolv.conf`, as resolv.conf(5) tells of the C library.
 /// It blocks its thread, which must be in the pod's network.

@@ -1,10 +1,8 @@
 import Base
-import IP
 import Linux
 import Netlink
-import NetworkCheck
-import Node
-import ServiceTable
+import NodeAgentCore
+import NodeNetworkCore
 
 /// Answers a `NetworkProbe` in the network of the node or of one pod. It blocks for some seconds.
 struct NetworkInspector: Sendable {

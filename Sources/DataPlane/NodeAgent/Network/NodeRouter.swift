@@ -1,8 +1,7 @@
-import IP
 import Base
 import Linux
 import Netlink
-import Node
+import NodeAgentCore
 
 /// The node's own pod network: it makes the host a router and gives each pod a link, and an
 /// address of each family.

@@ -1,7 +1,6 @@
-import IP
 import Base
 import Linux
-public import Node
+public import NodeAgentCore
 
 /// Joins the pods of one node to the network, by the node's own routes or by CNI plugins.
 ///

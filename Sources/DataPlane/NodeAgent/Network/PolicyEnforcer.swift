@@ -1,9 +1,8 @@
 import Base
 import EventLoop
-import IP
 import Linux
-import Node
-import PolicyTable
+import NodeAgentCore
+import NodeNetworkCore
 import StoreClient
 
 /// Runs a `PolicyCore` beside the agent's core, and holds a pod's address back from that until the

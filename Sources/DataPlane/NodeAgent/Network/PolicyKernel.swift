@@ -1,8 +1,7 @@
 import Base
-import IP
 import Linux
 import Netlink
-import PolicyTable
+import NodeNetworkCore
 
 /// Carries out a `PolicyCore`'s orders on this node's nftables table of one family.
 ///

@@ -1,6 +1,6 @@
 public import Base
 public import Linux
-public import Node
+public import NodeAgentCore
 
 /// A short program that was run to its end, while the calling thread waited.
 public struct ProgramRun {

@@ -1,6 +1,6 @@
-import IP
+import Base
 import Linux
-import Node
+import NodeAgentCore
 
 /// A folder in which each pod's address is a link to the pod's resolv.conf. The node's name server
 /// learns from it which search list a client has.

@@ -1,7 +1,7 @@
-import IP
+import Base
 import Linux
 import Netlink
-import Node
+import NodeAgentCore
 
 /// A `PodLink` as it is set up in the kernel.
 struct VethPair {

@@ -1,5 +1,5 @@
 import Base
-import Node
+import NodeAgentCore
 
 /// Each reading is nil where the group does not exist, or lacks a controller that counts.
 extension Cgroup {

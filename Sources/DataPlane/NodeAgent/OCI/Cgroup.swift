@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 /// One control group, which has a folder in each hierarchy.
 struct Cgroup: Sendable {

@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 /// The control group `keelson` at the root of each hierarchy, which holds the groups of all nodes
 /// of this host. It is made with the first of them and removed with the last.

@@ -1,8 +1,8 @@
 import Base
-import Images
+import ImageStoreCore
 import JSON
 import Linux
-import Node
+import NodeAgentCore
 
 /// The folder from which the runtime starts a container, `<pod>/containers/<name>`:
 ///

@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 extension ContainerHost {
   /// Entries of /dev of which every container has its own.

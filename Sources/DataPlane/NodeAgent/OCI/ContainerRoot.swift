@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 /// A container's root file system: an overlay of its image's layers, below a folder that takes what
 /// the container writes. The image is a stranger's, so no path in it is followed out of it.

@@ -1,6 +1,6 @@
 import Base
 import Linux
-public import Node
+public import NodeAgentCore
 
 /// The program that starts containers on this host.
 public struct OCIRuntime: Sendable {

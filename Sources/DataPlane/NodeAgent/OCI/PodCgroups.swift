@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 /// Control groups for pods that are processes of the host: one for each process, in each hierarchy
 /// that the caller may write. On a host that lets it write none, they run without.

@@ -1,13 +1,12 @@
 import Base
 import Crypto
 import EventLoop
-import GonePods
 import HTTP
 import JSON
 import Linux
-import NetworkCheck
-import Node
-import PodStreams
+import NodeAgentCore
+import NodeNetworkCore
+import PodHistory
 import Transport
 
 /// The port of a node agent, as a kubelet has it: for API servers only, by mutual TLS.

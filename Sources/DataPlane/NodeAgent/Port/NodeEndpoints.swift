@@ -1,11 +1,11 @@
 import Base
 import EventLoop
-import GonePods
 import HTTP
 import JSON
 import Linux
-import Node
+import NodeAgentCore
 import Objects
+import PodHistory
 
 /// Makes the pages of the agent's port that tell of the whole node. It is used on the loop's
 /// thread only.

@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 /// Reads how much memory, disk and process ids the host has left.
 struct HostResources {

@@ -2,7 +2,7 @@ import Base
 import EventLoop
 import ImageStore
 import Linux
-import Node
+import NodeAgentCore
 
 /// Tells the agent's core each second what the host has left and whether it is to go down, and
 /// carries out the core's surveys. It is used on the loop's thread only.

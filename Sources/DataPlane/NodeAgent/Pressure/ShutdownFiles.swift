@@ -1,7 +1,6 @@
-public import Node
-
 import Base
 import Linux
+public import NodeAgentCore
 
 /// The two files in a node's folder through which a shutdown is announced and followed.
 ///

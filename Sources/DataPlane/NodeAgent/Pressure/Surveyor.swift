@@ -1,5 +1,5 @@
 import Linux
-import Node
+import NodeAgentCore
 
 /// Measures how much each pod uses of a resource that is short. It blocks its thread.
 struct Surveyor: Sendable {

@@ -1,7 +1,7 @@
 import Base
 import EventLoop
 import Linux
-import Node
+import NodeAgentCore
 
 /// A command that is run beside a pod's process on the host, with its variables, folder and control
 /// group.

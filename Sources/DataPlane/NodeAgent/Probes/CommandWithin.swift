@@ -1,7 +1,7 @@
 import Base
 import EventLoop
 import Linux
-import Node
+import NodeAgentCore
 
 /// The command of a probe or a hook, run within a container.
 ///

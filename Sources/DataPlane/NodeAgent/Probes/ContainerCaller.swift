@@ -1,7 +1,7 @@
 import Base
 import EventLoop
 import Linux
-import Node
+import NodeAgentCore
 
 /// Does to containers what their probes and hooks ask for, and looks at their processes. Each call
 /// is answered once, at its time-out at the latest; on the loop's thread only.

@@ -3,7 +3,7 @@ import Crypto
 import EventLoop
 import HTTP
 import Linux
-import Node
+import NodeAgentCore
 import Protobuf
 import Transport
 

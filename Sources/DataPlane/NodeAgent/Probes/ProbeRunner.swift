@@ -1,7 +1,7 @@
 import Base
 public import EventLoop
 public import Linux
-import Node
+import NodeAgentCore
 
 /// Runs the commands of probes by joining containers directly, which costs a fraction of
 /// `runc exec`. It speaks the frames of a supervisor's socket, and answers `failed` where a command

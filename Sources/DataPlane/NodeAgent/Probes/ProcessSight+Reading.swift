@@ -1,5 +1,5 @@
 import Linux
-import Node
+import NodeAgentCore
 
 extension ProcessSight {
   /// A container with more threads is not looked through: that would hold the agent up.

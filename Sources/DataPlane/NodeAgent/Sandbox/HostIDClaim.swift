@@ -1,5 +1,5 @@
 import Linux
-import Node
+import NodeAgentCore
 
 /// A pod's claim to 65,536 user and group ids of the host, for its user namespace.
 ///

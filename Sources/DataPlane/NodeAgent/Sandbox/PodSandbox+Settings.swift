@@ -1,7 +1,7 @@
-import DNS
 import Base
+import DNS
 import Linux
-import Node
+import NodeAgentCore
 
 /// The parts of a sandbox that wait for its network: its addresses, and its device's sysctls.
 extension PodSandbox {

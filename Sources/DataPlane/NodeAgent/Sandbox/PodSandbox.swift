@@ -1,7 +1,7 @@
 import Base
 import Linux
 import Netlink
-import Node
+import NodeAgentCore
 
 /// Makes and removes what a pod's containers share, in the pod's folder `sandbox`:
 ///

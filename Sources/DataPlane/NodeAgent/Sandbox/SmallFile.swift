@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 /// Files about mounts, links and routes. They are written in place and never synced: the power
 /// failure that could lose one also takes what it is about.

@@ -1,6 +1,6 @@
 import EventLoop
 import Linux
-import Node
+import NodeAgentCore
 
 /// Makes connections into one pod: to its supervisor, and within its network.
 struct PodEntrance {

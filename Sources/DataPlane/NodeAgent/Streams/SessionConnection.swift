@@ -1,6 +1,6 @@
 import Base
 import EventLoop
-import PodStreams
+import NodeAgentCore
 import Transport
 
 /// Runs one `StreamSession` between a client's connection and links into a pod. Each side is read

@@ -1,7 +1,7 @@
 import Base
 import EventLoop
 import Linux
-import PodStreams
+import NodeAgentCore
 
 /// One connection into a pod, which carries out a session's commands.
 ///

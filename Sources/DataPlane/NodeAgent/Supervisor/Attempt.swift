@@ -1,7 +1,7 @@
 import Base
 import EventLoop
 import Linux
-import Node
+import NodeAgentCore
 
 /// One attempt of one container, from its spawn or adoption to its sweep.
 final class Attempt {

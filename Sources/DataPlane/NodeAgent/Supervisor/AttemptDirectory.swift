@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 /// The supervisor's own files for a container's present attempt, in `<pod>/run/<container>`.
 ///

@@ -1,5 +1,5 @@
 import Linux
-public import Node
+public import NodeAgentCore
 
 /// Removes what containers leave on their host: processes, control groups, root file systems and
 /// runc's state. It blocks, needs only the pod's folder, and may be repeated from any point.

@@ -1,6 +1,6 @@
 public import Base
 public import Linux
-public import Node
+public import NodeAgentCore
 
 /// What names this host's present life.
 public enum HostIdentity {

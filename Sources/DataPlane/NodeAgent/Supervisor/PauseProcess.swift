@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 /// A process that only holds something for a pod and outlives its supervisor: the shared PID
 /// namespace, or a container's input. A file names it before it is let go, so it never leaks.

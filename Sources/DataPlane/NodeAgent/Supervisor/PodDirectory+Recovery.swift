@@ -1,7 +1,7 @@
 import Base
 import EventLoop
 import Linux
-import Node
+import NodeAgentCore
 
 extension PodDirectoryError {
   /// Whether the file itself is unusable, so that reading it again would not help.

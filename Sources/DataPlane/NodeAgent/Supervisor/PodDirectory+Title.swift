@@ -1,5 +1,5 @@
 import JSON
-import Node
+import NodeAgentCore
 
 extension PodDirectory {
   /// Names the pod for people, as `pod shop/web`. A folder that cannot be read is named itself.

@@ -1,6 +1,6 @@
 import Base
 public import Linux
-public import Node
+public import NodeAgentCore
 
 /// What went wrong with a file of a pod's folder, and with which.
 public enum PodDirectoryError: Error, Hashable, Sendable {

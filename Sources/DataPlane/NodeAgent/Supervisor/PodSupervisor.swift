@@ -1,7 +1,7 @@
 import Base
 public import EventLoop
 public import Linux
-import Node
+import NodeAgentCore
 
 /// The one process that starts, watches and ends a pod's containers, as `PodSupervision` decides.
 /// It outlives the node agent and talks to it through files: `orders` in, `record` out (see

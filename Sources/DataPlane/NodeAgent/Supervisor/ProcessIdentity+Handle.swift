@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 extension ProcessIdentity {
   /// Names a child, which keeps its pid until it is reaped.

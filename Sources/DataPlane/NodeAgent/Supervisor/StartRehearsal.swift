@@ -1,8 +1,8 @@
 import Base
-import Images
+import ImageStoreCore
 import JSON
 import Linux
-import Node
+import NodeAgentCore
 
 /// Goes through the decisions of a container's start without carrying any out.
 ///

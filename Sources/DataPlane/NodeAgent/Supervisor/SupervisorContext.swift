@@ -1,5 +1,5 @@
 import EventLoop
-import Node
+import NodeAgentCore
 
 /// The things that all parts of one supervisor share. They are for its only thread.
 struct SupervisorContext {

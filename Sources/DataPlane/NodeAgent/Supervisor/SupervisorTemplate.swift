@@ -1,6 +1,6 @@
 import Base
 public import Linux
-import Node
+import NodeAgentCore
 
 /// The process of which each of a node's supervisors begins as a copy. A copy need not load the
 /// program and its libraries, and shares their memory with all others.

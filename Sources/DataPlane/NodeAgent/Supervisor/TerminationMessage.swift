@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 /// The last words of a container, from a file that it writes or from its log. The bounds are the
 /// kubelet's.

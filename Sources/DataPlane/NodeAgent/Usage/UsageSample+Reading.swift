@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 extension UsageSample {
   /// Reads three small files for each container, on any thread. A container that has just ended is

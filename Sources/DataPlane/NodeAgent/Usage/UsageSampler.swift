@@ -1,7 +1,7 @@
 import Base
 import EventLoop
 import Linux
-import Node
+import NodeAgentCore
 import Objects
 
 /// Feeds a `UsageMeter`: rarely by itself, so that there is always an earlier sample to compare

@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 /// Signals containers whose files have changed. Every call blocks.
 ///

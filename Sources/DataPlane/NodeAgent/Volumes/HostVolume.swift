@@ -1,5 +1,5 @@
 import Linux
-import Node
+import NodeAgentCore
 
 /// A path of the host as a volume. The pod's folder holds a link to it and no mount, so whoever
 /// removes that folder cannot reach the host's files.

@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 import Objects
 
 /// A volume that this node made for a claim. Every call blocks, and may be cut short and repeated.

@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 /// Mounts pass between host and container only below a shared mount (mount_namespaces(7)).
 extension BindMount.Propagation {

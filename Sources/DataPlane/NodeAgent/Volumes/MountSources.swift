@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 /// Turns a container's mounts of volumes into paths of the host that the runtime can bind.
 ///

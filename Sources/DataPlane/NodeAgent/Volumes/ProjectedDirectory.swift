@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 /// A folder whose files all change at one instant, laid out as the kubelet's are: programs that
 /// reload their configuration watch for `..data` to be replaced.

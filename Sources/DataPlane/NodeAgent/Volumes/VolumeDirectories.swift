@@ -1,5 +1,5 @@
 import Linux
-import Node
+import NodeAgentCore
 
 /// A pod's volumes on its node. Every call blocks, and may be cut short and repeated.
 ///

@@ -1,5 +1,5 @@
 import Linux
-import Node
+import NodeAgentCore
 
 /// Reserves the blocks of an image. A write to a hole in it is acknowledged from the page cache,
 /// and is lost if the node's disk is full when it is written back.

@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 /// An ext4 file system in a preallocated file, mounted through a loop device. Every call blocks.
 struct VolumeImage {

@@ -1,5 +1,5 @@
 import Linux
-import Node
+import NodeAgentCore
 
 /// The user and the group that a pod's volumes belong to, as the host numbers them.
 struct VolumeOwners {

@@ -1,6 +1,5 @@
-import Crypto
-
 internal import Base
+import Crypto
 internal import EventLoop
 internal import HTTP
 

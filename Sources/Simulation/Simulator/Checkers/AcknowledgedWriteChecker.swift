@@ -1,5 +1,5 @@
-public import EtcdAPI
 import Base
+public import EtcdAPI
 
 /// Whether every acknowledged write is there at the end: no key is older than the last change of it
 /// that a client was told of.

@@ -1,5 +1,5 @@
-public import EtcdAPI
 import Base
+public import EtcdAPI
 
 /// Whether one order of all operations explains every answer and agrees with real time: keys one by
 /// one and transactions over several.

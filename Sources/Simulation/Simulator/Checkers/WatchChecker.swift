@@ -1,5 +1,5 @@
-public import EtcdAPI
 import Base
+public import EtcdAPI
 
 /// Whether watchers saw what happened: every event of their keys (reliable), once (unique), in the
 /// order of revisions (ordered), the events of one revision together (atomic), and across their

@@ -1,9 +1,9 @@
 import Base
-import Component
 import EtcdAPI
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
+import ReconcilerRuntimeCore
 import Reconcilers
 
 /// A whole control plane on the world's store: processes with real components and reconcilers,

@@ -2,7 +2,7 @@ import Base
 import JSON
 
 #if PLANTED_BUGS
-  import Planning
+  import ReconcilerKit
 #endif
 
 /// How rough one control plane history is: who runs, what befalls them, how long.

@@ -1,5 +1,5 @@
 import Base
-import Planning
+import ReconcilerKit
 
 #if PLANTED_BUGS
   import Registry

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// What stands at the end, in words that hold no random names, so that two can be compared.
 ///

@@ -2,7 +2,7 @@ import Base
 import EtcdAPI
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Reads the store's whole history from its first revision on, over lost connections too, and shows
 /// it to the checkers.

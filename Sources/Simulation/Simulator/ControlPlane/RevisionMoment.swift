@@ -2,7 +2,7 @@ import Base
 import EtcdAPI
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// One revision of the store, as API objects: what the checkers are shown, in order.
 struct RevisionMoment {

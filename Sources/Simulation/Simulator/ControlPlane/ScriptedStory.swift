@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 import Reconcilers
 
 /// The story of the scenario `control-plane`: a seeded script of Deployments, ReplicaSets,

@@ -1,6 +1,6 @@
 import Base
 import EtcdAPI
-import StoreCalls
+import StoreClientCore
 
 extension SimulatedClient {
   /// For a component, which speaks with the store by effects and events.

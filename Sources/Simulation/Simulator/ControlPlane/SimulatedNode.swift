@@ -1,7 +1,7 @@
 import Base
 import EtcdAPI
 import JSON
-import Node
+import NodeAgentCore
 import Objects
 
 /// A machine with an agent and hollow containers: the real `HollowNode`, its power, its agent's

@@ -1,8 +1,8 @@
 import Base
-import Component
 import EtcdAPI
 import Objects
-import Planning
+import ReconcilerKit
+import ReconcilerRuntimeCore
 
 /// A process that runs one `ControlComponent`: started, killed behind any effect, stopped and
 /// resumed, ended in order.

@@ -1,7 +1,7 @@
 import Base
 import EtcdAPI
 import Objects
-import Planning
+import ReconcilerKit
 import Registry
 
 /// A person with a script, who writes through the same registry as everybody, sees the cluster

@@ -1,4 +1,4 @@
-import Planning
+import ReconcilerKit
 
 /// Describes one run of a simulated cluster: which reconcilers run, what the user does, and what
 /// must hold meanwhile and at the end.

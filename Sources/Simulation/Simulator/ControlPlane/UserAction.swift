@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// One thing that the simulated user does. It is decided anew at each turn until it is done, also
 /// after a write whose answer was lost, so it must say "three replicas" and never "one more".

@@ -1,6 +1,6 @@
 import Base
 import Objects
-import Planning
+import ReconcilerKit
 
 /// What one seed's user wants, in order, and what must stand at the end whatever happened
 /// meanwhile.

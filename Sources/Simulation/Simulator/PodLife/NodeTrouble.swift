@@ -1,6 +1,6 @@
 import Base
 import JSON
-import Node
+import NodeAgentCore
 
 /// A reason of the node's own to end a script's pod before its user does.
 enum NodeTrouble: CaseIterable {

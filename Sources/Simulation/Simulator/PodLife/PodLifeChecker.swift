@@ -1,6 +1,6 @@
 import Base
 import JSON
-import Node
+import NodeAgentCore
 
 /// The promises of a node to one pod. Each verb answers what is wrong in words, or nil.
 struct PodLifeChecker {

@@ -1,6 +1,6 @@
 import Base
 import JSON
-import Node
+import NodeAgentCore
 
 /// One life of a script's pod on a hollow node, with at most one blow.
 struct PodLifeRun {

@@ -1,5 +1,4 @@
 import Base
-import Bolt
 import Protobuf
 
 /// The buckets of a backup, which are those of etcd's own file and one more:

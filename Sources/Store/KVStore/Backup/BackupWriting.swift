@@ -1,5 +1,4 @@
 public import Base
-import Bolt
 
 /// A backup in the making: the state at one revision, written as etcd's file in slices.
 ///

@@ -1,5 +1,4 @@
 import Base
-public import Bolt
 import EtcdAPI
 import Protobuf
 

@@ -1,6 +1,6 @@
 import Base
 import EtcdAPI
-import StoreCalls
+import StoreClientCore
 
 /// Opens connections to members. Every verb here and below is for the loop's thread, and handlers
 /// run there, never within the verb that was given them.

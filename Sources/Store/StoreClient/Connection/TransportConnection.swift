@@ -4,7 +4,7 @@ import EtcdAPI
 import EventLoop
 import HTTP
 import Linux
-import StoreCalls
+import StoreClientCore
 import Transport
 
 /// Connects over TCP, with TLS where the endpoint or the credentials ask for it.

@@ -1,8 +1,8 @@
 import Base
 import Crypto
 import EtcdAPI
-import Member
 import Protobuf
+import StoreServerCore
 
 /// Follows the backups that clients read, to end each with its SHA-256 as etcd does.
 struct BackupChecksums {

@@ -1,5 +1,4 @@
 import Base
-import Bolt
 import Crypto
 import KVStore
 import Linux

@@ -1,10 +1,9 @@
 public import Base
-import Bolt
 import EtcdAPI
 import EventLoop
 import KVStore
 import Linux
-import Member
+import StoreServerCore
 
 /// `keelson store snapshot restore`: makes one member's data directory out of a backup.
 ///

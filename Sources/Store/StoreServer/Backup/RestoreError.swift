@@ -1,5 +1,4 @@
 import Base
-import Bolt
 public import KVStore
 public import Linux
 

@@ -3,7 +3,7 @@ import EtcdAPI
 import EventLoop
 import KVStore
 import Linux
-import Member
+import StoreServerCore
 
 extension Affiliation {
   /// The files that hold the member's identity, by name.

@@ -1,5 +1,5 @@
 import Base
-import Member
+import StoreServerCore
 
 /// The flags for corruption checks and for recovery from damage.
 struct IntegrityOptions: Hashable, Sendable {

@@ -1,7 +1,7 @@
 import Base
 import EventLoop
 import Linux
-import Member
+import StoreServerCore
 
 /// Verifies the files of a running member on a worker thread.
 ///

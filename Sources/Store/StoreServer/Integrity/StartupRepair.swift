@@ -3,7 +3,7 @@ import EtcdAPI
 import EventLoop
 import KVStore
 import Linux
-import Member
+import StoreServerCore
 import WAL
 
 /// Repairs a data directory in which recovery has found damage. No client is served meanwhile.

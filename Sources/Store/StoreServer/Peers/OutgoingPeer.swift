@@ -2,7 +2,7 @@ import Base
 import EventLoop
 import KVStore
 import Linux
-import Member
+import StoreServerCore
 import Transport
 
 /// The connection that this member dialled to one peer, and dials again whenever it is gone.

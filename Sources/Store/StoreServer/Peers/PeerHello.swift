@@ -1,5 +1,5 @@
 public import Base
-import Member
+import StoreServerCore
 
 /// The first payload on a peer connection: the dialler names itself and whom it wants, the
 /// acceptor answers with its own, or with the reason why it hangs up.

@@ -2,8 +2,8 @@ import Base
 import EventLoop
 import KVStore
 import Linux
-import Member
 import Protobuf
+import StoreServerCore
 import Transport
 
 /// Asks one member who the members are, on behalf of one that has no identity yet.

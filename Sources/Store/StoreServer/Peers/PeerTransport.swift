@@ -4,7 +4,7 @@ import EtcdAPI
 package import EventLoop
 import KVStore
 package import Linux
-package import Member
+package import StoreServerCore
 import Transport
 
 /// What the peer transport tells the server, on the loop's thread.

@@ -1,7 +1,7 @@
 import Base
 import Crypto
 import Linux
-import Member
+import StoreServerCore
 
 /// The options that restrict access to a member. Each is enforced or refused, never ignored.
 struct AccessOptions {

@@ -3,7 +3,7 @@ import EtcdAPI
 import EventLoop
 import KVStore
 import Linux
-import Member
+import StoreServerCore
 import Transport
 
 /// Decides what a member with an empty data directory is: a founder, a newcomer that the cluster

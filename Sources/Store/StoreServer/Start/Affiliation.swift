@@ -2,8 +2,8 @@ import Base
 import EtcdAPI
 import KVStore
 import Linux
-import Member
 import Protobuf
+import StoreServerCore
 
 /// Which cluster a member belongs to, and where it finds the others: the file `peers` of its data
 /// directory.

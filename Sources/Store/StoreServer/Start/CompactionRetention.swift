@@ -1,5 +1,5 @@
 import Base
-import Member
+import StoreServerCore
 
 /// Reads etcd's `--auto-compaction-mode` and `--auto-compaction-retention`.
 ///

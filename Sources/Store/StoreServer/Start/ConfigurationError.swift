@@ -1,5 +1,5 @@
 import Base
-public import Member
+public import StoreServerCore
 
 /// Why a member cannot be started with what it was told.
 public enum ConfigurationError: Error, Hashable, Sendable {

@@ -2,7 +2,7 @@ public import Base
 import Crypto
 import EtcdAPI
 import KVStore
-public import Member
+public import StoreServerCore
 
 /// The members that a new cluster starts with, and the ids that follow from them.
 ///

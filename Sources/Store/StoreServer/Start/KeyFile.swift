@@ -2,7 +2,7 @@ import Base
 import Crypto
 import JSON
 package import Linux
-import Member
+import StoreServerCore
 
 /// Reads the file of `--encryption-key-file`: a key on each line, of which the first encrypts and
 /// all decrypt.

@@ -2,7 +2,7 @@ import Base
 import EventLoop
 import KVStore
 import Linux
-import Member
+import StoreServerCore
 import Transport
 
 /// Rebuilds a member whose data directory is an older copy, has a damaged log, or has diverged.

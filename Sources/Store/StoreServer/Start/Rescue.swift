@@ -3,7 +3,7 @@ import EtcdAPI
 import EventLoop
 import KVStore
 import Linux
-import Member
+import StoreServerCore
 import Transport
 
 /// Carries out `--force-new-cluster`, once.

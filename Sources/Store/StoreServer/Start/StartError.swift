@@ -2,7 +2,7 @@ import Base
 package import Crypto
 package import KVStore
 package import Linux
-package import Member
+package import StoreServerCore
 import WAL
 
 /// Why a member did not start, or had to stop.

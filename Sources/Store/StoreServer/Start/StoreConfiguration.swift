@@ -1,6 +1,6 @@
 public import Base
 import Crypto
-public import Member
+public import StoreServerCore
 
 /// What one member is started with: etcd's flags, read and checked.
 public struct StoreConfiguration: Hashable, Sendable {

@@ -3,7 +3,7 @@ import Crypto
 public import EventLoop
 import KVStore
 import Linux
-import Member
+import StoreServerCore
 import Transport
 import WAL
 

@@ -1,6 +1,6 @@
 import Base
 import Objects
-import Planning
+import ReconcilerKit
 import Registry
 
 /// The disruption budgets of a view, with what one plan has spent of them so far.

@@ -1,6 +1,6 @@
 import Base
 import Objects
-import Planning
+import ReconcilerKit
 
 /// The pods that wait for a node, in lines of pods that are alike.
 ///

@@ -1,6 +1,6 @@
 import Base
 import Objects
-import Planning
+import ReconcilerKit
 
 /// The next pod of a line. The least turn is taken first.
 struct Turn: Comparable {

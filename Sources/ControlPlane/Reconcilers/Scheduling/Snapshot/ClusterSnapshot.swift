@@ -1,5 +1,5 @@
 import Objects
-import Planning
+import ReconcilerKit
 
 /// The nodes with what is taken of each, kept up change by change. A node's *place* is its index in
 /// `nodes`, which holds until a node goes.

@@ -1,6 +1,6 @@
 import Base
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Tells on which nodes one pod can have the volumes of its claims.
 struct VolumeFilter {

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// The claims and volumes of a view, with the choices that one plan has made about them so far.
 struct VolumeLedger {

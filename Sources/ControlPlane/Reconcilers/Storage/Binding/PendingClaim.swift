@@ -1,7 +1,7 @@
 import JSON
 import ObjectRules
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Decides about a claim for which there is no volume: it gets the default class, is handed to its
 /// provisioner, or is told what it waits for.

@@ -1,5 +1,5 @@
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Binds claims to volumes and keeps the phases of both.
 ///

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Decides the next write for a volume that has no claim, or no longer has one.
 struct VolumeRelease {

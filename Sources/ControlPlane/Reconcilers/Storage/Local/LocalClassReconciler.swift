@@ -1,7 +1,7 @@
 import JSON
 import ObjectRules
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Makes the StorageClass `local-path` at the start, and whenever it is gone. Users' changes to it
 /// stay.

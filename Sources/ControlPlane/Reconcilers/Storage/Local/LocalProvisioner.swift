@@ -1,6 +1,6 @@
 import ObjectRules
 public import Objects
-public import Planning
+public import ReconcilerKit
 
 /// Has nodes make, grow and delete volumes on their own disks. A volume's `VolumeOrder` also
 /// records how far its life has come:

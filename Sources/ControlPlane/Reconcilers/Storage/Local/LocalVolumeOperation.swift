@@ -1,5 +1,5 @@
 import Objects
-import Planning
+import ReconcilerKit
 
 /// The order that stands for a local volume, and its node's answer to it.
 struct LocalVolumeOperation {

@@ -1,5 +1,5 @@
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Decides the next write for a local volume that has no PersistentVolume.
 struct VolumeMaking {

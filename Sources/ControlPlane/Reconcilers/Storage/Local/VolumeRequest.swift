@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// A claim's wish for a new local volume.
 struct VolumeRequest {

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Decides the next write for a local volume that has its PersistentVolume.
 struct VolumeUpkeep {

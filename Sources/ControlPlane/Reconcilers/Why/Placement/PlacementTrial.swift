@@ -1,5 +1,5 @@
 import Objects
-import Planning
+import ReconcilerKit
 
 /// One pod, put through the filters and scores of every node as the scheduler would do it now.
 struct PlacementTrial {

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Finds single changes after which a pod would fit. Each is tried against all filters, so none is
 /// named that would only reveal the next obstacle.

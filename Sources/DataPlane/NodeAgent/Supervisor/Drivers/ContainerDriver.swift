@@ -1,5 +1,5 @@
 import Linux
-import Node
+import NodeAgentCore
 
 /// The part of one attempt that differs between the runtime classes. Every process that a driver
 /// makes is the supervisor's child. A completion runs once, maybe within the call, unless the call

@@ -1,4 +1,4 @@
-import Node
+import NodeAgentCore
 
 /// The variables that a process of a pod gets: a few of the node agent's, then the pod's own.
 struct ContainerEnvironment {

@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 /// Runs a container of the runtime class `process`: a command of the host, in a session and a
 /// control group of its own.

@@ -2,7 +2,7 @@ import Base
 import EventLoop
 import JSON
 import Linux
-import Node
+import NodeAgentCore
 
 /// One run of `runc create` or `runc exec --detach`. Either makes a process and ends, whereupon the
 /// supervisor inherits that process. The loop goes on meanwhile.

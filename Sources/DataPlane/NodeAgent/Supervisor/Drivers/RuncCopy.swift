@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 /// A copy of runc in sealed memory, which the supervisors of a node share while their pods start.
 ///

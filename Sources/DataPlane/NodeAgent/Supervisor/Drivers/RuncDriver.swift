@@ -2,7 +2,7 @@ import Base
 import EventLoop
 import JSON
 import Linux
-import Node
+import NodeAgentCore
 
 /// Runs a container by runc, which only makes processes here. Starting, signalling and removing
 /// them takes a few system calls each, and a run of runc takes 5 ms and more.

@@ -1,7 +1,7 @@
 import Base
 import EventLoop
 import Linux
-import Node
+import NodeAgentCore
 
 /// The process at the other end of a session: a container's first one, or a command beside it.
 protocol StreamTarget: AnyObject {

@@ -1,7 +1,7 @@
 import Base
 import EventLoop
 import Linux
-import Node
+import NodeAgentCore
 
 /// The standard streams of a container's first process: its output flows into its log and to the
 /// clients that are attached, and their input flows to it.

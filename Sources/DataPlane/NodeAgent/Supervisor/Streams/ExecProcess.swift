@@ -1,6 +1,6 @@
 import Base
 import Linux
-import Node
+import NodeAgentCore
 
 /// A command that one client runs in a container. Its output is read only as fast as the client
 /// takes it, and it keeps running when the client disconnects.

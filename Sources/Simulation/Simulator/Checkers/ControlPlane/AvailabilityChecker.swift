@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Whether our own deletions leave a Deployment at least replicas - maxUnavailable available pods.
 /// What nodes, the user and evictions took away does not count against us until the Deployment has

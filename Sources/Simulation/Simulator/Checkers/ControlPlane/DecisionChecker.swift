@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Whether nothing is made twice for one decision: no pod beyond what its ReplicaSet wants or
 /// wanted in a generation that its controller may still act by, no second ReplicaSet of one

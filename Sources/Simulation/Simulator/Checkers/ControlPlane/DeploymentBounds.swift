@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// What a Deployment's spec allowed, generation by generation: a controller that has not yet seen
 /// the newest one acts rightly by an older.

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Whether a Deployment's pods stay within replicas + maxSurge. A ReplicaSet counts with what it is
 /// asked for or with its pods that are not on their way out, whichever is more: what was promised

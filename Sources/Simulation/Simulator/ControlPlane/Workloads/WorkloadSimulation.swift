@@ -1,6 +1,6 @@
 import Base
 import Objects
-import Planning
+import ReconcilerKit
 import Reconcilers
 
 /// The scenario `workloads`: each seed tells the story of one controller, on the cluster and under

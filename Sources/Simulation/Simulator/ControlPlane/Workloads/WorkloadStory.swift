@@ -2,7 +2,7 @@ import Base
 import JSON
 
 #if PLANTED_BUGS
-  import Planning
+  import ReconcilerKit
 #endif
 
 /// A story about one controller, for the scenario `workloads`. It is a row of

@@ -1,8 +1,8 @@
 import Base
 import JSON
-import Node
+import NodeAgentCore
 import Objects
-import Planning
+import ReconcilerKit
 import Reconcilers
 
 /// The pods of a workload are overloaded until its autoscaler has reached the maximum, and then

@@ -1,6 +1,6 @@
 import Base
 import Objects
-import Planning
+import ReconcilerKit
 
 extension ControlCluster {
   /// Stands in for the metrics API. It asks the hollow nodes, and fails now and then among faults.

@@ -2,7 +2,7 @@ import Base
 import JSON
 import ObjectRules
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Checks that a certificate is issued once and only after its approval, that reconcilers approve
 /// only while a binding permits it, and that a request stays for an hour after its decision.

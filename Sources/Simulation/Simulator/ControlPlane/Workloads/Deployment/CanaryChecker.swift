@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Checks that every pod reads an immutable copy that exists, and that no set grows beyond one pod
 /// beside another before a pod of its own was ready some time ago.

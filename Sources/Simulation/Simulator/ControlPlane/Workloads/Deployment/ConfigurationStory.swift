@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 import Reconcilers
 
 /// A Deployment rolls changes of its ConfigMap out. Then a template that fits no node comes

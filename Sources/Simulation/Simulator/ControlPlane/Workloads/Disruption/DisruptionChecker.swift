@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Checks a budget that selects all pods: an eviction leaves as many healthy as it needs, and its
 /// reconciler never counts more than there have been since the last eviction.

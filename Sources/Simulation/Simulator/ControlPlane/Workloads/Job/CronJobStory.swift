@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 import Reconcilers
 
 /// Two CronJobs that have missed years of starts run every minute. The Jobs of one take longer than

@@ -1,7 +1,7 @@
 import JSON
 import ObjectRules
 import Objects
-import Planning
+import ReconcilerKit
 
 /// No pod is made beyond a Job's parallelism, for an index that another pod holds or has completed,
 /// or for a Job that is suspended or over.

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 import Reconcilers
 
 /// Two Jobs finish and expire with their pods. The user extends the time to live of one at about

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 import Reconcilers
 
 /// A plain and an Indexed Job must complete, although the user deletes their pods, suspends and

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Checks every bind and every preemption of `PreemptionStory`, whichever scheduler has made it.
 struct PreemptionChecker: HistoryChecker {

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 import Reconcilers
 
 /// A cluster that is full of pods of low priority, two of them under a budget. A special pod comes,

@@ -1,5 +1,5 @@
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Checks that a node has one daemon, or two during a surge, and that an update takes one served
 /// node at a time. Pods that a fault or the user took down do not count, since the controller

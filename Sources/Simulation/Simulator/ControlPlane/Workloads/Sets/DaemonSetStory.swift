@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 import Reconcilers
 
 /// A DaemonSet is updated with or without a surge and recovers from a broken template. At the end

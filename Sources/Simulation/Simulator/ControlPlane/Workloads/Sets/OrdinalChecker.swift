@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Checks that the pods of a StatefulSet come and go in their turn, and that an ordinal is free
 /// only once its node has reported the pod's end. `IdentityChecker` sees to it, on the nodes

@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// A story about one StatefulSet or DaemonSet, which keeps one unused revision.
 protocol SetStory: WorkloadStory {

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 import Reconcilers
 
 /// A StatefulSet grows, is updated behind a partition, recovers from a broken template and shrinks.

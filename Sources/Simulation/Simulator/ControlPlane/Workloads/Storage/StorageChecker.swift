@@ -1,6 +1,6 @@
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 
 /// Checks that no volume has two claims, that pods run where their data is, and that no data is
 /// deleted while anybody wants it.

@@ -1,7 +1,7 @@
 import Base
 import JSON
 import Objects
-import Planning
+import ReconcilerKit
 import Reconcilers
 
 /// Three claims compete for two volumes of the user's. Beside them local volumes are made: one

@@ -1,0 +1,77 @@
+import APIServerCore
+import Base
+import Crypto
+import EtcdAPI
+import Linux
+import StoreClient
+
+/// Keeps credentials in the store for a while, each under a random secret that only a client has.
+///
+/// An entry's key is a hash of the secret, and its value is sealed by another one. So whoever reads
+/// the store or a backup learns neither the secret nor the credentials.
+struct CredentialVault: Sendable {
+  let prefix: String
+  let store: StoreClient
+
+  /// These two bounds keep a user without any rights from filling the store.
+  private static let entriesMax: Int64 = 4096
+  private static let entryBytesMax = 32 << 10
+
+  /// Stores the credentials for that many seconds. Throws 429 or 431 beyond the vault's bounds.
+  func put(_ credentials: DashboardCredentials, under secret: String, for seconds: Int64)
+    async throws
+  {
+    let text = credentials.lasting(seconds: seconds, from: Machine.wallTime()).encoded
+    guard text.count <= Self.entryBytesMax else {
+      throw APIStatus(431, "", "credentials for the page may have \(Self.entryBytesMax) bytes")
+    }
+    var census = RangeRequest(prefix: Bytes(prefix))
+    census.countOnly = true
+    guard try await store.range(census).count < Self.entriesMax else {
+      let advice = "wait until some expire, or run 'keelson store del \(prefix) --prefix'"
+      throw APIStatus(429, "TooManyRequests", "\(prefix) has \(Self.entriesMax) keys: \(advice)")
+    }
+    let key = storeKey(of: secret)
+    let sealed = Self.sealingKey(of: secret).seal(text, context: key)
+    let lease = try await store.leaseGrant(ttl: seconds).id
+    _ = try await store.put(PutRequest(key: key, value: sealed, lease: lease))
+  }
+
+  /// Returns nil for a secret that is unknown or has expired.
+  func credentials(under secret: String) async throws -> DashboardCredentials? {
+    let key = storeKey(of: secret)
+    guard let entry = try await entry(at: key),
+      let text = Self.sealingKey(of: secret).open(entry.value, context: key),
+      let credentials = DashboardCredentials(decoding: text),
+      Machine.wallTime() < credentials.expiry
+    else { return nil }
+    return credentials
+  }
+
+  /// Returns true for exactly one of all who remove an entry, on whichever API server.
+  func remove(_ secret: String) async throws -> Bool {
+    let request = DeleteRangeRequest(key: storeKey(of: secret), prevKv: true)
+    guard let entry = try await store.deleteRange(request).prevKvs.first else { return false }
+    _ = try await store.leaseRevoke(id: entry.lease)
+    return true
+  }
+
+  /// Asks one member first, so that the page can still show a store that has lost its majority.
+  private func entry(at key: Bytes) async throws -> KeyValue? {
+    var request = RangeRequest(key: key)
+    request.serializable = true
+    if let entry = try await store.range(request).kvs.first { return entry }
+    return try await store.get(key)
+  }
+
+  private func storeKey(of secret: String) -> Bytes {
+    Bytes(prefix + Hex.encode(Digest.hash(Bytes("name:" + secret), .sha256)))
+  }
+
+  private static func sealingKey(of secret: String) -> SymmetricKey {
+    guard let key = SymmetricKey(Digest.hash(Bytes("seal:" + secret), .sha256)) else {
+      preconditionFailure("a SHA-256 hash is as long as a key")
+    }
+    return key
+  }
+}

@@ -1,0 +1,85 @@
+public import APIServer
+public import APIServerCore
+import Base
+import HTTP
+import JSON
+public import Reconcilers
+import Registry
+public import StoreClient
+
+/// Answers the paths below `/page` within an API server.
+///
+/// The page reads and changes objects by the Kubernetes API. These routes add what that API lacks.
+public struct DashboardServer: DashboardService {
+  private let sessions: Sessions
+  private let members: MemberReport
+  private let certificates: CertificateReport
+  private let why: WhyReport
+
+  /// - Parameters:
+  ///   - store: The API server's client of the store.
+  ///   - certificates: The report that `/page/api/certificates` gives.
+  ///   - connect: Makes a client of the one member that has these URLs.
+  ///   - explain: Answers as `keelson why` does, from the evidence that the user may read.
+  public init(
+    store: StoreClient, certificates: CertificateReport,
+    connect: @escaping @Sendable ([String]) throws -> StoreClient,
+    explain: @escaping @Sendable (Evidence) async throws -> Explanation
+  ) {
+    sessions = Sessions(store: store)
+    members = MemberReport(store: store, connect: connect)
+    self.certificates = certificates
+    why = WhyReport(explain: explain)
+  }
+
+  public func authenticate(_ request: APIRequest) async throws(APIStatus) -> APIRequest {
+    do {
+      return try await sessions.credentials(of: request).lent(to: request)
+    } catch {
+      throw Self.status(of: error)
+    }
+  }
+
+  public func answer(_ asked: DashboardRequest) async -> APIResponse {
+    var response: APIResponse
+    do {
+      response = try await route(asked)
+    } catch {
+      response = Self.status(of: error).response
+    }
+    for field in DashboardAsset.securityFields { response.fields.append(field) }
+    return response
+  }
+
+  private func route(_ asked: DashboardRequest) async throws -> APIResponse {
+    let path = asked.target.path
+    switch (asked.request.method, path) {
+    case ("POST", "/page/api/links"): return try await sessions.makeLink(asked)
+    case ("POST", "/page/api/session"): return try await sessions.signIn(asked.request)
+    case ("DELETE", "/page/api/session"): return try await sessions.signOut(asked.request)
+    case ("GET", "/page/api/user"): return APIResponse(json: try UserReport.json(for: asked))
+    case ("GET", "/page/api/why"): return APIResponse(json: try await why.json(for: asked))
+    case ("GET", "/page/api/store"):
+      try asked.check(AccessAttributes(verb: "get", .path(path)))
+      return APIResponse(json: try await members.json())
+    case ("GET", "/page/api/certificates"):
+      try asked.check(AccessAttributes(verb: "get", .path(path)))
+      return APIResponse(json: try certificates.json())
+    case ("GET", "/page"): return APIResponse(StatusCode(rawValue: 301), ["location": "/page/"])
+    case ("GET", _), ("HEAD", _):
+      guard let file = DashboardAsset(path: path) else { throw APIStatus.noSuchPath }
+      return APIResponse(.ok, ["content-type": file.contentType], body: file.content)
+    case _: throw APIStatus.noSuchPath
+    }
+  }
+
+  private static func status(of error: any Error) -> APIStatus {
+    error as? APIStatus ?? APIStatus(503, "ServiceUnavailable", "\(error)")
+  }
+}
+
+extension APIResponse {
+  init(json: JSONValue) {
+    self.init(.ok, ["content-type": "application/json"], body: Bytes(json.text()))
+  }
+}

@@ -1,0 +1,77 @@
+import APIServerCore
+import Base
+import Crypto
+import HTTP
+import JSON
+import StoreClient
+
+/// Makes links to the page, and turns each into one browser's session.
+///
+///     keelson page --makeLink--> a link --signIn--> a session --signOut, or its time--> nothing
+///
+/// Both are kept in the store, so that all API servers know them. Secrets travel in header fields
+/// and in answers' bodies, neither of which is logged or audited.
+struct Sessions: Sendable {
+  private static let linkSeconds: Int64 = 5 * 60
+  private static let sessionSeconds: Int64 = 12 * 3600
+  private static let secretBytes = 24
+
+  private let links: CredentialVault
+  private let sessions: CredentialVault
+
+  init(store: StoreClient) {
+    links = CredentialVault(prefix: "/page/links/", store: store)
+    sessions = CredentialVault(prefix: "/page/sessions/", store: store)
+  }
+
+  /// Every authenticated user may have a link, since it gives no more than that user has.
+  func makeLink(_ asked: DashboardRequest) async throws -> APIResponse {
+    guard asked.user != .anonymous else { throw Self.unauthorized("a link needs credentials") }
+    guard !asked.request.hasPageKey else {
+      throw APIStatus(403, "Forbidden", "a session cannot prolong itself: run 'keelson page'")
+    }
+    let secret = Self.newSecret()
+    try await links.put(
+      DashboardCredentials(of: asked.request), under: secret, for: Self.linkSeconds)
+    // A browser sends the fragment to no server, so the secret stands in no request line.
+    return APIResponse(json: [
+      "path": .string("/page/#link=\(secret)"), "user": .string(asked.user.name),
+      "seconds": .number(JSONNumber(Self.linkSeconds)),
+    ])
+  }
+
+  /// Uses the link up. Its secret comes in a header, so that no other site can sign a browser in.
+  func signIn(_ request: APIRequest) async throws -> APIResponse {
+    guard let link = request.fields["keelson-page-link"]?.text,
+      let credentials = try await links.credentials(under: link), try await links.remove(link)
+    else { throw Self.unauthorized("this link has been used, or has expired") }
+    let (cookie, key) = (Self.newSecret(), Self.newSecret())
+    let secret = DashboardCookie.sessionSecret(cookie: cookie, key: key)
+    try await sessions.put(credentials, under: secret, for: Self.sessionSeconds)
+    var response = APIResponse(json: ["key": .string(key)])
+    response.fields.append(
+      DashboardCookie(of: request).setting(cookie, seconds: Self.sessionSeconds))
+    return response
+  }
+
+  func signOut(_ request: APIRequest) async throws -> APIResponse {
+    let cookie = DashboardCookie(of: request)
+    guard let secret = cookie.sessionSecret else { throw Self.unauthorized("nobody is signed in") }
+    _ = try await sessions.remove(secret)
+    return APIResponse(.noContent, HeaderFields([cookie.setting("", seconds: 0)]))
+  }
+
+  /// Throws 401 unless the request has both halves of the secret of a session that still lasts.
+  func credentials(of request: APIRequest) async throws -> DashboardCredentials {
+    guard let secret = DashboardCookie(of: request).sessionSecret,
+      let credentials = try await sessions.credentials(under: secret)
+    else { throw Self.unauthorized("the session has ended") }
+    return credentials
+  }
+
+  private static func newSecret() -> String { Hex.encode(SecureRandom.bytes(secretBytes)) }
+
+  private static func unauthorized(_ message: String) -> APIStatus {
+    APIStatus(401, "Unauthorized", message)
+  }
+}

@@ -1,0 +1,47 @@
+public import DeliveryCore
+import JSON
+public import KubeClient
+public import KubeClientCore
+
+extension APIClient {
+  /// Tells the log of a `StepJob`, and what holds it up, line by line until it has ended.
+  ///
+  /// `prepare` gets the pod's path and a container's name, before that container's log is read.
+  /// Returns nil if the Job is gone.
+  @discardableResult
+  public func followStep(
+    _ job: ObjectAddress, tell: (String) -> Void,
+    prepare: (_ pod: String, _ container: String) async throws -> Void = { _, _ in }
+  ) async throws -> StepRun? {
+    let pods = ObjectAddress("v1", "Pod", namespace: job.namespace, name: "").collectionPath
+    let events = ObjectAddress("v1", "Event", namespace: job.namespace, name: "").collectionPath
+    let paths = [
+      job.watchPath, "\(pods)?labelSelector=job-name%3D\(job.name)",
+      // Only an Event tells that a quota or a policy refuses the pod.
+      "\(events)?fieldSelector=type%3DWarning,involvedObject.name%3D\(job.name)",
+    ]
+    var told: Set<String> = []
+    for try await objects in snapshots(of: paths) {
+      guard let found = objects[0].first else { return nil }
+      let run = StepRun(job: found, pods: objects[1])
+      let pod = "\(pods)/\(run.podName ?? "")"
+      for container in run.startedContainers where told.insert(pod + container).inserted {
+        try await prepare(pod, container)
+        await tellLog("\(pod)/log?follow=true&container=\(container)", to: tell)
+      }
+      guard case .running(let hindrance) = run.outcome else { return run }
+      let refusal = run.podName == nil ? objects[2].first?["message"]?.string : nil
+      if let text = hindrance ?? refusal, told.insert(text).inserted { tell("waiting: \(text)") }
+    }
+    return nil
+  }
+
+  /// The step goes on without its log, so a failure here is only told.
+  private func tellLog(_ path: String, to tell: (String) -> Void) async {
+    do {
+      for try await line in lines(of: path) { tell(line) }
+    } catch {
+      tell("the log breaks off: \(error)")
+    }
+  }
+}

@@ -1,0 +1,84 @@
+import Base
+import Crypto
+import DeliveryCore
+public import EventLoop
+import HTTP
+import JSON
+public import KubeClient
+public import KubeClientCore
+public import Linux
+import Transport
+
+/// Passes pods' requests on to the cluster's registry, as far as `GatewayRequest` allows them.
+///
+/// It lives on the loop's thread, for as long as the process does.
+public final class RegistryGateway {
+  let loop: EventLoop
+  let registrySettings: ChannelSettings
+  private let podSettings: ChannelSettings
+  private let secret: ObjectAddress
+  private let client: APIClient
+  private let logger: Logger
+  private var listener: TCPListener?
+  private var connectionCounts: [SocketHost: Int] = [:]
+
+  /// One pod cannot take all descriptors. Buildah moves six layers at once.
+  private static let connectionsPerPeerMax = 128
+
+  /// The folder has `ca.crt`, `serving.crt` and `serving.key`, and the Secret has the password.
+  public init(
+    certificates folder: String, secret: ObjectAddress, client: APIClient, loop: EventLoop,
+    logger: Logger
+  ) throws {
+    let credentials = TLSCredentials(
+      certificateFile: folder + "/serving.crt", privateKeyFile: folder + "/serving.key")
+    podSettings = ChannelSettings(
+      tls: try TLSContext(.server(credentials, protocols: ["http/1.1"])))
+    var settings = ChannelSettings(
+      tls: try TLSContext(.client(trustedFile: folder + "/ca.crt", protocols: ["http/1.1"])))
+    // The registry pauses while its garbage is collected.
+    settings.handshakeTimeout = .seconds(300)
+    registrySettings = settings
+    self.secret = secret
+    self.client = client
+    self.loop = loop
+    self.logger = logger
+  }
+
+  public func listen(on address: SocketAddress) throws {
+    listener = try TCPListener(on: address, loop: loop) { [self] socket, peer in
+      guard connectionCounts[peer.host, default: 0] < Self.connectionsPerPeerMax else { return }
+      do {
+        let exchange = GatewayExchange(gateway: self)
+        exchange.pod = try Channel(
+          accepting: socket, peer: peer, loop: loop, settings: podSettings, delegate: exchange)
+        connectionCounts[peer.host, default: 0] += 1
+      } catch {
+        logger.warn("a connection was lost", ["peer": peer, "error": "\(error)"])
+      }
+    }
+  }
+
+  func connectionEnded(from host: SocketHost) {
+    connectionCounts[host] = connectionCounts[host].flatMap { $0 > 1 ? $0 - 1 : nil }
+  }
+
+  /// Asks the API who is calling, and has the exchange forward or refuse the request.
+  func judge(_ request: GatewayRequest, of exchange: GatewayExchange) {
+    let exchange = LoopBound(exchange, on: loop)
+    Task(executorPreference: loop) { [client, secret] in
+      do {
+        let reviews = "/apis/authentication.k8s.io/v1/tokenreviews"
+        try request.authorize(by: try await client.create(request.review(), in: reviews))
+        let encoded = try await client.get(secret.path)?["data"]?["password"]?.string
+        guard let password = encoded.flatMap(Base64.decode) else {
+          throw APIFailure("there is no registry; keelson addon enable registry makes one")
+        }
+        exchange.value.forward(head: request.forwardedHead(password: password))
+      } catch {
+        exchange.value.refuse(
+          error as? GatewayRequest.Refusal ?? .init(.serviceUnavailable, "\(error)"))
+      }
+    }
+  }
+}

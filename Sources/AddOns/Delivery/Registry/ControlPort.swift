@@ -1,0 +1,63 @@
+import Base
+import Crypto
+import DeliveryCore
+import EventLoop
+import HTTP
+import Linux
+import Transport
+
+/// Serves `POST /collect` over HTTPS, to the cluster's administrators alone.
+final class ControlPort: HTTPServerDelegate {
+  private let collector: GarbageCollector
+  private var server: HTTPServer?
+
+  init(collector: GarbageCollector, loop: EventLoop, logger: Logger) throws {
+    self.collector = collector
+    let certificates = PodLayout.certificates
+    let credentials = TLSCredentials(
+      certificateFile: certificates + "/serving.crt", privateKeyFile: certificates + "/serving.key")
+    let tls = try TLSContext(
+      .server(credentials, trustedFile: certificates + "/ca.crt", protocols: ["http/1.1"]))
+    server = HTTPServer(loop: loop, delegate: self, logger: logger, limits: HTTPServerLimits())
+    try server?.listen(
+      on: SocketAddress(.anyV4, port: ServerRole.controlPort), settings: ChannelSettings(tls: tls))
+  }
+
+  func close() { server?.close() }
+
+  func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
+    guard request.peer.identity?.organizations.contains("system:masters") == true else {
+      return respond(.forbidden, "this port is for the group system:masters", on: stream)
+    }
+    guard request.method == "POST", request.path == "/collect" else {
+      return respond(.notFound, "this port is for keelson registry collect", on: stream)
+    }
+    collector.collect { [self] outcome in
+      switch outcome {
+      case .success(let summary): respond(.ok, summary, on: stream)
+      case .failure(let error): respond(.serviceUnavailable, "\(error)", on: stream)
+      }
+    }
+  }
+
+  private func respond(_ status: StatusCode, _ text: String, on stream: HTTPStreamID) {
+    server?.respond(status, ["content-type": "text/plain"], body: Bytes(text), on: stream)
+  }
+
+  func requestClosed(on stream: HTTPStreamID) {
+    // The collection goes on, and its answer is dropped.
+  }
+
+  // MARK: - No calls
+
+  func callOpened(_ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer)
+    -> CallAdmission
+  {
+    .refuse(GRPCStatus(.unimplemented, "this port is for keelson registry collect"))
+  }
+
+  func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}
+  func callHalfClosed(on stream: HTTPStreamID, tag: UInt32) {}
+  func callClosed(on stream: HTTPStreamID, tag: UInt32) {}
+  func callWritable(on stream: HTTPStreamID, tag: UInt32) {}
+}

@@ -1,0 +1,83 @@
+import Base
+public import Crypto
+import DeliveryCore
+public import EventLoop
+import HTTP
+public import ImageStore
+public import ImageStoreCore
+import JSON
+import Linux
+import Transport
+
+/// Calls the cluster's registry from one of the cluster's hosts.
+public struct RegistryClient: Sendable {
+  private let http: AsyncHTTPClient
+  private let authorization: Bytes
+
+  private static let origin = "https://\(ClusterRegistry.address)"
+  /// A blob is sent in parts of this size, so that memory does not grow with a layer.
+  private static let partBytes = 16 << 20
+  private static let timeout = Duration.seconds(300)
+
+  /// `tls` names the cluster's CA and the caller's certificate.
+  public init(tls: TLSSettings, password: String, loop: EventLoop) throws(CryptoError) {
+    http = AsyncHTTPClient(loop: loop, settings: ChannelSettings(tls: try TLSContext(tls)))
+    authorization = Bytes("Basic " + Base64.encode(Bytes("\(ServerRole.user):\(password)")))
+  }
+
+  /// Has garbage collected now, and returns a sentence that says what was removed.
+  public func collectGarbage() async throws -> String {
+    try await send("POST", "\(Self.origin):\(ServerRole.controlPort)/collect").body.text
+  }
+
+  /// Pushes an image of the folder under the path and tag of `name`. Blobs that the repository has
+  /// already are not sent again.
+  public func push(_ image: StoredImage, of folder: ImageDirectory, as name: ImageReference)
+    async throws
+  {
+    let repository = "\(Self.origin)/v2/\(name.path)"
+    for digest in image.layers + [image.id] {
+      let known = try await send("HEAD", "\(repository)/blobs/\(digest)")
+      if known.status != .ok { try await upload(folder.blob(digest), as: digest, to: repository) }
+    }
+    let manifest = try Files.read(folder.blob(image.manifest))
+    let type = try JSONValue(parsing: manifest)["mediaType"]?.string ?? ImageManifest.mediaType
+    try await send("PUT", "\(repository)/manifests/\(name.version)", body: manifest, as: type)
+  }
+
+  /// Each answer says where the upload goes on (OCI distribution, "Pushing a blob in chunks").
+  private func upload(_ path: String, as digest: ContentDigest, to repository: String) async throws
+  {
+    func next(after answer: HTTPResponse) -> String { answer.fields["location"]?.text ?? "" }
+    let file = try Files.open(path, .read)
+    var answer = try await send("POST", repository + "/blobs/uploads/")
+    while case let part = try file.read(Self.partBytes), !part.isEmpty {
+      answer = try await send("PATCH", next(after: answer), body: part)
+    }
+    try await send("PUT", "\(next(after: answer))&digest=\(digest)")
+  }
+
+  /// Throws at a refusal, except at that of a HEAD, which has no text to tell.
+  @discardableResult
+  private func send(
+    _ method: Bytes, _ url: String, body: Bytes = Bytes(),
+    as type: String = "application/octet-stream"
+  ) async throws -> HTTPResponse {
+    let subject = "the registry at \(ClusterRegistry.address)"
+    var fields = HeaderFields()
+    fields.append("authorization", authorization)
+    fields.append("content-type", Bytes(type))
+    let answer: HTTPResponse
+    do {
+      answer = try await http.send(
+        method, URL(url), fields: fields, body: body, timeout: Self.timeout)
+    } catch {
+      throw ImageError.connection(subject: subject, reason: "\(error); see keelson addon list")
+    }
+    guard answer.status.rawValue < 300 || method == "HEAD" else {
+      throw ImageError.refused(
+        subject: subject, status: answer.status.rawValue, detail: answer.body.text)
+    }
+    return answer
+  }
+}

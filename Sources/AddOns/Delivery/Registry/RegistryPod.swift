@@ -1,0 +1,130 @@
+import Base
+public import DeliveryCore
+public import EventLoop
+import JSON
+import Linux
+
+/// The first process of the registry's container. It runs the reader and the writer, starts them
+/// anew when their certificate is renewed, and collects garbage.
+public final class RegistryPod {
+  private let loop: EventLoop
+  private let logger: Logger
+  private let storage = RegistryStorage(PodLayout.storage)
+  private let collector: GarbageCollector
+  private let password: Bytes
+  private var servers: [ServerRole: ServerProcess] = [:]
+  /// These servers were asked to end, and are finishing their requests.
+  private var dismissed: Set<ServerRole> = []
+  private var renewal: LoopTimer?
+  private var isStopping = false
+  private var failure: (any Error)?
+
+  /// A renewal replaces several files, and the servers should see them all at once.
+  private static let settlingTime = Duration.milliseconds(500)
+
+  /// Throws if the password cannot be read, as outside of the add-on's pod.
+  public init(retention: Retention, loop: EventLoop, logger: Logger) throws {
+    self.loop = loop
+    self.logger = logger
+    password = try Files.read(PodLayout.password)
+    collector = GarbageCollector(storage: storage, retention: retention, loop: loop, logger: logger)
+  }
+
+  /// Serves until SIGTERM, and throws if a server ends unasked. Without an interval, garbage is
+  /// collected on demand only.
+  public func run(collectingEvery interval: Duration?) throws {
+    // A pod that was deleted by force may still be writing.
+    let lock = try Files.open(PodLayout.storage, [.read, .folder])
+    try lock.lock()
+    Signal.pipe.ignore()
+    let signals = try SignalSource([.child, .terminate, .interrupt], loop: loop, handler: received)
+    let watch = try DirectoryWatchSource(loop: loop) { [self] _ in certificatesChanged() }
+    _ = try watch.add(PodLayout.certificates)
+    let port = try ControlPort(collector: collector, loop: loop, logger: logger)
+    try start(.reader)
+    try hashPassword()
+    try start(.writer)
+    let schedule = interval.map {
+      loop.scheduleRepeating(every: $0) { [collector] in collector.collect { _ in } }
+    }
+    loop.run { servers.isEmpty || failure != nil }
+    schedule?.cancel()
+    port.close()
+    watch.close()
+    signals.close()
+    if let failure { throw failure }
+    try lock.unlock()
+  }
+
+  /// The writer checks the hash at each request. A random password needs no costly one.
+  private func hashPassword() throws {
+    let input = try Files.open(PodLayout.password, .read)
+    var specification = ProcessSpecification(
+      "/usr/bin/htpasswd", ["-ciB", "-C", "4", PodLayout.passwordHash, ServerRole.user])
+    specification.descriptors = [input.rawValue, nil, StandardStream.error.rawValue]
+    let status = try Process.spawn(specification).wait().shellCode
+    try input.close()
+    guard status == 0 else { throw RegistryError.programFailed("htpasswd", status: status) }
+  }
+
+  private func start(_ role: ServerRole) throws {
+    if role == .writer { repairStorage() }
+    let file = "\(PodLayout.scratch)/\(role.rawValue).json"
+    try Files.replace(file, with: Bytes(role.configuration(secret: password.text).text()))
+    servers[role] = try ServerProcess(
+      configurationFile: file, storage: storage, loop: loop, logger: logger.named(role.rawValue))
+    collector.writer = servers[.writer]
+  }
+
+  /// A full volume may prevent a repair, and the registry has to start so that room can be made.
+  private func repairStorage() {
+    do {
+      for path in try storage.repair() { logger.warn("a torn file was mended", ["path": path]) }
+    } catch {
+      logger.error("cannot mend the storage", ["error": "\(error)"])
+    }
+  }
+
+  // MARK: - Events
+
+  private func received(_ signal: Signal) {
+    if signal == .child { return endingOnFailure(reap) }
+    isStopping = true
+    endingOnFailure(dismissServers)
+  }
+
+  /// docker-registry reads its certificate and its CAs only when it starts.
+  private func certificatesChanged() {
+    if let renewal { loop.cancel(renewal) }
+    renewal = loop.schedule(after: Self.settlingTime) { [self] in
+      logger.info("the certificates have changed, so the servers start anew")
+      endingOnFailure(dismissServers)
+    }
+  }
+
+  private func dismissServers() throws {
+    for (role, server) in servers where dismissed.insert(role).inserted {
+      try server.process.signal(.terminate)
+    }
+  }
+
+  private func reap() throws {
+    for (role, server) in servers {
+      guard let exit = try server.process.poll() else { continue }
+      try server.readLog()
+      servers[role] = nil
+      guard dismissed.remove(role) != nil else {
+        throw RegistryError.programFailed("the \(role.rawValue)", status: exit.shellCode)
+      }
+      if !isStopping { try start(role) }
+    }
+  }
+
+  private func endingOnFailure(_ work: () throws -> Void) {
+    do {
+      try work()
+    } catch {
+      failure = error
+    }
+  }
+}

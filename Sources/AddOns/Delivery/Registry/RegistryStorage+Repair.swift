@@ -1,0 +1,38 @@
+import Base
+import Crypto
+import ImageStoreCore
+import Linux
+
+/// docker-registry writes links and manifests in place. A kill can therefore empty a link that
+/// earlier images need, or leave half a manifest that the next push takes for a whole one.
+extension RegistryStorage {
+  /// The server takes no larger manifest. Larger blobs come by a rename, and so are always whole.
+  private static let manifestBytesMax: UInt64 = 4 << 20
+
+  /// Mends what a killed writer has left, and returns the paths of it. No writer may be running.
+  func repair() throws -> [String] {
+    let links = try links().filter { Files.exists($0.link) }
+    var torn = try links.filter { try isEmpty($0.link) }.map { ($0.link, $0.digest) }
+    for tag in try tags() where try isEmpty(currentLink(of: tag)) {
+      // The server adds to a tag's history just before it moves the tag.
+      torn += try history(of: tag).suffix(1).map { (currentLink(of: tag), $0.digest) }
+    }
+    for (link, digest) in torn {
+      try Files.replace(link, with: Bytes(digest.description), mode: 0o644)
+    }
+    // A blob gets its first link only when it is whole.
+    let linked = Set(links.map(\.digest))
+    let halves = try blobs().filter { try !linked.contains($0.digest) && !isWhole($0) }
+    for blob in halves { try Files.removeTree(blob.path) }
+    return torn.map(\.0) + halves.map(\.data)
+  }
+
+  private func isEmpty(_ file: String) throws -> Bool {
+    try Files.exists(file) && Files.status(file).size == 0
+  }
+
+  private func isWhole(_ blob: Entry) throws -> Bool {
+    guard try Files.status(blob.data).size <= Self.manifestBytesMax else { return true }
+    return ContentDigest(sha256: Digest.hash(try Files.read(blob.data), .sha256)) == blob.digest
+  }
+}

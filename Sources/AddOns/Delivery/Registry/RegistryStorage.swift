@@ -1,0 +1,127 @@
+import Base
+import DeliveryCore
+import ImageStoreCore
+import Linux
+
+/// The files of docker-registry's driver `filesystem`. A file `link` holds a digest as text.
+///
+///     blobs/sha256/XX/HEX/data                       its time is that of the blob's last use
+///     repositories/NAME/_layers/sha256/HEX/link
+///     repositories/NAME/_manifests/revisions/sha256/HEX/link
+///     repositories/NAME/_manifests/tags/TAG/current/link
+///     repositories/NAME/_manifests/tags/TAG/index/sha256/HEX/link
+struct RegistryStorage {
+  private let root: String
+
+  /// A folder that is named after a digest.
+  struct Entry {
+    let digest: ContentDigest
+    let path: String
+
+    var link: String { path + "/link" }
+    var data: String { path + "/data" }
+  }
+
+  init(_ folder: String) {
+    root = folder + "/docker/registry/v2"
+  }
+
+  /// Notes on disk that a client counts on this blob, so that the next pod knows it too.
+  func markUsed(_ digest: ContentDigest) throws(Errno) {
+    guard Files.exists(blob(digest).data) else { return }
+    let (seconds, rest) = Machine.wallTime().milliseconds.quotientAndRemainder(dividingBy: 1000)
+    try Files.setTimes(blob(digest).data, seconds: seconds, nanoseconds: rest * 1_000_000)
+  }
+
+  func inventory() throws -> Inventory {
+    var inventory = Inventory()
+    for blob in try blobs() { inventory.blobs[blob.digest] = try time(of: blob.data) }
+    for revision in try revisions()
+    where Files.exists(revision.link) && inventory.blobs[revision.digest] != nil {
+      let text = try Files.read(blob(revision.digest).data)
+      inventory.manifests[revision.digest] = try Inventory.references(of: revision.digest, in: text)
+    }
+    inventory.tags = try tags().map {
+      Inventory.Tag(current: try target(of: currentLink(of: $0)), history: try history(of: $0))
+    }
+    return inventory
+  }
+
+  /// Removes blobs, and returns how many bytes they had. Their links go first, so that an
+  /// interruption leaves no link that leads nowhere.
+  func remove(_ garbage: Set<ContentDigest>) throws -> UInt64 {
+    guard !garbage.isEmpty else { return 0 }
+    for entry in try links() where garbage.contains(entry.digest) {
+      try Files.removeTree(entry.path)
+    }
+    var freedBytes: UInt64 = 0
+    for entry in garbage.map(blob) {
+      freedBytes += try Files.status(entry.data).size
+      try Files.removeTree(entry.path)
+    }
+    return freedBytes
+  }
+
+  // MARK: - The layout
+
+  func blob(_ digest: ContentDigest) -> Entry {
+    Entry(digest: digest, path: "\(root)/blobs/sha256/\(digest.hex.prefix(2))/\(digest.hex)")
+  }
+
+  func blobs() throws -> [Entry] {
+    try children(of: root + "/blobs/sha256").flatMap(entries).filter { Files.exists($0.data) }
+  }
+
+  /// Lists the folders of all links but the tags' current ones, those of manifests first.
+  func links() throws -> [Entry] {
+    let folders =
+      try tags().map { $0 + "/index/sha256" } + repositories().map { $0 + "/_layers/sha256" }
+    return try revisions() + folders.flatMap(entries)
+  }
+
+  /// Lists the folders of all repositories' tags.
+  func tags() throws -> [String] {
+    try repositories().flatMap { try children(of: $0 + "/_manifests/tags") }
+  }
+
+  func currentLink(of tag: String) -> String { tag + "/current/link" }
+
+  /// Lists all that a tag has named, the oldest first.
+  func history(of tag: String) throws -> [(digest: ContentDigest, since: WallTime)] {
+    try entries(in: tag + "/index/sha256").filter { Files.exists($0.link) }
+      .map { (digest: $0.digest, since: try time(of: $0.link)) }.sorted { $0.since < $1.since }
+  }
+
+  private func target(of link: String) throws -> ContentDigest? {
+    Files.exists(link) ? ContentDigest(try Files.read(link).text) : nil
+  }
+
+  private func revisions() throws -> [Entry] {
+    try repositories().flatMap { try entries(in: $0 + "/_manifests/revisions/sha256") }
+  }
+
+  /// A repository's name may have slashes, and none of its parts begins with an underscore.
+  private func repositories(below folder: String? = nil) throws -> [String] {
+    let folder = folder ?? root + "/repositories"
+    let inner = try children(of: folder).filter { !$0.hasPrefix(folder + "/_") }
+    return try inner + inner.flatMap { try repositories(below: $0) }
+  }
+
+  private func entries(in folder: String) throws -> [Entry] {
+    try children(of: folder).compactMap { path in
+      ContentDigest("sha256:" + path.suffix(64)).map { Entry(digest: $0, path: path) }
+    }
+  }
+
+  private func children(of folder: String) throws(Errno) -> [String] {
+    do {
+      return try Files.list(folder).map { "\(folder)/\($0)" }
+    } catch .notFound {
+      return []
+    }
+  }
+
+  private func time(of file: String) throws -> WallTime {
+    WallTime(milliseconds: try Files.status(file).modifiedNanoseconds / 1_000_000)
+  }
+}

@@ -1,0 +1,74 @@
+import Base
+import DeliveryCore
+import EventLoop
+import ImageStoreCore
+import Linux
+
+/// One running docker-registry, whose log is followed. It is used on the loop's thread only.
+final class ServerProcess {
+  let process: Process
+  private(set) var requests = RequestLog()
+  private let storage: RegistryStorage
+  private let logger: Logger
+  private let log: FileDescriptor
+  private var source: ReadSource?
+
+  init(
+    configurationFile: String, storage: RegistryStorage, loop: EventLoop, logger: Logger
+  ) throws(Errno) {
+    let pipe = try Pipe()
+    var specification = ProcessSpecification(
+      "/usr/bin/docker-registry", ["serve", configurationFile])
+    specification.descriptors = [nil, pipe.writer.rawValue, pipe.writer.rawValue]
+    // It would take a Service's variables, such as REGISTRY_PORT, for settings.
+    specification.environment = []
+    process = try Process.spawn(specification)
+    log = pipe.takeReader()
+    self.storage = storage
+    self.logger = logger
+    source = try ReadSource(try log.duplicate(), loop: loop) { [weak self] outcome in
+      if case .success(let bytes) = outcome { self?.take(bytes) }
+    }
+  }
+
+  /// Asks the process to stand still. Once all its threads do, this returns true, and `requests`
+  /// has all that it has logged. Its clients just wait meanwhile.
+  func pause() throws -> Bool {
+    try process.signal(.stop)
+    let threads = try Files.list("/proc/\(process.pid)/task").compactMap { Int32($0) }
+    guard try threads.allSatisfy({ try ProcessStatus.read(pid: $0)?.state == "T" }) else {
+      return false
+    }
+    try readLog()
+    return true
+  }
+
+  func resume() throws(Errno) {
+    try process.signal(.continue)
+  }
+
+  /// Reads all that is in the pipe now.
+  func readLog() throws(Errno) {
+    do throws(Errno) {
+      while case let bytes = try log.read(64 << 10), !bytes.isEmpty { take(bytes) }
+    } catch {
+      guard error == .wouldBlock else { throw error }
+    }
+  }
+
+  private func take(_ bytes: Bytes) {
+    var effects: [RequestLog.Effect] = []
+    requests.receive(bytes, at: Machine.now(), into: &effects)
+    for effect in effects {
+      switch effect {
+      case .note(let text): logger.info(text)
+      case .markUsed(let digest):
+        do {
+          try storage.markUsed(digest)
+        } catch {
+          logger.error("cannot mark a blob as used", ["digest": digest, "error": error])
+        }
+      }
+    }
+  }
+}

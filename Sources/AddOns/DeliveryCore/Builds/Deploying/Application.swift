@@ -1,0 +1,88 @@
+public import JSON
+public import KubeClientCore
+
+/// The objects with which `keelson app new` runs one image and leads requests to it.
+public struct Application: Sendable {
+  public let name: String
+  public let namespace: String
+  /// Without a port the application gets neither a Service nor a route.
+  public var port: UInt16?
+  /// An Ingress leads this host name to the application. Without one, a node port does.
+  public var host: String?
+  public var variables: [String: String] = [:]
+  /// The name of the source directory. Names such as `my_app` and `my-app` give the same `name`.
+  public var directoryName: String?
+
+  public static let directoryAnnotation = "keelson.dev/source-directory"
+  public static let manager = "keelson-app"
+  private static let managerLabel = "app.kubernetes.io/managed-by"
+
+  public init(name: String, namespace: String) {
+    self.name = name
+    self.namespace = namespace
+  }
+
+  /// Turns a folder's name into one that a Service may have, which is empty if it has no letter.
+  public static func name(from text: String) -> String {
+    let words = text.lowercased().drop { !$0.isASCII || !$0.isLetter }.prefix(63)
+      .split { !$0.isASCII || !($0.isLetter || $0.isNumber) }
+    return words.joined(separator: "-")
+  }
+
+  /// Tells whether `keelson app new` has made the object, and so may change it.
+  public static func owns(_ object: JSONValue) -> Bool {
+    object.at("metadata", "labels", managerLabel).string == manager
+  }
+
+  public var deployment: ObjectAddress { address("apps/v1", "Deployment") }
+  /// This exists only once the user has given the Deployment a strategy.
+  public var rollout: ObjectAddress { address("keelson.dev/v1", "Rollout") }
+  public var service: ObjectAddress { address("v1", "Service") }
+  public var ingress: ObjectAddress { address("networking.k8s.io/v1", "Ingress") }
+
+  /// Returns the writes that make or update the objects.
+  public func writes(image: String) -> [APIWrite] {
+    let pod: JSONValue = [
+      "metadata": ["labels": labels], "spec": ["containers": [container(image: image)]],
+    ]
+    var writes = [apply(deployment, ["selector": ["matchLabels": labels], "template": pod])]
+    guard port != nil else { return writes }
+    let ports: JSONValue = [["name": "http", "port": 80, "targetPort": "http"]]
+    let type: JSONValue = host == nil ? "NodePort" : "ClusterIP"
+    writes.append(apply(service, ["type": type, "selector": labels, "ports": ports]))
+    guard let host else { return writes }
+    let backend: JSONValue = ["service": ["name": .string(name), "port": ["name": "http"]]]
+    let path: JSONValue = ["path": "/", "pathType": "Prefix", "backend": backend]
+    return writes + [
+      apply(ingress, ["rules": [["host": .string(host), "http": ["paths": [path]]]]])
+    ]
+  }
+
+  private var labels: JSONValue { ["app": .string(name)] }
+
+  private func container(image: String) -> JSONValue {
+    let container: JSONValue = [
+      "name": .string(name), "image": .string(image), "env": JSONValue(variables: variables),
+    ]
+    guard let port else { return container }
+    return container.merging([
+      "ports": [["name": "http", "containerPort": .whole(Int64(port))]],
+      "readinessProbe": ["tcpSocket": ["port": "http"], "periodSeconds": 1],
+    ])
+  }
+
+  private func address(_ apiVersion: String, _ kind: String) -> ObjectAddress {
+    ObjectAddress(apiVersion, kind, namespace: namespace, name: name)
+  }
+
+  private func apply(_ address: ObjectAddress, _ spec: JSONValue) -> APIWrite {
+    let labels = labels.merging([Self.managerLabel: .string(Self.manager)])
+    var metadata: JSONValue = ["labels": labels]
+    if let directoryName {
+      metadata = metadata.merging([
+        "annotations": [Self.directoryAnnotation: .string(directoryName)]
+      ])
+    }
+    return .apply(address, ["metadata": metadata, "spec": spec], manager: Self.manager)
+  }
+}

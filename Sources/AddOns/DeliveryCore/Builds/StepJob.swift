@@ -1,0 +1,99 @@
+public import JSON
+import KubeClientCore
+
+/// A Job whose containers run once, one after the other, without any right in the API.
+public struct StepJob: Sendable {
+  private let step: String
+  private let containers: [JSONValue]
+  /// The pod is stopped after so long. Without a value it may run for ever.
+  public var timeoutSeconds: Int64?
+  /// This Secret is the volume `git`.
+  public var gitSecret: String?
+  /// The Job and its pod get these labels too.
+  public var labels: JSONValue = [:]
+
+  /// A container sees a volume only if it asks for it, and then as the folder `/NAME`.
+  public enum Volume: String, Sendable {
+    /// The source lies in `/work/source`.
+    case work
+    /// Buildah keeps its layers here.
+    case layers
+    /// It has the `token` and the `ca.crt` for the registry's gateway.
+    case registry
+    /// It has the credentials for the git repository.
+    case git
+
+    public var mount: JSONValue {
+      ["name": .string(rawValue), "mountPath": .string("/" + rawValue)]
+    }
+  }
+
+  public static let sourceFolder = "/work/source"
+
+  public init(_ step: String, containers: [JSONValue]) {
+    self.step = step
+    self.containers = containers
+  }
+
+  /// Returns the fields of the Job.
+  public func fields(with toolbox: Toolbox) -> JSONValue {
+    let metadata: JSONValue = ["labels": labels.merging([Toolbox.label: .string(step)])]
+    let drains: JSONValue = ["action": "Ignore", "onPodConditions": [["type": "DisruptionTarget"]]]
+    return [
+      "metadata": metadata,
+      "spec": [
+        "backoffLimit": 0, "podFailurePolicy": ["rules": [drains]],
+        // The pod's own deadline comes first and keeps its log. This one is for a pod that never
+        // starts.
+        "activeDeadlineSeconds": deadline(plus: 60),
+        "template": ["metadata": metadata, "spec": pod(on: toolbox.nodes)],
+      ],
+    ]
+  }
+
+  private func deadline(plus seconds: Int64) -> JSONValue {
+    timeoutSeconds.map { .whole($0 + seconds) } ?? .null
+  }
+
+  private func pod(on nodes: [String]) -> JSONValue {
+    let all = containers.map { $0.merging(["terminationMessagePolicy": "FallbackToLogsOnError"]) }
+    let hasToolbox: JSONValue = [
+      "key": "kubernetes.io/hostname", "operator": "In",
+      "values": .array(nodes.map(JSONValue.string)),
+    ]
+    let terms: JSONValue = ["nodeSelectorTerms": [["matchExpressions": [hasToolbox]]]]
+    return [
+      "restartPolicy": "Never", "activeDeadlineSeconds": deadline(plus: 0),
+      "terminationGracePeriodSeconds": 1, "automountServiceAccountToken": false,
+      "enableServiceLinks": false, "hostUsers": false,
+      "securityContext": ["seccompProfile": ["type": "RuntimeDefault"]],
+      "affinity": ["nodeAffinity": ["requiredDuringSchedulingIgnoredDuringExecution": terms]],
+      "tolerations": [["key": "node-role.kubernetes.io/control-plane", "operator": "Exists"]],
+      "initContainers": .array(Array(all.dropLast())), "containers": .array(Array(all.suffix(1))),
+      "volumes": .array(volumes),
+    ]
+  }
+
+  private var volumes: [JSONValue] {
+    let mounts = containers.flatMap { $0.at("volumeMounts").elements }
+    return [Volume.work, .layers, .registry, .git].filter { mounts.contains($0.mount) }.map {
+      source(of: $0).merging(["name": .string($0.rawValue)])
+    }
+  }
+
+  private func source(of volume: Volume) -> JSONValue {
+    switch volume {
+    case .work, .layers: return ["emptyDir": [:]]
+    case .git:
+      guard let gitSecret else { return ["emptyDir": [:]] }
+      // ssh refuses a key that others can read.
+      return ["secret": ["secretName": .string(gitSecret), "defaultMode": 0o400]]
+    case .registry:
+      let token: JSONValue = ["path": "token", "audience": .string(GatewayRequest.audience)]
+      let sources: JSONValue = [
+        ["serviceAccountToken": token], ["configMap": ["name": "kube-root-ca.crt"]],
+      ]
+      return ["projected": ["sources": sources]]
+    }
+  }
+}

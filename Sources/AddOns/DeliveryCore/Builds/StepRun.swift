@@ -1,0 +1,84 @@
+public import JSON
+import KubeClientCore
+
+/// How far a step has come.
+public enum StepOutcome: Hashable, Sendable {
+  /// The text says what the step waits for, if that is anything but its own work.
+  case running(waitingFor: String?)
+  case succeeded
+  case failed(reason: String, lastLines: String? = nil)
+}
+
+/// A `StepJob` as the API shows it.
+public struct StepRun: Sendable {
+  private let job: JSONValue
+  /// This is the Job's newest pod, or null. It has several only after a drain.
+  private let pod: JSONValue
+
+  /// `pods` may include those of other Jobs.
+  public init(job: JSONValue, pods: [JSONValue]) {
+    func birth(_ pod: JSONValue) -> String { pod.at("metadata", "creationTimestamp").string ?? "" }
+    let uid = job.at("metadata", "uid")
+    let own = pods.filter { $0.at("metadata", "ownerReferences")[0]?["uid"] == uid }
+    self.job = job
+    pod = own.max { birth($0) < birth($1) } ?? .null
+  }
+
+  public var podName: String? { pod.at("metadata", "name").string }
+
+  /// These containers have a log, in the order of their start. Sidecars are left out.
+  public var startedContainers: [String] {
+    statuses.filter { $0.at("state", "waiting").isNull }.compactMap { $0["name"]?.string }
+  }
+
+  /// Returns the result of a container that has succeeded.
+  public func result(of container: String) -> String? {
+    let end = statuses.first { $0["name"]?.string == container }?.at("state", "terminated")
+    return end?["exitCode"] == 0 ? end?["message"]?.string : nil
+  }
+
+  public var outcome: StepOutcome {
+    let phase = pod.at("status", "phase")
+    if phase == "Succeeded" { return .succeeded }
+    if phase == "Failed", pod.condition("DisruptionTarget")["status"] != "True" { return failure }
+    guard pod.isNull else { return .running(waitingFor: hindrance) }
+    if job.condition("Failed")["reason"] == "DeadlineExceeded" {
+      return .failed(reason: "its pod did not get to run in time")
+    }
+    let isOver = !job.condition("Failed").isNull || !job.condition("Complete").isNull
+    return isOver ? .failed(reason: "its pod was deleted") : .running(waitingFor: nil)
+  }
+
+  private var allStatuses: [JSONValue] {
+    ["initContainerStatuses", "containerStatuses"].flatMap { pod.at("status", $0).elements }
+  }
+
+  private var statuses: [JSONValue] {
+    let sidecars = pod.at("spec", "initContainers").elements.filter {
+      $0["restartPolicy"] == "Always"
+    }
+    return allStatuses.filter { status in !sidecars.contains { $0["name"] == status["name"] } }
+  }
+
+  private var hindrance: String? {
+    let waits = allStatuses.map { $0.at("state", "waiting") } + [pod.condition("PodScheduled")]
+    return waits.compactMap { $0["message"]?.string }.first
+  }
+
+  private var failure: StepOutcome {
+    let culprit = statuses.first { $0.at("state", "terminated", "exitCode").int64 ?? 0 != 0 }
+    let (name, end) = (culprit?["name"]?.string ?? "", culprit?.at("state", "terminated"))
+    let reason =
+      if pod.at("status", "reason") == "DeadlineExceeded" {
+        "it took longer than \(pod.at("spec", "activeDeadlineSeconds").text()) s"
+      } else if end?["reason"] == "OOMKilled" {
+        "\(name) ran out of memory"
+      } else if let code = end?["exitCode"]?.int64 {
+        "\(name) ended with code \(code)"
+      } else {
+        pod.at("status", "message").string ?? "its pod failed"
+      }
+    let lines = end?["message"]?.string?.split(whereSeparator: \.isNewline).suffix(20)
+    return .failed(reason: reason, lastLines: lines?.joined(separator: "\n"))
+  }
+}

@@ -1,0 +1,89 @@
+import JSON
+import KubeClientCore
+
+/// Describes the Jobs of one pipeline. They run in its namespace, under its quotas and policies.
+struct PipelineJobs {
+  let pipeline: Pipeline
+  let toolbox: Toolbox
+
+  /// The watcher's Job and pod have this label, with the pipeline's name as its value.
+  static let watcherLabel = "keelson.dev/watches"
+
+  /// The watcher ends at a commit other than `known`, or after `tries` failures.
+  func watch(known: String?, tries: Int) -> StepJob {
+    let variables = [
+      "REVISION": pipeline.head, "KNOWN": known ?? "", "TRIES": String(tries),
+      "POLL_SECONDS": String(pipeline.pollSeconds),
+    ]
+    var job = job("watch", [git("watch", script: Scripts.watch, variables)])
+    job.timeoutSeconds = nil
+    job.labels = [Self.watcherLabel: .string(pipeline.name)]
+    return job
+  }
+
+  func build(_ release: Release) -> StepJob {
+    let build = pipeline.spec.at("build")
+    let builder = toolbox.builder(
+      of: pipeline.recipe, folder: build["context"]?.string ?? ".", namespace: pipeline.namespace)
+    let fetcher = git("fetch", script: Scripts.fetch, ["REVISION": revision(of: release)])
+    return job("build", [fetcher, builder.merging(["resources": build.at("resources")])])
+  }
+
+  /// A test runs in the built image, or in an image of its own and then in the source's folder.
+  func test(_ test: JSONValue, of release: Release) -> StepJob {
+    let built = JSONValue.text(release.status.image)
+    let fetcher = git("fetch", script: Scripts.fetchForTest, ["REVISION": revision(of: release)])
+    let runner = test.merging([
+      "name": "test", "image": test["image"] ?? built, "servePort": .null,
+      "workingDir": test.at("image").isNull ? .null : .string(StepJob.sourceFolder),
+      "volumeMounts": [StepJob.Volume.work.mount],
+    ])
+    guard let port = test["servePort"] else { return job("test", [fetcher, runner]) }
+    let server = JSONValue.null.merging([
+      "name": "server", "image": built, "restartPolicy": "Always", "env": test.at("env"),
+      "startupProbe": ["tcpSocket": ["port": port], "periodSeconds": 1, "failureThreshold": 300],
+    ])
+    return job("test", [fetcher, server, runner])
+  }
+
+  func deliver(_ release: Release) -> StepJob {
+    let variables = [
+      "REPOSITORY": "\(pipeline.namespace)/\(pipeline.name)", "IMAGE": release.status.image ?? "",
+      "TAGS": "\(release.name) \(release.status.commit?.id.prefix(12) ?? "")",
+    ]
+    let tagger = toolbox.container(
+      "deliver", script: Scripts.deliver, variables: variables, volumes: [.registry])
+    return job("deliver", [tagger])
+  }
+
+  func notify(of release: Release) -> StepJob {
+    let notify = pipeline.spec.at("notify")
+    var variables = ["NOTICE": release.notice.text()]
+    variables["url"] = notify["url"]?.string
+    var poster = toolbox.container("notify", script: Scripts.notify, variables: variables)
+    if let secret = notify["secretName"] {
+      poster = poster.merging(["envFrom": [["secretRef": ["name": secret]]]])
+    }
+    var job = job("notify", [poster])
+    job.timeoutSeconds = 300
+    return job
+  }
+
+  /// Once a commit is known, all Jobs get that one, wherever the branch has moved.
+  private func revision(of release: Release) -> String {
+    release.status.commit?.id ?? release.revision ?? pipeline.head
+  }
+
+  private func git(_ name: String, script: String, _ variables: [String: String]) -> JSONValue {
+    var variables = variables
+    variables["URL"] = pipeline.spec.at("source", "url").string
+    return toolbox.container(name, script: script, variables: variables, volumes: [.git, .work])
+  }
+
+  private func job(_ step: String, _ containers: [JSONValue]) -> StepJob {
+    var job = StepJob(step, containers: containers)
+    job.timeoutSeconds = pipeline.spec["timeoutSeconds"]?.int64
+    job.gitSecret = pipeline.spec.at("source", "secretName").string
+    return job
+  }
+}

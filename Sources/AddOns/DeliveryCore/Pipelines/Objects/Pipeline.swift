@@ -1,0 +1,97 @@
+public import JSON
+public import KubeClientCore
+
+/// The object Pipeline: how the commits of one repository become running versions.
+///
+/// The API has checked it against its schema, and has filled in the defaults.
+public struct Pipeline: Sendable {
+  let object: JSONValue
+  let name: String
+  let namespace: String
+
+  public static let collection = FollowedCollection("keelson.dev/v1", "Pipeline")
+
+  /// One stage of each release.
+  enum Stage: Hashable {
+    case build
+    /// The value is an entry of `spec.tests`.
+    case test(JSONValue)
+    case deliver, approve, deploy
+
+    var name: String {
+      switch self {
+      case .build: "build"
+      case .test(let test): "test-\(test["name"]?.string ?? "")"
+      case .deliver: "deliver"
+      case .approve: "approve"
+      case .deploy: "deploy"
+      }
+    }
+  }
+
+  public init(_ object: JSONValue) {
+    self.object = object
+    name = object.name
+    namespace = object.namespace
+  }
+
+  var address: ObjectAddress { Self.collection.address(of: name, in: namespace) }
+  var spec: JSONValue { object.at("spec") }
+
+  var stages: [Stage] {
+    let delivery = [.build] + spec.at("tests").elements.map(Stage.test) + [.deliver]
+    guard !spec.at("deploy").isNull else { return delivery }
+    return delivery + (spec.at("deploy", "approval") == "Manual" ? [.approve, .deploy] : [.deploy])
+  }
+
+  /// Git's name for the head of the branch.
+  var head: String { spec.at("source", "branch").string.map { "refs/heads/" + $0 } ?? "HEAD" }
+
+  /// The time between two looks at the repository. With 0 it is not watched.
+  public var pollSeconds: Int64 { spec.at("source", "pollSeconds").int64 ?? 0 }
+
+  /// The image has the tag `candidate` until it has passed the tests.
+  var recipe: BuildRecipe {
+    let build = spec.at("build")
+    var recipe = BuildRecipe(repository: name)
+    recipe.tag = "candidate"
+    recipe.dockerfile = build["dockerfile"]?.string ?? recipe.dockerfile
+    recipe.target = build["target"]?.string
+    for argument in build["args"]?.object?.members ?? [] {
+      recipe.arguments[argument.name] = argument.value.string
+    }
+    return recipe
+  }
+
+  /// Picks this pipeline's releases from those of its namespace, the oldest first.
+  public func releases(among objects: [JSONValue]) -> [Release] {
+    objects.filter { $0.at("spec", "pipeline").string == name }.map(Release.init)
+      .sorted { ($0.creationTime, $0.number, $0.name) < ($1.creationTime, $1.number, $1.name) }
+  }
+
+  /// Returns the write that starts a release of the revision, or else of the branch's head. It
+  /// fails with 409 if somebody else has taken the next number.
+  public func startRelease(of revision: String?, after releases: [Release]) -> APIWrite {
+    let next = "\(name)-\(lastNumber(of: releases) + 1)"
+    return .create(
+      Release.collection.address(of: next, in: namespace),
+      object.ownership.merging([
+        "spec": ["pipeline": .string(name), "revision": .text(revision)]
+      ]))
+  }
+
+  /// The status remembers the number, so that a deleted release's name is not given again.
+  func lastNumber(of releases: [Release]) -> Int64 {
+    releases.map(\.number).reduce(object.at("status", "lastNumber").int64 ?? 0, max)
+  }
+}
+
+extension JSONValue {
+  /// These fields make another object go with this one.
+  var ownership: JSONValue { ["metadata": ["ownerReferences": asOwner]] }
+
+  /// Names a Job of this object. A part of the UID tells it from that of a deleted namesake.
+  func jobName(for step: String) -> String {
+    "\(name)-\(step)-\(uid.prefix(5))"
+  }
+}

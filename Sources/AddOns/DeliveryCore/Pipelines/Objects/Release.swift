@@ -1,0 +1,50 @@
+public import JSON
+public import KubeClientCore
+
+/// The object Release: one commit's way through a pipeline, and afterwards the record of it.
+public struct Release: Sendable {
+  let object: JSONValue
+  public let address: ObjectAddress
+  public var status: ReleaseStatus
+
+  public static let collection = FollowedCollection("keelson.dev/v1", "Release")
+
+  public init(_ object: JSONValue) {
+    self.object = object
+    address = Self.collection.address(
+      of: object.name, in: object.at("metadata", "namespace").string)
+    status = ReleaseStatus(object.at("status"))
+  }
+
+  public var name: String { address.name }
+  public var isApproved: Bool { object.at("spec", "approved") == true }
+  var pipelineName: String { object.at("spec", "pipeline").string ?? "" }
+  var revision: String? { object.at("spec", "revision").string }
+  var creationTime: String { object.at("metadata", "creationTimestamp").string ?? "" }
+
+  /// This is 7 for the release `web-7` of the pipeline `web`, and 0 for any other form of name.
+  var number: Int64 {
+    let digits = name.hasPrefix(pipelineName + "-") ? name.dropFirst(pipelineName.count + 1) : ""
+    return Int64(UInt32(digits) ?? 0)
+  }
+
+  /// Tells a person how the release stands, whose change it is, and the last lines of a failure.
+  public var report: String {
+    let headline = "\(name): \(status.message ?? status.phase.rawValue)"
+    return [headline, status.commit?.description, status.lastLines].compactMap(\.self)
+      .joined(separator: "\n")
+  }
+
+  /// The body of the webhook. Chat services show its `text`.
+  var notice: JSONValue {
+    status.json.merging([
+      "version": 1, "text": .string(report), "namespace": .text(address.namespace),
+      "pipeline": .string(pipelineName), "release": .string(name), "notification": .null,
+    ])
+  }
+
+  /// Returns the write that stores `status`, unless the object has it already.
+  var statusWrites: [APIWrite] {
+    status.json == object.at("status") ? [] : [.status(address, status.json, seen: object)]
+  }
+}

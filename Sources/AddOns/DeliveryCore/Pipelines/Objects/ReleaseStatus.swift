@@ -1,0 +1,92 @@
+import Base
+import JSON
+import KubeClientCore
+
+/// The state of a release, or of one of its stages.
+public enum ReleasePhase: String, Sendable {
+  case pending = "Pending"
+  case running = "Running"
+  case awaitingApproval = "AwaitingApproval"
+  case succeeded = "Succeeded"
+  case failed = "Failed"
+  /// A newer release has begun to deploy.
+  case superseded = "Superseded"
+
+  public var isFinal: Bool { [.succeeded, .failed, .superseded].contains(self) }
+
+  init?(_ json: JSONValue) { self.init(rawValue: json.string ?? "") }
+}
+
+/// All that is known of a release. The controller keeps nothing else.
+public struct ReleaseStatus: Hashable, Sendable {
+  public var phase: ReleasePhase
+  public var message: String?
+  public var stages: [StageRecord]
+  var commit: Commit?
+  /// The reference by digest.
+  var image: String?
+  /// The end of the log of the step that has failed.
+  var lastLines: String?
+  /// The image is set once only, since setting it again would restart a canary that was taken back.
+  var isImageSet: Bool
+  /// This tells how the webhook has fared, if one is due.
+  var notification: ReleasePhase?
+
+  init(_ json: JSONValue) {
+    phase = ReleasePhase(json.at("phase")) ?? .pending
+    message = json["message"]?.string
+    stages = json.at("stages").elements.map(StageRecord.init)
+    commit = Commit(json.at("commit"))
+    image = json["image"]?.string
+    lastLines = json["lastLines"]?.string
+    isImageSet = json["imageSet"] == true
+    notification = ReleasePhase(json.at("notification"))
+  }
+
+  var json: JSONValue {
+    JSONValue.null.merging([
+      "phase": .string(phase.rawValue), "message": .text(message),
+      "stages": .array(stages.map(\.json)), "commit": commit?.json ?? .null,
+      "image": .text(image), "lastLines": .text(lastLines),
+      "imageSet": isImageSet ? true : .null,
+      "notification": .text(notification?.rawValue),
+    ])
+  }
+
+  /// Returns the record of a stage, which is blank before the stage begins.
+  subscript(stage: Pipeline.Stage) -> StageRecord {
+    stages.first { $0.name == stage.name } ?? StageRecord(["name": .string(stage.name)])
+  }
+}
+
+/// The course of one stage of a release.
+public struct StageRecord: Hashable, Sendable {
+  public let name: String
+  public var phase: ReleasePhase
+  /// The stages `approve` and `deploy` have no Job.
+  public var job: String?
+  var startTime: WallTime?
+  var endTime: WallTime?
+
+  init(_ json: JSONValue) {
+    name = json["name"]?.string ?? ""
+    phase = ReleasePhase(json.at("phase")) ?? .pending
+    job = json["job"]?.string
+    startTime = json["startTime"]?.string.flatMap(WallTime.init(rfc3339:))
+    endTime = json["endTime"]?.string.flatMap(WallTime.init(rfc3339:))
+  }
+
+  /// This is nil until the stage has ended.
+  public var duration: Duration? {
+    guard let startTime, let endTime else { return nil }
+    return .milliseconds(max(0, endTime.milliseconds - startTime.milliseconds))
+  }
+
+  var json: JSONValue {
+    JSONValue.null.merging([
+      "name": .string(name), "phase": .string(phase.rawValue), "job": .text(job),
+      "startTime": .text(startTime?.rfc3339Micro),
+      "endTime": .text(endTime?.rfc3339Micro),
+    ])
+  }
+}

@@ -1,0 +1,116 @@
+import Base
+import JSON
+import KubeClientCore
+
+/// The next writes for one pipeline: its watcher, a release of each new commit, and its status.
+///
+/// The watcher is a Job that ends when it has news, so it needs no right in the API to tell them.
+/// Then the next one takes its place.
+struct PipelinePlan {
+  private(set) var writes: [APIWrite] = []
+  private(set) var wakeTime: WallTime?
+  private let view: PipelineView
+  private let releases: [Release]
+  private var watch: Watch
+
+  /// The part of the status that the watchers hand on to each other.
+  private struct Watch {
+    /// This counts the watchers, and names the present one.
+    var round: Int64
+    /// The branch was at this commit when it was last seen.
+    var commit: String?
+    /// The last watcher has failed with these words.
+    var failure: String?
+  }
+
+  /// Watchers that fail one after the other begin at least so far apart.
+  private static let retryMilliseconds: Int64 = 10_000
+
+  private var pipeline: Pipeline { view.pipeline }
+  private var watcherName: String { pipeline.object.jobName(for: "watch-\(watch.round)") }
+
+  init(_ view: PipelineView, releases: [Release], refusal: String?) {
+    let (object, stored) = (view.pipeline.object, view.pipeline.object.at("status", "watch"))
+    self.view = view
+    self.releases = releases
+    watch = Watch(
+      round: stored["round"]?.int64 ?? 0, commit: stored["commit"]?.string,
+      failure: stored["failure"]?.string)
+    var hindrance = refusal
+    if object.at("status", "observedGeneration") != object.at("metadata", "generation") {
+      nextRound(failure: nil)
+    } else if let run = view.run(ofJob: watcherName) {
+      take(run)
+      if case .running(let text?) = run.outcome { hindrance = text }
+    }
+    let status = status(problem: hindrance ?? watch.failure)
+    if status != object.at("status") {
+      writes.append(.status(pipeline.address, status, seen: object))
+    }
+    replaceWatchers()
+  }
+
+  private mutating func take(_ run: StepRun) {
+    switch run.outcome {
+    case .running: break
+    case .succeeded:
+      let (commit, newest) = (run.result(of: "watch"), releases.last)
+      // A hook may have been quicker, or the last plan was cut short behind this write.
+      if ![watch.commit, newest?.revision, newest?.status.commit?.id].contains(commit) {
+        writes.append(pipeline.startRelease(of: commit, after: releases))
+      }
+      watch.commit = commit
+      nextRound(failure: nil)
+    case .failed(let reason, let lastLines):
+      let failure = (lastLines ?? reason).split(byte: "\n").joined(separator: " ")
+      if watch.failure == nil {
+        writes.append(view.event("WatchFailed", failure, isWarning: true))
+      } else if view.now < retryTime {
+        wakeTime = retryTime
+        return
+      }
+      nextRound(failure: failure)
+    }
+  }
+
+  private var retryTime: WallTime {
+    let text = view.object(of: .jobs, named: watcherName)?.at("metadata", "creationTimestamp")
+    let began = text?.string.flatMap(WallTime.init(rfc3339:))?.milliseconds ?? 0
+    return WallTime(milliseconds: began + Self.retryMilliseconds)
+  }
+
+  private mutating func nextRound(failure: String?) {
+    watch.round += 1
+    watch.failure = failure
+  }
+
+  private mutating func replaceWatchers() {
+    let watchers = view.cache.objects(of: .jobs, in: pipeline.namespace)
+      .filter { $0.at("metadata", "labels", PipelineJobs.watcherLabel).string == pipeline.name }
+      .compactMap(ObjectAddress.init(of:))
+    writes += watchers.filter { $0.name != watcherName }.map(APIWrite.delete)
+    guard pipeline.pollSeconds > 0, !watchers.contains(where: { $0.name == watcherName }) else {
+      return
+    }
+    // A first failure is news at once. After it, any commit is news, and further failures are not.
+    let job =
+      watch.failure == nil
+      ? view.jobs.watch(known: watch.commit, tries: 1) : view.jobs.watch(known: nil, tries: 10)
+    writes.append(view.create(job, named: watcherName, owner: pipeline.object))
+  }
+
+  /// The status repeats that of the newest release that has begun.
+  private func status(problem: String?) -> JSONValue {
+    let shown = releases.last { $0.status.phase != .pending }
+    let message = problem.map { "cannot watch the repository: \($0)" } ?? shown?.status.message
+    return (shown?.status.json ?? .null).merging([
+      "observedGeneration": pipeline.object.at("metadata", "generation"),
+      "release": .text(shown?.name), "message": .text(message),
+      "lastNumber": .whole(pipeline.lastNumber(of: releases)),
+      "watch": [
+        "round": .whole(watch.round), "commit": .text(watch.commit),
+        "failure": .text(watch.failure),
+      ],
+    ])
+  }
+}

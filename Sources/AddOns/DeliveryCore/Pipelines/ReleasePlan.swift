@@ -1,0 +1,151 @@
+import JSON
+import KubeClientCore
+
+/// The next writes for one release.
+///
+///     build -> test ... -> deliver -> [approve] -> [deploy] -> Succeeded
+///
+/// Any stage may end it as Failed or Superseded. A plan moves one stage at most, so each stage
+/// begins from a stored status.
+struct ReleasePlan {
+  private(set) var writes: [APIWrite] = []
+  private var release: Release
+  private let view: PipelineView
+  /// The API has refused the last plan with these words.
+  private let refusal: String?
+
+  init(_ seen: Release, turn: ReleaseQueue.Turn, refusal: String?, in view: PipelineView) {
+    release = seen
+    self.view = view
+    self.refusal = refusal
+    switch turn {
+    case .expired: writes = [.delete(seen.address)]
+    case .behind(let other): release.status.message = "waiting for \(other)"
+    case .overtaken(let other): giveWay(to: other)
+    case .free: if seen.status.phase.isFinal { notify() } else { advance() }
+    }
+    guard release.status != seen.status else { return }
+    writes += release.statusWrites
+    let phase = release.status.phase
+    if phase != seen.status.phase, phase != .running {
+      writes.append(view.event(phase.rawValue, release.report, isWarning: phase == .failed))
+    }
+  }
+
+  // MARK: - Stages
+
+  private mutating func advance() {
+    let stages = view.pipeline.stages
+    release.status.stages = stages.map { release.status[$0] }
+    guard let index = release.status.stages.firstIndex(where: { $0.phase != .succeeded }) else {
+      let verb = stages.last == .deploy ? "deployed" : "delivered"
+      return end(.succeeded, "\(verb) \(release.status.image ?? "")")
+    }
+    let stage = stages[index]
+    var record = release.status.stages[index]
+    record.startTime = record.startTime ?? view.now
+    switch work(on: stage, record: &record) {
+    case .running(let hindrance):
+      record.phase = stage == .approve ? .awaitingApproval : .running
+      release.status.phase = record.phase
+      release.status.message = hindrance ?? "running \(stage.name)"
+    case .succeeded:
+      record.phase = .succeeded
+      release.status.phase = .running
+    case .failed(let reason, let lastLines):
+      record.phase = .failed
+      release.status.lastLines = lastLines
+      end(.failed, "\(stage.name) failed: \(reason)")
+    }
+    if record.phase.isFinal { record.endTime = view.now }
+    release.status.stages[index] = record
+  }
+
+  private mutating func work(on stage: Pipeline.Stage, record: inout StageRecord) -> StepOutcome {
+    let job: StepJob
+    switch stage {
+    case .build: job = view.jobs.build(release)
+    case .test(let test): job = view.jobs.test(test, of: release)
+    case .deliver: job = view.jobs.deliver(release)
+    case .approve:
+      let command = "keelson pipeline approve \(release.name) -n \(view.pipeline.namespace)"
+      return release.isApproved ? .succeeded : .running(waitingFor: "waiting for \(command)")
+    // The stage's start is stored first, since older releases give way when they see it.
+    case .deploy: return record.phase == .pending ? .running(waitingFor: nil) : deploy()
+    }
+    let name = release.object.jobName(for: stage.name)
+    record.job = name
+    if stage == .build, let run = view.run(ofJob: name) {
+      release.status.commit = run.result(of: "fetch").flatMap(Commit.init(log:))
+      release.status.image = run.result(of: "build")
+    }
+    return run(job, named: name)
+  }
+
+  private mutating func run(_ job: StepJob, named name: String) -> StepOutcome {
+    view.run(ofJob: name)?.outcome ?? attempt(view.create(job, named: name, owner: release.object))
+  }
+
+  private mutating func attempt(_ write: APIWrite) -> StepOutcome {
+    if let refusal { return .failed(reason: refusal) }
+    writes.append(write)
+    return .running(waitingFor: nil)
+  }
+
+  private mutating func deploy() -> StepOutcome {
+    let target = view.pipeline.spec.at("deploy")
+    let collection: FollowedCollection =
+      target["kind"] == "Rollout" ? .rollouts.optional : .deployments
+    let address = collection.address(of: target["name"]?.string ?? "", in: view.pipeline.namespace)
+    guard let object = view.object(of: collection, named: address.name) else {
+      return .running(waitingFor: "there is no \(address) yet")
+    }
+    let workload = Workload(
+      object, rollout: view.object(of: .rollouts.optional, named: address.name))
+    if let kind = workload.leadingKind {
+      return .failed(reason: "\(address) follows a \(kind); set deploy.kind to \(kind)")
+    }
+    let names = workload.containerNames
+    let container = target["container"]?.string ?? (names.count == 1 ? names[0] : "")
+    guard let present = workload.image(of: container), let image = release.status.image else {
+      return .failed(reason: "set deploy.container to one of: \(names.joined(separator: ", "))")
+    }
+    if present == image { release.status.isImageSet = true }
+    guard release.status.isImageSet else {
+      let cause = "\(release.name), \(release.status.commit?.description ?? image)"
+      return attempt(.patch(address, workload.patch(setting: image, of: container, cause: cause)))
+    }
+    return workload.outcome(of: image, in: container)
+  }
+
+  // MARK: - The end
+
+  private mutating func giveWay(to successor: String) {
+    let open = release.status.stages.firstIndex { $0.startTime != nil && $0.endTime == nil }
+    if let open {
+      release.status.stages[open].phase = .superseded
+      release.status.stages[open].endTime = view.now
+    }
+    end(.superseded, "superseded by \(successor)")
+  }
+
+  private mutating func end(_ phase: ReleasePhase, _ message: String) {
+    release.status.phase = phase
+    release.status.message = message
+    if view.pipeline.spec.at("notify", "phases").elements.contains(.string(phase.rawValue)) {
+      release.status.notification = .running
+    }
+  }
+
+  private mutating func notify() {
+    guard release.status.notification == .running else { return }
+    switch run(view.jobs.notify(of: release), named: release.object.jobName(for: "notify")) {
+    case .running: break
+    case .succeeded: release.status.notification = .succeeded
+    case .failed(let reason, let lastLines):
+      release.status.notification = .failed
+      let message = "\(release.name): \(lastLines ?? reason)"
+      writes.append(view.event("WebhookFailed", message, isWarning: true))
+    }
+  }
+}

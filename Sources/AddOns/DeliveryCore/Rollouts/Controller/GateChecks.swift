@@ -1,0 +1,96 @@
+import Base
+import HTTP
+import JSON
+import KubeClientCore
+
+/// The queries and Jobs that one Rollout's gates need now, and the outcomes that have come.
+struct GateChecks {
+  /// The outcomes, named as in `Attempt.openRuns`.
+  private(set) var measurements: [String: Measurement] = [:]
+  private(set) var questions: [APIQuery] = []
+  /// The writes for each Job, by its path.
+  private(set) var plans: [String: [APIWrite]] = [:]
+  private let rollout: JSONValue
+  /// These are the Rollout's Jobs that no gate has asked for so far.
+  private var spareJobs: [JSONValue]
+
+  /// A gate's Job has this label, with the name of its attempt.
+  static let attemptLabel = "keelson.dev/rollout-attempt"
+  private static let queryPath =
+    "/api/v1/namespaces/keelson-monitoring/services/prometheus:9090/proxy/api/v1/query?query="
+  /// Together with the usual interval, a silent monitor takes a canary back within 10 s.
+  private static let queryTimeout = Duration.seconds(4)
+
+  init(for pair: RolloutPair, in cache: ObjectCache, replies: Replies, now: WallTime) {
+    rollout = pair.rollout
+    spareJobs = cache.objects(of: .gateJobs, in: pair.rollout.namespace).filter {
+      $0.controllerUID == pair.rollout.uid
+    }
+    defer { removeSpareJobs(during: pair.progress?.attempt) }
+    guard let progress = pair.progress, let attempt = progress.attempt, let workload = pair.workload
+    else { return }
+    let names = Placeholders(
+      canary: workload.name(of: attempt.candidate), stable: workload.name(of: progress.stable),
+      namespace: rollout.namespace)
+    for (name, run) in attempt.openRuns where run.due <= now {
+      switch run.gate.check {
+      case .query(let query, let condition):
+        let path = Self.queryPath + PercentEncoding.encoded(names.fill(query))
+        let question = APIQuery(key: rollout.uid + name, path: path, timeout: Self.queryTimeout)
+        questions.append(question)
+        measurements[name] = replies.answers[question].map(condition.judge)
+      case .job(let spec):
+        let job = job(names.fill(within: spec), of: attempt, within: workload.progressDeadline)
+        measurements[name] = measure(name, by: job, replies: replies)
+      }
+    }
+  }
+
+  private func job(_ spec: JSONValue, of attempt: Attempt, within limit: Duration) -> JSONValue {
+    let defaults: JSONValue = [
+      "backoffLimit": 0, "activeDeadlineSeconds": .whole(limit.milliseconds / 1000),
+      "template": ["spec": ["restartPolicy": "Never"]],
+    ]
+    return [
+      "metadata": [
+        "labels": [Self.attemptLabel: .string(attempt.name)], "ownerReferences": rollout.asOwner,
+      ],
+      // A Job that expires before its outcome is stored would run again.
+      "spec": defaults.merging(spec).merging(["ttlSecondsAfterFinished": .null]),
+    ]
+  }
+
+  /// Starts the Job unless it exists, and returns its outcome once it has one.
+  private mutating func measure(_ measurement: String, by job: JSONValue, replies: Replies)
+    -> Measurement?
+  {
+    // A Job's name has at most 63 characters, and the uid keeps shortened names apart.
+    let stem = rollout.name.prefix(36).prefix { $0 != "." }
+    let name = "\(stem)-\(rollout.uid.prefix(4))\(measurement)"
+    if let index = spareJobs.firstIndex(where: { $0.name == name }) {
+      return Self.outcome(of: spareJobs.remove(at: index))
+    }
+    let address = FollowedCollection.gateJobs.address(of: name, in: rollout.namespace)
+    plans[address.path] = [.create(address, job)]
+    return replies.refusals[address.path].map { .bad("its Job was refused: \($0)") }
+  }
+
+  private static func outcome(of job: JSONValue) -> Measurement? {
+    if job.condition("Complete")["status"] == "True" { return .good("job/\(job.name) completed") }
+    let failed = job.condition("Failed")
+    guard failed["status"] == "True" else { return nil }
+    return .bad("\(failed["reason"]?.string ?? "Failed"); see kubectl logs job/\(job.name)")
+  }
+
+  /// A Job that has ended stays for its log until the next attempt.
+  private mutating func removeSpareJobs(during attempt: Attempt?) {
+    for job in spareJobs where !job.isBeingDeleted {
+      let label = job["metadata"]?["labels"]?[Self.attemptLabel]?.string
+      guard Self.outcome(of: job) == nil || attempt != nil && label != attempt?.name else {
+        continue
+      }
+      let address = FollowedCollection.gateJobs.address(like: job)
+      plans[address.path] = [.delete(address)]
+    }
+  }
+}

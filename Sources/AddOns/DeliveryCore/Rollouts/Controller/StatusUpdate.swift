@@ -1,0 +1,110 @@
+import Base
+import JSON
+import KubeClientCore
+
+/// The next status of one Rollout.
+struct StatusUpdate {
+  private let pair: RolloutPair
+  private let obstacle: String?
+  private let now: WallTime
+  private var progress: Progress?
+  private var request: RolloutRequest?
+
+  init(of pair: RolloutPair, measurements: [String: Measurement], obstacle: String?, now: WallTime)
+  {
+    self.pair = pair
+    self.obstacle = obstacle
+    self.now = now
+    request = pair.rollout["status"]?["request"]?.string.flatMap(RolloutRequest.init)
+    guard let workload = pair.workload, var next = Self.resumed(pair.progress, in: workload) else {
+      request = nil
+      return
+    }
+    next.attempt?.take(measurements, at: now)
+    next.advance(workload, now: now)
+    // An undo has to know which template it leaves.
+    if request != .undo || workload.target == next.wanted, let granted = request.take() {
+      next.grant(granted, in: workload, now: now)
+      next.advance(workload, now: now)
+    }
+    progress = next
+  }
+
+  /// Begins anew if the stable version is gone, as after a time without the add-on.
+  private static func resumed(_ stored: Progress?, in workload: RolloutTarget) -> Progress? {
+    guard let target = workload.target else { return stored }
+    guard var stored, let stable = workload[stored.stable],
+      stable.replicas > 0 || target == stable.hash || target == stored.withdrawn
+    else { return workload.incumbent.map { Progress(stable: $0) } }
+    stored.previous = stored.previous.flatMap { workload[$0]?.hash }
+    return stored
+  }
+
+  /// The status may change at these times without any other news.
+  var deadlines: [WallTime] {
+    guard let progress, let workload = pair.workload else { return [] }
+    let times = progress.attempt?.deadlines(for: workload) ?? []
+    return (times + [progress.standbyEnd].compactMap(\.self)).filter { $0 > now }
+  }
+
+  /// Stores the status, and tells of a new message by an Event on the user's object.
+  var writes: [APIWrite] {
+    let (old, new, summary) = (pair.rollout["status"], status, summary)
+    guard old != new else { return [] }
+    let address = FollowedCollection.rollouts.address(like: pair.rollout)
+    let write = APIWrite.status(address, new, seen: pair.rollout)
+    guard old?["message"] != new["message"], progress != pair.progress || summary.phase == .degraded
+    else { return [write] }
+    let isTakenBack = summary.message == progress?.failure
+    let event = APIWrite.event(
+      about: pair.isGenerated ? pair.deployment ?? .null : pair.rollout,
+      reason: isTakenBack ? "RolloutAborted" : "Rollout" + summary.phase.rawValue,
+      message: summary.message, isWarning: isTakenBack || summary.phase == .degraded, at: now)
+    return [write, event]
+  }
+
+  private var summary: RolloutSummary {
+    if let obstacle { return RolloutSummary(.degraded, obstacle) }
+    return pair.workload.flatMap { progress?.summary(in: $0) }
+      ?? RolloutSummary(.progressing, "waiting for the first ReplicaSet")
+  }
+
+  private var status: JSONValue {
+    var status = JSONObject()
+    status["phase"] = .string(summary.phase.rawValue)
+    status["message"] = .string(summary.message)
+    status["request"] = .text(request?.rawValue)
+    status["selector"] = .text(
+      pair.deployment?["spec"]?["selector"].map(Self.text(ofSelector:)))
+    for count in ["replicas", "updatedReplicas", "readyReplicas", "availableReplicas"] {
+      status[count] = pair.deployment?["status"]?[count] ?? 0
+    }
+    // Until a new template has reached the sets, the phase still tells of the one before.
+    let isCurrent = obstacle != nil || pair.workload?.target != nil
+    let generations = [
+      ("observedGeneration", pair.rollout.generation),
+      ("workloadObservedGeneration", pair.deployment?.generation ?? 0),
+    ]
+    for (field, generation) in generations {
+      status[field] = isCurrent ? .whole(generation) : pair.rollout["status"]?[field]
+    }
+    return JSONValue.null.merging(.object(status)).merging(progress?.json ?? [:])
+  }
+
+  /// Spells a selector as autoscalers read it from the subresource `scale`.
+  private static func text(ofSelector selector: JSONValue) -> String {
+    let labels = selector["matchLabels"]?.object?.members ?? []
+    let expressions = (selector["matchExpressions"]?.array ?? []).map { expression in
+      let key = expression["key"]?.string ?? ""
+      let values = (expression["values"]?.array ?? []).compactMap(\.string).joined(separator: ",")
+      return switch expression["operator"]?.string {
+      case "In": "\(key) in (\(values))"
+      case "NotIn": "\(key) notin (\(values))"
+      case "DoesNotExist": "!" + key
+      default: key
+      }
+    }
+    return (labels.map { "\($0.name)=\($0.value.string ?? "")" } + expressions)
+      .joined(separator: ",")
+  }
+}

@@ -1,0 +1,43 @@
+import JSON
+public import KubeClientCore
+import Objects
+
+extension ObjectAddress {
+  /// Deployments wait for orders while this object exists.
+  public static let steeringSwitch = Self(
+    "v1", "ConfigMap", namespace: SteeringOrder.switchNamespace, name: SteeringOrder.switchName)
+}
+
+/// The collections that rollouts are made of.
+extension FollowedCollection {
+  static let rollouts = Self("keelson.dev/v1", "Rollout")
+  static let deployments = Self("apps/v1", "Deployment")
+  static let replicaSets = Self("apps/v1", "ReplicaSet", label: RolloutTarget.hashLabel)
+  static let services = Self("v1", "Service")
+  static let gateJobs = Self("batch/v1", "Job", label: GateChecks.attemptLabel)
+
+  public static let ofRollouts = [rollouts, deployments, replicaSets, services, gateJobs]
+
+  /// Returns the address in this collection that has the object's name and namespace.
+  func address(like object: JSONValue) -> ObjectAddress {
+    address(of: object.name, in: object.namespace)
+  }
+
+  /// Sets an annotation, or removes it for nil. There is no write if it is so already.
+  func annotate(_ object: JSONValue, _ key: String, _ value: String?) -> [APIWrite] {
+    guard object.annotation(key) != value else { return [] }
+    return [.patch(address(like: object), ["metadata": ["annotations": [key: .text(value)]]])]
+  }
+
+  /// Replaces the pod template, unless somebody has changed the object meanwhile.
+  func setTemplate(of object: JSONValue, to template: JSONValue) -> APIWrite? {
+    guard let old = object["spec"]?["template"]?.object, let new = template.object, old != new
+    else { return nil }
+    return .patch(
+      address(like: object),
+      [
+        "metadata": ["resourceVersion": object["metadata"]?["resourceVersion"] ?? .null],
+        "spec": ["template": .object(JSONMergePatch.difference(from: old, to: new))],
+      ])
+  }
+}

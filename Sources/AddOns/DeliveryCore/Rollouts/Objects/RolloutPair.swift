@@ -1,0 +1,133 @@
+import JSON
+import KubeClientCore
+import Objects
+
+/// A Rollout and the Deployment of the same name. The user makes either, and it owns the other.
+///
+/// So there is one mechanism for both: the Deployment has the pods and the strategy, and the
+/// Rollout's status has the progress, out of the reach of `kubectl replace` and `rollout undo`.
+struct RolloutPair {
+  let rollout: JSONValue
+  let deployment: JSONValue?
+  /// The progress as it is stored. Effects follow only from this, so none runs ahead of a crash.
+  let progress: Progress?
+  /// This is nil while there is no Deployment that the Rollout can steer.
+  private(set) var workload: RolloutTarget?
+
+  /// This annotation of a Deployment says which generation of its Rollout it was made from.
+  private static let generationAnnotation = "keelson.dev/rollout-generation"
+
+  static func all(in cache: ObjectCache) -> [RolloutPair] {
+    let sets = Dictionary(grouping: cache.objects(of: .replicaSets), by: \.controllerUID)
+    return cache.objects(of: .rollouts).filter { !$0.isBeingDeleted }.map { rollout in
+      let deployment = cache.object(of: .deployments, named: rollout.name, in: rollout.namespace)
+      return RolloutPair(rollout, deployment, sets: deployment.flatMap { sets[$0.uid] } ?? [])
+    }
+  }
+
+  private init(_ rollout: JSONValue, _ deployment: JSONValue?, sets: [JSONValue]) {
+    self.rollout = rollout
+    self.deployment = deployment
+    progress = rollout["status"].flatMap(Progress.init(status:))
+    guard let deployment, obstacle == nil else { return }
+    workload = RolloutTarget(deployment, sets: sets)
+    if isDeploymentStale { workload?.target = nil }
+  }
+
+  /// Tells whether the Rollout was made for an annotated Deployment.
+  var isGenerated: Bool { deployment.map { rollout.controllerUID == $0.uid } ?? false }
+
+  /// Says why the two cannot work together.
+  var obstacle: String? {
+    if isGenerated {
+      guard deployment?["spec"]?["strategy"]?["type"] == "Recreate" else { return nil }
+      return "the strategy Recreate lets no two versions run at once; use RollingUpdate"
+    }
+    guard rollout["spec"]?["template"]?.object != nil else {
+      return "spec.template is missing; for a Deployment, delete this Rollout and annotate that "
+        + "with \(SteeringOrder.strategyAnnotation)"
+    }
+    guard let deployment, deployment.controllerUID != rollout.uid else { return nil }
+    return "a Deployment has this name already; annotate that instead, or choose another name"
+  }
+
+  private var isDeploymentStale: Bool {
+    !isGenerated && deployment?.annotation(Self.generationAnnotation) != String(rollout.generation)
+  }
+
+  // MARK: - Keeping the two together
+
+  /// Gives an annotated Deployment its Rollout, and frees one that has lost the annotation.
+  static func pairing(of deployment: JSONValue, in cache: ObjectCache) -> [APIWrite] {
+    guard deployment.annotation(SteeringOrder.strategyAnnotation) != nil else {
+      return parting(of: deployment, in: cache)
+    }
+    guard rollout(of: deployment, in: cache) == nil, !deployment.isBeingDeleted,
+      deployment.controllerUID == nil || deployment.annotation(generationAnnotation) == nil
+    else { return [] }
+    let reference: JSONValue = [
+      "apiVersion": "apps/v1", "kind": "Deployment", "name": .string(deployment.name),
+    ]
+    return [
+      .create(
+        FollowedCollection.rollouts.address(like: deployment),
+        ["metadata": ["ownerReferences": deployment.asOwner], "spec": ["workloadRef": reference]])
+    ]
+  }
+
+  /// Removes the Deployment's order, and the Rollout that was made for it.
+  static func parting(of deployment: JSONValue, in cache: ObjectCache) -> [APIWrite] {
+    let writes = FollowedCollection.deployments.annotate(deployment, SteeringOrder.annotation, nil)
+    guard rollout(of: deployment, in: cache)?.controllerUID == deployment.uid else { return writes }
+    return [.delete(FollowedCollection.rollouts.address(like: deployment))] + writes
+  }
+
+  private static func rollout(of deployment: JSONValue, in cache: ObjectCache) -> JSONValue? {
+    cache.object(of: .rollouts, named: deployment.name, in: deployment.namespace)
+  }
+
+  /// Brings the spec of a user's Rollout into its Deployment.
+  var deploymentUpdate: [APIWrite] {
+    guard obstacle == nil, isDeploymentStale, let spec = rollout["spec"] else { return [] }
+    let annotations: JSONValue = [
+      Self.generationAnnotation: .string(String(rollout.generation)),
+      SteeringOrder.strategyAnnotation: .string(spec["strategy"]?.text() ?? ""),
+    ]
+    let fields: JSONValue = [
+      "metadata": ["ownerReferences": rollout.asOwner, "annotations": annotations],
+      "spec": spec.merging(["strategy": .null, "workloadRef": .null]),
+    ]
+    let address = FollowedCollection.deployments.address(like: rollout)
+    return [.apply(address, fields, manager: "keelson-rollouts")]
+  }
+
+  /// Replaces a withdrawn template: first in the Rollout if that has one, then in the Deployment.
+  var templateReturn: [APIWrite] {
+    guard let progress, let deployment, let target = workload?.target, target == progress.withdrawn,
+      let template = workload?[progress.wanted]?.template
+    else { return [] }
+    return [
+      FollowedCollection.rollouts.setTemplate(of: rollout, to: template),
+      FollowedCollection.deployments.setTemplate(of: deployment, to: template),
+    ].compactMap(\.self)
+  }
+
+  /// Tells the Deployment's controller the sizes, or puts back the template of a withdrawn version.
+  var steering: [APIWrite] {
+    guard let progress, let deployment, let workload else { return [] }
+    // Whoever waits in `kubectl rollout status` has to see the failure before the template returns.
+    if progress.failure == nil || workload.showsFailure, let write = templateReturn.first {
+      return [write]
+    }
+    var order = SteeringOrder(
+      percents: progress.percents, message: progress.summary(in: workload).message,
+      rejected: progress.failure == nil ? nil : progress.withdrawn)
+    var isNeeded = !progress.isSettled(in: workload)
+    if !isNeeded, case .failure = workload.strategy {
+      guard let target = workload.target else { return [] }
+      (order.rejected, isNeeded) = (target, target != progress.stable)
+    }
+    return FollowedCollection.deployments.annotate(
+      deployment, SteeringOrder.annotation, isNeeded ? order.text : nil)
+  }
+}

@@ -1,0 +1,89 @@
+import JSON
+import KubeClientCore
+import Objects
+
+/// All that a rollout needs to know of a Deployment and its ReplicaSets.
+struct RolloutTarget {
+  var strategy: Result<Strategy, StrategyError>
+  var replicas: Int64
+  /// The lowest revision comes first.
+  var sets: [ReplicaSet]
+  /// The hash of the Deployment's template. It is nil until a change has reached the sets.
+  var target: String?
+  var isPaused = false
+  var progressDeadline = Duration.seconds(600)
+  /// The Deployment's status makes `kubectl rollout status` fail.
+  var showsFailure = false
+
+  static let hashLabel = "pod-template-hash"
+
+  struct ReplicaSet {
+    let name: String
+    let hash: String
+    /// The set asks for this many pods.
+    var replicas: Int64 = 0
+    var available: Int64 = 0
+    var hasPods = false
+    var template = JSONValue.null
+  }
+
+  subscript(hash: String) -> ReplicaSet? { sets.first { $0.hash == hash } }
+
+  /// The version that serves most, and so is the stable one of a Deployment without a history.
+  var incumbent: String? {
+    sets.filter { $0.replicas > 0 }.max { $0.available < $1.available }?.hash ?? target
+  }
+
+  func name(of hash: String) -> String { self[hash]?.name ?? hash }
+
+  func isAvailable(_ hash: String, atPercent percent: Int) -> Bool {
+    self[hash]?.available ?? 0 >= SteeringOrder.pods(atPercent: Int64(percent), of: replicas)
+  }
+
+  /// Tells whether the Service selects the pods of a version.
+  func isBehind(_ service: JSONValue) -> Bool {
+    guard let selector = service["spec"]?["selector"]?.object, !selector.isEmpty else {
+      return false
+    }
+    return sets.contains { set in
+      selector.members.allSatisfy { set.template["metadata"]?["labels"]?[$0.name] == $0.value }
+    }
+  }
+}
+
+// MARK: - From the API's objects
+
+extension RolloutTarget {
+  init(_ deployment: JSONValue, sets owned: [JSONValue]) {
+    func revision(of object: JSONValue) -> Int {
+      object.annotation("deployment.kubernetes.io/revision").flatMap { Int($0) } ?? 0
+    }
+    let spec = deployment["spec"]
+    do {
+      strategy = .success(
+        try Strategy(deployment.annotation(SteeringOrder.strategyAnnotation) ?? ""))
+    } catch {
+      strategy = .failure(error)
+    }
+    replicas = spec?["replicas"]?.int64 ?? 1
+    sets = owned.sorted { revision(of: $0) < revision(of: $1) }.map(ReplicaSet.init)
+    let newest = owned.first { revision(of: $0) == revision(of: deployment) }
+    target = deployment.isObserved ? newest.map(ReplicaSet.init)?.hash : nil
+    isPaused = spec?["paused"] == true
+    if let seconds = spec?["progressDeadlineSeconds"]?.int { progressDeadline = .seconds(seconds) }
+    showsFailure = deployment.condition("Progressing")["reason"] == "ProgressDeadlineExceeded"
+  }
+}
+
+extension RolloutTarget.ReplicaSet {
+  fileprivate init(_ set: JSONValue) {
+    name = set.name
+    hash = set["metadata"]?["labels"]?[RolloutTarget.hashLabel]?.string ?? ""
+    replicas = set["spec"]?["replicas"]?.int64 ?? 0
+    // Pods that the set is about to delete cannot be given a weight.
+    available = min(replicas, set["status"]?["availableReplicas"]?.int64 ?? 0)
+    hasPods = replicas > 0 || set["status"]?["replicas"]?.int64 ?? 0 > 0
+    template = (set["spec"]?["template"] ?? .null)
+      .merging(["metadata": ["labels": [RolloutTarget.hashLabel: .null]]])
+  }
+}

@@ -1,0 +1,73 @@
+import Base
+public import JSON
+import KubeClientCore
+
+/// Says in a word and a sentence where a rollout stands.
+public struct RolloutSummary: Hashable, Sendable {
+  public let phase: Phase
+  public let message: String
+
+  public enum Phase: String, Sendable {
+    case progressing = "Progressing"
+    case paused = "Paused"
+    case healthy = "Healthy"
+    case degraded = "Degraded"
+  }
+
+  fileprivate static let promotion = "for keelson rollout promote"
+
+  /// Tells whether a summary's message is that of a pause which only a person ends.
+  public static func asksForPromotion(_ message: String?) -> Bool {
+    message?.hasSuffix(promotion) == true
+  }
+
+  init(_ phase: Phase, _ message: String) {
+    self.phase = phase
+    self.message = message
+  }
+
+  /// Reads a Rollout's status. Returns nil while the controller has not yet seen its request, its
+  /// spec, or this generation of its Deployment, and while it is putting a template back.
+  public init?(of rollout: JSONValue, deploymentGeneration: Int64) {
+    guard let status = rollout["status"], status["request"]?.string == nil, rollout.isObserved,
+      status["workloadObservedGeneration"]?.int64 ?? 0 >= deploymentGeneration,
+      let phase = status["phase"]?.string.flatMap(Phase.init),
+      phase == .degraded || status["withdrawnRS"]?.string == nil
+    else { return nil }
+    self.init(phase, status["message"]?.string ?? "")
+  }
+}
+
+extension Progress {
+  func summary(in workload: RolloutTarget) -> RolloutSummary {
+    if let attempt { return attempt.summary(in: workload) }
+    let name = workload.name(of: stable)
+    if withdrawn != nil { return .init(.progressing, failure ?? "returning to \(name)") }
+    if case .failure(let error) = workload.strategy { return .init(.degraded, "\(error)") }
+    if workload.isPaused { return .init(.paused, "\(name) serves; spec.paused holds updates back") }
+    if let failure { return .init(.degraded, failure) }
+    guard workload.isAvailable(stable, atPercent: 100) else {
+      return .init(workload.showsFailure ? .degraded : .progressing, "\(name) waits for its pods")
+    }
+    guard let previous, let standbyEnd else { return .init(.healthy, "\(name) serves") }
+    let standby = "\(workload.name(of: previous)) stands by until \(standbyEnd.rfc3339)"
+    return .init(.healthy, "\(name) serves; \(standby)")
+  }
+}
+
+extension Attempt {
+  fileprivate func summary(in workload: RolloutTarget) -> RolloutSummary {
+    let place = "step \(index + 1) of \(strategy.steps.count)"
+    let head = "\(place): \(workload.name(of: candidate)) has \(weight) %, and waits"
+    if workload.isPaused { return .init(.paused, "\(head) while spec.paused is set") }
+    guard let stepStartTime else { return .init(.progressing, "\(head) for its pods") }
+    switch step {
+    case .pause(nil): return .init(.paused, "\(head) \(RolloutSummary.promotion)")
+    case .pause(let time?):
+      return .init(.paused, "\(head) until \(stepStartTime.adding(time).rfc3339)")
+    case .weight, .analysis, .verdict:
+      let open = (stepRuns + backgroundRuns).filter { !$0.hasPassed }.map(\.gate.name)
+      return .init(.progressing, "\(head) for the gate \(open.joined(separator: ", "))")
+    }
+  }
+}

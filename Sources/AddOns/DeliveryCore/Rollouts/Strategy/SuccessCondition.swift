@@ -1,0 +1,62 @@
+import Base
+import JSON
+import KubeClientCore
+
+/// A bound that every value of a query's result has to keep, such as `result < 0.05`.
+struct SuccessCondition: Hashable {
+  private let comparison: Comparison
+  private let bound: Double
+
+  private enum Comparison: String {
+    case below = "<"
+    case atMost = "<="
+    case above = ">"
+    case atLeast = ">="
+    case equal = "=="
+    case unequal = "!="
+  }
+
+  init(_ field: StrategyField) throws(StrategyError) {
+    let text = (field.value.string ?? "").filter { !$0.isWhitespace }
+    let subject = text.hasPrefix("result[0]") ? "result[0]" : "result"
+    let rest = text.dropFirst(subject.count)
+    let sign = rest.prefix { "<>=!".contains($0) }
+    guard text.hasPrefix(subject), let comparison = Comparison(rawValue: String(sign)),
+      let bound = Double(rest.dropFirst(sign.count)), bound.isFinite
+    else { throw field.mistake("expected one comparison with a number, such as result < 0.05") }
+    self.comparison = comparison
+    self.bound = bound
+  }
+
+  /// Judges the answer to an instant query of Prometheus' API. Only numbers can pass.
+  func judge(_ answer: Result<Bytes, APIFailure>) -> Measurement {
+    let data: JSONValue?
+    do {
+      data = try JSONValue(answer: answer.get(), status: 200)["data"]
+    } catch {
+      if error.status == 404 { return .bad("there is no monitor: keelson addon enable monitoring") }
+      return .bad("the monitor gave no result: \(error)")
+    }
+    let result = data?["result"] ?? .null
+    let samples =
+      data?["resultType"] == "scalar" ? [result] : (result.array ?? []).compactMap { $0["value"] }
+    let values = samples.map { $0[1]?.string ?? "NaN" }
+    guard let first = values.first else {
+      return .bad("the query has no data; check its labels and its initialDelay")
+    }
+    guard let offender = values.first(where: { !holds(for: $0) }) else { return .good(first) }
+    return .bad("\(offender) is not \(comparison.rawValue) \(bound)")
+  }
+
+  private func holds(for text: String) -> Bool {
+    guard let value = Double(text), !value.isNaN else { return false }
+    return switch comparison {
+    case .below: value < bound
+    case .atMost: value <= bound
+    case .above: value > bound
+    case .atLeast: value >= bound
+    case .equal: value == bound
+    case .unequal: value != bound
+    }
+  }
+}

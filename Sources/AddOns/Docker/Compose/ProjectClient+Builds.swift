@@ -1,0 +1,57 @@
+import Delivery
+import DeliveryCore
+public import DockerCore
+import KubeClient
+import KubeClientCore
+import Linux
+
+extension ProjectClient {
+  public enum BuildChoice: Sendable {
+    case never, missing, all
+  }
+
+  /// Builds images in the cluster, and returns the project with their references. `prepare` runs
+  /// before the first build, if there is one.
+  public func build(_ project: Project, _ choice: BuildChoice, prepare: () async throws -> Void)
+    async throws -> Project
+  {
+    var images = BuiltImages(stored: try await client.get(BuiltImages.address(in: name).path))
+    var done: Set<Build> = []
+    for service in project.services where choice != .never {
+      guard let build = service.build, !done.contains(build),
+        choice == .all || service.isAlwaysBuilt || images[build] == nil
+      else { continue }
+      // People copy a project's compose file without its sources, and Docker pulls the image then.
+      if choice == .missing, let image = service.image, !Files.exists(build.dockerfilePath) {
+        tell("\(service.name) uses \(image), since there is no \(build.dockerfilePath)")
+        continue
+      }
+      if done.isEmpty { try await prepare() }
+      images[build] = try await image(from: build, for: service)
+      done.insert(build)
+      try await apply(images.object(in: name))
+    }
+    var built = project
+    images.assign(to: &built)
+    if let bare = built.services.first(where: { $0.image == nil }) {
+      throw bare.field.refusal("it has no image yet: keelson compose build")
+    }
+    return built
+  }
+
+  private func image(from build: Build, for service: Service) async throws -> String {
+    var recipe = BuildRecipe(repository: service.objectName)
+    recipe.dockerfile = build.dockerfile
+    recipe.arguments = build.arguments
+    recipe.target = build.target
+    do {
+      let image = try await client.buildImage(recipe, from: build.context, in: name) {
+        tell("\(service.name) | \($0)")
+      }
+      tell("\(service.name) built: \(image)")
+      return image
+    } catch {
+      throw (service.field["build"] ?? service.field).refusal("\(error)")
+    }
+  }
+}

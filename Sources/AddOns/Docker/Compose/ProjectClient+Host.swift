@@ -1,0 +1,75 @@
+public import DockerCore
+import JSON
+import KubeClient
+import KubeClientCore
+import Linux
+
+extension ProjectClient {
+  /// Returns the node of that name, or else the one that has an address of this host, if any does.
+  public func node(named name: String?) async throws -> HostNode? {
+    let nodes = try await visible("/api/v1/nodes").map(HostNode.init)
+    guard let name else { return nodes.first(where: \.isThisHost) }
+    guard let node = nodes.first(where: { $0.name == name }) else {
+      throw Finding(at: "--node", "there is no node \(name): see `kubectl get nodes`")
+    }
+    return node
+  }
+
+  /// Names all that the cluster or the host holds against the project's start.
+  public func obstacles(to translation: Translation) async throws -> [Finding] {
+    var findings = try await inventory().obstacles(to: translation) + bindFindings(translation)
+    guard let node = translation.node else { return findings }
+    let pods = try await visible("/api/v1/pods?fieldSelector=spec.nodeName%3D\(node.name)")
+    findings += translation.portConflicts(with: pods)
+    guard node.isThisHost else { return findings }
+    // A host port is a rule, which would take the connections away from a server such as sshd.
+    findings += translation.portConflicts(holder: "a program of this host") { port in
+      let host = port.hostAddress.flatMap { SocketHost($0) } ?? .anyV4
+      return port.transport == "TCP" && host.refusal(ofPort: port.published ?? 0) == .addressInUse
+    }
+    return findings
+  }
+
+  private func bindFindings(_ translation: Translation) -> [Finding] {
+    translation.project.services.flatMap { service in
+      service.mounts.compactMap { mount in
+        guard case .host(let path, let mustExist) = mount.source else { return nil }
+        guard let node = translation.node else {
+          return service.field.refusal("this host is no node: give the --node that has \(path)")
+        }
+        let isMissing = mustExist && node.isThisHost && !Files.exists(path)
+        return isMissing ? service.field.refusal("there is no \(path) to mount") : nil
+      }
+    }
+  }
+
+  /// A user with rights in one namespace alone sees nothing beyond it.
+  func visible(_ path: String) async throws(APIFailure) -> [JSONValue] {
+    do {
+      return try await client.list(path)
+    } catch {
+      guard error.status == 403 else { throw error }
+      return []
+    }
+  }
+}
+
+extension HostNode {
+  /// Only the host that has an address can listen at it.
+  fileprivate var isThisHost: Bool {
+    guard let address, let host = SocketHost(address) else { return false }
+    return host.refusal(ofPort: 0) == nil
+  }
+}
+
+extension SocketHost {
+  /// Returns the reason why a server could not listen here now.
+  fileprivate func refusal(ofPort port: Int) -> Errno? {
+    do {
+      _ = try Socket.listen(on: SocketAddress(self, port: UInt16(clamping: port)))
+      return nil
+    } catch {
+      return error
+    }
+  }
+}

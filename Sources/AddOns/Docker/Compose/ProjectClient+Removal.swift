@@ -1,0 +1,50 @@
+public import DockerCore
+import JSON
+import KubeClient
+import KubeClientCore
+
+extension ProjectClient {
+  /// Removes these services, and keeps their volumes.
+  public func down(_ services: [String]) async throws {
+    try await carryOut(RemovalPlan(services: services, in: inventory()))
+  }
+
+  /// Removes the declared objects, or the whole project if `declared` is nil.
+  public func down(_ declared: Declarations?, withVolumes: Bool, withOrphans: Bool) async throws {
+    try await carryOut(
+      RemovalPlan(declared, in: inventory(), withVolumes: withVolumes, withOrphans: withOrphans))
+  }
+
+  private func carryOut(_ plan: RemovalPlan) async throws {
+    try await remove(plan.removals)
+    for address in plan.removals { tell("removed \(address)") }
+    plan.notes.forEach(tell)
+  }
+
+  /// Removes the namespace if `up` has made it, and if `occupant` finds nothing in it.
+  public func removeNamespace(occupant: () async throws -> String?) async throws {
+    guard let found = try await client.get(namespace.path) else {
+      return tell("there is no project \(name)")
+    }
+    guard found["metadata"]?["labels"]?[Mark.project]?.string == name else { return }
+    if let kept = try await occupant() { return tell("kept \(namespace): it has \(kept)") }
+    try await remove([namespace])
+    tell("removed \(namespace)")
+  }
+
+  /// Returns once the objects are gone. Pods end first, while they still have their names, their
+  /// policies and their files.
+  func remove(_ addresses: [ObjectAddress]) async throws {
+    let workloads = addresses.filter { ["Deployment", "Job"].contains($0.kind) }
+    for address in workloads { try await client.perform(.delete(address)) }
+    for address in workloads { try await awaitNone(path("pods", of: [address.name]), of: address) }
+    let others = addresses.filter { !workloads.contains($0) }
+    for address in others { try await client.perform(.delete(address)) }
+    for address in others { try await awaitNone(address.watchPath, of: address) }
+  }
+
+  private func awaitNone(_ path: String, of address: ObjectAddress) async throws {
+    guard try await client.wait(for: path, within: timeout, until: \.isEmpty) == nil else { return }
+    throw Finding(at: "\(address)", "it is still there: `keelson why` tells what holds it")
+  }
+}

@@ -1,0 +1,81 @@
+public import DockerCore
+import KubeClient
+import KubeClientCore
+
+/// Prints the logs of a project's containers, each line behind its pod's name.
+public struct ProjectLogs: Sendable {
+  /// Each log begins this many lines before its end.
+  public var tailLines: Int?
+  public var showsTimes = false
+  /// Following goes on when all containers have ended, since more may come.
+  public var awaitsMore = false
+  /// Lines before this time, in UTC by RFC 3339, are left out.
+  public var sinceTime: String?
+  public var prefix: @Sendable (Container) -> String = { "\($0.pod) | " }
+
+  private let access: ProjectClient
+  private let pods: String
+  private let output: @Sendable (String) -> Void
+
+  /// No names stand for all services.
+  public init(
+    of services: [String], by access: ProjectClient, output: @escaping @Sendable (String) -> Void
+  ) {
+    self.access = access
+    self.output = output
+    pods = access.path("pods", of: services)
+  }
+
+  public func show() async throws {
+    for container in try await access.client.list(pods).map(Container.init) where container.hasRun {
+      await copy(container, follows: false)
+    }
+  }
+
+  /// Follows new pods and restarts too, until all containers have ended or the task is cancelled.
+  ///
+  /// If a container of the `decisive` services exits first, its log is printed to the end and its
+  /// exit code is returned.
+  @discardableResult
+  public func follow(untilExitOf decisive: [String] = []) async throws -> Int? {
+    try await withThrowingTaskGroup(of: Container.self) { group -> Int? in
+      var followedRuns: [String: Int] = [:]
+      for try await lists in access.client.snapshots(of: [pods]) {
+        let containers = lists[0].map(Container.init)
+        for container in containers where container.hasRun {
+          let followed = followedRuns.updateValue(container.restarts, forKey: container.pod)
+          if followed != container.restarts {
+            group.addTask {
+              await copy(container, follows: true)
+              return container
+            }
+          }
+        }
+        for last in containers where decisive.contains(last.service) && !last.isLeaving {
+          guard case .exited(let code) = last.state else { continue }
+          while let copied = try await group.next() {
+            if (copied.pod, copied.restarts) == (last.pod, last.restarts) { group.cancelAll() }
+          }
+          return code
+        }
+        guard !awaitsMore, containers.allSatisfy(\.isFinished) else { continue }
+        // A Deployment has no pod for a moment while it replaces one.
+        if try await !access.inventory().hasDeployment { break }
+      }
+      return nil
+    }
+  }
+
+  private func copy(_ container: Container, follows: Bool) async {
+    var query = "follow=\(follows)&timestamps=\(showsTimes)"
+    if let tailLines { query += "&tailLines=\(tailLines)" }
+    if let sinceTime { query += "&sinceTime=\(sinceTime)" }
+    let log = "\(access.namespace.path)/pods/\(container.pod)/log"
+    do {
+      let lines = access.client.lines(of: "\(log)?\(query)")
+      for try await line in lines { output(prefix(container) + line) }
+    } catch {
+      access.tell("warning: the log of \(container.pod) breaks off: \(error)")
+    }
+  }
+}

@@ -1,0 +1,30 @@
+public import DockerCore
+import JSON
+import KubeClient
+import KubeClientCore
+
+extension SwarmSession {
+  /// Stores a new secret or config, and returns its ID.
+  public func create(_ file: SwarmFile) async throws -> String {
+    try await claim(namespace: SwarmMark.home)
+    do {
+      let stored = try await client.create(file.object, in: file.address.collectionPath)
+      return SwarmFile(file.kind, object: stored).id
+    } catch {
+      guard error.status == 409 else { throw error }
+      throw SwarmError.exists(noun: file.kind.rawValue, name: file.name)
+    }
+  }
+
+  public func remove(_ file: SwarmFile) async throws {
+    try await delete(state().parts(ofUnused: file))
+  }
+
+  /// Creates or replaces a stack's secret or config, and returns it as it was stored.
+  func store(_ file: SwarmFile) async throws -> SwarmFile {
+    try await claim(namespace: SwarmMark.home)
+    let stored = try await client.apply(
+      file.object, at: file.address.path, manager: "keelson-stack")
+    return SwarmFile(file.kind, object: stored)
+  }
+}

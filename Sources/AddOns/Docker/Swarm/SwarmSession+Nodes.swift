@@ -1,0 +1,31 @@
+public import DockerCore
+import JSON
+import KubeClient
+import KubeClientCore
+
+extension SwarmSession {
+  /// A drain only begins here: the tasks end within their grace periods.
+  public func update(
+    _ node: SwarmNode, to availability: SwarmNode.Availability?, adding: [String],
+    removing: [String]
+  ) async throws {
+    try await client.perform(node.update(to: availability, adding: adding, removing: removing))
+    if availability == .drain {
+      try await delete(tasks(of: services()).filter { $0.node == node.name }.map(\.address))
+    }
+    try await repairMesh(in: state())
+  }
+
+  public func remove(_ node: SwarmNode, isForced: Bool) async throws {
+    guard isForced || !node.isReady else { throw SwarmError.nodeIsUp(node.name) }
+    try await delete([node.address])
+    if node.isReady {
+      warn("warning: \(node.name) comes back while its agent runs: see `keelson help hosts`")
+    }
+    try await repairMesh(in: state())
+  }
+
+  func repairMesh(in state: SwarmState) async throws {
+    for write in RoutingMesh(state).repairs { try await client.perform(write) }
+  }
+}

@@ -1,0 +1,56 @@
+public import DockerCore
+import KubeClientCore
+
+extension SwarmSession {
+  /// Creates or updates the stack's parts. No service or file changes unless all plans are sound.
+  public func deploy(_ stack: Stack, prunes: Bool) async throws -> [ServicePlan] {
+    let before = try await state()
+    let orphans = before.services.filter { service in
+      prunes && service.spec.stack == stack.name
+        && !stack.specs.contains { $0.name == service.name }
+    }
+    var state = before
+    for orphan in orphans { state.forget(orphan.spec) }
+    for file in stack.files { try state.put(file) }
+    for plan in try state.plans(for: stack.specs) { try await check(plan) }
+
+    try await repairMesh(in: before)
+    try await remove(orphans, in: before)
+    for file in stack.files {
+      if !before.files.contains(where: { $0.address == file.address }) {
+        say("Creating \(file.kind.rawValue) \(file.name)")
+      }
+      try state.put(try await store(file))
+    }
+    // The copies of files are named by revisions, which are known only now.
+    let plans = try state.plans(for: stack.specs)
+    for plan in plans {
+      let name = plan.spec.name
+      say(
+        plan.existing.map { "Updating service \(name) (id: \($0.id))" }
+          ?? "Creating service \(name)")
+      try await carryOut(plan)
+    }
+    return plans
+  }
+
+  /// Volumes stay, as with Docker, and so does the namespace that holds them.
+  public func remove(stack name: String) async throws {
+    let state = try await state()
+    let services = state.services.filter { $0.spec.stack == name }
+    let files = state.files.filter { $0.stack == name }
+    if services.isEmpty, files.isEmpty { warn("Nothing found in stack: \(name)") }
+    try await remove(services, in: state)
+    for file in files {
+      say("Removing \(file.kind.rawValue) \(file.name)")
+      try await remove(file)
+    }
+  }
+
+  private func remove(_ services: [SwarmService], in state: SwarmState) async throws {
+    for service in services {
+      say("Removing service \(service.name)")
+      try await delete(state.parts(of: service.spec))
+    }
+  }
+}

@@ -1,0 +1,61 @@
+public import DockerCore
+import JSON
+import KubeClient
+import KubeClientCore
+
+extension SwarmSession {
+  /// Waits until the service runs as planned.
+  ///
+  /// An update fails with its first failing task, and is rolled back if its spec says so. The tasks
+  /// of a new service may fail for a while, as until their database is up.
+  public func converge(_ plan: ServicePlan, within limit: Duration, isQuiet: Bool) async throws {
+    let name = plan.spec.name
+    switch try await watch(plan.spec, for: limit, endsAtFailure: plan.isUpdate, isQuiet: isQuiet) {
+    case .converged: if !isQuiet { say("verify: Service \(name) converged") }
+    case .underWay: throw SwarmError.notConverged(service: name)
+    case .reverted: throw SwarmError.reverted(service: name)
+    case .failing(let task, let reason):
+      let rollsBack = plan.spec.rollsBackOnFailure && !plan.isRollback
+      if rollsBack {
+        _ = try await watch(rollBack(name).spec, for: limit, endsAtFailure: false, isQuiet: isQuiet)
+      }
+      throw SwarmError.updateFailed(task: task, reason: reason, isRolledBack: rollsBack)
+    }
+  }
+
+  /// Waits until no task of these services is left.
+  public func awaitEnd(of services: [SwarmService], within limit: Duration) async throws {
+    for spec in services.map(\.spec) {
+      guard try await client.wait(for: pods(of: spec), within: limit, until: \.isEmpty) != nil
+      else {
+        throw APIFailure("tasks of \(spec.name) are still ending: see `keelson why`")
+      }
+    }
+  }
+
+  private func watch(_ spec: ServiceSpec, for limit: Duration, endsAtFailure: Bool, isQuiet: Bool)
+    async throws
+    -> Convergence.Outcome
+  {
+    var told: Set<String> = []
+    for try await lists in client.snapshots(
+      of: [spec.workload.watchPath, pods(of: spec)], for: limit)
+    {
+      guard let workload = lists[0].first else {
+        throw SwarmError.notFound(noun: "service", name: spec.name)
+      }
+      let convergence = Convergence(of: try SwarmService(workload), pods: lists[1])
+      for line in convergence.lines where !isQuiet && told.insert(line).inserted { say(line) }
+      switch convergence.outcome {
+      case .underWay: continue
+      case .failing where !endsAtFailure: continue
+      case .failing, .converged, .reverted: return convergence.outcome
+      }
+    }
+    return .underWay
+  }
+
+  private func pods(of spec: ServiceSpec) -> String {
+    "/api/v1/namespaces/\(spec.namespace)/pods?labelSelector=\(spec.selector)"
+  }
+}

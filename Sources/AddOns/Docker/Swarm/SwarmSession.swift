@@ -1,0 +1,100 @@
+public import DockerCore
+import JSON
+public import KubeClient
+import KubeClientCore
+
+/// Carries Swarm's verbs out through the Kubernetes API. All state lies in the objects, so a verb
+/// that was cut short is simply repeated.
+public struct SwarmSession: Sendable {
+  public let client: APIClient
+  let say: @Sendable (String) -> Void
+  let warn: @Sendable (String) -> Void
+
+  /// `say` gets the lines that Docker prints on its standard output, and `warn` all others.
+  public init(
+    _ client: APIClient, say: @escaping @Sendable (String) -> Void,
+    warn: @escaping @Sendable (String) -> Void
+  ) {
+    self.client = client
+    self.say = say
+    self.warn = warn
+  }
+
+  public func nodes() async throws -> [SwarmNode] { SwarmNode.all(try await list("v1", "Node")) }
+
+  public func services() async throws -> [SwarmService] {
+    let network = try await list("v1", "Service", labelled: SwarmMark.managed)
+    var services: [SwarmService] = []
+    for kind in ["Deployment", "DaemonSet"] {
+      for workload in try await list("apps/v1", kind, labelled: SwarmMark.managed) {
+        do {
+          services.append(try SwarmService(workload, networkServices: network))
+        } catch {
+          warn("warning: \(error)")
+        }
+      }
+    }
+    return services.sorted { $0.name < $1.name }
+  }
+
+  public func service(_ reference: String) async throws -> SwarmService {
+    try await services().find("service", reference)
+  }
+
+  public func tasks(of services: [SwarmService]) async throws -> [SwarmTask] {
+    let pods = try await list("v1", "Pod", labelled: SwarmMark.managed)
+    return services.flatMap { SwarmTask.all(of: $0, among: pods) }
+  }
+
+  public func files(_ kind: SwarmFile.Kind) async throws -> [SwarmFile] {
+    try await list("v1", kind.objectKind, in: SwarmMark.home, labelled: SwarmMark.original)
+      .map { SwarmFile(kind, object: $0) }
+  }
+
+  func state() async throws -> SwarmState {
+    var state = SwarmState()
+    state.nodes = try await nodes()
+    state.services = try await services()
+    state.networkServices = try await list("v1", "Service")
+    state.supportingObjects = try await list(
+      "networking.k8s.io/v1", "NetworkPolicy", labelled: SwarmMark.managed)
+    for kind in SwarmFile.Kind.allCases {
+      state.files += try await files(kind)
+      state.supportingObjects += try await list("v1", kind.objectKind, labelled: SwarmMark.copyOf)
+    }
+    return state
+  }
+
+  /// Makes the namespace. One that serves anything else is refused, so that nothing is taken over.
+  func claim(namespace name: String) async throws {
+    let address = ObjectAddress("v1", "Namespace", name: name)
+    guard let present = try await client.get(address.path) else {
+      return try await access(name).apply(
+        address.object(["metadata": ["labels": [SwarmMark.managed: ""]]]))
+    }
+    guard present["metadata"]?["labels"]?[SwarmMark.managed]?.string != nil else {
+      throw SwarmError.foreignNamespace(name)
+    }
+  }
+
+  func access(_ namespace: String) -> ProjectClient {
+    ProjectClient(client, name: namespace, tell: warn)
+  }
+
+  func delete(_ addresses: [ObjectAddress]) async throws {
+    for address in addresses { try await client.delete(address.path) }
+  }
+
+  private func list(
+    _ apiVersion: String, _ kind: String, in namespace: String? = nil, labelled label: String = ""
+  )
+    async throws -> [JSONValue]
+  {
+    let path = ObjectAddress(apiVersion, kind, namespace: namespace, name: "").collectionPath
+    // The items of a list come without these.
+    let type: JSONValue = ["apiVersion": .string(apiVersion), "kind": .string(kind)]
+    return try await client.list("\(path)?labelSelector=\(label)").map {
+      JSONMergePatch.apply(type, to: $0)
+    }
+  }
+}

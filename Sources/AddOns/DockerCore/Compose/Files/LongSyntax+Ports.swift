@@ -1,0 +1,41 @@
+import Base
+import JSON
+import KubeClientCore
+
+extension LongSyntax {
+  /// Each port of a range becomes an entry of the pod, and a rule on its node.
+  private static let rangePortsMax = 2000
+
+  /// Reads `[[ADDRESS:]PUBLISHED:]TARGET[/PROTOCOL]`, and returns an entry for each target port.
+  static func ports(_ written: Field) throws(Finding) -> [Field] {
+    if written.isMapping { return [written] }
+    let (numbers, transport) = try written.text().cut(at: "/")
+    var parts = numbers.split(byte: ":", omittingEmptySubsequences: false).map(String.init)
+    let targets = try portRange(parts.removeLast(), in: written)
+    let outer = parts.popLast() ?? ""
+    let published = ["", "0"].contains(outer) ? nil : try portRange(outer, in: written)
+    guard targets.count == 1 || targets.count == (published ?? targets).count else {
+      throw written.expected("two ranges of the same length")
+    }
+    let address = parts.joined(separator: ":").filter { !"[]".contains($0) }
+    return targets.enumerated().map { offset, target in
+      var port = written.with(["target": .whole(target), "protocol": .string(transport ?? "tcp")])
+      if let published {
+        let text = targets.count == 1 ? outer : String(published.lowerBound + offset)
+        port["published"] = written.with(.string(text))
+      }
+      if !address.isEmpty { port["host_ip"] = written.with(.string(address)) }
+      return port
+    }
+  }
+
+  static func portRange(_ text: String, in field: Field) throws(Finding) -> ClosedRange<Int> {
+    let (start, end) = text.cut(at: "-")
+    guard let first = UInt16(start), let last = UInt16(end ?? start), 0 < first, first <= last
+    else { throw field.expected("ports from 1 to 65535, as in 8080:80") }
+    guard last - first < rangePortsMax else {
+      throw field.refusal("a range may have \(rangePortsMax) ports: use `network_mode: host`")
+    }
+    return Int(first)...Int(last)
+  }
+}

@@ -1,0 +1,174 @@
+public import Base
+import JSON
+import KubeClientCore
+
+/// Finds a project's files, and makes one document of them.
+///
+/// Each file is parsed, interpolated and rewritten in the long syntax. Then its `extends` and
+/// `include` are resolved, and it is laid over the files before it.
+public struct ProjectLoader {
+  /// Without these, `COMPOSE_FILE` counts, and else the usual names here and in the folders above.
+  public var files: [String] = []
+  /// These take the place of `.env`.
+  public var environmentFiles: [String] = []
+  public var name: String?
+  public var profiles: [String] = []
+  /// The project's relative paths start here, instead of in its first file's folder.
+  public var projectFolder: String?
+
+  let folder: String
+  var variables: Variables
+  var parsedCount = 0
+  private let read: (String) throws -> Bytes?
+
+  public static let usualNames = [
+    "compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml",
+  ]
+
+  /// `folder` is the working directory. `read` gets absolute paths, and returns nil if there is no
+  /// such file.
+  public init(
+    folder: String, environment: [String: String], read: @escaping (String) throws -> Bytes?
+  ) {
+    self.folder = folder
+    self.read = read
+    variables = Variables(values: environment)
+  }
+
+  public var warnings: [Finding] { variables.warnings.distinct(by: \.message) }
+
+  public mutating func load() throws(Finding) -> Field {
+    let (name, paths, base) = try locate()
+    var document = try merge(paths, base: base, depth: 0)
+    document["name"] = document.with(.string(name))
+    return document
+  }
+
+  /// Returns the project's name as written, which needs no variables to be set.
+  public mutating func projectName() throws(Finding) -> String {
+    if let name { return name }
+    return try locate().name
+  }
+
+  /// Returns the services and volumes that the files declare. As with Docker, a project name
+  /// without a file selects the whole project, and the result is nil.
+  public mutating func declarations() throws(Finding) -> Declarations? {
+    if name != nil, files.isEmpty, projectFolder == nil, variables.values["COMPOSE_FILE"] == nil {
+      return nil
+    }
+    do {
+      let document = try load()
+      return try Declarations(document, profiles: profiles)
+    } catch {
+      // A project can be removed although a required variable or an env_file is missing.
+      var documents: [Field] = []
+      for path in try locate().paths { documents.append(try parse(path)) }
+      return Declarations(unresolved: documents)
+    }
+  }
+
+  private mutating func locate() throws(Finding) -> (name: String, paths: [String], base: String) {
+    let paths = try findFiles()
+    let base = projectFolder.map(absolute) ?? FilePath.folder(of: paths[0])
+    try takeVariables(from: environmentFiles.map(absolute), orIn: base)
+    if profiles.isEmpty { profiles = setting("COMPOSE_PROFILES", separator: ",") }
+    let written = try name(in: paths)
+    let chosen = name ?? setting("COMPOSE_PROJECT_NAME", separator: " ").first ?? written
+    let project = chosen ?? String(base.split(byte: "/").last ?? "root")
+    variables.values["COMPOSE_PROJECT_NAME"] = chosen ?? ObjectName.label(project)
+    return (project, paths, base)
+  }
+
+  /// Reads the secrets and configs that the project's services use, except external ones.
+  public func contents(of project: Project) throws(Finding) -> [FileObject: Bytes] {
+    var contents: [FileObject: Bytes] = [:]
+    for file in project.services.flatMap(\.files) where !file.isExternal {
+      let bytes = try content(of: file.definition)
+      guard bytes.count <= 1 << 20 else {
+        throw file.definition.refusal("it may have 1 MiB at most: use a bind mount")
+      }
+      contents[file.object] = bytes
+    }
+    return contents
+  }
+
+  private func content(of definition: Field) throws(Finding) -> Bytes {
+    if let text = try definition["content"]?.text() { return Bytes(text) }
+    guard let variable = try definition["environment"]?.text() else {
+      let file = try definition.required("file")
+      return try bytes(ofRequired: file.text(), for: file)
+    }
+    guard let value = variables.values[variable] else {
+      throw definition.refusal("set the variable \(variable)")
+    }
+    return Bytes(value)
+  }
+
+  private mutating func findFiles() throws(Finding) -> [String] {
+    if !files.isEmpty { return files.map(absolute) }
+    var place = projectFolder.map(absolute) ?? folder
+    try takeVariables(from: environmentFiles.map(absolute), orIn: place)
+    let listed = setting("COMPOSE_FILE", separator: ":")
+    if !listed.isEmpty { return listed.map(absolute) }
+    while true {
+      if let main = try first(of: Self.usualNames, in: place) {
+        let overrides = Self.usualNames.map { $0.replacing(bytes: ".", with: ".override.") }
+        return [main, try first(of: overrides, in: place)].compactMap(\.self)
+      }
+      guard place != "/" else {
+        throw Finding(at: folder, "no compose.yaml or docker-compose.yml here or above: give -f")
+      }
+      place = FilePath.folder(of: place)
+    }
+  }
+
+  private func first(of names: [String], in place: String) throws(Finding) -> String? {
+    for name in names {
+      let path = FilePath.resolve(name, in: place)
+      if try bytes(of: path) != nil { return path }
+    }
+    return nil
+  }
+
+  private mutating func name(in paths: [String]) throws(Finding) -> String? {
+    for path in paths.reversed() {
+      if let name = try parse(path)["name"] { return try variables.interpolate(name).text() }
+    }
+    return nil
+  }
+
+  /// Adds the variables of the files, or else of the folder's `.env`. Those that are set stay.
+  mutating func takeVariables(from paths: [String], orIn place: String) throws(Finding) {
+    let outer = variables.values
+    let usual = try first(of: [".env"], in: place).map { [$0] } ?? []
+    for path in paths.isEmpty ? usual : paths {
+      var file = try EnvironmentFile(bytes(ofRequired: path), name: shown(path))
+      for (key, value) in try file.entries(outer: &variables) {
+        variables.values[key] = outer[key] ?? value
+      }
+    }
+  }
+
+  private func setting(_ variable: String, separator: Character) -> [String] {
+    variables.values[variable, default: ""].split(separator: separator).map(String.init)
+  }
+
+  private func absolute(_ path: String) -> String { FilePath.resolve(path, in: folder) }
+
+  func shown(_ path: String) -> String { String(path.trimmingPrefix(folder + "/")) }
+
+  func bytes(of path: String) throws(Finding) -> Bytes? {
+    do {
+      return try read(path)
+    } catch {
+      throw Finding(at: shown(path), "\(error)")
+    }
+  }
+
+  /// A missing file is blamed on the field that names it.
+  func bytes(ofRequired path: String, for field: Field? = nil) throws(Finding) -> Bytes {
+    if let bytes = try bytes(of: path) { return bytes }
+    throw field?.refusal("there is no file \(shown(path))")
+      ?? Finding(at: shown(path), "there is no such file")
+  }
+}

@@ -1,0 +1,102 @@
+import Base
+import JSON
+import KubeClientCore
+
+/// A folder or file that is mounted into a service's containers.
+public struct Mount: Sendable {
+  public var source: Source
+  public let target: String
+  var isReadOnly = false
+  var subpath: String?
+  var propagation: String?
+  /// A new volume begins with what the image has at the target.
+  var copiesImage = false
+
+  public enum Source: Hashable, Sendable {
+    case volume(Volume)
+    case host(path: String, mustExist: Bool)
+    case memory(bytesMax: Int?)
+    /// Each pod has an empty folder of its own.
+    case scratch
+  }
+
+  public var volume: Volume? {
+    if case .volume(let volume) = source { volume } else { nil }
+  }
+}
+
+/// Storage that outlives a container. It becomes a PersistentVolumeClaim.
+public struct Volume: Hashable, Sendable {
+  /// The name as written.
+  let name: String
+  let place: String
+  public var isExternal = false
+  /// The service of an anonymous volume. `down` deletes the volume with it.
+  var owner: String?
+  var labels: [String: String] = [:]
+
+  public var claimName: String { ObjectName.label(name) }
+
+  static func anonymous(at target: String, of service: Service) -> Volume {
+    Volume(
+      name: "\(service.name)-\(ObjectName.digest(target))", place: service.field.place,
+      owner: service.objectName)
+  }
+}
+
+extension Mount {
+  init(_ field: Field, of service: Service, in document: Field) throws(Finding) {
+    target = try field.required("target").text()
+    isReadOnly = try field["read_only"]?.boolean() ?? false
+    subpath = try field["volume"]?["subpath"]?.text()
+    copiesImage = try field["volume"]?["nocopy"]?.boolean() != true && subpath == nil
+    let sharing = try field["bind"]?["propagation"]?.text().trimmingPrefix("r")
+    propagation = ["shared": "Bidirectional", "slave": "HostToContainer"][sharing ?? ""]
+    switch (try field["type"]?.text() ?? "volume", try field["source"]?.text()) {
+    case ("bind", _):
+      source = .host(
+        path: try field.required("source").text(),
+        mustExist: try field["bind"]?["create_host_path"]?.boolean() == false)
+    case ("tmpfs", _): source = .memory(bytesMax: try field["tmpfs"]?["size"]?.bytes())
+    case ("volume", let name?):
+      guard let definition = document["volumes"]?[name] else {
+        throw field.refusal("declare \(name) under `volumes` at the top, or write ./\(name)")
+      }
+      source = try Self.source(definition)
+    case ("volume", nil):
+      source = service.replicas > 1 ? .scratch : .volume(.anonymous(at: target, of: service))
+    case (let type, _): throw field.unsupported("the type \(type); use volume, bind or tmpfs")
+    }
+  }
+
+  /// Reads `PATH[:OPTIONS]`.
+  init(tmpfs field: Field) throws(Finding) {
+    let (path, options) = try field.text().cut(at: ":")
+    self.init(source: try Self.memory(options: options ?? "", in: field), target: path)
+  }
+
+  private static func memory(options: String, in field: Field) throws(Finding) -> Source {
+    let size = options.split(byte: ",").first { $0.hasPrefix("size=") }?.cut(at: "=").tail
+    return .memory(bytesMax: try size.map { field.with(.string($0)) }?.bytes())
+  }
+
+  private static func source(_ definition: Field) throws(Finding) -> Source {
+    let advice = "mount the storage on the host and bind it, or make a claim and call it external"
+    if let driver = definition["driver"], !["local", "default"].contains(try driver.text()) {
+      throw driver.unsupported(advice)
+    }
+    if let field = definition["driver_opts"], !field.members.isEmpty {
+      let options = try field.dictionary()
+      if options["type"] == "tmpfs" { return try memory(options: options["o"] ?? "", in: field) }
+      guard options["o"]?.contains("bind") == true, let path = options["device"],
+        path.hasPrefix(bytes: "/")
+      else { throw field.unsupported(advice) }
+      return .host(path: path, mustExist: true)
+    }
+    let name = try definition["name"]?.text() ?? definition.name
+    var volume = Volume(name: name, place: definition.place)
+    volume.isExternal = try definition["external"]?.boolean() ?? false
+    volume.labels = try definition["labels"]?.dictionary() ?? [:]
+    return .volume(volume)
+  }
+}

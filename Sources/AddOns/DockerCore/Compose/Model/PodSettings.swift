@@ -1,0 +1,142 @@
+import Base
+import JSON
+import KubeClientCore
+
+/// The keys of a service that map straight to fields of its pod, and concern no other object.
+struct PodSettings {
+  private(set) var pod = JSONObject()
+  private(set) var container = JSONObject()
+  private(set) var annotations: [String: String] = [:]
+  /// An address may be `host-gateway`, which is known only with the node.
+  private(set) var hosts: [(name: String, address: String)] = []
+  private(set) var findings: [Finding] = []
+
+  init(_ service: Field) throws(Finding) {
+    try readProcess(service)
+    try readResources(service)
+    try readNamespaces(service)
+    try readNames(service)
+    try readSecurity(service)
+  }
+
+  private mutating func readProcess(_ service: Field) throws(Finding) {
+    container["workingDir"] = .text(try service["working_dir"]?.text())
+    container["tty"] = .flag(try service["tty"]?.boolean())
+    container["stdin"] = .flag(try service["stdin_open"]?.boolean())
+    let policy = try service["pull_policy"]?.text() ?? ""
+    container["imagePullPolicy"] = .text(
+      ["always": "Always", "never": "Never"][policy, default: "IfNotPresent"])
+    pod["terminationGracePeriodSeconds"] = .whole(try service["stop_grace_period"]?.seconds() ?? 10)
+    if let signal = try service["stop_signal"]?.text().uppercased() {
+      container["lifecycle"] = ["stopSignal": .string("SIG" + signal.trimmingPrefix("SIG"))]
+      pod["os"] = ["name": "linux"]
+    }
+    if let check = service["healthcheck"], check["test"] == nil,
+      try check["disable"]?.boolean() != true
+    {
+      findings.append(check.warning("has no effect without `test`: an image's check is not run"))
+    }
+  }
+
+  private mutating func readResources(_ service: Field) throws(Finding) {
+    func amounts(cores: Field?, memory: Field?) throws(Finding) -> JSONObject {
+      var amounts = JSONObject()
+      if let count = try cores?.millicores(), count > 0 { amounts["cpu"] = .string("\(count)m") }
+      if let count = try memory?.bytes(), count > 0 { amounts["memory"] = .quantity(bytes: count) }
+      return amounts
+    }
+    let resources = service["deploy"]?["resources"]
+    let (most, least) = (resources?["limits"], resources?["reservations"])
+    let limits = try amounts(
+      cores: most?["cpus"] ?? service["cpus"], memory: most?["memory"] ?? service["mem_limit"])
+    var requests = try amounts(
+      cores: least?["cpus"], memory: least?["memory"] ?? service["mem_reservation"])
+    // Kubernetes would reserve the whole limit, and Docker reserves nothing.
+    for limit in limits.members { requests[limit.name] = requests[limit.name] ?? "0" }
+    container["resources"] = .filled(["limits": .object(limits), "requests": .object(requests)])
+  }
+
+  private mutating func readNamespaces(_ service: Field) throws(Finding) {
+    for (key, flag) in [("network_mode", "hostNetwork"), ("pid", "hostPID"), ("ipc", "hostIPC")] {
+      guard let field = service[key] else { continue }
+      switch try field.text() {
+      case "host": pod[flag] = true
+      case "", "bridge", "default", "none", "private", "shareable": break
+      case let other:
+        findings.append(field.unsupported("\(other), since each service is a pod of its own"))
+      }
+    }
+    // The sandbox's first process then reaps orphans, and the command is no longer process 1.
+    if try service["init"]?.boolean() == true, pod["hostPID"] != true {
+      pod["shareProcessNamespace"] = true
+    }
+  }
+
+  private mutating func readNames(_ service: Field) throws(Finding) {
+    if pod["hostNetwork"] == true {
+      pod["dnsPolicy"] = "ClusterFirstWithHostNet"
+    } else if let field = service["hostname"], field.json != "" {
+      let name = ObjectName.label(try field.text().cut(at: ".").head)
+      pod["hostname"] = .string(name)
+      if try name != field.text() { findings.append(field.warning("a pod can only be \(name)")) }
+    }
+    if let servers = service["dns"] {
+      findings.append(servers.warning("has no effect: the cluster's name server asks the host's"))
+    }
+    let options = try service["dns_opt"]?.texts().map { $0.cut(at: ":") } ?? []
+    pod["dnsConfig"] = .filled([
+      "searches": .texts(try service["dns_search"]?.texts() ?? []),
+      "options": .array(
+        options.map { .filled(["name": .string($0.head), "value": .text($0.tail)]) }),
+    ])
+    for host in service["extra_hosts"]?.members ?? [] {
+      hosts += try host.texts().map { (host.name.lowercased(), $0.filter { !"[] ".contains($0) }) }
+    }
+  }
+
+  private mutating func readSecurity(_ service: Field) throws(Finding) {
+    func capabilities(_ key: String) throws(Finding) -> JSONValue {
+      .texts(try service[key]?.texts().map { String($0.uppercased().trimmingPrefix("CAP_")) } ?? [])
+    }
+    var context = try user(service["user"]?.text() ?? "")
+    context["privileged"] = .flag(try service["privileged"]?.boolean())
+    context["readOnlyRootFilesystem"] = .flag(try service["read_only"]?.boolean())
+    context["capabilities"] = .filled([
+      "add": try capabilities("cap_add"), "drop": try capabilities("cap_drop"),
+    ])
+    // Docker filters system calls unless it is told not to.
+    context["seccompProfile"] = ["type": "RuntimeDefault"]
+    for option in try service["security_opt"]?.list() ?? [] {
+      switch try option.text().replacing(bytes: "=", with: ":").cut(at: ":") {
+      case ("no-new-privileges", let value):
+        context["allowPrivilegeEscalation"] = .bool(value == "false")
+      case ("seccomp", "unconfined"): context["seccompProfile"] = ["type": "Unconfined"]
+      case ("apparmor", "unconfined"), ("label", "disable"): break
+      case ("apparmor", let profile?):
+        context["appArmorProfile"] = ["type": "Localhost", "localhostProfile": .string(profile)]
+      default: findings.append(option.unsupported(try option.text()))
+      }
+    }
+    container["securityContext"] = .filled(.object(context))
+    let groups = try service["group_add"]?.list().map { group throws(Finding) in
+      JSONValue.whole(try group.integer())
+    }
+    pod["securityContext"] = .filled([
+      "supplementalGroups": .array(groups ?? []),
+      "sysctls": .namedValues(try service["sysctls"]?.dictionary() ?? [:]),
+    ])
+  }
+
+  /// Kubernetes takes only numbers. Names are left to the node, which has the image's accounts.
+  private mutating func user(_ written: String) -> JSONObject {
+    var context = JSONObject()
+    for (key, part) in zip(["runAsUser", "runAsGroup"], written.split(byte: ":")) {
+      guard let number = part == "root" ? 0 : Int(part) else {
+        annotations["keelson.dev/image-user"] = written
+        return JSONObject()
+      }
+      context[key] = .whole(number)
+    }
+    return context
+  }
+}

@@ -1,0 +1,132 @@
+public import JSON
+import KubeClientCore
+
+/// The services of a compose file that are to run, with all references between them checked.
+public struct Project: Sendable {
+  /// The name of the project's namespace.
+  public let name: String
+  /// The name as written in a flag or a file, or the name of the directory.
+  public let writtenName: String
+  /// The name that distinguishes this project from others that map to the same namespace.
+  public var givenName: String
+  /// A service comes after those that it depends on.
+  public var services: [Service] = []
+  public let document: Field
+
+  private static let servicesMax = 500
+
+  /// Takes the `wanted` services, or else those of no profile and of the given ones. What they
+  /// depend on comes with them.
+  public init(_ document: Field, profiles: [String] = [], wanted: [String] = []) throws(Finding) {
+    self.document = document
+    writtenName = try document.required("name").text()
+    name = ObjectName.label(writtenName)
+    givenName = writtenName.lowercased()
+    let all = document["services"]?.members ?? []
+    guard all.count <= Self.servicesMax else {
+      throw document.refusal("a project may have \(Self.servicesMax) services at most")
+    }
+    for field in all where wanted.isEmpty {
+      guard try field.isActive(in: profiles) else { continue }
+      try add(field.name, namedBy: field)
+    }
+    for name in wanted { try add(name, namedBy: document["services"] ?? document) }
+  }
+
+  /// Reads a document that comes from no file. Findings name `source` as their place.
+  public init(json: JSONValue, source: String) throws(Finding) {
+    let written = Field(json, name: "the project") { _ in source }
+    try self.init(LongSyntax(folder: "/", home: nil).document(written))
+  }
+
+  /// This is one compose file that says the same of these services as all the files together.
+  public var file: JSONValue {
+    var file = document
+    if ObjectName.label(givenName) == name { file["name"] = document.with(.string(givenName)) }
+    file["services"] = document.with(content: .mapping(services.map(\.field)))
+    return Variables.escaping(file).json
+  }
+
+  public func service(named name: String) -> Service? { services.first { $0.name == name } }
+
+  /// Returns the services that wait for no others than these.
+  public func services(after started: Set<String>) -> [Service] {
+    let outstanding = Set(services.map(\.name)).subtracting(started)
+    return services.filter { outstanding.isDisjoint(with: $0.dependencies.map(\.service)) }
+  }
+
+  private mutating func add(_ name: String, namedBy reference: Field, path: [String] = [])
+    throws(Finding)
+  {
+    guard service(named: name) == nil else { return }
+    guard let field = document["services"]?[name] else {
+      throw reference.refusal("there is no service \(name)")
+    }
+    let chain = path + [name]
+    guard !path.contains(name) else {
+      throw reference.refusal("the services wait for each other: \(chain.joined(separator: ", "))")
+    }
+    var added = try Service(field, in: document)
+    for dependency in added.dependencies {
+      let other = document["services"]?[dependency.service]
+      guard dependency.isRequired || other != nil && other?["profiles"] == nil else { continue }
+      try add(dependency.service, namedBy: dependency.field, path: chain)
+    }
+    added.mounts = (added.mounts + (try inheritedMounts(of: added))).distinct(by: \.target)
+    if let twin = services.first(where: { $0.objectName == added.objectName }) {
+      throw field.refusal("it and \(twin.name) would both be named \(added.objectName): rename one")
+    }
+    services.append(added)
+  }
+
+  /// Returns the mounts of the services that `volumes_from` names.
+  func inheritedMounts(of borrower: Service) throws(Finding) -> [Mount] {
+    var mounts: [Mount] = []
+    for entry in try borrower.field["volumes_from"]?.texts() ?? [] {
+      let (lender, mode) = entry.trimmingPrefix("service:").cut(at: ":")
+      for var mount in service(named: lender)?.mounts ?? [] {
+        if mode == "ro" { mount.isReadOnly = true }
+        mounts.append(mount)
+      }
+    }
+    return mounts
+  }
+
+  /// Returns the names by which other services call this one, as they are written.
+  func hostNames(of service: Service) -> [String] {
+    let links = services.flatMap(\.dependencies).filter { $0.service == service.name }
+    return [service.name] + service.aliases + links.compactMap(\.alias)
+  }
+
+  /// A name leads to one service: to that of this name, or else to the first that has the alias.
+  func owner(ofHostName name: String) -> Service? {
+    let label = ObjectName.label(name)
+    return services.first { $0.objectName == label }
+      ?? services.first { hostNames(of: $0).contains { ObjectName.label($0) == label } }
+  }
+
+  /// Tells whether the service runs to its end, as a Job, instead of being kept running.
+  ///
+  /// Docker restarts nothing unless it is told to, and a second run of a script may do harm. So
+  /// without `restart` only a service that is plainly a server is kept running.
+  public func isJob(_ service: Service) -> Bool {
+    if awaitsCompletion(of: service) { return true }
+    switch service.restart {
+    case .always: return false
+    case .never, .onFailure(retries: .some): return true
+    case .onFailure(retries: nil), nil:
+      let listens = !(service.ports + service.exposed).isEmpty || service.healthCheck != nil
+      let isStock = service.build == nil && service.command == nil && service.entrypoint == nil
+      return !listens && !(isStock && !dependencies(on: service).isEmpty)
+    }
+  }
+
+  /// Tells whether another service starts only once this one has ended well.
+  public func awaitsCompletion(of service: Service) -> Bool {
+    dependencies(on: service).contains { $0.condition == .completed }
+  }
+
+  private func dependencies(on service: Service) -> [Dependency] {
+    services.flatMap(\.dependencies).filter { $0.service == service.name }
+  }
+}

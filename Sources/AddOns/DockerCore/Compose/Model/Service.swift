@@ -1,0 +1,157 @@
+import JSON
+import KubeClientCore
+
+/// One service of a project: what runs, how often, and what it is given.
+public struct Service: Sendable {
+  /// This is the service as it is written, with its lines.
+  public let field: Field
+  /// A service that is built may have none until then.
+  public var image: String?
+  public let build: Build?
+  public var replicas: Int
+  /// This is nil where the file says nothing.
+  public var restart: Restart?
+  public var ports: [Port]
+  public var exposed: [Port] = []
+  public var mounts: [Mount] = []
+  public var files: [FileMount] = []
+  public let dependencies: [Dependency]
+  public let healthCheck: HealthCheck?
+
+  let entrypoint: [String]?
+  let command: [String]?
+  let environment: [String: String]
+  let settings: PodSettings
+  /// The image's `VOLUME` paths, or nil if they are not known or not mounted.
+  var imageVolumes: [String]?
+  var networks: [Network] = []
+  var aliases: [String] = []
+  var labels: [String: String] = [:]
+  var findings: [Finding] = []
+
+  public enum Restart: Hashable, Sendable {
+    case never, always
+    case onFailure(retries: Int?)
+  }
+
+  struct Network {
+    let name: String
+    /// An internal network has no way out.
+    var isInternal = false
+    /// Other projects may be part of an external network, so it keeps nobody out.
+    var isExternal = false
+  }
+
+  public var name: String { field.name }
+  public var objectName: String { ObjectName.label(name) }
+  public var isAlwaysBuilt: Bool { field["pull_policy"]?.json == "build" }
+
+  /// A failed run is repeated this often, or without end if this is nil.
+  var retries: Int? {
+    switch restart {
+    case .never, nil: 0
+    case .always: nil
+    case .onFailure(let retries): retries
+    }
+  }
+
+  init(_ field: Field, in document: Field) throws(Finding) {
+    self.field = field
+    image = try field["image"]?.text()
+    build = try field["build"].map(Build.init)
+    guard image?.isEmpty == false || build != nil else {
+      throw Vocabulary.service.findings(in: field).first(where: \.isRefusal)
+        ?? field.refusal("a service needs `image` or `build`")
+    }
+    replicas = try (field["scale"] ?? field["deploy"]?["replicas"])?.integer(in: 0...10_000) ?? 1
+    restart = try Self.restart(of: field)
+    ports = try field["ports"]?.list().map(Port.init).distinct(by: \.self) ?? []
+    dependencies = try Dependency.all(of: field)
+    healthCheck = try field["healthcheck"].flatMap(HealthCheck.init)
+    entrypoint = try field["entrypoint"]?.words()
+    command = try field["command"]?.words()
+    environment = try field["environment"]?.dictionary() ?? [:]
+    settings = try PodSettings(field)
+    findings = settings.findings
+    try readNetworks(in: document)
+    try readMounts(in: document)
+    try readLabels()
+  }
+
+  private static func restart(of service: Field) throws(Finding) -> Restart? {
+    let policy = service["deploy"]?["restart_policy"]
+    guard let field = policy?["condition"] ?? service["restart"] else { return nil }
+    switch try field.text().cut(at: ":") {
+    case ("", nil): return nil
+    case ("no", nil), ("none", nil), ("false", nil): return .never
+    case ("always", nil), ("unless-stopped", nil), ("any", nil): return .always
+    case ("on-failure", let count):
+      let limit = count.map { field.with(.string($0)) } ?? policy?["max_attempts"]
+      return .onFailure(retries: try limit?.integer())
+    default: throw field.expected("no, always, on-failure or unless-stopped")
+    }
+  }
+
+  private mutating func readNetworks(in document: Field) throws(Finding) {
+    for entry in try field["expose"]?.list() ?? [] {
+      exposed += try LongSyntax.ports(entry).map(Port.init)
+    }
+    for key in ["container_name", "hostname"] { aliases += try field[key]?.texts() ?? [] }
+    let listed = field["networks"]?.members ?? []
+    for entry in listed.isEmpty ? field.with(["default": [:]]).members : listed {
+      let definition = document["networks"]?[entry.name]
+      guard definition != nil || entry.name == "default" else {
+        throw entry.refusal("declare this network under `networks` at the top of the file")
+      }
+      var network = Network(name: entry.name)
+      network.isInternal = try definition?["internal"]?.boolean() ?? false
+      network.isExternal = try definition?["external"]?.boolean() ?? false
+      networks.append(network)
+      aliases += try entry["aliases"]?.texts() ?? []
+    }
+    guard let mode = try field["network_mode"]?.text(), ["host", "none"].contains(mode) else {
+      return
+    }
+    if mode == "none" { networks = [] }
+    if let written = field["ports"], !ports.isEmpty {
+      findings.append(written.warning("has no effect with `network_mode: \(mode)`"))
+      ports = []
+    }
+  }
+
+  private mutating func readMounts(in document: Field) throws(Finding) {
+    for entry in try field["volumes"]?.list() ?? [] {
+      let mount = try Mount(entry, of: self, in: document)
+      if case .host(let path, _) = mount.source, path.hasSuffix("/docker.sock") {
+        findings.append(entry.unsupported("there is no Docker engine behind \(path)"))
+      }
+      mounts.append(mount)
+    }
+    mounts += try field["tmpfs"]?.list().map(Mount.init(tmpfs:)) ?? []
+    if let size = try field["shm_size"]?.bytes() {
+      mounts.append(Mount(source: .memory(bytesMax: size), target: "/dev/shm"))
+    }
+    for entry in try field["devices"]?.list() ?? [] {
+      guard try field["privileged"]?.boolean() == true else {
+        findings.append(entry.unsupported("only a service with `privileged: true` gets devices"))
+        continue
+      }
+      let (path, rest) = try entry.text().cut(at: ":")
+      guard let target = rest?.cut(at: ":").head, target != path else { continue }
+      mounts.append(Mount(source: .host(path: path, mustExist: true), target: target))
+    }
+    for key in ["secrets", "configs"] {
+      for entry in try field[key]?.list() ?? [] { files.append(try FileMount(entry, in: document)) }
+    }
+  }
+
+  private mutating func readLabels() throws(Finding) {
+    for label in ["labels", "annotations"].flatMap({ field[$0]?.members ?? [] }) {
+      if ObjectName.isAnnotationKey(label.name) {
+        labels[label.name] = label.isNull ? "" : try label.text()
+      } else {
+        findings.append(label.warning("has no effect: an annotation cannot have this key"))
+      }
+    }
+  }
+}

@@ -1,0 +1,50 @@
+import Base
+import JSON
+import KubeClientCore
+
+/// The `volumes` of a service's pod, and the `volumeMounts` of its container.
+struct PodVolumes {
+  private(set) var volumes: [JSONValue] = []
+  private(set) var mounts: [JSONValue] = []
+
+  init(_ service: Service) {
+    for mount in service.mounts {
+      add(
+        Self.source(mount.source), named: mount.volume?.claimName ?? Self.name(for: mount.target),
+        mount: [
+          "mountPath": .string(mount.target), "readOnly": .flag(mount.isReadOnly),
+          "subPath": .text(mount.subpath), "mountPropagation": .text(mount.propagation),
+        ])
+    }
+    for file in service.files {
+      let (kind, key) = file.object.isSecret ? ("secret", "secretName") : ("configMap", "name")
+      add(
+        [kind: [key: .string(file.object.name), "defaultMode": .whole(file.mode)]],
+        named: Self.name(for: file.target),
+        mount: [
+          "mountPath": .string(file.target), "readOnly": true, "subPath": .string(FileObject.key),
+        ])
+    }
+  }
+
+  private mutating func add(_ source: JSONValue, named name: String, mount: JSONValue) {
+    let named: JSONValue = ["name": .string(name)]
+    let volume = JSONMergePatch.apply(source, to: named)
+    if !volumes.contains(volume) { volumes.append(volume) }
+    mounts.append(JSONMergePatch.apply(mount, to: named))
+  }
+
+  private static func name(for target: String) -> String {
+    ObjectName.label("\(target.split(byte: "/").last ?? "root")-\(ObjectName.digest(target))")
+  }
+
+  private static func source(_ source: Mount.Source) -> JSONValue {
+    switch source {
+    case .volume(let volume): ["persistentVolumeClaim": ["claimName": .string(volume.claimName)]]
+    case .host(let path, _): ["hostPath": ["path": .string(path)]]
+    case .memory(let bytesMax):
+      ["emptyDir": ["medium": "Memory", "sizeLimit": bytesMax.map(JSONValue.quantity) ?? .null]]
+    case .scratch: ["emptyDir": [:]]
+    }
+  }
+}

@@ -1,0 +1,64 @@
+public import JSON
+import KubeClientCore
+
+extension Translation {
+  /// Returns a Service for the service's name and for each alias. They are headless, so that a
+  /// name leads to the pods themselves and every port answers, as with Docker.
+  public func nameServices(of service: Service) -> [JSONValue] {
+    let aliases = project.hostNames(of: service).filter {
+      ObjectName.resolves($0) && project.owner(ofHostName: $0)?.name == service.name
+    }
+    let spec: JSONValue = [
+      "clusterIP": "None", "publishNotReadyAddresses": true,
+      "selector": .dictionary(labels(of: service)),
+    ]
+    return ([service.name] + aliases).map(ObjectName.label).distinct(by: \.self).map {
+      object("v1", "Service", named: $0, labels: labels(of: service), ["spec": spec])
+    }
+  }
+
+  /// Returns a Service with a node port for each port that names none of the host.
+  func portService(of service: Service) -> JSONValue? {
+    let ports = service.ports.filter { $0.published == nil }.map { port -> JSONValue in
+      [
+        "name": .string("\(port.transport.lowercased())-\(port.target)"),
+        "port": .whole(port.target), "protocol": .string(port.transport),
+      ]
+    }
+    if ports.isEmpty { return .none }
+    let spec: JSONValue = [
+      "type": "NodePort", "selector": .dictionary(labels(of: service)), "ports": .array(ports),
+    ]
+    return object(
+      "v1", "Service", named: ObjectName.label("\(service.name)-published"),
+      labels: labels(of: service), ["spec": spec])
+  }
+
+  /// Returns the policy that admits only pods of the service's networks, and anybody to its
+  /// published ports. A service on an external network has none.
+  public func policy(of service: Service) -> JSONValue? {
+    if service.networks.contains(where: \.isExternal) { return .none }
+    let peers = service.networks.map { network -> JSONValue in
+      ["podSelector": ["matchLabels": [Mark.network(network.name): ""]]]
+    }
+    let published = service.ports.map { port -> JSONValue in
+      ["port": .whole(port.target), "protocol": .string(port.transport)]
+    }
+    var ingress: [JSONValue] = peers.isEmpty ? [] : [["from": .array(peers)]]
+    if !published.isEmpty { ingress.append(["ports": .array(published)]) }
+    let isShutIn = service.networks.allSatisfy(\.isInternal)
+    let nameServer: JSONValue = [
+      "namespaceSelector": ["matchLabels": ["kubernetes.io/metadata.name": "kube-system"]],
+      "podSelector": ["matchLabels": ["k8s-app": "kube-dns"]],
+    ]
+    let egress: JSONValue = [["to": .array(peers + [nameServer])]]
+    let spec = JSONValue.filled([
+      "podSelector": ["matchLabels": .dictionary(labels(of: service))],
+      "policyTypes": .texts(isShutIn ? ["Ingress", "Egress"] : ["Ingress"]),
+      "ingress": .array(ingress), "egress": isShutIn && !peers.isEmpty ? egress : .null,
+    ])
+    return object(
+      "networking.k8s.io/v1", "NetworkPolicy", named: service.objectName,
+      labels: labels(of: service), ["spec": spec])
+  }
+}

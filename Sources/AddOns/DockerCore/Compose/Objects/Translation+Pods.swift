@@ -1,0 +1,88 @@
+import Base
+public import JSON
+import KubeClientCore
+
+extension Translation {
+  public func podTemplate(of service: Service) -> JSONValue {
+    var labels = labels(of: service)
+    for network in service.networks { labels[Mark.network(network.name)] = "" }
+    var annotations = service.labels.merging(service.settings.annotations) { $1 }
+    let contents = service.files.compactMap { files[$0.object].map(Base64.encode) }
+    if !contents.isEmpty {
+      annotations[Mark.files] = ObjectName.digest(contents.joined(separator: " "))
+    }
+    let storage = PodVolumes(service)
+    let spec: JSONValue = [
+      "containers": [container(of: service, mounts: storage.mounts)],
+      "volumes": .array(storage.volumes), "hostAliases": hostAliases(of: service),
+      "nodeSelector": nodeSelector,
+      // Variables such as DB_PORT=tcp://... would confuse programs that were written for Docker.
+      "enableServiceLinks": false,
+      // The token would lie in /run/secrets, among the service's own.
+      "automountServiceAccountToken": false,
+    ]
+    return [
+      "metadata": .filled(["labels": .dictionary(labels), "annotations": .dictionary(annotations)]),
+      "spec": .filled(spec, and: service.settings.pod),
+    ]
+  }
+
+  var nodeSelector: JSONValue { .filled(["kubernetes.io/hostname": .text(node?.name)]) }
+
+  func image(of service: Service) -> String {
+    service.image ?? "\(project.name)-\(service.objectName)"
+  }
+
+  private func container(of service: Service, mounts: [JSONValue]) -> JSONValue {
+    var (command, arguments) = (service.entrypoint ?? [], service.command ?? [])
+    // An empty entrypoint clears the image's, which an empty `command` of Kubernetes does not.
+    if service.entrypoint == [] || service.entrypoint == [""] {
+      (command, arguments) = (arguments, [])
+    }
+    let fields: JSONValue = [
+      "name": .string(service.objectName), "image": .string(image(of: service)),
+      "command": .texts(command.map(Self.literal)), "args": .texts(arguments.map(Self.literal)),
+      "env": .namedValues(service.environment.mapValues(Self.literal)),
+      "ports": containerPorts(of: service), "volumeMounts": .array(mounts),
+      "readinessProbe": service.healthCheck.map(probe) ?? .null,
+    ]
+    return .filled(fields, and: service.settings.container)
+  }
+
+  /// Keeps Kubernetes from expanding `$(NAME)` and from halving `$$`.
+  static func literal(_ text: String) -> String {
+    text.contains(bytes: "$(") || text.contains(bytes: "$$")
+      ? text.replacing(bytes: "$", with: "$$") : text
+  }
+
+  private func containerPorts(of service: Service) -> JSONValue {
+    let further = service.exposed.filter { port in
+      !service.ports.contains { ($0.target, $0.transport) == (port.target, port.transport) }
+    }
+    let ports = (service.ports + further.distinct(by: \.self)).map { port in
+      JSONValue.filled([
+        "containerPort": .whole(port.target), "protocol": .string(port.transport),
+        "hostPort": port.published.map(JSONValue.whole) ?? .null, "hostIP": .text(port.hostAddress),
+      ])
+    }
+    return .array(ports)
+  }
+
+  /// Docker does not restart an unhealthy container, so the check is no liveness probe.
+  private func probe(_ check: HealthCheck) -> JSONValue {
+    [
+      "exec": ["command": .texts(check.command)], "periodSeconds": .whole(check.intervalSeconds),
+      "timeoutSeconds": .whole(check.timeoutSeconds), "failureThreshold": .whole(check.retries),
+    ]
+  }
+
+  private func hostAliases(of service: Service) -> JSONValue {
+    var names: [String: [String]] = [:]
+    for host in service.settings.hosts {
+      let address = host.address == "host-gateway" ? node?.address : host.address
+      if let address { names[address, default: []].append(host.name) }
+    }
+    let sorted = names.sorted { $0.key < $1.key }
+    return .array(sorted.map { ["ip": .string($0), "hostnames": .texts($1)] })
+  }
+}

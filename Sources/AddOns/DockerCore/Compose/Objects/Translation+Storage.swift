@@ -1,0 +1,65 @@
+import Base
+public import JSON
+import KubeClientCore
+
+extension Translation {
+  var volumes: [Volume] {
+    project.services.flatMap(\.mounts).compactMap(\.volume).distinct(by: \.claimName)
+  }
+
+  public var claims: [JSONValue] {
+    volumes.filter { !$0.isExternal }.map { volume in
+      var labels = projectLabels
+      labels[Mark.anonymous] = volume.owner
+      let annotations = volume.labels.merging(nameAnnotations(volume.name)) { $1 }
+      let fields: JSONValue = [
+        "metadata": .filled(["annotations": .dictionary(annotations)]),
+        "spec": [
+          "accessModes": ["ReadWriteOnce"],
+          "resources": ["requests": ["storage": .string(volumeSize)]],
+        ],
+      ]
+      return object("v1", "PersistentVolumeClaim", named: volume.claimName, labels: labels, fields)
+    }
+  }
+
+  /// These are the Secrets and ConfigMaps whose contents are known.
+  public var fileObjects: [JSONValue] {
+    files.sorted { ($0.key.kind, $0.key.name) < ($1.key.kind, $1.key.name) }.map { file, bytes in
+      let text = file.isSecret ? nil : bytes.utf8
+      let section = file.isSecret || text != nil ? "data" : "binaryData"
+      return object(
+        "v1", file.kind, named: file.name, labels: projectLabels,
+        [section: [FileObject.key: .string(text ?? Base64.encode(bytes))]])
+    }
+  }
+
+  /// Returns a pod that copies the image's files at the mounts' targets into their volumes, where
+  /// these are empty. Docker does that, and Kubernetes does not.
+  ///
+  /// An init container would keep an image without a shell from ever starting.
+  public func seedPod(of service: Service, for mounts: [Mount]) -> JSONValue {
+    let script = """
+      while [ $# -gt 0 ]; do
+        if [ -d "$1" ] && [ -z "`ls -A "$2"`" ]; then cp -a "$1/." "$2" || exit; fi
+        shift 2
+      done
+      """
+    var seeder = service
+    seeder.files = []
+    seeder.mounts = mounts.enumerated().map { Mount(source: $1.source, target: "/.seed/\($0)") }
+    let storage = PodVolumes(seeder)
+    let pairs = zip(mounts, seeder.mounts).flatMap { [Self.literal($0.target), $1.target] }
+    let container: JSONValue = [
+      "name": "seed", "image": .string(image(of: service)), "imagePullPolicy": "IfNotPresent",
+      "command": .texts(["sh", "-c", script, "seed"] + pairs),
+      "securityContext": ["runAsUser": 0], "volumeMounts": .array(storage.mounts),
+    ]
+    let spec: JSONValue = [
+      "containers": [container], "volumes": .array(storage.volumes), "restartPolicy": "Never",
+      "nodeSelector": nodeSelector, "automountServiceAccountToken": false, "affinity": seedAffinity,
+    ]
+    return object(
+      "v1", "Pod", named: "\(service.objectName)-seed", labels: projectLabels, ["spec": spec])
+  }
+}

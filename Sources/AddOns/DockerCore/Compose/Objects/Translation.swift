@@ -1,0 +1,98 @@
+public import Base
+public import JSON
+import KubeClientCore
+
+/// Makes the Kubernetes objects of a project.
+public struct Translation: Sendable {
+  public var project: Project
+  public var namespace: String
+  /// These are the contents of secrets and configs.
+  public var files: [FileObject: Bytes] = [:]
+  /// All pods go to this node, which has the files of bind mounts and gets the published ports.
+  public var node: HostNode?
+  public var volumeSize = "10Gi"
+  /// A volume is made where its seeding pod runs, and this pod affinity says where that may be.
+  public var seedAffinity = JSONValue.null
+
+  public init(_ project: Project) {
+    self.project = project
+    namespace = project.name
+  }
+
+  /// These are all objects, in an order in which they can be applied.
+  public var objects: [JSONValue] {
+    [namespaceObject] + claims + supportingObjects + project.services.map(workload)
+  }
+
+  public var namespaceObject: JSONValue {
+    ObjectAddress("v1", "Namespace", name: namespace)
+      .object(["metadata": ["labels": .dictionary(projectLabels)]])
+  }
+
+  /// These must be there before the first pod starts.
+  public var supportingObjects: [JSONValue] {
+    fileObjects
+      + project.services.flatMap {
+        nameServices(of: $0) + [portService(of: $0), policy(of: $0)].compactMap(\.self)
+      }
+  }
+
+  /// These labels select the service's pods.
+  public func labels(of service: Service) -> [String: String] {
+    [Mark.project: project.name, Mark.service: service.objectName]
+  }
+
+  /// Returns the service's Deployment or Job.
+  public func workload(of service: Service) -> JSONValue {
+    let isJob = project.isJob(service)
+    let template = podTemplate(of: service)
+    let spec = isJob ? jobSpec(of: service, template) : deploymentSpec(of: service, template)
+    // A Deployment is scaled without replacing its pods, and a Job cannot be changed at all.
+    let version = ObjectName.digest((isJob ? spec : template).text())
+    let marked: JSONValue = ["labels": [Mark.version: .string(version)]]
+    var annotations = nameAnnotations(service.name)
+    annotations[Mark.imageVolumes] = service.imageVolumes.map { JSONValue.texts($0).text() }
+    let workload = object(
+      isJob ? "batch/v1" : "apps/v1", isJob ? "Job" : "Deployment", named: service.objectName,
+      labels: labels(of: service),
+      ["metadata": ["annotations": .dictionary(annotations)], "spec": spec])
+    return JSONMergePatch.apply(
+      ["metadata": marked, "spec": ["template": ["metadata": marked]]], to: workload)
+  }
+
+  private func deploymentSpec(of service: Service, _ template: JSONValue) -> JSONValue {
+    [
+      "replicas": .whole(service.replicas),
+      "selector": ["matchLabels": .dictionary(labels(of: service))],
+      // The old container must let go of its ports and its data first.
+      "strategy": ["type": "Recreate"], "template": template,
+    ]
+  }
+
+  private func jobSpec(of service: Service, _ template: JSONValue) -> JSONValue {
+    // Counted retries get a pod each: a Job that gives up deletes a restarting pod and its log.
+    let restarts: JSONValue = [
+      "spec": ["restartPolicy": service.retries == nil ? "OnFailure" : "Never"]
+    ]
+    return [
+      "parallelism": .whole(service.replicas), "completions": .whole(service.replicas),
+      "backoffLimit": .whole(service.retries ?? Int(Int32.max)),
+      "template": JSONMergePatch.apply(restarts, to: template),
+    ]
+  }
+
+  var projectLabels: [String: String] { [Mark.project: project.name] }
+
+  func nameAnnotations(_ name: String) -> [String: String] {
+    [Mark.projectName: project.givenName, Mark.name: name]
+  }
+
+  func object(
+    _ apiVersion: String, _ kind: String, named name: String, labels: [String: String],
+    _ fields: JSONValue
+  ) -> JSONValue {
+    let address = ObjectAddress(apiVersion, kind, namespace: namespace, name: name)
+    let head = address.object(["metadata": ["labels": .dictionary(labels)]])
+    return JSONMergePatch.apply(fields, to: head)
+  }
+}

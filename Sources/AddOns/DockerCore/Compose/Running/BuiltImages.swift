@@ -1,0 +1,44 @@
+public import JSON
+public import KubeClientCore
+
+/// The images that were built for a project. A ConfigMap keeps them from one command to the next.
+public struct BuiltImages: Sendable {
+  private var references: JSONObject
+
+  public static func address(in project: String) -> ObjectAddress {
+    ObjectAddress("v1", "ConfigMap", namespace: project, name: "compose.images")
+  }
+
+  public init(stored: JSONValue?) {
+    references = stored?["data"]?.object ?? JSONObject()
+  }
+
+  /// A build is known by its settings, and not by the files of its context.
+  public subscript(build: Build) -> String? {
+    get { references[Self.key(build)]?.string }
+    set { references[Self.key(build)] = newValue.map(JSONValue.string) }
+  }
+
+  public func object(in project: String) -> JSONValue {
+    Self.address(in: project).object([
+      "metadata": ["labels": [Mark.project: .string(project)]], "data": .object(references),
+    ])
+  }
+
+  /// Gives the built images to their services, and to others that name the same `image`.
+  public func assign(to project: inout Project) {
+    let built = project.services.filter { $0.build != nil }
+    for (index, service) in project.services.enumerated() {
+      let build = service.build ?? built.first { $0.image == service.image }?.build
+      project.services[index].image = build.flatMap { self[$0] } ?? service.image
+    }
+  }
+
+  private static func key(_ build: Build) -> String {
+    let settings: JSONValue = [
+      .string(build.context), .string(build.dockerfile), .dictionary(build.arguments),
+      .text(build.target),
+    ]
+    return ObjectName.digest(settings.text())
+  }
+}

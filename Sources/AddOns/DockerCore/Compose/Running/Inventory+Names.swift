@@ -1,0 +1,51 @@
+import Base
+public import JSON
+public import KubeClientCore
+
+// Names such as `a_b` and `a-b` map to the same object. Claims and workloads record the names as
+// written, so that one is never used or deleted in place of the other.
+extension Inventory {
+  /// Returns the name of another project that has objects in this namespace.
+  public func project(otherThan givenName: String) -> String? {
+    objects.values.filter { $0.label(Mark.project) == project }
+      .compactMap { $0.annotation(Mark.projectName) }.filter { !$0.hasBytes(of: givenName) }.min()
+  }
+
+  /// Refuses the volumes and services whose objects exist under another name as written.
+  public func nameConflicts(with translation: Translation) -> [Finding] {
+    var wanted: [(name: String, place: String, address: ObjectAddress)] = []
+    for volume in translation.volumes where !volume.isExternal {
+      wanted.append((volume.name, volume.place, claim(of: volume)))
+    }
+    for service in translation.project.services {
+      guard let address = workload(of: service) else { continue }
+      wanted.append((service.name, service.field.place, address))
+    }
+    return wanted.compactMap { name, place, address in
+      guard let other = objects[address]?.annotation(Mark.name),
+        let owner = objects[address]?.annotation(Mark.projectName),
+        !other.hasBytes(of: name) || !owner.hasBytes(of: translation.project.givenName)
+      else { return nil }
+      return Finding(
+        at: place, "\(name): the \(address) belongs to \(other) of \(owner): choose another name")
+    }
+  }
+
+  /// Returns the merge patches that record the names on claims of an older release.
+  public func namePatches(for translation: Translation) -> [(ObjectAddress, JSONValue)] {
+    translation.volumes.filter { !$0.isExternal }.compactMap { volume in
+      guard let found = objects[claim(of: volume)], found.annotation(Mark.name) == nil else {
+        return nil
+      }
+      let annotations = JSONValue.dictionary(translation.nameAnnotations(volume.name))
+      return (claim(of: volume), ["metadata": ["annotations": annotations]])
+    }
+  }
+
+  /// Returns the service's existing Deployment or Job.
+  func workload(of service: Service) -> ObjectAddress? {
+    [("apps/v1", "Deployment"), ("batch/v1", "Job")]
+      .map { ObjectAddress($0, $1, namespace: project, name: service.objectName) }
+      .first(where: objects.keys.contains)
+  }
+}

@@ -1,0 +1,111 @@
+public import JSON
+public import KubeClientCore
+
+/// The objects in a project's namespace, and what `up` and `down` must do about them.
+public struct Inventory: Sendable {
+  let project: String
+  private(set) var objects: [ObjectAddress: JSONValue] = [:]
+
+  /// Objects are deleted in the order of these kinds.
+  private static let kinds = [
+    ("apps/v1", "Deployment"), ("batch/v1", "Job"), ("v1", "Pod"), ("v1", "Service"),
+    ("networking.k8s.io/v1", "NetworkPolicy"), ("v1", "ConfigMap"), ("v1", "Secret"),
+    ("v1", claimKind),
+  ]
+  static let claimKind = "PersistentVolumeClaim"
+
+  public init(project: String) {
+    self.project = project
+  }
+
+  /// The inventory is whole once it has taken the lists of these.
+  public var collections: [ObjectAddress] {
+    Self.kinds.map { ObjectAddress($0, $1, namespace: project, name: "") }
+  }
+
+  public mutating func take(_ list: [JSONValue], of collection: ObjectAddress) {
+    for object in list {
+      let name = object["metadata"]?["name"]?.string ?? ""
+      objects[
+        ObjectAddress(collection.apiVersion, collection.kind, namespace: project, name: name)] =
+        object
+    }
+  }
+
+  public var hasDeployment: Bool { !owned { address, _ in address.kind == "Deployment" }.isEmpty }
+
+  public func has(_ object: JSONValue) -> Bool {
+    ObjectAddress(of: object).map(objects.keys.contains) ?? false
+  }
+
+  /// Names the objects of others that are in the way, and the external ones that are missing.
+  public func obstacles(to translation: Translation) -> [Finding] {
+    var findings = nameConflicts(with: translation)
+    for address in translation.objects.compactMap(ObjectAddress.init(of:)) {
+      guard let found = objects[address], found.label(Mark.project) != project else { continue }
+      findings.append(Finding(at: "\(address)", "it is not this project's: choose another -p NAME"))
+    }
+    for volume in translation.volumes where volume.isExternal {
+      guard !objects.keys.contains(claim(of: volume)) else { continue }
+      findings.append(Finding(at: volume.place, "external: create the \(claim(of: volume)) first"))
+    }
+    for file in translation.project.services.flatMap(\.files) where file.isExternal {
+      let address = ObjectAddress(
+        "v1", file.object.kind, namespace: project, name: file.object.name)
+      let contents = ["data", "binaryData"].compactMap { objects[address]?[$0]?[FileObject.key] }
+      guard contents.isEmpty else { continue }
+      findings.append(
+        file.definition.refusal("create the \(address) first, with the key `\(FileObject.key)`"))
+    }
+    return findings
+  }
+
+  /// Returns what must go before the services start: their objects that are no longer wanted, Jobs
+  /// that have changed or ended, stuck workloads, and the seeding pods of an interrupted run.
+  public func stale(for translation: Translation, recreating: Bool) -> [ObjectAddress] {
+    let services = Set(translation.project.services.map(\.objectName))
+    let pods = objects.filter { $0.key.kind == "Pod" }.map { Container(pod: $0.value) }
+    let containers = Dictionary(grouping: pods, by: \.service)
+    let wanted = Dictionary(translation.objects.map { (ObjectAddress(of: $0), $0) }) { $1 }
+    return owned { address, found in
+      guard let service = found.label(Mark.service) else { return address.kind == "Pod" }
+      guard services.contains(service) else { return false }
+      guard let new = wanted[address] else { return true }
+      guard ["Deployment", "Job"].contains(address.kind) else { return false }
+      let own = containers[service] ?? []
+      if recreating || own.contains(where: \.isStuck) { return true }
+      guard address.kind == "Job" else { return false }
+      return own.allSatisfy(\.isFinished) || new.label(Mark.version) != found.label(Mark.version)
+    }
+  }
+
+  /// Returns the objects of services that the files no longer have.
+  public func orphans(of project: Project) -> [ObjectAddress] {
+    let known = (project.document["services"]?.members ?? []).map { ObjectName.label($0.name) }
+    return owned { _, found in found.label(Mark.service).map { !known.contains($0) } ?? false }
+  }
+
+  /// Returns the service's mounts whose volumes have yet to be offered the image's files.
+  public func unseededMounts(of service: Service) -> [Mount] {
+    let mounts = service.mounts.filter { mount in
+      guard mount.copiesImage, let volume = mount.volume else { return false }
+      return objects[claim(of: volume)]?["metadata"]?["annotations"]?[Mark.seeded]?.string == nil
+    }
+    return service.replicas == 0 ? [] : mounts.distinct(by: \.volume)
+  }
+
+  public func claim(of volume: Volume) -> ObjectAddress {
+    ObjectAddress("v1", Self.claimKind, namespace: project, name: volume.claimName)
+  }
+
+  /// The pods of a workload are left out, since they go with it.
+  func owned(where holds: (ObjectAddress, JSONValue) -> Bool) -> [ObjectAddress] {
+    let chosen = objects.filter { address, found in
+      found.label(Mark.project) == project && found["metadata"]?["ownerReferences"]?.array == nil
+        && holds(address, found)
+    }
+    return Self.kinds.flatMap { _, kind in
+      chosen.keys.filter { $0.kind == kind }.sorted { $0.name < $1.name }
+    }
+  }
+}

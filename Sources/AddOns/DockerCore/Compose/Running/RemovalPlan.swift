@@ -1,0 +1,83 @@
+import Base
+import JSON
+public import KubeClientCore
+
+/// The objects that `compose down` deletes. Other files may have started services and volumes in
+/// the same project, so the project's label alone does not select them.
+public struct RemovalPlan: Sendable {
+  public private(set) var removals: [ObjectAddress]
+  /// Messages about the objects that are kept.
+  public private(set) var notes: [String] = []
+
+  /// Plans the removal of single services, given by their object names. Their volumes stay.
+  public init(services: [String], in inventory: Inventory) {
+    removals = inventory.owned { _, found in services.contains(found.label(Mark.service) ?? "") }
+  }
+
+  /// Plans the removal of the declared objects, or of the whole project if `declared` is nil.
+  public init(
+    _ declared: Declarations?, in inventory: Inventory, withVolumes: Bool, withOrphans: Bool
+  ) {
+    let services = withOrphans ? nil : declared?.services
+    let orphans = inventory.owned { address, found in
+      ["Deployment", "Job"].contains(address.kind) && !found.isNamed(in: services)
+    }
+    notes = orphans.map {
+      "kept \($0): the files do not declare it for the active profiles; --remove-orphans removes it"
+    }
+    let labels = services.map { Set($0.map(ObjectName.label)).subtracting(orphans.map(\.name)) }
+    let otherPods = inventory.objects.filter {
+      $0.key.kind == "Pod" && $0.value.label(Mark.project) != inventory.project
+        && !Container(pod: $0.value).isFinished
+    }
+    let templates = orphans.compactMap { inventory.objects[$0]?.at("spec", "template") }
+    let used = Set(
+      (templates + Array(otherPods.values)).flatMap { $0.mountedObjects(in: inventory.project) })
+    let selected = inventory.owned { address, found in
+      if let service = found.label(Mark.service) ?? found.anonymousVolumeOwner {
+        return labels?.contains(service) ?? true
+      }
+      if address == BuiltImages.address(in: inventory.project) { return orphans.isEmpty }
+      return address.kind != Inventory.claimKind
+        || withVolumes && found.isNamed(in: declared?.volumes)
+    }
+    removals = selected.filter { !used.contains($0) }
+    let kept = inventory.owned { address, _ in
+      withVolumes && address.kind == Inventory.claimKind && !removals.contains(address)
+    }
+    notes += kept.map {
+      "kept \($0): "
+        + (selected.contains($0)
+          ? "it is in use" : "the files do not declare it for the active profiles")
+    }
+  }
+}
+
+extension JSONValue {
+  /// Returns true if the object was created for one of the names, or if `names` is nil.
+  fileprivate func isNamed(in names: [String]?) -> Bool {
+    guard let names else { return true }
+    if let written = annotation(Mark.name) { return names.contains(exactly: written) }
+    return names.contains { ObjectName.label($0) == name }
+  }
+
+  /// The service of an anonymous volume's claim. Older releases recorded it only in the name.
+  fileprivate var anonymousVolumeOwner: String? {
+    label(Mark.anonymous).map { $0.isEmpty ? String(name.split(atLast: "-")?.before ?? "") : $0 }
+  }
+
+  /// Returns the claims, Secrets and ConfigMaps that this pod or pod template mounts.
+  fileprivate func mountedObjects(in namespace: String) -> [ObjectAddress] {
+    let sources = [
+      (Inventory.claimKind, "persistentVolumeClaim", "claimName"),
+      ("Secret", "secret", "secretName"), ("ConfigMap", "configMap", "name"),
+    ]
+    return at("spec", "volumes").elements.flatMap { volume in
+      sources.compactMap { kind, source, key in
+        volume.at(source, key).string.map {
+          ObjectAddress("v1", kind, namespace: namespace, name: $0)
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,84 @@
+import JSON
+public import KubeClientCore
+
+/// Publishes ports on every node.
+///
+/// A port in the range of node ports, or without a number, becomes a node port. Any other belongs
+/// to a Service whose external IPs are the nodes' addresses.
+public struct RoutingMesh {
+  private let state: SwarmState
+
+  private static let nodePorts = 30000...32767
+
+  /// The mesh would take the traffic of these ports from the hosts' own servers.
+  private static let reserved: [String: [Int]] = [
+    "TCP": [22, 2379, 2380, 2381, 6443, 6444, 10250, 12379, 12381, 22379, 22381, 29379, 29381],
+    "UDP": [6444, 8472],
+  ]
+
+  public init(_ state: SwarmState) {
+    self.state = state
+  }
+
+  private var addresses: JSONValue {
+    .texts(state.nodes.flatMap(\.ipAddresses).distinct(by: \.self))
+  }
+
+  /// These writes bring the published ports to nodes that have joined, and off those that left.
+  public var repairs: [APIWrite] {
+    state.networkServices.compactMap { service in
+      let present = service[at: "spec.externalIPs"]
+      guard service.objectLabels[SwarmMark.managed] != nil, !present.isNull, present != addresses,
+        !state.nodes.isEmpty
+      else { return nil }
+      return ObjectAddress(of: service).map { .patch($0, ["spec": ["externalIPs": addresses]]) }
+    }
+  }
+
+  /// Returns the Services for the ports, whose pods have these labels.
+  func services(for ports: [Port], of spec: ServiceSpec, labels: JSONValue) throws(SwarmError)
+    -> [JSONValue]
+  {
+    for port in ports { try checkIsFree(port, for: spec) }
+    return [false, true].compactMap { isNodePort -> JSONValue? in
+      let own = ports.filter { ($0.published.map(Self.nodePorts.contains) ?? true) == isNodePort }
+      if own.isEmpty { return .none }
+      let name = ObjectName.label(spec.key + (isNodePort ? "-published" : "-mesh"))
+      let entries = own.map {
+        $0.serviceEntry(at: $0.published ?? $0.target, isNodePort: isNodePort)
+      }
+      var fields: JSONValue = isNodePort ? ["type": "NodePort"] : ["externalIPs": addresses]
+      fields[at: "selector"] = labels
+      fields[at: "ports"] = .array(entries.distinct(by: \.self))
+      return ObjectAddress("v1", "Service", namespace: spec.namespace, name: name)
+        .object(["metadata": ["labels": labels], "spec": fields])
+    }
+  }
+
+  private func checkIsFree(_ port: Port, for spec: ServiceSpec) throws(SwarmError) {
+    guard let number = port.published else { return }
+    if Self.reserved[port.transport]?.contains(number) == true {
+      throw .portInUse(number, by: "the nodes themselves")
+    }
+    for other in state.networkServices where !spec.owns(other) {
+      let taken = PublishedPort.all(of: other).filter {
+        $0.transport == port.transport.lowercased()
+      }
+      guard taken.contains(where: { $0.number == number }) else { continue }
+      let owner = state.services.first { $0.spec.owns(other) }?.name
+      throw .portInUse(
+        number, by: "service '\(owner ?? "\(other.namespace)/\(other.name)")'")
+    }
+  }
+}
+
+extension Port {
+  /// Returns the entry of a Service that leads from `number` to this port's target.
+  func serviceEntry(at number: Int, isNodePort: Bool = false) -> JSONValue {
+    .filled([
+      "name": .string("\(transport.lowercased())-\(number)"), "protocol": .string(transport),
+      "port": .whole(number), "targetPort": .whole(target),
+      "nodePort": isNodePort && published != nil ? .whole(number) : .null,
+    ])
+  }
+}

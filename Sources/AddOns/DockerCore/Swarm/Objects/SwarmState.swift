@@ -1,0 +1,77 @@
+public import JSON
+public import KubeClientCore
+
+/// The objects that a plan has to know. Each has its `apiVersion` and `kind`.
+public struct SwarmState: Sendable {
+  public var nodes: [SwarmNode] = []
+  public var services: [SwarmService] = []
+  public var files: [SwarmFile] = []
+  /// These are all Services of Kubernetes, since any of them may hold a port.
+  public var networkServices: [JSONValue] = []
+  /// These are the network policies of services, and the copies of secrets and configs.
+  public var supportingObjects: [JSONValue] = []
+
+  public init() {}
+
+  /// Plans several services, so that each sees the ports and names of those before it.
+  public func plans(for specs: [ServiceSpec]) throws -> [ServicePlan] {
+    var state = self
+    return try specs.map { spec in
+      let plan = try ServicePlan(spec, in: state)
+      state.networkServices.removeAll(where: spec.owns)
+      state.networkServices += plan.supportingObjects.filter { $0[at: "kind"] == "Service" }
+      return plan
+    }
+  }
+
+  /// Throws if a new stack, volume or network would map to the same object as another one.
+  func checkNames(of spec: ServiceSpec) throws(SwarmError) {
+    var known = services.map(\.spec).filter { $0.namespace == spec.namespace }.flatMap(
+      \.sharedNames)
+    for new in spec.sharedNames where !known.contains(where: { $0 == new }) {
+      let label = ObjectName.label(new.name)
+      if let other = known.first(where: {
+        $0.noun == new.noun && ObjectName.label($0.name) == label
+      }) {
+        throw .nameCollision(noun: new.noun, name: new.name, other: other.name)
+      }
+      known.append(new)
+    }
+  }
+
+  /// Frees the ports and names of a service that is about to be removed.
+  public mutating func forget(_ spec: ServiceSpec) {
+    services.removeAll { $0.name == spec.name }
+    networkServices.removeAll(where: spec.owns)
+  }
+
+  /// Adds a stack's secret or config, or replaces it. Fails if the name belongs to somebody else.
+  public mutating func put(_ file: SwarmFile) throws(SwarmError) {
+    if let old = files.first(where: { $0.address == file.address }),
+      old.name != file.name || old.stack != file.stack
+    {
+      throw .exists(noun: old.kind.rawValue, name: old.name)
+    }
+    files = files.filter { $0.address != file.address } + [file]
+  }
+
+  /// Returns the objects of a service. The workload is last, so that an interrupted removal can be
+  /// repeated.
+  public func parts(of spec: ServiceSpec) -> [ObjectAddress] {
+    (networkServices + supportingObjects).filter(spec.owns).compactMap(ObjectAddress.init(of:)) + [
+      spec.workload
+    ]
+  }
+
+  /// Returns the copies of a secret or config, and then itself. Fails if a service uses it.
+  public func parts(ofUnused file: SwarmFile) throws(SwarmError) -> [ObjectAddress] {
+    let users = services.filter { $0.spec.files(file.kind).contains(file.name) }
+    guard users.isEmpty else {
+      throw .inUse(noun: file.kind.rawValue, name: file.name, services: users.map(\.name))
+    }
+    let copies = supportingObjects.filter { $0.objectLabels[SwarmMark.copyOf] == file.address.name }
+    return copies.compactMap(ObjectAddress.init(of:)).filter { $0.kind == file.address.kind } + [
+      file.address
+    ]
+  }
+}

@@ -1,0 +1,91 @@
+public import Base
+public import JSON
+public import KubeClientCore
+
+/// A secret or a config.
+///
+/// All of Swarm's services share these, but a pod mounts only from its own namespace. So the
+/// original lies in `SwarmMark.home`, and pods mount an immutable copy of one version of it. That
+/// also lets old tasks keep the old content during an update, and a rollback bring it back.
+public struct SwarmFile: Resource {
+  public let kind: Kind
+  public private(set) var object: JSONValue
+
+  public enum Kind: String, CaseIterable, Sendable {
+    case secret, config
+
+    public var objectKind: String { self == .secret ? "Secret" : "ConfigMap" }
+    /// A compose file lists them under this key.
+    var section: String { rawValue + "s" }
+    var contentPath: String { (self == .secret ? "data." : "binaryData.") + FileObject.key }
+  }
+
+  public static let bytesMax = 1000 << 10
+
+  public init(_ kind: Kind, object: JSONValue) {
+    self.kind = kind
+    self.object = object
+  }
+
+  /// Makes one that is not stored yet. Labels are `KEY=VALUE`.
+  public init(_ kind: Kind, name: String, labels: [String], content: Bytes) throws(SwarmError) {
+    try name.checkAsName(of: kind.rawValue)
+    guard (1...Self.bytesMax).contains(content.count) else {
+      throw .invalid(what: "size of", value: name, expected: "1 to \(Self.bytesMax) bytes")
+    }
+    self.kind = kind
+    object = ObjectAddress(
+      "v1", kind.objectKind, namespace: SwarmMark.home, name: ObjectName.label(name)
+    )
+    .object(["metadata": ["labels": [SwarmMark.original: ""]]])
+    object[at: kind.contentPath] = .string(Base64.encode(content))
+    let pairs = labels.map { $0.cut(at: "=") }.map { ($0.head, $0.tail ?? "") }
+    object.record = ["name": .string(name), "labels": .dictionary(Dictionary(pairs) { $1 })]
+  }
+
+  public var name: String { object.record[at: "name"].string ?? object.name }
+  public var labels: [String: String] { object.record[at: "labels"].entries }
+  public var stack: String? { labels[SwarmMark.stack] }
+
+  public var address: ObjectAddress {
+    ObjectAddress("v1", kind.objectKind, namespace: SwarmMark.home, name: object.name)
+  }
+
+  /// The copy is named by the original's revision, since a digest would help to guess a secret.
+  func copy(in namespace: String) -> JSONValue {
+    let name = "\(object.name)-\(object[at: "metadata.resourceVersion"].plainText)"
+    var copy = ObjectAddress(
+      "v1", kind.objectKind, namespace: namespace, name: ObjectName.label(name)
+    )
+    .object(["immutable": true])
+    copy[at: "metadata.labels"] = [SwarmMark.copyOf: .string(object.name)]
+    copy[at: kind.contentPath] = object[at: kind.contentPath]
+    return copy
+  }
+
+  public static let columns: Listing.Columns = [
+    "ID": "ID", "Name": "NAME", "CreatedAt": "CREATED", "UpdatedAt": "UPDATED",
+  ]
+
+  public static let secretColumns: Listing.Columns = [
+    "ID": "ID", "Name": "NAME", "Driver": "DRIVER", "CreatedAt": "CREATED", "UpdatedAt": "UPDATED",
+  ]
+
+  public static var filters: [String: (SwarmFile) -> String] { [:] }
+
+  public func row(now: WallTime) -> [String: String] {
+    [
+      "ID": id, "Name": name, "Driver": "", "CreatedAt": createdAt.age(at: now),
+      "UpdatedAt": updatedAt.age(at: now),
+      "Labels": labels.map { "\($0)=\($1)" }.sorted().joined(separator: ","),
+    ]
+  }
+
+  /// The content of a secret is never shown.
+  public var inspection: JSONValue {
+    let data = kind == .config ? object[at: kind.contentPath] : .null
+    return inspection(with: [
+      "Spec": ["Name": .string(name), "Labels": .dictionary(labels), "Data": data]
+    ])
+  }
+}

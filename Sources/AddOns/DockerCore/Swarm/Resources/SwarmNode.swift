@@ -1,0 +1,116 @@
+public import Base
+public import JSON
+public import KubeClientCore
+
+/// A Node as a member of a swarm.
+public struct SwarmNode: Resource {
+  public let object: JSONValue
+  let isManager: Bool
+
+  public enum Availability: String, Sendable {
+    /// The node takes new tasks.
+    case active
+    /// The node is cordoned, and keeps its tasks.
+    case pause
+    /// The node is cordoned, and its tasks move to others.
+    case drain
+  }
+
+  static let controlLabel = "node-role.kubernetes.io/control-plane"
+  static let nameLabel = "kubernetes.io/hostname"
+
+  /// Control hosts are the managers. Where no node is one, as after `keelson up`, the first is.
+  public static func all(_ objects: [JSONValue]) -> [SwarmNode] {
+    let controls = objects.filter { $0.objectLabels[controlLabel] != nil }
+    let managers = (controls.isEmpty ? Array(objects.prefix(1)) : controls).map(\.name)
+    return objects.map { SwarmNode(object: $0, isManager: managers.contains($0.name)) }
+  }
+
+  public var name: String { object.name }
+  public var address: ObjectAddress { ObjectAddress("v1", "Node", name: name) }
+  public var isReady: Bool { object.condition("Ready")[at: "status"] == "True" }
+  var role: String { isManager ? "manager" : "worker" }
+
+  public var labels: [String: String] {
+    object.objectLabels.filter { !$0.key.contains("kubernetes.io/") && $0.key != SwarmMark.drained }
+  }
+
+  var availability: Availability {
+    if object.objectLabels[SwarmMark.drained] != nil { return .drain }
+    return object[at: "spec.unschedulable"] == true ? .pause : .active
+  }
+
+  /// Published ports answer at these addresses.
+  var ipAddresses: [String] {
+    let own = object[at: "status.addresses"].elements.filter {
+      $0[at: "type"].plainText.hasSuffix("IP")
+    }
+    return own.map { $0[at: "address"].plainText }
+      + [labels[SwarmMark.meshAddress]].compactMap(\.self)
+  }
+
+  /// Returns the write of `node update`. Added labels are `KEY=VALUE`, and removed ones are keys.
+  public func update(to availability: Availability?, adding: [String], removing: [String])
+    throws(SwarmError) -> APIWrite
+  {
+    var changes = JSONObject()
+    for (key, value) in adding.map({ $0.cut(at: "=") }) { changes[key] = .string(value ?? "") }
+    for key in removing {
+      guard labels[key] != nil else { throw .notFound(noun: "label of \(name)", name: key) }
+      changes[key] = .some(.null)
+    }
+    var patch: JSONValue = [:]
+    if let availability {
+      changes[SwarmMark.drained] = .some(availability == .drain ? "" : .null)
+      patch[at: "spec.unschedulable"] = .bool(availability != .active)
+    }
+    patch[at: "metadata.labels"] = .object(changes)
+    return .patch(address, patch)
+  }
+
+  public static let columns: Listing.Columns = [
+    "ID": "ID", "Hostname": "HOSTNAME", "Status": "STATUS", "Availability": "AVAILABILITY",
+    "ManagerStatus": "MANAGER STATUS", "EngineVersion": "ENGINE VERSION",
+  ]
+
+  public static var filters: [String: (SwarmNode) -> String] { ["role": \.role] }
+
+  public func row(now: WallTime) -> [String: String] {
+    [
+      "ID": id, "Hostname": name, "Status": isReady ? "Ready" : "Down",
+      "Availability": availability.rawValue.capitalized,
+      "ManagerStatus": isManager ? reachability.capitalized : "",
+      "EngineVersion": object[at: "status.nodeInfo.kubeletVersion"].plainText,
+    ]
+  }
+
+  public var inspection: JSONValue {
+    let host = object[at: "status.nodeInfo"]
+    let description: JSONValue = [
+      "Hostname": .string(name),
+      "Platform": ["Architecture": host[at: "architecture"], "OS": host[at: "operatingSystem"]],
+      "Resources": object[at: "status.capacity"].dockerResources,
+      "Engine": ["EngineVersion": host[at: "kubeletVersion"]],
+    ]
+    return inspection(with: [
+      "Spec": [
+        "Labels": .dictionary(labels), "Role": .string(role),
+        "Availability": .string(availability.rawValue),
+      ],
+      "Description": description,
+      "Status": ["State": isReady ? "ready" : "down", "Addr": .text(ipAddresses.first)],
+      "ManagerStatus": isManager ? ["Reachability": .string(reachability)] : .null,
+    ])
+  }
+
+  private var reachability: String { isReady ? "reachable" : "unreachable" }
+}
+
+extension [SwarmNode] {
+  /// Finds a node. `self` is the one with this host's name, or else the first manager.
+  public func find(_ reference: String, onHost host: String) throws(SwarmError) -> SwarmNode {
+    let own = first { $0.name == host } ?? first(where: \.isManager)
+    if reference == "self", let own { return own }
+    return try find("node", reference)
+  }
+}

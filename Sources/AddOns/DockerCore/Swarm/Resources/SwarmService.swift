@@ -1,0 +1,93 @@
+public import Base
+public import JSON
+import KubeClientCore
+
+/// A Deployment or DaemonSet that was made of a `ServiceSpec`, which its record holds.
+public struct SwarmService: Resource {
+  public let object: JSONValue
+  public private(set) var spec: ServiceSpec
+  public private(set) var previous: ServiceSpec?
+  let ports: [PublishedPort]
+  /// The cluster has put the template before the last update back.
+  let isReverted: Bool
+
+  /// The published ports are looked up in `networkServices`, which are Kubernetes' Services.
+  public init(_ workload: JSONValue, networkServices: [JSONValue] = []) throws(SwarmError) {
+    let record = workload.record
+    guard let written = ServiceSpec(record: record[at: "spec"]) else {
+      throw .unreadableRecord(workload: "\(workload.namespace)/\(workload.name)")
+    }
+    object = workload
+    ports = networkServices.filter(written.owns).flatMap(PublishedPort.all(of:))
+    (spec, previous) = (written, ServiceSpec(record: record[at: "previous"]))
+    isReverted = Self.version(of: workload) != record[at: "template"].plainText
+    if isReverted, let previous { (spec, self.previous) = (previous, written) }
+    // kubectl or an autoscaler may have changed the number.
+    if !spec.isGlobal { spec.replicas = workload[at: "spec.replicas"] }
+  }
+
+  static func version(of workload: JSONValue) -> String {
+    workload[at: "spec.template.metadata.annotations"][key: SwarmMark.version].plainText
+  }
+
+  public var name: String { spec.name }
+  public var labels: [String: String] { spec.labels }
+  var mode: String { spec.isGlobal ? "global" : "replicated" }
+
+  var desiredCount: Int { count("spec.replicas", "status.desiredNumberScheduled") }
+  var readyCount: Int { count("status.readyReplicas", "status.numberReady") }
+
+  /// All tasks have the newest template, and have been ready for long enough.
+  var isRolledOut: Bool {
+    let counts = [
+      count("status.replicas", "status.currentNumberScheduled"),
+      count("status.updatedReplicas", "status.updatedNumberScheduled"),
+      count("status.availableReplicas", "status.numberAvailable"),
+    ]
+    return object[at: "status.observedGeneration"] == object[at: "metadata.generation"]
+      && counts.allSatisfy { $0 == desiredCount }
+  }
+
+  private func count(_ ofDeployment: String, _ ofDaemonSet: String) -> Int {
+    object[at: spec.isGlobal ? ofDaemonSet : ofDeployment].integer
+  }
+
+  public static let columns: Listing.Columns = [
+    "ID": "ID", "Name": "NAME", "Mode": "MODE", "Replicas": "REPLICAS", "Image": "IMAGE",
+    "Ports": "PORTS",
+  ]
+
+  public static var filters: [String: (SwarmService) -> String] { ["mode": \.mode] }
+
+  public func row(now: WallTime) -> [String: String] {
+    let limit = spec.settings[at: "deploy.placement.max_replicas_per_node"].integer
+    return [
+      "ID": id, "Name": name, "Mode": mode,
+      "Replicas": "\(readyCount)/\(desiredCount)" + (limit > 0 ? " (max \(limit) per node)" : ""),
+      "Image": spec.settings[at: "image"].plainText.withImageTag,
+      "Ports": ports.map(\.description).joined(separator: ", "),
+    ]
+  }
+
+  public var inspection: JSONValue {
+    var current = spec.inspection
+    let container = object[at: "spec.template.spec.containers"][0] ?? .null
+    current[at: "TaskTemplate.Resources"] = [
+      "Limits": container[at: "resources.limits"].dockerResources,
+      "Reservations": container[at: "resources.requests"].dockerResources,
+    ]
+    return inspection(with: [
+      "Spec": current, "PreviousSpec": previous?.inspection ?? .null,
+      "Endpoint": ["Ports": .array(ports.map(\.inspection))],
+      "UpdateStatus": previous == nil ? .null : ["State": .string(updateState)],
+    ])
+  }
+
+  private var updateState: String {
+    if isReverted || object.record[at: "isRollback"] == true {
+      return isRolledOut ? "rollback_completed" : "rollback_started"
+    }
+    if isRolledOut { return "completed" }
+    return object.condition("Progressing")[at: "status"] == "False" ? "paused" : "updating"
+  }
+}

@@ -1,0 +1,90 @@
+public import Base
+public import JSON
+public import KubeClientCore
+
+/// A pod of a service.
+public struct SwarmTask: Resource {
+  public let object: JSONValue
+  public let name: String
+  public let labels: [String: String]
+
+  /// Pods have no slots, so those of a replicated service are numbered by age, leaving ones last.
+  public static func all(of service: SwarmService, among pods: [JSONValue]) -> [SwarmTask] {
+    func rank(_ pod: JSONValue) -> (String, String, String) {
+      let metadata = pod[at: "metadata"]
+      let (deleted, created) = (
+        metadata[at: "deletionTimestamp"], metadata[at: "creationTimestamp"]
+      )
+      return (deleted.plainText, created.plainText, pod.name)
+    }
+    return pods.filter(service.spec.owns).sorted { rank($0) < rank($1) }.enumerated().map {
+      index, pod in
+      let slot = service.spec.isGlobal ? pod[at: "spec.nodeName"].plainText : "\(index + 1)"
+      return SwarmTask(object: pod, name: "\(service.name).\(slot)", labels: service.labels)
+    }
+  }
+
+  public var node: String { object[at: "spec.nodeName"].plainText }
+
+  public var address: ObjectAddress {
+    ObjectAddress("v1", "Pod", namespace: object.namespace, name: object.name)
+  }
+
+  var version: String { object[at: "metadata.annotations"][key: SwarmMark.version].plainText }
+  var hasEnded: Bool { ["Failed", "Succeeded"].contains(object[at: "status.phase"].plainText) }
+  var isLeaving: Bool { !object[at: "metadata.deletionTimestamp"].isNull }
+  var isReady: Bool { object.condition("Ready")[at: "status"] == "True" }
+
+  /// This says why the container could not start or has ended, until it is ready again.
+  var failure: String? {
+    if isReady || isLeaving { return nil }
+    let ends = [container[at: "state.terminated"], container[at: "lastState.terminated"]]
+    if let end = ends.first(where: { !$0.isNull }) {
+      let code = end[at: "exitCode"].integer
+      return end[at: "message"].string
+        ?? (code == 0 ? "task: ended" : "task: non-zero exit (\(code))")
+    }
+    let reason = container[at: "state.waiting.reason"].plainText
+    guard ["Err", "BackOff", "Invalid"].contains(where: { reason.contains($0) }) else { return nil }
+    return container[at: "state.waiting.message"].string ?? reason
+  }
+
+  /// This is the failure, or else the reason why no node takes the task.
+  var error: String? {
+    failure
+      ?? object.condition("PodScheduled")[at: "message"].string.map { "no suitable node (\($0))" }
+  }
+
+  private var container: JSONValue { object[at: "status.containerStatuses"][0] ?? .null }
+  private var desiredState: String { isLeaving || hasEnded ? "Shutdown" : "Running" }
+
+  private var state: (name: String, since: JSONValue) {
+    let started = container[at: "state.running.startedAt"]
+    if !started.isNull { return (isReady || isLeaving ? "Running" : "Starting", started) }
+    if node.isEmpty { return ("Pending", createdAt) }
+    let changed = object.condition("Ready")[at: "lastTransitionTime"]
+    let name = failure != nil ? "Failed" : isLeaving || hasEnded ? "Shutdown" : "Preparing"
+    return (name, changed.isNull ? createdAt : changed)
+  }
+
+  public static let columns: Listing.Columns = [
+    "ID": "ID", "Name": "NAME", "Image": "IMAGE", "Node": "NODE", "DesiredState": "DESIRED STATE",
+    "CurrentState": "CURRENT STATE", "Error": "ERROR", "Ports": "PORTS",
+  ]
+
+  public static var filters: [String: (SwarmTask) -> String] {
+    ["node": \.node, "desired-state": \.desiredState]
+  }
+
+  public func row(now: WallTime) -> [String: String] {
+    let spec = object[at: "spec.containers"][0] ?? .null
+    let ports = spec[at: "ports"].elements.compactMap(PublishedPort.init(ofContainer:))
+    return [
+      "ID": id, "Name": name, "Image": spec[at: "image"].plainText.withImageTag, "Node": node,
+      "DesiredState": desiredState,
+      "CurrentState": "\(state.name) \(state.since.age(at: now).lowercased())",
+      "Error": error.map { GoText.quoted($0) } ?? "",
+      "Ports": ports.map(\.description).joined(separator: ","),
+    ]
+  }
+}

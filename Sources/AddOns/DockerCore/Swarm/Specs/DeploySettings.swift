@@ -1,0 +1,71 @@
+import JSON
+
+/// The settings of a service that matter only on several nodes.
+struct DeploySettings {
+  let placement: Placement
+  let update: UpdatePolicy
+  let rollback: UpdatePolicy
+  /// A virtual IP carries only ports that are named, so the file has to ask for one.
+  let hasVirtualIP: Bool
+  private(set) var findings: [Finding] = []
+
+  private static let jobAdvice = "services are kept running; `kubectl create job` runs work once"
+
+  init(_ service: Service) throws(Finding) {
+    let deploy = service.field["deploy"]
+    guard service.image != nil else {
+      throw service.field.refusal("push its image, and name it in `image`")
+    }
+    placement = try Placement(deploy?["placement"])
+    update = try UpdatePolicy(deploy?["update_config"])
+    rollback = try UpdatePolicy(deploy?["rollback_config"] ?? deploy?["update_config"])
+    let endpointMode = try deploy?["endpoint_mode"]?.choice(of: "vip", "dnsrr")
+    let named = service.exposed + (endpointMode == "vip" ? service.ports : [])
+    hasVirtualIP = endpointMode != "dnsrr" && !named.isEmpty
+    findings = (placement.findings + update.findings + rollback.findings).distinct(by: \.self)
+    if let mode = deploy?["mode"] { try checkMode(mode, of: service) }
+    try checkRestarts(deploy?["restart_policy"])
+    for port in try service.field["ports"]?.list() ?? [] {
+      guard try port["mode"]?.choice(of: "ingress", "host") != "host",
+        let address = port["host_ip"], address.json != "0.0.0.0"
+      else { continue }
+      throw port.unsupported("the routing mesh opens a port on all nodes; use `mode: host`")
+    }
+    let texts =
+      [service.field["hostname"]].compactMap(\.self) + (service.field["environment"]?.members ?? [])
+    for field in texts where field.json.plainText.contains("{{.") {
+      findings.append(field.warning("templates such as {{.Task.Slot}} are not expanded"))
+    }
+  }
+
+  private func checkMode(_ mode: Field, of service: Service) throws(Finding) {
+    if try mode.text().hasSuffix("-job") { throw mode.unsupported(Self.jobAdvice) }
+    guard try mode.choice(of: "replicated", "global") == "global" else { return }
+    if let replicas = service.field["deploy"]?["replicas"] {
+      throw replicas.refusal("can only be used with replicated mode")
+    }
+    if let mount = service.mounts.first(where: { $0.volume != nil }) {
+      throw mode.unsupported("a volume lies on one node; bind a folder to \(mount.target) instead")
+    }
+  }
+
+  private mutating func checkRestarts(_ policy: Field?) throws(Finding) {
+    if let condition = policy?["condition"] {
+      switch try condition.choice(of: "any", "on-failure", "none") {
+      case "none": throw condition.unsupported(Self.jobAdvice)
+      case "on-failure": findings.append(condition.warning("a task that exits with 0 restarts too"))
+      default: break
+      }
+    }
+    if let limit = policy?["max_attempts"] {
+      findings.append(limit.warning("has no effect: restarts slow down, but never end"))
+    }
+  }
+}
+
+extension Field {
+  func choice(of words: String...) throws(Finding) -> String {
+    guard words.contains(try text()) else { throw expected(words.joined(separator: " or ")) }
+    return try text()
+  }
+}

@@ -1,0 +1,63 @@
+public import Base
+import JSON
+import KubeClientCore
+
+/// The services, secrets and configs that a stack file asks for.
+public struct Stack: Sendable {
+  public let name: String
+  public private(set) var specs: [ServiceSpec] = []
+  /// These are the secrets and configs that are not external.
+  public private(set) var files: [SwarmFile] = []
+  public private(set) var findings: [Finding]
+
+  /// Swarm ignores these keys of a service too.
+  private static let ignoredKeys = [
+    "build", "container_name", "depends_on", "links", "restart", "volumes_from",
+  ]
+
+  /// `contents` has the bytes of the secrets and configs that are not external. Without
+  /// `resolvesImages` a node pulls no image that it has.
+  public init(
+    _ name: String, project: Project, contents: [FileObject: Bytes], resolvesImages: Bool = true
+  ) throws {
+    try name.checkAsName(of: "stack")
+    guard project.name != SwarmMark.home else { throw SwarmError.foreignNamespace(project.name) }
+    self.name = name
+    findings = project.findings
+    for service in project.services {
+      findings += try DeploySettings(service).findings
+      var spec = ServiceSpec(stack: name, key: service.name, settings: service.field.json)
+      for key in Self.ignoredKeys + ["profiles", "env_file"] { spec.settings[key: key] = .null }
+      findings += Self.ignoredKeys.compactMap {
+        service.field[$0]?.warning("has no effect in a stack")
+      }
+      for section in ["networks", "volumes"] {
+        spec.definitions[key: section] = project.document[section]?.json ?? .null
+      }
+      for kind in SwarmFile.Kind.allCases {
+        spec.settings[key: kind.section] = .array(try mounts(kind, of: service, contents: contents))
+      }
+      if !resolvesImages { spec.settings[at: "pull_policy"] = "missing" }
+      specs.append(spec)
+    }
+    files = files.distinct { [$0.kind.rawValue, $0.name] }
+    if specs.isEmpty { throw project.document.refusal("a stack needs a service") }
+  }
+
+  /// Returns the service's entries with the names that the whole swarm knows, and notes the files.
+  private mutating func mounts(
+    _ kind: SwarmFile.Kind, of service: Service, contents: [FileObject: Bytes]
+  ) throws -> [JSONValue] {
+    let mounts = service.files.filter { $0.object.kind == kind.objectKind }
+    return try zip(service.field.json[at: kind.section].elements, mounts).map { entry, mount in
+      let prefix = mount.isExternal ? "" : name + "_"
+      let source = try mount.definition["name"]?.text() ?? prefix + mount.definition.name
+      if !mount.isExternal, let content = contents[mount.object] {
+        let labels = ["\(SwarmMark.stack)=\(name)"]
+        files.append(try SwarmFile(kind, name: source, labels: labels, content: content))
+      }
+      return JSONMergePatch.apply(
+        ["source": .string(source), "target": .string(mount.target)], to: entry)
+    }
+  }
+}

@@ -1,0 +1,37 @@
+import JSON
+import KubeClientCore
+
+/// Says how tasks are replaced, as `update_config` or `rollback_config` asks.
+struct UpdatePolicy {
+  /// Zero replaces all tasks at once.
+  private let parallelism: Int
+  private let startsFirst: Bool
+  /// A new task must be ready for so long before the next one is replaced.
+  let readySeconds: Int
+  private(set) var findings: [Finding]
+
+  private static let vocabulary = Vocabulary(
+    honoured: "parallelism delay monitor order failure_action",
+    ignored: ["max_failure_ratio": "every task that fails holds the update up"])
+
+  init(_ field: Field?) throws(Finding) {
+    findings = field.map(Self.vocabulary.findings(in:)) ?? []
+    parallelism = try field?["parallelism"]?.integer() ?? 1
+    startsFirst = try field?["order"]?.choice(of: "stop-first", "start-first") == "start-first"
+    // Without a check even a task that crashes at once is ready for a moment.
+    readySeconds = max(try field?["delay"]?.seconds() ?? 0, try field?["monitor"]?.seconds() ?? 2)
+    if let action = field?["failure_action"],
+      try action.choice(of: "pause", "rollback", "continue") == "continue"
+    {
+      findings.append(action.warning("the update pauses until the failed task is ready"))
+    }
+  }
+
+  var strategy: JSONValue {
+    let batch: JSONValue = parallelism == 0 ? "100%" : .whole(parallelism)
+    let (surge, unavailable): (JSONValue, JSONValue) = startsFirst ? (batch, 0) : (0, batch)
+    return [
+      "type": "RollingUpdate", "rollingUpdate": ["maxSurge": surge, "maxUnavailable": unavailable],
+    ]
+  }
+}

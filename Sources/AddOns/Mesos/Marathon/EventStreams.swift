@@ -1,0 +1,42 @@
+import Base
+import EventLoop
+import HTTP
+import KubeClient
+import Linux
+import MesosCore
+import Transport
+
+/// The readers of `/v2/events`.
+final class EventStreams {
+  private var readers: [(call: FrontCall, types: Set<String>)] = []
+  private var heartbeat: RepeatingTimer?
+
+  init(loop: EventLoop) {
+    // An empty line keeps proxies from closing a quiet stream.
+    heartbeat = loop.scheduleRepeating(every: .seconds(10)) { [unowned self] in
+      for reader in readers { reader.call.send("\r\n") }
+    }
+  }
+
+  /// Sends all further events of these types to the call. No types stand for all.
+  func attach(_ call: FrontCall, types: Set<String>) {
+    let address = call.request.peer.host
+    call.onClose = { [self] in
+      readers.removeAll { $0.call === call }
+      publish([Event(reader: address, isAttached: false)])
+    }
+    call.beginStream(["content-type": "text/event-stream", "cache-control": "no-cache"])
+    readers.append((call, types))
+    publish([Event(reader: address, isAttached: true)])
+  }
+
+  func publish(_ events: [Event]) {
+    guard !readers.isEmpty else { return }
+    for event in events {
+      let text = event.encoded(at: Machine.wallTime())
+      for (call, types) in readers where types.isEmpty || types.contains(event.type) {
+        call.send(text)
+      }
+    }
+  }
+}

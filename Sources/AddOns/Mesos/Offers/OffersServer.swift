@@ -1,0 +1,84 @@
+import Base
+public import EventLoop
+import HTTP
+public import KubeClient
+import Linux
+import MesosCore
+public import Transport
+
+/// The shell around a `Master`: it serves Mesos' scheduler API on the loop's thread.
+public final class OffersServer: FrontService {
+  private let controller: APIController<Master>
+  private var calls: [CallID: FrontCall] = [:]
+  private var lastCall: CallID = 0
+
+  /// Begins to follow the cluster at once. A task that names no image runs in `defaultImage`.
+  public init(defaultImage: String, client: APIClient, logger: Logger) {
+    let master = Master(defaultImage: defaultImage, seed: Machine.randomWord())
+    controller = APIController(master, client: client, logger: logger)
+    controller.afterDecision = { [weak self] in self?.performEffects() }
+    controller.start()
+  }
+
+  /// A framework does nothing with its tasks that its user could not do with kubectl.
+  public func rights(for request: HTTPRequest) -> [AccessRight] {
+    guard request.path != "/health" else { return [] }
+    return ["create", "delete"].map { AccessRight($0, "pods", in: OfferNames.taskNamespace) }
+  }
+
+  public func serve(_ call: FrontCall) {
+    guard call.request.path != "/health" else {
+      return call.respond(controller.decisions.hasRecovered ? .ok : .serviceUnavailable)
+    }
+    if let (status, message) = call.request.refusal { return call.respond(status, text: message) }
+    lastCall += 1
+    calls[lastCall] = call
+    call.onClose = { [self, id = lastCall] in
+      calls[id] = nil
+      controller.decisions.closed(id, now: Machine.wallTime())
+      controller.wake()
+    }
+    controller.decisions.receive(
+      call.request.body, as: lastCall, from: call.user,
+      streamID: call.request.fields["mesos-stream-id"]?.text, now: Machine.wallTime())
+    performEffects()
+    controller.wake()
+  }
+
+  private func performEffects() {
+    for effect in controller.decisions.takeEffects() {
+      switch effect {
+      case .respond(let id, let status, let message):
+        calls.removeValue(forKey: id)?.respond(status, text: message)
+      case .beginStream(let id, let streamID):
+        calls[id]?.beginStream([
+          "content-type": "application/json", "mesos-stream-id": Bytes(streamID),
+        ])
+      case .send(let id, let events): calls[id]?.send(RecordIO.encode(events))
+      case .endStream(let id): calls.removeValue(forKey: id)?.end()
+      }
+    }
+  }
+}
+
+extension HTTPRequest {
+  /// This is the answer to a request that is no call of the scheduler API in JSON.
+  fileprivate var refusal: (status: UInt16, message: String)? {
+    guard path == "/api/v1/scheduler" || path == "/master/api/v1/scheduler" else {
+      return (404, "only /api/v1/scheduler is served")
+    }
+    guard method == "POST" else { return (405, "a call must be a POST") }
+    guard fields["content-type"]?.text.lowercased().hasPrefix("application/json") == true else {
+      return (415, "Content-Type must be application/json")
+    }
+    return fields["accept"] == "application/x-protobuf" ? (406, "events are sent as JSON") : nil
+  }
+}
+
+extension FrontCall {
+  fileprivate func respond(_ status: UInt16, text: String) {
+    respond(
+      StatusCode(rawValue: status), ["content-type": "text/plain; charset=utf-8"],
+      body: Bytes(text.isEmpty ? "" : text + "\n"))
+  }
+}

@@ -1,0 +1,86 @@
+import Base
+import HTTP
+import JSON
+import KubeClientCore
+
+extension Call {
+  /// Turns a draft into a deployment. With a `location`, the answer says that this was created.
+  func deploy(
+    _ draft: Draft, creating location: String? = nil, killing tasks: [AppTask] = [],
+    undoing undone: Deployment? = nil
+  ) throws(Refusal) -> MarathonResponse {
+    var deployment = try Deployment(number: history.nextNumber, of: draft)
+    let trials = try objects(of: deployment).map(\.write)
+    if request.flag("dryRun") == true {
+      var answer = MarathonResponse(["steps": .array(deployment.stepsJSON)])
+      answer.trials = trials
+      return answer
+    }
+    deployment.caller = request.caller
+    deployment.kills = tasks.map(\.pod.name)
+    deployment.cancels = if let undone { [undone.id] } else { try overridden(by: deployment) }
+    let creation = deployment.creation
+    guard creation.body.text().utf8.count <= MarathonLimits.deploymentBytesMax else {
+      throw Refusal(
+        .contentTooLarge, "one call may change 1 MiB of definitions; send them in parts")
+    }
+    var answer = MarathonResponse(
+      ["deploymentId": .string(deployment.id), "version": .time(deployment.version)],
+      status: location == nil ? .ok : .created, writes: [creation])
+    answer.trials = trials
+    answer.fields.append("marathon-deployment-id", Bytes(deployment.id))
+    if let location { answer.fields.append("location", Bytes(location)) }
+    return answer
+  }
+
+  /// Rolls a running deployment back by a new one. With `force` it just ends, and its change stays.
+  func cancelDeployment(_ id: String) throws(Refusal) -> MarathonResponse {
+    guard var deployment = history.running.first(where: { $0.id == id }) else {
+      throw .unknown("Deployment", id)
+    }
+    if request.flag("force") == true {
+      deployment.phase = .cancelled
+      return MarathonResponse(
+        .null, status: StatusCode(rawValue: 202), writes: view.recording(deployment))
+    }
+    var draft = history.draft(at: now)
+    let changed = deployment.changedIDs
+    try draft.restore(from: history.through(deployment.number - 1).tree) { changed.contains($0) }
+    return try deploy(draft, undoing: deployment)
+  }
+
+  /// Returns the ids of the running deployments that have one of its apps, if the call is forced.
+  private func overridden(by deployment: Deployment) throws(Refusal) -> [String] {
+    let ids = history.running.filter { $0.apps.keys.contains { deployment.apps[$0] != nil } }.map(
+      \.id)
+    guard ids.isEmpty || request.flag("force") == true else {
+      throw Refusal(
+        .conflict, "App is locked by one or more deployments. Wait, or add ?force=true.",
+        more: ["deployments": .array(ids.map { ["id": .string($0)] })])
+    }
+    return ids
+  }
+
+  /// Returns the objects that the deployment will write, and refuses an id that cannot have them.
+  private func objects(of deployment: Deployment) throws(Refusal) -> [Workload.Object] {
+    var owners = Dictionary(view.tree.apps.keys.map { ($0.objectName, $0) }, uniquingKeysWith: min)
+    var objects: [Workload.Object] = []
+    for app in deployment.apps.sorted(by: { $0.key < $1.key }).compactMap(\.value) {
+      if let verb = try Route(app.id.segments.map(String.init), verbs: Route.appVerbs).verb {
+        throw .invalid("/id", "must not have \(verb) at its end, which is a word of the API")
+      }
+      if let other = owners.updateValue(app.id, forKey: app.id.objectName), other != app.id {
+        throw .invalid(
+          "/id", "must be another: \(app.id) and \(other) both give the name \(other.objectName)")
+      }
+      for object in Workload(app, defaultImage: view.defaultImage).objects {
+        if let stored = view.stored(object), stored.appID != app.id {
+          throw Refusal(
+            .conflict, "\(app.id) needs the name of \(object.address), which is not its own")
+        }
+        objects.append(object)
+      }
+    }
+    return objects
+  }
+}

@@ -1,0 +1,70 @@
+import JSON
+import KubeClientCore
+
+/// An app as its user has defined it, checked and with Marathon's defaults.
+struct AppDefinition: Equatable {
+  let id: PathID
+  /// This is stored and shown. All other properties follow from it.
+  let json: JSONValue
+  let instances: Int
+  /// These paths may be relative.
+  let dependencies: [String]
+  let task: TaskTemplate
+  private let minimumHealthCapacity: Double
+  private let maximumOverCapacity: Double
+
+  private static let defaults: JSONValue = [
+    "instances": 1, "cpus": 1, "mem": 128, "disk": 0, "gpus": 0, "env": [:], "labels": [:],
+    "constraints": [], "dependencies": [], "healthChecks": [], "requirePorts": false,
+  ]
+
+  /// Reads canonical JSON in today's form. `path` is its place in the request, for errors.
+  init(_ id: PathID, _ fields: JSONValue, at path: String = "") throws(Refusal) {
+    self.id = id
+    json = Self.defaults.replacing(fields).replacing(["id": .text(id)]).canonical
+    let app = Field(json, at: path)
+    instances = app["instances"].whole(0...MarathonLimits.instancesMax) ?? 0
+    dependencies = app["dependencies"].dependencies(of: id)
+    task = TaskTemplate(app)
+    minimumHealthCapacity = app["upgradeStrategy"]["minimumHealthCapacity"].real(upTo: 1) ?? 1
+    maximumOverCapacity = app["upgradeStrategy"]["maximumOverCapacity"].real(upTo: 1) ?? 1
+    if hasClaims, instances > 1 {
+      app["instances"].refuse("must be 0 or 1 with a persistent volume: use a StatefulSet for more")
+    }
+    app.allow("id", "backoffSeconds", "backoffFactor", "maxLaunchDelaySeconds", "residency")
+    app["killSelection"].choice("YOUNGEST_FIRST")
+    for role in app["acceptedResourceRoles"].elements + [app["role"]] {
+      role.choice("*", "slave_public")
+    }
+    if app["executor"].text != "//cmd" { app["executor"].unsupported("start the program by cmd") }
+    app["storeUrls"].unsupported("use fetch")
+    try app.finish()
+  }
+
+  /// Returns `upgradeStrategy` as the strategy of a Deployment, rounded as Marathon rounds.
+  var strategy: JSONValue {
+    // Two tasks must never have the same data open.
+    guard !hasClaims else { return ["type": "Recreate"] }
+    let unavailable = instances - Int((Double(instances) * minimumHealthCapacity).rounded(.up))
+    let surge = max(Int(Double(instances) * maximumOverCapacity), unavailable == 0 ? 1 : 0)
+    return [
+      "type": "RollingUpdate",
+      "rollingUpdate": ["maxUnavailable": .whole(unavailable), "maxSurge": .whole(surge)],
+    ]
+  }
+
+  private var hasClaims: Bool { task.volumes.contains { $0.claimMebibytes != nil } }
+}
+
+extension Field {
+  /// Reads an array of ids, each of which may be relative to `base`.
+  func dependencies(of base: PathID) -> [String] {
+    if elements.count > MarathonLimits.dependenciesMax {
+      refuse("may have at most \(MarathonLimits.dependenciesMax) ids: depend on a group")
+    }
+    for element in elements where PathID(element.required.text ?? "", in: base) == nil {
+      element.refuse(PathID.rule)
+    }
+    return texts
+  }
+}

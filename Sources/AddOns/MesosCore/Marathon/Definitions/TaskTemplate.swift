@@ -1,0 +1,188 @@
+import Base
+import JSON
+import KubeClientCore
+
+/// The part of an app's definition that its tasks depend on. They are replaced when it changes.
+struct TaskTemplate: Equatable {
+  /// An app without an image runs in the add-on's default one.
+  let image: String?
+  let ports: [Port]
+  let checks: Checks
+  let placement: Placement
+  let volumes: [Volume]
+  let artifacts: [Artifact]
+  /// Each variable has its `value` or its `valueFrom` here.
+  private(set) var variables: [String: JSONValue] = [:]
+  /// These are further fields of the container and of the pod's spec, in Kubernetes' terms.
+  private(set) var containerFields: JSONValue = [:]
+  private(set) var podFields: JSONValue = [:]
+
+  init(_ app: Field) {
+    let docker = app["container"]["docker"]
+    image = docker.isGiven ? docker["image"].required.text : nil
+    ports = Port.all(of: app)
+    checks = Checks(app, ports: ports)
+    placement = Placement(app["constraints"])
+    volumes = Volume.all(of: app)
+    artifacts = app["fetch"].elements.map(Artifact.init)
+    readCommand(app)
+    readResources(app)
+    readVariables(app)
+    readDocker(docker, of: app)
+    readEnding(app)
+    // Every task is on the pod network, whichever mode it asks for.
+    app.allow("ipAddress")
+    docker["network"].choice("BRIDGE", "HOST", "USER")
+    for network in app["networks"].elements {
+      network["mode"].choice("host", "container", "container/bridge")
+      network.allow("name", "labels")
+    }
+  }
+
+  private mutating func readCommand(_ app: Field) {
+    let (script, arguments) = (app["cmd"].text ?? "", app["args"].texts.map(\.unexpanded))
+    if !script.isEmpty {
+      if !arguments.isEmpty { app["args"].refuse("must not be given together with cmd") }
+      setInContainer(["command": ["/bin/sh", "-c", .string(script.unexpanded)]])
+    } else if !arguments.isEmpty {
+      setInContainer([image == nil ? "command" : "args": .texts(arguments)])
+    } else if image == nil {
+      app["cmd"].refuse("is required unless the app has args or an image")
+    }
+    app["container"]["type"].choice("DOCKER", "MESOS")
+    if image == nil { setInContainer(["workingDir": .string(Volume.sandbox)]) }
+    if app["tty"].truth == true { setInContainer(["tty": true, "stdin": true]) }
+    readUser(app["user"])
+  }
+
+  private mutating func readUser(_ field: Field) {
+    guard let name = field.text, !name.isEmpty else { return }
+    guard let number = ["root": 0, "nobody": 65_534][name] ?? Int(name) else {
+      return field.refuse("must be root, nobody or a user's number")
+    }
+    setInContainer(["securityContext": ["runAsUser": .whole(number)]])
+  }
+
+  private mutating func readResources(_ app: Field) {
+    func amount(_ name: String, times factor: Double = 1, unit: String) -> JSONValue {
+      let value = app[name].real(upTo: 100_000_000) ?? 0
+      define("MARATHON_APP_RESOURCE_\(name.uppercased())", "\(value)")
+      return value == 0 ? .null : .string("\(max(Int((value * factor).rounded()), 1))\(unit)")
+    }
+    let (cpus, memory) = (amount("cpus", times: 1000, unit: "m"), amount("mem", unit: "Mi"))
+    let (disk, gpus) = (amount("disk", unit: "Mi"), amount("gpus", unit: ""))
+    setInContainer([
+      "resources": [
+        "requests": ["cpu": cpus, "memory": memory, "ephemeral-storage": disk],
+        "limits": ["memory": memory, "nvidia.com/gpu": gpus],
+      ]
+    ])
+  }
+
+  private mutating func readVariables(_ app: Field) {
+    for (index, port) in ports.enumerated() {
+      let names = [
+        "PORT\(index)", "PORT_\(port.container)", port.name.map { "PORT_\($0.variableName)" },
+      ]
+      for case let name? in names { define(name, "\(port.container)") }
+    }
+    define("PORT", ports.first.map { "\($0.container)" })
+    define("PORTS", ports.map { "\($0.container)" }.joined(separator: ","))
+    define("MESOS_SANDBOX", Volume.sandbox)
+    define("MARATHON_APP_DOCKER_IMAGE", image)
+    let labels = app["labels"].members
+    define("MARATHON_APP_LABELS", labels.map(\.name.variableName).joined(separator: " "))
+    for (name, label) in labels { define("MARATHON_APP_LABEL_\(name.variableName)", label.text) }
+    for (_, secret) in app["secrets"].members { _ = secret["source"].required.text }
+    for (name, variable) in app["env"].members {
+      if variable.value.object != nil, let secret = app.secretName(variable["secret"]) {
+        variables[name] = [
+          "valueFrom": ["secretKeyRef": ["name": .string(secret), "key": "value"]]
+        ]
+      } else {
+        define(name, variable.text)
+      }
+    }
+  }
+
+  private mutating func readDocker(_ docker: Field, of app: Field) {
+    let pullsAlways = docker["forcePullImage"].truth == true
+    setInContainer(["imagePullPolicy": pullsAlways ? "Always" : "IfNotPresent"])
+    if docker["privileged"].truth == true {
+      setInContainer(["securityContext": ["privileged": true]])
+    }
+    if let secret = app.secretName(docker["pullConfig"]["secret"]) {
+      setInPod(["imagePullSecrets": [["name": .string(secret)]]])
+    }
+    var hostNames: [String: [String]] = [:]
+    var capabilities: [String: [String]] = [:]
+    for parameter in docker["parameters"].elements {
+      let (key, value) = (parameter["key"].required.text ?? "", parameter["value"].text ?? "")
+      switch key {
+      case "env": define(value.cut(at: "=").before, value.cut(at: "=").after)
+      case "add-host":
+        hostNames[value.cut(at: ":").after, default: []].append(value.cut(at: ":").before)
+      case "cap-add", "cap-drop": capabilities[key.cut(at: "-").after, default: []].append(value)
+      case "hostname": setInPod(["hostname": .string(value)])
+      case "workdir": setInContainer(["workingDir": .string(value)])
+      case "user": readUser(parameter["value"])
+      case "label": break
+      default: parameter.refuse("is not supported: a pod has no counterpart of docker's --\(key)")
+      }
+    }
+    for (change, names) in capabilities.sorted(by: { $0.key < $1.key }) {
+      setInContainer(["securityContext": ["capabilities": [change: .texts(names)]]])
+    }
+    let aliases = hostNames.sorted { $0.key < $1.key }
+    setInPod(["hostAliases": .array(aliases.map { ["ip": .string($0), "hostnames": .texts($1)] })])
+  }
+
+  private mutating func readEnding(_ app: Field) {
+    setInPod([
+      "terminationGracePeriodSeconds": .whole(app["taskKillGracePeriodSeconds"].seconds ?? 3)
+    ])
+    let strategy = app["unreachableStrategy"]
+    guard strategy.isGiven else { return }
+    var seconds: Int?
+    if strategy.value != "disabled" {
+      strategy.allow("expungeAfterSeconds")
+      seconds = strategy["inactiveAfterSeconds"].seconds ?? 0
+    }
+    let toleration: JSONValue = [
+      "key": "node.kubernetes.io/unreachable", "operator": "Exists", "effect": "NoExecute",
+      "tolerationSeconds": .whole(seconds),
+    ]
+    setInPod(["tolerations": [toleration]])
+  }
+
+  private mutating func define(_ name: String, _ value: String?) {
+    if let value { variables[name] = ["value": .string(value.unexpanded)] }
+  }
+
+  private mutating func setInContainer(_ fields: JSONValue) {
+    containerFields = JSONMergePatch.apply(fields, to: containerFields)
+  }
+
+  private mutating func setInPod(_ fields: JSONValue) { podFields = podFields.replacing(fields) }
+}
+
+extension String {
+  /// Kubernetes expands `$(NAME)` and `$$`, and Marathon does not. This text expands to `self`.
+  var unexpanded: String {
+    var escaped = UnicodeScalarView()
+    for scalar in unicodeScalars {
+      if escaped.last == "$", scalar == "$" || scalar == "(" { escaped.append("$") }
+      escaped.append(scalar)
+    }
+    return String(escaped)
+  }
+
+  /// Splits the text at the first separator. Without one, all of it is `before`.
+  func cut(at separator: Unicode.Scalar) -> (before: String, after: String) {
+    split(atFirst: separator).map { (String($0.before), String($0.after)) } ?? (self, "")
+  }
+
+  fileprivate var variableName: String {
+    String(uppercased().map { $0.isASCII && ($0.isLetter || $0.isNumber) ? $0 : "_" })
+  }
+}

@@ -1,0 +1,71 @@
+import Base
+import JSON
+import KubeClientCore
+
+/// A deployment is stored as one MarathonDeployment, so a change is made whole or not at all.
+extension Deployment {
+  var address: ObjectAddress { FollowedCollection.history.address(of: id) }
+
+  /// This write fails if another deployment has taken the number meanwhile.
+  var creation: APIWrite {
+    let apps = apps.sorted { $0.key < $1.key }.map { id, app -> JSONValue in
+      [
+        "id": .text(id), "definition": app?.definition.json ?? .null,
+        "taskVersion": .time(app?.taskVersion),
+      ]
+    }
+    let groups = groups.sorted { $0.key < $1.key }.map { id, group -> JSONValue in
+      ["id": .text(id), "dependencies": group.map { .texts($0.dependencies) } ?? .null]
+    }
+    let spec: JSONValue = [
+      "version": .time(version), "apps": .array(apps), "groups": .array(groups),
+      "steps": .array(stepsJSON), "cancels": .texts(cancels), "kills": .texts(kills),
+      "user": .string(caller.user), "address": .string(caller.address),
+      "method": .string(caller.method), "path": .string(caller.path),
+    ]
+    return .create(address, ["spec": spec.canonical])
+  }
+
+  var status: JSONValue { ["phase": .string(phase.rawValue), "stepsDone": .whole(stepsDone)] }
+
+  /// Reads a stored object, and throws if it is none that `creation` makes.
+  init(object: JSONValue) throws(Refusal) {
+    func need<Value>(_ value: Value?, _ path: String) throws(Refusal) -> Value {
+      guard let value else { throw .invalid(path, "is damaged") }
+      return value
+    }
+    func pathID(_ value: JSONValue?) throws(Refusal) -> PathID {
+      try need(value?.string.flatMap { PathID($0) }, "an id")
+    }
+    let spec = object["spec"] ?? [:]
+    self.init(
+      number: Int(try need(UInt32(object.name.cut(at: "-").after), "/metadata/name")),
+      version: try need(spec["version"]?.time, "/spec/version"))
+    for entry in spec.list("apps") {
+      let id = try pathID(entry["id"])
+      let app = try entry["definition"].map { fields throws(Refusal) in
+        App(
+          definition: try AppDefinition(id, fields), version: version,
+          taskVersion: entry["taskVersion"]?.time ?? version)
+      }
+      apps[id] = .some(app)
+    }
+    for entry in spec.list("groups") {
+      let group = entry["dependencies"]?.array.map { Group(dependencies: $0.compactMap(\.string)) }
+      groups[try pathID(entry["id"])] = .some(group)
+    }
+    steps = try spec.list("steps").map { step throws(Refusal) in
+      try step.list("actions").map { action throws(Refusal) in
+        let kind = action["action"]?.string.flatMap(Action.Kind.init)
+        return Action(kind: try need(kind, "/spec/steps"), app: try pathID(action["app"]))
+      }
+    }
+    cancels = spec.list("cancels").compactMap(\.string)
+    kills = spec.list("kills").compactMap(\.string)
+    caller = Caller(
+      user: spec["user"]?.string ?? "", address: spec["address"]?.string ?? "",
+      method: spec["method"]?.string ?? "", path: spec["path"]?.string ?? "")
+    phase = object["status"]?["phase"]?.string.flatMap(Phase.init) ?? .running
+    stepsDone = min(max(Int(object["status"]?["stepsDone"]?.int64 ?? 0), 0), steps.count)
+  }
+}

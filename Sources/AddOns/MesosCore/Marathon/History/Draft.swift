@@ -1,0 +1,138 @@
+import Base
+import HTTP
+import JSON
+import KubeClientCore
+
+/// The next version of the tree, while a request edits it.
+struct Draft {
+  let original: Tree
+  let version: WallTime
+  private(set) var tree: Tree
+  private var ports: ServicePorts
+
+  init(from original: Tree, version: WallTime) {
+    self.original = original
+    self.version = version
+    tree = original
+    ports = ServicePorts(taken: original.apps.flatMap { $1.definition.task.ports.map(\.service) })
+  }
+
+  // MARK: - Apps
+
+  /// Creates or changes an app. A partial update keeps the fields that it does not name.
+  mutating func putApp(_ id: PathID, _ fields: JSONValue, isPartial: Bool, at path: String = "")
+    throws(Refusal)
+  {
+    let old = original.apps[id]
+    let whole = AppUpdate(fields).applied(to: isPartial ? old?.definition : nil)
+    let numbered = ports.assign(in: whole, old: old?.definition.task.ports ?? [])
+    let definition = try AppDefinition(id, numbered, at: path)
+    var app = App(definition: definition, version: version, taskVersion: version)
+    if let old, old.definition.task == definition.task { app.taskVersion = old.taskVersion }
+    try place(app)
+  }
+
+  mutating func scale(_ id: PathID, to instances: Int) throws(Refusal) {
+    try putApp(id, ["instances": .whole(instances)], isPartial: true)
+  }
+
+  mutating func restart(_ id: PathID) throws(Refusal) {
+    try place(App(definition: tree.app(id).definition, version: version, taskVersion: version))
+  }
+
+  /// Puts an app into the tree. An earlier version keeps those of its tasks that still run.
+  mutating func place(_ app: App) throws(Refusal) {
+    if tree.groups[app.id] != nil {
+      guard app.id != .root, tree.apps(within: app.id).isEmpty else {
+        throw Refusal(.conflict, "A group with id [\(app.id)] already exists.")
+      }
+      remove(app.id)
+    }
+    try makeGroup(app.id.parent)
+    var app = app
+    app.version = original.apps[app.id]?.version ?? version
+    if app != original.apps[app.id] { app.version = version }
+    tree.apps[app.id] = app
+    guard tree.apps.count <= MarathonLimits.appsMax else {
+      throw .invalid("/id", "is one too many: there may be \(MarathonLimits.appsMax) apps")
+    }
+  }
+
+  /// Removes an app, or a group with all that is in it.
+  mutating func remove(_ id: PathID) {
+    guard tree.apps.removeValue(forKey: id) == nil else { return }
+    tree.apps = tree.apps.filter { !id.contains($0.key) }
+    tree.groups = tree.groups.filter { !id.contains($0.key) || $0.key == .root }
+  }
+
+  // MARK: - Groups
+
+  /// Creates or changes a group. Each list that the request has replaces the group's own.
+  mutating func putGroup(_ id: PathID, _ group: Field) throws(Refusal) {
+    group.allow("id", "version")
+    group["pods"].unsupported("create pods with kubectl")
+    group["enforceRole"].unsupported("use a ResourceQuota")
+    let dependencies = group["dependencies"].dependencies(of: id)
+    let apps = try Self.members(group["apps"], of: id)
+    let groups = try Self.members(group["groups"], of: id)
+    try group.finish()
+    try makeGroup(id)
+    if group["dependencies"].isGiven { tree.groups[id]?.dependencies = dependencies }
+    if group["apps"].isGiven, original.groups[id] != nil {
+      tree.apps = tree.apps.filter { !id.contains($0.key) || $0.key.parent != id }
+    }
+    if group["groups"].isGiven {
+      let children = original.groups.keys.filter { $0 != id && id.contains($0) && $0.parent == id }
+      for child in children where !groups.contains(where: { child.contains($0.id) }) {
+        remove(child)
+      }
+    }
+    for (id, group) in groups { try putGroup(id, group) }
+    for (id, app) in apps { try putApp(id, app.value, isPartial: false, at: app.path) }
+  }
+
+  /// Reads the ids in an array of apps or groups, which must differ and lie within `group`.
+  static func members(_ list: Field, of group: PathID) throws(Refusal) -> [(
+    id: PathID, field: Field
+  )] {
+    var seen: Set<PathID> = []
+    return try list.elements.map { member throws(Refusal) in
+      let id = try id(of: member, within: group)
+      guard seen.insert(id).inserted else { throw .invalid(member.path + "/id", "is given twice") }
+      return (id, member)
+    }
+  }
+
+  static func id(of member: Field, within group: PathID) throws(Refusal) -> PathID {
+    let path = member.path + "/id"
+    guard let text = member.value["id"]?.string else { throw .invalid(path, "is required") }
+    guard let id = PathID(text, in: group) else { throw .invalid(path, PathID.rule) }
+    guard id != group, group.contains(id) else { throw .invalid(path, "must lie within \(group)") }
+    return id
+  }
+
+  /// Brings the chosen apps and groups back to what they were in an earlier tree.
+  mutating func restore(from earlier: Tree, where isChosen: (PathID) -> Bool) throws(Refusal) {
+    tree.apps = tree.apps.filter { !isChosen($0.key) }
+    for id in tree.groups.keys where isChosen(id) && earlier.groups[id] == nil {
+      if tree.apps(within: id).isEmpty { remove(id) }
+    }
+    for id in earlier.groups.keys.filter(isChosen).sorted() {
+      try makeGroup(id)
+      tree.groups[id] = earlier.groups[id]
+    }
+    for app in earlier.apps(within: .root) where isChosen(app.id) { try place(app) }
+  }
+
+  private mutating func makeGroup(_ id: PathID) throws(Refusal) {
+    guard tree.groups[id] == nil else { return }
+    guard tree.apps[id] == nil else {
+      throw Refusal(.conflict, "An app with id [\(id)] already exists.")
+    }
+    try makeGroup(id.parent)
+    guard tree.groups.count <= MarathonLimits.groupsMax else {
+      throw .invalid("/id", "is one too many: there may be \(MarathonLimits.groupsMax) groups")
+    }
+    tree.groups[id] = Group()
+  }
+}

@@ -1,0 +1,43 @@
+import Base
+import JSON
+import KubeClientCore
+
+/// Short ways to write JSON. A missing value becomes null, which `canonical` leaves out.
+extension JSONValue {
+  static func real(_ number: Double) -> JSONValue {
+    if let exact = Int(exactly: number) { return .whole(exact) }
+    return JSONNumber(number).map(JSONValue.number) ?? .null
+  }
+
+  static func time(_ time: WallTime?) -> JSONValue { .text(time?.marathonText) }
+
+  /// Returns the elements of the named member, or none if it is no array.
+  func list(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
+
+  /// Returns the object with these members in the place of its own. A null removes a member.
+  func replacing(_ members: JSONValue) -> JSONValue {
+    guard var object else { return self }
+    for member in members.object?.members ?? [] {
+      object[member.name] = member.value.isNull ? .none : .some(member.value)
+    }
+    return .object(object)
+  }
+
+  /// This form has no null members, and stays equal to itself on its way through the store.
+  var canonical: JSONValue {
+    switch self {
+    case .null, .bool, .string: return self
+    case .number(let number): return number.double.map(JSONValue.real) ?? self
+    case .array(let elements): return .array(elements.map(\.canonical))
+    case .object(let object):
+      let members = object.members.filter { !$0.value.isNull }.sorted { $0.name < $1.name }
+      return .object(
+        JSONObject(distinct: members.map { .init(name: $0.name, value: $0.value.canonical) }))
+    }
+  }
+}
+
+extension WallTime {
+  /// Marathon writes times, and so versions, with milliseconds.
+  var marathonText: String { rfc3339Micro.dropLast(4) + "Z" }
+}

@@ -1,0 +1,106 @@
+import Base
+import JSON
+import KubeClientCore
+
+/// A pod of an app, seen as one of Marathon's tasks.
+struct AppTask {
+  let app: PathID
+  let pod: JSONValue
+
+  enum State: String {
+    case staging = "TASK_STAGING"
+    case running = "TASK_RUNNING"
+    case killing = "TASK_KILLING"
+  }
+
+  /// Fails for a pod of no app, and for one that has ended for good.
+  init?(_ pod: JSONValue) {
+    guard let app = pod.appID, !["Failed", "Succeeded"].contains(pod["status"]?["phase"]?.string)
+    else { return nil }
+    self.app = app
+    self.pod = pod
+  }
+
+  var id: String { app.taskPrefix + pod.name }
+  var address: ObjectAddress { FollowedCollection.pods.address(of: pod.name) }
+  var node: String? { pod["spec"]?["nodeName"]?.string }
+  /// Clients join a task's host and ports, so this is the pod's own address.
+  var host: String? { pod["status"]?["podIP"]?.string }
+  var stagedAt: WallTime? { pod["metadata"]?["creationTimestamp"]?.time }
+  var startedAt: WallTime? { container["state"]?["running"]?["startedAt"]?.time }
+  var isReady: Bool { state == .running && pod.condition("Ready")["status"] == "True" }
+
+  var state: State { pod.isBeingDeleted ? .killing : startedAt == nil ? .staging : .running }
+
+  var version: WallTime {
+    let label = pod["metadata"]?["labels"]?[Workload.Mark.version]?.string
+    return WallTime(milliseconds: label.flatMap { Int64($0) } ?? 0)
+  }
+
+  var ports: [Int] {
+    (pod.annotation(Workload.Mark.ports) ?? "").split(byte: ",").compactMap { Int($0) }
+  }
+
+  /// Returns nil without a health check, and while its failures do not count yet.
+  func isHealthy(by checks: Checks?, now: WallTime) -> Bool? {
+    guard let checks, let grace = checks.graceSeconds, state == .running, let startedAt else {
+      return nil
+    }
+    let hasPassed = container["started"] == true
+    if checks.hasReadinessCheck ? hasPassed : isReady { return true }
+    let wasReady = hasPassed && (readinessChangedAt ?? startedAt) > startedAt
+    return wasReady || now.milliseconds - startedAt.milliseconds > grace * 1000 ? false : nil
+  }
+
+  var readinessChangedAt: WallTime? { pod.condition("Ready")["lastTransitionTime"]?.time }
+
+  // MARK: - Trouble
+
+  struct Failure: Equatable {
+    let time: WallTime
+    let message: String
+  }
+
+  /// This tells of the last end of the task's program, or else of why it cannot start.
+  var failure: Failure? {
+    guard let end = container["state"]?["terminated"] ?? container["lastState"]?["terminated"],
+      let time = end["finishedAt"]?.time
+    else {
+      guard let stagedAt, let message = waiting["message"]?.string else { return nil }
+      return Failure(time: stagedAt, message: message)
+    }
+    let exit = "Command exited with status \(end["exitCode"]?.int64 ?? 0)"
+    let words = [exit, end["reason"]?.string, end["message"]?.string].compactMap(\.self)
+    return Failure(time: time, message: words.joined(separator: ": "))
+  }
+
+  /// This says what the scheduler or the agent waits for.
+  var obstacle: String? {
+    (waiting["message"] ?? pod.condition("PodScheduled")["message"])?.string
+  }
+
+  /// The agent is pausing between two attempts to start the task.
+  var isDelayed: Bool {
+    ["CrashLoopBackOff", "ImagePullBackOff", "ErrImagePull"].contains(waiting["reason"]?.string)
+  }
+
+  /// The agent names the length of its pause only in words, such as "back-off 20s restarting".
+  func delaySeconds(after now: WallTime) -> Int {
+    let words = (waiting["message"]?.string ?? "").split(byte: " ")
+    guard isDelayed, let failure, words.count > 1, let pause = Duration(goText: String(words[1]))
+    else { return 0 }
+    return Int(max(failure.time.milliseconds + pause.milliseconds - now.milliseconds, 0) / 1000)
+  }
+
+  private var waiting: JSONValue { container["state"]?["waiting"] ?? [:] }
+
+  /// This is the status of the task's container, or that of the fetcher once it has failed.
+  private var container: JSONValue {
+    if pod.condition("Initialized")["status"] == "False",
+      let fetcher = pod["status"]?["initContainerStatuses"]?[0], fetcher["state"]?["waiting"] != nil
+    {
+      return fetcher
+    }
+    return pod["status"]?["containerStatuses"]?[0] ?? [:]
+  }
+}

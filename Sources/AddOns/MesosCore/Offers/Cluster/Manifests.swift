@@ -1,0 +1,82 @@
+import JSON
+import KubeClientCore
+
+/// Makes the objects of one framework: its record, and the pods of its offers and tasks.
+struct Manifests {
+  let framework: String
+  let cluster: ClusterObjects
+  /// A task that names no image runs in this one.
+  let defaultImage: String
+
+  func record(of info: FrameworkInfo) -> APIWrite {
+    .apply(
+      FollowedCollection.records.address(of: framework),
+      ["metadata": metadata(), "data": info.recordData], manager: "offers")
+  }
+
+  /// The pod only holds room. Its image does not exist, so no container is ever started; the
+  /// command is for nodes that run pods as processes. The host's network saves it an address.
+  func reservation(for offer: Offer) -> APIWrite {
+    let container: JSONValue = [
+      "name": "reservation", "image": "keelson.invalid/reservation", "imagePullPolicy": "Never",
+      "command": ["sleep", "3600"], "resources": ["requests": offer.resources.quantities],
+    ]
+    let spec: JSONValue = [
+      "containers": [container], "hostNetwork": true, "terminationGracePeriodSeconds": 1,
+      "activeDeadlineSeconds": .whole(OfferLimits.reservationSeconds),
+      "priorityClassName": .string(OfferNames.offerPriorityClass),
+    ]
+    return .create(
+      FollowedCollection.pods.address(of: offer.id, in: OfferNames.ownNamespace),
+      ["metadata": metadata(), "spec": pinned(spec, to: offer.node)])
+  }
+
+  func pod(of task: MesosTask, running program: TaskSpec) -> APIWrite {
+    let variables = ([(name: "MESOS_TASK_ID", value: task.id)] + program.environment).map {
+      name, value -> JSONValue in ["name": .string(name), "value": literal(value)]
+    }
+    let limits = Resources(memoryBytes: task.resources.memoryBytes)
+    let container: JSONValue = [
+      "name": "task", "image": .string(program.image ?? defaultImage),
+      "imagePullPolicy": program.alwaysPulls ? "Always" : "IfNotPresent",
+      "command": .array(program.command.map(literal)),
+      "args": .array(program.arguments.map(literal)), "env": .array(variables),
+      "resources": ["requests": task.resources.quantities, "limits": limits.quantities],
+    ]
+    let spec: JSONValue = [
+      "containers": [container], "priorityClassName": .string(OfferNames.taskPriorityClass),
+      "terminationGracePeriodSeconds": .whole(program.graceSeconds),
+    ]
+    return .create(
+      FollowedCollection.pods.address(of: task.podName, in: OfferNames.taskNamespace),
+      ["metadata": metadata(task: task.id), "spec": pinned(spec, to: task.node)])
+  }
+
+  /// The add-on's namespace owns every object, so that disabling the add-on removes them all.
+  private func metadata(task: String? = nil) -> JSONValue {
+    let owner: JSONValue = [
+      "apiVersion": "v1", "kind": "Namespace", "name": .string(OfferNames.ownNamespace),
+      "uid": cluster.ownNamespaceUID,
+    ]
+    return [
+      "labels": [OfferNames.frameworkLabel: .string(framework)], "ownerReferences": [owner],
+      "annotations": [OfferNames.taskAnnotation: .text(task)],
+    ]
+  }
+
+  /// An affinity, unlike `nodeName`, leaves the scheduler as the only one that gives room away.
+  private func pinned(_ spec: JSONValue, to node: String) -> JSONValue {
+    let name: JSONValue = ["key": "metadata.name", "operator": "In", "values": [.string(node)]]
+    let required: JSONValue = ["nodeSelectorTerms": [["matchFields": [name]]]]
+    let shared: JSONValue = [
+      "affinity": ["nodeAffinity": ["requiredDuringSchedulingIgnoredDuringExecution": required]],
+      "restartPolicy": "Never", "automountServiceAccountToken": false, "enableServiceLinks": false,
+    ]
+    return JSONMergePatch.apply(spec, to: shared)
+  }
+
+  /// Kubernetes expands `$(NAME)` and `$$` in commands and variables, and Mesos does not.
+  private func literal(_ text: String) -> JSONValue {
+    .string(text.unicodeScalars.map { $0 == "$" ? "$$" : String($0) }.joined())
+  }
+}

@@ -1,0 +1,59 @@
+import JSON
+import KubeClientCore
+import Objects
+
+/// A pod as the add-on sees it: a reservation, a task or an ordinary one.
+struct ObservedPod {
+  let meta: ObjectMeta
+  let facts: PodFacts
+  private let status: JSONValue
+
+  private static let launchFailures: Set<String> = [
+    "ErrImagePull", "ImagePullBackOff", "InvalidImageName", "CreateContainerError",
+    "CreateContainerConfigError",
+  ]
+
+  init(_ pod: JSONObject) {
+    meta = ObjectMeta(of: pod)
+    facts = PodFacts(pod)
+    status = pod["status"] ?? .null
+  }
+
+  /// An ordinary pod has no framework.
+  var framework: String? {
+    let isOurs = [OfferNames.ownNamespace, OfferNames.taskNamespace].contains(meta.namespace)
+    return isOurs ? meta.labels[OfferNames.frameworkLabel] : nil
+  }
+
+  var address: ObjectAddress { FollowedCollection.pods.address(of: meta.name, in: meta.namespace) }
+  var requests: Resources { Resources(facts.demands.requests) }
+  var isBound: Bool { !facts.node.isEmpty }
+
+  /// The scheduler has found no room for the pod, and gives this reason.
+  var refusal: String? {
+    status["conditions"]?.array?.first { $0["reason"] == "Unschedulable" }?["message"]?.string
+  }
+
+  var taskStatus: TaskStatus {
+    let container = status["containerStatuses"]?[0]?["state"] ?? .null
+    if facts.hasEnded { return endStatus(exit: container["terminated"] ?? .null) }
+    if facts.phase == .running {
+      return TaskStatus(state: .running, address: status["podIP"]?.string)
+    }
+    guard let waiting = container["waiting"],
+      Self.launchFailures.contains(waiting["reason"]?.string ?? "")
+    else { return TaskStatus(state: .staging) }
+    let parts = [status["containerStatuses"]?[0]?["image"], waiting["reason"], waiting["message"]]
+    let message = parts.compactMap { $0?.string }.joined(separator: ": ")
+    return TaskStatus(state: .failed, reason: .launchFailed, message: message)
+  }
+
+  private func endStatus(exit: JSONValue) -> TaskStatus {
+    if meta.isBeingDeleted { return TaskStatus(state: .killed) }
+    let code = exit["exitCode"]?.int64.map { "Command exited with status \($0)" }
+    return TaskStatus(
+      state: facts.phase == .succeeded ? .finished : .failed,
+      reason: exit["reason"] == "OOMKilled" ? .memoryLimit : nil,
+      message: status["message"]?.string ?? exit["message"]?.string ?? code)
+  }
+}

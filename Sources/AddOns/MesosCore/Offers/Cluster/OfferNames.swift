@@ -1,0 +1,21 @@
+import KubeClientCore
+
+/// The names under which the add-on `offers` keeps its objects.
+public enum OfferNames {
+  /// Reservations and the records of frameworks lie here, where frameworks have no rights.
+  public static let ownNamespace = "keelson-offers"
+  public static let taskNamespace = "mesos"
+  public static let offerPriorityClass = "mesos-offer"
+  public static let taskPriorityClass = "mesos-task"
+
+  static let frameworkLabel = "keelson.dev/framework"
+  static let taskAnnotation = "keelson.dev/task"
+}
+
+extension FollowedCollection {
+  static let nodes = Self("v1", "Node")
+  static let pods = Self("v1", "Pod")
+  static let namespaces = Self("v1", "Namespace")
+  static let records = Self(
+    "v1", "ConfigMap", namespace: OfferNames.ownNamespace, label: OfferNames.frameworkLabel)
+}

@@ -1,0 +1,154 @@
+public import Base
+public import JSON
+public import KubeClientCore
+import Objects
+
+/// Tells apart the HTTP requests that a `Master` has yet to answer.
+public typealias CallID = UInt64
+
+/// Mesos' master as a value: calls and the cluster's objects go in, answers and writes come out.
+///
+/// Frameworks and tasks are read from their objects at the first decision. Offers and filters end
+/// with the process, as they do when a master of Mesos fails over.
+public struct Master: Controller {
+  public let collections: [FollowedCollection] = [.namespaces, .nodes, .pods, .records]
+  var frameworks: [String: Framework] = [:]
+  /// These calls are answered once the cluster holds what they have asked for.
+  var unanswered: [(call: CallID, framework: String, deadline: WallTime)] = []
+  var effects: [Effect] = []
+  var random: PRNG
+  /// Calls are refused until the frameworks and tasks have been read.
+  public private(set) var hasRecovered = false
+  private let defaultImage: String
+
+  public enum Effect: Equatable {
+    case respond(CallID, status: UInt16, message: String)
+    case beginStream(CallID, streamID: String)
+    case send(CallID, events: [JSONValue])
+    case endStream(CallID)
+  }
+
+  /// Names are drawn from the seed, so each process needs another.
+  public init(defaultImage: String, seed: UInt64) {
+    self.defaultImage = defaultImage
+    random = PRNG(seed: seed)
+  }
+
+  /// Returns the effects that calls and decisions have had since the last time, in order.
+  public mutating func takeEffects() -> [Effect] {
+    defer { effects = [] }
+    return effects
+  }
+
+  public mutating func decide(_ cache: ObjectCache, now: WallTime) -> ControllerStep {
+    let cluster = ClusterObjects(cache)
+    if !hasRecovered { recover(from: cluster, now: now) }
+    for id in frameworks.keys.sorted() { advance(id, in: cluster, now: now) }
+    makeOffers(in: cluster, now: now)
+    answerCalls(in: cluster, now: now)
+
+    var step = ControllerStep()
+    step.plans = writes(in: cluster).mapValues { [$0] }
+    let times = frameworks.values.flatMap(\.dueTimes) + unanswered.map(\.deadline)
+    for time in times where time > now { step.wake(at: time) }
+    return step
+  }
+
+  public mutating func planEnded(for subject: String, failure: APIFailure?) {
+    // Any other failure may pass, so the write is tried again.
+    guard failure == nil || [400, 403, 413, 422].contains(failure?.status) else { return }
+    for id in frameworks.keys.sorted() {
+      frameworks[id]?.launchEnded(ofPod: subject, refusal: failure?.description)
+    }
+  }
+
+  private mutating func recover(from cluster: ClusterObjects, now: WallTime) {
+    hasRecovered = true
+    for (id, info) in cluster.records.sorted(by: { $0.key < $1.key }) {
+      let end = now.adding(seconds: max(info.failoverSeconds, OfferLimits.recoverySeconds))
+      frameworks[id] = Framework(
+        id: id, info: info, link: .disconnected(teardownTime: end), random: random.fork())
+    }
+    for pod in cluster.pods(in: OfferNames.taskNamespace) {
+      guard let id = pod.framework, let task = MesosTask(recovering: pod, now: now) else {
+        continue
+      }
+      // An ID may have been used again while the pod of its first task was still there.
+      let isLeftOver = pod.facts.hasEnded || pod.meta.isBeingDeleted
+      if isLeftOver, frameworks[id]?.tasks[task.id] != nil { continue }
+      frameworks[id]?.tasks[task.id] = task
+    }
+  }
+
+  /// Brings one framework up to date and sends its events, or drops it if it is over.
+  private mutating func advance(_ id: String, in cluster: ClusterObjects, now: WallTime) {
+    guard var framework = frameworks.removeValue(forKey: id) else { return }
+    if case .disconnected(let teardownTime) = framework.link, teardownTime <= now { return }
+    let stream = framework.subscription?.call
+    if framework.isRecorded, cluster.records[id] == nil {
+      if let stream { fail(stream, of: id, Self.removed, now: now) }
+      return
+    }
+    framework.observe(cluster, now: now)
+    let events = framework.dueEvents(now: now).map { $0.json(for: id, at: now) }
+    if let stream, !events.isEmpty { effects.append(.send(stream, events: events)) }
+    frameworks[id] = framework
+  }
+
+  private mutating func makeOffers(in cluster: ClusterObjects, now: WallTime) {
+    let all = Array(frameworks.values)
+    var allocator = Allocator(pool: cluster.pool, candidates: all.compactMap(\.candidate))
+    guard !allocator.candidates.isEmpty else { return }
+    for room in NodeRoom.offerable(in: cluster, beside: all) {
+      let (node, resources) = (room.node, room.free.offerable)
+      guard let id = allocator.allocate(resources, on: node.name) else { continue }
+      let offer = Offer(
+        id: random.name(after: "offer"), node: node.name, nodeLabels: node.labels,
+        resources: resources, expiry: now.adding(seconds: OfferLimits.offerSeconds))
+      frameworks[id]?.offers.append(offer)
+    }
+  }
+
+  private mutating func answerCalls(in cluster: ClusterObjects, now: WallTime) {
+    let calls = unanswered
+    unanswered = []
+    for (call, id, deadline) in calls {
+      let unsaved = frameworks[id]?.unsavedWrites(manifests(of: id, in: cluster))
+      if unsaved?.isEmpty ?? (cluster.records[id] == nil) {
+        effects.append(.respond(call, status: 202, message: ""))
+      } else if deadline <= now {
+        let message = "the cluster has not stored the call yet; RECONCILE tells what became of it"
+        effects.append(.respond(call, status: 503, message: message))
+      } else {
+        unanswered.append((call, id, deadline))
+      }
+    }
+  }
+
+  /// Returns, by name, the writes that make missing objects and delete those that nobody has.
+  private func writes(in cluster: ClusterObjects) -> [String: APIWrite] {
+    var writes: [String: APIWrite] = [:]
+    var wanted: Set<String> = []
+    for (id, framework) in frameworks {
+      let manifests = manifests(of: id, in: cluster)
+      for (name, write) in framework.unsavedWrites(manifests) { writes[name] = write }
+      for offer in framework.offers
+      where offer.stage == .reserving && cluster.reservations[offer.id] == nil {
+        writes[offer.id] = manifests.reservation(for: offer)
+      }
+      wanted.formUnion(framework.offers.map(\.id) + framework.tasks.values.map(\.podName))
+    }
+    for (name, pod) in [cluster.reservations, cluster.taskPods].joined()
+    where !wanted.contains(name) && !pod.meta.isBeingDeleted {
+      writes[name] = .delete(pod.address)
+    }
+    for id in cluster.records.keys where frameworks[id] == nil {
+      writes[id] = .delete(FollowedCollection.records.address(of: id))
+    }
+    return writes
+  }
+
+  private func manifests(of id: String, in cluster: ClusterObjects) -> Manifests {
+    Manifests(framework: id, cluster: cluster, defaultImage: defaultImage)
+  }
+}

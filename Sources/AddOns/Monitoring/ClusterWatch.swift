@@ -1,0 +1,127 @@
+import Base
+import EventLoop
+import KubeClient
+import KubeClientCore
+import Linux
+import MonitoringCore
+
+/// Follows the cluster's objects, and finds the targets anew on a worker thread after they change.
+final class ClusterWatch {
+  private var copies: [String: CollectionCopy] = [:]
+  private var watches: [String: Task<Void, Never>] = [:]
+  private var toldProblems: Set<DiscoveryProblem> = []
+  private var lastComplaint: Instant?
+  private var isDiscovering = false
+  private var hasChanged = false
+  private var onDiscovery: ((Discovery) -> Void)?
+  private let settings: MonitorSettings
+  private let worker: WorkerPool
+  private let client: APIClient
+  private let loop: EventLoop
+  private let logger: Logger
+
+  /// Changes are gathered for this long, since a rollout brings hundreds a second.
+  private static let pause = Duration.milliseconds(500)
+  /// All watches fail together and again and again, so the log hears of them only this often.
+  private static let complaintInterval = Duration.seconds(60)
+  /// One discovery makes this many Events at most. The log has all problems.
+  private static let eventsMax = 100
+
+  init(_ settings: MonitorSettings, client: APIClient, loop: EventLoop, logger: Logger)
+    throws(Errno)
+  {
+    worker = try WorkerPool(threads: 1)
+    self.settings = settings
+    self.client = client
+    self.loop = loop
+    self.logger = logger
+  }
+
+  func start(onDiscovery: @escaping (Discovery) -> Void) {
+    self.onDiscovery = onDiscovery
+    follow(Set(ClusterObjects.Collection.allCases.map(\.rawValue)))
+  }
+
+  func stop() {
+    onDiscovery = nil
+    follow([])
+  }
+
+  /// Makes the page of the `kube_*` series.
+  func renderState(completion: @escaping (MetricsFetcher.Outcome) -> Void) {
+    compute(StateMetrics.text) { completion(.success(ScrapeResponse($0))) }
+  }
+
+  private func follow(_ paths: Set<String>) {
+    for (path, watch) in watches where !paths.contains(path) {
+      watch.cancel()
+      (watches[path], copies[path]) = (nil, nil)
+    }
+    let owner = LoopBound(self, on: loop)
+    for path in paths where watches[path] == nil {
+      watches[path] = Task(executorPreference: loop) { [client, loop] in
+        for await change in client.follow(path) {
+          loop.submit { owner.value.take(change, at: path) }
+        }
+      }
+    }
+  }
+
+  private func take(_ change: CollectionChange, at path: String) {
+    guard watches[path] != nil else { return }
+    if case .interrupted(let failure) = change { return complain(of: failure, at: path) }
+    copies[path, default: CollectionCopy()].apply(change)
+    hasChanged = true
+    discoverSoon()
+  }
+
+  private func complain(of failure: APIFailure, at path: String) {
+    if let lastComplaint, loop.now - lastComplaint < Self.complaintInterval { return }
+    lastComplaint = loop.now
+    logger.warn("cannot watch; the known targets stay", ["path": path, "reason": failure])
+  }
+
+  private func discoverSoon() {
+    guard hasChanged, !isDiscovering else { return }
+    isDiscovering = true
+    _ = loop.schedule(after: Self.pause) { [self, settings] in
+      hasChanged = false
+      compute(
+        { Discovery($0, interval: settings.interval, nodePages: settings.nodePages) }, then: adopt)
+    }
+  }
+
+  private func adopt(_ discovery: Discovery) {
+    guard let onDiscovery else { return }
+    onDiscovery(discovery)
+    follow(discovery.wantedPaths)
+    tell(discovery.problems.filter { !toldProblems.contains($0) })
+    toldProblems = Set(discovery.problems)
+    isDiscovering = false
+    discoverSoon()
+  }
+
+  private func tell(_ problems: [DiscoveryProblem]) {
+    guard !problems.isEmpty else { return }
+    for problem in problems { logger.warn(problem.message, ["object": problem.object]) }
+    // The task needs no owner, since its first failure or timeout ends it.
+    Task(executorPreference: loop) { [client, logger] in
+      do {
+        for problem in problems.prefix(ClusterWatch.eventsMax) {
+          try await client.create(problem.event(at: Machine.wallTime()), in: problem.eventsPath)
+        }
+      } catch {
+        logger.warn("cannot write an event", ["reason": "\(error)"])
+      }
+    }
+  }
+
+  private func compute<Value: Sendable>(
+    _ work: @escaping @Sendable (ClusterObjects) -> Value,
+    then completion: @escaping (Value) -> Void
+  ) {
+    let copies = copies
+    loop.offload(
+      to: worker, { work(ClusterObjects(copies.mapValues(\.objects))) }, completion: completion)
+  }
+}

@@ -1,0 +1,100 @@
+import Base
+public import EventLoop
+public import KubeClient
+public import Linux
+import MonitoringCore
+import PromQL
+
+/// Scrapes targets, keeps their samples, and serves Prometheus' API. All of it runs on one loop,
+/// which leaves queries, discovery and the disk to other threads.
+///
+///     ClusterWatch --targets--> ScrapePool --samples--> StorageHost --snapshots--> QueryPort
+///                                                       '--snapshots, samples-- RulerHost
+public final class Monitor {
+  private let storage: StorageHost
+  private let pool: ScrapePool
+  private let port: QueryPort
+  private var cluster: ClusterWatch?
+  private var ruler: RulerHost?
+
+  /// Starts at once. Without a client only the static targets are scraped.
+  public init(_ settings: MonitorSettings, client: APIClient?, loop: EventLoop, logger: Logger)
+    throws
+  {
+    let registry = MetricsRegistry()
+    registry.addProcessMetrics()
+    registry.gauge(
+      "prometheus_build_info", help: "The version of Keelson that runs the monitor.",
+      labels: ["version": "keelson-" + ProductVersion.text]
+    ).set(1)
+    storage = try StorageHost(settings, registry: registry, loop: loop, logger: logger)
+    pool = try ScrapePool(
+      storage: storage, registry: registry, client: client, loop: loop, logger: logger)
+    port = try QueryPort(settings, storage: storage, registry: registry, loop: loop, logger: logger)
+    let externalURL = settings.externalURL ?? port.localURL
+    serveTargets()
+    serveStatus(settings, externalURL: externalURL)
+
+    let own = builtInTarget(job: "prometheus", every: settings.interval) { completion in
+      completion(.success(ScrapeResponse(Bytes(registry.render()))))
+    }
+    let fixed = settings.staticTargets + [own]
+    pool.scrape(fixed)
+    guard let client else { return }
+    let cluster = try ClusterWatch(settings, client: client, loop: loop, logger: logger)
+    let state = builtInTarget(
+      job: "kube-state-metrics", every: settings.interval, cluster.renderState)
+    cluster.start { [pool, port] discovery in
+      pool.scrape(fixed + [state] + discovery.targets)
+      port.nodeAddresses = discovery.nodeAddresses
+    }
+    self.cluster = cluster
+    ruler = try RulerHost(
+      folder: settings.folder, externalURL: externalURL, storage: storage, client: client,
+      loop: loop, logger: logger)
+    ruler?.serve(on: port)
+  }
+
+  /// The API is served here, with the ports that the kernel chose where 0 was asked for.
+  public var addresses: [SocketAddress] { port.addresses }
+
+  /// Ends all work, and runs the loop until the samples are on disk.
+  public func stop() {
+    ruler?.stop()
+    cluster?.stop()
+    pool.stop()
+    port.close()
+    storage.close()
+  }
+
+  private func serveTargets() {
+    let pages = { [pool] in TargetEndpoints(pool.scrapers, parameters: $0) }
+    port.pages["/api/v1/targets"] = { pages($0).targets }
+    port.pages["/api/v1/metadata"] = { pages($0).metadata }
+    port.pages["/api/v1/targets/metadata"] = { parameters in
+      let selector = parameters.first { $0.0 == "match_target" }?.1 ?? ""
+      let matchers = selector.isEmpty ? [] : try Query.matchers(ofSelector: selector)
+      return pages(parameters).metadata(ofTargets: matchers)
+    }
+  }
+
+  private func serveStatus(_ settings: MonitorSettings, externalURL: String) {
+    let status = StatusEndpoints(
+      start: Machine.wallTime(), interval: settings.interval, retention: settings.limits.retention,
+      bytesMax: settings.limits.bytesMax, externalURL: externalURL)
+    port.pages["/api/v1/status/config"] = { _ in status.configuration }
+    port.pages["/api/v1/status/flags"] = { _ in status.flags }
+    port.pages["/api/v1/status/runtimeinfo"] = { _ in status.runtime }
+  }
+
+  private func builtInTarget(
+    job: String, every interval: Duration, _ page: @escaping MetricsFetcher.BuiltIn
+  )
+    -> ScrapeTarget
+  {
+    pool.fetcher.builtInPages[job] = page
+    return ScrapeTarget(
+      pool: job, source: .builtIn(job), labels: ["job": job, "instance": "monitor"],
+      settings: ScrapeSettings(interval: interval))
+  }
+}

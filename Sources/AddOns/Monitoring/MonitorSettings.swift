@@ -1,0 +1,42 @@
+public import Base
+public import Linux
+public import MonitoringCore
+
+/// The settings of one monitor.
+public struct MonitorSettings: Sendable {
+  /// The samples lie in this folder, which is made if it is missing.
+  public let folder: String
+  /// Targets that name no interval get this one.
+  public let interval: Duration
+  public var limits = StorageLimits()
+  public var addresses: [SocketAddress] = []
+  /// Clients of these ranges are served, beside those on the loopback and on the cluster's nodes.
+  public var allowedClients: [IPRange] = []
+  /// The links in alerts begin with this. With nil they lead to the first of the addresses.
+  public var externalURL: String?
+  public var staticTargets: [ScrapeTarget] = []
+  /// These pages of each node are scraped beside the agent's own.
+  public var nodePages: [NodeMetricsEndpoint] = []
+
+  public init(folder: String, interval: Duration) {
+    self.folder = folder
+    self.interval = interval
+  }
+}
+
+/// The reason why a monitor cannot start.
+public enum MonitorError: Error, CustomStringConvertible {
+  case folder(String, Errno)
+  case folderInUse(String)
+  case storage(folder: String, StorageError)
+  case cannotListen(SocketAddress, Errno)
+
+  public var description: String {
+    switch self {
+    case .folder(let path, let errno): "cannot keep samples in \(path): \(errno)"
+    case .folderInUse(let path): "another monitor uses \(path): stop it, or take another folder"
+    case .storage(let folder, let error): "\(folder)/\(error)"
+    case .cannotListen(let address, let errno): "cannot listen on \(address): \(errno)"
+    }
+  }
+}

@@ -1,0 +1,125 @@
+import Base
+import EventLoop
+import HTTP
+import JSON
+import Linux
+import MonitoringCore
+import Transport
+
+/// Serves Prometheus' HTTP API. It asks for no credentials, so it serves only the cluster's own
+/// addresses. Everybody else comes through the API server.
+final class QueryPort: HTTPServerDelegate {
+  typealias Parameters = [(String, String)]
+
+  /// These make the `data` of the answers at their paths, on the loop. They throw for a wrong
+  /// parameter.
+  var pages: [String: (Parameters) throws -> JSONValue] = [:]
+  var nodeAddresses: Set<IPAddress> = []
+  private(set) var addresses: [SocketAddress] = []
+  private let allowedClients: [IPRange]
+  private let queries: QueryQueue
+  private let registry: MetricsRegistry
+  private var server: HTTPServer?
+
+  private static let plainText = "text/plain; version=0.0.4; charset=utf-8"
+
+  init(
+    _ settings: MonitorSettings, storage: StorageHost, registry: MetricsRegistry, loop: EventLoop,
+    logger: Logger
+  ) throws {
+    allowedClients = settings.allowedClients
+    queries = try QueryQueue(storage: storage, registry: registry, loop: loop, logger: logger)
+    self.registry = registry
+    let server = HTTPServer(loop: loop, delegate: self, logger: logger)
+    self.server = server
+    for address in settings.addresses {
+      do {
+        addresses.append(try server.listen(on: address, settings: ChannelSettings()))
+      } catch {
+        throw MonitorError.cannotListen(address, error)
+      }
+    }
+  }
+
+  var localURL: String { addresses.first.map { "http://\($0)" } ?? "" }
+
+  func close() { server?.close() }
+
+  func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
+    guard isAllowed(request.peer.address.host.address) else {
+      let advice = "ask through the API server, or see --allow in keelson help monitoring"
+      return say(.forbidden, "\(request.peer.host) is outside the cluster: \(advice)\n", on: stream)
+    }
+    guard ["GET", "HEAD", "POST"].contains(request.method) else {
+      return say(.methodNotAllowed, "Method Not Allowed\n", on: stream)
+    }
+    switch request.path.text {
+    case "/": say(.ok, "This is Prometheus' API. Try api/v1/query?query=up.\n", on: stream)
+    case "/-/ready", "/-/healthy": say(.ok, "ok\n", on: stream)
+    case "/metrics": say(.ok, registry.render(), on: stream)
+    case let path: answer(request, at: path, on: stream)
+    }
+  }
+
+  func requestClosed(on stream: HTTPStreamID) { queries.cancel(stream) }
+
+  private func isAllowed(_ client: IPAddress) -> Bool {
+    client.isLoopback || nodeAddresses.contains(client)
+      || allowedClients.contains { $0.contains(client) }
+  }
+
+  private func answer(_ request: HTTPRequest, at path: String, on stream: HTTPStreamID) {
+    guard let parameters = Self.parameters(of: request) else {
+      return send(QueryAPI.badRequest("a parameter is not percent-encoded UTF-8"), on: stream)
+    }
+    do {
+      if let page = pages[path] { return send(QueryAPI.success(try page(parameters)), on: stream) }
+    } catch {
+      return send(QueryAPI.badRequest("\(error)"), on: stream)
+    }
+    queries.submit(path, parameters, for: stream) { [self] answer in
+      guard let answer else { return say(.notFound, "404 page not found\n", on: stream) }
+      send(answer, as: QueryAPI.contentType(of: path), on: stream)
+    }
+  }
+
+  /// Reads the parameters of a posted form and then those of the URL, as Go does.
+  private static func parameters(of request: HTTPRequest) -> Parameters? {
+    let isForm = request.fields["content-type"]?.hasPrefix("application/x-www-form-urlencoded")
+    let text = Bytes(joining: [isForm == true ? request.body : Bytes(), "&", request.query]).array
+    var parameters: Parameters = []
+    for pair in text.split(separator: UInt8(ascii: "&")) {
+      let sign = pair.firstIndex(of: UInt8(ascii: "=")) ?? pair.endIndex
+      guard let name = PercentEncoding.decoded(pair[..<sign], plusIsSpace: true),
+        let value = PercentEncoding.decoded(pair[sign...].dropFirst(), plusIsSpace: true)
+      else { return nil }
+      parameters.append((name, value))
+    }
+    return parameters
+  }
+
+  private func say(_ status: StatusCode, _ text: String, on stream: HTTPStreamID) {
+    send((Int(status.rawValue), Bytes(text)), as: Self.plainText, on: stream)
+  }
+
+  private func send(
+    _ answer: QueryAPI.Answer, as type: String = "application/json", on stream: HTTPStreamID
+  ) {
+    let fields: HeaderFields = ["content-type": Bytes(type), "x-content-type-options": "nosniff"]
+    server?.respond(
+      StatusCode(rawValue: UInt16(answer.status)), fields, body: answer.body, on: stream)
+  }
+
+  // MARK: - No calls
+
+  func callOpened(_ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer)
+    -> CallAdmission
+  {
+    .refuse(GRPCStatus(.unimplemented, "this port serves Prometheus' HTTP API only"))
+  }
+
+  func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}
+  func callHalfClosed(on stream: HTTPStreamID, tag: UInt32) {}
+  func callClosed(on stream: HTTPStreamID, tag: UInt32) {}
+  func callWritable(on stream: HTTPStreamID, tag: UInt32) {}
+}

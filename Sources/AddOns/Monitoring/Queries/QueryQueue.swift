@@ -1,0 +1,80 @@
+import Base
+import EventLoop
+import Linux
+import MonitoringCore
+import PromQL
+import Transport
+
+/// Runs queries on worker threads, a few at a time, so that none holds up a scrape.
+final class QueryQueue {
+  private var waiting: [Query] = []
+  private var runningCount = 0
+  /// The log has heard of these damaged parts.
+  private var toldFailures: Set<String> = []
+  private let durations: Histogram
+  private let workers: WorkerPool
+  private let storage: StorageHost
+  private let loop: EventLoop
+  private let logger: Logger
+
+  private struct Query {
+    let path: String
+    let parameters: QueryPort.Parameters
+    let stream: HTTPStreamID
+    let completion: (QueryAPI.Answer?) -> Void
+  }
+
+  private static let runningMax = 4
+  private static let waitingMax = 500
+
+  init(storage: StorageHost, registry: MetricsRegistry, loop: EventLoop, logger: Logger)
+    throws(Errno)
+  {
+    workers = try WorkerPool(threads: Self.runningMax)
+    durations = registry.histogram(
+      "prometheus_engine_query_duration_seconds", help: "Time to evaluate and write an answer.",
+      labels: ["slice": "inner_eval"])
+    self.storage = storage
+    self.loop = loop
+    self.logger = logger
+  }
+
+  /// `completion` gets nil if the API has no such path.
+  func submit(
+    _ path: String, _ parameters: QueryPort.Parameters, for stream: HTTPStreamID,
+    completion: @escaping (QueryAPI.Answer?) -> Void
+  ) {
+    guard waiting.count < Self.waitingMax else {
+      return completion(QueryAPI.unavailable("\(Self.waitingMax) queries are waiting: ask later"))
+    }
+    waiting.append(
+      Query(path: path, parameters: parameters, stream: stream, completion: completion))
+    runNext()
+  }
+
+  /// Forgets the query of a client that has left, unless it runs already.
+  func cancel(_ stream: HTTPStreamID) {
+    waiting.removeAll { $0.stream == stream }
+  }
+
+  private func runNext() {
+    guard runningCount < Self.runningMax, !waiting.isEmpty else { return }
+    runningCount += 1
+    let query = waiting.removeFirst()
+    let (path, parameters) = (query.path, query.parameters)
+    let (snapshot, now) = (storage.snapshot(), Machine.wallTime().milliseconds)
+    let start = Machine.now()
+    loop.offload(to: workers) {
+      path == "/api/v1/status/tsdb"
+        ? QueryAPI.success(StatusEndpoints.storage(snapshot.headContents()))
+        : QueryAPI.answer(path: path, parameters: parameters, now: now, source: snapshot)
+    } completion: { [self] answer in
+      if path.hasPrefix("/api/v1/query") { durations.observe(Machine.now() - start) }
+      let warnings = snapshot.failures.map { "samples are left out: \($0)" }
+      for warning in warnings where toldFailures.insert(warning).inserted { logger.warn(warning) }
+      query.completion(answer.map { QueryAPI.adding(warnings, to: $0) })
+      runningCount -= 1
+      runNext()
+    }
+  }
+}

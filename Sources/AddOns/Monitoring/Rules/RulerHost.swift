@@ -1,0 +1,141 @@
+import Base
+import EventLoop
+import JSON
+import KubeClient
+import KubeClientCore
+import Linux
+import MonitoringCore
+
+/// Runs a `Ruler` on the cluster's rules and samples. Every verb is for the loop's thread.
+final class RulerHost {
+  private let host: CoreHost<Ruler>
+  private var watches: [Task<Void, Never>] = []
+  /// This counts the posts and the writes that have begun and not ended.
+  private var unfinishedCount = 0
+  /// With two threads one slow group does not hold up the others.
+  private let evaluators: WorkerPool
+  private let writer: WorkerPool
+  private let poster: WebhookPoster
+  private let file: String
+  private let storage: StorageHost
+  private let client: APIClient
+  private let loop: EventLoop
+  private let logger: Logger
+
+  private static let stopTimeMax = Duration.seconds(3)
+
+  init(
+    folder: String, externalURL: String, storage: StorageHost, client: APIClient, loop: EventLoop,
+    logger: Logger
+  )
+    throws(Errno)
+  {
+    file = folder + "/alerts.json"
+    let saved = Self.restore(file, logger: logger)
+    host = CoreHost(Ruler(externalURL: externalURL, restoring: saved), on: loop)
+    evaluators = try WorkerPool(threads: 2)
+    writer = try WorkerPool(threads: 1)
+    poster = try WebhookPoster(client: client, loop: loop)
+    self.storage = storage
+    self.client = client
+    self.loop = loop
+    self.logger = logger
+    host.carryOut { [unowned self] in perform($0) }
+    follow("/apis/monitoring.coreos.com/v1/prometheusrules") { .rules($0) }
+    follow("/apis/monitoring.coreos.com/v1alpha1/alertmanagerconfigs") { .configurations($0) }
+  }
+
+  func serve(on port: QueryPort) {
+    port.pages["/api/v1/alerts"] = { [host] _ in host.core.alertsPage }
+    port.pages["/api/v1/rules"] = { [host] parameters in
+      host.core.rulesPage(type: parameters.first { $0.0 == "type" }?.1)
+    }
+  }
+
+  /// Runs the loop until the posts under way are noted in the file, so that none is repeated.
+  func stop() {
+    for watch in watches { watch.cancel() }
+    _ = loop.run(atMost: Self.stopTimeMax, until: { unfinishedCount == 0 })
+    host.close()
+  }
+
+  private static func restore(_ file: String, logger: Logger) -> SavedAlerts {
+    do {
+      if Files.exists(file) { return try SavedAlerts(Files.read(file)) }
+    } catch {
+      logger.warn("cannot read the alerts; they fire anew", ["file": file, "reason": "\(error)"])
+    }
+    return SavedAlerts()
+  }
+
+  private func follow(_ path: String, as event: @escaping @Sendable ([JSONValue]) -> Ruler.Event) {
+    let host = LoopBound(host, on: loop)
+    let watch = Task(executorPreference: loop) { [client, loop, logger] in
+      var (copy, isInterrupted) = (CollectionCopy(), false)
+      for await change in client.follow(path) {
+        if case .interrupted(let failure) = change {
+          if !isInterrupted { logger.warn("cannot watch", ["path": path, "reason": failure]) }
+          isInterrupted = true
+        } else {
+          isInterrupted = false
+          copy.apply(change)
+          loop.submit { [objects = copy.objects] in host.value.take(event(objects)) }
+        }
+      }
+    }
+    watches.append(watch)
+  }
+
+  private func perform(_ effect: Ruler.Effect) {
+    switch effect {
+    case .wake(let instant): host.wake(at: instant)
+    case .save(let alerts): save(alerts)
+    case .complain(let complaint): tell(complaint)
+    case .evaluate(let evaluation):
+      let snapshot = storage.snapshot()
+      loop.offload(to: evaluators) {
+        evaluation.run(over: snapshot)
+      } completion: { [host] in
+        host.take(.evaluated($0))
+      }
+    case .append(let samples):
+      for (labels, sample) in samples {
+        var series = SeriesHandle(labels)
+        _ = storage.write { $0.append(sample, to: &series) }
+      }
+    case .post(let body, let webhook):
+      unfinishedCount += 1
+      poster.post(body, to: webhook) { [self] answer in
+        unfinishedCount -= 1
+        host.take(.posted(to: webhook, answer))
+      }
+    }
+  }
+
+  private func save(_ alerts: SavedAlerts) {
+    unfinishedCount += 1
+    loop.offload(to: writer) { [file, logger] in
+      do {
+        try Files.replace(file, with: alerts.bytes)
+      } catch {
+        logger.warn("cannot save the alerts", ["file": file, "reason": "\(error)"])
+      }
+    } completion: { [self] in
+      unfinishedCount -= 1
+      host.take(.saved)
+    }
+  }
+
+  private func tell(_ complaint: Complaint) {
+    logger.warn(complaint.message, ["object": complaint.origin.description])
+    let path = "/api/v1/namespaces/\(complaint.origin.namespace)/events"
+    // The task needs no owner, since the request's timeout ends it.
+    Task(executorPreference: loop) { [client, logger] in
+      do {
+        try await client.create(complaint.event(at: Machine.wallTime()), in: path)
+      } catch {
+        logger.warn("cannot write an event", ["reason": "\(error)"])
+      }
+    }
+  }
+}

@@ -1,0 +1,84 @@
+import Base
+import Crypto
+import EventLoop
+import HTTP
+import KubeClient
+import Linux
+import MonitoringCore
+import Transport
+
+/// Gets a target's page from wherever it is served.
+final class MetricsFetcher {
+  typealias Outcome = Result<ScrapeResponse, ScrapeFailure>
+  typealias BuiltIn = (_ completion: @escaping (Outcome) -> Void) -> Void
+
+  var builtInPages: [String: BuiltIn] = [:]
+  /// Targets with the same settings share a context, since the system's authorities take a MiB.
+  private var contexts: [ScrapeTLS: TargetTLS] = [:]
+  /// These threads look names up and make TLS handshakes.
+  private let dialers: WorkerPool
+  private let client: APIClient?
+  private let loop: EventLoop
+
+  init(client: APIClient?, loop: EventLoop) throws(Errno) {
+    dialers = try WorkerPool(threads: 4)
+    self.client = client
+    self.loop = loop
+  }
+
+  /// Calls `completion` once, on the loop. The caller keeps the connection for the next time.
+  func fetch(
+    _ target: ScrapeTarget, over connection: inout TargetConnection?,
+    completion: @escaping (Outcome) -> Void
+  ) {
+    switch target.source {
+    case .builtIn(let name): builtInPages[name]?(completion)
+    case .apiServer(let path): ask(path, timeout: target.settings.effectiveTimeout, completion)
+    case .url(let url):
+      do {
+        connection = try connection ?? connect(to: url, target.settings)
+        connection?.fetch { completion(Self.page(from: $0)) }
+      } catch {
+        completion(.failure(.noPage(reason: "the TLS settings cannot be used: \(error)")))
+      }
+    }
+  }
+
+  func forgetTLS(but used: Set<ScrapeTLS>) {
+    contexts = contexts.filter { used.contains($0.key) }
+  }
+
+  private func connect(to url: URL, _ settings: ScrapeSettings) throws -> TargetConnection {
+    var channel = ChannelSettings(workers: dialers)
+    if url.scheme == "https" {
+      let tls = try contexts[settings.tls] ?? TargetTLS(settings.tls)
+      contexts[settings.tls] = tls
+      channel.tls = tls.context
+    }
+    return TargetConnection(to: url, settings, over: channel, loop: loop)
+  }
+
+  private func ask(_ path: String, timeout: Duration, _ completion: @escaping (Outcome) -> Void) {
+    guard let client else { preconditionFailure("only a cluster's nodes are asked this way") }
+    let completion = LoopBound(completion, on: loop)
+    // The task needs no owner, since the timeout ends it.
+    Task(executorPreference: loop) { [loop] in
+      let outcome: Outcome
+      do {
+        let response = try await client.send("GET", path, timeout: timeout)
+        outcome = MetricsFetcher.page(from: .success(response))
+      } catch {
+        outcome = .failure(.noPage(reason: "\(error)"))
+      }
+      loop.submit { completion.value(outcome) }
+    }
+  }
+
+  private static func page(from answer: PooledHTTPClient.Outcome) -> Outcome {
+    Result { () throws(ScrapeFailure) in
+      let response = try answer.mapError { ScrapeFailure.noPage(reason: "\($0)") }.get()
+      return try ScrapeResponse(
+        status: response.status, fields: response.fields, body: response.body)
+    }
+  }
+}

@@ -1,0 +1,100 @@
+import Base
+import EventLoop
+import KubeClient
+import Linux
+import MonitoringCore
+
+/// Scrapes each target at its times. A target has one scrape under way at most.
+final class ScrapePool {
+  let fetcher: MetricsFetcher
+  private var running: [ScrapeTarget.Identity: Running] = [:]
+  private let figures: ScrapeMetrics
+  private let storage: StorageHost
+  private let loop: EventLoop
+  private let logger: Logger
+
+  private final class Running {
+    var scraper: Scraper
+    let schedule: ScrapeSchedule
+    var timer: LoopTimer?
+    var connection: TargetConnection?
+    var isStopped = false
+
+    init(_ target: ScrapeTarget) {
+      scraper = Scraper(target)
+      schedule = ScrapeSchedule(target)
+    }
+  }
+
+  init(
+    storage: StorageHost, registry: MetricsRegistry, client: APIClient?, loop: EventLoop,
+    logger: Logger
+  ) throws(Errno) {
+    fetcher = try MetricsFetcher(client: client, loop: loop)
+    figures = ScrapeMetrics(registry)
+    self.storage = storage
+    self.loop = loop
+    self.logger = logger
+  }
+
+  var scrapers: [Scraper] { running.values.map(\.scraper) }
+  private var now: Int64 { Machine.wallTime().milliseconds }
+
+  /// Scrapes these targets from now on, and no others. Of two with one identity the first counts.
+  func scrape(_ targets: [ScrapeTarget]) {
+    let wanted = Dictionary(targets.map { ($0.identity, $0) }) { first, _ in first }
+    for (identity, old) in running where wanted[identity] != old.scraper.target {
+      stop(old)
+      storage.write { old.scraper.end(at: now, into: &$0) }
+      running[identity] = nil
+    }
+    for (identity, target) in wanted where running[identity] == nil {
+      let new = Running(target)
+      running[identity] = new
+      plan(new, at: new.schedule.first(after: now))
+    }
+    figures.targets.set(running.count)
+    fetcher.forgetTLS(but: Set(targets.map(\.settings.tls)))
+  }
+
+  /// No series is marked as stale, so that graphs have no gap if the monitor is soon back.
+  func stop() {
+    for target in running.values { stop(target) }
+  }
+
+  private func stop(_ target: Running) {
+    target.isStopped = true
+    target.connection?.close()
+    if let timer = target.timer { loop.cancel(timer) }
+  }
+
+  private func plan(_ target: Running, at planned: Int64) {
+    target.timer = loop.schedule(after: .milliseconds(max(0, planned - now))) { [self] in
+      let (time, start) = (target.schedule.sampleTime(planned: planned, now: now), Machine.now())
+      fetcher.fetch(target.scraper.target, over: &target.connection) { [self] outcome in
+        guard !target.isStopped else { return }
+        store(outcome, of: target, at: time, took: Machine.now() - start)
+        plan(target, at: target.schedule.next(after: time, now: now))
+      }
+    }
+  }
+
+  private func store(
+    _ outcome: MetricsFetcher.Outcome, of target: Running, at time: Int64, took: Duration
+  ) {
+    let last = target.scraper.lastScrape
+    let report = storage.write { target.scraper.store(outcome, at: time, took: took, into: &$0) }
+    figures.count(report)
+    let source = target.scraper.target.source
+    switch (last?.failure, report.failure) {
+    case (nil, let failure?): logger.warn("target is down", ["target": source, "reason": failure])
+    case (_?, nil): logger.info("target is up", ["target": source])
+    default: break
+    }
+    if report.refusedCount > 0, last?.refusedCount ?? 0 == 0 {
+      logger.warn(
+        "samples that repeat or are far from now are left out",
+        ["target": source, "count": report.refusedCount])
+    }
+  }
+}

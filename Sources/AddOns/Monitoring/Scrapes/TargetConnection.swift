@@ -1,0 +1,72 @@
+import Base
+import Crypto
+import EventLoop
+import HTTP
+import Linux
+import MonitoringCore
+import Transport
+
+/// The request for one target's page, and the connection that is kept between its scrapes.
+final class TargetConnection {
+  private let client: PooledHTTPClient
+  private let server: PooledHTTPClient.Server
+  private var request: PooledHTTPClient.Request
+  private let timeout: Duration
+
+  init(to url: URL, _ settings: ScrapeSettings, over channel: ChannelSettings, loop: EventLoop) {
+    client = PooledHTTPClient(loop: loop, settings: channel)
+    let endpoint = Endpoint(host: url.host, port: url.effectivePort ?? 80)
+    server = PooledHTTPClient.Server(endpoint, named: settings.tls.serverName ?? url.host)
+    timeout = settings.effectiveTimeout
+    request = PooledHTTPClient.Request("GET", url.target)
+    request.fields = [
+      "accept": ScrapeResponse.acceptedTypes, "user-agent": "keelson-monitor",
+      "x-prometheus-scrape-timeout-seconds": Bytes(String(timeout / .seconds(1))),
+    ]
+    if let value = settings.authorization { request.fields.append("authorization", Bytes(value)) }
+  }
+
+  func fetch(completion: @escaping (PooledHTTPClient.Outcome) -> Void) {
+    client.send(request, to: server, timeout: timeout, completion: completion)
+  }
+
+  func close() { client.close() }
+}
+
+/// The TLS context for some targets.
+final class TargetTLS {
+  let context: TLSContext
+  /// OpenSSL reads keys from files. A key from a Secret lies in this one, which is in memory alone.
+  private let keyFile: FileDescriptor
+
+  private struct UnusableIdentity: Error, CustomStringConvertible {
+    let description = "cert and keySecret must be a certificate and its unencrypted key, as PEM"
+  }
+
+  init(_ wanted: ScrapeTLS) throws {
+    var settings = TLSSettings.client(trustedFile: nil, protocols: ["http/1.1"])
+    switch wanted.trust {
+    case .system: break
+    case .file(let path): settings.trustedFile = path
+    case .pem(let text): settings.trustedPEM = text
+    case .anybody: settings.verification = .none
+    }
+    let text = if case .pem(let text) = wanted.identity { text } else { Bytes() }
+    let keyFile = try Files.seal(text, named: "credentials")
+    let path = "/proc/self/fd/\(keyFile.rawValue)"
+    switch wanted.identity {
+    case nil: break
+    case .files(let certificate, let key):
+      settings.credentials = TLSCredentials(certificateFile: certificate, privateKeyFile: key)
+    case .pem: settings.credentials = TLSCredentials(certificateFile: path, privateKeyFile: path)
+    }
+    do {
+      context = try TLSContext(settings)
+    } catch {
+      // The path means nothing to the author of the Secret.
+      guard "\(error)".contains(path) else { throw error }
+      throw UnusableIdentity()
+    }
+    self.keyFile = keyFile
+  }
+}

@@ -1,0 +1,94 @@
+import Base
+import EventLoop
+import Linux
+import MonitoringCore
+import PromQL
+
+/// Runs a `SeriesStore` on a real folder. Every verb is for the loop's thread.
+final class StorageHost {
+  private let host: CoreHost<SeriesStore>
+  private let disk: DiskThread
+  private let encoder: WorkerPool
+  /// The folder is locked while this is open.
+  private let lock: FileDescriptor
+  private let loop: EventLoop
+  private let logger: Logger
+
+  /// The supervisor gives a process 10 s to end.
+  private static let closeTimeMax = Duration.seconds(5)
+
+  init(_ settings: MonitorSettings, registry: MetricsRegistry, loop: EventLoop, logger: Logger)
+    throws
+  {
+    let lock = try Self.lock(settings.folder)
+    let host = CoreHost(SeriesStore(StorageRecovery(), limits: settings.limits), on: loop)
+    disk = try DiskThread(root: settings.folder, loop: loop) { host.take(.performed($1)) }
+    encoder = try WorkerPool(threads: 1)
+    self.lock = lock
+    self.host = host
+    self.loop = loop
+    self.logger = logger
+    try recover(settings)
+    let figures = StorageMetrics(registry)
+    host.onStep = { [unowned host] _ in figures.update(from: host.core) }
+    host.carryOut { [unowned self] in perform($0) }
+    host.take(.tick)
+  }
+
+  private static func lock(_ folder: String) throws(MonitorError) -> FileDescriptor {
+    do {
+      try Files.makeFolders(folder)
+      let file = try Files.open(folder + "/lock", [.write, .create])
+      if try file.tryLock() { return file }
+    } catch {
+      throw .folder(folder, error)
+    }
+    throw .folderInUse(folder)
+  }
+
+  private func recover(_ settings: MonitorSettings) throws(MonitorError) {
+    do {
+      let found = try StorageRecovery(reading: disk)
+      for note in found.notes { perform(.tell(note)) }
+      host.core = SeriesStore(found, limits: settings.limits)
+    } catch {
+      throw .storage(folder: settings.folder, error)
+    }
+  }
+
+  /// Lends the writer, without copying it.
+  func write<Result>(_ body: (inout SeriesWriter) -> Result) -> Result { body(&host.core.writer) }
+
+  /// Returns the samples as they are now. Query it on a worker thread, since it reads files.
+  func snapshot() -> StorageSnapshot {
+    host.core.snapshot { [disk] path, range throws(DiskError) in
+      try disk.read(path, offset: UInt64(range.lowerBound), count: range.count)
+    }
+  }
+
+  /// Runs the loop until the last samples are durable.
+  func close() {
+    var hasStepped = false
+    host.onStep = { _ in hasStepped = true }
+    loop.submitLocally { [host] in host.take(.tick) }
+    if !loop.run(atMost: Self.closeTimeMax, until: { hasStepped && host.core.isDurable }) {
+      logger.warn("the last samples could not be written")
+    }
+    host.close()
+    disk.close()
+  }
+
+  private func perform(_ effect: SeriesStore.Effect) {
+    switch effect {
+    case .perform(let operations): disk.submit(operations, token: DiskToken(0))
+    case .wake(let instant): host.wake(at: instant)
+    case .tell(let note): logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
+    case .encode(let head):
+      loop.offload(to: encoder) {
+        head.encoded()
+      } completion: { [host] in
+        host.take(.encoded($0))
+      }
+    }
+  }
+}

@@ -1,0 +1,69 @@
+import Base
+import JSON
+import PromQL
+
+/// The news about one group of alerts for one webhook.
+struct Notification {
+  let groupLabels: Labels
+  let firing: [Alert]
+  let resolved: [Alert]
+  /// The time counts milliseconds since 1970.
+  let time: Int64
+
+  /// Writes version 4 of Alertmanager's webhook message, or the list that its own API takes.
+  func body(for webhook: Webhook, externalURL: String) -> String {
+    let alerts = firing.map { json($0, end: nil) } + resolved.map { json($0, end: time) }
+    if webhook.isAlertmanager { return JSONValue.array(alerts).text() }
+    let shown = alerts.prefix(webhook.alertsMax ?? alerts.count)
+    let message: JSONValue = [
+      "receiver": .string(webhook.receiver),
+      "status": firing.isEmpty ? "resolved" : "firing",
+      "alerts": .array(Array(shown)),
+      "groupLabels": JSONValue(labels: groupLabels),
+      "commonLabels": common(\.labels),
+      "commonAnnotations": common(\.annotations),
+      "externalURL": .string(externalURL),
+      "version": "4",
+      "groupKey": .string("\(webhook.receiver):\(groupLabels.fingerprint)"),
+      "truncatedAlerts": .number(JSONNumber(Int64(alerts.count - shown.count))),
+    ]
+    return message.text()
+  }
+
+  private func json(_ alert: Alert, end: Int64?) -> JSONValue {
+    [
+      "status": end == nil ? "firing" : "resolved",
+      "labels": JSONValue(labels: alert.labels),
+      "annotations": JSONValue(labels: alert.annotations),
+      "startsAt": JSONValue(time: alert.firingSince),
+      "endsAt": JSONValue(time: end),
+      "generatorURL": .string(alert.generatorURL),
+      "fingerprint": .string(alert.labels.fingerprint),
+    ]
+  }
+
+  private func common(_ part: (Alert) -> Labels) -> JSONValue {
+    let all = (firing + resolved).map(part)
+    let shared = all[0].pairs.filter { pair in all.allSatisfy { $0[pair.name] == pair.value } }
+    return JSONValue(labels: Labels(shared.map { ($0.name, $0.value) }))
+  }
+}
+
+extension Labels {
+  /// Alertmanager names an alert by this: FNV-1a over its names and values, each ended by 0xFF.
+  fileprivate var fingerprint: String {
+    var hash: UInt64 = 0xcbf2_9ce4_8422_2325
+    for text in pairs.flatMap({ [$0.name, $0.value] }) {
+      for byte in Array(text.utf8) + [0xFF] { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }
+    }
+    return Hex.digits(hash)
+  }
+}
+
+extension JSONValue {
+  /// Writes milliseconds since 1970 by RFC 3339. Go's zero time stands for none.
+  init(time: Int64?) {
+    let text = time.map { CivilTime(WallTime(milliseconds: $0)).description }
+    self = .string(text ?? "0001-01-01T00:00:00Z")
+  }
+}

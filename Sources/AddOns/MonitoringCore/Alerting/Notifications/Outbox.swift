@@ -1,0 +1,90 @@
+import PromQL
+
+/// Remembers what one webhook has been told, and holds the messages that it has yet to take.
+///
+/// Messages are posted one at a time and in order, so an alert never resolves before it has fired.
+/// Times count milliseconds since 1970.
+struct Outbox: Sendable {
+  /// The groups of firing alerts as the last message about each has them, by their labels.
+  private(set) var groups: [Labels: Group] = [:]
+  private(set) var messages: [String] = []
+  private var queuedBytes = 0
+  private var isPosting = false
+  private var failures = 0
+  private var retryAt = Int64.min
+
+  struct Group {
+    var alerts: [Labels: Alert] = [:]
+    var repeatMilliseconds: Int64?
+    var toldAt: Int64 = 0
+  }
+
+  /// A full outbox takes no more news. Once it has room, it tells how things are then.
+  private static let bytesMax = 16 << 20
+  private static let retryMillisecondsMax: Int64 = 60_000
+
+  init(groups: [Labels: Group] = [:], messages: [String] = []) {
+    self.groups = groups
+    self.messages = messages
+    queuedBytes = messages.reduce(0) { $0 + $1.utf8.count }
+  }
+
+  /// The next message is to be posted at this time.
+  var due: Int64? { isPosting || messages.isEmpty ? nil : retryAt }
+
+  /// Queues a message for each group that differs from what was told, or is to be repeated.
+  /// Returns whether anything has changed that a restart must know.
+  mutating func update(
+    to present: [Labels: Group], for webhook: Webhook, externalURL: String, now: Int64
+  ) -> Bool {
+    // A webhook that is down would only collect repetitions.
+    let mayRepeat = messages.isEmpty
+    var hasChanged = false
+    for labels in Set(groups.keys).union(present.keys).sorted() where queuedBytes < Self.bytesMax {
+      let old = groups[labels] ?? Group()
+      var new = present[labels] ?? Group()
+      let ended = old.alerts.filter { new.alerts[$0.key] == nil }
+      let resolved = webhook.sendsResolved ? ended.valuesByKey : []
+      let hasNews = !resolved.isEmpty || new.alerts.keys.contains { old.alerts[$0] == nil }
+      let isRepeated = mayRepeat && now - old.toldAt >= new.repeatMilliseconds ?? .max
+      new.toldAt = old.toldAt
+      if hasNews || isRepeated {
+        let news = Notification(
+          groupLabels: labels, firing: new.alerts.valuesByKey, resolved: resolved, time: now)
+        queue(news.body(for: webhook, externalURL: externalURL))
+        new.toldAt = now
+      }
+      groups[labels] = new.alerts.isEmpty ? nil : new
+      if hasNews || isRepeated || !ended.isEmpty { hasChanged = true }
+    }
+    return hasChanged
+  }
+
+  private mutating func queue(_ message: String) {
+    messages.append(message)
+    queuedBytes += message.utf8.count
+  }
+
+  /// Returns the message that is to be posted now. `advance` or `fail` must follow.
+  mutating func post(now: Int64) -> String? {
+    let isClockSetBack = retryAt > now + Self.retryMillisecondsMax
+    guard let due, due <= now || isClockSetBack else { return nil }
+    isPosting = true
+    return messages[0]
+  }
+
+  /// Drops the message that was posted.
+  mutating func advance() {
+    guard isPosting else { return }
+    queuedBytes -= messages.removeFirst().utf8.count
+    (isPosting, failures, retryAt) = (false, 0, .min)
+  }
+
+  /// Waits twice as long after each failure. Returns whether it is the first one in a row.
+  mutating func fail(now: Int64) -> Bool {
+    retryAt = now + min(Self.retryMillisecondsMax, 1000 << min(failures, 16))
+    isPosting = false
+    failures += 1
+    return failures == 1
+  }
+}

@@ -1,0 +1,92 @@
+import Base
+import JSON
+import PromQL
+
+/// One route of an AlertmanagerConfig. It inherits all but the matchers and `continue`.
+struct Route: Sendable {
+  let receiver: String
+  let repeatMilliseconds: Int64?
+  private let groupBy: [String]
+  private let matchers: [LabelMatcher]
+  private let continues: Bool
+  private var children: [Route] = []
+
+  /// In `groupBy` this stands for all labels, so that each alert is a group by itself.
+  private static let allLabels = "..."
+  private static let matcherFields = ["matchers", "match", "match_re"]
+  private static let otherFields = [
+    "receiver", "routes", "continue", "groupBy", "groupWait", "groupInterval", "repeatInterval",
+  ]
+
+  /// Throws if it is unclear which alerts the route takes, or where they go. Lesser mistakes, and
+  /// those of the routes below it, are added to `mistakes`.
+  init(_ field: Field, below parent: Route?, receivers: Set<String>, mistakes: inout [Mistake])
+    throws(Mistake)
+  {
+    receiver = field["receiver"].value.string ?? parent?.receiver ?? ""
+    guard receivers.contains(receiver) else {
+      throw field["receiver"].mistake("\(GoText.quoted(receiver)) is not among spec.receivers")
+    }
+    repeatMilliseconds =
+      field["repeatInterval"].milliseconds(atLeast: 1000, mistakes: &mistakes)
+      ?? parent?.repeatMilliseconds
+    let inherited = parent?.groupBy ?? [Self.allLabels]
+    groupBy = field["groupBy"].isSet ? field["groupBy"].elements.map(\.text) : inherited
+    matchers = try Self.matchers(of: field)
+    mistakes += field.ignored(beside: Self.matcherFields + Self.otherFields)
+    continues = field["continue"].value == true
+    for child in field["routes"].elements {
+      do {
+        children.append(try Route(child, below: self, receivers: receivers, mistakes: &mistakes))
+      } catch {
+        mistakes.append(error.causing("Alerts are routed as if \(child.path) were not there"))
+      }
+    }
+  }
+
+  /// An alert goes to the first child that matches, and stays here if none does.
+  func ends(for labels: Labels) -> [Route] {
+    guard matchers.allSatisfy({ $0.accepts(labels[$0.name]) }) else { return [] }
+    var found: [Route] = []
+    for child in children {
+      let ends = child.ends(for: labels)
+      found += ends
+      if !ends.isEmpty, !child.continues { break }
+    }
+    return found.isEmpty ? [self] : found
+  }
+
+  func groupLabels(of labels: Labels) -> Labels {
+    groupBy.contains(Self.allLabels) ? labels : Labels(groupBy.map { ($0, labels[$0]) })
+  }
+
+  /// Reads `matchers`, and the maps `match` and `match_re` that Alertmanager's own files have.
+  private static func matchers(of route: Field) throws(Mistake) -> [LabelMatcher] {
+    // A route that overlooked a condition would take the alerts of the routes behind it.
+    for name in route.names where name.lowercased().hasPrefix("match") && route[name].isSet {
+      let value = route[name].value
+      let hasItsShape = name == "matchers" ? value.array != nil : value.object != nil
+      guard matcherFields.contains(name), hasItsShape else {
+        throw route[name].mistake("write matchers: [{name: ..., value: ...}]")
+      }
+    }
+    var matchers = try route["matchers"].elements.map(matcher)
+    for (map, relation) in [("match", LabelMatcher.Relation.equals), ("match_re", .matches)] {
+      for label in route[map].names {
+        matchers.append(try route[map][label].parsed { try LabelMatcher(label, relation, $0) })
+      }
+    }
+    return matchers
+  }
+
+  private static func matcher(_ field: Field) throws(Mistake) -> LabelMatcher {
+    guard field["name"].isSet else {
+      throw field.mistake("write a matcher as {name: ..., value: ...}")
+    }
+    let sign = field["matchType"].value.string ?? (field["regex"].value == true ? "=~" : "=")
+    guard let relation = LabelMatcher.Relation(rawValue: sign) else {
+      throw field["matchType"].mistake("must be one of =, !=, =~ and !~")
+    }
+    return try field["value"].parsed { try LabelMatcher(field["name"].text, relation, $0) }
+  }
+}

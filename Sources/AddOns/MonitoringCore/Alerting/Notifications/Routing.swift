@@ -1,0 +1,53 @@
+import JSON
+import PromQL
+
+/// One AlertmanagerConfig: its tree of routes, and the webhooks at their ends.
+struct Routing: Sendable {
+  let origin: Origin
+  private var receivers: [String: [Webhook]] = [:]
+  private var root: Route?
+
+  /// Reads what works, and adds the rest to `mistakes`.
+  init(_ object: JSONValue, mistakes: inout [Mistake]) {
+    origin = Origin(object)
+    let spec = Field(path: "spec", value: object["spec"] ?? .null)
+    mistakes += spec.ignored(beside: ["route", "receivers"])
+    for receiver in spec["receivers"].elements { add(receiver, mistakes: &mistakes) }
+    do {
+      root = try Route(
+        spec["route"], below: nil, receivers: Set(receivers.keys), mistakes: &mistakes)
+    } catch {
+      mistakes.append(error.causing("This AlertmanagerConfig notifies nobody"))
+    }
+  }
+
+  var hasRoutes: Bool { root != nil }
+  var webhooks: [Webhook] { receivers.valuesByKey.flatMap { $0 } }
+
+  /// Lists where an alert goes. A namespace hears of the alerts about it, and of its own rules.
+  func destinations(of labels: Labels, from rule: Origin) -> [(webhook: Webhook, route: Route)] {
+    let audience = [labels["namespace"], rule.namespace]
+    guard let root, origin.isPrivileged || audience.contains(origin.namespace) else { return [] }
+    return root.ends(for: labels).flatMap { route in
+      receivers[route.receiver, default: []].map { ($0, route) }
+    }
+  }
+
+  private mutating func add(_ receiver: Field, mistakes: inout [Mistake]) {
+    let name = receiver["name"].text
+    var webhooks: [Webhook] = []
+    mistakes += receiver.ignored(beside: ["name", "webhookConfigs"])
+    for (index, field) in receiver["webhookConfigs"].elements.enumerated() {
+      mistakes += field.ignored(beside: Webhook.fields)
+      do {
+        webhooks.append(try Webhook(field, origin: origin, receiver: name, index: index))
+      } catch {
+        mistakes.append(error.causing("This webhook is not called"))
+      }
+    }
+    if receivers.updateValue(webhooks, forKey: name) != nil {
+      let mistake = receiver["name"].mistake("each receiver needs a name of its own")
+      mistakes.append(mistake.causing("The earlier one is not called"))
+    }
+  }
+}

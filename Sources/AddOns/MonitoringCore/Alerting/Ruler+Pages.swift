@@ -1,0 +1,65 @@
+public import JSON
+import PromQL
+
+/// Shows rules and alerts as the `data` of Prometheus' `/api/v1/rules` and `/api/v1/alerts`.
+extension Ruler {
+  public var alertsPage: JSONValue {
+    ["alerts": .array(groups.valuesByKey.flatMap(\.state.alerts).map(\.page))]
+  }
+
+  /// The type `alert` or `record` leaves out the rules of the other kind.
+  public func rulesPage(type: String?) -> JSONValue {
+    ["groups": .array(groups.valuesByKey.map { $0.page(type: type) })]
+  }
+}
+
+extension ScheduledGroup {
+  fileprivate func page(type: String?) -> JSONValue {
+    let rules = group.rules.filter { type != ($0.isAlerting ? "record" : "alert") }
+    return [
+      "name": .string(group.name), "file": .string(group.origin.description),
+      "rules": .array(rules.map(page)), "interval": seconds(group.intervalMilliseconds),
+      "limit": .number(JSONNumber(Int64(group.limit))),
+      "evaluationTime": seconds(elapsedMilliseconds),
+      "lastEvaluation": JSONValue(time: state.evaluatedAt),
+    ]
+  }
+
+  private func page(of rule: Rule) -> JSONValue {
+    let own = state.rules[rule.key]
+    var page = JSONObject()
+    page["type"] = rule.isAlerting ? "alerting" : "recording"
+    page["name"] = .string(rule.name)
+    page["query"] = .string(rule.expression)
+    page["labels"] = JSONValue(labels: rule.labels)
+    page["health"] = own == nil ? "unknown" : own?.failure == nil ? "ok" : "err"
+    if let failure = own?.failure { page["lastError"] = .string(failure) }
+    page["lastEvaluation"] = JSONValue(time: state.evaluatedAt)
+    guard rule.isAlerting else { return .object(page) }
+    let alerts = own?.alerts ?? []
+    page["state"] = .string(
+      (alerts.first(where: \.isFiring) ?? alerts.first)?.stateName ?? "inactive")
+    page["annotations"] = JSONValue(labels: rule.annotations)
+    page["alerts"] = .array(alerts.map(\.page))
+    if case .success(let compiled) = rule.compiled {
+      page["duration"] = seconds(compiled.forMilliseconds)
+      page["keepFiringFor"] = seconds(compiled.keepFiringMilliseconds)
+    }
+    return .object(page)
+  }
+
+  private func seconds(_ milliseconds: Int64) -> JSONValue {
+    let fraction = milliseconds.isMultiple(of: 1000) ? nil : JSONNumber(Double(milliseconds) / 1000)
+    return .number(fraction ?? JSONNumber(milliseconds / 1000))
+  }
+}
+
+extension Alert {
+  var page: JSONValue {
+    [
+      "labels": JSONValue(labels: labels), "annotations": JSONValue(labels: annotations),
+      "state": .string(stateName), "activeAt": JSONValue(time: activeSince),
+      "value": .string(GoFloat.scientific(value)),
+    ]
+  }
+}

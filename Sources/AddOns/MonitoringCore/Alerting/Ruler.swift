@@ -1,0 +1,140 @@
+public import Base
+public import JSON
+public import PromQL
+
+/// Decides when rules are evaluated, and whom their alerts are told.
+///
+///     PrometheusRules --> groups --evaluate--> samples --> append
+///                                      '--> alerts --> outboxes --> post
+///     AlertmanagerConfigs --> routes ---------------------^
+///
+/// Alerts and outboxes are saved after each change, so a restart goes on where they were. A post
+/// does not wait for the file, since a disk that hangs is just what an alert may be about.
+public struct Ruler: Core {
+  public enum Event: CoreEvent {
+    case tick
+    /// These are all PrometheusRules.
+    case rules([JSONValue])
+    /// These are all AlertmanagerConfigs.
+    case configurations([JSONValue])
+    case evaluated(GroupEvaluation.Outcome)
+    case posted(to: Webhook, Webhook.Answer)
+    case saved
+  }
+
+  public enum Effect {
+    /// The shell answers by `evaluated`.
+    case evaluate(GroupEvaluation)
+    case append([(labels: Labels, sample: Sample)])
+    /// The text is JSON. The shell answers by `posted`.
+    case post(String, to: Webhook)
+    /// The shell answers by `saved`, even if it has failed.
+    case save(SavedAlerts)
+    case complain(Complaint)
+    case wake(at: Instant)
+  }
+
+  private(set) var groups: [String: ScheduledGroup] = [:]
+  private let externalURL: String
+  private var notifier: Notifier
+  private var ruleObjects = ParsedObjects<[RuleGroup]>()
+  private var configurations = ParsedObjects<Routing>()
+  /// The saved alerts wait here until the rules have been listed.
+  private var restored: SavedAlerts?
+  private var needsRouting = false
+  private var needsSaving = false
+  private var isSaving = false
+
+  /// The links in notifications begin with `externalURL`, which has no slash at its end.
+  public init(externalURL: String, restoring saved: SavedAlerts = SavedAlerts()) {
+    self.externalURL = externalURL
+    restored = saved
+    notifier = Notifier(outboxes: saved.outboxes, externalURL: externalURL)
+  }
+
+  public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
+    let now = moment.wall.milliseconds
+    for event in events { take(event, now: now, into: &effects) }
+    // Before the rules are known, every alert would seem to have resolved.
+    guard restored == nil else { return }
+    for key in groups.keys.sorted() {
+      if let evaluation = groups[key]?.begin(now: now, externalURL: externalURL) {
+        effects.append(.evaluate(evaluation))
+      }
+    }
+    if needsRouting { route(now: now) }
+    if needsSaving, !isSaving {
+      (needsSaving, isSaving) = (false, true)
+      effects.append(
+        .save(SavedAlerts(groups: groups.mapValues(\.state), outboxes: notifier.outboxes)))
+    }
+    effects += notifier.posts(now: now)
+    if let due = (groups.values.map(\.due) + [notifier.due]).compactMap({ $0 }).min() {
+      // The wall clock may be set meanwhile, so it is looked at every minute.
+      effects.append(.wake(at: moment.instant + .milliseconds(min(due - now, 60_000))))
+    }
+  }
+
+  private mutating func take(_ event: Event, now: Int64, into effects: inout [Effect]) {
+    switch event {
+    case .tick: break
+    case .saved: isSaving = false
+    case .rules(let objects): replaceRules(objects, now: now, into: &effects)
+    case .evaluated(let outcome): finish(outcome, now: now, into: &effects)
+    case .configurations(let objects):
+      effects += configurations.update(objects, by: Routing.init).complaints.map(Effect.complain)
+      notifier.configure(configurations.values)
+      (needsRouting, needsSaving) = (true, true)
+    case .posted(let webhook, let answer):
+      if let complaint = notifier.finish(webhook, answer, now: now) {
+        effects.append(.complain(complaint))
+      }
+      needsSaving = true
+    }
+  }
+
+  private mutating func replaceRules(
+    _ objects: [JSONValue], now: Int64, into effects: inout [Effect]
+  ) {
+    let (changed, complaints) = ruleObjects.update(objects, by: RuleGroup.groups)
+    effects += complaints.map(Effect.complain)
+    for group in changed.joined() {
+      let state = restored?.state(of: group, now: now) ?? GroupState()
+      groups[group.key, default: ScheduledGroup(group, state: state, now: now)].replace(
+        by: group, now: now)
+    }
+    let keys = Set(ruleObjects.values.joined().map(\.key))
+    for (key, removed) in groups.sortedByKey where !keys.contains(key) {
+      let marker = Sample(time: now, value: Sample.staleMarker)
+      effects.append(
+        .append(removed.state.rules.valuesByKey.flatMap(\.series).map { ($0, marker) }))
+      groups[key] = nil
+    }
+    (restored, needsRouting, needsSaving) = (nil, true, true)
+  }
+
+  private mutating func finish(
+    _ outcome: GroupEvaluation.Outcome, now: Int64, into effects: inout [Effect]
+  ) {
+    guard var group = groups[outcome.groupKey] else { return }
+    let (before, after) = (group.state.alerts, outcome.state.alerts)
+    // Even without a change a repetition may be due, or a full outbox may have room again.
+    needsRouting = true
+    // Values and annotations may change at each evaluation, and are not worth a write.
+    if !before.elementsEqual(after, by: { $0.labels == $1.labels && $0.isFiring == $1.isFiring }) {
+      needsSaving = true
+    }
+    effects.append(.append(outcome.samples))
+    let complaints = group.finish(with: outcome.state, now: now)
+    effects += complaints.prefix(Complaint.countMax).map(Effect.complain)
+    groups[outcome.groupKey] = group
+  }
+
+  private mutating func route(now: Int64) {
+    let firing = groups.valuesByKey.flatMap { scheduled in
+      scheduled.state.alerts.filter(\.isFiring).map { ($0, scheduled.group.origin) }
+    }
+    if notifier.update(firing: firing, now: now) { needsSaving = true }
+    needsRouting = false
+  }
+}

@@ -1,0 +1,143 @@
+public import PromQL
+
+/// One evaluation of a rule group. It holds all that it needs, so that any thread may run it.
+public struct GroupEvaluation: Sendable {
+  let group: RuleGroup
+  let before: GroupState
+  /// The time counts milliseconds since 1970.
+  let time: Int64
+  let externalURL: String
+
+  /// The result of an evaluation, which goes back to the `Ruler`.
+  public struct Outcome: Sendable {
+    let groupKey: String
+    let state: GroupState
+    let samples: [(labels: Labels, sample: Sample)]
+  }
+
+  private static let alertsMax = 10_000
+  private static let recordedSeriesMax = 100_000
+
+  private var queryTime: Int64 { time - group.offsetMilliseconds }
+
+  /// Evaluates the rules in order. Each sees what those before it have recorded, and one that
+  /// fails keeps its alerts as they were.
+  public func run(over stored: some SeriesSource) -> Outcome {
+    var source = OverlaidSource(stored: stored, time: queryTime)
+    var state = GroupState(evaluatedAt: time)
+    for rule in group.rules {
+      var own = before.rules[rule.key] ?? RuleState()
+      do {
+        let values = try evaluate(rule, alerts: &own.alerts, over: source)
+        source.end(own.series)
+        for (labels, value) in values { source.set(labels, to: value) }
+        (own.series, own.failure) = (values.map(\.labels), nil)
+      } catch {
+        own.failure = "\(error)"
+      }
+      state.rules[rule.key] = own
+    }
+    for (key, removed) in before.rules where state.rules[key] == nil { source.end(removed.series) }
+    return Outcome(groupKey: group.key, state: state, samples: source.samples)
+  }
+
+  private func evaluate(_ rule: Rule, alerts: inout [Alert], over source: OverlaidSource) throws
+    -> [(labels: Labels, value: Double)]
+  {
+    let compiled = try rule.compiled.get()
+    let vector = try vector(of: compiled.query, over: source)
+    let most = rule.isAlerting ? Self.alertsMax : Self.recordedSeriesMax
+    let limit = group.limit > 0 ? min(group.limit, most) : most
+    guard vector.count <= limit else { throw RuleFailure.tooMany(vector.count, limit: limit) }
+    var room = Room()
+    guard rule.isAlerting else {
+      let added = rule.labels.overridden(by: [Labels.metricName: rule.name])
+      let values = vector.map { ($0.labels.overridden(by: added), $0.samples[0].value) }
+      for (labels, _) in values { try room.take(labels.byteCount) }
+      try Self.checkDistinct(values.map(\.0))
+      return values
+    }
+    let query = querier(over: source)
+    let found = try vector.map {
+      try alert(named: rule.name, compiled, for: $0, query: query, room: &room)
+    }
+    try Self.checkDistinct(found.map(\.labels))
+    alerts = Alert.advance(alerts, found: found, by: compiled, at: time)
+    return alerts.map { ($0.series, 1) }
+  }
+
+  private func alert(
+    named name: String, _ rule: Rule.Compiled, for series: TimeSeries,
+    query: @escaping Template.Querier, room: inout Room
+  ) throws -> Alert {
+    try room.take(series.labels.byteCount + name.utf8.count + rule.link.utf8.count)
+    let value = series.samples[0].value
+    func expand(_ templates: [(name: String, template: Template)], over base: Labels) throws
+      -> Labels
+    {
+      try templates.reduce(into: base) { labels, label in
+        let text = label.template.expand(
+          labels: series.labels, value: value, externalURL: externalURL, query: query)
+        try room.take(label.name.utf8.count + text.utf8.count)
+        labels[label.name] = text
+      }
+    }
+    var labels = try expand(rule.labels, over: series.labels.withoutName)
+    labels["alertname"] = name
+    return Alert(
+      labels: labels, annotations: try expand(rule.annotations, over: [:]), value: value,
+      generatorURL: externalURL + rule.link, activeSince: time)
+  }
+
+  /// The templates of one rule share a number of queries, since they may ask within loops.
+  private func querier(over source: OverlaidSource) -> Template.Querier {
+    var asked = 0
+    return { text in
+      asked += 1
+      guard asked <= RuleFailure.queriesMax else { throw RuleFailure.tooManyQueries }
+      return try vector(of: Query(text), over: source)
+    }
+  }
+
+  private func vector(of query: Query, over source: OverlaidSource) throws -> [TimeSeries] {
+    switch try query.evaluate(at: queryTime, over: source) {
+    case .vector(let vector): vector
+    case .scalar(let value):
+      [TimeSeries(labels: [:], samples: [Sample(time: queryTime, value: value)])]
+    case .string, .matrix: throw RuleFailure.noVector
+    }
+  }
+
+  private static func checkDistinct(_ labels: [Labels]) throws(RuleFailure) {
+    guard Set(labels).count == labels.count else { throw .sameLabels }
+  }
+}
+
+/// Counts down the bytes that the labels, annotations and links of one rule's results may have.
+private struct Room {
+  private var bytesLeft = RuleFailure.mebibytesMax << 20
+
+  mutating func take(_ bytes: Int) throws(RuleFailure) {
+    bytesLeft -= bytes
+    guard bytesLeft >= 0 else { throw .tooLarge }
+  }
+}
+
+/// Says why a rule's result cannot be used.
+private enum RuleFailure: Error, CustomStringConvertible {
+  case tooMany(Int, limit: Int)
+  case sameLabels, noVector, tooManyQueries, tooLarge
+
+  static let mebibytesMax = 64
+  static let queriesMax = 1000
+
+  var description: String {
+    switch self {
+    case .tooMany(let count, let limit): "exceeded limit of \(limit) with \(count) series"
+    case .sameLabels: "vector contains metrics with the same labelset after applying rule labels"
+    case .tooLarge: "the labels and annotations have more than \(Self.mebibytesMax) MiB together"
+    case .noVector: "rule result is not a vector or scalar"
+    case .tooManyQueries: "the rule's templates make more than \(Self.queriesMax) queries"
+    }
+  }
+}

@@ -1,0 +1,63 @@
+import PromQL
+
+/// The stored samples, and those that a group's rules have made so far in one evaluation.
+struct OverlaidSource: SeriesSource {
+  private let stored: any SeriesSource
+  private let time: Int64
+  /// The new values, by the metric's name and then by series.
+  private var fresh: [String: [Labels: Double]] = [:]
+
+  init(stored: any SeriesSource, time: Int64) {
+    self.stored = stored
+    self.time = time
+  }
+
+  /// These are the new samples, which have yet to be stored.
+  var samples: [(labels: Labels, sample: Sample)] {
+    fresh.valuesByKey.flatMap(\.sortedByKey).map { ($0, Sample(time: time, value: $1)) }
+  }
+
+  mutating func set(_ labels: Labels, to value: Double) {
+    fresh[labels[Labels.metricName], default: [:]][labels] = value
+  }
+
+  /// Marks series as stale, unless a rule gives them a value, be it before or afterwards.
+  mutating func end(_ series: [Labels]) {
+    for labels in series where fresh[labels[Labels.metricName]]?[labels] == nil {
+      set(labels, to: Sample.staleMarker)
+    }
+  }
+
+  func forEachSeries(
+    matching matchers: [LabelMatcher], in times: ClosedRange<Int64>,
+    _ visit: (Labels, [Sample]) throws -> Void
+  ) throws {
+    var unvisited = freshSamples(matching: matchers, in: times)
+    try stored.forEachSeries(matching: matchers, in: times) { labels, samples in
+      guard let sample = unvisited.removeValue(forKey: labels) else {
+        return try visit(labels, samples)
+      }
+      try visit(labels, samples.prefix { $0.time < time } + [sample])
+    }
+    for (labels, sample) in unvisited { try visit(labels, [sample]) }
+  }
+
+  func labels(matching matchers: [LabelMatcher], in times: ClosedRange<Int64>) throws -> [Labels] {
+    let known = try stored.labels(matching: matchers, in: times)
+    return Array(Set(known).union(freshSamples(matching: matchers, in: times).keys))
+  }
+
+  private func freshSamples(matching matchers: [LabelMatcher], in times: ClosedRange<Int64>)
+    -> [Labels: Sample]
+  {
+    guard times.contains(time) else { return [:] }
+    let ofName = matchers.filter { $0.name == Labels.metricName }
+    var found: [Labels: Sample] = [:]
+    for (name, values) in fresh where ofName.allSatisfy({ $0.accepts(name) }) {
+      for (labels, value) in values where matchers.allSatisfy({ $0.accepts(labels[$0.name]) }) {
+        found[labels] = Sample(time: time, value: value)
+      }
+    }
+    return found
+  }
+}

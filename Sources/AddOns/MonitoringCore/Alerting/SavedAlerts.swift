@@ -1,0 +1,114 @@
+public import Base
+import JSON
+import PromQL
+
+/// The alerts and the outboxes, as they are kept in a file of JSON across a restart.
+public struct SavedAlerts: Sendable {
+  private var groups: [String: GroupState] = [:]
+  private(set) var outboxes: [String: Outbox] = [:]
+
+  private static let version: JSONValue = 1
+  /// After a long stop there are no recent samples. An alert waits so long for new ones before
+  /// it resolves, or else it would fire a second time.
+  private static let graceMilliseconds: Int64 = 120_000
+
+  public init() {}
+
+  init(groups: [String: GroupState], outboxes: [String: Outbox]) {
+    self.groups = groups
+    self.outboxes = outboxes
+  }
+
+  /// Throws a `JSONError` or a `Mistake` if the file is damaged, or is of another version.
+  public init(_ bytes: Bytes) throws {
+    let file = Field(path: "", value: try JSONValue(parsing: bytes, options: .init(bytesMax: .max)))
+    guard file["version"].value == Self.version else {
+      throw file["version"].mistake("only version \(Self.version.text()) can be read")
+    }
+    groups = try file["groups"].members { group in
+      GroupState(rules: try group.members { RuleState(alerts: try $0.elements.map(Alert.init)) })
+    }
+    outboxes = try file["outboxes"].members(Outbox.init(saved:))
+  }
+
+  public var bytes: Bytes {
+    let alerts = groups.json { $0.rules.json { .array($0.alerts.map(\.saved)) } }
+    let file: JSONValue = [
+      "version": Self.version, "groups": alerts, "outboxes": outboxes.json(\.saved),
+    ]
+    return Bytes(file.text())
+  }
+
+  /// Returns the state in which a group begins after a restart.
+  func state(of group: RuleGroup, now: Int64) -> GroupState {
+    var state = GroupState()
+    for rule in group.rules {
+      guard var alerts = groups[group.key]?.rules[rule.key]?.alerts else { continue }
+      var grace = Self.graceMilliseconds
+      if case .success(let compiled) = rule.compiled { grace += compiled.keepFiringMilliseconds }
+      for index in alerts.indices { alerts[index].keptUntil = now + grace }
+      state.rules[rule.key] = RuleState(alerts: alerts, series: alerts.map(\.series))
+    }
+    return state
+  }
+}
+
+extension Alert {
+  fileprivate init(saved field: Field) throws(Mistake) {
+    self.init(
+      labels: field["labels"].labels, annotations: field["annotations"].labels,
+      value: Double(field["value"].text) ?? .nan, generatorURL: field["generatorURL"].text,
+      activeSince: try field["activeSince"].time(),
+      firingSince: field["firingSince"].isSet ? try field["firingSince"].time() : nil)
+  }
+
+  fileprivate var saved: JSONValue {
+    [
+      "labels": JSONValue(labels: labels), "annotations": JSONValue(labels: annotations),
+      "value": .string(String(value)), "activeSince": JSONValue(time: activeSince),
+      "firingSince": isFiring ? JSONValue(time: firingSince) : .null,
+      "generatorURL": .string(generatorURL),
+    ]
+  }
+}
+
+extension Outbox {
+  fileprivate init(saved field: Field) throws(Mistake) {
+    var groups: [Labels: Group] = [:]
+    for saved in field["groups"].elements {
+      var group = Group(toldAt: try saved["toldAt"].time())
+      for alert in try saved["alerts"].elements.map(Alert.init) {
+        group.alerts[alert.labels] = alert
+      }
+      groups[saved["labels"].labels] = group
+    }
+    self.init(groups: groups, messages: field["messages"].elements.map(\.text))
+  }
+
+  fileprivate var saved: JSONValue {
+    let told: [JSONValue] = groups.sortedByKey.map { labels, group in
+      [
+        "labels": JSONValue(labels: labels), "toldAt": JSONValue(time: group.toldAt),
+        "alerts": .array(group.alerts.valuesByKey.map(\.saved)),
+      ]
+    }
+    return ["groups": .array(told), "messages": .array(messages.map(JSONValue.string))]
+  }
+}
+
+extension Field {
+  fileprivate func time() throws(Mistake) -> Int64 {
+    guard let time = WallTime(rfc3339: text) else { throw mistake("is no time") }
+    return time.milliseconds
+  }
+
+  fileprivate func members<Value>(_ read: (Field) throws -> Value) rethrows -> [String: Value] {
+    try names.reduce(into: [:]) { $0[$1] = try read(self[$1]) }
+  }
+}
+
+extension Dictionary where Key == String {
+  fileprivate func json(_ write: (Value) -> JSONValue) -> JSONValue {
+    .object(JSONObject(distinct: sortedByKey.map { JSONObject.Member(name: $0, value: write($1)) }))
+  }
+}

@@ -1,0 +1,72 @@
+import Base
+import JSON
+import PromQL
+
+/// A pod or a Service with the annotation `prometheus.io/scrape: "true"`.
+///
+/// Jobs and labels are named as the Helm chart of Prometheus names them, which dashboards rely on.
+struct AnnotatedObject {
+  let object: ClusterObject
+  let role: Role
+
+  private static let prefix = "prometheus.io/"
+
+  static func asksForScrapes(_ object: ClusterObject) -> Bool {
+    object.json.text("metadata", "annotations", prefix + "scrape").lowercased() == "true"
+  }
+
+  private subscript(name: String) -> String {
+    object.json.text("metadata", "annotations", Self.prefix + name)
+  }
+
+  private var job: String { role == .pod ? "kubernetes-pods" : "kubernetes-service-endpoints" }
+
+  func targets(among candidates: Candidates, interval: Duration) throws(Objection) -> [ScrapeTarget]
+  {
+    let template = try template(interval: interval)
+    var targets: [ScrapeTarget] = []
+    for candidate in try chosen(from: candidates.of(object, as: role)) {
+      var labels = Labels(object.labels.sorted(by: <).map { ($0.asLabelName, $1) })
+      labels["job"] = job
+      labels["namespace"] = object.namespace
+      labels["node"] = candidate.node
+      labels["pod"] = candidate.pod?.name ?? ""
+      if role == .service { labels["service"] = object.name }
+      if let target = try template.target(for: candidate, labels: labels) { targets.append(target) }
+    }
+    return targets
+  }
+
+  private func template(interval usual: Duration) throws(Objection) -> TargetTemplate {
+    let interval = try Duration.parse(
+      self["interval"], of: Self.prefix + "interval", in: ScrapeSettings.intervals)
+    var template = TargetTemplate(
+      pool: job, settings: ScrapeSettings(interval: interval ?? usual), scheme: self["scheme"],
+      path: self["path"])
+    template.settings.honorsLabels = true
+    let start = Self.prefix + "param_"
+    for (name, value) in object.annotations where name.hasPrefix(start) {
+      template.parameters[String(name.dropFirst(start.count))] = [value]
+    }
+    return template
+  }
+
+  /// The port's annotation is a number or a name. Without it every declared port is scraped.
+  private func chosen(from all: [Candidate]) throws(Objection) -> [Candidate] {
+    let wanted = self["port"]
+    if UInt16(wanted) != nil {
+      var seen: Set<String> = []
+      var each = all.filter { seen.insert($0.pod?.name ?? $0.address).inserted }
+      for index in each.indices { each[index].port = wanted }
+      return each
+    }
+    let named = all.filter {
+      !$0.port.isEmpty && ["", $0.servicePortName, $0.containerPort.text("name")].contains(wanted)
+    }
+    guard all.isEmpty || !named.isEmpty else {
+      throw Objection(
+        "\(Self.prefix)port is \(GoText.quoted(wanted)): expected the number or the name of a port")
+    }
+    return named
+  }
+}

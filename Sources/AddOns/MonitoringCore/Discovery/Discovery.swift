@@ -1,0 +1,81 @@
+public import Base
+import JSON
+
+/// The targets that the objects of a cluster ask for.
+public struct Discovery: Sendable {
+  public private(set) var targets: [ScrapeTarget] = []
+  public private(set) var problems: [DiscoveryProblem] = []
+  /// These collections are to be followed. Some hold just one Secret or ConfigMap.
+  public private(set) var wantedPaths = Set(ClusterObjects.Collection.allCases.map(\.rawValue))
+  /// The nodes have these addresses.
+  public let nodeAddresses: Set<IPAddress>
+
+  static let targetsMax = 10_000
+
+  /// Targets that name no interval get `interval`.
+  public init(_ objects: ClusterObjects, interval: Duration, nodePages: [NodeMetricsEndpoint] = [])
+  {
+    let (nodes, candidates) = (objects[.nodes], Candidates(objects))
+    let addresses = nodes.flatMap { $0.status.list("addresses") }
+    nodeAddresses = Set(addresses.compactMap { IPAddress($0.text("address")) })
+    for node in nodes {
+      targets += (NodeMetricsEndpoint.ofAgents + nodePages).compactMap {
+        $0.target(on: node, every: interval)
+      }
+    }
+    for role in [Role.pod, .service] {
+      for object in candidates.objects(role) where AnnotatedObject.asksForScrapes(object) {
+        let annotated = AnnotatedObject(object: object, role: role)
+        add(for: .init(object, kind: role.kind)) { () throws(Objection) in
+          try annotated.targets(among: candidates, interval: interval)
+        }
+      }
+      for monitor in objects[role.monitors] {
+        let endpoints = MonitorEndpoint.all(of: monitor, role: role, interval: interval)
+        for endpoint in endpoints { add(endpoint, among: candidates, in: objects) }
+      }
+    }
+  }
+
+  private mutating func add(
+    _ endpoint: MonitorEndpoint, among candidates: Candidates, in objects: ClusterObjects
+  ) {
+    let subject = DiscoveryProblem.Subject(endpoint.monitor, kind: endpoint.role.kind + "Monitor")
+    problems += endpoint.unsupportedFields.map {
+      DiscoveryProblem(subject: subject, message: "\($0) is not supported, and is ignored")
+    }
+    let credentials = Credentials(
+      of: endpoint.json, namespace: endpoint.monitor.namespace, in: objects)
+    wantedPaths.formUnion(credentials.paths)
+    guard credentials.paths.allSatisfy({ objects.objects(at: $0) != nil }) else { return }
+    add(for: subject) { () throws(Objection) in
+      do throws(Objection) {
+        return try endpoint.targets(among: candidates, credentials: credentials)
+      } catch {
+        throw Objection("\(endpoint.field): \(error.message)")
+      }
+    }
+  }
+
+  private mutating func add(
+    for subject: DiscoveryProblem.Subject, _ find: () throws(Objection) -> [ScrapeTarget]
+  ) {
+    do throws(Objection) {
+      let found = try find()
+      guard targets.count + found.count <= Self.targetsMax else {
+        throw Objection("the monitor would have more than its \(Self.targetsMax) targets")
+      }
+      targets += found
+    } catch {
+      problems.append(DiscoveryProblem(subject: subject, message: "not scraped: " + error.message))
+    }
+  }
+}
+
+/// Targets are found either among pods, or among the endpoints of Services.
+enum Role: String {
+  case pod, service
+
+  var kind: String { self == .pod ? "Pod" : "Service" }
+  var monitors: ClusterObjects.Collection { self == .pod ? .podMonitors : .serviceMonitors }
+}

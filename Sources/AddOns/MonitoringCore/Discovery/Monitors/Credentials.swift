@@ -1,0 +1,104 @@
+import Base
+import HTTP
+import JSON
+
+/// The passwords, tokens and certificates that a monitor's endpoint or a webhook takes from the
+/// Secrets and ConfigMaps of its own namespace.
+struct Credentials {
+  private let endpoint: JSONValue
+  private let objects: ClusterObjects
+  private var references: [Purpose: Reference] = [:]
+
+  private enum Purpose {
+    case username, password, token, authority, certificate, key, url
+  }
+
+  /// One key of a Secret or a ConfigMap.
+  private struct Reference {
+    let kind: String
+    let namespace: String
+    let name: String
+    let key: String
+
+    /// This collection holds the one object, so the monitor never sees any other Secret.
+    var path: String {
+      "/api/v1/namespaces/\(namespace)/\(kind.lowercased())s?fieldSelector="
+        + PercentEncoding.encoded("metadata.name=" + name)
+    }
+  }
+
+  init(
+    of json: JSONValue, urlSecret: JSONValue? = nil, namespace: String, in objects: ClusterObjects
+  ) {
+    func reference(_ selector: JSONValue?, kind: String = "Secret") -> Reference? {
+      guard let selector, !selector.text("name").isEmpty else { return nil }
+      return Reference(
+        kind: kind, namespace: namespace, name: selector.text("name"),
+        key: selector.text("key"))
+    }
+    func either(_ choice: JSONValue?) -> Reference? {
+      reference(choice?["secret"]) ?? reference(choice?["configMap"], kind: "ConfigMap")
+    }
+    self.endpoint = json
+    self.objects = objects
+    references[.url] = reference(urlSecret)
+    references[.username] = reference(json["basicAuth"]?["username"])
+    references[.password] = reference(json["basicAuth"]?["password"])
+    references[.token] =
+      reference(json["authorization"]?["credentials"]) ?? reference(json["bearerTokenSecret"])
+    references[.authority] = either(json["tlsConfig"]?["ca"])
+    references[.certificate] = either(json["tlsConfig"]?["cert"])
+    references[.key] = reference(json["tlsConfig"]?["keySecret"])
+  }
+
+  /// These collections must be listed before `complete`.
+  var paths: Set<String> { Set(references.values.map(\.path)) }
+
+  func complete(_ settings: inout ScrapeSettings) throws(Objection) {
+    settings.authorization = try authorization()
+    let serverName = endpoint.text("tlsConfig", "serverName")
+    if !serverName.isEmpty { settings.tls.serverName = serverName }
+    // Both go into the request's header, where a line break would begin a request of its own.
+    let inHeader = serverName + (settings.authorization ?? "")
+    guard inHeader.utf8.allSatisfy({ (0x20..<0x7F).contains($0) }) else {
+      throw Objection("a token and tlsConfig.serverName must be one line of ASCII")
+    }
+    if let authority = try value(.authority) { settings.tls.trust = .pem(authority) }
+    if endpoint["tlsConfig"]?["insecureSkipVerify"]?.bool == true { settings.tls.trust = .anybody }
+    switch (try value(.certificate), try value(.key)) {
+    case (let certificate?, let key?):
+      settings.tls.identity = .pem(Bytes(joining: [certificate, "\n", key]))
+    case (nil, nil): break
+    default: throw Objection("tlsConfig.cert and tlsConfig.keySecret belong together")
+    }
+  }
+
+  func url() throws(Objection) -> String? { try line(.url) }
+
+  private func authorization() throws(Objection) -> String? {
+    if let username = try line(.username) {
+      let password = try line(.password) ?? ""
+      return "Basic " + Base64.encode(Bytes(username + ":" + password))
+    }
+    let type = endpoint.text("authorization", "type")
+    return try line(.token).map { "\(type.isEmpty ? "Bearer" : type) \($0)" }
+  }
+
+  /// A Secret that was made from a file mostly ends with a line break that nobody meant.
+  private func line(_ purpose: Purpose) throws(Objection) -> String? {
+    guard var text = try value(purpose)?.text else { return nil }
+    while text.last?.isNewline == true { text.removeLast() }
+    return text
+  }
+
+  private func value(_ purpose: Purpose) throws(Objection) -> Bytes? {
+    guard let reference = references[purpose] else { return nil }
+    guard let object = objects.objects(at: reference.path)?.first else {
+      throw Objection("there is no \(reference.kind) \(reference.name) in \(reference.namespace)")
+    }
+    guard let text = object.json["data"]?[reference.key]?.string else {
+      throw Objection("the \(reference.kind) \(reference.name) has no key \(reference.key)")
+    }
+    return reference.kind == "Secret" ? Base64.decode(text) : Bytes(text)
+  }
+}

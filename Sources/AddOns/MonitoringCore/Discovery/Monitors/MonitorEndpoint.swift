@@ -1,0 +1,145 @@
+import JSON
+import Objects
+import PromQL
+
+/// One endpoint of a PodMonitor or a ServiceMonitor. Its targets get the labels that
+/// prometheus-operator would give them.
+struct MonitorEndpoint {
+  let monitor: ClusterObject
+  let role: Role
+  let json: JSONValue
+  private let index: Int
+  private let usualInterval: Duration
+
+  static func all(of monitor: ClusterObject, role: Role, interval: Duration) -> [MonitorEndpoint] {
+    monitor.spec.list(listName(role)).enumerated().map {
+      MonitorEndpoint(monitor: monitor, role: role, json: $1, index: $0, usualInterval: interval)
+    }
+  }
+
+  private static func listName(_ role: Role) -> String {
+    role == .pod ? "podMetricsEndpoints" : "endpoints"
+  }
+
+  /// This is the endpoint's place in the monitor, such as `spec.endpoints[0]`.
+  var field: String { "spec.\(Self.listName(role))[\(index)]" }
+
+  func targets(among candidates: Candidates, credentials: Credentials)
+    throws(Objection) -> [ScrapeTarget]
+  {
+    var template = try template()
+    try credentials.complete(&template.settings)
+    let all = try selected(from: candidates.objects(role)).flatMap { candidates.of($0, as: role) }
+    let chosen = all.filter(hasPort)
+    guard all.isEmpty || !chosen.isEmpty else {
+      throw Objection("no selected \(role.kind) declares the port \(portName)")
+    }
+    let targets = try chosen.map { candidate throws(Objection) in
+      try template.target(for: candidate, labels: labels(of: candidate))
+    }
+    return targets.compactMap(\.self)
+  }
+
+  // MARK: - Selection
+
+  private func selected(from objects: [ClusterObject]) throws(Objection) -> [ClusterObject] {
+    let selector: LabelSelector
+    do {
+      selector = try LabelSelector(json: monitor.spec["selector"])
+    } catch {
+      throw Objection("spec.selector: \(error)")
+    }
+    let isEverywhere = monitor.spec["namespaceSelector"]?["any"]?.bool == true
+    let named = monitor.spec.list("namespaceSelector", "matchNames").compactMap(\.string)
+    let namespaces = named.isEmpty ? [monitor.namespace] : named
+    return objects.filter {
+      (isEverywhere || namespaces.contains($0.namespace)) && selector.matches($0.labels)
+    }
+  }
+
+  /// This is empty where the endpoint stands for all ports.
+  private var portName: String {
+    ["port", "portNumber", "targetPort"].map { json.text($0) }.first { !$0.isEmpty } ?? ""
+  }
+
+  private func hasPort(_ candidate: Candidate) -> Bool {
+    if role == .service, !json.text("port").isEmpty { return candidate.servicePortName == portName }
+    return ["", candidate.port, candidate.containerPort.text("name")].contains(portName)
+  }
+
+  private func labels(of candidate: Candidate) -> Labels {
+    var labels: Labels = [
+      "namespace": candidate.namespace, "service": candidate.service?.name ?? "",
+      "pod": candidate.pod?.name ?? "", "container": candidate.container.text("name"),
+      "endpoint": portName,
+    ]
+    if candidate.endpoint.text("targetRef", "kind") == "Node" {
+      labels["node"] = candidate.endpoint.text("targetRef", "name")
+    }
+    for (list, object) in [("targetLabels", candidate.service), ("podTargetLabels", candidate.pod)]
+    {
+      for name in monitor.spec.list(list).compactMap(\.string) {
+        if let value = object?.labels[name] { labels[name.asLabelName] = value }
+      }
+    }
+    let chosenJob =
+      (candidate.service ?? candidate.pod)?.labels[monitor.spec.text("jobLabel")] ?? ""
+    labels["job"] = chosenJob.isEmpty ? candidate.service?.name ?? monitor.key : chosenJob
+    return labels
+  }
+
+  // MARK: - Settings
+
+  private func template() throws(Objection) -> TargetTemplate {
+    var template = TargetTemplate(
+      pool: "\(role.rawValue)Monitor/\(monitor.key)/\(index)", settings: try settings(),
+      scheme: json.text("scheme"), path: json.text("path"))
+    template.relabelings = try Relabeling.list("relabelings", in: json)
+    for member in json["params"]?.object?.members ?? [] {
+      template.parameters[member.name] = member.value.array?.compactMap(\.string)
+    }
+    return template
+  }
+
+  private func settings() throws(Objection) -> ScrapeSettings {
+    let intervals = ScrapeSettings.intervals
+    let interval = try Duration.parse(json.text("interval"), of: "interval", in: intervals)
+    let timeout = try Duration.parse(
+      json.text("scrapeTimeout"), of: "scrapeTimeout", in: .milliseconds(1)...intervals.upperBound)
+    var settings = ScrapeSettings(interval: interval ?? usualInterval)
+    settings.timeout = timeout ?? settings.timeout
+    settings.honorsLabels = json["honorLabels"]?.bool ?? false
+    settings.honorsTimestamps = json["honorTimestamps"]?.bool ?? true
+    settings.metricRelabelings = try Relabeling.list("metricRelabelings", in: json)
+    if let limit = monitor.spec["sampleLimit"]?.int64, limit > 0 {
+      settings.samplesMax = Int(limit)
+    }
+    return settings
+  }
+
+  // MARK: - Fields without effect
+
+  private static let specFields: Set = [
+    "selector", "namespaceSelector", "jobLabel", "targetLabels", "podTargetLabels", "sampleLimit",
+  ]
+  private static let endpointFields: Set = [
+    "port", "portNumber", "targetPort", "scheme", "path", "params", "interval", "scrapeTimeout",
+    "honorLabels", "honorTimestamps", "relabelings", "metricRelabelings", "basicAuth",
+    "authorization", "bearerTokenSecret", "tlsConfig",
+  ]
+  private static let tlsFields: Set = [
+    "ca", "cert", "keySecret", "serverName", "insecureSkipVerify",
+  ]
+
+  /// The first endpoint also answers for the fields of the whole monitor.
+  var unsupportedFields: [String] {
+    func others(than known: Set<String>, in object: JSONValue?, at path: String) -> [String] {
+      let names = (object?.object?.members ?? []).map(\.name)
+      return names.filter { !known.contains($0) }.map { "\(path).\($0)" }
+    }
+    let specFields = Self.specFields.union([Self.listName(role)])
+    return (index == 0 ? others(than: specFields, in: monitor.spec, at: "spec") : [])
+      + others(than: Self.endpointFields, in: json, at: field)
+      + others(than: Self.tlsFields, in: json["tlsConfig"], at: field + ".tlsConfig")
+  }
+}

@@ -1,0 +1,31 @@
+import JSON
+
+extension Relabeling {
+  /// Reads `relabelings` or `metricRelabelings` of a monitor's endpoint.
+  static func list(_ name: String, in endpoint: JSONValue) throws(Objection) -> [Relabeling] {
+    try endpoint.list(name).enumerated().map { index, step throws(Objection) in
+      try Relabeling(step, at: "\(name)[\(index)]")
+    }
+  }
+
+  private init(_ json: JSONValue, at field: String) throws(Objection) {
+    let (name, regex) = (json.text("action").lowercased(), json.text("regex"))
+    guard let action = name.isEmpty ? .replace : Action(rawValue: name) else {
+      let known = Action.allCases.map(\.rawValue).joined(separator: ", ")
+      throw Objection("\(field).action is \(name): expected one of \(known)")
+    }
+    do {
+      try self.init(action, regex: regex.isEmpty ? "(.*)" : regex)
+    } catch {
+      throw Objection("\(field).regex: \(error)")
+    }
+    sourceLabels = json.list("sourceLabels").compactMap(\.string)
+    separator = json["separator"]?.string ?? separator
+    replacement = json["replacement"]?.string ?? replacement
+    targetLabel = json.text("targetLabel")
+    let isTemplate = action == .replace && targetLabel.contains("$")
+    guard !action.needsTargetLabel || targetLabel.isLabelName || isTemplate else {
+      throw Objection("\(field).targetLabel: expected a name of letters, digits and _")
+    }
+  }
+}

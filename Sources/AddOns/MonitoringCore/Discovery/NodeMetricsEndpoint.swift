@@ -1,0 +1,47 @@
+import PromQL
+
+/// A page of metrics that the agents serve, which the monitor reads through the API server.
+public struct NodeMetricsEndpoint: Sendable {
+  private let job: String
+  private let path: String
+  /// Only the nodes that have this label serve the page. With nil all do.
+  private let nodeLabel: String?
+  private var metricRelabelings: [Relabeling] = []
+
+  public init(job: String, path: String, nodeLabel: String? = nil) {
+    self.job = job
+    self.path = path
+    self.nodeLabel = nodeLabel
+  }
+
+  /// Dashboards of kube-prometheus tell these apart by the label `metrics_path`.
+  static let ofAgents = [
+    NodeMetricsEndpoint(job: "kubelet", path: "/metrics"),
+    NodeMetricsEndpoint(job: "kubelet", path: "/metrics/cadvisor"),
+    resources,
+  ]
+
+  /// The containers' series are on cAdvisor's page too, and sums would count them twice.
+  private static var resources: NodeMetricsEndpoint {
+    var page = NodeMetricsEndpoint(job: "kubelet", path: "/metrics/resource")
+    do {
+      var step = try Relabeling(.drop, regex: "container_.*")
+      step.sourceLabels = [Labels.metricName]
+      page.metricRelabelings = [step]
+    } catch {
+      preconditionFailure("the pattern is valid: \(error)")
+    }
+    return page
+  }
+
+  func target(on node: ClusterObject, every interval: Duration) -> ScrapeTarget? {
+    if let nodeLabel, node.labels[nodeLabel] == nil { return nil }
+    var settings = ScrapeSettings(interval: interval)
+    settings.honorsLabels = true
+    settings.metricRelabelings = metricRelabelings
+    return ScrapeTarget(
+      pool: job, source: .apiServer(path: "/api/v1/nodes/\(node.name)/proxy\(path)"),
+      labels: ["job": job, "instance": node.name, "node": node.name, "metrics_path": path],
+      settings: settings)
+  }
+}

@@ -1,0 +1,80 @@
+import Base
+import HTTP
+import JSON
+import PromQL
+
+/// Makes targets of candidates. Until then the parts of the URL are labels, as in Prometheus, so
+/// that relabelings can change them.
+struct TargetTemplate {
+  let pool: String
+  var settings: ScrapeSettings
+  /// The empty text stands for `http` and for `/metrics`.
+  var scheme = ""
+  var path = ""
+  var parameters: [String: [String]] = [:]
+  var relabelings: [Relabeling] = []
+
+  private static let parameterPrefix = "__param_"
+
+  /// Returns nil if a relabeling drops the candidate.
+  func target(for candidate: Candidate, labels given: Labels) throws(Objection) -> ScrapeTarget? {
+    var all = given
+    all["__address__"] = candidate.authority
+    all["__scheme__"] = scheme.isEmpty ? "http" : scheme.lowercased()
+    all["__metrics_path__"] = path.isEmpty ? "/metrics" : path
+    for (name, values) in parameters { all[Self.parameterPrefix + name] = values.first ?? "" }
+    if !relabelings.isEmpty {
+      for (name, value) in candidate.metaLabels { all[name] = value }
+    }
+    guard var labels = try relabeled(all) else { return nil }
+    let url = try url(from: labels)
+    try Self.check(url.host, belongsTo: candidate)
+    if labels["instance"].isEmpty { labels["instance"] = url.authority }
+    for pair in labels.pairs where pair.name.hasPrefix("__") { labels[pair.name] = "" }
+    return ScrapeTarget(pool: pool, source: .url(url), labels: labels, settings: settings)
+  }
+
+  private func relabeled(_ labels: Labels) throws(Objection) -> Labels? {
+    do { return try labels.relabeled(by: relabelings) } catch { throw Objection(error.description) }
+  }
+
+  private func url(from labels: Labels) throws(Objection) -> URL {
+    var query = URLQuery()
+    for pair in labels.pairs where pair.name.hasPrefix(Self.parameterPrefix) {
+      let name = String(pair.name.dropFirst(Self.parameterPrefix.count))
+      for value in [pair.value] + (parameters[name] ?? []).dropFirst() { query.append(name, value) }
+    }
+    let path = labels["__metrics_path__"].drop { $0 == "/" }
+    let text = "\(labels["__scheme__"])://\(labels["__address__"])/\(path)\(query.encoded)"
+    guard let url = URL(scraping: text) else {
+      throw Objection("\(GoText.quoted(text)) is no URL of http or https")
+    }
+    return url
+  }
+
+  /// The monitor runs on a control host. Whoever may write to one namespace must not make it call
+  /// that host's loopback, or an address that has nothing to do with the namespace's objects.
+  private static func check(_ host: String, belongsTo candidate: Candidate) throws(Objection) {
+    let status = candidate.pod?.status ?? .null
+    guard let address = IPAddress(host), [candidate.address, status.text("hostIP")].contains(host)
+    else { throw Objection("__address__ may name the endpoint or its node, but not \(host)") }
+    // Pods that are processes have the loopback's address.
+    let isOwnLoopback = address.isLoopback && host == status.text("podIP")
+    guard isOwnLoopback || address.isOpenToAllNamespaces
+    else { throw Objection("\(host) is no address of a pod or a server") }
+  }
+}
+
+extension Duration {
+  /// Reads the value of a field or an annotation, and returns nil if it is empty.
+  static func parse(_ text: String, of field: String, in range: ClosedRange<Duration>)
+    throws(Objection) -> Duration?
+  {
+    guard !text.isEmpty else { return nil }
+    guard let duration = Duration(goText: text), range.contains(duration) else {
+      let least = range.lowerBound < .seconds(1) ? "1ms" : "1s"
+      throw Objection("\(field) is \(GoText.quoted(text)): expected a time from \(least) to 24h")
+    }
+    return duration
+  }
+}

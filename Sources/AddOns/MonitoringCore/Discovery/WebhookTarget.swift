@@ -1,0 +1,102 @@
+public import Base
+public import HTTP
+public import JSON
+
+/// Says where and with which credentials a webhook of an AlertmanagerConfig is called.
+public struct WebhookTarget: Sendable {
+  public let url: URL
+  /// The monitor runs outside of the pods' DNS, so for a Service it dials one of the endpoints.
+  public let address: (host: String, port: UInt16)
+  public let authorization: String?
+  public let tls: ScrapeTLS
+
+  public enum Search: Sendable {
+    case found(WebhookTarget)
+    /// Search again once the collection at this path has been listed.
+    case needs(path: String)
+    case failed(reason: String)
+  }
+
+  /// Returns the reason why an ordinary namespace's webhook must not be called, or nil if it may.
+  /// The addresses are all that its host's name resolves to.
+  public static func refusal(of addresses: [IPAddress]) -> String? {
+    addresses.first { !$0.isOpenToAllNamespaces }.map {
+      "\($0) is local to the monitor's host: "
+        + "only an AlertmanagerConfig in keelson-monitoring may call it"
+    }
+  }
+
+  /// Finds the target of an entry of `webhookConfigs`.
+  public static func search(
+    _ webhook: JSONValue, in namespace: String, among objects: ClusterObjects
+  )
+    -> Search
+  {
+    let credentials = Credentials(
+      of: webhook["httpConfig"] ?? .null, urlSecret: webhook["urlSecret"], namespace: namespace,
+      in: objects)
+    if let path = objects.firstUnlisted(credentials.paths.sorted()) { return .needs(path: path) }
+    do throws(Objection) {
+      var settings = ScrapeSettings(interval: .zero)
+      try credentials.complete(&settings)
+      // A URL may hold a token, so the message does not repeat it.
+      guard let url = URL(scraping: try credentials.url() ?? webhook.text("url")),
+        let port = url.effectivePort
+      else { throw Objection("the URL is malformed; a password belongs into httpConfig.basicAuth") }
+      let service = ServiceName(url.host, seenFrom: namespace)
+      if let path = objects.firstUnlisted(service?.paths ?? []) { return .needs(path: path) }
+      let address = try service?.endpoint(for: port, among: objects) ?? (url.host, port)
+      return .found(
+        WebhookTarget(
+          url: url, address: address, authorization: settings.authorization, tls: settings.tls))
+    } catch {
+      return .failed(reason: error.message)
+    }
+  }
+}
+
+/// A host name that may be a Service's: `NAME`, `NAME.NAMESPACE` or `NAME.NAMESPACE.svc...`.
+private struct ServiceName {
+  private let name: Substring
+  private let servicePath: String
+  private let slicesPath: String
+
+  init?(_ host: String, seenFrom own: String) {
+    let parts = host.split(byte: ".")
+    guard let name = parts.first, !host.contains(":"), parts.count < 3 || parts[2] == "svc" else {
+      return nil
+    }
+    let scope = "namespaces/" + PercentEncoding.encoded(parts.count > 1 ? String(parts[1]) : own)
+    self.name = name
+    servicePath =
+      "/api/v1/\(scope)/services?fieldSelector=" + PercentEncoding.encoded("metadata.name=\(name)")
+    slicesPath =
+      "/apis/discovery.k8s.io/v1/\(scope)/endpointslices?labelSelector="
+      + PercentEncoding.encoded("kubernetes.io/service-name=\(name)")
+  }
+
+  var paths: [String] { [servicePath, slicesPath] }
+
+  /// Returns a ready endpoint behind the Service's port, or nil if there is no such Service.
+  func endpoint(for port: UInt16, among objects: ClusterObjects) throws(Objection)
+    -> (host: String, port: UInt16)?
+  {
+    guard let spec = objects.objects(at: servicePath)?.first?.spec else { return nil }
+    if let host = spec["externalName"]?.string { return (host, port) }
+    let portName = spec.list("ports").first { $0.text("port") == String(port) }?.text("name")
+    for slice in objects.objects(at: slicesPath) ?? [] {
+      let target = slice.json.list("ports").first { $0.text("name") == portName }
+      let ready = slice.json.list("endpoints").first { $0["conditions"]?["ready"]?.bool != false }
+      if let host = ready?["addresses"]?[0]?.string, let port = UInt16(target?.text("port") ?? "") {
+        return (host, port)
+      }
+    }
+    throw Objection("the Service \(name) has no ready endpoint for the port \(port)")
+  }
+}
+
+extension ClusterObjects {
+  fileprivate func firstUnlisted(_ paths: [String]) -> String? {
+    paths.first { objects(at: $0) == nil }
+  }
+}

@@ -1,0 +1,78 @@
+public import Base
+public import JSON
+public import PromQL
+
+/// The `data` of the pages below `/api/v1/status`, with the fields that have a meaning here.
+public struct StatusEndpoints: Sendable {
+  private let start: WallTime
+  private let interval: JSONValue
+  private let retention: JSONValue
+  private let bytesMax: Int
+  private let externalURL: String
+
+  /// A ranking has this many entries.
+  private static let rankingLength = 10
+
+  public init(
+    start: WallTime, interval: Duration, retention: Duration, bytesMax: Int, externalURL: String
+  ) {
+    self.start = start
+    self.interval = .string(Milliseconds.text(ofDuration: interval.milliseconds))
+    self.retention = .string(Milliseconds.text(ofDuration: retention.milliseconds))
+    self.bytesMax = bytesMax
+    self.externalURL = externalURL
+  }
+
+  /// Targets and rules come from objects, so the configuration has only its global part.
+  public var configuration: JSONValue {
+    let file: JSONValue = ["global": ["scrape_interval": interval]]
+    return ["yaml": .string(file.yaml)]
+  }
+
+  /// The settings appear under the names of Prometheus' flags, since clients look for those.
+  public var flags: JSONValue {
+    let lookback = Milliseconds.text(ofDuration: QueryLimits.lookbackMilliseconds)
+    return [
+      "query.lookback-delta": .string(lookback),
+      "query.max-samples": .string("\(QueryLimits().samplesMax)"),
+      "storage.tsdb.retention.size": .string("\(bytesMax)B"),
+      "storage.tsdb.retention.time": retention, "web.external-url": .string(externalURL),
+    ]
+  }
+
+  public var runtime: JSONValue {
+    ["startTime": .string(start.rfc3339), "storageRetention": retention]
+  }
+
+  /// Ranks metrics and labels by their series, which shows what fills the memory.
+  public static func storage(_ head: HeadContents) -> JSONValue {
+    var seriesByPair: [Labels.Pair: Int] = [:]
+    for pair in head.series.lazy.flatMap(\.pairs) { seriesByPair[pair, default: 0] += 1 }
+    let metrics = seriesByPair.filter { $0.key.name == Labels.metricName }
+    let pairs = seriesByPair.keys
+    let totals: JSONValue = [
+      "numSeries": number(head.series.count), "numLabelPairs": number(pairs.count),
+      "chunkCount": number(head.chunkCount), "minTime": number(head.times?.lowerBound ?? 0),
+      "maxTime": number(head.times?.upperBound ?? 0),
+    ]
+    var page = JSONObject()
+    page["headStats"] = totals
+    page["seriesCountByMetricName"] = ranking(metrics.map { ($0.value, $1) })
+    page["labelValueCountByLabelName"] = ranking(pairs.map { ($0.name, 1) })
+    page["memoryInBytesByLabelName"] = ranking(pairs.map { ($0.name, $0.value.utf8.count) })
+    page["seriesCountByLabelValuePair"] = ranking(
+      seriesByPair.map { ("\($0.name)=\($0.value)", $1) })
+    return .object(page)
+  }
+
+  /// Adds up the amounts of each name, and lists the largest sums.
+  private static func ranking(_ amounts: [(String, Int)]) -> JSONValue {
+    let sums = Dictionary(amounts, uniquingKeysWith: +)
+    let largest = sums.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.prefix(rankingLength)
+    return .array(largest.map { ["name": .string($0.key), "value": number($0.value)] })
+  }
+
+  private static func number(_ value: some BinaryInteger) -> JSONValue {
+    .number(JSONNumber(Int64(value)))
+  }
+}

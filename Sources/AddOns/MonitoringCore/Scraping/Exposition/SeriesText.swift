@@ -1,0 +1,48 @@
+import PromQL
+
+/// Reads the labels of a series from a text such as `requests_total{code="200"}`.
+struct SeriesText {
+  private var rest: ArraySlice<UInt8>
+
+  static let bytesMax = 16 << 10
+  private static let labelsMax = 128
+
+  static func labels(in text: ArraySlice<UInt8>) throws(SyntaxProblem) -> Labels {
+    guard text.count <= bytesMax else { throw .tooLong }
+    var reader = SeriesText(rest: text)
+    guard let metric = reader.name(of: \.isOfMetricName) else { throw .metricName }
+    var pairs = [(Labels.metricName, metric)]
+    guard reader.take("{") else { return Labels(pairs) }
+    while !reader.take("}") {
+      guard let name = reader.name(of: \.isOfLabelName), reader.take("=") else { throw .labelName }
+      guard !pairs.contains(where: { $0.0 == name }) else { throw .repeatedLabel }
+      guard pairs.count <= labelsMax else { throw .tooLong }
+      pairs.append((name, try reader.value()))
+      guard reader.take(",") || reader.rest.first == UInt8(ascii: "}") else { throw .labelsEnd }
+    }
+    return Labels(pairs)
+  }
+
+  private mutating func name(of isAllowed: (UInt8) -> Bool) -> String? {
+    let name = rest.prefix(while: isAllowed)
+    rest = rest.dropFirst(name.count)
+    return name.first?.isDigit == false ? String(decoding: name, as: UTF8.self) : nil
+  }
+
+  private mutating func value() throws(SyntaxProblem) -> String {
+    guard take("\"") else { throw .labelValue }
+    var end = rest.startIndex
+    while end < rest.endIndex, rest[end] != .quote { end += rest[end] == .backslash ? 2 : 1 }
+    guard end < rest.endIndex, let value = String(escaped: rest[..<end]) else { throw .labelValue }
+    rest = rest[(end + 1)...]
+    return value
+  }
+
+  /// Skips blanks, and then the sign if it is there.
+  private mutating func take(_ sign: Unicode.Scalar) -> Bool {
+    rest = rest.drop(while: \.isBlank)
+    guard rest.first == UInt8(ascii: sign) else { return false }
+    rest.removeFirst()
+    return true
+  }
+}

@@ -1,0 +1,110 @@
+public import PromQL
+public import Regex
+
+/// One step that changes the labels of a target or a series, as Prometheus' `relabel_config` does.
+public struct Relabeling: Equatable, Sendable {
+  public let action: Action
+  public var sourceLabels: [String] = []
+  public var separator = ";"
+  public var targetLabel = ""
+  public var replacement = "$1"
+  private let regex: WholeMatch
+
+  /// The raw values are Prometheus' names.
+  public enum Action: String, CaseIterable, Sendable {
+    case replace, keep, drop, lowercase, uppercase
+    case keepEqual = "keepequal"
+    case dropEqual = "dropequal"
+    case labelMap = "labelmap"
+    case labelDrop = "labeldrop"
+    case labelKeep = "labelkeep"
+
+    public var needsTargetLabel: Bool {
+      [.replace, .lowercase, .uppercase, .keepEqual, .dropEqual].contains(self)
+    }
+  }
+
+  /// The labels have grown too large. Each step can double them, so a few could fill the memory.
+  public struct Overflow: Error, CustomStringConvertible {
+    /// The annotations of a pod and its Service are labels here, and may have 256 KiB each.
+    private static let bytesMax = 1 << 20
+    private static let labelsMax = 1000
+
+    public var description: String {
+      "relabeling makes more than \(Self.labelsMax) labels or 1 MiB"
+    }
+
+    fileprivate static func check(bytes: Int) throws(Overflow) {
+      guard bytes <= bytesMax else { throw Overflow() }
+    }
+
+    fileprivate static func check(_ labels: Labels) throws(Overflow) {
+      guard labels.pairs.count <= labelsMax else { throw Overflow() }
+      try check(bytes: labels.byteCount)
+    }
+  }
+
+  private struct WholeMatch: Equatable {
+    let text: String
+    let pattern: CapturingPattern
+
+    func matches(_ value: String) -> Bool { pattern.expand("", in: value) != nil }
+
+    /// Fills the template with the groups of the match. Returns nil if the value does not match.
+    func expand(_ template: String, in value: String) throws(Overflow) -> String? {
+      try Overflow.check(bytes: template.count { $0 == "$" } * value.utf8.count)
+      return pattern.expand(template, in: value)
+    }
+
+    static func == (left: Self, right: Self) -> Bool { left.text == right.text }
+  }
+
+  /// The regular expression has to match a whole value.
+  public init(_ action: Action, regex: String = "(.*)") throws(PatternError) {
+    self.action = action
+    self.regex = WholeMatch(text: regex, pattern: try CapturingPattern("^(?:\(regex))$"))
+  }
+
+  /// Returns false if the target or the series is to be dropped.
+  fileprivate func apply(to labels: inout Labels) throws(Overflow) -> Bool {
+    let parts = sourceLabels.map { labels[$0] }
+    try Overflow.check(bytes: parts.reduce(0) { $0 + $1.utf8.count + separator.utf8.count })
+    let source = parts.joined(separator: separator)
+    switch action {
+    case .keep: return regex.matches(source)
+    case .drop: return !regex.matches(source)
+    case .keepEqual: return source == labels[targetLabel]
+    case .dropEqual: return source != labels[targetLabel]
+    case .lowercase: labels[targetLabel] = source.lowercased()
+    case .uppercase: labels[targetLabel] = source.uppercased()
+    case .replace:
+      guard let name = try regex.expand(targetLabel, in: source), name.isLabelName else {
+        break
+      }
+      labels[name] = try regex.expand(replacement, in: source) ?? ""
+    case .labelMap:
+      for pair in labels.pairs {
+        let name = try regex.expand(replacement, in: pair.name)
+        if let name, name.isLabelName { labels[name] = pair.value }
+        try Overflow.check(labels)
+      }
+    case .labelDrop, .labelKeep:
+      for pair in labels.pairs where regex.matches(pair.name) == (action == .labelDrop) {
+        labels[pair.name] = ""
+      }
+    }
+    try Overflow.check(labels)
+    return true
+  }
+}
+
+extension Labels {
+  /// Returns the labels after all steps, or nil if one of them drops the target or the series.
+  public func relabeled(by steps: [Relabeling]) throws(Relabeling.Overflow) -> Labels? {
+    var labels = self
+    for step in steps {
+      guard try step.apply(to: &labels) else { return nil }
+    }
+    return labels
+  }
+}

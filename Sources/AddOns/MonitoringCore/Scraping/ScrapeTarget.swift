@@ -1,0 +1,133 @@
+public import Base
+public import HTTP
+public import PromQL
+
+/// A page of metrics that is read again and again.
+public struct ScrapeTarget: Equatable, Sendable {
+  /// The pool names what asked for the target, such as `podMonitor/default/web/0`.
+  public let pool: String
+  public let source: Source
+  /// Every series of the target gets these, among them `job` and `instance`.
+  public let labels: Labels
+  public let settings: ScrapeSettings
+
+  public enum Source: Hashable, Sendable, CustomStringConvertible {
+    case url(URL)
+    /// The API server serves the page at this path.
+    case apiServer(path: String)
+    /// The monitor makes the page of this name itself.
+    case builtIn(String)
+
+    public var description: String {
+      switch self {
+      case .url(let url): url.description
+      case .apiServer(let path): "https://kubernetes.default.svc" + path
+      case .builtIn(let name): "keelson:" + name
+      }
+    }
+  }
+
+  /// A target stays the same one while only its settings change.
+  public struct Identity: Hashable, Sendable {
+    let source: Source
+    let labels: Labels
+  }
+
+  public init(pool: String, source: Source, labels: Labels, settings: ScrapeSettings) {
+    self.pool = pool
+    self.source = source
+    self.labels = labels
+    self.settings = settings
+  }
+
+  /// Makes a static target, or returns nil if the address is neither a URL nor `HOST:PORT`. The
+  /// path is `/metrics` unless the address has one.
+  public init?(job: String, address: String, settings: ScrapeSettings) {
+    guard let given = URL(scraping: address.contains("://") ? address : "http://" + address),
+      let url = given.path.isEmpty && given.query == nil ? URL(scraping: "\(given)/metrics") : given
+    else { return nil }
+    let labels: Labels = ["job": job, "instance": url.authority]
+    self.init(pool: job, source: .url(url), labels: labels, settings: settings)
+  }
+
+  public var identity: Identity { Identity(source: source, labels: labels) }
+
+  /// Returns the labels under which an exposed series is stored, or nil if it is dropped.
+  func storedLabels(for exposed: Labels) throws(SyntaxProblem) -> Labels? {
+    var merged = exposed
+    for pair in labels.pairs {
+      let own = exposed[pair.name]
+      if !own.isEmpty {
+        if settings.honorsLabels { continue }
+        var name = "exported_" + pair.name
+        while !merged[name].isEmpty || !labels[name].isEmpty { name = "exported_" + name }
+        merged[name] = own
+      }
+      merged[pair.name] = pair.value
+    }
+    let stored: Labels?
+    do { stored = try merged.relabeled(by: settings.metricRelabelings) } catch { throw .tooLong }
+    guard let stored, !stored[Labels.metricName].isEmpty else { return nil }
+    guard stored.byteCount <= SeriesText.bytesMax else { throw .tooLong }
+    return stored
+  }
+}
+
+/// The way in which a target is scraped.
+public struct ScrapeSettings: Equatable, Sendable {
+  public var interval: Duration
+  /// A scrape may take this long, or its interval if that is shorter.
+  public var timeout = Duration.seconds(10)
+  /// A page's own labels win over the target's. Otherwise they get the prefix `exported_`.
+  public var honorsLabels = false
+  public var honorsTimestamps = true
+  /// A scrape fails if more samples than this are left after relabeling.
+  public var samplesMax = ScrapeSettings.linesMax
+  public var metricRelabelings: [Relabeling] = []
+  /// This is the value of the header `Authorization`.
+  public var authorization: String?
+  public var tls = ScrapeTLS()
+
+  public static let intervals = Duration.seconds(1)...Duration.seconds(86_400)
+  /// A page may have this many samples before relabeling.
+  public static let linesMax = 200_000
+
+  public init(interval: Duration) {
+    self.interval = interval
+  }
+
+  public var effectiveTimeout: Duration { min(timeout, interval) }
+}
+
+/// The way in which both sides of an HTTPS scrape prove who they are.
+public struct ScrapeTLS: Hashable, Sendable {
+  public var trust = Trust.system
+  public var identity: Identity?
+  /// The target's certificate must bear this name in place of the URL's host.
+  public var serverName: String?
+
+  /// The authorities that may have signed the target's certificate.
+  public enum Trust: Hashable, Sendable {
+    case system
+    case file(String)
+    case pem(Bytes)
+    /// The user has asked that the certificate is not checked.
+    case anybody
+  }
+
+  /// The monitor's own certificate and key.
+  public enum Identity: Hashable, Sendable {
+    case files(certificate: String, key: String)
+    case pem(Bytes)
+  }
+
+  public init() {}
+}
+
+extension URL {
+  /// Returns nil unless the text is a URL of `http` or `https`.
+  public init?(scraping text: String) {
+    do { try self.init(text) } catch { return nil }
+    guard ["http", "https"].contains(scheme) else { return nil }
+  }
+}

@@ -1,0 +1,148 @@
+import Base
+import PromQL
+
+/// Turns the pages of one target into stored samples. Times count milliseconds since 1970.
+///
+/// A page is stored whole or not at all. Each scrape also stores `up` and the `scrape_*` series.
+public struct Scraper: Sendable {
+  public let target: ScrapeTarget
+  /// This is nil before the first scrape.
+  public private(set) var lastScrape: Report?
+  public private(set) var metadata: [String: MetricMetadata] = [:]
+  private var cache = SeriesCache()
+  private var reportSeries: [SeriesHandle]
+
+  /// The outcome of one scrape.
+  public struct Report: Sendable {
+    public let time: Int64
+    public let seconds: Double
+    public fileprivate(set) var failure: ScrapeFailure?
+    /// This many samples were no later than the last one of their series.
+    public fileprivate(set) var outOfOrderCount = 0
+    /// This many samples were more than an hour old, or ten minutes ahead.
+    public fileprivate(set) var outOfBoundsCount = 0
+    fileprivate var scrapedCount = 0
+    fileprivate var keptCount = 0
+    fileprivate var addedCount = 0
+
+    fileprivate static let metrics = [
+      "up", "scrape_duration_seconds", "scrape_samples_scraped",
+      "scrape_samples_post_metric_relabeling", "scrape_series_added",
+    ]
+
+    public var refusedCount: Int { outOfOrderCount + outOfBoundsCount }
+
+    fileprivate var values: [Double] {
+      [
+        failure == nil ? 1 : 0, seconds, Double(scrapedCount), Double(keptCount),
+        Double(addedCount),
+      ]
+    }
+  }
+
+  private struct Reading {
+    let place: Int
+    let value: Double
+    let ownTime: Int64?
+  }
+
+  /// A sample's own time may be this far from the scrape's. One far ahead would block its series.
+  private static let timeOffsets: ClosedRange<Int64> = -3_600_000...600_000
+
+  /// Metadata is taken from this many comments of a page. A metric usually has two.
+  private static let commentsMax = 30_000
+
+  public init(_ target: ScrapeTarget) {
+    self.target = target
+    reportSeries = Report.metrics.map { name in
+      var labels = target.labels
+      labels[Labels.metricName] = name
+      // Too many series must not crowd out the very ones that tell of it.
+      return SeriesHandle(labels, ignoresLimit: true)
+    }
+  }
+
+  /// Stores the outcome of a scrape that began at `time`.
+  @discardableResult
+  public mutating func store(
+    _ outcome: Result<ScrapeResponse, ScrapeFailure>, at time: Int64, took duration: Duration,
+    into writer: inout SeriesWriter
+  ) -> Report {
+    var report = Report(time: time, seconds: Double(duration.nanoseconds / 1000) / 1e6)
+    do {
+      let readings = try read(try outcome.get(), counting: &report)
+      append(readings, counting: &report, to: &writer)
+    } catch {
+      report.failure = error
+      cache.beginPage()
+    }
+    cache.endPage(at: time, into: &writer)
+    for (index, value) in report.values.enumerated() {
+      writer.append(Sample(time: time, value: value), to: &reportSeries[index])
+    }
+    lastScrape = report
+    return report
+  }
+
+  /// Marks all series as stale, since the target is gone.
+  public mutating func end(at now: Int64, into writer: inout SeriesWriter) {
+    guard let lastScrape else { return }
+    let marker = Sample(time: max(now, lastScrape.time + 1), value: Sample.staleMarker)
+    cache.beginPage()
+    cache.endPage(at: marker.time, into: &writer)
+    for index in reportSeries.indices { writer.append(marker, to: &reportSeries[index]) }
+  }
+
+  private mutating func read(_ page: ScrapeResponse, counting report: inout Report)
+    throws(ScrapeFailure) -> [Reading]
+  {
+    let text = page.body.array
+    var reader = ExpositionReader(text, isOpenMetrics: page.isOpenMetrics)
+    var (readings, comments) = ([Reading](), [Range<Int>]())
+    readings.reserveCapacity(cache.count)
+    cache.beginPage()
+    do {
+      while report.scrapedCount <= ScrapeSettings.linesMax, let line = try reader.next() {
+        switch line {
+        case .comment(let range): if comments.count < Self.commentsMax { comments.append(range) }
+        case .sample(let series, let value, let time):
+          report.scrapedCount += 1
+          let knownCount = cache.count
+          guard let place = try cache.place(of: page.body[series], in: target) else { continue }
+          report.addedCount += cache.count - knownCount
+          readings.append(Reading(place: place, value: value, ownTime: time))
+        }
+      }
+    } catch {
+      throw .syntax(error, line: reader.lineNumber)
+    }
+    report.keptCount = readings.count
+    try checkLimits(of: report)
+    if report.addedCount > 0 { metadata = MetricMetadata.all(in: comments.map { text[$0] }) }
+    return readings
+  }
+
+  private func checkLimits(of report: Report) throws(ScrapeFailure) {
+    let (linesMax, samplesMax) = (ScrapeSettings.linesMax, target.settings.samplesMax)
+    guard report.scrapedCount <= linesMax else { throw .tooManySamples(limit: linesMax) }
+    guard report.keptCount <= samplesMax else { throw .tooManySamples(limit: samplesMax) }
+  }
+
+  private mutating func append(
+    _ readings: [Reading], counting report: inout Report, to writer: inout SeriesWriter
+  ) {
+    for reading in readings {
+      let ownTime = target.settings.honorsTimestamps ? reading.ownTime : nil
+      let sample = Sample(time: ownTime ?? report.time, value: reading.value)
+      guard Self.timeOffsets.contains(sample.time - report.time) else {
+        report.outOfBoundsCount += 1
+        continue
+      }
+      switch cache.append(sample, at: reading.place, hasOwnTime: ownTime != nil, to: &writer) {
+      case .stored, nil: break
+      case .outOfOrder: report.outOfOrderCount += 1
+      case .tooManySeries: report.failure = .tooManySeries(limit: writer.seriesMax)
+      }
+    }
+  }
+}

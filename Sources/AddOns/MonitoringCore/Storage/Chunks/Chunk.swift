@@ -1,0 +1,93 @@
+import Base
+import PromQL
+
+/// Up to 256 samples of one series, which can be read without any others.
+///
+///     first time, time span, length of the rest, number of runs, (step, count)..., values' bits
+///
+/// All but the bits are varints. Times are runs of equal steps, so punctual scrapes cost nothing.
+struct Chunk {
+  private(set) var codec = ValueCodec()
+  private var count = 0
+  private var firstTime: Int64 = 0
+  private var lastTime: Int64 = 0
+  private var endedRuns: [Run] = []
+  private var run = Run()
+  private var values = BitWriter()
+
+  private struct Run {
+    var step: Int64 = 0
+    var count = 0
+  }
+
+  private static let samplesMax = 256
+  /// Samples have times from 1970 until this one, which lies some 35,000 years later.
+  static let timeMax = 1 << 50
+
+  var isEmpty: Bool { count == 0 }
+  var isFull: Bool { count == Self.samplesMax }
+
+  /// Adds a sample that is later than the last one, and returns the code of its value.
+  mutating func append(_ sample: Sample) -> ValueCodec.Code {
+    if count == 0 { firstTime = sample.time } else { addStep(sample.time - lastTime) }
+    lastTime = sample.time
+    count += 1
+    let code = codec.encode(sample.value)
+    values.write(code)
+    return code
+  }
+
+  private mutating func addStep(_ step: Int64) {
+    if step != run.step {
+      if run.count > 0 { endedRuns.append(run) }
+      run = Run(step: step)
+    }
+    run.count += 1
+  }
+
+  /// Writes nothing for an empty chunk.
+  func write(to buffer: inout ByteBuffer) {
+    guard count > 0 else { return }
+    var body = ByteBuffer()
+    body.write(number: endedRuns.count + 1)
+    for run in endedRuns + [run] {
+      body.write(number: run.step)
+      body.write(number: run.count)
+    }
+    values.copy(to: &body)
+    buffer.write(number: firstTime)
+    buffer.write(number: lastTime - firstTime)
+    buffer.write(prefixed: body.take())
+  }
+
+  /// Appends those samples of a row of chunks that lie in `times`.
+  static func read(_ chunks: Bytes, in times: ClosedRange<Int64>, into samples: inout [Sample])
+    throws(FormatError)
+  {
+    var reader = FieldReader(chunks)
+    while !reader.isAtEnd {
+      let first = Int64(try reader.number(atMost: timeMax))
+      let last = first + Int64(try reader.number(atMost: timeMax))
+      var body = FieldReader(try reader.prefixed())
+      guard times.overlaps(first...last) else { continue }
+      let runs = [Run(step: first, count: 1)] + (try readRuns(from: &body))
+      var values = BitReader(body.rest)
+      var codec = ValueCodec()
+      var time: Int64 = 0
+      for run in runs {
+        for _ in 0..<run.count {
+          time &+= run.step
+          let value = try codec.decode(from: &values)
+          if times.contains(time) { samples.append(Sample(time: time, value: value)) }
+        }
+      }
+    }
+  }
+
+  private static func readRuns(from reader: inout FieldReader) throws(FormatError) -> [Run] {
+    try reader.list { reader throws(FormatError) in
+      let step = try reader.number(atMost: timeMax)
+      return Run(step: Int64(step), count: try reader.number(atMost: samplesMax))
+    }
+  }
+}

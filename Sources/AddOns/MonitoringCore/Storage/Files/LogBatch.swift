@@ -1,0 +1,78 @@
+import Base
+import PromQL
+
+/// The samples that a head took between two writes to its log.
+///
+///     log:    header | length, checksum, batch | length, checksum, batch | ...
+///     batch:  the labels of new series | runs | the values' bits
+///     run:    time and first row, each relative to the run before, and the number of rows
+///
+/// A scrape appends to the same rows in the same order each time, so it is mostly a single run. The
+/// bits are those that the chunks got, which makes the log as small as a block.
+struct LogBatch {
+  var newSeries: [Labels] = []
+  private var runs: [Run] = []
+  private var values = BitWriter()
+
+  private struct Run {
+    var time: Int64 = 0
+    var firstRow = 0
+    var count = 0
+
+    var endRow: Int { firstRow + count }
+  }
+
+  var isEmpty: Bool { runs.isEmpty }
+
+  mutating func add(_ code: ValueCodec.Code, at time: Int64, row: Int) {
+    values.write(code)
+    if let last = runs.last, last.time == time, last.endRow == row {
+      runs[runs.count - 1].count += 1
+    } else {
+      runs.append(Run(time: time, firstRow: row, count: 1))
+    }
+  }
+
+  func write(to log: inout ByteBuffer) {
+    var (fields, checked) = (ByteBuffer(), ByteBuffer())
+    fields.write(prefixed: LabelIndex(newSeries).encoded)
+    fields.write(number: runs.count)
+    for (previous, run) in zip([Run()] + runs, runs) {
+      fields.write(difference: run.time - previous.time)
+      fields.write(difference: Int64(run.firstRow - previous.endRow))
+      fields.write(number: run.count)
+    }
+    values.copy(to: &fields)
+    checked.write(checked: fields.take())
+    log.write(prefixed: checked.take())
+  }
+
+  /// Reads the next batch of a log into the head that has taken all batches before it.
+  static func replay(from log: inout FieldReader, into head: inout Head) throws(FormatError) {
+    var reader = try FieldReader(checking: try log.prefixed())
+    let index = try LabelIndex(decoding: try reader.prefixed())
+    for labels in index.labels(of: Array(0..<index.count)) { _ = head.add(labels) }
+    let runs = try readRuns(from: &reader, rowCount: head.count)
+    var values = BitReader(reader.rest)
+    for run in runs {
+      for row in run.firstRow..<run.endRow {
+        var codec = head.codec(of: row)
+        let sample = Sample(time: run.time, value: try codec.decode(from: &values))
+        guard head.append(sample, to: row) != nil else { throw .damaged }
+      }
+    }
+  }
+
+  private static func readRuns(from reader: inout FieldReader, rowCount: Int)
+    throws(FormatError) -> [Run]
+  {
+    var run = Run()
+    return try reader.list { reader throws(FormatError) in
+      run.time &+= try reader.difference()
+      run.firstRow = run.endRow &+ Int(try reader.difference())
+      guard (0..<rowCount).contains(run.firstRow) else { throw .damaged }
+      run.count = try reader.number(atMost: rowCount - run.firstRow)
+      return run
+    }
+  }
+}

@@ -1,0 +1,75 @@
+import Base
+import PromQL
+
+/// The latest samples, in memory. Each head begins empty, so series that have ended cost no memory
+/// once their head has become a block.
+struct Head {
+  /// Heads are numbered in the order of their making. The log and the block bear the same number.
+  let number: Int
+  private(set) var index = LabelIndex()
+  /// This is nil until the first sample.
+  private(set) var times: ClosedRange<Int64>?
+  /// While a query holds a copy of the head, an append copies one page instead of all rows.
+  private var pages: [[Row]] = []
+
+  private static let rowsPerPage = 128
+
+  /// One series.
+  struct Row {
+    let labels: Labels
+    fileprivate var lastTime: Int64 = -1
+    fileprivate var fullChunks: [Bytes] = []
+    fileprivate var openChunk = Chunk()
+
+    var chunkCount: Int { fullChunks.count + (openChunk.isEmpty ? 0 : 1) }
+
+    /// These bytes are for `Chunk.read`.
+    var chunks: Bytes {
+      var buffer = ByteBuffer()
+      for chunk in fullChunks { buffer.write(chunk) }
+      openChunk.write(to: &buffer)
+      return buffer.take()
+    }
+
+    fileprivate mutating func append(_ sample: Sample) -> ValueCodec.Code? {
+      guard sample.time > lastTime, sample.time <= Chunk.timeMax else { return nil }
+      lastTime = sample.time
+      let code = openChunk.append(sample)
+      if openChunk.isFull {
+        var buffer = ByteBuffer()
+        openChunk.write(to: &buffer)
+        fullChunks.append(buffer.take())
+        openChunk = Chunk()
+      }
+      return code
+    }
+  }
+
+  init(number: Int) {
+    self.number = number
+  }
+
+  var count: Int { index.count }
+
+  subscript(row: Int) -> Row { pages[row / Self.rowsPerPage][row % Self.rowsPerPage] }
+
+  /// Returns the codec that the row's next value will go through.
+  func codec(of row: Int) -> ValueCodec { self[row].openChunk.codec }
+
+  /// Adds a series that the head does not have, and returns its row.
+  mutating func add(_ labels: Labels) -> Int {
+    if count.isMultiple(of: Self.rowsPerPage) { pages.append([]) }
+    pages[pages.count - 1].append(Row(labels: labels))
+    index.append(labels)
+    return count - 1
+  }
+
+  /// Returns the code of the value, or nil if the sample is not later than the row's last one.
+  mutating func append(_ sample: Sample, to row: Int) -> ValueCodec.Code? {
+    let (page, place) = row.quotientAndRemainder(dividingBy: Self.rowsPerPage)
+    guard let code = pages[page][place].append(sample) else { return nil }
+    let known = times ?? sample.time...sample.time
+    times = min(known.lowerBound, sample.time)...max(known.upperBound, sample.time)
+    return code
+  }
+}

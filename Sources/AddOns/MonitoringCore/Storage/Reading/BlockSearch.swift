@@ -1,0 +1,91 @@
+import Base
+import PromQL
+
+/// Finds the series that some matchers accept, in one block after the other.
+///
+/// Neighbouring blocks mostly have the same series, so the search remembers its verdicts.
+struct BlockSearch {
+  private let matchers: [LabelMatcher]
+  private let reader: BlockReader
+  private var acceptsName: [Bytes: Bool] = [:]
+  private var lastSelections: [Bytes: Selection] = [:]
+
+  /// A metric's place in a block. Its series follow its table.
+  private struct Metric {
+    let name: Bytes
+    let table: Range<Int>
+  }
+
+  /// The rows of one encoded index that the matchers accept.
+  private struct Selection {
+    let index: Bytes
+    let rows: [Int]
+    let labels: [Labels]
+  }
+
+  init(_ matchers: [LabelMatcher], reader: BlockReader) {
+    self.matchers = matchers
+    self.reader = reader
+  }
+
+  /// Returns each accepted series with the place of its chunks in the file.
+  mutating func series(in block: Block) -> [(labels: Labels, bytes: Range<Int>)] {
+    let reader = reader
+    return metrics(in: block).flatMap { metric in
+      reader.decode(metric.table, of: block) { bytes throws(FormatError) in
+        try series(of: metric, table: bytes)
+      } ?? []
+    }
+  }
+
+  private mutating func metrics(in block: Block) -> [Metric] {
+    let (reader, start) = (reader, FileHeader.byteCount)
+    guard let header = reader.decode(0..<start, of: block, FileHeader.init(decoding:)) else {
+      return []
+    }
+    var offset = start + header.directoryBytes
+    return reader.decode(start..<offset, of: block) { bytes throws(FormatError) in
+      var directory = try FieldReader(checking: bytes)
+      var accepted: [Metric] = []
+      while !directory.isAtEnd {
+        let name = try directory.prefixed()
+        let table = offset..<offset + (try directory.number())
+        offset = table.upperBound + (try directory.number())
+        if accepts(name) { accepted.append(Metric(name: name, table: table)) }
+      }
+      return accepted
+    } ?? []
+  }
+
+  private mutating func accepts(_ name: Bytes) -> Bool {
+    if let verdict = acceptsName[name] { return verdict }
+    let verdict = matchers.allSatisfy { $0.name != Labels.metricName || $0.accepts(name.text) }
+    acceptsName[name] = verdict
+    return verdict
+  }
+
+  private mutating func series(of metric: Metric, table bytes: Bytes)
+    throws(FormatError) -> [(labels: Labels, bytes: Range<Int>)]
+  {
+    var table = try FieldReader(checking: bytes)
+    let selection = try selection(from: try table.prefixed(), of: metric.name)
+    var place = metric.table
+    let places = try table.list { table throws(FormatError) in
+      place = place.upperBound..<place.upperBound + (try table.number())
+      return place
+    }
+    guard selection.rows.allSatisfy(places.indices.contains) else { throw .damaged }
+    return zip(selection.labels, selection.rows).map { ($0, places[$1]) }
+  }
+
+  private mutating func selection(from encoded: Bytes, of name: Bytes)
+    throws(FormatError) -> Selection
+  {
+    if let last = lastSelections[name], last.index == encoded { return last }
+    let index = try LabelIndex(decoding: encoded)
+    let rows = index.rows(matching: matchers)
+    let selection = Selection(index: encoded, rows: rows, labels: index.labels(of: rows))
+    lastSelections[name] = selection
+    return selection
+  }
+}

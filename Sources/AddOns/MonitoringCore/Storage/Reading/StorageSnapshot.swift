@@ -1,0 +1,99 @@
+public import Base
+public import PromQL
+
+/// The samples of a storage at one moment. It takes no lock that an append needs.
+///
+/// A query leaves out the parts of blocks that it cannot read, and `failures` then names them.
+public struct StorageSnapshot: SeriesSource, Sendable {
+  private let blocks: [Block]
+  private let heads: [Head]
+  private let reader: BlockReader
+
+  /// Returns the bytes in a range of a file. It may block.
+  public typealias Read = @Sendable (FilePath, Range<Int>) throws(DiskError) -> Bytes
+
+  /// The place of some chunks of a series. Blocks and heads are named by their index here.
+  private enum Part {
+    case block(Int, bytes: Range<Int>)
+    case head(Int, row: Int)
+  }
+
+  init(blocks: [Block], heads: [Head], read: @escaping Read) {
+    self.blocks = blocks
+    self.heads = heads
+    reader = BlockReader(read: read)
+  }
+
+  /// The queries so far have left samples out for these reasons, one for each block.
+  public var failures: [StorageError] {
+    reader.failures.with { $0 }.sorted { $0.key < $1.key }.map(\.value)
+  }
+
+  /// Lists what the head that takes the new samples holds.
+  public func headContents() -> HeadContents {
+    let head = heads[heads.count - 1]
+    let rows = (0..<head.count).map { head[$0] }
+    return HeadContents(
+      series: rows.map(\.labels), chunkCount: rows.reduce(0) { $0 + $1.chunkCount },
+      times: head.times)
+  }
+
+  public func forEachSeries(
+    matching matchers: [LabelMatcher], in times: ClosedRange<Int64>,
+    _ visit: (Labels, [Sample]) throws -> Void
+  ) throws {
+    var parts: [Labels: [Part]] = [:]
+    forEachPart(matching: matchers, in: times) { parts[$0, default: []].append($1) }
+    // A sum of doubles depends on their order, and the same query is to get the same answer.
+    for (labels, parts) in parts.sorted(by: { $0.key < $1.key }) {
+      var samples: [Sample] = []
+      for part in parts { try read(part, in: times, into: &samples) }
+      if !samples.isEmpty { try visit(labels, Self.ordered(samples)) }
+    }
+  }
+
+  public func labels(matching matchers: [LabelMatcher], in times: ClosedRange<Int64>) -> [Labels] {
+    var found: Set<Labels> = []
+    forEachPart(matching: matchers, in: times) { labels, _ in found.insert(labels) }
+    return found.sorted()
+  }
+
+  private func forEachPart(
+    matching matchers: [LabelMatcher], in times: ClosedRange<Int64>, _ visit: (Labels, Part) -> Void
+  ) {
+    var search = BlockSearch(matchers, reader: reader)
+    for (place, block) in blocks.enumerated() where block.times.overlaps(times) {
+      for (labels, bytes) in search.series(in: block) { visit(labels, .block(place, bytes: bytes)) }
+    }
+    for (place, head) in heads.enumerated() where head.times?.overlaps(times) == true {
+      for row in head.index.rows(matching: matchers) {
+        visit(head[row].labels, .head(place, row: row))
+      }
+    }
+  }
+
+  private func read(_ part: Part, in times: ClosedRange<Int64>, into samples: inout [Sample])
+    throws(FormatError)
+  {
+    switch part {
+    case .head(let place, let row):
+      try Chunk.read(heads[place][row].chunks, in: times, into: &samples)
+    case .block(let place, let range):
+      reader.decode(range, of: blocks[place]) { bytes throws(FormatError) in
+        try Chunk.read(try FieldReader(checking: bytes).rest, in: times, into: &samples)
+      }
+    }
+  }
+
+  /// A head does not know the times of the heads before it. So parts overlap if the clock was set
+  /// back, or if a target repeats a timestamp. The first sample of each time counts.
+  private static func ordered(_ samples: [Sample]) -> [Sample] {
+    if zip(samples, samples.dropFirst()).allSatisfy({ $0.time < $1.time }) { return samples }
+    var ordered: [Sample] = []
+    for sample in samples.sorted(by: { $0.time < $1.time }) where sample.time != ordered.last?.time
+    {
+      ordered.append(sample)
+    }
+    return ordered
+  }
+}

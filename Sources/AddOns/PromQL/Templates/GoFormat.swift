@@ -1,0 +1,78 @@
+import Base
+
+/// One directive of Go's `fmt.Sprintf`, such as `%-8.2f`. As in Go, mistakes show in the text.
+struct GoFormat {
+  private let flags: Substring
+  private let width: Int
+  private let precision: Int?
+  private let verb: Character
+
+  static func text(_ format: String, _ arguments: ArraySlice<TemplateValue>) -> String {
+    var (result, rest, unused) = ("", format[...], arguments)
+    while let character = rest.popFirst() {
+      guard character == "%" else {
+        result.append(character)
+        continue
+      }
+      result += GoFormat(takingFrom: &rest)?.text(takingFrom: &unused) ?? "%!(NOVERB)"
+    }
+    guard !unused.isEmpty else { return result }
+    return result + "%!(EXTRA \(unused.map { "\($0.typeName)=\($0)" }.joined(separator: ", ")))"
+  }
+
+  /// Joins values as `fmt.Sprint` does, with a space between two of which neither is a text.
+  static func joined(_ values: [TemplateValue]) -> String {
+    zip([.text("")] + values, values).map { before, value in
+      before.isText || value.isText ? "\(value)" : " \(value)"
+    }.joined()
+  }
+
+  private init?(takingFrom rest: inout Substring) {
+    /// Three digits are enough, and keep the text short.
+    func take(anyOf characters: String) -> Substring {
+      let taken = rest.prefix(3).prefix(while: characters.contains)
+      rest.removeFirst(taken.count)
+      return taken
+    }
+    flags = take(anyOf: "+-0 ")
+    width = Int(take(anyOf: "0123456789")) ?? 0
+    precision = take(anyOf: ".").isEmpty ? nil : Int(take(anyOf: "0123456789")) ?? 0
+    guard let verb = rest.popFirst() else { return nil }
+    self.verb = verb
+  }
+
+  private func text(takingFrom arguments: inout ArraySlice<TemplateValue>) -> String {
+    if verb == "%" { return "%" }
+    guard let value = arguments.popFirst() else { return "%!\(verb)(MISSING)" }
+    return unpadded(value).map(padded) ?? "%!\(verb)(\(value.typeName)=\(value))"
+  }
+
+  private func unpadded(_ value: TemplateValue) -> String? {
+    switch (verb, value) {
+    case ("f", .number(let number)): signed(GoFloat.fixed(number, precision: precision ?? 6))
+    case ("e", .number(let number)): signed(GoFloat.scientific(number, precision: precision ?? 6))
+    case ("g", .number(let number)): signed(GoFloat.general(number, precision: precision))
+    case ("v", .number(let number)): GoFloat.general(number, precision: precision)
+    case ("d", .integer): signed(value.description)
+    case ("s", .text(let text)): String(text.prefix(precision ?? .max))
+    case ("q", .text(let text)): GoText.quoted(text)
+    case ("v", _), ("s", .labels), ("t", .bool): value.description
+    default: nil
+    }
+  }
+
+  private func signed(_ number: String) -> String {
+    guard !number.hasPrefix("-"), !number.hasPrefix("+") else { return number }
+    return (flags.contains("+") ? "+" : flags.contains(" ") ? " " : "") + number
+  }
+
+  private func padded(_ text: String) -> String {
+    let missing = max(0, width - text.count)
+    if flags.contains("-") { return text + String(repeating: " ", count: missing) }
+    guard flags.contains("0"), text.last?.isNumber == true else {
+      return String(repeating: " ", count: missing) + text
+    }
+    let sign = text.prefix(while: "+- ".contains)
+    return sign + String(repeating: "0", count: missing) + text[sign.endIndex...]
+  }
+}

@@ -1,0 +1,45 @@
+import Base
+
+/// Writes numbers for people, as the functions `humanize...` of Prometheus' templates do.
+enum Humanize {
+  static func decimal(_ number: Double) -> String {
+    guard number.magnitude < 1, number != 0 else { return scaled(number, by: 1000, mark: "") }
+    var (value, prefix) = (number, "")
+    for smaller in "munpfazy" where value.magnitude < 1 {
+      (value, prefix) = (value * 1000, String(smaller))
+    }
+    return short(value) + prefix
+  }
+
+  static func binary(_ number: Double) -> String { scaled(number, by: 1024, mark: "i") }
+
+  static func percentage(_ ratio: Double) -> String { short(ratio * 100) + "%" }
+
+  static func duration(_ seconds: Double) -> String {
+    guard let whole = Int(exactly: seconds.magnitude.rounded(.down)) else { return short(seconds) }
+    guard whole >= 60 else { return decimal(seconds) + "s" }
+    let counts = [whole / 86_400, whole / 3600 % 24, whole / 60 % 60, whole % 60]
+    let parts = zip(counts, "dhms").drop { $0.0 == 0 }.map { "\($0)\($1)" }
+    return (seconds < 0 ? "-" : "") + parts.joined(separator: " ")
+  }
+
+  static func timestamp(_ seconds: Double) -> String {
+    guard let nanoseconds = Int64(exactly: (seconds * 1e9).rounded(.towardZero)) else {
+      return short(seconds)
+    }
+    var text = CivilTime(WallTime(milliseconds: nanoseconds / 1_000_000)).description.dropLast()
+    while text.last == "0" { text.removeLast() }
+    if text.last == "." { text.removeLast() }
+    return String(text.map { $0 == "T" ? " " : $0 }) + " +0000 UTC"
+  }
+
+  private static func scaled(_ number: Double, by base: Double, mark: String) -> String {
+    var (value, prefix) = (number, "")
+    for larger in "kMGTPEZY" where value.isFinite && value.magnitude >= base {
+      (value, prefix) = (value / base, String(larger) + mark)
+    }
+    return short(value) + prefix
+  }
+
+  private static func short(_ number: Double) -> String { GoFloat.general(number, precision: 4) }
+}

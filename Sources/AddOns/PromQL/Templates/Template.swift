@@ -1,0 +1,114 @@
+public import JSON
+
+/// A text in the language of Go's `text/template`, as in alerting rules and Docker's `--format`.
+///
+/// It has pipelines, variables, `if`, `with` and `range`, and the functions of both. It lacks
+/// `define`, `template`, `block`, `break` and `continue`.
+public struct Template: Sendable {
+  let nodes: [Node]
+
+  enum Node: Sendable {
+    case text(String)
+    case action(Pipeline)
+    case control(Control, Pipeline, body: [Node], otherwise: [Node])
+  }
+
+  enum Control: String { case `if`, with, range }
+
+  /// A term, and the variables that get its value: `$a := ...`.
+  struct Pipeline: Sendable {
+    var variables: [String]
+    var isDeclaration: Bool
+    var term: Term
+  }
+
+  /// `a | f b` has become the call `f b a`.
+  indirect enum Term: Sendable {
+    case constant(TemplateValue)
+    case dot
+    case variable(String)
+    case fields(Term, [String])
+    case call(String, TemplateFunction, [Term])
+  }
+
+  /// Evaluates PromQL for the function `query`.
+  public typealias Querier = (String) throws -> [TimeSeries]
+
+  /// Prometheus defines these variables as the fields of the template's data.
+  static let predefined: [(variable: String, field: String)] = [
+    ("$labels", "Labels"), ("$value", "Value"),
+    ("$externalLabels", "ExternalLabels"), ("$externalURL", "ExternalURL"),
+  ]
+
+  public init(_ text: String) throws(TemplateError) {
+    var lexer = TemplateLexer(text)
+    var parser = TemplateParser(try lexer.tokens())
+    nodes = try parser.parse()
+  }
+
+  /// Returns the path at which the monitor shows the present value of a query.
+  public static func tableLink(to query: String) -> String {
+    "/graph?g0.expr=\(TemplateFunction.queryEscaped(query))&g0.tab=1"
+  }
+
+  /// Expands the template with a JSON object as its data.
+  public func expand(_ object: JSONValue) throws -> String {
+    let fields = TemplateValue.fields(of: object)
+    var expansion = TemplateExpansion(fields: fields) { _ in
+      throw TemplateError.undefinedFunction("query")
+    }
+    try expansion.run(nodes, dot: .json(object))
+    return expansion.output
+  }
+
+  /// As in Prometheus, an error takes the text's place, so that the alert fires all the same.
+  public func expand(
+    labels: Labels, value: Double, externalURL: String = "", query: @escaping Querier
+  )
+    -> String
+  {
+    let fields: [String: TemplateValue] = [
+      "Labels": .labels(labels), "Value": .number(value), "ExternalLabels": .labels([:]),
+      "ExternalURL": .text(externalURL),
+    ]
+    var expansion = TemplateExpansion(fields: fields, query: query)
+    do {
+      try expansion.run(nodes, dot: .record(fields))
+      return expansion.output
+    } catch {
+      return "<error expanding template: \(error)>"
+    }
+  }
+}
+
+/// Says why a template cannot be read or expanded.
+public enum TemplateError: Error, Equatable, CustomStringConvertible {
+  case unclosed(String)
+  case unexpected(String)
+  case undefinedFunction(String)
+  case undefinedVariable(String)
+  case argumentCount(function: String, got: Int)
+  case wrongType(expected: String, got: String)
+  case noField(String, type: String)
+  case outOfRange
+  case tooDeep, tooLarge
+
+  static let depthMax = 50
+  /// The output has at most so many bytes, and so has each text on the way to it.
+  static let bytesMax = 64 << 10
+
+  public var description: String {
+    switch self {
+    case .unclosed(let part): "unclosed \(part)"
+    case .unexpected(let part): "unexpected \(part)"
+    case .undefinedFunction(let name): "function \"\(name)\" not defined"
+    case .undefinedVariable(let name): "undefined variable \"\(name)\""
+    case .argumentCount(let name, let count): "wrong number of args for \(name): got \(count)"
+    case .wrongType(let expected, let got): "wrong type for value; expected \(expected); got \(got)"
+    case .noField(let name, let type): "can't evaluate field \(name) in type \(type)"
+    case .outOfRange: "the list has no such element"
+    case .tooDeep: "nested more than \(Self.depthMax) deep"
+    case .tooLarge: "it takes too many steps, or makes more than \(Self.bytesMax) bytes"
+    }
+  }
+}

@@ -1,0 +1,147 @@
+import Base
+import JSON
+import Regex
+
+/// A function that templates may call.
+struct TemplateFunction: Sendable {
+  let argumentCounts: ClosedRange<Int>
+  let body: Body
+
+  typealias Plain = @Sendable ([TemplateValue]) throws -> TemplateValue
+
+  enum Body {
+    case plain(Plain)
+    case query, externalURL
+    /// Gives the first argument of this truth, or the last, and evaluates none behind it.
+    case first(isTrue: Bool)
+  }
+
+  static let named = ofGo.merging(ofPrometheus) { $1 }.merging(ofDocker) { $1 }
+
+  private static let argumentsMax = 100
+
+  private static let ofGo: [String: TemplateFunction] = [
+    "and": TemplateFunction(argumentCounts: 1...argumentsMax, body: .first(isTrue: false)),
+    "or": TemplateFunction(argumentCounts: 1...argumentsMax, body: .first(isTrue: true)),
+    "not": taking(1) { .bool(!$0[0].isTrue) },
+    "eq": taking(atLeast: 2) { .bool(try $0.dropFirst().contains(where: $0[0].isSame)) },
+    "ne": taking(2) { .bool(try !$0[0].isSame(as: $0[1])) },
+    "lt": taking(2) { .bool(try $0[0].isLess(than: $0[1])) },
+    "le": taking(2) { .bool(try $0[0].isAtMost($0[1])) },
+    "gt": taking(2) { .bool(try !$0[0].isAtMost($0[1])) },
+    "ge": taking(2) { .bool(try !$0[0].isLess(than: $0[1])) },
+    "len": taking(1) {
+      .integer($0[0].isText ? "\($0[0])".utf8.count : try $0[0].elements().count)
+    },
+    "index": taking(2) { try $0[0].element(at: $0[1]) },
+    "print": taking(atLeast: 0) { .text(GoFormat.joined($0)) },
+    "println": taking(atLeast: 0) { .text($0.map(\.description).joined(separator: " ") + "\n") },
+    "printf": taking(atLeast: 1) { .text(GoFormat.text(try $0[0].asText(), $0.dropFirst())) },
+    "urlquery": taking(atLeast: 0) { .text(queryEscaped(GoFormat.joined($0))) },
+  ]
+
+  private static let ofPrometheus: [String: TemplateFunction] = [
+    "query": TemplateFunction(argumentCounts: 1...1, body: .query),
+    "first": taking(1) { try $0[0].element(at: .integer(0)) },
+    "label": taking(2) { try $0[1].field("Labels").element(at: $0[0]) },
+    "value": taking(1) { try $0[0].field("Value") },
+    "sortByLabel": taking(2) { try sorted($0[1], byLabel: $0[0]) },
+    "humanize": ofNumber(Humanize.decimal),
+    "humanize1024": ofNumber(Humanize.binary),
+    "humanizeDuration": ofNumber(Humanize.duration),
+    "humanizePercentage": ofNumber(Humanize.percentage),
+    "humanizeTimestamp": ofNumber(Humanize.timestamp),
+    "parseDuration": taking(1) { try seconds(of: $0[0].asText()) },
+    "toUpper": ofText { $0.uppercased() },
+    "toLower": ofText { $0.lowercased() },
+    "title": ofText(titled),
+    "safeHtml": ofText { $0 },
+    "stripPort": ofText { try replacing(#"^(?:\[(.*)\]|([^:]*)):[^:]*$"#, with: "$1$2", in: $0) },
+    "stripDomain": ofText(withoutDomain),
+    "match": taking(2) { .bool(try Pattern($0[0].asText()).matches(in: Bytes($0[1].asText()))) },
+    "reReplaceAll": taking(3) {
+      .text(try replacing($0[0].asText(), with: $0[1].asText(), in: $0[2].asText()))
+    },
+    "graphLink": ofText { "/graph?g0.expr=\(queryEscaped($0))&g0.tab=0" },
+    "tableLink": ofText(Template.tableLink),
+    "externalURL": TemplateFunction(argumentCounts: 0...0, body: .externalURL),
+  ]
+
+  private static let ofDocker: [String: TemplateFunction] = [
+    "json": taking(1) { .text($0[0].asJSON.text()) },
+    "join": taking(2) {
+      .text(try $0[0].elements().map(\.element.description).joined(separator: $0[1].asText()))
+    },
+    "split": taking(2) {
+      let parts = try $0[0].asText().split(
+        separator: $0[1].asText(), omittingEmptySubsequences: false)
+      return .list(parts.map { .text(String($0)) })
+    },
+    "upper": ofText { $0.uppercased() },
+    "lower": ofText { $0.lowercased() },
+  ]
+
+  private static func taking(_ count: Int, _ body: @escaping Plain) -> TemplateFunction {
+    TemplateFunction(argumentCounts: count...count, body: .plain(body))
+  }
+
+  private static func taking(atLeast count: Int, _ body: @escaping Plain) -> TemplateFunction {
+    TemplateFunction(argumentCounts: count...argumentsMax, body: .plain(body))
+  }
+
+  private static func ofNumber(_ body: @escaping @Sendable (Double) -> String) -> TemplateFunction {
+    taking(1) { .text(body(try $0[0].asNumber())) }
+  }
+
+  private static func ofText(_ body: @escaping @Sendable (String) throws -> String)
+    -> TemplateFunction
+  {
+    taking(1) { .text(try body($0[0].asText())) }
+  }
+
+  private static func sorted(_ samples: TemplateValue, byLabel name: TemplateValue) throws
+    -> TemplateValue
+  {
+    let keyed = try samples.elements().map { _, sample in
+      (key: try sample.field("Labels").element(at: name).description, sample: sample)
+    }
+    return .list(keyed.sorted { $0.key < $1.key }.map(\.sample))
+  }
+
+  private static func seconds(of text: String) throws(TemplateError) -> TemplateValue {
+    guard let milliseconds = Milliseconds.ofDuration(text) else {
+      throw .wrongType(expected: "duration", got: GoText.quoted(text))
+    }
+    return .number(Double(milliseconds) / 1000)
+  }
+
+  private static func titled(_ text: String) -> String {
+    zip(" " + text, text).map { before, own in
+      before.isLetter || before.isNumber || before == "_" ? String(own) : own.uppercased()
+    }.joined()
+  }
+
+  /// An IP address stays whole, and so does the port.
+  private static func withoutDomain(_ text: String) -> String {
+    let host = text.prefix { $0 != ":" }
+    guard host.contains(where: \.isLetter) else { return text }
+    return String(host.prefix { $0 != "." } + text[host.endIndex...])
+  }
+
+  private static func replacing(_ pattern: String, with template: String, in text: String) throws
+    -> String
+  {
+    // Each character may be a match, so the product bounds the result before it is made.
+    guard template.utf8.count * text.utf8.count < 16 << 20 else { throw TemplateError.tooLarge }
+    return try CapturingPattern(pattern).replacingMatches(in: text, with: template)
+  }
+
+  static func queryEscaped(_ text: String) -> String {
+    text.utf8.map { byte in
+      let character = Character(Unicode.Scalar(byte))
+      let isKept = character.isLetter || character.isNumber || "-_.~".contains(character)
+      if character.isASCII, isKept { return String(character) }
+      return character == " " ? "+" : "%" + Hex.encode(Bytes([byte])).uppercased()
+    }.joined()
+  }
+}

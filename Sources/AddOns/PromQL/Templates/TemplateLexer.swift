@@ -1,0 +1,82 @@
+/// Cuts a template into texts and the tokens of its actions. Comments are dropped.
+struct TemplateLexer {
+  private var rest: ArraySlice<UInt8>
+
+  enum Token: Equatable {
+    case text(String)
+    /// A sign such as `{{` and `|`, a keyword, a number, or a name with its fields.
+    case word(String)
+    case string(String)
+  }
+
+  private static let spaces = " \t\r\n".utf8
+  private static let signs = [":=", "=", "|", ",", "("]
+
+  init(_ text: String) {
+    rest = Array(text.utf8)[...]
+  }
+
+  mutating func tokens() throws(TemplateError) -> [Token] {
+    var tokens: [Token] = []
+    while !rest.isEmpty {
+      var text = take(upTo: "{{")
+      let hasAction = take("{{")
+      // Without the space the minus belongs to a number.
+      if rest.dropFirst().first.map(Self.spaces.contains) == true, take("-") {
+        while text.last.map(Self.spaces.contains) == true { text.removeLast() }
+      }
+      tokens.append(.text(String(decoding: text, as: UTF8.self)))
+      if hasAction { tokens += try action() }
+    }
+    return tokens
+  }
+
+  private mutating func action() throws(TemplateError) -> [Token] {
+    skipSpaces()
+    if take("/*") {
+      _ = take(upTo: "*/")
+      guard take("*/"), takeEnd() else { throw .unclosed("comment") }
+      return []
+    }
+    var tokens = [Token.word("{{")]
+    while !takeEnd() { tokens.append(try token()) }
+    return tokens + [.word("}}")]
+  }
+
+  private mutating func takeEnd() -> Bool {
+    skipSpaces()
+    guard take("-}}") else { return take("}}") }
+    skipSpaces()
+    return true
+  }
+
+  private mutating func token() throws(TemplateError) -> Token {
+    guard let first = rest.first else { throw .unclosed("action") }
+    if "\"`".utf8.contains(first) {
+      do {
+        return .string(try QuotedString.take(from: &rest))
+      } catch {
+        throw .unexpected("string: \(error)")
+      }
+    }
+    if let sign = Self.signs.first(where: { take($0) }) { return .word(sign) }
+    // A closing parenthesis keeps the fields that follow it, as in `(first .).Value`.
+    let end = rest.dropFirst().prefix { !" \t\r\n:=|,()}\"`".utf8.contains($0) }.endIndex
+    defer { rest = rest[end...] }
+    return .word(String(decoding: rest[..<end], as: UTF8.self))
+  }
+
+  private mutating func skipSpaces() { rest = rest.drop(while: Self.spaces.contains) }
+
+  private mutating func take(_ sign: String) -> Bool {
+    guard rest.starts(with: sign.utf8) else { return false }
+    rest.removeFirst(sign.utf8.count)
+    return true
+  }
+
+  private mutating func take(upTo sign: String) -> ArraySlice<UInt8> {
+    let whole = rest
+    while !rest.isEmpty, !rest.starts(with: sign.utf8) { rest.removeFirst() }
+    return whole[..<rest.startIndex]
+  }
+}

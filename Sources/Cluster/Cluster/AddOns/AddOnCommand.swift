@@ -1,0 +1,86 @@
+import AddOnBundles
+import Base
+public import CommandKit
+import EventLoop
+import Schemas
+
+extension Command {
+  public static let addOn = Command(
+    CommandTable(
+      program: "keelson addon", summary: "List, enable and disable the cluster's add-ons.",
+      rows: [addOnList, addOnEnable, addOnDisable], defaultVerb: "list"),
+    name: "addon")
+
+  private static let addOnNames = Operands.words(AddOn.all.map(\.name))
+
+  private static let addOnList = Command(
+    "list", aliases: ["ls"], summary: "Show versions and health; with a name, the settings too.",
+    operands: addOnNames
+  ) {
+    .ofCluster("keelson addon list", operands: "[NAME...]")
+  } run: { flags, arguments in
+    runOnCluster(flags, arguments) { values, plan, folder, loop in
+      let named = try values.operands.map(AddOn.named)
+      var listing = AddOnListing()
+      for addOn in named.isEmpty ? AddOn.all : named {
+        let host = AddOnHost(addOn: addOn, plan: plan, folder: folder)
+        let session = try AddOnSession(host, timeout: .zero, loop: loop)
+        let record = try await session.objects.record()
+        var trouble: String?
+        if let record, record.state == .enabled { trouble = try await session.trouble(of: record) }
+        listing.add(addOn, record: record, trouble: trouble)
+      }
+      var (overview, settings) = (TableText(), TableText())
+      say(overview.lines(listing.overview), terminator: "")
+      if !named.isEmpty { say("\n" + settings.lines(listing.settings), terminator: "") }
+      if !listing.notes.isEmpty { say("\n" + listing.notes.joined(separator: "\n")) }
+      return listing.isHealthy ? 0 : 1
+    }
+  }
+
+  private static let addOnEnable = Command(
+    "enable", summary: "Install or update an add-on, and wait until it is healthy.",
+    operands: addOnNames
+  ) {
+    var flags = addOnFlags("enable")
+    flags.declare("set", .repeated, help: "KEY=VALUE; keelson addon list NAME shows the settings")
+    return flags
+  } run: { flags, arguments in
+    changeAddOn(flags, arguments) { try await $0.enable(assigning: $1.repeated("set")) }
+  }
+
+  private static let addOnDisable = Command(
+    "disable", summary: "Remove an add-on; its data stays unless it is purged.",
+    operands: addOnNames
+  ) {
+    var flags = addOnFlags("disable")
+    flags.declare("purge", .boolean, help: "delete the add-on's data too")
+    return flags
+  } run: { flags, arguments in
+    changeAddOn(flags, arguments) { try await $0.disable(purges: $1.boolean("purge")) }
+  }
+
+  private static func addOnFlags(_ verb: String) -> FlagSet {
+    var flags = FlagSet.ofCluster("keelson addon " + verb, operands: "NAME")
+    flags.declare("timeout", .duration, default: "2m", help: "how long to wait, at most 1h")
+    return flags
+  }
+
+  private static func changeAddOn(
+    _ flags: FlagSet, _ arguments: [String],
+    _ change: @escaping @Sendable (AddOnSession, FlagValues) async throws -> Void
+  ) -> Int32 {
+    runOnCluster(flags, arguments) { values, plan, folder, loop in
+      guard values.operands.count == 1 else {
+        throw BadFlag("name one add-on: \(AddOn.all.map(\.name).joined(separator: ", "))")
+      }
+      let timeout = values.duration("timeout")
+      guard timeout > .zero, timeout <= .seconds(3600) else {
+        throw BadFlag("--timeout must be above zero, and at most 1h")
+      }
+      let host = AddOnHost(addOn: try .named(values.operands[0]), plan: plan, folder: folder)
+      try await change(try AddOnSession(host, timeout: timeout, loop: loop), values)
+      return 0
+    }
+  }
+}

@@ -1,0 +1,57 @@
+import AddOnBundles
+import Base
+import CommandKit
+import Crypto
+import JSON
+import Linux
+
+extension AddOnHost {
+  /// Lists the certificates that the bundle needs.
+  func leaves(of bundle: AddOnBundle) -> [Leaf] {
+    var leaves: [Leaf] = []
+    if let process = bundle.process {
+      leaves.append(leaf("api", at: .api))
+      if process.callsStore { leaves.append(leaf("store", at: .storeClients)) }
+    }
+    if !bundle.serverNames.isEmpty {
+      var serving = leaf("serving", at: .api)
+      serving.usage = .server
+      serving.hostNames = bundle.serverNames.filter { IPv4Address($0) == nil }
+      serving.addresses = bundle.serverNames.filter { IPv4Address($0) != nil }
+      leaves.append(serving)
+    }
+    return leaves
+  }
+
+  private func leaf(_ name: String, at door: TrustDomain) -> Leaf {
+    Leaf(name: "addons/\(addOn.name)/\(name)", door: door, user: AddOn.user(of: addOn.name))
+  }
+
+  /// Brings the kubeconfig and the copies of the CAs up to date. They are copies so that a pod can
+  /// mount them without seeing the rest of `pki`.
+  func updateTrust(of bundle: AddOnBundle) throws {
+    func copy(_ door: TrustDomain, to target: String) throws {
+      try Files.update(target, to: try Files.read(plan.trusted(door, in: folder)), mode: 0o644)
+    }
+    try copy(.api, to: certificateFolder + "/ca.crt")
+    try copy(.api, to: path + "/ca.crt")
+    guard let process = bundle.process, let server = plan.apiServers.first else { return }
+    if process.callsStore { try copy(.storeClients, to: certificateFolder + "/store-ca.crt") }
+    try Files.update(kubeconfig, to: access(to: server).encoded)
+  }
+
+  /// The kubeconfig names files, so that a running process gets their renewed contents.
+  private func access(to server: ClusterAPIServer) -> Kubeconfig {
+    func file(_ name: String) -> JSONValue { .string("\(certificateFolder)/\(name)") }
+    let name = JSONValue.string(Kubeconfig.name)
+    let cluster: JSONValue = [
+      "server": .string(server.url), "certificate-authority": file("ca.crt"),
+    ]
+    let user: JSONValue = ["client-certificate": file("api.crt"), "client-key": file("api.key")]
+    return Kubeconfig(value: [
+      "apiVersion": "v1", "kind": "Config", "current-context": name,
+      "clusters": [["name": name, "cluster": cluster]], "users": [["name": name, "user": user]],
+      "contexts": [["name": name, "context": ["cluster": name, "user": name]]],
+    ])
+  }
+}

@@ -1,0 +1,55 @@
+import AddOnBundles
+import Base
+import CommandKit
+import ImageStore
+import ImageStoreCore
+import Linux
+import NodeAgent
+import NodeAgentCore
+
+extension AddOnHost {
+  /// No registry can have this host name (RFC 2606), so no pull ever replaces the image.
+  private var repository: String { "keelson.invalid/addons/\(addOn.name)" }
+  private var images: ImageDirectory { ImageDirectory(folder.images) }
+
+  /// Finds the programs of the add-on's image, and throws unless this host can make and run it.
+  func programsToPack() throws -> [String] {
+    guard !addOn.packedPrograms.isEmpty else { return [] }
+    guard !plan.nodes.isEmpty, plan.nodeSettings.runtime == .containers, plan.network.isOn else {
+      throw CommandError(
+        "the add-on \(addOn.name) needs a node with containers and Services on this host",
+        advice: "as root: keelson up --runtime containers")
+    }
+    let searchPath = (Machine.environmentValue("PATH") ?? "") + ":/usr/bin:/usr/sbin"
+    let missing = addOn.packedPrograms.filter { Process.find($0.name, path: searchPath) == nil }
+    guard missing.isEmpty else {
+      throw CommandError(
+        "missing: \(missing.map(\.name).joined(separator: ", "))",
+        advice: "apt-get install -y \(missing.map(\.package).joined(separator: " "))")
+    }
+    return addOn.packedPrograms.map(\.name)
+  }
+
+  /// Packs the programs and Keelson itself. Nodes never collect a built image that has a tag.
+  func buildImage(of programs: [String], into image: inout AddOnContext.Image) throws {
+    let keelson = try Machine.executablePath()
+    image.name = repository + ":host"
+    image.keelson = keelson.split(byte: "/").suffix(1).joined()
+    let built = try images.build(ImageReference(image.name), fromHost: programs + [keelson])
+    image.digest = built.digest.description
+  }
+
+  /// Removes the add-on's images, and returns false while a pod still holds one.
+  func removeImages() throws(ImageError) -> Bool {
+    for image in try images.catalog().images where image.repository == repository {
+      do {
+        try images.remove(image.names[0]) { PodDirectory($0).title }
+      } catch .inUse {
+        return false
+      }
+    }
+    // An enabling that was interrupted may have packed half an image.
+    if !addOn.packedPrograms.isEmpty { try images.removeLeftovers() }
+    return true
+  }
+}

@@ -1,0 +1,109 @@
+public import AddOnBundles
+import Base
+import ClusterCore
+public import CommandKit
+import Crypto
+import Linux
+
+/// The part of an add-on that lies on the host which has enabled it.
+///
+///     addons/NAME/addon.json   the settings, the port and the password
+///     addons/NAME/kubeconfig   for the add-on's process
+///     addons/NAME/ca.crt       for the clients of the add-on's server
+///     addons/NAME/data/        the data of the process, which only a purge removes
+///     pki/addons/NAME/         the certificates, and the CAs that the add-on trusts
+public struct AddOnHost {
+  let addOn: AddOn
+  let plan: ClusterPlan
+  let folder: ClusterDirectory
+
+  public init(addOn: AddOn, plan: ClusterPlan, folder: ClusterDirectory) {
+    self.addOn = addOn
+    self.plan = plan
+    self.folder = folder
+  }
+
+  var path: String { "\(folder.addOns)/\(addOn.name)" }
+  var dataFolder: String { path + "/data" }
+  var kubeconfig: String { path + "/kubeconfig" }
+  var certificateFolder: String { "\(folder.pki)/addons/\(addOn.name)" }
+  var processName: String { "addon-" + addOn.name }
+  private var installationFile: String { path + "/addon.json" }
+
+  /// Lists the add-ons of this host with their bundles. One whose file is damaged must not hold up
+  /// the cluster, so it is left out here, and `keelson addon list` tells of it.
+  static func enabled(
+    _ plan: ClusterPlan, in folder: ClusterDirectory
+  ) -> [(host: AddOnHost, bundle: AddOnBundle)] {
+    guard plan.roles.contains(.controlPlane) else { return [] }
+    return AddOn.all.compactMap { addOn in
+      let host = AddOnHost(addOn: addOn, plan: plan, folder: folder)
+      guard case .success(let installation?) = Result(catching: host.installation) else {
+        return nil
+      }
+      return (host, addOn.bundle(host.context(installation)))
+    }
+  }
+
+  /// Returns nil if the add-on is not enabled on this host.
+  func installation() throws -> AddOnInstallation? {
+    guard Files.exists(installationFile) else { return nil }
+    return try AddOnInstallation(decoding: try Files.read(installationFile), file: installationFile)
+  }
+
+  /// Chooses a port and a password.
+  func newInstallation() throws -> AddOnInstallation {
+    let port = try addOn.preferredPort.map { preferred in
+      guard let free = (preferred ... .max).first(where: isFree) else {
+        throw CommandError("no port from \(preferred) on is free")
+      }
+      return free
+    }
+    return AddOnInstallation(port: port ?? 0, password: Hex.encode(SecureRandom.bytes(24)))
+  }
+
+  private func isFree(_ port: UInt16) -> Bool {
+    !plan.ports.contains(port) && Socket.isFree(port, at: .anyV4)
+  }
+
+  /// Gathers all facts but the image, which only the objects need.
+  func context(_ installation: AddOnInstallation) -> AddOnContext {
+    var context = AddOnContext()
+    context.clusterFolder = folder.path
+    context.folder = path
+    context.dataFolder = dataFolder
+    context.kubeconfig = kubeconfig
+    context.certificateFolder = certificateFolder
+    context.hostAddress = plan.outerAddress(in: folder)?.description
+    context.nodes = plan.nodes
+    context.components = plan.monitoredComponents(in: folder)
+    context.port = installation.port
+    context.password = installation.password
+    context.settings = addOn.values(with: installation.choices)
+    return context
+  }
+
+  /// Writes the add-on's files. From now on the host's upkeep makes and renews its certificates.
+  func install(_ installation: AddOnInstallation, bundle: AddOnBundle) throws {
+    if bundle.process != nil { try Files.makeFolders(dataFolder) }
+    try Files.update(installationFile, to: installation.encoded)
+    for (name, text) in bundle.files { try Files.update("\(path)/\(name)", to: Bytes(text)) }
+  }
+
+  /// Takes the add-on out of this host's plan, so that nothing starts or renews it any more.
+  func withdraw() throws {
+    try folder.withFilesLocked { try Files.removeTree(installationFile) }
+  }
+
+  /// Removes the files of an add-on that was withdrawn and whose process has ended.
+  func removeFiles(purges: Bool) throws {
+    let own = Files.exists(path) ? try Files.list(path).map { "\(path)/\($0)" } : []
+    let log = folder.log(of: processName)
+    let elsewhere = [certificateFolder, log, log + ".1", folder.dismissal(of: processName)]
+    for entry in own + elsewhere where purges || entry != dataFolder { try Files.removeTree(entry) }
+    for parent in [dataFolder, path, folder.addOns, Files.folder(of: certificateFolder)]
+    where try Files.exists(parent) && Files.list(parent).isEmpty {
+      try Files.removeFolder(parent)
+    }
+  }
+}

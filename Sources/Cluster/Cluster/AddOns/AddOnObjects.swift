@@ -1,0 +1,150 @@
+import AddOnBundles
+import Base
+import CommandKit
+import JSON
+public import KubeClient
+public import KubeClientCore
+import Linux
+
+/// Reads, writes and removes the record and the objects of one add-on, through the API.
+struct AddOnObjects {
+  let addOn: String
+  let api: APIClient
+  /// Every wait ends at this time.
+  let deadline: Instant
+
+  /// An object that was not removed, and the reason.
+  typealias Kept = (address: ObjectAddress, reason: String)
+
+  private var recordAddress: ObjectAddress { AddOnRecord.address(of: addOn) }
+  var timeLeft: Duration { max(.seconds(1), deadline - Machine.now()) }
+
+  /// Returns nil if the cluster has nothing of the add-on.
+  func record() async throws -> AddOnRecord? {
+    try await api.get(recordAddress.path).map { try AddOnRecord(addOn, configMap: $0) }
+  }
+
+  /// If two hosts write a new record at once, one of them fails here.
+  func save(_ record: AddOnRecord, isNew: Bool = false) async throws {
+    guard isNew else { return try await apply(record.configMap, at: recordAddress) }
+    try await api.create(record.configMap, in: recordAddress.collectionPath)
+  }
+
+  func removeRecord() async throws {
+    try await api.delete(recordAddress.path)
+  }
+
+  func apply(_ object: JSONValue, at address: ObjectAddress) async throws {
+    do {
+      try await api.apply(object, at: address.path, manager: "keelson-addon")
+    } catch {
+      throw CommandError("\(address): \(error)", advice: "mend that, and repeat the command")
+    }
+  }
+
+  /// Watches an object until it meets the condition, and returns false at the deadline. The
+  /// condition gets nil while there is no such object.
+  func wait(for address: ObjectAddress, until holds: (JSONValue?) -> Bool) async throws -> Bool {
+    try await api.wait(for: address.watchPath, within: timeLeft) { holds($0.first) } != nil
+  }
+
+  // MARK: - Removal
+
+  func carryOut(_ withdrawal: AddOn.Withdrawal) async throws {
+    var cache = ObjectCache()
+    for collection in withdrawal.collections {
+      do {
+        cache.apply(.listed(try await api.list(collection.path)), to: collection)
+      } catch {
+        // An earlier run may have removed the definition of the kind.
+        guard error.status == 404 else { throw error }
+      }
+    }
+    for write in withdrawal.writes(cache) { _ = try await api.perform(write) }
+  }
+
+  /// Removes those of the objects that are the add-on's own, the last one first, and returns those
+  /// that have to stay. Only a purge takes claims.
+  func remove(_ addresses: [ObjectAddress], purges: Bool) async throws -> [Kept] {
+    var kept: [Kept] = []
+    let ordered = addresses.filter(\.holdsObjects) + addresses.filter { !$0.holdsObjects }
+    for address in ordered.reversed() {
+      guard let object = try await api.get(address.path), object.belongs(to: addOn) else {
+        continue
+      }
+      if let reason = try await reasonToKeep(object, at: address, purges: purges) {
+        kept.append((address, reason))
+      } else {
+        try await delete(object, at: address)
+      }
+    }
+    return kept.reversed()
+  }
+
+  private func reasonToKeep(
+    _ object: JSONValue, at address: ObjectAddress, purges: Bool
+  ) async throws -> String? {
+    guard object["metadata"]?["deletionTimestamp"]?.string == nil else { return nil }
+    switch address.kind {
+    case "PersistentVolumeClaim": return purges ? nil : "it has data; --purge deletes that"
+    case "Namespace":
+      return try await api.occupant(ofNamespace: address.name).map { "it has \($0)" }
+    case "CustomResourceDefinition":
+      return try await hasObjects(definition: object) ? "there are objects of its kind" : nil
+    default: return nil
+    }
+  }
+
+  /// Returns once the object is gone, with all that it owns and with the volume of a claim.
+  private func delete(_ object: JSONValue, at address: ObjectAddress) async throws {
+    let ownsPods = object["spec"]?["template"] != nil
+    try await api.delete(address.path + (ownsPods ? "?propagationPolicy=Foreground" : ""))
+    try await awaitEnd(of: address)
+    guard let name = object["spec"]?["volumeName"]?.string else { return }
+    let volume = ObjectAddress("v1", "PersistentVolume", name: name)
+    if try await api.get(volume.path)?["spec"]?["persistentVolumeReclaimPolicy"] == "Delete" {
+      try await awaitEnd(of: volume)
+    }
+  }
+
+  private func awaitEnd(of address: ObjectAddress) async throws {
+    if try await wait(for: address, until: { $0 == nil }) { return }
+    throw CommandError(
+      "\(address) is not gone yet", advice: "see \(address.whyCommand), and repeat the command")
+  }
+
+  private func hasObjects(definition: JSONValue) async throws -> Bool {
+    let spec = definition["spec"]
+    let served = spec?["versions"]?.array?.first { $0["served"] == true }
+    let parts = [spec?["group"], served?["name"], spec?["names"]?["plural"]]
+    let path = "/apis/" + parts.compactMap { $0?.string }.joined(separator: "/")
+    return try await api.get(path + "?limit=1")?["items"]?[0] != nil
+  }
+}
+
+extension APIClient {
+  /// Names an object of any kind that would be lost with the namespace.
+  public func occupant(ofNamespace namespace: String) async throws -> String? {
+    let groups = try await get("/apis")?["groups"]?.array ?? []
+    let versions = ["v1"] + groups.compactMap { $0["preferredVersion"]?["groupVersion"]?.string }
+    for root in versions.map(ObjectAddress.root(of:)) {
+      for resource in try await get(root)?["resources"]?.array ?? [] {
+        guard let plural = resource["name"]?.string, let kind = resource["kind"]?.string,
+          resource["namespaced"] == true,
+          Set(resource["verbs"]?.array ?? []).isSuperset(of: ["list", "delete"])
+        else { continue }
+        let objects = try await list("\(root)/namespaces/\(namespace)/\(plural)")
+        let occupant = objects.first { $0.keepsNamespace(asKind: kind) }
+        if let name = occupant?["metadata"]?["name"]?.string { return "the \(kind) \(name)" }
+      }
+    }
+    return nil
+  }
+}
+
+extension ObjectAddress {
+  /// This command explains what holds the object up.
+  public var whyCommand: String {
+    "keelson why \(kind.lowercased())/\(name)" + (namespace.map { " -n \($0)" } ?? "")
+  }
+}

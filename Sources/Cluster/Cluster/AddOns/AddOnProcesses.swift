@@ -1,0 +1,55 @@
+import AddOnBundles
+import Base
+import CommandKit
+import Linux
+
+/// Has the supervisor run the processes of the add-ons that are enabled on this host.
+struct AddOnProcesses {
+  let plan: ClusterPlan
+  let folder: ClusterDirectory
+
+  static let grace = Duration.seconds(10)
+
+  /// These name the processes of all add-ons, since an interrupted `disable` may leave one.
+  var names: [String] {
+    AddOn.all.map { AddOnHost(addOn: $0, plan: plan, folder: folder).processName }
+  }
+
+  /// The processes that are to run, by name, each with its command line behind `keelson`.
+  var wanted: [(name: String, arguments: [String])] {
+    AddOnHost.enabled(plan, in: folder).compactMap { host, bundle in
+      bundle.process.map { (host.processName, $0.arguments) }
+    }
+  }
+
+  /// Brings the add-ons' rows of the supervisor's table up to date, and leaves all others alone.
+  func updateTable() throws {
+    let files = ClusterFiles(folder: folder)
+    try folder.withFilesLocked {
+      var table = try files.table()
+      let fresh = try ClusterCommands(plan, folder: folder, program: table.program).table
+      table.rows = table.rows.filter { !$0.isAddOn } + fresh.rows.filter(\.isAddOn)
+      try files.write(table, of: plan)
+    }
+  }
+
+  /// Ends the processes whose arguments have changed. The supervisor starts them again.
+  func endOutdated() throws {
+    let processes = try ClusterProcesses(folder: folder)
+    for (name, arguments) in wanted {
+      guard let running = try RunningCommand(try processes.process(name)),
+        running.arguments != arguments
+      else { continue }
+      try processes.dismiss(running.process, named: name)
+      _ = try processes.end([running.process], grace: Self.grace)
+    }
+  }
+
+  /// Takes the process of a withdrawn add-on out of the table, and ends it for good.
+  func stop(_ name: String) throws {
+    try updateTable()
+    let processes = try ClusterProcesses(folder: folder)
+    _ = try processes.end([try processes.process(name)].compactMap(\.self), grace: Self.grace)
+    try Files.removeTree(folder.identity(of: name))
+  }
+}

@@ -1,0 +1,59 @@
+import AddOnBundles
+import CommandKit
+import EventLoop
+import KubeClientCore
+import Linux
+
+extension AddOnSession {
+  /// Removes all that the add-on has made. Its data stays unless `purges` is set, and so does
+  /// whatever holds a user's objects. It may be cut short and repeated.
+  func disable(purges: Bool) async throws {
+    let lock = try await takeLock()
+    try await checkDependents()
+    let earlier = try await ownRecord()
+    // After the store was restored from a backup, the host may have more than the record says.
+    var record = earlier ?? AddOnRecord(addOn, host: hostName)
+    record.state = .disabling
+    if earlier != nil { try await objects.save(record) }
+
+    try host.withdraw()
+    try processes.stop(host.processName)
+    if let withdrawal = addOn.withdrawal { try await objects.carryOut(withdrawal) }
+    let kept = try await objects.remove(record.objects, purges: purges)
+    try await removeImages()
+    try host.removeFiles(purges: purges)
+
+    report(kept)
+    let hasData = Files.exists(host.dataFolder)
+    if hasData { steps.done("kept", "\(host.dataFolder): it has data; --purge deletes that") }
+    if kept.isEmpty, !hasData {
+      try await objects.removeRecord()
+      steps.done(addOn.name, "is disabled, and nothing of it is left")
+    } else {
+      record.state = .disabled
+      record.objects = kept.map(\.address)
+      try await objects.save(record)
+      steps.done(addOn.name, "is disabled")
+    }
+    try lock.unlock()
+  }
+
+  private func checkDependents() async throws {
+    for other in AddOn.all where other.prerequisites.contains(where: { $0.name == addOn.name }) {
+      guard try await session(for: other).isEnabled() else { continue }
+      throw CommandError(
+        "the add-on \(other.name) needs \(addOn.name)",
+        advice: "keelson addon disable \(other.name) comes first")
+    }
+  }
+
+  /// A node lets go of an image a moment after the pod has left the API.
+  private func removeImages() async throws {
+    try await loop.awaiting(within: objects.timeLeft) {
+      CommandError(
+        "a pod still uses the add-on's image", advice: "delete it, and repeat the command")
+    } _: {
+      try host.removeImages() ? true : nil
+    }
+  }
+}

@@ -1,0 +1,86 @@
+import AddOnBundles
+import CommandKit
+import JSON
+import KubeClient
+import KubeClientCore
+import Linux
+
+extension AddOnSession {
+  /// Makes the add-on what this version and the settings say, and waits until it is healthy. It
+  /// goes by what it finds, so it may be cut short and repeated.
+  public func enable(assigning assignments: [String]) async throws {
+    let programs = try host.programsToPack()
+    _ = try addOn.choices(after: assignments, earlier: [:])
+    for other in try addOn.prerequisites.map(session) where try await !other.isEnabled() {
+      try await other.enable(assigning: [])
+    }
+    let lock = try await takeLock()
+    try checkProgram()
+    let earlier = try await ownRecord()
+    var record = earlier ?? AddOnRecord(addOn, host: hostName)
+    var installation = try host.installation() ?? host.newInstallation()
+    installation.choices = try addOn.choices(after: assignments, earlier: record.choices)
+    var context = host.context(installation)
+    // The first plan is made without the image, so that a refusal leaves nothing behind.
+    var changes = try await changes(to: addOn.bundle(context), from: record)
+    record.begin(changes, on: hostName)
+    try await objects.save(record, isNew: earlier == nil)
+
+    if !programs.isEmpty {
+      try host.buildImage(of: programs, into: &context.image)
+      steps.done("image", "\(context.image.name), of \(programs.joined(separator: ", "))")
+      changes = try await self.changes(to: addOn.bundle(context), from: record)
+    }
+    let bundle = addOn.bundle(context)
+    try host.install(installation, bundle: bundle)
+    _ = try await HostUpkeep(plan: plan, folder: folder, loop: loop).run()
+    let kept = try await carryOut(changes)
+    try runProcess(of: bundle)
+    record.finish(changes, keeping: kept, choices: installation.choices)
+    try await objects.save(record)
+    try lock.unlock()
+
+    try await awaitHealth(of: record)
+    steps.done(addOn.name, "version \(addOn.version) is enabled and healthy")
+    if !bundle.hints.isEmpty { steps.heading(bundle.hints.joined(separator: "\n")) }
+  }
+
+  /// An older supervisor would not renew the add-on's certificates.
+  private func checkProgram() throws {
+    let supervisor = try RunningCommand(try ClusterProcesses(folder: folder).supervisor())
+    guard try supervisor?.runs(try Machine.executablePath()) == true else {
+      throw CommandError(
+        "the cluster runs another version of Keelson", advice: "keelson upgrade apply comes first")
+    }
+  }
+
+  private func changes(to bundle: AddOnBundle, from record: AddOnRecord) async throws
+    -> EnablingPlan
+  {
+    var live: [ObjectAddress: JSONValue] = [:]
+    for address in bundle.addresses { live[address] = try await objects.api.get(address.path) }
+    return try EnablingPlan(addOn, bundle: bundle, record: record, live: live)
+  }
+
+  /// Returns the outdated objects that had to stay.
+  private func carryOut(_ changes: EnablingPlan) async throws -> [ObjectAddress] {
+    for address in changes.borrowed { steps.done("found", "\(address), which stays yours") }
+    for (address, object) in changes.applied {
+      try await objects.apply(object, at: address)
+      // The next objects may be of a kind that this one defines.
+      if address.holdsObjects { try await awaitHealth(of: address) }
+    }
+    let kept = try await objects.remove(changes.pruned, purges: false)
+    let prunedCount = changes.pruned.count - kept.count
+    steps.done("objects", "\(changes.applied.count) applied, \(prunedCount) pruned")
+    report(kept)
+    return kept.map(\.address)
+  }
+
+  private func runProcess(of bundle: AddOnBundle) throws {
+    guard bundle.process != nil else { return try processes.stop(host.processName) }
+    try processes.updateTable()
+    try processes.endOutdated()
+    steps.done("process", "\(host.processName), which logs to \(folder.log(of: host.processName))")
+  }
+}

@@ -1,0 +1,87 @@
+import AddOnBundles
+import Base
+import CommandKit
+import Crypto
+import EventLoop
+import HTTP
+import JSON
+import KubeClient
+import KubeClientCore
+import Linux
+import Transport
+
+extension AddOnSession {
+  /// Says what is wrong with an enabled add-on now, or returns nil if it is healthy.
+  func trouble(of record: AddOnRecord) async throws -> String? {
+    for address in record.objects {
+      if let trouble = try await trouble(of: address) { return trouble }
+    }
+    return try await troubleOfProcess(record)
+  }
+
+  /// Waits until the add-on is healthy, and throws the reason if it is not at the deadline.
+  func awaitHealth(of record: AddOnRecord) async throws {
+    for address in record.objects { try await awaitHealth(of: address) }
+    var last: String?
+    try await loop.awaiting(within: objects.timeLeft, every: .milliseconds(100)) {
+      ClusterReadiness(plan: plan, folder: folder, loop: loop)
+        .failure("\(addOn.name) is not healthy: \(last ?? "")", of: host.processName)
+    } _: {
+      last = try await troubleOfProcess(record)
+      return last == nil ? true : nil
+    }
+  }
+
+  func awaitHealth(of address: ObjectAddress) async throws {
+    if try await objects.wait(for: address, until: { address.trouble(of: $0) == nil }) { return }
+    guard let trouble = try await trouble(of: address) else { return }
+    throw CommandError(
+      "\(addOn.name) is not healthy: \(trouble)", advice: "see \(address.whyCommand)")
+  }
+
+  /// A workload's trouble comes with that of its pods.
+  private func trouble(of address: ObjectAddress) async throws -> String? {
+    let object = try await objects.api.get(address.path)
+    guard let trouble = address.trouble(of: object) else { return nil }
+    guard let namespace = address.namespace,
+      let labels = object?["spec"]?["selector"]?["matchLabels"]?.object
+    else { return trouble }
+    let selector = labels.members.map { "\($0.name)%3D\($0.value.string ?? "")" }
+    let pods = try await objects.api.list(
+      "/api/v1/namespaces/\(namespace)/pods?labelSelector=\(selector.joined(separator: ","))")
+    return ([trouble] + pods.compactMap(\.podObstacle).prefix(1)).joined(separator: ": ")
+  }
+
+  private func troubleOfProcess(_ record: AddOnRecord) async throws -> String? {
+    if record.host == hostName, let trouble = try await troubleOnHost() { return trouble }
+    guard let path = record.healthPath else { return nil }
+    do {
+      let answer = try await objects.api.send("GET", path, timeout: .seconds(3))
+      return answer.status == .ok ? nil : "\(path) answers \(answer.status.rawValue)"
+    } catch {
+      return "\(path): \(error)"
+    }
+  }
+
+  private func troubleOnHost() async throws -> String? {
+    let enabled = AddOnHost.enabled(plan, in: folder).first { $0.host.addOn.name == addOn.name }
+    guard let bundle = enabled?.bundle else {
+      return "\(host.path) is missing or damaged; disable the add-on, and enable it again"
+    }
+    let process = try ClusterProcesses(folder: folder).process(host.processName)
+    if bundle.process != nil, process == nil { return "\(host.processName) does not run" }
+    guard let url = bundle.process?.healthURL else { return nil }
+    return await trouble(at: url)
+  }
+
+  private func trouble(at url: String) async -> String? {
+    do {
+      let tls = try TLSContext(.client(trustedFile: host.path + "/ca.crt", protocols: ["http/1.1"]))
+      let client = AsyncHTTPClient(loop: loop, settings: ChannelSettings(tls: tls))
+      let answer = try await client.send("GET", URL(url), timeout: .seconds(3))
+      return answer.status == .ok ? nil : "\(url) answers \(answer.status.rawValue)"
+    } catch {
+      return "\(url): \(error)"
+    }
+  }
+}

@@ -1,0 +1,69 @@
+import AddOnBundles
+import Base
+import ClusterCore
+import CommandKit
+public import EventLoop
+import KubeClient
+import Linux
+
+/// One run of `keelson addon` for one add-on, with its part on this host and in the cluster.
+public struct AddOnSession {
+  let host: AddOnHost
+  let objects: AddOnObjects
+  let loop: EventLoop
+  let steps = Steps()
+
+  var addOn: AddOn { host.addOn }
+  var plan: ClusterPlan { host.plan }
+  var folder: ClusterDirectory { host.folder }
+  var processes: AddOnProcesses { AddOnProcesses(plan: plan, folder: folder) }
+  /// A record names this host so.
+  var hostName: String { plan.membership?.host.name ?? "" }
+
+  /// Throws unless this is a control host on which the cluster runs.
+  public init(_ host: AddOnHost, timeout: Duration, loop: EventLoop) throws {
+    if host.plan.membership != nil { try host.plan.requireControlPlane() }
+    guard try ClusterProcesses(folder: host.folder).isSupervised() else {
+      throw CommandError("the cluster does not run on this host", advice: "keelson up starts it")
+    }
+    let api = try APIClient(kubeconfig: host.folder.kubeconfig, loop: loop)
+    objects = AddOnObjects(addOn: host.addOn.name, api: api, deadline: Machine.now() + timeout)
+    self.host = host
+    self.loop = loop
+  }
+
+  /// Makes a session for another add-on, with the same deadline.
+  func session(for other: AddOn) throws -> AddOnSession {
+    let host = AddOnHost(addOn: other, plan: plan, folder: folder)
+    return try AddOnSession(host, timeout: objects.timeLeft, loop: loop)
+  }
+
+  func isEnabled() async throws -> Bool { try await objects.record()?.state == .enabled }
+
+  /// Waits until no other command changes what runs on this host.
+  func takeLock() async throws -> FileDescriptor {
+    let lock = try Files.open(folder.upLock, [.write, .create], mode: 0o600)
+    try await loop.awaiting(within: objects.timeLeft) {
+      CommandError("another keelson up, upgrade or addon is at work", advice: "wait for its end")
+    } _: {
+      try lock.tryLock() ? true : nil
+    }
+    return lock
+  }
+
+  /// Reads the record in order to change it, and throws if that is another host's business. The
+  /// add-on of a host that has left the cluster is anybody's.
+  func ownRecord() async throws -> AddOnRecord? {
+    guard let record = try await objects.record() else { return nil }
+    guard !plan.others(with: .controlPlane).contains(where: { $0.name == record.host }) else {
+      throw CommandError(
+        "the add-on \(addOn.name) lies on the host \(record.host)",
+        advice: "run this there; if that host is lost, first: keelson hosts remove \(record.host)")
+    }
+    return record
+  }
+
+  func report(_ kept: [AddOnObjects.Kept]) {
+    for (address, reason) in kept { steps.done("kept", "\(address): \(reason)") }
+  }
+}

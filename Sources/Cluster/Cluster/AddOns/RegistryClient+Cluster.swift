@@ -1,0 +1,32 @@
+import AddOnBundles
+import Base
+public import CommandKit
+public import Crypto
+public import Delivery
+public import EventLoop
+import JSON
+import KubeClient
+import KubeClientCore
+
+extension RegistryClient {
+  /// Makes a client that acts as the cluster's administrator, and throws if there is no registry.
+  public init(plan: ClusterPlan, folder: ClusterDirectory, loop: EventLoop) async throws {
+    if plan.membership != nil { try plan.requireControlPlane() }
+    let api = try APIClient(kubeconfig: folder.kubeconfig, loop: loop)
+    let secret = try await api.get(AddOn.registrySecret.path)
+    guard let password = secret?["data"]?["password"]?.string.flatMap(Base64.decode) else {
+      throw CommandError("the cluster has no registry", advice: "keelson addon enable registry")
+    }
+    try self.init(tls: plan.registryAccess(in: folder), password: password.text, loop: loop)
+  }
+}
+
+extension ClusterPlan {
+  /// Returns the files by which a command on this host and the cluster's registry trust each other.
+  public func registryAccess(in folder: ClusterDirectory) -> TLSSettings {
+    let leaf = "api/" + (apiServers.isEmpty ? nodes.first ?? "" : "kubernetes-admin")
+    let credentials = TLSCredentials(
+      certificateFile: folder.certificate(leaf), privateKeyFile: folder.key(leaf))
+    return .client(credentials, trustedFile: trusted(.api, in: folder), protocols: ["http/1.1"])
+  }
+}

@@ -1,0 +1,169 @@
+import Base
+import ClusterCore
+import CommandKit
+import Crypto
+import Linux
+
+/// Brings a cluster's certificates up to date: it makes the missing ones, takes the steps of
+/// rollovers, and replaces the leaves that are due.
+///
+/// It goes by the files and the clock alone, so it may be cut short or repeated at any time.
+/// Running processes read their files again for each new connection.
+struct CertificateUpkeep {
+  let plan: ClusterPlan
+  let folder: ClusterDirectory
+  /// These doors take the next step of a rollover now, whether it is due or not.
+  var rotated: Set<TrustDomain> = []
+  /// All leaves are replaced, whether they are due or not.
+  var renewsAll = false
+  /// A door without an authority gets one. That shuts everybody out, so only `up` may do it.
+  var foundsAuthorities = false
+  var scope = Scope.everything
+
+  /// Where several hosts share the authorities, these change in the store and the leaves on each
+  /// host.
+  enum Scope { case everything, authorities, leaves }
+
+  struct Outcome {
+    var founded: [TrustDomain] = []
+    var steps: [(door: TrustDomain, step: Succession.Step)] = []
+    /// The number of certificates that were made, authorities among them.
+    var made = 0
+    /// Nothing is to be done before this time.
+    var nextDue = WallTime(milliseconds: .max)
+  }
+
+  private var files: PKIDirectory { PKIDirectory(cluster: folder) }
+  private var terms: CertificateTerms { plan.certificateTerms }
+
+  /// Waits for its turn, since `up`, `certs` and the supervisor may all be at it. One door's
+  /// trouble does not hold up the others, and is thrown at the end.
+  func run() throws -> Outcome {
+    let lock = try Files.open(folder.pkiLock, [.write, .create], mode: 0o600)
+    try lock.lock()
+    let now = Machine.wallTime()
+    var outcome = Outcome()
+    var failures: [CommandError] = []
+    let leaves = scope == .authorities ? [] : Leaf.all(of: plan, in: folder)
+    for door in plan.doors {
+      do {
+        let signer = try settle(door, at: now, &outcome)
+        for leaf in leaves where leaf.door == door {
+          try settle(leaf, by: signer, at: now, &outcome)
+        }
+        if door == plan.door(for: .api), scope != .authorities { try updateKubeconfig() }
+      } catch let failure as CommandError {
+        failures.append(failure)
+      }
+    }
+    if let first = failures.first {
+      throw CommandError(failures.map(\.message).joined(separator: "\n"), advice: first.advice)
+    }
+    try files.completeTokenKey()
+    for (host, bundle) in AddOnHost.enabled(plan, in: folder) { try host.updateTrust(of: bundle) }
+    try restartOutdatedControllerManagers()
+    try lock.unlock()
+    return outcome
+  }
+
+  /// Returns the authority that signs from now on.
+  private func settle(
+    _ door: TrustDomain, at now: WallTime, _ outcome: inout Outcome
+  ) throws -> CertificateAuthority {
+    var authorities =
+      try TrustDomainAuthorities(reading: door, from: files) ?? found(door, at: now, &outcome)
+    try checkClock(now, against: authorities)
+    guard scope != .leaves else { return authorities.signer }
+    try authorities.mendOrder()
+    func take(_ step: Succession.Step) throws {
+      try authorities.take(step, terms: terms, now: now)
+      outcome.steps.append((door, step))
+      if step == .introduce { outcome.made += 1 }
+    }
+    func takeDueSteps() throws {
+      while let step = authorities.succession.step(at: now, under: terms) { try take(step) }
+    }
+    try takeDueSteps()
+    if rotated.contains(door) {
+      try take(authorities.succession.nextByHand)
+      try takeDueSteps()
+    }
+    outcome.nextDue = min(outcome.nextDue, authorities.succession.next(under: terms).due)
+    return authorities.signer
+  }
+
+  private func found(_ door: TrustDomain, at now: WallTime, _ outcome: inout Outcome) throws
+    -> TrustDomainAuthorities
+  {
+    guard foundsAuthorities else {
+      throw CommandError(
+        "\(folder.certificate(door.authority)) and its key are missing",
+        advice: "restore them from a backup, or have keelson up make a new CA")
+    }
+    outcome.founded.append(door)
+    outcome.made += 1
+    return try TrustDomainAuthorities(founding: door, in: files, terms: terms, now: now)
+  }
+
+  /// A host that has lost its time must not replace good certificates by some that ended long ago.
+  private func checkClock(_ now: WallTime, against authorities: TrustDomainAuthorities) throws {
+    let start = authorities.signer.certificate.notBefore
+    guard now < start else { return }
+    let path = folder.certificate(authorities.door.authority)
+    throw CommandError(
+      "this host's clock says \(now.rfc3339), and \(path) begins only at \(start.rfc3339)",
+      advice: "set the clock; if it is right, remove what is named here and its .key, for new CAs")
+  }
+
+  private func settle(
+    _ leaf: Leaf, by signer: CertificateAuthority, at now: WallTime, _ outcome: inout Outcome
+  ) throws {
+    let certificate: Certificate
+    if !renewsAll, let known = try files.leaf(leaf.name),
+      leaf.isMet(by: known, signer: signer.certificate, at: now, validity: terms.leafValidity)
+    {
+      certificate = known
+    } else {
+      let issued = try signer.issue(leaf.profile(at: now, validity: terms.leafValidity))
+      try files.write(issued, as: leaf.name)
+      certificate = issued.certificate
+      outcome.made += 1
+    }
+    outcome.nextDue = min(outcome.nextDue, certificate.lifetime.renewal)
+  }
+
+  private func updateKubeconfig() throws {
+    let wanted = try Kubeconfig.of(plan, folder: folder).encoded
+    if Files.exists(folder.kubeconfig), try Files.read(folder.kubeconfig) == wanted { return }
+    try Files.replace(folder.kubeconfig, with: wanted)
+  }
+
+  /// A controller manager reads the authorities that it publishes and signs with only at its start.
+  /// The supervisor starts it again.
+  private func restartOutdatedControllerManagers() throws {
+    let processes = try ClusterProcesses(folder: folder)
+    guard try processes.isSupervised() else { return }
+    let changes = try [TrustDomain.api, .agents].map {
+      try Files.status(plan.trusted($0, in: folder)).modifiedNanoseconds
+    }
+    for component in plan.components where component.role == .controllerManager {
+      guard let process = try processes.process(component.name) else { continue }
+      let start = try Files.status(folder.identity(of: component.name)).modifiedNanoseconds
+      if changes.contains(where: { $0 >= start }) {
+        try processes.dismiss(process, named: component.name)
+      }
+    }
+  }
+}
+
+extension Succession.Step {
+  /// Says what holds once the step is taken.
+  var result: String {
+    switch self {
+    case .introduce: "a new CA is trusted beside the old one"
+    case .promote: "the new CA signs, and the old one is still trusted"
+    case .retire: "the old CA is trusted no more"
+    case .withdraw: "a new CA is withdrawn, since a clock that was ahead had made it"
+    }
+  }
+}

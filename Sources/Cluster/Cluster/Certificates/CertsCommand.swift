@@ -1,0 +1,89 @@
+import Base
+import ClusterCore
+public import CommandKit
+import Linux
+
+extension Command {
+  public static let certs = Command(
+    CommandTable(
+      program: "keelson certs",
+      summary: "Show which certificate ends when, and replace them early.",
+      rows: [certsList, certsRenew, certsRotate], defaultVerb: "list"),
+    name: "certs")
+
+  private static let certsList = Command(
+    "list", aliases: ["check-expiration"],
+    summary: "Show what ends when; the exit code is 1 if one is missing, overdue or does not hold.",
+    flags: { .ofCluster("keelson certs list") },
+    run: { flags, arguments in
+      runOnCluster(flags, arguments) { _, plan, folder, _ in
+        let table = try CertificateTable(plan, folder: folder, now: Machine.wallTime())
+        say(table.text, terminator: "")
+        return table.isSound ? 0 : 1
+      }
+    })
+
+  private static let certsRenew = Command(
+    "renew", summary: "Replace all certificates but the CAs now, with their keys.",
+    flags: { .ofCluster("keelson certs renew") },
+    run: { flags, arguments in
+      runOnCluster(flags, arguments) { _, plan, folder, loop in
+        try checkOwner(of: folder)
+        let outcome = try await HostUpkeep(plan: plan, folder: folder, loop: loop).run(
+          renewsAll: true)
+        tell(outcome)
+        say("Made \(outcome.made) certificates. The earlier ones are not revoked.")
+        return 0
+      }
+    })
+
+  private static let certsRotate = Command(
+    "rotate-ca",
+    summary: "Take the next step in replacing CAs: trust the new, sign by it, drop the old.",
+    operands: .words(TrustDomain.allCases.map(\.authority)),
+    flags: {
+      .ofCluster(
+        "keelson certs rotate-ca",
+        operands: "[\(TrustDomain.allCases.map(\.authority).joined(separator: "|"))]...")
+    },
+    run: { flags, arguments in
+      runOnCluster(flags, arguments) { values, plan, folder, loop in
+        let named = try values.operands.map { try door(ofAuthority: $0, in: plan) }
+        try checkOwner(of: folder)
+        let outcome = try await HostUpkeep(plan: plan, folder: folder, loop: loop)
+          .rotate(Set(named.isEmpty ? plan.doors : named))
+        tell(outcome)
+        let steps = outcome.steps.filter { $0.door == plan.door(for: .api) }.map(\.step)
+        if steps.contains(.introduce) {
+          say("Copy the kubeconfig anew wherever it is used, and then run this command again.")
+        } else if steps.contains(.promote) {
+          say("Copy the kubeconfig anew, and have users' certificates signed again.")
+          say("One more run of this command shuts out all that the old CA has signed.")
+        }
+        return 0
+      }
+    })
+
+  private static func checkOwner(of folder: ClusterDirectory) throws {
+    let owner = try Files.status(folder.clusterFile).owner
+    guard owner == Machine.userID else {
+      throw CommandError(
+        "the cluster in \(folder.path) belongs to the user \(owner), who could not read your files",
+        advice: "run this command as that user")
+    }
+  }
+
+  private static func tell(_ outcome: CertificateUpkeep.Outcome) {
+    for (door, step) in outcome.steps { say("\(door.authority): \(step.result)") }
+  }
+
+  private static func door(ofAuthority name: String, in plan: ClusterPlan) throws(BadFlag)
+    -> TrustDomain
+  {
+    guard let door = TrustDomain(rawValue: name), plan.doors.contains(door) else {
+      let names = plan.doors.map(\.authority).joined(separator: ", ")
+      throw BadFlag("no CA is named \"\(name)\": expected \(names)")
+    }
+    return door
+  }
+}

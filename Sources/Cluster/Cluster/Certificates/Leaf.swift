@@ -1,0 +1,147 @@
+import Base
+import ClusterCore
+import CommandKit
+import Crypto
+import Daemons
+import NodeAgentCore
+
+/// A certificate that a cluster needs for one side of one door.
+struct Leaf {
+  /// The name of its files in `pki`, such as `clients/root`.
+  let name: String
+  var door: TrustDomain
+  let user: String
+  var groups: [String] = []
+  var usage = CertificateProfile.Usage.client
+  var hostNames: [String] = []
+  var addresses: [String] = []
+
+  /// Extension servers believe the user that a client of this name tells them. No node can have it.
+  static let frontProxyName = "system:auth-proxy"
+  static let frontProxyFile = "agents/front-proxy"
+  /// Where one CA signs everything, members know each other by this CN, which no node can have.
+  static let peerName = "keelson:member"
+  /// A host shows this leaf to registrars, and a registrar shows that one to hosts.
+  static let (hostFile, registrarFile) = ("hosts/client", "hosts/registrar")
+  /// A cluster without nodes gets one certificate for the port that so many hollow ones share.
+  private static let hollowNodesMax = 1000
+  /// Its names never change, and to look for each of them would take a second.
+  private static let hollowFile = "agents/hollow"
+  /// Pods know the API server by these. Its Service has the first address of the range.
+  private static let serviceNames = [
+    "kubernetes", "kubernetes.default", "kubernetes.default.svc",
+    "kubernetes.default.svc.cluster.local",
+  ]
+  private static let serviceAddress = "10.96.0.1"
+
+  func profile(at now: WallTime, validity: Duration) -> CertificateProfile {
+    CertificateProfile(
+      commonName: user, organizations: groups, usage: usage, hostNames: hostNames,
+      addresses: addresses, now: now, validity: validity)
+  }
+
+  /// Lists the leaves that the plan's host needs.
+  static func all(of plan: ClusterPlan, in folder: ClusterDirectory) -> [Leaf] {
+    let outer = plan.outerAddress(in: folder).map { ["\($0)"] } ?? []
+    var leaves = plan.members.flatMap { Self.leaves(of: $0, in: plan, at: outer) }
+    leaves += plan.apiServers.flatMap { Self.leaves(of: $0, in: plan, at: outer) }
+    leaves += plan.components.map {
+      Leaf(
+        name: "clients/\($0.name)", door: .storeClients, user: $0.name, groups: [$0.role.rawValue])
+    }
+    leaves += plan.nodes.flatMap { Self.leaves(ofNode: $0, in: plan) }
+    if plan.roles.isServer { leaves.append(root) }
+    if plan.roles.contains(.controlPlane) { leaves += ofControlPlane }
+    leaves += plan.membership.map(Self.leaves(of:)) ?? (plan.nodes.isEmpty ? [hollowNodes] : [])
+    leaves += AddOnHost.enabled(plan, in: folder).flatMap { $0.leaves(of: $1) }
+    for index in leaves.indices { leaves[index].door = plan.door(for: leaves[index].door) }
+    return leaves
+  }
+
+  /// Tells whether a certificate is this leaf, by the present signer, and need not be replaced yet.
+  func isMet(
+    by known: Certificate, signer: Certificate, at now: WallTime, validity: Duration
+  ) -> Bool {
+    known.isSigned(by: signer) && addresses.allSatisfy(known.covers(address:))
+      && (name == Self.hollowFile || hostNames.allSatisfy(known.covers(hostName:)))
+      && !known.lifetime.isDue(at: now, validity: validity)
+  }
+
+  /// Returns the O by which a registrar knows this very host.
+  static func group(of host: Host) -> String { "host:" + host.uid }
+
+  /// Returns the certificate that a node's agent, proxy and name server show to the store.
+  static func storeClient(ofNode node: String, in plan: ClusterPlan) -> Leaf {
+    plan.hasNodePorts
+      ? Leaf(name: "nodes/\(node)", door: .storeNodes, user: node, groups: ["node"])
+      : Leaf(name: "clients/\(node)", door: .storeClients, user: node, groups: ["node"])
+  }
+
+  static let root = Leaf(name: "clients/root", door: .storeClients, user: "root", groups: ["root"])
+
+  private static let ofControlPlane = [
+    Leaf(
+      name: "api/kubernetes-admin", door: .api, user: "kubernetes-admin", groups: ["system:masters"]
+    ),
+    Leaf(name: "api/controller-manager", door: .api, user: "system:kube-controller-manager"),
+    Leaf(name: "api/scheduler", door: .api, user: "system:kube-scheduler"),
+    Leaf(name: "agents/kube-apiserver", door: .agents, user: AgentFlags.apiServerName),
+    Leaf(name: frontProxyFile, door: .agents, user: frontProxyName),
+  ]
+
+  private static var hollowNodes: Leaf {
+    Leaf(
+      name: hollowFile, door: .agents, user: "hollow", usage: .server,
+      hostNames: (1...hollowNodesMax).map { "hollow-\($0)" })
+  }
+
+  private static func leaves(
+    of member: ClusterPlan.Member, in plan: ClusterPlan, at outer: [String]
+  ) -> [Leaf] {
+    func leaf(_ suffix: String, _ door: TrustDomain, _ usage: CertificateProfile.Usage) -> Leaf {
+      let isPeer = door == .storePeers
+      return Leaf(
+        name: "members/\(member.name)-\(suffix)", door: door,
+        user: isPeer && plan.hasOneAuthority ? peerName : member.name, groups: ["member"],
+        usage: usage, hostNames: ["localhost"],
+        addresses: ["127.0.0.1", "::1"] + (isPeer && plan.membership == nil ? [] : outer))
+    }
+    return [leaf("peer", .storePeers, .both), leaf("server", .storeClients, .server)]
+      + (plan.hasOneAuthority ? [] : [leaf("nodes", .storeNodes, .server)])
+  }
+
+  private static func leaves(
+    of server: ClusterAPIServer, in plan: ClusterPlan, at outer: [String]
+  ) -> [Leaf] {
+    let further =
+      plan.membership.map { $0.apiNames + [$0.apiAddress?.description].compactMap(\.self) } ?? []
+    return [
+      Leaf(
+        name: "clients/\(server.name)", door: .storeClients, user: server.name,
+        groups: ["apiserver"]),
+      Leaf(
+        name: "api/\(server.name)", door: .api, user: server.name, usage: .server,
+        hostNames: ["localhost"] + serviceNames + further.filter { IPv4Address($0) == nil },
+        addresses: ["127.0.0.1", "::1", serviceAddress] + outer
+          + further.filter { IPv4Address($0) != nil }),
+    ]
+  }
+
+  private static func leaves(of membership: Membership) -> [Leaf] {
+    let host = membership.host
+    let client = Leaf(name: hostFile, door: .storeNodes, user: host.name, groups: [group(of: host)])
+    let registrar = Leaf(
+      name: registrarFile, door: .storeNodes, user: host.name, usage: .server,
+      addresses: ["\(host.address)"])
+    return host.roles.contains(.controlPlane) ? [client, registrar] : [client]
+  }
+
+  private static func leaves(ofNode node: String, in plan: ClusterPlan) -> [Leaf] {
+    [
+      storeClient(ofNode: node, in: plan),
+      Leaf(name: "api/\(node)", door: .api, user: "system:node:\(node)", groups: ["system:nodes"]),
+      // API servers ask for the node by name, wherever its agent listens.
+      Leaf(name: "agents/\(node)", door: .agents, user: node, usage: .server, hostNames: [node]),
+    ]
+  }
+}

@@ -1,0 +1,127 @@
+import Base
+import ClusterCore
+import CommandKit
+import Crypto
+import Linux
+
+/// Reads and writes the files of a cluster's `pki`. Keys are readable by the folder's owner only.
+///
+/// Every failure is an `CommandError` that names the file.
+struct PKIDirectory {
+  let cluster: ClusterDirectory
+
+  /// Service accounts' tokens are signed with a key of this name.
+  static let serviceAccounts = "service-accounts"
+
+  private static let removal = "remove that file to have it made anew"
+
+  /// Reads the certificates of one file, of which a missing file has none.
+  func certificates(_ name: String, ifDamaged advice: String = removal) throws -> [Certificate] {
+    try read(cluster.certificate(name), advice, Certificate.all(inPEM:)) ?? []
+  }
+
+  func key(_ name: String, ifDamaged advice: String = removal) throws -> PrivateKey? {
+    try read(cluster.key(name), advice) { try PrivateKey(pem: $0) }
+  }
+
+  /// Reads a leaf's certificate, or returns nil where it or its key is missing or damaged, or where
+  /// they do not belong together. Nothing is lost by making such a leaf anew.
+  func leaf(_ name: String) throws -> Certificate? {
+    guard let certificate = try bytes(cluster.certificate(name)),
+      let key = try bytes(cluster.key(name))
+    else { return nil }
+    do {
+      let leaf = try Certificate(pem: certificate)
+      return try leaf.belongs(to: PrivateKey(pem: key)) ? leaf : nil
+    } catch {
+      return nil
+    }
+  }
+
+  func write(_ certificates: [Certificate], as name: String) throws {
+    try write(cluster.certificate(name), mode: 0o644) {
+      Bytes(joining: try certificates.map { try $0.pem() })
+    }
+  }
+
+  func write(_ key: PrivateKey, as name: String) throws {
+    try write(cluster.key(name), mode: 0o600, key.pem)
+  }
+
+  /// Replaces a leaf and its key. Both are written aside first, so that readers find two that do
+  /// not belong together only for a moment.
+  func write(_ pair: CertifiedKey, as name: String) throws {
+    let draft = name + ".next"
+    try write(pair.key, as: draft)
+    try write([pair.certificate], as: draft)
+    try move(cluster.key(draft), to: cluster.key(name))
+    try move(cluster.certificate(draft), to: cluster.certificate(name))
+  }
+
+  /// Completes a replacement that was cut short between its two renames. That matters for a leaf by
+  /// which its successor has to be asked for.
+  func finishReplacement(of name: String) throws {
+    let draft = name + ".next"
+    try cluster.withFilesLocked {
+      guard Files.exists(cluster.certificate(draft)), !Files.exists(cluster.key(draft)) else {
+        return
+      }
+      try move(cluster.certificate(draft), to: cluster.certificate(name))
+    }
+  }
+
+  func move(_ source: String, to target: String) throws {
+    do {
+      try Files.rename(source, to: target)
+    } catch {
+      throw CommandError("\(target): \(error)")
+    }
+  }
+
+  /// Makes the key that signs tokens, and its public half, where one of them is missing.
+  func completeTokenKey() throws {
+    let name = Self.serviceAccounts
+    let known = try key(name)
+    if known != nil, Files.exists(cluster.publicKey(name)) { return }
+    let key = try known ?? PrivateKey.generate()
+    try write(key, as: name)
+    try write(cluster.publicKey(name), mode: 0o644) { try PublicKey(of: key).pem() }
+  }
+
+  private func read<Value>(
+    _ path: String, _ advice: String, _ decode: (Bytes) throws -> Value
+  ) throws -> Value? {
+    guard let bytes = try bytes(path) else { return nil }
+    do {
+      return try decode(bytes)
+    } catch {
+      throw CommandError("\(path): \(error)", advice: advice)
+    }
+  }
+
+  private func bytes(_ path: String) throws -> Bytes? {
+    do {
+      return try Files.read(path)
+    } catch {
+      if error == .notFound { return nil }
+      throw CommandError("\(path): \(error)")
+    }
+  }
+
+  private func write(_ path: String, mode: UInt32, _ encode: () throws -> Bytes) throws {
+    do {
+      try Files.makeFolders(Files.folder(of: path))
+      try Files.replace(path, with: try encode(), mode: mode)
+    } catch {
+      throw CommandError("\(path): \(error)")
+    }
+  }
+}
+
+extension Certificate {
+  /// A certificate's validity begins before its making, for the sake of clocks that are behind.
+  var lifetime: Lifetime {
+    let start = notBefore.milliseconds + CertificateProfile.backdating.milliseconds
+    return Lifetime(start: WallTime(milliseconds: start), end: notAfter)
+  }
+}

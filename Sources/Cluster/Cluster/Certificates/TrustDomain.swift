@@ -1,0 +1,40 @@
+public import CommandKit
+
+/// A kind of port, with an authority of its own. A certificate opens its own door and no other.
+public enum TrustDomain: String, CaseIterable, Sendable {
+  case storePeers = "peer-ca"
+  case storeClients = "client-ca"
+  case storeNodes = "node-ca"
+  case api = "api-ca"
+  case agents = "agent-ca"
+  /// Under `--pki=simple` it stands for all others, and the ports tell their clients by their
+  /// roles.
+  case common = "ca"
+
+  /// The name of the authority's files in `pki`.
+  var authority: String { rawValue }
+
+  var title: String {
+    switch self {
+    case .storePeers: "store peers"
+    case .storeClients: "store clients"
+    case .storeNodes: "store nodes"
+    case .api: "api"
+    case .agents: "agents"
+    case .common: "all"
+    }
+  }
+}
+
+extension ClusterPlan {
+  /// The doors that have an authority in this cluster.
+  var doors: [TrustDomain] { TrustDomain.allCases.filter { ($0 == .common) == hasOneAuthority } }
+
+  /// Returns the door whose authority serves this one.
+  func door(for kind: TrustDomain) -> TrustDomain { hasOneAuthority ? .common : kind }
+
+  /// Returns the file of the authorities that are trusted at a door.
+  public func trusted(_ kind: TrustDomain, in folder: ClusterDirectory) -> String {
+    folder.certificate(door(for: kind).authority)
+  }
+}

@@ -1,0 +1,107 @@
+import Base
+import ClusterCore
+import CommandKit
+import Crypto
+import Linux
+
+/// The authorities of one door, as its files hold them.
+///
+///     X-ca.crt        all that are trusted, the signer first
+///     X-ca.key        the signer's key
+///     X-ca-next.key   the successor's key, while there is one
+///
+/// The keys say which certificate is which. So each step takes effect by one rename, and a crash
+/// within a step leaves files that mean either the state before it or the one after it.
+struct TrustDomainAuthorities {
+  let door: TrustDomain
+  private(set) var signer: CertificateAuthority
+  private(set) var successor: CertificateAuthority?
+  private(set) var predecessors: [Certificate] = []
+  private let files: PKIDirectory
+
+  /// Reads the door's files, and returns nil where it has none yet. Half of an authority is an
+  /// error: the other half may only be mislaid.
+  init?(reading door: TrustDomain, from files: PKIDirectory) throws {
+    let paths = [files.cluster.certificate(door.authority), files.cluster.key(door.authority)]
+    let advice =
+      "restore it from a backup, or remove \(door.authority).crt and \(door.authority).key: "
+      + "keelson up then makes a new CA"
+    guard paths.contains(where: Files.exists) else { return nil }
+    var trusted = try files.certificates(door.authority, ifDamaged: advice)
+    guard !trusted.isEmpty, let key = try files.key(door.authority, ifDamaged: advice) else {
+      throw CommandError("\(paths[trusted.isEmpty ? 0 : 1]) is missing", advice: advice)
+    }
+    func take(_ key: PrivateKey) -> CertificateAuthority? {
+      trusted.firstIndex { $0.belongs(to: key) }.map {
+        CertificateAuthority(certificate: trusted.remove(at: $0), key: key)
+      }
+    }
+    guard let signer = take(key) else {
+      throw CommandError("\(paths[1]) is the key of no certificate in \(paths[0])", advice: advice)
+    }
+    (self.door, self.files, self.signer) = (door, files, signer)
+    successor = try files.key(door.authority + Self.successorSuffix).flatMap(take)
+    predecessors = trusted
+  }
+
+  /// Makes a door's first authority.
+  init(founding door: TrustDomain, in files: PKIDirectory, terms: CertificateTerms, now: WallTime)
+    throws
+  {
+    (self.door, self.files) = (door, files)
+    signer = try Self.authority(named: "keelson \(door.title)", terms, now)
+    try files.write(
+      CertifiedKey(certificate: signer.certificate, key: signer.key), as: door.authority)
+  }
+
+  static let successorSuffix = "-next"
+
+  var succession: Succession {
+    Succession(
+      signer: signer.certificate.lifetime, successor: successor?.certificate.lifetime,
+      predecessors: predecessors.map(\.lifetime))
+  }
+
+  mutating func take(_ step: Succession.Step, terms: CertificateTerms, now: WallTime) throws {
+    let next = door.authority + Self.successorSuffix
+    switch step {
+    case .introduce:
+      // Some clients take the first authority of a name, so each gets a name of its own.
+      let name = "keelson \(door.title) \(Hex.digits(Machine.randomWord()).prefix(8))"
+      let made = try Self.authority(named: name, terms, now)
+      try files.write(made.key, as: next)
+      successor = made
+    case .promote:
+      guard let promoted = successor else { preconditionFailure("only a successor is promoted") }
+      try files.move(files.cluster.key(next), to: files.cluster.key(door.authority))
+      predecessors.insert(signer.certificate, at: 0)
+      (signer, successor) = (promoted, nil)
+    case .retire(let index): predecessors.remove(at: index)
+    case .withdraw:
+      successor = nil
+      try writeTrusted()
+      return try Files.remove(files.cluster.key(next))
+    }
+    try writeTrusted()
+  }
+
+  /// Puts the signer first, where a promotion was cut short. The controller manager signs as the
+  /// first certificate.
+  func mendOrder() throws {
+    guard try files.certificates(door.authority).first?.belongs(to: signer.key) != true else {
+      return
+    }
+    try writeTrusted()
+  }
+
+  private func writeTrusted() throws {
+    let withKeys = [signer, successor].compactMap { $0?.certificate }
+    try files.write(withKeys + predecessors, as: door.authority)
+  }
+
+  private static func authority(
+    named name: String, _ terms: CertificateTerms, _ now: WallTime
+  ) throws -> CertificateAuthority {
+    try CertificateAuthority.make(commonName: name, now: now, validity: terms.authorityValidity)
+  }
+}

@@ -1,0 +1,172 @@
+import Base
+import ClusterCore
+import CommandKit
+import Crypto
+import Linux
+
+/// Makes the hosts of an inventory what it says, one after the other: observe, decide, change, and
+/// observe again.
+struct Fleet {
+  private let inventory: Inventory
+  private let hosts: [RemoteHost]
+  private let program: Bytes
+  private let files: [String: Bytes]
+  private var plan: FleetPlan
+  /// This host makes the tokens.
+  private var registrar: RemoteHost?
+  private let steps = Steps()
+  private(set) var changeCount = 0
+  private(set) var failed: [String] = []
+
+  /// Reads the inventory at `path`, and the files that it names, which lie beside it.
+  init(inventory path: String) throws {
+    func read(_ file: String) throws -> Bytes {
+      do { return try Files.read(file) } catch { throw BadFlag("\(file): \(error)") }
+    }
+    let base = Files.folder(of: try absolutePath(path))
+    func local(_ file: String) -> String {
+      if file.hasPrefix("~/") { return (Machine.environmentValue("HOME") ?? "") + file.dropFirst() }
+      return file.hasPrefix(bytes: "/") ? file : base + "/" + file
+    }
+    do {
+      inventory = try Inventory(try read(path))
+      _ = try ClusterOptions(try FlagSet.ofInit.parse(inventory.clusterFlags))
+    } catch let fault as Inventory.Fault {
+      throw BadFlag("\(path): \(fault.message)")
+    } catch let error as FlagError {
+      throw BadFlag("\(path): cluster: \(error)")
+    }
+    guard let ssh = Process.find("ssh", path: Machine.environmentValue("PATH") ?? "/usr/bin") else {
+      throw CommandError("missing: ssh", advice: "apt-get install -y openssh-client")
+    }
+    let settings = inventory.ssh
+    let flags = [
+      ("-F", settings.config.map(local)), ("-i", settings.key.map(local)), ("-l", settings.user),
+      ("-p", settings.port.map(String.init)), ("-o", "BatchMode=yes"), ("-o", "ConnectTimeout=10"),
+      ("-o", "ServerAliveInterval=15"),
+    ].flatMap { flag, value in value.map { [flag, $0] } ?? [] }
+    hosts = inventory.entries.map { RemoteHost(entry: $0, ssh: [ssh, "-T"] + flags) }
+    program = try read(try inventory.program.map(local) ?? Machine.executablePath())
+    files = try inventory.files.mapValues { try read(local($0)) }
+    func digest(_ bytes: Bytes) -> String { Hex.encode(Digest.hash(bytes, .sha256)) }
+    plan = FleetPlan(program: digest(program), files: files.mapValues(digest))
+  }
+
+  /// With `onlyTelling` nothing is changed.
+  mutating func run(onlyTelling: Bool) throws {
+    var findings: [String: FleetPlan.Finding] = [:]
+    for host in hosts {
+      attempt(on: host) { findings[host.name] = try $0.inspect(host) }
+    }
+    let clusters = hosts.compactMap { findings[$0.name]?.report?.cluster }
+    // A host that was set up alone by mistake must not outvote the others.
+    plan.cluster = clusters.max { first, second in
+      clusters.count { $0 == first } < clusters.count { $0 == second }
+    }
+    guard plan.cluster != nil || failed.isEmpty else {
+      throw CommandError("no cluster is made while a host that may have one cannot be asked")
+    }
+    // Those that are in the cluster come first: the others need them to join.
+    let joined = hosts.filter { findings[$0.name]?.hasCluster == true }
+    if !onlyTelling { startStopped(joined, findings) }
+    for host in joined + hosts.filter({ findings[$0.name]?.hasCluster == false }) {
+      guard let finding = findings[host.name] else { continue }
+      let failedBefore = failed.count
+      attempt(on: host) { fleet in
+        if onlyTelling { try fleet.tell(host, finding) } else { try fleet.settle(host) }
+      }
+      if !onlyTelling, host.entry.host.roles.isServer, failed.count > failedBefore {
+        throw CommandError("\(host.name) is a server, so the hosts behind it are left as they are")
+      }
+    }
+  }
+
+  /// Where several members are stopped, none can be ready before the others have begun.
+  private mutating func startStopped(
+    _ joined: [RemoteHost], _ findings: [String: FleetPlan.Finding]
+  ) {
+    let stopped = joined.filter { host in
+      guard let report = findings[host.name]?.report, report.cluster == plan.cluster else {
+        return false
+      }
+      return report.stopped.contains(ClusterPlan.Member(of: report.host).name)
+    }
+    for host in stopped.dropFirst() {
+      do {
+        try host.run("keelson up --no-wait")
+        steps.done(host.name, "its member is not running either: up")
+        changeCount += 1
+      } catch {
+        // Its own turn tries again, and tells.
+        continue
+      }
+    }
+  }
+
+  private mutating func attempt(on host: RemoteHost, _ body: (inout Fleet) throws -> Void) {
+    do {
+      try body(&self)
+    } catch {
+      failed.append(host.name)
+      complain("Error: \(host.name): \((error as? CommandError)?.message ?? "\(error)")")
+    }
+  }
+
+  private func inspect(_ host: RemoteHost) throws -> FleetPlan.Finding {
+    try host.inspect(files: files.keys.sorted())
+  }
+
+  private mutating func tell(_ host: RemoteHost, _ finding: FleetPlan.Finding) throws {
+    for change in plan.changes(for: host.entry.host, found: finding) {
+      if case .conflict(let reason) = change { throw CommandError(reason) }
+      if change == .found { plan.cluster = "" }
+      steps.done(host.name, change.description)
+      changeCount += 1
+    }
+  }
+
+  private mutating func settle(_ host: RemoteHost) throws {
+    var done: Set<FleetPlan.Change> = []
+    while true {
+      let finding = try inspect(host)
+      plan.cluster = plan.cluster ?? finding.report?.cluster
+      guard let change = plan.changes(for: host.entry.host, found: finding).first else { break }
+      guard done.insert(change).inserted else { throw CommandError("this did not help: \(change)") }
+      try carryOut(change, on: host)
+      steps.done(host.name, change.description)
+      changeCount += 1
+    }
+    if registrar == nil, host.entry.host.roles.contains(.controlPlane) { registrar = host }
+  }
+
+  private func carryOut(_ change: FleetPlan.Change, on host: RemoteHost) throws {
+    let own = host.entry.host
+    let identity = "--name \(own.name) --address \(own.address) --roles \(own.roles)"
+    switch change {
+    case .installProgram:
+      try host.write(program, to: RemoteHost.programPath, mode: "755", trial: #""$new" version"#)
+    case .copy(let file, _):
+      try host.write(files[file] ?? Bytes(), to: "\(RemoteHost.folder)/\(file)", mode: "600")
+    case .found:
+      try host.run(
+        "keelson init \(identity) " + inventory.clusterFlags.map(\.shellWord).joined(separator: " ")
+      )
+    case .join:
+      guard let registrar else {
+        throw CommandError("no control host of the cluster is sound, to join at")
+      }
+      // The host may have lost its disk. Older programs lack --replace, and ignore its variable.
+      let line = try registrar.run(
+        "KEELSON_REPLACE=\(own.name) keelson token create --ttl 2m --roles \(own.roles)")
+      guard
+        let token = line.split(whereSeparator: \.isWhitespace).compactMap({ JoinToken(String($0)) })
+          .last
+      else { throw CommandError("\(registrar.name) printed no token") }
+      try host.run(
+        "keelson join \(registrar.entry.host.address) - \(identity)", input: Bytes("\(token)\n"))
+    case .start: try host.run("keelson up")
+    case .upgrade: try host.run("keelson upgrade apply")
+    case .conflict(let reason): throw CommandError(reason)
+    }
+  }
+}

@@ -1,0 +1,82 @@
+import Base
+import ClusterCore
+import CommandKit
+import JSON
+import Linux
+import NodeAgent
+import NodeAgentCore
+
+/// One host of an inventory, reached by the user's own ssh. Commands run there as root.
+struct RemoteHost {
+  let entry: Inventory.Entry
+  /// The path of ssh, and its flags.
+  let ssh: [String]
+
+  static let folder = "/var/lib/keelson"
+  /// It comes before the package's in every PATH, systemd's too.
+  static let programPath = "/usr/local/bin/keelson"
+  private static let patience = Duration.seconds(900)
+
+  var name: String { entry.host.name }
+
+  /// Runs a shell's line, and returns its output. The error has the end of what it said.
+  @discardableResult
+  func run(_ line: String, input: Bytes = Bytes()) throws -> String {
+    let script = "set -e; export PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; " + line
+    let command = #"$(test "$(id -u)" = 0 || echo sudo -n) sh -c "# + script.shellWord
+    let arguments = ssh.dropFirst() + ["--", entry.destination, command]
+    let run: ProgramRun
+    do {
+      run = try ProgramRun(
+        ProcessSpecification(ssh[0], Array(arguments)), input: input, patience: Self.patience)
+    } catch {
+      throw CommandError(error.message)
+    }
+    guard run.hasSucceeded else {
+      let said = run.errors.text.split(whereSeparator: \.isNewline).suffix(12).map { "\n  | \($0)" }
+      throw CommandError(
+        "ssh \(entry.destination) ended with \(run.exit.shellCode)" + said.joined())
+    }
+    return run.output.text
+  }
+
+  /// Each fact stands behind a word of ours, so that a login's greeting does no harm.
+  func inspect(files: [String]) throws -> FleetPlan.Finding {
+    func digest(of path: String, as word: String) -> String {
+      "if [ -f \(path) ]; then echo keelson-\(word) $(sha256sum < \(path)); fi"
+    }
+    let lines =
+      [digest(of: #""$(command -v keelson)""#, as: "program")]
+      + files.enumerated().map { digest(of: "\(Self.folder)/\($1)".shellWord, as: "file-\($0)") }
+      + [
+        "if [ -f \(Self.folder)/cluster.json ]; then echo keelson-report \"$(keelson hosts __report)\"; fi"
+      ]
+    var facts: [Substring: Substring] = [:]
+    for line in try run(lines.joined(separator: "; ")).split(whereSeparator: \.isNewline) {
+      let word = line.prefix { $0 != " " }
+      facts[word] = line.dropFirst(word.count + 1)
+    }
+    func digest(_ word: String) -> String? {
+      facts["keelson-\(word)"].map { String($0.prefix(64)) }
+    }
+    var finding = FleetPlan.Finding()
+    finding.program = digest("program")
+    for (index, file) in files.enumerated() { finding.files[file] = digest("file-\(index)") }
+    finding.hasCluster = facts["keelson-report"] != nil
+    finding.report = facts["keelson-report"].flatMap {
+      HostReport(JSONValue(ifValid: Bytes(String($0))))
+    }
+    return finding
+  }
+
+  /// Replaces a file as a whole, or not at all. `trial` is a shell's line that has to pass before,
+  /// with the new file in `$new`.
+  func write(_ bytes: Bytes, to path: String, mode: String, trial: String = "true") throws {
+    let new = (Files.folder(of: path) + "/.keelson-fleet.new").shellWord
+    try run(
+      "umask 077; new=\(new); trap 'rm -f \"$new\"' EXIT; mkdir -p \(Files.folder(of: path).shellWord); "
+        + "cat > \"$new\"; test $(wc -c < \"$new\") = \(bytes.count); chmod \(mode) \"$new\"; \(trial); "
+        + "sync \"$new\"; mv \"$new\" \(path.shellWord)",
+      input: bytes)
+  }
+}

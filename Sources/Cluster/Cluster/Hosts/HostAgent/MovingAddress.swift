@@ -1,0 +1,166 @@
+import Base
+import ClusterCore
+import CommandKit
+import Crypto
+import EventLoop
+import Linux
+import Netlink
+
+/// The API's address on this host's device.
+struct HeldAddress {
+  let address: IPv4Address
+  private let own: IPv4Address
+
+  /// Fails for a host that never has it.
+  init?(_ membership: Membership) {
+    guard let address = membership.apiAddress, membership.host.roles.contains(.controlPlane) else {
+      return nil
+    }
+    (self.address, own) = (address, membership.host.address)
+  }
+
+  var isHere: Bool {
+    get throws(Errno) { try entry(of: address) != nil }
+  }
+
+  /// Puts it beside the host's own address, if it is not there, and tells the neighbours.
+  func take() throws(Errno) {
+    guard let index = try entry(of: own)?.linkIndex else { throw .addressUnavailable }
+    var kernel = try NetlinkSocket(.route)
+    if try !isHere {
+      try kernel.perform([
+        NetworkLink.addAddress(.v4(address), prefixLength: 32, scope: .global, index: index)
+      ])
+    }
+    try kernel.answer(to: NetworkLink.find(index: index), NetworkLink.init).announce(address)
+  }
+
+  func release() throws(Errno) {
+    guard let entry = try entry(of: address) else { return }
+    var kernel = try NetlinkSocket(.route)
+    try kernel.perform([NetworkLink.removeAddress(entry)])
+  }
+
+  private func entry(of wanted: IPv4Address) throws(Errno) -> LinkAddress? {
+    var kernel = try NetlinkSocket(.route)
+    return try kernel.addresses(.v4).first { $0.address == .v4(wanted) }
+  }
+}
+
+/// Carries an `AddressElection` out: claims go by UDP, sealed by the cluster's key. It is used on
+/// the loop's thread only.
+final class MovingAddress {
+  /// The other control hosts.
+  var others: [IPv4Address]
+  private let held: HeldAddress
+  private let key: SymmetricKey
+  private let loop: EventLoop
+  private let logger: Logger
+  private let askServer: @Sendable (_ check: String) async -> Readiness
+  private var election: AddressElection
+  private var port: UDPPort?
+  private var isReady: Bool
+  private var isAsking = false
+  /// When the API server last had the store.
+  private var storeSeen = Machine.now()
+  /// Ticks since the address last came or went.
+  private var ticks = 0
+  private var lastComplaint: Errno?
+
+  private static let context = Bytes("claim")
+  /// The API server is asked, and the neighbours are told again, after this many ticks.
+  private static let ticksPerLook = 5
+  /// An API server without the store counts as ready for this long, which outlasts an election.
+  private static let storePatience = Duration.seconds(8)
+
+  /// Returns nil for a host that never has the address.
+  init?(_ plan: ClusterPlan, folder: ClusterDirectory, loop: EventLoop, logger: Logger) throws {
+    guard let membership = plan.membership, let held = HeldAddress(membership) else { return nil }
+    let own = membership.host.address
+    let probe = try ReadinessProbe(plan: plan, folder: folder, loop: loop)
+    askServer = { await probe.state(of: plan.apiServers[0], check: $0) }
+    (self.held, self.loop, self.logger) = (held, loop, logger)
+    key = try .ofControlHost(in: folder)
+    others = plan.others(with: .controlPlane).map(\.address)
+    // A keeper that is started anew must not cost the clients their connections.
+    isReady = try held.isHere
+    election = AddressElection(own: own, holds: isReady, now: Machine.now())
+    port = try UDPPort(try DatagramSocket.bind(to: Self.place(own)), loop: loop) { [weak self] in
+      if case .success(let (bytes, _)) = $0 { self?.receive(bytes) }
+    }
+    _ = loop.scheduleRepeating(every: AddressElection.interval) { [self] in tick() }
+  }
+
+  private static func place(_ host: IPv4Address) -> SocketAddress {
+    SocketAddress(.v4(host.bits), port: Membership.keeperPort)
+  }
+
+  private func receive(_ datagram: Bytes) {
+    let words = key.open(datagram, context: Self.context)?.text.split(byte: " ") ?? []
+    guard words.count == 2, let holder = IPv4Address(String(words[0])) else { return }
+    step { $0.hear(.init(holder: holder, isReady: words[1] == "ready"), now: Machine.now()) }
+  }
+
+  private func tick() {
+    var claim: AddressElection.Claim?
+    step { [isReady, others] in
+      claim = $0.tick(isReady: isReady, others: others, now: Machine.now())
+    }
+    if let claim { send(claim) }
+    // An announcement may be lost, so the first ones follow each other closely.
+    if ticks < Self.ticksPerLook || ticks.isMultiple(of: Self.ticksPerLook) { settle() }
+    if !isReady || ticks.isMultiple(of: Self.ticksPerLook) { look() }
+    ticks += 1
+  }
+
+  private func step(_ body: (inout AddressElection) -> Void) {
+    let before = election.holds
+    body(&election)
+    guard election.holds != before else { return }
+    logger.info(
+      before ? "the API's address goes" : "the API's address comes", ["address": held.address])
+    ticks = 0
+    settle()
+  }
+
+  private func settle() {
+    do throws(Errno) {
+      if election.holds { try held.take() } else { try held.release() }
+      lastComplaint = nil
+    } catch {
+      if error != lastComplaint { logger.error("cannot move the API's address", ["error": error]) }
+      lastComplaint = error
+    }
+  }
+
+  private func send(_ claim: AddressElection.Claim) {
+    let sealed = key.seal(
+      Bytes("\(claim.holder) \(claim.isReady ? "ready" : "unready")"), context: Self.context)
+    for other in others {
+      do {
+        try port?.send(sealed, to: Self.place(other))
+      } catch {
+        // That host is out of reach, which it will find out by itself.
+        continue
+      }
+    }
+  }
+
+  private func look() {
+    guard !isAsking else { return }
+    isAsking = true
+    let own = LoopBound(self, on: loop)
+    let asksForStore = Machine.now() - storeSeen > Self.storePatience / 2
+    Task(executorPreference: loop) { [askServer, loop] in
+      let serves = await askServer("") == .ready
+      let hasStore = serves && asksForStore ? await askServer("/etcd") == .ready : false
+      loop.submit { own.value.looked(serves: serves, hasStore: hasStore) }
+    }
+  }
+
+  private func looked(serves: Bool, hasStore: Bool) {
+    if hasStore { storeSeen = Machine.now() }
+    isReady = serves && Machine.now() - storeSeen < Self.storePatience
+    isAsking = false
+  }
+}

@@ -1,0 +1,99 @@
+import Base
+import ClusterCore
+public import CommandKit
+import EventLoop
+import JSON
+import Linux
+import Schemas
+
+extension Command {
+  public static let hosts = Command(
+    CommandTable(
+      program: "keelson hosts", summary: "List the hosts of the cluster, and remove lost ones.",
+      rows: [hostsList, hostsRemove, hostsReport], defaultVerb: "list"),
+    name: "hosts")
+
+  private static let hostsList = Command("list", summary: "List the hosts and their roles.") {
+    .ofCluster("keelson hosts list")
+  } run: { flags, arguments in
+    runOnCluster(flags, arguments) { _, plan, folder, loop in
+      _ = try plan.requireMembership()
+      let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
+      let records = try await store.records()
+      let listed = records.roster
+      let rows = try records.allHosts(historyIn: folder).hosts.map { host in
+        let pods = plan.nodeSettings.clusterRange.part(host.podRangeIndex, prefixLength: 24)
+        let joining = host.roles.isServer && !host.isServing ? " (joining)" : ""
+        let roles =
+          "\(host.roles)" + (listed[host.name]?.uid == host.uid ? joining : " (not registered)")
+        return [
+          host.name, "\(host.address)", roles,
+          host.roles.contains(.node) ? pods?.description ?? "-" : "-",
+        ]
+      }
+      var table = TableText()
+      say(table.lines([["NAME", "ADDRESS", "ROLES", "PODS"]] + rows), terminator: "")
+      return 0
+    }
+  }
+
+  private static let hostsRemove = Command(
+    "remove", summary: "Remove a host that is gone, with its member and its Node."
+  ) {
+    var flags = FlagSet.ofCluster("keelson hosts remove", operands: "NAME")
+    flags.declare(
+      "force", .boolean, help: "also if its node has a heartbeat; the host then stops itself")
+    return flags
+  } run: { flags, arguments in
+    runOnCluster(flags, arguments) { values, plan, folder, loop in
+      guard values.operands.count == 1 else { throw BadFlag("expected the name of one host") }
+      let name = values.operands[0]
+      guard try plan.requireMembership().host.name != name else {
+        throw CommandError("\(name) is this host", advice: "keelson reset removes it")
+      }
+      try plan.requireControlPlane()
+      let store = HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
+      let roster = try await store.records().allHosts(historyIn: folder)
+      do throws(HostList.Refusal) {
+        try roster.checkRemoval(of: name)
+      } catch {
+        throw CommandError(error.message)
+      }
+      if !values.boolean("force"), try await store.hasHeartbeat(name) {
+        throw CommandError(
+          "\(name) runs, or has until a few seconds ago",
+          advice: "keelson reset there, or give --force")
+      }
+      if let host = roster[name] { try await store.remove(host) }
+      say("host \(name) removed")
+      return 0
+    }
+  }
+
+  private static let hostsReport = Command(
+    "__report", summary: "Tell keelson fleet how this host is."
+  ) {
+    .ofCluster("keelson hosts __report")
+  } run: { flags, arguments in
+    runOnCluster(flags, arguments) { _, plan, folder, loop in
+      var report = HostReport(host: try plan.requireMembership().host, cluster: plan.token)
+      report.host.isServing = plan.membership?.isAnnounced == true
+      let replacement = ProcessReplacement(plan: plan, folder: folder, loop: loop)
+      // What the keeper is starting anew is no drift.
+      let lock = try await replacement.takeLock()
+      let (processes, table) = (
+        try ClusterProcesses(folder: folder), try ClusterCommands(plan, folder: folder).table
+      )
+      report.stopped = try table.rows.map(\.name).filter { try processes.process($0) == nil }
+      if try !processes.isSupervised() { report.stopped.insert("supervise", at: 0) }
+      report.outdated = try Upgrade(plan: plan, folder: folder, loop: loop).outdated().map(\.name)
+      report.unsound = try Leaf.all(of: plan, in: folder).map(\.name).filter {
+        try PKIDirectory(cluster: folder).leaf($0).map { $0.lifetime.end <= Machine.wallTime() }
+          ?? true
+      }
+      try lock.unlock()
+      say(report.json.text())
+      return 0
+    }
+  }
+}

@@ -1,0 +1,184 @@
+import Base
+import ClusterCore
+import CommandKit
+import Crypto
+import EventLoop
+import HTTP
+import JSON
+import Linux
+import Transport
+
+/// Calls the registrars of a cluster for this host.
+struct BootstrapClient {
+  let folder: ClusterDirectory
+  let loop: EventLoop
+
+  /// A registrar whose certificate a token's pin vouches for.
+  struct Pinned {
+    let address: IPv4Address
+    fileprivate let tls: TLSContext
+  }
+
+  private static let timeout = Duration.seconds(10)
+  /// Certificates are valid from an hour before their making, but leases and tokens go by the
+  /// minute.
+  private static let clockSkewMax = Duration.seconds(300)
+
+  // MARK: - With a token
+
+  /// Fetches the CA without believing anybody, and takes it only if the token pins it. Nothing
+  /// secret is sent before that.
+  func discover(at name: String, for token: JoinToken) async throws -> Pinned {
+    var anybody = TLSSettings.client(trustedFile: nil, protocols: ["http/1.1"])
+    anybody.verification = .none
+    let answer = try await send(.discover, [:], to: name, try TLSContext(anybody))
+    let offered = try Certificate.all(inPEM: Bytes(answer["authorities"]?.string ?? ""))
+    guard let authority = offered.first(where: { token.pins(fingerprint: $0.fingerprint) }),
+      let address = answer["address"]?.string.flatMap({ IPv4Address($0) })
+    else {
+      throw CommandError(
+        "the token was not made for the cluster at \(name), and was not sent there",
+        advice: "check the address; keelson token create on a control host makes a new token")
+    }
+    let (now, there) = (Machine.wallTime(), answer["time"]?.int64 ?? 0)
+    let skew = Self.clockSkewMax.milliseconds
+    guard (now.milliseconds - skew...now.milliseconds + skew).contains(there) else {
+      throw CommandError(
+        "this host's clock says \(now.rfc3339), over five minutes off that of \(name)",
+        advice: "set the clocks: apt-get install -y systemd-timesyncd")
+    }
+    let file = folder.run + "/pinned-ca.crt"
+    try Files.update(file, to: try authority.pem())
+    return Pinned(
+      address: address, tls: try TLSContext(.client(trustedFile: file, protocols: ["http/1.1"])))
+  }
+
+  /// Makes the call `settings`, or with a key the call `join`.
+  func apply(
+    as host: Host, by token: JoinToken, key: PrivateKey?, at registrar: Pinned
+  ) async throws -> JSONValue {
+    let body: JSONValue = [
+      "host": host.json, "token": .string("\(token)"), "version": .string(ProductVersion.text),
+      "publicKey": try key.map(Self.publicHalf) ?? .null,
+      "hostSecret": key == nil ? .null : .string(try hostSecret()),
+    ]
+    return try await send(
+      key == nil ? .settings : .join, body, to: "\(registrar.address)", registrar.tls)
+  }
+
+  /// Returns the secret that identifies this host if its join is interrupted and repeated.
+  private func hostSecret() throws -> String {
+    if !Files.exists(folder.joinSecret) {
+      try Files.update(folder.joinSecret, to: Bytes(Hex.encode(SecureRandom.bytes(32))))
+    }
+    return try Files.read(folder.joinSecret).text
+  }
+
+  // MARK: - With the host's certificate
+
+  /// Replaces all of the host's certificates and their key, and returns their number.
+  func renew(_ plan: ClusterPlan) async throws -> Int {
+    let key = try PrivateKey.generate()
+    let host = try plan.requireMembership().host
+    let papers = try await ask(
+      .renew, ["publicKey": try Self.publicHalf(key), "host": host.json], plan)
+    return try keep(papers, for: key, of: plan)
+  }
+
+  /// Returns the versions of the control hosts that answer.
+  func versions(_ plan: ClusterPlan) async throws -> [String] {
+    let tls = try TLSContext(
+      .client(trustedFile: plan.trusted(.storeNodes, in: folder), protocols: ["http/1.1"]))
+    var versions: [String] = []
+    for registrar in plan.others(with: .controlPlane) {
+      do {
+        let answer = try await send(.discover, [:], to: "\(registrar.address)", tls)
+        versions.append(answer["version"]?.string ?? "")
+      } catch is CommandError {
+        // A host that is off serves nobody.
+        continue
+      }
+    }
+    return versions
+  }
+
+  func leave(_ plan: ClusterPlan) async throws {
+    _ = try await ask(.leave, [:], plan)
+  }
+
+  /// Writes what `join` or `renew` has answered, and returns the number of certificates.
+  func keep(_ papers: JSONValue, for key: PrivateKey, of plan: ClusterPlan) throws -> Int {
+    guard let authorities = SharedAuthorities(papers["authorities"]),
+      let servers = HostList(papers["servers"])
+    else { throw CommandError("the registrar's answer cannot be read") }
+    try authorities.keep(in: folder)
+    try Membership.keep(servers, in: folder)
+    let leaves = Leaf.all(of: plan, in: folder).compactMap { leaf in
+      papers["leaves"]?[leaf.name]?.string.map { (name: leaf.name, pem: Bytes($0)) }
+    }
+    try folder.withFilesLocked {
+      for leaf in leaves {
+        let pair = CertifiedKey(certificate: try Certificate(pem: leaf.pem), key: key)
+        try PKIDirectory(cluster: folder).write(pair, as: leaf.name)
+      }
+    }
+    return leaves.count
+  }
+
+  /// Asks one registrar after the other, until one answers.
+  private func ask(_ call: BootstrapCall, _ body: JSONValue, _ plan: ClusterPlan) async throws
+    -> JSONValue
+  {
+    try PKIDirectory(cluster: folder).finishReplacement(of: Leaf.hostFile)
+    let own = TLSCredentials(
+      certificateFile: folder.certificate(Leaf.hostFile), privateKeyFile: folder.key(Leaf.hostFile))
+    let tls: TLSContext
+    do {
+      tls = try TLSContext(
+        .client(own, trustedFile: plan.trusted(.storeNodes, in: folder), protocols: ["http/1.1"]))
+    } catch {
+      throw CommandError("\(error)", advice: "keelson reset --force, and join again")
+    }
+    var failures: [String] = []
+    for registrar in plan.others(with: .controlPlane).shuffled() {
+      do {
+        return try await send(call, body, to: "\(registrar.address)", tls)
+      } catch let failure as CommandError {
+        failures.append(failure.message)
+      }
+    }
+    throw CommandError(failures.sorted().joined(separator: "; "))
+  }
+
+  private func send(
+    _ call: BootstrapCall, _ body: JSONValue, to host: String, _ tls: TLSContext
+  ) async throws -> JSONValue {
+    let place = "\(host):\(Membership.keeperPort)"
+    // Looking a name up blocks.
+    let workers = SocketHost(host) == nil ? try WorkerPool(threads: 1) : nil
+    var settings = ChannelSettings(tls: tls, workers: workers)
+    settings.connectTimeout = .seconds(3)
+    let response: HTTPResponse
+    do {
+      response = try await AsyncHTTPClient(loop: loop, settings: settings).send(
+        "POST", URL("https://" + place + call.path), body: Bytes(body.text()), timeout: Self.timeout
+      )
+    } catch {
+      throw CommandError(
+        "\(place): \(error)",
+        advice:
+          "is that a control host of keelson init, and is its port open? keelson status there tells"
+      )
+    }
+    let answer = JSONValue(ifValid: response.body)
+    guard response.status == .ok, let answer else {
+      throw CommandError(
+        "\(host): \(answer?["error"]?.string ?? "status \(response.status.rawValue)")")
+    }
+    return answer
+  }
+
+  private static func publicHalf(_ key: PrivateKey) throws -> JSONValue {
+    .string(try PublicKey(of: key).pem().text)
+  }
+}

@@ -1,0 +1,158 @@
+import Base
+import ClusterCore
+import CommandKit
+import Linux
+import Netlink
+import NodeAgent
+import NodeAgentCore
+import NodeNetwork
+import NodeNetworkCore
+
+/// Finds out whether this host can take its roles, before the cluster hears of it. All that is
+/// missing is named at once.
+struct HostPreflight {
+  let plan: ClusterPlan
+  let folder: ClusterDirectory
+
+  /// Reads `--name`, `--address` and `--roles`. Without `--address` the host has the one from which
+  /// it reaches `peer`, or else the outside.
+  static func host(_ values: FlagValues, towards peer: IPv4Address?) throws -> Host {
+    var kernel = try NetlinkSocket(.route)
+    let given = try values.address("address")
+    guard
+      let address = given ?? peer.map({ kernel.route(to: .v4($0))?.source?.ipv4 })
+        ?? kernel.outwardAddress()
+    else {
+      throw CommandError(
+        "this host has no default route to choose its address by", advice: "give --address")
+    }
+    let name = values.isGiven("name") ? values.text("name") : try Machine.hostName().lowercased()
+    let host = Host(name: name, address: address, roles: try values.roles())
+    if let objection = host.objection {
+      throw CommandError(objection, advice: "give another --name or --address")
+    }
+    return host
+  }
+
+  /// Finds the networks in which the host has its addresses. A node of a cluster with both families
+  /// takes its IPv6 address from the same device, or else from any.
+  static func membership(of host: Host, in plan: ClusterPlan) throws -> Membership {
+    let address = host.address
+    var kernel = try NetlinkSocket(.route)
+    let all = try kernel.addresses(.v4)
+    guard let entry = all.first(where: { $0.address == .v4(address) }) else {
+      let own = all.filter { !$0.address.isLoopback }.map { "\($0.address)" }
+      throw CommandError(
+        "this host does not have the address \(address)",
+        advice: "give --address one of: \(own.joined(separator: ", "))")
+    }
+    var membership = Membership(
+      host: host, hostNetwork: IPv4Range(address, prefixLength: entry.prefixLength))
+    guard plan.network.ipv6 != nil, host.roles.contains(.node) else { return membership }
+    let lasting = try kernel.addresses(.v6).filter {
+      $0.address.family == .v6 && $0.address.isUnicast && !$0.isFleeting
+    }
+    guard let second = lasting.first(where: { $0.linkIndex == entry.linkIndex }) ?? lasting.first
+    else {
+      throw CommandError(
+        "the cluster has dual stack, and this host has no lasting IPv6 address",
+        advice: "add one to the device that has \(address)")
+    }
+    membership.ipv6 = .init(address: second.address, network: second.network)
+    return membership
+  }
+
+  /// `peer` is a host that is in the cluster already.
+  func run(towards peer: IPv4Address?) throws {
+    let membership = try plan.requireMembership()
+    let lacks = try ofNode(peer) + ofControlPlane(membership) + ofPorts()
+    guard lacks.isEmpty else {
+      throw CommandError(
+        "this host cannot take the roles \(plan.roles):" + lacks.map { "\n  - " + $0 }.joined(),
+        advice: "mend that, and run this command again")
+    }
+  }
+
+  private func ofNode(_ peer: IPv4Address?) throws -> [String] {
+    guard plan.roles.contains(.node), plan.nodeSettings.runtime == .containers else { return [] }
+    var lacks: [String] = []
+    let missing = [("runc", "runc"), ("nft", "nftables")].filter {
+      Process.find($0.0, path: ProgramRun.searchPath) == nil
+    }
+    if !missing.isEmpty {
+      let (programs, packages) = (missing.map(\.0), missing.map(\.1))
+      lacks.append(
+        "it lacks \(programs.joined(separator: " and ")): apt-get install -y "
+          + packages.joined(separator: " "))
+    } else if let obstacle = NodeDirectory(folder.path).obstacleToContainers() {
+      lacks.append(obstacle.message)
+    }
+    if plan.network.proxyMode == .ipvs, !ProxyKernel.hasIPVS {
+      lacks.append("its kernel has no IPVS: modprobe ip_vs")
+    }
+    var kernel = try NetlinkSocket(.route)
+    if try kernel.link(named: BridgeLayout.name) != nil {
+      lacks.append("a cluster of keelson up has its network: keelson down")
+    }
+    if let objection = try plan.overlapOnThisHost() {
+      lacks.append(objection + ": remove that network, or init with another --cluster-cidr")
+    }
+    if let peer, plan.network.overlay == .hostRoutes, kernel.route(to: .v4(peer))?.gateway != nil {
+      lacks.append("a router lies between it and \(peer): that needs keelson init --overlay vxlan")
+    }
+    return lacks
+  }
+
+  private func ofControlPlane(_ membership: Membership) -> [String] {
+    guard plan.roles.contains(.controlPlane) else { return [] }
+    var lacks: [String] = []
+    if plan.hasStaticPods, !plan.roles.contains(.node) {
+      lacks.append("the control plane runs as static pods: add the role node")
+    }
+    guard let address = membership.apiAddress else { return lacks }
+    if Machine.userID != 0 { lacks.append("only root can take the API's address") }
+    if !membership.hostNetwork.contains(address) || address == membership.host.address {
+      lacks.append(
+        "the API's address \(address) must be a free one of its network \(membership.hostNetwork)")
+    }
+    return lacks
+  }
+
+  private func ofPorts() -> [String] {
+    var ports = plan.listeners
+    if plan.roles.contains(.controlPlane) {
+      ports.append((Membership.keeper, Membership.keeperPort))
+    }
+    if plan.roles.contains(.node) { ports.append(("the agent", Membership.agentPort)) }
+    return ports.filter { !Socket.isFree($0.port, at: .anyV4) }.map {
+      "port \($0.port), which \($0.process) needs, is taken: ss -ltnp sport = :\($0.port)"
+    }
+  }
+}
+
+extension FlagSet {
+  /// Declares the flags by which `init` and `join` learn who this host is.
+  mutating func declareHost(roles: String) {
+    declare("name", .text, help: "the name of this host and of its node (default: its host name)")
+    declare("address", .text, help: "where the other hosts reach this one (default: by its routes)")
+    declare("roles", .text, default: roles, help: "all, or some of store, control-plane and node")
+  }
+}
+
+extension FlagValues {
+  func roles() throws(BadFlag) -> HostRoles {
+    guard let roles = HostRoles(text("roles")) else {
+      throw BadFlag("--roles: " + HostRoles.expectation)
+    }
+    return roles
+  }
+
+  /// Returns nil where the flag is not given.
+  func address(_ name: String) throws(BadFlag) -> IPv4Address? {
+    guard isGiven(name) else { return nil }
+    guard let address = IPv4Address(text(name)) else {
+      throw BadFlag("--\(name): expected an IPv4 address")
+    }
+    return address
+  }
+}

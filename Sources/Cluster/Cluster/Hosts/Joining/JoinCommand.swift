@@ -1,0 +1,107 @@
+import Base
+import ClusterCore
+public import CommandKit
+import Crypto
+import EventLoop
+import JSON
+import Linux
+
+extension Command {
+  public static let join = Command(
+    "join", summary: "Make this host a part of a cluster of keelson init."
+  ) {
+    var flags = FlagSet.ofCluster("keelson join", operands: "ADDRESS TOKEN|-")
+    flags.declareHost(roles: "node")
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
+      onLoop { loop in
+        let joining = try Joining(values, loop: loop)
+        let plan = try await joining.run()
+        joining.steps.heading("Joined after \(seconds(joining.steps.elapsed)) s as \(plan.roles).")
+        let members = plan.others(with: .store).count + 1
+        if plan.roles.contains(.store), members.isMultiple(of: 2) {
+          say(
+            "The store has \(members) members, and survives no more losses than with \(members - 1): add one."
+          )
+        }
+        return 0
+      }
+    }
+  }
+}
+
+/// One run of `keelson join`. The cluster hears of the host only once nothing is missing on it.
+private struct Joining {
+  let steps = Steps()
+  private let values: FlagValues
+  private let loop: EventLoop
+  private let folder: ClusterDirectory
+  private let address: String
+  private let token: JoinToken
+
+  init(_ values: FlagValues, loop: EventLoop) throws {
+    guard values.operands.count == 2 else {
+      throw BadFlag(
+        "expected ADDRESS and TOKEN, as keelson token create prints them on a control host")
+    }
+    // A command line is visible to all users of the host.
+    let text = values.operands[1] == "-" ? readLine() ?? "" : values.operands[1]
+    guard let token = JoinToken(text) else {
+      throw BadFlag(
+        "that is no token: expected 6, 20 and 32 hexadecimal digits with dots between them")
+    }
+    _ = try (values.roles(), values.address("address"))
+    self.values = values
+    self.loop = loop
+    self.token = token
+    folder = try ClusterDirectory(clusterPath(values))
+    // Users of kubeadm and k3s give the API server's port or its URL.
+    let place = values.operands[0].trimmingPrefix("https://")
+    address = String(place.prefix { $0 != ":" && $0 != "/" })
+  }
+
+  func run() async throws -> ClusterPlan {
+    let start = ClusterStart(folder: folder, loop: loop, wishes: try .none(), steps: steps)
+    try start.preflight()
+    let lock = try start.takeLock()
+    try folder.requireNoCluster()
+    let client = BootstrapClient(folder: folder, loop: loop)
+    let registrar = try await client.discover(at: address, for: token)
+    steps.done("cluster", "\(registrar.address) has the CA that the token pins")
+    let applicant = try HostPreflight.host(values, towards: registrar.address)
+    let offer = try await client.apply(as: applicant, by: token, key: nil, at: registrar)
+    try HostPreflight(plan: try plan(offer, for: applicant), folder: folder).run(
+      towards: registrar.address)
+    steps.done("host", "has all that its roles need")
+
+    let key = try PrivateKey.generate()
+    let papers = try await client.apply(as: applicant, by: token, key: key, at: registrar)
+    guard let host = Host(papers["host"]) else {
+      throw CommandError("the registrar's answer cannot be read")
+    }
+    var plan = try plan(offer, for: host)
+    plan.membership?.servers = HostList(papers["servers"]) ?? HostList()
+    plan.sharesFolder = try !folder.foreignPaths().isEmpty
+    // An attempt that was cut short may have left the CAs of another cluster.
+    try Files.removeTree(folder.pki)
+    if let clusterKey = papers["clusterKey"]?.string {
+      try Files.update(folder.clusterKey, to: Bytes(clusterKey))
+    }
+    _ = try client.keep(papers, for: key, of: plan)
+    try Files.replace(folder.clusterFile, with: plan.encoded)
+    try Files.removeTree(folder.joinSecret)
+    steps.done(
+      "admitted",
+      plan.nodes.isEmpty ? host.name : "\(host.name), pods \(plan.podRanges(ofNode: 0).commaList)")
+    return try await start.run(holding: lock)
+  }
+
+  private func plan(_ offer: JSONValue, for host: Host) throws -> ClusterPlan {
+    var plan = try ClusterPlan(settings: offer["settings"] ?? .null)
+    var membership = try HostPreflight.membership(of: host, in: plan)
+    membership.take(api: offer["api"])
+    plan.place(membership)
+    return plan
+  }
+}

@@ -1,0 +1,109 @@
+import Base
+import ClusterCore
+public import CommandKit
+import Crypto
+import EventLoop
+import Linux
+import Schemas
+
+extension Command {
+  public static let token = Command(
+    CommandTable(
+      program: "keelson token", summary: "Make, list and end the tokens with which hosts join.",
+      rows: [tokenCreate, tokenList, tokenDelete], defaultVerb: "list"),
+    name: "token")
+
+  private static let tokenCreate = Command(
+    "create", summary: "Make a token, and print the command that joins by it."
+  ) {
+    var flags = FlagSet.ofCluster("keelson token create")
+    flags.declare(
+      "roles", .text, default: "node", help: "all, or some of store, control-plane and node")
+    flags.declare(
+      "ttl", .duration, help: "how long hosts may join by it (default 24h for nodes, else 2h)")
+    flags.declare("replace", .text, help: "the name of a host that the token may replace, once")
+    return flags
+  } run: { flags, arguments in
+    runOnCluster(flags, arguments) { values, plan, folder, loop in
+      let time = values.isGiven("ttl") ? values.duration("ttl") : nil
+      guard time.map((.seconds(1)...Duration.seconds(8760 * 3600)).contains) != false else {
+        throw BadFlag("--ttl: 1s to 8760h")
+      }
+      let tokens = Tokens(plan: plan, folder: folder, loop: loop)
+      say(
+        try await tokens.joinCommand(
+          roles: try values.roles(), lasting: time, replacing: values.givenText("replace")))
+      return 0
+    }
+  }
+
+  private static let tokenList = Command("list", summary: "List the tokens, without their secrets.")
+  {
+    .ofCluster("keelson token list")
+  } run: { flags, arguments in
+    runOnCluster(flags, arguments) { _, plan, folder, loop in
+      let grants = try await Tokens(plan: plan, folder: folder, loop: loop).store().grants()
+      let rows = grants.filter { $1.end > Machine.wallTime() }.sorted { $0.key < $1.key }
+        .map { [$0, "\($1.roles)", $1.end.rfc3339] }
+      var table = TableText()
+      say(table.lines([["ID", "ROLES", "ENDS"]] + rows), terminator: "")
+      return 0
+    }
+  }
+
+  private static let tokenDelete = Command(
+    "delete", summary: "End tokens; hosts that have joined stay."
+  ) {
+    .ofCluster("keelson token delete", operands: "ID|TOKEN...")
+  } run: { flags, arguments in
+    runOnCluster(flags, arguments) { values, plan, folder, loop in
+      guard !values.operands.isEmpty else {
+        throw BadFlag("expected the ids that keelson token list shows")
+      }
+      let store = try Tokens(plan: plan, folder: folder, loop: loop).store()
+      for id in values.operands.map({ String($0.prefix { $0 != "." }) }) {
+        guard try await store.removeGrant(id: id) else {
+          throw CommandError("no token has the id \"\(id)\"")
+        }
+        say("token \(id) deleted")
+      }
+      return 0
+    }
+  }
+}
+
+/// The tokens of a cluster, as one of its control hosts makes them.
+struct Tokens {
+  let plan: ClusterPlan
+  let folder: ClusterDirectory
+  let loop: EventLoop
+
+  func store() throws -> HostStore {
+    _ = try plan.requireMembership()
+    try plan.requireControlPlane()
+    return HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client())
+  }
+
+  /// Makes a token, and returns the line by which a host joins with it.
+  func joinCommand(roles: HostRoles, lasting wished: Duration? = nil, replacing name: String? = nil)
+    async throws -> String
+  {
+    let time = wished ?? .seconds((roles.isServer ? 2 : 24) * 3600)
+    let (store, membership) = (try store(), try plan.requireMembership())
+    let authority = try Certificate(pem: try Files.read(plan.trusted(.storeNodes, in: folder)))
+    let token = JoinToken(
+      random: SecureRandom.bytes(JoinToken.randomByteCount), fingerprint: authority.fingerprint)
+    let end = WallTime(milliseconds: Machine.wallTime().milliseconds + time.milliseconds)
+    try await store.closing {
+      var grant = JoinGrant(digest: token.secretDigest, roles: roles, end: end)
+      if let name {
+        grant.replaced = .init(
+          name: name, uid: try await store.records().allHosts(historyIn: folder)[name]?.uid)
+      }
+      try await store.add(grant, id: token.id, seconds: time.components.seconds + 1)
+    }
+    let flag = roles == .node ? "" : " --roles \(roles == .all ? "all" : roles.description)"
+    return "keelson join \(membership.host.address) \(token)" + flag
+      + (name.map { " --name \($0.shellWord)" } ?? "")
+  }
+}

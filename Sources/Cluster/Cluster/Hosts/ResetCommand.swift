@@ -1,0 +1,128 @@
+import Base
+import ClusterCore
+public import CommandKit
+import EventLoop
+import Linux
+
+extension Command {
+  public static let reset = Command(
+    "reset", summary: "Remove this host from its cluster; volumes stay unless --purge."
+  ) {
+    var flags = FlagSet.ofCluster("keelson reset")
+    flags.declare(
+      "force", letter: "f", .boolean,
+      help: "also if the cluster cannot be told, or ends with this host")
+    flags.declare("purge", .boolean, help: "also delete the data of volumes and add-ons")
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
+      onLoop { loop in
+        let folder = try ClusterDirectory(clusterPath(values))
+        guard let plan = try ClusterPlan.read(folder) else {
+          say("No cluster is in \(folder.path), so there is nothing to reset.")
+          if Files.exists(folder.resetMarker) {
+            try handleKeptData(in: folder, purges: values.boolean("purge"))
+          }
+          return 0
+        }
+        let departure = Departure(
+          plan: plan, folder: folder, loop: loop, isForced: values.boolean("force"),
+          purges: values.boolean("purge"))
+        try await departure.run(folderNamed: clusterPath(values))
+        return 0
+      }
+    }
+  }
+}
+
+/// Lists or deletes the data that an earlier reset kept.
+private func handleKeptData(in folder: ClusterDirectory, purges: Bool) throws {
+  let steps = Steps()
+  for directory in try folder.dataDirectories() {
+    if purges { try Mounts.removeTree(directory) }
+    steps.done(purges ? "data deleted" : "data kept", directory)
+  }
+  if purges { try Files.remove(folder.resetMarker) }
+}
+
+/// One run of `keelson reset`. Nothing is stopped unless the cluster can go on, or the user
+/// insists.
+private struct Departure {
+  let plan: ClusterPlan
+  let folder: ClusterDirectory
+  let loop: EventLoop
+  let isForced: Bool
+  let purges: Bool
+  let steps = Steps()
+
+  func run(folderNamed given: String) async throws {
+    var listed: Host?
+    try await unlessForced { listed = try await check() }
+    let stop = ClusterStop(plan: plan, folder: folder, steps: steps)
+    try stop.stopAllButStore()
+    if let listed { try await unlessForced { try await leave(listed) } }
+    try stop.stopStore()
+    try stop.purge(namedAs: given, keepsData: !purges)
+    guard try !folder.dataDirectories().isEmpty else { return }
+    try Files.update(folder.resetMarker, to: Bytes())
+    steps.heading(
+      "Claims get their volumes back if this host rejoins its cluster under the same name.")
+    say("To use a volume with another claim: keelson help storage")
+    say("To delete the data: keelson reset --purge --dir \(folder.path.shellWord)")
+  }
+
+  /// Returns this host's record; nil where the cluster has removed it already.
+  private func check() async throws -> Host? {
+    guard let own = plan.membership?.host else {
+      throw CommandError("the cluster has no other host")
+    }
+    let store = try store()
+    let roster = try await store.closing {
+      do {
+        // After a restore, the control hosts reserve this host's name until it leaves.
+        _ = try await HostRegistration(plan: plan, folder: folder, loop: loop).ensure(
+          in: store.records(), store)
+      } catch is HostRegistration.Rejected {
+        return HostList()
+      }
+      return try await store.records().roster
+    }
+    guard let host = roster[own.name], host.uid == own.uid else { return nil }
+    try roster.checkRemoval(of: host.name)
+    return host
+  }
+
+  private func leave(_ host: Host) async throws {
+    if plan.roles.isServer {
+      let store = try store()
+      try await store.closing { try await store.remove(host) }
+    } else {
+      try await BootstrapClient(folder: folder, loop: loop).leave(plan)
+    }
+    steps.done("cluster", "has removed \(host.name)")
+  }
+
+  /// This host's own member ends when it is removed.
+  private func store() throws -> HostStore {
+    let endpoints = plan.roles.isServer && !plan.otherEndpoints.isEmpty ? plan.otherEndpoints : nil
+    return HostStore(try StoreAccess(plan: plan, folder: folder, loop: loop).client(endpoints))
+  }
+
+  private func unlessForced(_ body: () async throws -> Void) async throws {
+    do {
+      try await body()
+    } catch {
+      let reason =
+        (error as? CommandError)?.message ?? (error as? HostList.Refusal)?.message
+        ?? "the store does not answer: \(error)"
+      guard isForced else {
+        let risk =
+          plan.roles.contains(.store) ? ", and delete what may be the store's last copy" : ""
+        throw CommandError(
+          reason,
+          advice: "nothing is removed; --force would reset this host anyway" + risk)
+      }
+      steps.done("cluster", "is not told: \(reason)")
+    }
+  }
+}

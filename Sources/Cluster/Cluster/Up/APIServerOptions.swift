@@ -1,0 +1,52 @@
+import Base
+import CommandKit
+import Daemons
+import EventLoop
+import Linux
+
+/// Reads `--apiserver-flag` of `up` and `init`.
+enum APIServerOptions {
+  /// The other flags say where a server listens and which keys it has, and `up` decides those.
+  private static let allowed = [
+    "audit-", "oidc-", "max-", "enable-", "request-timeout", "api-audiences",
+    "service-account-issuer", "log-level", "tls-min-version", "tls-cipher-suites",
+  ]
+  private static let paths = [
+    "audit-policy-file", "audit-log-path", "oidc-ca-file", "oidc-jwks-file",
+  ]
+
+  /// Returns the flags as an API server takes them, or nil if none is given. They are checked now,
+  /// since a server that refuses them would only be started again and again.
+  static func flags(_ values: FlagValues) throws -> [String]? {
+    guard values.isGiven("apiserver-flag") else { return nil }
+    let flags = try values.repeated("apiserver-flag").filter { !$0.isEmpty }.map(flag)
+    do {
+      let parsed = try FlagSet.ofAPIServer.parse(flags)
+      let given = FlagSet.ofAPIServer.flags.map(\.name).filter(parsed.isGiven)
+      if let name = given.first(where: { !allowed.contains(where: $0.hasPrefix) }) {
+        throw BadFlag("up decides --\(name) itself")
+      }
+      guard LogLevel(name: parsed.text("log-level")) != nil else {
+        throw BadFlag("--log-level: expected debug, info, warn or error")
+      }
+      _ = try (APIServerFlags(parsed).core(), AccessFlags(parsed).auditFile(), parsed.tlsPolicy())
+    } catch {
+      throw BadFlag("--apiserver-flag: \((error as? BadFlag)?.message ?? "\(error)")")
+    }
+    return flags
+  }
+
+  /// Servers run in another folder than `up` does, so a relative path is made absolute.
+  private static func flag(_ text: String) throws -> String {
+    let parts = text.drop { $0 == "-" }.split(
+      byte: "=", maxSplits: 1, omittingEmptySubsequences: false)
+    guard parts.count == 2 else {
+      throw BadFlag("--apiserver-flag: expected NAME=VALUE, such as max-requests-inflight=800")
+    }
+    let isRelative =
+      paths.contains(String(parts[0])) && !["", "-"].contains(parts[1])
+      && !parts[1].hasPrefix(bytes: "/")
+    let folder = isRelative ? try Files.linkTarget("/proc/self/cwd") + "/" : ""
+    return "--\(parts[0])=\(folder)\(parts[1])"
+  }
+}

@@ -1,0 +1,318 @@
+import Base
+import ClusterCore
+import CommandKit
+import Linux
+import NodeAgentCore
+import NodeNetworkCore
+
+/// The command lines of a cluster's processes.
+struct ClusterCommands {
+  private let plan: ClusterPlan
+  private let folder: ClusterDirectory
+  private let network: ClusterNetwork?
+  private let executable: String
+
+  private typealias Site = ClusterNetwork.Site
+
+  /// The program that starts a process in a node's namespace. Since that is a part of the command
+  /// line, the supervisor of any version does it right, and so does a user who copies the line.
+  static let nsenter = Process.find(
+    "nsenter", path: "/usr/bin:/bin:" + (Machine.environmentValue("PATH") ?? "/usr/sbin"))
+
+  /// `program` is the path that they run; nil stands for this program.
+  init(_ plan: ClusterPlan, folder: ClusterDirectory, program: String? = nil) throws(Errno) {
+    self.plan = plan
+    self.folder = folder
+    network = plan.activeNetwork(in: folder)
+    executable = if let program { program } else { try Machine.executablePath() }
+  }
+
+  /// Everything that runs, in the order in which it starts.
+  var table: ProcessTable {
+    var rows = plan.members.map { row($0.name, ["store", "serve"] + storeFlags($0)) }
+    let controlPlane =
+      plan.apiServers.map { row($0.name, ["apiserver"] + serverFlags($0)) }
+      + plan.components.map { row($0.name, [$0.role.rawValue] + componentFlags($0)) }
+    rows += controlPlane.map {
+      .init(name: $0.name, arguments: $0.arguments, isPod: plan.hasStaticPods)
+    }
+    if plan.membership != nil {
+      rows.append(row(Membership.keeper, ["keeper", "--dir", folder.path]))
+    }
+    if let network {
+      for site in network.sites {
+        rows.append(row(site.proxy.name, ["proxy"] + proxyFlags(site), at: site))
+        rows.append(row(site.nameServer.name, ["dns"] + dnsFlags(site), at: site))
+      }
+    }
+    for (index, node) in plan.nodes.enumerated() {
+      let site = network?.site(of: node)
+      // The user's flags come last, and so win.
+      let shared =
+        ["--runtime", plan.nodeSettings.runtime.rawValue] + rangeFlags
+        + ["--pod-cidr", plan.podRanges(ofNode: index).commaList] + plan.nodeSettings.agentFlags
+      rows.append(row(node, ["agent"] + agentFlags(node, at: site) + shared, at: site))
+    }
+    rows += AddOnProcesses(plan: plan, folder: folder).wanted.map {
+      .init(name: $0.name, arguments: [executable] + $0.arguments, isAddOn: true)
+    }
+    return ProcessTable(rows: rows, program: executable)
+  }
+
+  private func row(_ name: String, _ arguments: [String], at site: Site? = nil) -> ProcessTable.Row
+  {
+    let entry = site?.namespace.map { [Self.nsenter ?? "/usr/bin/nsenter", "--net=\($0)"] } ?? []
+    return ProcessTable.Row(name: name, arguments: entry + [executable] + arguments)
+  }
+
+  // MARK: - Addresses
+
+  /// These flags say where servers are, and so change when a control host comes or goes.
+  static let serverListFlags = ["--endpoints", "--api-servers", "--master", "--target", "--allow"]
+
+  /// The addresses at which members and API servers listen.
+  private var hosts: [IPv4Address] {
+    [.loopback] + [plan.outerAddress(in: folder)].compactMap(\.self)
+  }
+
+  /// The host's address for pods and further nodes.
+  private var outerHost: IPv4Address { plan.outerAddress(in: folder) ?? .loopback }
+
+  private func host(seenFrom site: Site?) -> IPv4Address {
+    site?.namespace == nil ? .loopback : outerHost
+  }
+
+  private func apiServers(at host: IPv4Address) -> String {
+    plan.apiEndpoints(from: host).map(\.description).joined(separator: ",")
+  }
+
+  /// Pods reach the API by the address that moves, if there is one, and so never meet a lost host.
+  /// Every controller manager has to name the same servers in the same order.
+  private var apiServersForPods: String {
+    if let address = plan.membership?.apiAddress { return "\(address):\(Membership.apiPort)" }
+    guard plan.membership != nil else { return apiServers(at: outerHost) }
+    return plan.apiEndpoints(from: outerHost).sorted().map(\.description).joined(separator: ",")
+  }
+
+  private var rangeFlags: [String] {
+    ["--cluster-cidr", plan.clusterRanges.commaList] + serviceRangeFlags
+  }
+
+  /// With IPv4 alone every process has the right range by default.
+  private var serviceRangeFlags: [String] {
+    plan.network.ipv6 == nil ? [] : ["--service-cidr", plan.serviceRanges.commaList]
+  }
+
+  private func trusted(_ door: TrustDomain) -> String { plan.trusted(door, in: folder) }
+
+  /// Tells a part of the control plane how to reach the store.
+  private func clientFlags(_ name: String) -> [String] {
+    // A static pod hands no socket over, so its manifest must not change with the other hosts.
+    let staysHere = plan.hasStaticPods && !plan.members.isEmpty
+    let endpoints = staysHere ? plan.members.map(\.clientURL) : plan.endpoints
+    return storeAccess(at: endpoints, as: "clients/\(name)", through: .storeClients)
+      + (staysHere ? [] : keepaliveFlags(time: "400ms", timeout: "1200ms"))
+  }
+
+  /// Tells a node's agent, proxy or name server how to reach the store.
+  private func clientFlags(ofNode node: String, at site: Site?) -> [String] {
+    let leaf = Leaf.storeClient(ofNode: node, in: plan)
+    let endpoints = plan.nodeEndpoints(from: host(seenFrom: site))
+    return storeAccess(at: endpoints, as: leaf.name, through: leaf.door)
+      + keepaliveFlags(time: "3s", timeout: "2s")
+  }
+
+  /// A host may vanish without ending its connections. The control plane has to notice that while
+  /// the members elect a leader. Nodes take longer, since they are many.
+  private func keepaliveFlags(time: String, timeout: String) -> [String] {
+    plan.otherEndpoints.isEmpty ? [] : ["--keepalive-time", time, "--keepalive-timeout", timeout]
+  }
+
+  private func storeAccess(at endpoints: [String], as leaf: String, through door: TrustDomain)
+    -> [String]
+  {
+    [
+      "--endpoints", endpoints.joined(separator: ","), "--cacert", trusted(door),
+      "--cert", folder.certificate(leaf), "--key", folder.key(leaf),
+    ]
+  }
+
+  // MARK: - The control plane
+
+  private func storeFlags(_ member: ClusterPlan.Member) -> [String] {
+    let certificate = "members/\(member.name)"
+    let keys = folder.key("store-encryption")
+    var storage = Files.exists(keys) ? ["--encryption-key-file", keys] : []
+    if plan.storeQuotaBytes > 0 { storage += ["--quota-backend-bytes", "\(plan.storeQuotaBytes)"] }
+    return [
+      "--name", member.name, "--data-dir", folder.data(of: member.name),
+      "--listen-client-urls", hosts.map(member.clientURL(at:)).joined(separator: ","),
+    ] + peerFlags(member) + [
+      // kube-apiserver's --etcd-compaction-interval.
+      "--auto-compaction-mode", "periodic", "--auto-compaction-retention", "5m",
+      // An idle informer that is told where it stands goes on behind a compaction.
+      "--watch-progress-notify-interval", "1m",
+      "--cert-file", folder.certificate("\(certificate)-server"),
+      "--key-file", folder.key("\(certificate)-server"),
+      "--trusted-ca-file", trusted(.storeClients), "--client-cert-auth",
+      "--peer-cert-file", folder.certificate("\(certificate)-peer"),
+      "--peer-key-file", folder.key("\(certificate)-peer"),
+      "--peer-trusted-ca-file", trusted(.storePeers), "--peer-client-cert-auth",
+      "--certificate-roles", folder.rolesFile,
+    ] + storage + (plan.hasNodePorts ? nodePortFlags(member) : [])
+      + (plan.membership == nil ? [] : Self.quickElectionFlags)
+      + (plan.hasOneAuthority ? ["--peer-cert-allowed-cn", Leaf.peerName] : [])
+  }
+
+  /// A lost host has to be replaced within 3 s, also where the first vote is split. An election
+  /// begins after up to twice this timeout.
+  private static let quickElectionFlags = [
+    "--heartbeat-interval", "60", "--election-timeout", "600",
+  ]
+
+  /// These count only for a member without data. Once other hosts have members, it must never found
+  /// a cluster of its own.
+  private func peerFlags(_ member: ClusterPlan.Member) -> [String] {
+    let own = plan.membership?.host.address ?? .loopback
+    let others = plan.others(with: .store).map { (ClusterPlan.Member(of: $0), $0.address) }
+    let peers = (plan.members.map { ($0, own) } + others).map { "\($0.name)=\($0.peerURL(at: $1))" }
+    return [
+      "--advertise-client-urls", member.clientURL(at: own),
+      "--listen-peer-urls", member.peerURL(at: own),
+      "--initial-advertise-peer-urls", member.peerURL(at: own),
+      "--initial-cluster", peers.joined(separator: ","),
+      "--initial-cluster-state", others.isEmpty ? "new" : "existing",
+      "--initial-cluster-token", plan.token,
+    ]
+  }
+
+  private func nodePortFlags(_ member: ClusterPlan.Member) -> [String] {
+    [
+      "--listen-node-urls", hosts.map(member.nodeURL(at:)).joined(separator: ","),
+      "--node-cert-file", folder.certificate("members/\(member.name)-nodes"),
+      "--node-key-file", folder.key("members/\(member.name)-nodes"),
+      "--node-trusted-ca-file", trusted(.storeNodes),
+    ]
+  }
+
+  private func serverFlags(_ server: ClusterAPIServer) -> [String] {
+    // The API's address may come to this host at any time.
+    let addresses = plan.membership == nil ? hosts.map(\.description) : ["0.0.0.0"]
+    return clientFlags(server.name) + [
+      "--bind-address", addresses.joined(separator: ","),
+      "--secure-port", "\(server.port)",
+      "--tls-cert-file", folder.certificate("api/\(server.name)"),
+      "--tls-private-key-file", folder.key("api/\(server.name)"),
+      "--client-ca-file", trusted(.api),
+      "--service-account-key-file", folder.publicKey(PKIDirectory.serviceAccounts),
+      "--service-account-signing-key-file", folder.key(PKIDirectory.serviceAccounts),
+      "--kubelet-client-certificate", folder.certificate("agents/kube-apiserver"),
+      "--kubelet-client-key", folder.key("agents/kube-apiserver"),
+      "--kubelet-certificate-authority", trusted(.agents),
+      "--proxy-client-cert-file", folder.certificate(Leaf.frontProxyFile),
+      "--proxy-client-key-file", folder.key(Leaf.frontProxyFile),
+      "--cluster-dir", folder.path,
+    ] + plan.apiServerFlags
+  }
+
+  private func componentFlags(_ component: ClusterComponent) -> [String] {
+    let flags =
+      clientFlags(component.name) + [
+        "--metrics-address", "127.0.0.1:\(component.metricsPort)",
+        "--lease-file", folder.lease(of: component.name),
+      ] + (plan.membership.map { ["--host", $0.host.name] } ?? [])
+    switch component.role {
+    case .controllerManager:
+      let wishes = plan.controllerFlags.map { "--\($0)=\($1)" }.sorted()
+      return flags + wishes + serviceRangeFlags + [
+        "--root-ca-file", trusted(.api),
+        "--client-ca-file", trusted(.api),
+        "--requestheader-client-ca-file", trusted(.agents),
+        "--requestheader-allowed-names", Leaf.frontProxyName,
+        "--api-servers", apiServersForPods,
+      ] + apiAccess(as: "api/controller-manager") + signingFlags
+        + (plan.network.isOn ? ["--kube-dns-service"] : [])
+    case .scheduler:
+      return flags + apiAccess(as: "api/scheduler")
+        + (Files.exists(folder.schedulerFile) ? ["--config", folder.schedulerFile] : [])
+    }
+  }
+
+  private func apiAccess(as leaf: String) -> [String] {
+    [
+      "--master", apiServers(at: .loopback), "--api-cacert", trusted(.api),
+      "--api-cert", folder.certificate(leaf), "--api-key", folder.key(leaf),
+    ]
+  }
+
+  /// The only CA signs no requests: whoever approves one could make an administrator of the store.
+  private var signingFlags: [String] {
+    guard !plan.hasOneAuthority else { return [] }
+    return [
+      "--cluster-signing-cert-file", trusted(.api),
+      "--cluster-signing-key-file", folder.key(TrustDomain.api.authority),
+      "--cluster-signing-kubelet-serving-cert-file", trusted(.agents),
+      "--cluster-signing-kubelet-serving-key-file", folder.key(TrustDomain.agents.authority),
+    ]
+  }
+
+  // MARK: - Nodes
+
+  private func agentFlags(_ node: String, at site: Site?) -> [String] {
+    var flags = [
+      "--node", node, "--dir", folder.node(node), "--address",
+      (site?.addresses ?? plan.membership?.addresses ?? [.v4(.loopback)]).commaList,
+      "--tls-cert-file", folder.certificate("agents/\(node)"),
+      "--tls-private-key-file", folder.key("agents/\(node)"),
+      "--client-ca-file", trusted(.agents), "--port",
+      plan.membership == nil ? "0" : "\(Membership.agentPort)",
+      "--api-servers", apiServers(at: host(seenFrom: site)),
+      "--api-cacert", trusted(.api),
+      "--api-cert", folder.certificate("api/\(node)"), "--api-key", folder.key("api/\(node)"),
+      "--image-dir", folder.images, "--registries", folder.registriesFile,
+    ]
+    flags += clientFlags(ofNode: node, at: site)
+    if !plan.network.enforcesPolicies { flags += ["--policy", "off"] }
+    guard let network else { return flags }
+    flags += ["--overlay", plan.network.overlay.rawValue]
+    if plan.network.overlay == .hostRoutes {
+      flags += ["--non-masquerade-cidr", network.nodeRanges.commaList]
+    }
+    // This flag adds up, so the user's would not replace ours.
+    if usersAgentFlags("cluster-dns").isEmpty {
+      flags += ["--cluster-dns", "\(network.nameServer)"]
+    }
+    // A mirror, an HTTP proxy or a resolver may listen on the host's loopback.
+    if site?.namespace != nil { flags += ["--pull-network", folder.hostNamespace] }
+    return flags
+  }
+
+  private func proxyFlags(_ site: Site) -> [String] {
+    siteFlags(site) + [
+      "--node", site.nodes[0],
+      "--proxy-mode", plan.network.proxyModeName,
+      "--ipvs-scheduler", plan.network.scheduler.rawValue,
+      "--overlay", plan.network.overlay.rawValue, "--metrics-address", "\(site.proxy.health)",
+    ]
+  }
+
+  private func dnsFlags(_ site: Site) -> [String] {
+    var flags = siteFlags(site)
+    flags += [
+      "--data-dir", folder.node(site.nodes[0]) + "/dns",
+      "--metrics-address", "\(site.nameServer.health)",
+    ]
+    flags += site.nodes.flatMap { ["--agent-dir", folder.node($0)] }
+    if site.namespace != nil { flags += ["--upstream-netns", folder.hostNamespace] }
+    return flags + usersAgentFlags("cluster-domain") + usersAgentFlags("resolv-conf")
+  }
+
+  private func siteFlags(_ site: Site) -> [String] {
+    clientFlags(ofNode: site.nodes[0], at: site)
+      + ["--node-ip", site.addresses.commaList] + rangeFlags
+  }
+
+  private func usersAgentFlags(_ name: String) -> [String] {
+    plan.nodeSettings.agentFlags.filter { $0.hasPrefix("--\(name)=") }
+  }
+}

@@ -1,0 +1,163 @@
+import Base
+import CommandKit
+import Daemons
+import NodeAgentCore
+
+/// The flags of `up` that shape the cluster. Nil leaves a thing as it is, or at its default.
+struct ClusterOptions {
+  let members: Int?
+  private(set) var nodes: Int?
+  let apiServers: Int?
+  let runtime: RuntimeClass?
+  let ranges: RangeOptions
+  let agentFlags: [String]?
+  let apiServerFlags: [String]?
+  let controllerFlags: [String: String]
+  let storeQuotaBytes: Int64?
+  let network: NetworkOptions
+  let ingress: IngressOption?
+  let certificates: CertificateOptions
+  let hasOneAuthority: Bool?
+  let hasStaticPods: Bool?
+  let apiNames: [String]?
+  /// The first flag that was given of those that one host of several cannot change.
+  let flagOfWholeCluster: String?
+
+  private static let flagsOfWholeCluster = [
+    "members", "nodes", "api-servers", "runtime", "cluster-cidr", "node-cidr", "overlay",
+    "policy", "certificate-validity", "ca-validity", "demo", "dual-stack",
+  ]
+
+  /// Flags of the agent that `up`, `down`, `status` and `image` count on.
+  private static let reservedAgentFlags = [
+    "node", "dir", "hollow", "runtime", "image-dir", "pod-cidr", "cluster-cidr", "service-cidr",
+    "overlay", "policy", "pod-manifest-path",
+  ]
+
+  static func declare(in flags: inout FlagSet) {
+    flags.declare("members", .integer, help: "store members: 1, 3 or 5 (default 3)")
+    flags.declare(
+      "nodes", .integer,
+      help: "nodes, each with an agent (default 1); 0 leaves them to keelson agent --hollow")
+    flags.declare("api-servers", .integer, help: "API servers, all alike (default 1)")
+    flags.declare(
+      "node-cidr", .text, help: "the nodes' addresses (default \(NetworkPlan().nodeRange))")
+    declareSettings(in: &flags)
+  }
+
+  /// Declares those that `init` has too.
+  static func declareSettings(in flags: inout FlagSet) {
+    flags.declare(
+      "tls-san", .repeated,
+      help: "further names or addresses of a control host's API, such as a load balancer's")
+    flags.declare("pki", .text, help: "separate: a CA for each door (default); simple: one CA")
+    flags.declare(
+      "static-pods", .boolean, help: "run API servers, controller managers and schedulers as pods")
+    flags.declare(
+      "runtime", .text,
+      help: "containers or process, for pods that choose neither (default: as the last time; in a "
+        + "new folder containers, if the host can run them)")
+    flags.declare(
+      "cluster-cidr", .text,
+      help: "the pods' addresses, a /24 for each node "
+        + "(default \(NetworkSettings.defaultClusterRange))")
+    flags.declare("dual-stack", .boolean, help: "give pods, Services and nodes IPv6 beside IPv4")
+    NetworkOptions.declare(in: &flags)
+    IngressOption.declare(in: &flags)
+    CertificateOptions.declare(in: &flags)
+    flags.declare(
+      "agent-flag", .repeated,
+      help: "NAME=VALUE, a flag for every agent; kept until others are given, or an empty one")
+    flags.declare(
+      "apiserver-flag", .repeated,
+      help: "NAME=VALUE, a flag for every API server; kept until others are given, or an empty one")
+    flags.declare(
+      "quota-backend-bytes", .integer,
+      help: "the store's space quota (default: as the last time, at first 2 GiB)")
+    AutoscalerFlags.declare(in: &flags)
+    BalancerFlags.declare(in: &flags)
+  }
+
+  init(_ values: FlagValues) throws {
+    func number(_ name: String) -> Int? { values.isGiven(name) ? Int(values.integer(name)) : nil }
+    members = number("members")
+    nodes = number("nodes")
+    apiServers = number("api-servers")
+    runtime = try values.runtime()
+    ranges = try RangeOptions(values)
+    agentFlags =
+      values.isGiven("agent-flag") ? try Self.agentFlags(values.repeated("agent-flag")) : nil
+    apiServerFlags = try APIServerOptions.flags(values)
+    controllerFlags = try AutoscalerFlags.given(values).merging(BalancerFlags.given(values)) { $1 }
+    storeQuotaBytes = number("quota-backend-bytes").map { Int64($0) }
+    if let storeQuotaBytes, storeQuotaBytes < 4 << 20 {
+      throw BadFlag("--quota-backend-bytes: at least 4194304 (4 MiB)")
+    }
+    network = try NetworkOptions(values)
+    ingress = try IngressOption(values)
+    certificates = CertificateOptions(values)
+    hasOneAuthority = values.isGiven("pki") ? values.text("pki") == "simple" : nil
+    hasStaticPods = values.isGiven("static-pods") ? values.boolean("static-pods") : nil
+    flagOfWholeCluster = Self.flagsOfWholeCluster.first(where: values.isGiven)
+    if hasOneAuthority == false, values.text("pki") != "separate" {
+      throw BadFlag("--pki: separate or simple")
+    }
+    apiNames = values.isGiven("tls-san") ? values.list("tls-san") : nil
+    if let wrong = apiNames?.first(where: { !NodeKeys.isValidName($0) }) {
+      throw BadFlag("--tls-san: \"\(wrong)\" is no host name or IPv4 address")
+    }
+    if hasStaticPods == true, nodes == 0 { throw BadFlag("--static-pods needs a node") }
+    if let members, ![1, 3, 5].contains(members) {
+      throw BadFlag("--members: 1, 3 or 5; an even number survives no more losses")
+    }
+    if let nodes, !(0...ClusterPlan.nodesMax).contains(nodes) {
+      throw BadFlag("--nodes: 0 to \(ClusterPlan.nodesMax)")
+    }
+    if let apiServers, !(1...ClusterAPIServer.countMax).contains(apiServers) {
+      throw BadFlag("--api-servers: 1 to \(ClusterAPIServer.countMax)")
+    }
+    if values.isGiven("demo"), values.boolean("demo") { nodes = max(nodes ?? 2, 2) }
+  }
+
+  /// Leaves everything as it is.
+  static func none() throws -> ClusterOptions {
+    var flags = FlagSet(command: "")
+    declare(in: &flags)
+    return try ClusterOptions(try flags.parse([]))
+  }
+
+  /// Applies all but those that count processes, and those of the network.
+  func apply(to plan: inout ClusterPlan) throws(BadFlag) {
+    if let runtime { plan.nodeSettings.runtime = runtime }
+    try ranges.apply(to: &plan)
+    if let agentFlags { plan.nodeSettings.agentFlags = agentFlags }
+    if let apiServerFlags { plan.apiServerFlags = apiServerFlags }
+    if let storeQuotaBytes { plan.storeQuotaBytes = storeQuotaBytes }
+    if let hasOneAuthority { plan.hasOneAuthority = hasOneAuthority }
+    if let hasStaticPods { plan.hasStaticPods = hasStaticPods }
+    if let apiNames { plan.membership?.apiNames = apiNames }
+    plan.controllerFlags.merge(controllerFlags) { _, wished in wished }
+    try certificates.apply(to: &plan.certificateTerms)
+  }
+
+  /// Checks the flags now, since an agent that refuses them would only be started again and again.
+  private static func agentFlags(_ texts: [String]) throws -> [String] {
+    let flags = texts.filter { !$0.isEmpty }.map { "--" + $0.drop { $0 == "-" } }
+    guard flags.allSatisfy({ $0.contains(byte: "=") }) else {
+      throw BadFlag("--agent-flag: expected NAME=VALUE, such as restart-backoff=1s")
+    }
+    let agent: AgentFlags
+    do throws(FlagError) {
+      agent = AgentFlags(values: try AgentFlags.declared.parse(flags))
+    } catch {
+      throw BadFlag("--agent-flag: \(error)")
+    }
+    if let name = reservedAgentFlags.first(where: agent.values.isGiven) {
+      throw BadFlag("--agent-flag: up decides --\(name) itself")
+    }
+    _ = try (agent.backoff(), agent.network(), agent.eviction(), agent.leaseSeconds())
+    _ = try agent.values.isOn("host-processes")
+    _ = try agent.values.tlsPolicy()
+    return flags
+  }
+}

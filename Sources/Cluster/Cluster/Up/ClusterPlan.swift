@@ -1,0 +1,248 @@
+import Base
+import ClusterCore
+public import CommandKit
+import JSON
+import Linux
+import Objects
+import Registry
+
+/// What of a cluster runs on this host. The first `up`, `init` or `join` decides it, and
+/// `cluster.json` keeps it.
+public struct ClusterPlan: Hashable, Sendable {
+  var token: String
+  var members: [Member]
+  var nodes: [String]
+  var components: [ClusterComponent] = []
+  var apiServers: [ClusterAPIServer] = []
+  var nodeSettings = NodeSettings()
+  var network = NetworkPlan()
+  var certificateTerms = CertificateTerms()
+  /// The user's own flags of the controller managers: values by name.
+  var controllerFlags: [String: String] = [:]
+  /// The user gives every API server these flags, each as `--NAME=VALUE`.
+  var apiServerFlags: [String] = []
+  /// The members' `--quota-backend-bytes`; 0 leaves it at their default.
+  var storeQuotaBytes: Int64 = 0
+  /// The folder held other files before the first `up`, so a purge takes only the cluster's.
+  var sharesFolder = false
+  /// One CA serves all doors: `--pki=simple`.
+  var hasOneAuthority = false
+  /// The first node's agent runs the API servers, controller managers and schedulers as static
+  /// pods.
+  var hasStaticPods = false
+  /// Nil where the whole cluster is on this host.
+  var membership: Membership?
+
+  struct Member: Hashable, Sendable {
+    var name: String
+    var clientPort: UInt16
+    var peerPort: UInt16
+    /// The port for nodes. An older cluster gets it at its next start.
+    var nodePort: UInt16?
+
+    var clientURL: String { "https://127.0.0.1:\(clientPort)" }
+
+    func peerURL(at host: IPv4Address) -> String { Self.url(host, peerPort) }
+
+    func clientURL(at host: IPv4Address) -> String { Self.url(host, clientPort) }
+
+    /// Nodes ask at the clients' port where the member has none for them.
+    func nodeURL(at host: IPv4Address) -> String { Self.url(host, nodePort ?? clientPort) }
+
+    /// On any address but loopback a Service's node port could take the member's traffic, so there
+    /// the member listens below their range.
+    private static func url(_ host: IPv4Address, _ port: UInt16) -> String {
+      let isContested = !host.isLoopback && ServiceRanges().nodePorts.contains(Int64(port))
+      return "https://\(host):\(isContested ? port - 3000 : port)"
+    }
+
+    init(name: String, clientPort: UInt16, peerPort: UInt16) {
+      self.name = name
+      self.clientPort = clientPort
+      self.peerPort = peerPort
+    }
+
+    /// Fails if the value is not one that `json` gives.
+    init?(_ json: JSONValue) {
+      func port(_ name: String) -> UInt16? { json[name]?.int64.flatMap { UInt16(exactly: $0) } }
+      guard let name = json["name"]?.string, let client = port("clientPort"),
+        let peer = port("peerPort")
+      else { return nil }
+      self.init(name: name, clientPort: client, peerPort: peer)
+      nodePort = port("nodePort")
+    }
+
+    var json: JSONValue {
+      var object = JSONObject([.init(name: "name", value: .string(name))])
+      for (name, port) in [
+        ("clientPort", clientPort), ("peerPort", peerPort), ("nodePort", nodePort),
+      ] {
+        object[name] = port.map { .number(JSONNumber(Int64($0))) }
+      }
+      return .object(object)
+    }
+  }
+
+  enum Failure: Error, Hashable {
+    case notJSON(String)
+    case invalid(field: String)
+  }
+
+  static let membersMax = 5
+  static let nodesMax = 100
+
+  /// The ports that member `index` has unless they are taken: 12379/12380, 22379/22380, ...
+  static func defaultPorts(_ index: Int) -> (client: UInt16, peer: UInt16) {
+    let base = UInt16(12_379 + 10_000 * index)
+    return (base, base + 1)
+  }
+
+  static func memberName(_ index: Int) -> String { "s\(index + 1)" }
+  static func nodeName(_ index: Int) -> String { "n\(index + 1)" }
+
+  /// Every port that a process of the cluster has for itself.
+  var ports: Set<UInt16> { Set(listeners.map(\.port)) }
+
+  /// The same ports, each with the name of its process.
+  var listeners: [(process: String, port: UInt16)] {
+    let ofMembers = members.flatMap { member in
+      [member.clientPort, member.peerPort, member.nodePort].compactMap { $0 }.map {
+        (member.name, $0)
+      }
+    }
+    return ofMembers + apiServers.map { ($0.name, $0.port) }
+      + components.map { ($0.name, $0.metricsPort) }
+  }
+
+  var roles: HostRoles { membership?.host.roles ?? .all }
+
+  var hasNodePorts: Bool { !hasOneAuthority && members.allSatisfy { $0.nodePort != nil } }
+
+  /// Grows to `count` nodes; never shrinks, since pods may run on them.
+  mutating func grow(toNodes count: Int) {
+    while nodes.count < count { nodes.append(Self.nodeName(nodes.count)) }
+  }
+
+  // MARK: - Files
+
+  /// Programs that know only the first format would misread a plan that needs the second.
+  private static let formats = ["keelson.cluster/1", "keelson.cluster/2"]
+
+  var encoded: Bytes {
+    let isPlain = membership == nil && !hasOneAuthority && !hasStaticPods && network.ipv6 == nil
+    var object = JSONObject()
+    object["format"] = .string(Self.formats[isPlain ? 0 : 1])
+    object["members"] = .array(members.map(\.json))
+    object["nodes"] = .strings(nodes)
+    object["components"] = .array(components.map(\.json))
+    object["apiServers"] = .array(apiServers.map(\.json))
+    for setting in settings.object?.members ?? [] { object[setting.name] = setting.value }
+    object["sharesFolder"] = .bool(sharesFolder)
+    object["membership"] = membership?.json
+    return Bytes(JSONValue.object(object).text(.indented) + "\n")
+  }
+
+  /// A host that joins is given these by the cluster.
+  var settings: JSONValue {
+    [
+      "token": .string(token), "nodeSettings": nodeSettings.json, "network": network.json,
+      "certificateTerms": certificateTerms.json, "hasOneAuthority": .bool(hasOneAuthority),
+      "hasStaticPods": .bool(hasStaticPods), "apiServerFlags": .strings(apiServerFlags),
+      "storeQuotaBytes": .number(storeQuotaBytes),
+      "controllerFlags": .object(
+        JSONObject(controllerFlags.sorted(by: <).map { .init(name: $0, value: .string($1)) })),
+    ]
+  }
+
+  init(token: String, members: [Member], nodes: [String]) {
+    self.token = token
+    self.members = members
+    self.nodes = nodes
+  }
+
+  init(decoding bytes: Bytes) throws(Failure) {
+    let value: JSONValue
+    do {
+      value = try JSONValue(parsing: bytes)
+    } catch {
+      throw .notJSON("\(error)")
+    }
+    guard Self.formats.contains(value["format"]?.string ?? "") else {
+      throw .invalid(field: "format")
+    }
+    try self.init(settings: value)
+    members = try Self.list("members", in: value, Member.init)
+    components = try Self.list("components", in: value, ClusterComponent.init)
+    apiServers = try Self.list("apiServers", in: value, ClusterAPIServer.init)
+    nodes = try Self.list("nodes", in: value) { $0.string }
+    membership = try Self.field("membership", in: value, Membership.init)
+    sharesFolder = value["sharesFolder"]?.bool == true
+    guard members.isEmpty != roles.contains(.store) else { throw .invalid(field: "members") }
+    guard nodes.count <= Self.nodesMax, roles.isServer || !nodes.isEmpty,
+      podRanges(ofNode: max(0, nodes.count - 1)).count == clusterRanges.count
+    else { throw .invalid(field: "nodes") }
+  }
+
+  /// Makes a plan without any process from what `settings` gives.
+  init(settings value: JSONValue) throws(Failure) {
+    guard let token = value["token"]?.string else { throw .invalid(field: "token") }
+    self.init(token: token, members: [], nodes: [])
+    nodeSettings = try Self.field("nodeSettings", in: value, NodeSettings.init) ?? nodeSettings
+    network = try Self.field("network", in: value, NetworkPlan.init) ?? network
+    certificateTerms =
+      try Self.field("certificateTerms", in: value, CertificateTerms.init) ?? certificateTerms
+    hasOneAuthority = value["hasOneAuthority"]?.bool == true
+    hasStaticPods = value["hasStaticPods"]?.bool == true
+    apiServerFlags = try Self.list("apiServerFlags", in: value) { $0.string }
+    storeQuotaBytes = value["storeQuotaBytes"]?.int64 ?? 0
+    for flag in value["controllerFlags"]?.object?.members ?? [] {
+      controllerFlags[flag.name] = flag.value.string
+    }
+  }
+
+  /// Returns nil for a field that an earlier version did not write.
+  private static func field<Value>(
+    _ name: String, in value: JSONValue, _ decode: (JSONValue) -> Value?
+  ) throws(Failure) -> Value? {
+    guard let stored = value[name] else { return nil }
+    guard let decoded = decode(stored) else { throw .invalid(field: name) }
+    return decoded
+  }
+
+  private static func list<Value>(
+    _ name: String, in value: JSONValue, _ decode: (JSONValue) -> Value?
+  ) throws(Failure) -> [Value] {
+    let stored = value[name]?.array ?? []
+    let decoded = stored.compactMap(decode)
+    guard decoded.count == stored.count else { throw .invalid(field: name) }
+    return decoded
+  }
+
+  /// Returns what an earlier `up`, `init` or `join` decided; nil where there was none.
+  public static func read(_ folder: ClusterDirectory) throws -> ClusterPlan? {
+    let bytes: Bytes
+    do throws(Errno) {
+      bytes = try Files.read(folder.clusterFile)
+    } catch {
+      if error == .notFound { return nil }
+      throw CommandError("\(folder.clusterFile): \(error)")
+    }
+    var plan: ClusterPlan
+    do throws(Failure) {
+      plan = try ClusterPlan(decoding: bytes)
+    } catch {
+      throw CommandError("\(folder.clusterFile): \(error)", advice: "restore it from a backup")
+    }
+    try plan.membership?.readServers(in: folder)
+    return plan
+  }
+
+  public static func existing(in folder: ClusterDirectory) throws -> ClusterPlan {
+    guard let plan = try read(folder) else {
+      throw CommandError(
+        "no cluster in \(folder.path)",
+        advice: "keelson up makes one, and keelson init one that other hosts can join")
+    }
+    return plan
+  }
+}

@@ -1,0 +1,190 @@
+import Base
+import ClusterCore
+import CommandKit
+import Linux
+import NodeAgent
+import NodeAgentCore
+
+/// Decides a cluster's plan from the earlier one, the user's wishes and what the host offers.
+struct ClusterPlanning {
+  let folder: ClusterDirectory
+  let wishes: ClusterOptions
+  let steps: Steps
+
+  private static let membersDefault = 3
+
+  /// Returns the plan, which `cluster.json` holds by then, and whose network stands.
+  func plan(from earlier: ClusterPlan?) throws -> ClusterPlan {
+    if let earlier {
+      try checkWishes(against: earlier)
+      try checkPorts(of: earlier)
+    }
+    guard wishes.apiNames == nil || earlier?.membership != nil else {
+      throw CommandError(
+        "--tls-san is for a cluster of keelson init: other hosts do not reach this one")
+    }
+    var plan = try earlier ?? newPlan()
+    try wishes.apply(to: &plan)
+    if plan.membership == nil {
+      if let nodes = wishes.nodes { plan.grow(toNodes: nodes) }
+      try addNodePorts(to: &plan)
+      try addComponents(to: &plan)
+      try addAPIServers(to: &plan)
+    }
+    if plan.roles.contains(.node) {
+      settleRuntime(&plan.nodeSettings.runtime, isOpen: earlier == nil && wishes.runtime == nil)
+    }
+    var recorded = earlier
+    let network = NetworkPlanning(folder: folder, wishes: wishes, earlier: earlier, steps: steps)
+    try network.settle(&plan) { plan in
+      if plan != recorded { try Files.replace(folder.clusterFile, with: plan.encoded) }
+      recorded = plan
+    }
+    steps.done("plan", "\(earlier == nil ? "new:" : "found") \(describe(plan))")
+    return plan
+  }
+
+  private func checkWishes(against plan: ClusterPlan) throws {
+    if plan.membership != nil, let flag = wishes.flagOfWholeCluster {
+      throw CommandError(
+        "--\(flag) is not for one host of a cluster that has several", advice: "leave it out")
+    }
+    let fixed = [
+      ("pki", wishes.hasOneAuthority, plan.hasOneAuthority),
+      ("static-pods", wishes.hasStaticPods, plan.hasStaticPods),
+    ]
+    for (flag, wished, present) in fixed where wished == !present {
+      throw CommandError(
+        "--\(flag) was decided when the cluster in \(folder.path) was made",
+        advice: "leave it out, or choose another --dir")
+    }
+    if let members = wishes.members, members != plan.members.count {
+      throw CommandError(
+        "the cluster in \(folder.path) has \(plan.members.count) members, not \(members)",
+        advice: "leave --members out, or choose another --dir")
+    }
+    let present = plan.nodeSettings.clusterRange
+    if let range = wishes.ranges.pods?.v4, range != present,
+      try ClusterProcesses(folder: folder).isSupervised()
+    {
+      throw CommandError(
+        "the pods in \(folder.path) have addresses of \(present)", advice: "keelson down first")
+    }
+  }
+
+  /// The ports stand in the members' data and in kubeconfigs, so a cluster cannot move to others.
+  private func checkPorts(of plan: ClusterPlan) throws {
+    let processes = try ClusterProcesses(folder: folder)
+    guard try !processes.isSupervised() else { return }
+    for (name, port) in plan.listeners where try processes.process(name) == nil && !isFree(port) {
+      throw CommandError(
+        "port \(port), which \(name) has had since the first up, is taken",
+        advice: "stop what listens there, such as another cluster: ss -ltnp sport = :\(port)")
+    }
+  }
+
+  private func newPlan() throws -> ClusterPlan {
+    var plan = ClusterPlan(
+      token: "keelson-" + String(Machine.randomWord(), radix: 16), members: [], nodes: [])
+    for index in 0..<(wishes.members ?? Self.membersDefault) {
+      var ports = ClusterPlan.defaultPorts(index)
+      if !isFree(ports.client) || !isFree(ports.peer) { ports = try sparePorts(beside: plan) }
+      plan.members.append(
+        .init(
+          name: ClusterPlan.memberName(index), clientPort: ports.client, peerPort: ports.peer))
+    }
+    plan.grow(toNodes: wishes.nodes ?? 1)
+    plan.nodeSettings.runtime = .containers
+    plan.sharesFolder = try !folder.foreignPaths().isEmpty
+    return plan
+  }
+
+  /// Says how pods will run. Only an open choice yields to the host: pods that were meant to be
+  /// containers must never become processes without walls.
+  private func settleRuntime(_ runtime: inout RuntimeClass, isOpen: Bool) {
+    guard runtime == .containers else {
+      return steps.done("runtime", "process: pods are commands of this host")
+    }
+    guard let obstacle = NodeDirectory(folder.path).obstacleToContainers() else {
+      return steps.done("runtime", "containers")
+    }
+    guard isOpen else {
+      return steps.done("runtime", "containers, but none can start: \(obstacle.message)")
+    }
+    runtime = .process
+    steps.done("runtime", "process, since no container can start: \(obstacle.message)")
+    steps.done("", "with that mended: keelson up --runtime containers")
+  }
+
+  private func describe(_ plan: ClusterPlan) -> String {
+    if let host = plan.membership?.host {
+      return "\(host.name) at \(host.address) as \(host.roles)"
+    }
+    let ports = plan.members.map { "\($0.clientPort)" }.joined(separator: ", ")
+    let nodes = plan.nodes.isEmpty ? "none" : plan.nodes.joined(separator: ", ")
+    return "\(plan.members.count) members on 127.0.0.1 ports \(ports); nodes \(nodes)"
+  }
+
+  /// Gives each member its port for nodes. Members of an earlier release that still run have no
+  /// such port, so their cluster goes on without until it has been stopped.
+  private func addNodePorts(to plan: inout ClusterPlan) throws {
+    let processes = try ClusterProcesses(folder: folder)
+    guard !plan.hasNodePorts, !plan.hasOneAuthority, try !processes.isSupervised(),
+      try plan.members.allSatisfy({ try processes.process($0.name) == nil })
+    else { return }
+    for index in plan.members.indices {
+      let wanted = plan.members[index].peerPort &+ 1
+      let isTaken = plan.ports.contains(wanted) || !isFree(wanted)
+      plan.members[index].nodePort =
+        isTaken ? try sparePorts(beside: plan).0 : wanted
+    }
+  }
+
+  /// Two of each; those of an earlier `up` stay.
+  private func addComponents(to plan: inout ClusterPlan) throws {
+    for role in ClusterComponent.Role.allCases {
+      for number in 1...ClusterComponent.copies
+      where !plan.components.contains(where: { $0.role == role && $0.number == number }) {
+        let wanted = ClusterComponent.defaultPort(role, number)
+        let port = isFree(wanted) ? wanted : try sparePorts(beside: plan).0
+        plan.components.append(ClusterComponent(role: role, number: number, metricsPort: port))
+      }
+    }
+  }
+
+  /// Their number is the one asked for, one at least; those of an earlier `up` stay.
+  private func addAPIServers(to plan: inout ClusterPlan) throws {
+    for number in 1...max(1, wishes.apiServers ?? 1)
+    where !plan.apiServers.contains(where: { $0.number == number }) {
+      let wanted = ClusterAPIServer.defaultPort(number)
+      let isTaken = plan.ports.contains(wanted) || !isFree(wanted)
+      let port = isTaken ? try sparePorts(beside: plan).0 : wanted
+      plan.apiServers.append(ClusterAPIServer(number: number, port: port))
+    }
+  }
+
+  /// Finds two ports in a row that are free now, below node ports and outgoing connections.
+  private func sparePorts(beside plan: ClusterPlan) throws -> (UInt16, UInt16) {
+    let used = plan.ports
+    for _ in 0..<1000 {
+      let port = UInt16(20_000 + Machine.randomWord() % 9000)
+      if !used.contains(port), !used.contains(port + 1), isFree(port), isFree(port + 1) {
+        return (port, port + 1)
+      }
+    }
+    throw CommandError("no two free ports in a row between 20000 and 29000")
+  }
+
+  private func isFree(_ port: UInt16) -> Bool { Socket.isFree(port, at: .loopbackV4) }
+}
+
+extension Socket {
+  /// Tells whether a server could listen there now.
+  static func isFree(_ port: UInt16, at host: SocketHost) -> Bool {
+    do throws(Errno) {
+      return try listen(on: SocketAddress(host, port: port)).rawValue >= 0
+    } catch {
+      return false
+    }
+  }
+}

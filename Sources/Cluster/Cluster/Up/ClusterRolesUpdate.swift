@@ -1,0 +1,45 @@
+import Base
+import CommandKit
+import EtcdAPI
+import EventLoop
+import JSON
+import Linux
+import ReconcilerRuntimeCore
+import StoreClient
+
+/// Brings the roles of an earlier version's cluster up to this one's. What an administrator has
+/// written stays: then only what this version has and the earlier one had not is added.
+struct ClusterRolesUpdate {
+  let plan: ClusterPlan
+  let folder: ClusterDirectory
+  let loop: EventLoop
+  let steps: Steps
+
+  func run() async throws {
+    let client = try StoreAccess(plan: plan, folder: folder, loop: loop).client()
+    let present = try roles(try await client.certificateRoles().document)
+    let seeded = try roles(try Files.read(folder.rolesFile))
+    let own = try roles(ClusterRoles.document)
+    let wanted = CertificateRolesMerge(own: own, offered: seeded).roles(instead: present)
+    if wanted != present {
+      let document: JSONValue = ["roles": .array(wanted)]
+      let text = Bytes(document.text(.indented) + "\n")
+      _ = try await client.applyCertificateRoles(document: text)
+      steps.done("certificate roles", "brought up to this version")
+    }
+    // The file tells what `up` offered last: only after the store has it.
+    if seeded != own { try Files.replace(folder.rolesFile, with: ClusterRoles.document) }
+    await client.close()
+  }
+
+  private func roles(_ document: Bytes) throws -> [JSONValue] {
+    if document.isEmpty { return [] }
+    do throws(JSONError) {
+      return try JSONValue(parsing: document)["roles"]?.array ?? []
+    } catch {
+      throw CommandError(
+        "the certificate roles are no JSON: \(error)",
+        advice: "restore \(folder.rolesFile) from a backup")
+    }
+  }
+}

@@ -1,0 +1,249 @@
+import Base
+import ClusterCore
+import CommandKit
+import Daemons
+import EventLoop
+import Linux
+import NodeAgent
+import NodeAgentCore
+import Reconcilers
+import Registry
+import StoreClient
+
+/// Brings a cluster up, or what is missing of it.
+struct ClusterStart {
+  let folder: ClusterDirectory
+  let loop: EventLoop
+  let wishes: ClusterOptions
+  let steps: Steps
+  /// It returns only once every process does its work.
+  var waits = true
+  /// This host's member goes on as the only one.
+  var forcesNewCluster = false
+
+  /// The plan that runs now.
+  func run() async throws -> ClusterPlan {
+    try preflight()
+    return try await run(holding: try takeLock())
+  }
+
+  /// Goes on behind `preflight` and `takeLock`.
+  func run(holding lock: consuming FileDescriptor) async throws -> ClusterPlan {
+    try checkSchedulerFile()
+    let earlier = try ClusterPlan.read(folder)
+    let plan = try ClusterPlanning(folder: folder, wishes: wishes, steps: steps).plan(from: earlier)
+    try await prepareCertificates(plan, isNew: earlier == nil)
+    try writeFiles(of: plan)
+    if let earlier { try endOutdated(from: earlier, to: plan) }
+    try AddOnProcesses(plan: plan, folder: folder).endOutdated()
+    let arrival = HostJoin(plan: plan, folder: folder, loop: loop, steps: steps)
+    try await arrival.checkStanding()
+    try await arrival.addMember()
+    try await startSupervisor(plan)
+    if waits {
+      try await StoreAlarms.explainingFailure(StoreAccess(plan: plan, folder: folder, loop: loop)) {
+        try await awaitProcesses(plan)
+      }
+      try await arrival.announce()
+    }
+    // One that was being killed when it was first looked at is gone by now; what it left running is
+    // taken over.
+    if try !ClusterProcesses(folder: folder).isSupervised() { try await startSupervisor(plan) }
+    try lock.unlock()
+    return try ClusterPlan.existing(in: folder)
+  }
+
+  // MARK: - Before anything is touched
+
+  private func checkSchedulerFile() throws {
+    guard Files.exists(folder.schedulerFile) else { return }
+    do {
+      _ = try SchedulerConfiguration(file: folder.schedulerFile)
+    } catch {
+      throw CommandError(error.message, advice: "correct the file, or remove it")
+    }
+  }
+
+  func preflight() throws {
+    let searchPath = Machine.environmentValue("PATH") ?? "/usr/bin:/bin"
+    let needed = [("sh", "dash"), ("sleep", "coreutils")]
+    let missing = needed.filter { Process.find($0.0, path: searchPath) == nil }
+    guard missing.isEmpty else {
+      throw CommandError(
+        "missing: \(missing.map(\.0).joined(separator: ", "))",
+        advice: "apt-get install -y \(missing.map(\.1).joined(separator: " "))")
+    }
+    let space: FileSystemSpace
+    do throws(Errno) {
+      try folder.make()
+      space = try Files.space(folder.path)
+    } catch {
+      throw CommandError(
+        "\(folder.path): \(error)", advice: "choose a folder that you may write with --dir")
+    }
+    let shortage = "\(folder.path): only \(mebibytes(space.availableBytes)) free"
+    if space.availableBytes < 512 << 20 {
+      guard Files.exists(folder.clusterFile) else {
+        throw CommandError(
+          "\(shortage), 512 MiB are needed",
+          advice: "free some space there, or give a new cluster another --dir")
+      }
+      // The agent has to run in order to evict pods and delete unused images.
+      complain("Warning: \(shortage); pods may be evicted until there is more space")
+    }
+    updateReserve(availableBytes: space.availableBytes)
+    steps.done(
+      "preflight",
+      "\(Machine.processorCount) processors, \(mebibytes(space.availableBytes)) free in "
+        + folder.path)
+  }
+
+  /// Reserves space while there is enough, and releases it on a full disk, where a start could
+  /// otherwise not write its pid files and certificates.
+  private func updateReserve(availableBytes: UInt64) {
+    let reservedBytes: UInt64 = 4 << 20
+    do throws(Errno) {
+      if availableBytes < reservedBytes {
+        try Files.removeTree(folder.reserveFile)
+      } else if availableBytes > 4 * reservedBytes {
+        let file = try Files.open(folder.reserveFile, [.write, .create], mode: 0o600)
+        try file.allocate(from: 0, count: reservedBytes)
+      }
+    } catch {
+      complain("Warning: cannot reserve space in \(folder.reserveFile): \(error)")
+    }
+  }
+
+  func takeLock() throws -> FileDescriptor {
+    let lock = try Files.open(folder.upLock, [.write, .create], mode: 0o600)
+    guard try lock.tryLock() else {
+      throw CommandError("another keelson up works in \(folder.path)", advice: "wait for its end")
+    }
+    return lock
+  }
+
+  // MARK: - Files
+
+  func prepareCertificates(_ plan: ClusterPlan, isNew: Bool) async throws {
+    let outcome: CertificateUpkeep.Outcome
+    do {
+      outcome =
+        plan.membership == nil
+        ? try CertificateUpkeep(plan: plan, folder: folder, foundsAuthorities: true).run()
+        : try await HostUpkeep(plan: plan, folder: folder, loop: loop).run()
+    } catch let failure as CommandError where !plan.roles.contains(.controlPlane) {
+      // The control hosts may only be slower to start, and the keeper goes on asking.
+      return steps.done("certificates", "not renewed yet: \(failure.message)")
+    }
+    steps.done("certificates", outcome.made == 0 ? "all there" : "\(outcome.made) made")
+    for door in outcome.founded where !isNew {
+      steps.done(door.authority, "was missing, and is new")
+    }
+    for (door, step) in outcome.steps { steps.done(door.authority, step.result) }
+  }
+
+  private func writeFiles(of plan: ClusterPlan) throws {
+    let files = ClusterFiles(folder: folder)
+    var table = try files.write()
+    guard forcesNewCluster else { return }
+    guard plan.membership != nil,
+      let index = table.rows.firstIndex(where: { $0.name == plan.members.first?.name })
+    else {
+      throw CommandError("--force-new-cluster is for one host of several that has the role store")
+    }
+    guard try ClusterProcesses(folder: folder).process(table.rows[index].name) == nil else {
+      throw CommandError(
+        "--force-new-cluster needs the member stopped", advice: "keelson down first")
+    }
+    // The member heeds it once, and the keeper writes the table without it.
+    table.rows[index].arguments.append("--force-new-cluster")
+    try folder.withFilesLocked { try files.write(table, of: plan) }
+  }
+
+  // MARK: - Running
+
+  /// Ends the processes whose flags change with the user's settings. The supervisor
+  /// starts them again, and pods go on meanwhile.
+  private func endOutdated(from earlier: ClusterPlan, to plan: ClusterPlan) throws {
+    guard earlier.settings != plan.settings || earlier.members != plan.members else { return }
+    let processes = try ClusterProcesses(folder: folder)
+    let wanted = Set(try ClusterCommands(plan, folder: folder).table.rows)
+    let outdated = try ClusterCommands(earlier, folder: folder).table.rows
+      .filter { !wanted.contains($0) }.compactMap { try processes.process($0.name) }
+    guard !outdated.isEmpty else { return }
+    _ = try processes.end(outdated, grace: .seconds(5))
+    steps.done("processes", "\(outdated.count) stopped, to start with the new settings")
+  }
+
+  func startSupervisor(_ plan: ClusterPlan) async throws {
+    if try ClusterProcesses(folder: folder).isSupervised() {
+      steps.done("supervisor", "runs already")
+      return
+    }
+    let log = try Files.open(folder.log(of: "supervise"), [.write, .create, .append], mode: 0o600)
+    var specification = ProcessSpecification(
+      try Machine.executablePath(), ["supervise", "--dir", folder.path])
+    specification.descriptors = [nil, log.rawValue, log.rawValue]
+    specification.folder = "/"
+    specification.newSession = true
+    let process = try Process.spawn(specification)
+    try await loop.awaiting(within: .seconds(10)) {
+      CommandError("the supervisor does not start", advice: "see \(folder.log(of: "supervise"))")
+    } _: {
+      if let exit = try process.poll() {
+        throw CommandError(
+          "the supervisor ended with \(exit.shellCode)",
+          advice: "see \(folder.log(of: "supervise"))")
+      }
+      // The supervisor takes its lock before it writes its pid there.
+      return try ClusterProcesses(folder: folder).supervisor() == nil ? nil : true
+    }
+    let count = try ClusterCommands(plan, folder: folder).table.rows.count
+    steps.done("supervisor", "pid \(process.pid), \(count) processes")
+  }
+
+  private func awaitProcesses(_ plan: ClusterPlan) async throws {
+    let readiness = ClusterReadiness(plan: plan, folder: folder, loop: loop)
+    let own = plan.membership?.host.address ?? .loopback
+    for member in plan.members {
+      try await readiness.awaitProcess(member.name)
+      steps.done("member \(member.name)", "serves \(member.clientURL(at: own))")
+    }
+    if plan.roles.contains(.controlPlane) {
+      try await ClusterRolesUpdate(plan: plan, folder: folder, loop: loop, steps: steps).run()
+      try await makeNamespaces(plan)
+    }
+    for node in plan.nodes {
+      try await readiness.awaitProcess(node)
+      steps.done("node \(node)", "has a heartbeat")
+    }
+    for component in plan.components {
+      try await readiness.awaitProcess(component.name)
+      steps.done(component.name, "stands in its elections")
+    }
+    if plan.network.ipv6 != nil, plan.roles.contains(.controlPlane) {
+      try await readiness.awaitIPv6Services()
+    }
+    for server in plan.apiServers {
+      try await readiness.awaitProcess(server.name)
+      steps.done(server.name, "serves https://\(own):\(server.port)")
+    }
+    for site in plan.activeNetwork(in: folder)?.sites ?? [] {
+      for daemon in [site.proxy, site.nameServer] { try await readiness.awaitProcess(daemon.name) }
+      steps.done("network of \(site.nodes[0])", "\(site.address), proxy and DNS serve")
+    }
+    if plan.membership != nil {
+      try await readiness.awaitProcess(Membership.keeper)
+      steps.done(Membership.keeper, "follows the cluster's hosts and CAs")
+    }
+  }
+
+  /// The namespaces that every cluster has.
+  private func makeNamespaces(_ plan: ClusterPlan) async throws {
+    let client = try StoreAccess(plan: plan, folder: folder, loop: loop).client()
+    let application = ObjectApplication(access: ObjectAccess(client: client))
+    for name in ManifestApply.systemNamespaces { try await application.create(namespace: name) }
+    await client.close()
+    steps.done("namespaces", ManifestApply.systemNamespaces.joined(separator: ", "))
+  }
+}

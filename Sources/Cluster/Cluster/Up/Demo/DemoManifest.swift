@@ -1,0 +1,55 @@
+import NodeAgentCore
+
+/// The manifest that the demo applies: four pods or more of a shell script.
+struct DemoManifest {
+  static let name = "demo"
+  static let image = "keelson-demo:1"
+  /// The programs of this host that the image is made of.
+  static let programs = ["sh", "sleep"]
+  let runtime: RuntimeClass
+  let replicas: Int
+  let version: Int
+
+  private var imageAndRemark: String {
+    switch runtime {
+    case .containers: "\(Self.image)  # built just now, so no registry is asked"
+    case .process: "none  # the container is a process of this host"
+    }
+  }
+
+  var text: String {
+    """
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata:
+      name: \(Self.name)
+    spec:
+      replicas: \(replicas)
+      selector:
+        matchLabels: {app: \(Self.name)}
+      template:
+        metadata:
+          labels: {app: \(Self.name)}
+        spec:
+          terminationGracePeriodSeconds: 5
+          # A pod on a lost node is replaced after 5 s instead of Kubernetes' 300.
+          tolerations:
+          - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute,
+             tolerationSeconds: 5}
+          - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute,
+             tolerationSeconds: 5}
+          containers:
+          - name: main
+            image: \(imageAndRemark)
+            imagePullPolicy: Never
+            env:
+            - {name: VERSION, value: "\(version)"}
+            command: [sh, -c]
+            args:
+            - |
+              trap 'exit 0' TERM
+              while :; do echo "version $VERSION serves"; sleep 5 & wait $!; done
+
+    """
+  }
+}

@@ -1,0 +1,124 @@
+import Base
+import ClusterCore
+import CommandKit
+import JSON
+import Linux
+import Objects
+
+/// What kubectl reads to find a cluster and to prove who asks (client-go clientcmd/api/v1 Config).
+struct Kubeconfig {
+  var value: JSONValue
+
+  /// The name of the cluster, the user and the context.
+  static let name = "keelson"
+
+  var encoded: Bytes { Bytes(value.yaml) }
+
+  /// With everything in it, so that it can be copied elsewhere: as secret as the key that it holds.
+  static func of(_ plan: ClusterPlan, folder: ClusterDirectory) throws(Errno) -> Kubeconfig {
+    let authority = try data(plan.trusted(.api, in: folder))
+    let clusters = servers(of: plan).map { server -> JSONValue in
+      let cluster: JSONValue = [
+        "certificate-authority-data": .string(authority), "server": .string(server.url),
+      ]
+      return ["cluster": cluster, "name": .string(server.name)]
+    }
+    let contexts = servers(of: plan).map { server -> JSONValue in
+      let context: JSONValue = ["cluster": .string(server.name), "user": .string(name)]
+      return ["context": context, "name": .string(server.name)]
+    }
+    let user: JSONValue = [
+      "client-certificate-data": .string(try data(folder.certificate("api/kubernetes-admin"))),
+      "client-key-data": .string(try data(folder.key("api/kubernetes-admin"))),
+    ]
+    return Kubeconfig(value: [
+      "apiVersion": "v1", "kind": "Config", "clusters": .array(clusters),
+      "contexts": .array(contexts), "current-context": .string(name), "preferences": [:],
+      "users": [["name": .string(name), "user": user]],
+    ])
+  }
+
+  /// On one host the first API server is `keelson`, and further ones are `keelson-2` and so on.
+  /// With several hosts `keelson` is the API's address, or else this host, and each has
+  /// `keelson-NAME`.
+  private static func servers(of plan: ClusterPlan) -> [(name: String, url: String)] {
+    guard let membership = plan.membership else {
+      return plan.apiServers.map { ($0.number == 1 ? name : "\(name)-\($0.number)", $0.url) }
+    }
+    func url(_ address: IPv4Address) -> String { "https://\(address):\(Membership.apiPort)" }
+    let hosts = HostList(plan.others(with: .controlPlane) + [membership.host]).hosts
+    return [(name, url(membership.apiAddress ?? membership.host.address))]
+      + hosts.map { ("\(name)-\($0.name)", url($0.address)) }
+  }
+
+  private static func data(_ file: String) throws(Errno) -> String {
+    Base64.encode(try Files.read(file))
+  }
+
+  enum Failure: Error, Hashable {
+    /// Not one YAML document.
+    case unreadable(String)
+    /// It is one, and no kubeconfig.
+    case notConfig(String)
+
+    var message: String {
+      switch self {
+      case .unreadable(let reason): "no YAML: \(reason)"
+      case .notConfig(let reason): "no kubeconfig: \(reason)"
+      }
+    }
+  }
+
+  init(value: JSONValue) {
+    self.value = value
+  }
+
+  /// A user's file; nothing at all is an empty one.
+  init(decoding bytes: Bytes) throws(Failure) {
+    let documents: [YAMLDocument]
+    do throws(YAMLError) {
+      documents = try YAMLDocument.documents(in: bytes)
+    } catch {
+      throw .unreadable("\(error)")
+    }
+    guard documents.count <= 1 else { throw .unreadable("more than one document") }
+    let value = documents.first?.value ?? .null
+    switch value {
+    case .null: self.init(value: ["apiVersion": "v1", "kind": "Config"])
+    case .object(let object):
+      guard object["kind"]?.string ?? "Config" == "Config" else {
+        throw .notConfig("its kind is \(object["kind"]?.text() ?? "none")")
+      }
+      for list in Self.lists where object[list].map({ $0.array == nil && $0 != .null }) ?? false {
+        throw .notConfig("\(list) is no list")
+      }
+      self.init(value: value)
+    case .bool, .number, .string, .array: throw .notConfig("it is no mapping")
+    }
+  }
+
+  private static let lists = ["clusters", "contexts", "users"]
+
+  /// Takes the other's clusters, contexts and users, in place of those of the same names, and its
+  /// choice of a context. Everything else stays as and where it is, a context's namespace too.
+  mutating func merge(_ other: Kubeconfig) {
+    guard var object = value.object else { preconditionFailure("a config is a mapping") }
+    for list in Self.lists {
+      var entries = object[list]?.array ?? []
+      for entry in other.value[list]?.array ?? [] {
+        if let place = entries.firstIndex(where: { $0["name"] == entry["name"] }) {
+          var entry = entry.object ?? JSONObject()
+          if let namespace = entries[place]["context"]?["namespace"] {
+            entry.edit("context") { $0["namespace"] = namespace }
+          }
+          entries[place] = .object(entry)
+        } else {
+          entries.append(entry)
+        }
+      }
+      object[list] = .array(entries)
+    }
+    if let choice = other.value["current-context"] { object["current-context"] = choice }
+    value = .object(object)
+  }
+}

@@ -1,0 +1,57 @@
+import Base
+import ClusterCore
+import CommandKit
+import JSON
+import Linux
+import Objects
+
+/// A user's own kubeconfig.
+struct KubeconfigFile {
+  let path: String
+
+  /// Throws where `merge` would, before anything is started.
+  func check() throws {
+    _ = try read()
+  }
+
+  private func read() throws -> (text: Bytes, config: Kubeconfig) {
+    let target = try target()
+    let text = Files.exists(target) ? try Files.read(target) : Bytes()
+    do throws(Kubeconfig.Failure) {
+      return (text, try Kubeconfig(decoding: text))
+    } catch {
+      throw CommandError(
+        "\(path) is left as it is: \(error.message)",
+        advice: "use KUBECONFIG with the cluster's own file")
+    }
+  }
+
+  /// Adds a cluster; the file is replaced as a whole or not at all. Comments do not survive, as
+  /// under `kubectl config`. Gives what was done, for the user.
+  func merge(_ addition: Kubeconfig) throws -> String {
+    let target = try target()
+    let isThere = Files.exists(target)
+    let mode = isThere ? try Files.status(target).mode & 0o777 : 0o600
+    let before = try read()
+    var merged = before.config
+    merged.merge(addition)
+    if merged.encoded != before.text {
+      do throws(Errno) {
+        if !isThere { try Files.makeFolders(Files.folder(of: target)) }
+        try Files.replace(target, with: merged.encoded, mode: mode)
+      } catch {
+        throw CommandError("\(target): \(error)", advice: "leave --merge-kubeconfig out")
+      }
+    }
+    return "context \(Kubeconfig.name) is in \(path) and chosen there"
+  }
+
+  /// A link stays one: what it points to is replaced.
+  private func target() throws(Errno) -> String {
+    guard Files.exists(path), try Files.status(path, followLinks: false).kind == .link else {
+      return path
+    }
+    let link = try Files.linkTarget(path)
+    return link.hasPrefix(bytes: "/") ? link : Files.folder(of: path) + "/" + link
+  }
+}

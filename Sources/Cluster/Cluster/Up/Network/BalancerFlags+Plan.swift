@@ -1,0 +1,22 @@
+import Base
+import CommandKit
+import Daemons
+import Linux
+import NetworkModel
+import Reconcilers
+
+extension BalancerFlags {
+  /// Refuses a pool with addresses for which the cluster has another use.
+  static func checkPool(of plan: ClusterPlan) throws(BadFlag) {
+    let addresses = try Self.addresses(plan.controllerFlags[pool] ?? "")
+    var used = plan.clusterRanges.map { ("the pod range", $0) }
+    used += plan.serviceRanges.map { ("the service range", $0) }
+    if let address = plan.membership?.apiAddress {
+      used.append(("the API's address", IPRange(only: .v4(address))))
+    }
+    for (use, range) in used where addresses.overlaps(range) {
+      throw BadFlag(
+        "--\(pool) overlaps \(use) \(range); choose free addresses of the nodes' network")
+    }
+  }
+}

@@ -1,0 +1,41 @@
+import Base
+import ClusterCore
+import Linux
+import NodeAgentCore
+
+/// Each of these lists has one range for each of the cluster's families, IPv4 first.
+extension ClusterPlan {
+  var clusterRanges: [IPRange] { Self.list(nodeSettings.clusterRange, network.ipv6?.clusterRange) }
+
+  /// The API hands out addresses of these ranges only.
+  var serviceRanges: [IPRange] {
+    Self.list(NetworkSettings().serviceRange, network.ipv6 == nil ? nil : IPv6Plan.serviceRange)
+  }
+
+  var nodeRanges: [IPRange] {
+    guard let membership else { return Self.list(network.nodeRange, network.ipv6?.nodeRange) }
+    return Self.list(membership.hostNetwork, membership.ipv6?.network)
+  }
+
+  /// Returns the addresses of the pods of this host's node number `index`.
+  func podRanges(ofNode index: Int) -> [IPRange] {
+    let number = (membership?.host.podRangeIndex ?? 0) + index
+    return clusterRanges.compactMap { $0.part(number, prefixLength: $0.family == .v4 ? 24 : 64) }
+  }
+
+  /// Says which of the ranges overlap each other or a network of this host; nil where none does.
+  func overlapOnThisHost() throws(Errno) -> String? {
+    var kernel = try NetlinkSocket(.route)
+    for (pods, services) in zip(clusterRanges, serviceRanges) {
+      let nodes = membership == nil ? nodeRanges.first(of: pods.family) : nil
+      let objection = RangePlan(pods: pods, services: services, nodes: nodes)
+        .objection(hostNetworks: try kernel.attachedNetworks(pods.family))
+      if let objection { return objection }
+    }
+    return nil
+  }
+
+  private static func list(_ ipv4: IPv4Range, _ ipv6: IPRange?) -> [IPRange] {
+    [IPRange(ipv4), ipv6].compactMap(\.self)
+  }
+}

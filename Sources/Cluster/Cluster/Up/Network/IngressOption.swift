@@ -1,0 +1,81 @@
+import Base
+import CommandKit
+import JSON
+import ObjectRules
+import Objects
+import ReconcilerKit
+import Reconcilers
+import Registry
+import StoreClient
+
+/// The flag `--ingress` of `up` and `init`. It only writes the IngressClass `keelson`, so the
+/// choice holds for all hosts, and kubectl can change it too.
+struct IngressOption {
+  /// The labels of the nodes that are to serve; empty for all nodes, and nil for none.
+  private let selector: String?
+
+  private static let key = ObjectKey(IngressClasses.kind, name: IngressClasses.builtIn)
+
+  static func declare(in flags: inout FlagSet) {
+    flags.declare(
+      "ingress", .text,
+      help: "the nodes that serve Ingresses: all, off, or labels such as edge=true (default: as "
+        + "it is; at first off)")
+  }
+
+  /// Returns nil where the flag is not given.
+  init?(_ values: FlagValues) throws(BadFlag) {
+    guard values.isGiven("ingress") else { return nil }
+    let text = values.text("ingress")
+    let expectation = "--ingress: expected all, off, or labels of nodes such as edge=true"
+    switch text {
+    case "off": selector = nil
+    case "all", "on": selector = ""
+    default:
+      // A bare word is a selector too, but more likely a slip such as "true" or a node's name.
+      guard text.contains(where: "=(!/".contains) else { throw BadFlag(expectation) }
+      do { _ = try LabelSelector(parsing: text) } catch {
+        throw BadFlag("\(expectation): \(error)")
+      }
+      selector = text
+    }
+  }
+
+  func fulfil(in store: StoreAccess, steps: Steps) async throws {
+    let access = ObjectAccess(client: try store.client())
+    let view = try await access.view(of: [], below: [IngressClasses.kind.collection.prefix])
+    if let intent = try intent(in: view) {
+      var context = ObjectAccess.context()
+      let transaction = try access.registry.transaction(
+        for: Step([intent]), in: view, context: &context)
+      guard try await access.commit(transaction) else {
+        throw CommandError("somebody else has just changed the IngressClass", advice: "try again")
+      }
+    }
+    await access.client.close()
+    guard let selector else { return steps.done("ingress", "off") }
+    let nodes = selector.isEmpty ? "every node" : "the nodes with \(selector)"
+    steps.done("ingress", "the class \(Self.key.name), on \(nodes); it needs the package haproxy")
+  }
+
+  private func intent(in view: ClusterView) throws -> Intent? {
+    let present = view[Self.key]
+    guard present.map(IngressClasses.isOwn) != false else {
+      throw CommandError(
+        "the IngressClass \(Self.key.name) belongs to another controller",
+        advice: "make a class of another name, as keelson help ingress shows")
+    }
+    guard let selector else { return present.map { .delete($0, DeleteOptions()) } }
+    var json = present?.json ?? JSONObject()
+    json.edit("spec") { $0["controller"] = .string(IngressClasses.controller) }
+    json.edit("metadata") { metadata in
+      metadata["name"] = .string(Self.key.name)
+      metadata.edit("annotations") {
+        $0[IngressClasses.nodeSelector] = .string(selector)
+        // Another controller may be serving the Ingresses that name no class.
+        if view.objects(IngressClasses.kind).isEmpty { $0[IngressClasses.defaultMark] = "true" }
+      }
+    }
+    return present.map { .update(from: $0, to: json) } ?? .create(IngressClasses.kind, json)
+  }
+}

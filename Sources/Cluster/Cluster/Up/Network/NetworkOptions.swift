@@ -1,0 +1,39 @@
+import Base
+import CommandKit
+import Daemons
+import NodeNetworkCore
+
+/// The flags of `up` that shape the network. Nil leaves a thing as it is, or at its default.
+struct NetworkOptions {
+  let overlay: Overlay?
+  /// The inner nil stands for `auto`.
+  let proxyMode: ProxyMode??
+  let scheduler: IPVSScheduler?
+  let enforcesPolicies: Bool?
+
+  static func declare(in flags: inout FlagSet) {
+    flags.declare(
+      "overlay", .text, help: "none or vxlan, for pods' packets between nodes (default none)")
+    flags.declare(
+      "proxy-mode", .text,
+      help: "auto, ipvs or nftables (default auto: IPVS where the kernel has it)")
+    flags.declare("ipvs-scheduler", .text, help: "how IPVS picks an endpoint (default wrr)")
+    flags.declare(
+      "policy", .text, help: "on or off: whether nodes enforce network policies (default on)")
+  }
+
+  init(_ values: FlagValues) throws(BadFlag) {
+    let proxy = ProxyFlags(values: values)
+    overlay = values.isGiven("overlay") ? try proxy.overlay() : nil
+    proxyMode = values.isGiven("proxy-mode") ? .some(try proxy.mode()) : nil
+    scheduler = values.isGiven("ipvs-scheduler") ? try proxy.scheduler() : nil
+    enforcesPolicies = values.isGiven("policy") ? try values.enforcesPolicies() : nil
+  }
+
+  func apply(to plan: inout NetworkPlan) {
+    if let overlay { plan.overlay = overlay }
+    if let proxyMode { plan.proxyMode = proxyMode }
+    if let scheduler { plan.scheduler = scheduler }
+    if let enforcesPolicies { plan.enforcesPolicies = enforcesPolicies }
+  }
+}

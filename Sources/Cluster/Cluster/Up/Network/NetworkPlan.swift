@@ -1,0 +1,60 @@
+import Base
+import JSON
+import NodeNetworkCore
+
+/// The network between the nodes of a cluster on this host, as its folder remembers it. The
+/// defaults are those of a cluster that is older than networks.
+struct NetworkPlan: Hashable, Sendable {
+  /// Whether the cluster got its network when it last started. All else is kept either way.
+  var isOn = false
+  /// This many nodes, from the first on, share the host's network namespace: the first, and those
+  /// that are older than the network. Nil until the cluster has had one.
+  var hostNodeCount: Int?
+  var nodeRange = IPv4Range(IPv4Address(bits: 0x0AF3_0000), prefixLength: 24)
+  /// Nil for a cluster that has IPv4 alone.
+  var ipv6: IPv6Plan?
+  var overlay = Overlay.hostRoutes
+  /// Nil leaves the choice to each proxy.
+  var proxyMode: ProxyMode?
+  var scheduler = IPVSScheduler.wrr
+  var enforcesPolicies = true
+
+  /// Leaves room for `ClusterPlan.nodesMax` nodes.
+  static let prefixLengthMax: UInt8 = 25
+
+  init() {}
+
+  /// Fails if the value is not one that `json` gives.
+  init?(_ json: JSONValue) {
+    guard let isOn = json["isOn"]?.bool,
+      let range = json["nodeCIDR"]?.string.flatMap({ IPv4Range($0) }),
+      range.prefixLength <= Self.prefixLengthMax,
+      let overlay = json["overlay"]?.string.flatMap(Overlay.init(rawValue:)),
+      let scheduler = json["ipvsScheduler"]?.string.flatMap(IPVSScheduler.init(rawValue:))
+    else { return nil }
+    self.isOn = isOn
+    hostNodeCount = json["hostNodes"]?.int64.map { max(1, Int($0)) }
+    nodeRange = range
+    if let stored = json["ipv6"], stored != .null {
+      guard let ipv6 = IPv6Plan(stored) else { return nil }
+      self.ipv6 = ipv6
+    }
+    self.overlay = overlay
+    proxyMode = json["proxyMode"]?.string.flatMap(ProxyMode.init(rawValue:))
+    self.scheduler = scheduler
+    enforcesPolicies = json["policy"] != false
+  }
+
+  var proxyModeName: String { proxyMode?.rawValue ?? "auto" }
+
+  var json: JSONValue {
+    [
+      "isOn": .bool(isOn),
+      "hostNodes": hostNodeCount.map { .number(JSONNumber(Int64($0))) } ?? .null,
+      "ipv6": ipv6?.json ?? .null,
+      "nodeCIDR": .string("\(nodeRange)"), "overlay": .string(overlay.rawValue),
+      "proxyMode": .string(proxyModeName), "ipvsScheduler": .string(scheduler.rawValue),
+      "policy": .bool(enforcesPolicies),
+    ]
+  }
+}

@@ -1,0 +1,134 @@
+import Base
+import CommandKit
+import Daemons
+import Linux
+import NodeAgent
+import NodeAgentCore
+import NodeNetwork
+import NodeNetworkCore
+
+/// Decides whether a cluster gets its network, and makes it. A cluster that cannot have one starts
+/// all the same, with all its nodes in the host's namespace.
+struct NetworkPlanning {
+  let folder: ClusterDirectory
+  let wishes: ClusterOptions
+  let earlier: ClusterPlan?
+  let steps: Steps
+
+  /// 10.245.0.0/16.
+  private static let secondClusterRange = IPv4Range(
+    IPv4Address(bits: 0x0AF5_0000), prefixLength: 16)
+
+  /// `record` stores the plan. It is called before the kernel changes, so that `down` finds all.
+  func settle(_ plan: inout ClusterPlan, record: (ClusterPlan) throws -> Void) throws {
+    wishes.network.apply(to: &plan.network)
+    try BalancerFlags.checkPool(of: plan)
+    guard plan.membership == nil else {
+      try checkProxyMode(of: plan)
+      return try record(plan)
+    }
+    if let earlier, try earlier.activeNetwork(in: folder)?.stands() == true {
+      try checkChanges(from: earlier, to: plan)
+      try checkProxyMode(of: plan)
+      try record(plan)
+      return try make(plan)
+    }
+    plan.network.isOn = false
+    if let lack = try lack(of: &plan) { return try goWithout(plan, since: lack, record) }
+    try checkProxyMode(of: plan)
+    var connected = plan
+    connected.network.isOn = true
+    connected.network.hostNodeCount =
+      plan.network.hostNodeCount ?? max(1, earlier?.nodes.count ?? 0)
+    try record(connected)
+    do throws(HostFailure) {
+      try make(connected)
+      plan = connected
+    } catch {
+      try ClusterNetwork(connected, folder: folder).remove()
+      try goWithout(plan, since: error.message, record)
+    }
+  }
+
+  private func make(_ plan: ClusterPlan) throws(HostFailure) {
+    let network = ClusterNetwork(plan, folder: folder)
+    try network.make()
+    steps.done("network", network.summary)
+  }
+
+  private func goWithout(
+    _ plan: ClusterPlan, since lack: String, _ record: (ClusterPlan) throws -> Void
+  ) throws {
+    try record(plan)
+    steps.done("network", "none, so no Services and no DNS: \(lack)")
+  }
+
+  private func checkChanges(from earlier: ClusterPlan, to plan: ClusterPlan) throws {
+    let changes = [
+      ("--dual-stack", plan.serviceRanges != earlier.serviceRanges),
+      ("--node-cidr", plan.nodeRanges != earlier.nodeRanges),
+      ("--cluster-cidr", plan.clusterRanges != earlier.clusterRanges),
+      ("--overlay", plan.network.overlay != earlier.network.overlay),
+    ]
+    for (flag, isChanged) in changes where isChanged {
+      throw CommandError(
+        "\(flag) cannot change while the cluster's network is up", advice: "keelson down first")
+    }
+  }
+
+  /// A proxy that refuses its mode would only be started again and again.
+  private func checkProxyMode(of plan: ClusterPlan) throws {
+    guard plan.network.proxyMode == .ipvs, !ProxyKernel.hasIPVS else { return }
+    throw CommandError(
+      "this kernel has no IPVS", advice: "modprobe ip_vs, or keelson up --proxy-mode nftables")
+  }
+
+  /// Says why the cluster cannot have a network now; nil if it can.
+  private func lack(of plan: inout ClusterPlan) throws -> String? {
+    guard Machine.userID == 0 else { return "it needs root" }
+    guard plan.nodeSettings.runtime == .containers else { return "it needs --runtime containers" }
+    if let obstacle = NodeDirectory(folder.path).obstacleToContainers() { return obstacle.message }
+    guard ClusterCommands.nsenter != nil else { return "it needs nsenter (package util-linux)" }
+    let network = ClusterNetwork(plan, folder: folder)
+    switch try network.bridge?.owner() {
+    case .anotherCluster:
+      try avoidFirstCluster(&plan.nodeSettings)
+      return "another cluster has this host's, with the bridge \(BridgeLayout.name)"
+    // The folder was removed without `down`, and this one has taken its place.
+    case .thisCluster: try network.remove()
+    case .nobody, nil: break
+    }
+    // Nodes that belong in namespaces cannot take their pods there.
+    if let count = plan.network.hostNodeCount, count < earlier?.nodes.count ?? 0, try isRunning() {
+      return "the nodes run without it until keelson down"
+    }
+    return try overlap(in: plan)
+  }
+
+  /// The host routes parts of the usual range to the first cluster's further nodes, and cannot see
+  /// which addresses are taken there.
+  private func avoidFirstCluster(_ settings: inout NodeSettings) throws {
+    guard wishes.ranges.pods == nil, settings.clusterRange == NetworkSettings.defaultClusterRange,
+      try earlier?.nodeSettings.runtime != .containers || !isRunning()
+    else { return }
+    settings.clusterRange = Self.secondClusterRange
+  }
+
+  private func isRunning() throws -> Bool {
+    let processes = try ClusterProcesses(folder: folder)
+    return try processes.isSupervised()
+      || (earlier?.nodes ?? []).contains {
+        try processes.process($0) != nil || !processes.podSupervisors(of: $0).isEmpty
+      }
+  }
+
+  /// Throws instead if the user has just chosen a range.
+  private func overlap(in plan: ClusterPlan) throws -> String? {
+    guard let objection = try plan.overlapOnThisHost() else { return nil }
+    let advice = "pods are moved by --cluster-cidr, nodes by --node-cidr"
+    guard !wishes.ranges.isAnyGiven else {
+      throw CommandError(objection, advice: advice)
+    }
+    return "\(objection); \(advice)"
+  }
+}

@@ -1,0 +1,46 @@
+import Base
+import CommandKit
+import Linux
+
+/// The flags of `up` and `init` that choose addresses. Nil leaves a thing as it is.
+struct RangeOptions {
+  let pods: (v4: IPv4Range, v6: IPRange?)?
+  let nodes: (v4: IPv4Range, v6: IPRange?)?
+  private let isDualStack: Bool?
+
+  init(_ values: FlagValues) throws(BadFlag) {
+    func ranges(_ name: String, prefixLengthMax: UInt8) throws(BadFlag) -> (
+      v4: IPv4Range, v6: IPRange?
+    )? {
+      values.isGiven(name) ? try values.dualRanges(name, freeBitsMin: 32 - prefixLengthMax) : nil
+    }
+    pods = try ranges("cluster-cidr", prefixLengthMax: NodeSettings.prefixLengthMax)
+    nodes = try ranges("node-cidr", prefixLengthMax: NetworkPlan.prefixLengthMax)
+    isDualStack = values.isGiven("dual-stack") ? values.boolean("dual-stack") : nil
+  }
+
+  var isAnyGiven: Bool { pods != nil || nodes != nil || isDualStack == true }
+
+  func apply(to plan: inout ClusterPlan) throws(BadFlag) {
+    if let pods { plan.nodeSettings.clusterRange = pods.v4 }
+    if let nodes { plan.network.nodeRange = nodes.v4 }
+    guard plan.network.ipv6 != nil || isDualStack == true || pods?.v6 != nil || nodes?.v6 != nil
+    else { return }
+    guard isDualStack != false else {
+      throw BadFlag("--dual-stack=false: a cluster keeps IPv6, since its Services may rely on it")
+    }
+    guard IPStack.families.contains(.v6) else {
+      throw BadFlag("dual stack needs a kernel with IPv6: start the host without ipv6.disable=1")
+    }
+    var ipv6 = plan.network.ipv6 ?? IPv6Plan()
+    if let range = pods?.v6 { ipv6.clusterRange = range }
+    if let range = nodes?.v6 { ipv6.nodeRange = range }
+    let lengthMax = 64 - (24 - plan.nodeSettings.clusterRange.prefixLength)
+    guard ipv6.clusterRange.prefixLength <= lengthMax else {
+      throw BadFlag(
+        "--cluster-cidr: \(ipv6.clusterRange) is too small to give each node a /64; "
+          + "name an IPv6 range of at most /\(lengthMax) behind the IPv4 range")
+    }
+    plan.network.ipv6 = ipv6
+  }
+}

@@ -1,0 +1,36 @@
+import Base
+import JSON
+import NodeAgentCore
+
+/// The settings that all nodes of a cluster share. The defaults are those of a cluster that is
+/// older than containers.
+struct NodeSettings: Hashable, Sendable {
+  var runtime = RuntimeClass.process
+  /// Each node gets a /24 of it.
+  var clusterRange = NetworkSettings.defaultClusterRange
+  /// The user's own, each as `--name=value`.
+  var agentFlags: [String] = []
+
+  /// Leaves room for `ClusterPlan.nodesMax` nodes.
+  static let prefixLengthMax: UInt8 = 17
+
+  init() {}
+
+  /// Fails if the value is not one that `json` gives.
+  init?(_ json: JSONValue) {
+    guard let runtime = json["runtime"]?.string.flatMap(RuntimeClass.init(rawValue:)),
+      let range = json["clusterCIDR"]?.string.flatMap({ IPv4Range($0) }),
+      range.prefixLength <= Self.prefixLengthMax, let flags = json["agentFlags"]?.array
+    else { return nil }
+    self.runtime = runtime
+    clusterRange = range
+    agentFlags = flags.compactMap(\.string)
+  }
+
+  var json: JSONValue {
+    [
+      "runtime": .string(runtime.rawValue), "clusterCIDR": .string("\(clusterRange)"),
+      "agentFlags": .array(agentFlags.map { .string($0) }),
+    ]
+  }
+}

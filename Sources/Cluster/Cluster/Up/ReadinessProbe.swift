@@ -1,0 +1,80 @@
+import Base
+import CommandKit
+import Crypto
+import EventLoop
+import HTTP
+import NodeAgent
+import Transport
+
+/// The answer of a process to `GET /readyz`.
+enum Readiness: Hashable {
+  case ready
+  case notReady(String)
+  case unreachable(String)
+
+  var text: String {
+    switch self {
+    case .ready: "ready"
+    case .notReady(let text): "not ready: \(text.split(byte: "\n").joined(separator: "; "))"
+    case .unreachable(let reason): "not serving: \(reason)"
+    }
+  }
+}
+
+/// Asks the processes of a cluster on this host whether they are ready.
+struct ReadinessProbe: Sendable {
+  private let http: AsyncHTTPClient
+
+  private static let timeout = Duration.seconds(2)
+
+  /// Makes a probe for plain HTTP.
+  init(loop: EventLoop) {
+    http = AsyncHTTPClient(loop: loop, settings: ChannelSettings())
+  }
+
+  /// Makes a probe for the API servers, which asks as their administrator.
+  init(plan: ClusterPlan, folder: ClusterDirectory, loop: EventLoop) throws(CryptoError) {
+    let administrator = TLSCredentials(
+      certificateFile: folder.certificate("api/kubernetes-admin"),
+      privateKeyFile: folder.key("api/kubernetes-admin"))
+    let tls = try TLSContext(
+      .client(
+        administrator, trustedFile: plan.trusted(.api, in: folder), protocols: ["http/1.1"]))
+    http = AsyncHTTPClient(loop: loop, settings: ChannelSettings(tls: tls))
+  }
+
+  /// `check` is the path of a single check, such as `/etcd`.
+  func state(of server: ClusterAPIServer, check: String = "") async -> Readiness {
+    await state(at: server.url, check: check)
+  }
+
+  /// The number of keys under `/registry/` that the server cannot decode.
+  func unreadableKeyCount(of server: ClusterAPIServer) async throws -> Int {
+    let response = try await http.send("GET", URL(server.url + "/metrics"), timeout: Self.timeout)
+    let values = response.body.text.split(byte: "\n").compactMap {
+      $0.removingPrefix("keelson_apiserver_unreadable_keys ")
+    }
+    return values.first.flatMap { Int($0) } ?? 0
+  }
+
+  func state(
+    of daemon: ClusterNetwork.Daemon, in network: ClusterNetwork, _ processes: ClusterProcesses
+  ) async throws -> Readiness {
+    guard try processes.process(daemon.name) != nil else { return .unreachable("not running") }
+    // Without the bridge the question would leave by the default gateway.
+    if let bridge = network.bridge, try bridge.owner() != .thisCluster {
+      return .unreachable("the bridge is gone; keelson up makes it again")
+    }
+    return await state(at: "http://\(daemon.health)")
+  }
+
+  private func state(at origin: String, check: String = "") async -> Readiness {
+    do {
+      let response = try await http.send(
+        "GET", URL(origin + "/readyz" + check), timeout: Self.timeout)
+      return response.status == .ok ? .ready : .notReady(response.body.text)
+    } catch {
+      return .unreachable("\(error)")
+    }
+  }
+}

@@ -1,0 +1,17 @@
+public import Base
+public import CommandKit
+public import EventLoop
+
+/// Runs a command on the cluster that `--dir` names, which has to exist.
+public func runOnCluster(
+  _ flags: FlagSet, _ arguments: [String],
+  _ body:
+    @escaping @Sendable (FlagValues, ClusterPlan, ClusterDirectory, EventLoop) async throws -> Int32
+) -> Int32 {
+  runCommand(flags, arguments, environment: environmentVariables()) { values in
+    onLoop { loop in
+      let folder = try ClusterDirectory(clusterPath(values))
+      return try await body(values, try ClusterPlan.existing(in: folder), folder, loop)
+    }
+  }
+}

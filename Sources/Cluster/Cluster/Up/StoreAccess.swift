@@ -1,0 +1,45 @@
+import Base
+import ClusterCore
+import CommandKit
+import EventLoop
+import JSON
+import Linux
+import StoreClient
+
+/// The store as this host asks it: as its administrator, or as a node if that is all it is.
+struct StoreAccess {
+  let plan: ClusterPlan
+  let folder: ClusterDirectory
+  let loop: EventLoop
+
+  /// Without `endpoints` it asks all members.
+  func client(_ endpoints: [String]? = nil, timeout: Duration = .seconds(5)) throws -> StoreClient {
+    let access = plan.storeAccess(in: folder)
+    return try StoreClient(
+      endpoints: endpoints ?? access.endpoints, credentials: access.credentials,
+      options: StoreClientOptions(requestTimeout: timeout), loop: loop)
+  }
+}
+
+extension ClusterPlan {
+  fileprivate func storeAccess(
+    in folder: ClusterDirectory
+  ) -> (endpoints: [String], credentials: StoreCredentials) {
+    let leaf = roles.isServer ? Leaf.root : Leaf.storeClient(ofNode: nodes[0], in: self)
+    let credentials = StoreCredentials(
+      trustedCAs: trusted(leaf.door, in: folder), certificate: folder.certificate(leaf.name),
+      key: folder.key(leaf.name))
+    return (roles.isServer ? endpoints : nodeEndpoints(from: .loopback), credentials)
+  }
+
+  /// Returns `client.json`, which tells the other commands on this host the same.
+  func clientFile(folder: ClusterDirectory) -> Bytes {
+    let (endpoints, credentials) = storeAccess(in: folder)
+    let value: JSONValue = [
+      "endpoints": .array(endpoints.map { .string($0) }),
+      "cacert": .string(credentials.trustedCAs ?? ""),
+      "cert": .string(credentials.certificate ?? ""), "key": .string(credentials.key ?? ""),
+    ]
+    return Bytes(value.text(.indented) + "\n")
+  }
+}

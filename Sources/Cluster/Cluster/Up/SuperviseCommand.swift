@@ -1,0 +1,54 @@
+import Base
+public import CommandKit
+import EventLoop
+import Linux
+import NodeAgent
+import NodeAgentCore
+
+extension Command {
+  /// Left behind by `keelson up`; not for users.
+  public static let supervise = Command(
+    "supervise", summary: "Keep a cluster's processes running (started by keelson up)."
+  ) {
+    var flags = FlagSet(command: "keelson supervise", environmentPrefixes: ["KEELSON_"])
+    flags.declare("dir", .text, help: "the cluster's folder")
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
+      do {
+        let loop = try EventLoop()
+        let folder = try ClusterDirectory(clusterPath(values))
+        try Supervise(folder: folder, loop: loop, logger: Logger("supervise")).run()
+        return 0
+      } catch let failure as Supervise.Failure {
+        complain("supervise: \(failure.message)")
+        if case .locked = failure { return 75 }
+        return 1
+      } catch {
+        complain("supervise: \(error)")
+        return 1
+      }
+    }
+  }
+
+  /// `keelson __recorded FILE PROGRAM ...` names itself in the file as the supervisor would, and
+  /// then becomes the program. So a static pod is found like every other process of the cluster.
+  public static let recorded = Command(
+    "__recorded", summary: "Record this process, and run a program."
+  ) {
+    FlagSet(command: "keelson __recorded", operands: "FILE PROGRAM [ARGUMENT]...")
+  } run: { flags, arguments in
+    guard arguments.count >= 2 else {
+      complain(flags.usage)
+      return 2
+    }
+    do throws(Errno) {
+      guard let own = try ProcessIdentity.current() else { throw Errno.noProcess }
+      try Files.replace(arguments[0], with: own.line)
+      throw Process.become(Array(arguments.dropFirst()))
+    } catch {
+      complain("cannot run \(arguments[1]): \(error)")
+      return 1
+    }
+  }
+}

@@ -1,0 +1,110 @@
+import Base
+import CommandKit
+import EventLoop
+import Linux
+
+/// Has running processes replaced by what the table of processes says now, one at a time.
+struct ProcessReplacement {
+  let plan: ClusterPlan
+  let folder: ClusterDirectory
+  let loop: EventLoop
+
+  /// It is longer than an API server gives requests to be answered.
+  private static let grace = Duration.seconds(15)
+  /// An API server reads all objects before it takes over.
+  private static let handOverLimit = Duration.seconds(120)
+
+  private var readiness: ClusterReadiness {
+    ClusterReadiness(plan: plan, folder: folder, loop: loop)
+  }
+
+  /// Waits until nobody else replaces processes on this host.
+  func takeLock() async throws -> FileDescriptor {
+    let lock = try Files.open(folder.replacementLock, [.write, .create], mode: 0o600)
+    try await loop.awaiting(within: .seconds(300)) {
+      CommandError("an upgrade or the keeper is replacing processes", advice: "wait for its end")
+    } _: {
+      try lock.tryLock() ? true : nil
+    }
+    return lock
+  }
+
+  /// Runs `body` between two replacements, so that it misses no process that is only being started
+  /// anew. One that takes longer than `patience` is not waited for.
+  func betweenReplacements<Value>(
+    patience: Duration, _ body: () async throws -> Value
+  ) async throws -> Value {
+    let lock = try Files.open(folder.replacementLock, [.write, .create], mode: 0o600)
+    let deadline = Machine.now() + patience
+    while try !lock.tryLock(exclusive: false), Machine.now() < deadline {
+      try await loop.sleep(for: .milliseconds(25))
+    }
+    let value = try await body()
+    try lock.unlock()
+    return value
+  }
+
+  /// Writes the table anew, replaces the processes that know other servers, and returns their
+  /// names.
+  func followServers() async throws -> [String] {
+    let lock = try await takeLock()
+    let files = ClusterFiles(folder: folder)
+    let table = try files.write(program: try files.table().program)
+    var replaced: [String] = []
+    // A static pod follows its manifest.
+    for row in table.rows where !row.isPod {
+      let running = try RunningCommand(try ClusterProcesses(folder: folder).process(row.name))
+      guard let running, !running.namesServers(of: row) else { continue }
+      _ = try await replace(running.process, by: row)
+      replaced.append(row.name)
+    }
+    try lock.unlock()
+    return replaced
+  }
+
+  /// Returns once the successor does its work, and says how it came to that.
+  func replace(_ old: ProcessStatus, by row: ProcessTable.Row) async throws -> String {
+    let processes = try ClusterProcesses(folder: folder)
+    var way = "started anew"
+    if let obstacle = obstacleToHandOver(from: old, to: row) {
+      try processes.dismiss(old, named: row.name)
+      if try await !ends(old, within: Self.grace) { try processes.signal(old, .kill) }
+      if !obstacle.isEmpty { way += ", since \(obstacle)" }
+    } else {
+      // The supervisor takes this as the order to start a successor, which then dismisses the old
+      // one.
+      try Files.rename(folder.identity(of: row.name), to: folder.predecessor(of: row.name))
+      guard try await ends(old, within: Self.handOverLimit) else {
+        throw readiness.failure(
+          "the new \(row.name) does not take over; the old one serves on", of: row.name)
+      }
+      try Files.removeTree(folder.predecessor(of: row.name))
+      way = "took the sockets over"
+    }
+    try await readiness.awaitProcess(row.name)
+    return way
+  }
+
+  /// The text is empty for a process that never hands its sockets over.
+  private func obstacleToHandOver(from old: ProcessStatus, to row: ProcessTable.Row) -> String? {
+    guard !row.isPod, plan.apiServers.contains(where: { $0.name == row.name }) else { return "" }
+    guard Program(row.command[0]).takesOver else { return "that version takes no sockets over" }
+    do {
+      try ProcessDescriptor(pid: old.pid).copyDescriptor(0).close()
+      return nil
+    } catch {
+      return "its sockets cannot be had: \(error)"
+    }
+  }
+
+  private func ends(_ process: ProcessStatus, within limit: Duration) async throws -> Bool {
+    let deadline = Machine.now() + limit
+    while let now = try ProcessStatus.read(pid: process.pid), now.startTicks == process.startTicks,
+      !now.isZombie
+    {
+      guard Machine.now() < deadline else { return false }
+      try await loop.sleep(for: .milliseconds(20))
+    }
+    return true
+  }
+}

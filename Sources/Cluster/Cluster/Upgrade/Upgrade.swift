@@ -1,0 +1,176 @@
+import Base
+import ClusterCore
+import CommandKit
+import EventLoop
+import Linux
+import StoreClient
+import StoreServer
+
+/// Replaces the processes of this host by those of another program, while the cluster serves. It
+/// goes by what runs, so one that was cut short is finished by the next.
+struct Upgrade {
+  let plan: ClusterPlan
+  let folder: ClusterDirectory
+  let loop: EventLoop
+  /// Members are replaced even where the store then has no majority for a moment.
+  var isForced = false
+  let steps = Steps()
+
+  /// A process that is not what its row says.
+  struct Outdated {
+    let name: String
+    let running: RunningCommand
+    /// Nil for the supervisor.
+    let row: ProcessTable.Row?
+    let runsOtherProgram: Bool
+  }
+
+  private var files: ClusterFiles { ClusterFiles(folder: folder) }
+  private var access: StoreAccess { StoreAccess(plan: plan, folder: folder, loop: loop) }
+  private var previous: PreviousVersion { PreviousVersion(folder: folder) }
+
+  /// Lists what has to be replaced for this program, in the order of an upgrade.
+  func outdated() throws -> [Outdated] {
+    let supervisor = try RunningCommand(try ClusterProcesses(folder: folder).supervisor())
+    let own = try supervisor.flatMap { running -> Outdated? in
+      try running.runs(try Machine.executablePath())
+        ? nil : Outdated(name: "supervise", running: running, row: nil, runsOtherProgram: true)
+    }
+    return (own.map { [$0] } ?? [])
+      + (try outdated(under: try ClusterCommands(plan, folder: folder).table))
+  }
+
+  private func outdated(under table: ProcessTable) throws -> [Outdated] {
+    let processes = try ClusterProcesses(folder: folder)
+    return try table.rows.compactMap { row in
+      guard let running = try RunningCommand(try processes.process(row.name)) else { return nil }
+      let isOther = try !running.runs(row.command[0])
+      guard isOther || !running.hasFlags(of: row) else { return nil }
+      return Outdated(name: row.name, running: running, row: row, runsOtherProgram: isOther)
+    }
+  }
+
+  // MARK: - Checks
+
+  /// Throws what stands against an upgrade now.
+  func check(_ changes: [Outdated]) async throws {
+    guard try ClusterProcesses(folder: folder).isSupervised() else {
+      throw CommandError(
+        "the cluster does not run on this host", advice: "keelson up starts it with this version")
+    }
+    if changes.contains(where: { isMember($0.name) }) { try await checkMembers() }
+    guard let old = changes.first(where: \.runsOtherProgram).map({ Program($0.running.program) })
+    else { return }
+    if !plan.members.isEmpty, old.storeFormat > StoreConfiguration.newestFormat {
+      throw CommandError(
+        "the store has a newer format than this program knows",
+        advice: "keelson help upgrades says how to go back")
+    }
+    guard plan.membership != nil, !isForced, !plan.roles.contains(.controlPlane) else { return }
+    for version in try await BootstrapClient(folder: folder, loop: loop).versions(plan) {
+      if let objection = VersionSkew.objection(
+        to: ProductVersion.text, roles: plan.roles, controlPlane: version)
+      {
+        throw CommandError(objection)
+      }
+    }
+  }
+
+  /// Every member has to be up to date, or stopping one more may stop the store.
+  private func checkMembers() async throws {
+    for endpoint in plan.endpoints where !isForced {
+      let store = HostStore(try access.client([endpoint]))
+      do {
+        _ = try await store.closing { try await store.records() }
+      } catch {
+        throw CommandError(
+          "the member at \(endpoint) does not serve: \(error)",
+          advice: "start or remove it first; --force goes on all the same")
+      }
+    }
+  }
+
+  private func isMember(_ name: String) -> Bool { plan.members.contains { $0.name == name } }
+
+  // MARK: - Forward and back
+
+  /// Returns the number of processes that were replaced.
+  func apply() async throws -> Int {
+    let start = ClusterStart(folder: folder, loop: loop, wishes: try .none(), steps: steps)
+    let upLock = try start.takeLock()
+    let lock = try await ProcessReplacement(plan: plan, folder: folder, loop: loop).takeLock()
+    let changes = try outdated()
+    try await check(changes)
+    guard !changes.isEmpty else { return 0 }
+    if try previous.save(changes, of: try ClusterCommands(plan, folder: folder).table) {
+      steps.done("previous version", "kept in \(folder.previous)")
+    }
+    try await start.prepareCertificates(plan, isNew: false)
+    let table = try files.write()
+    if let supervisor = changes.first(where: { $0.row == nil }) {
+      try await replace(supervisor: supervisor.running.process, start)
+    }
+    try await replace(try outdated(under: table).filter { isMember($0.name) })
+    if plan.roles.contains(.controlPlane) {
+      try await ClusterRolesUpdate(plan: plan, folder: folder, loop: loop, steps: steps).run()
+    }
+    try await replace(try outdated(under: table))
+    try lock.unlock()
+    try upLock.unlock()
+    return changes.count
+  }
+
+  /// Goes back to what ran before the last upgrade, nodes first. Returns false where the members
+  /// stay, since the earlier program does not know their format.
+  func rollBack() async throws -> Bool {
+    var table = try previous.table()
+    let upLock = try ClusterStart(folder: folder, loop: loop, wishes: try .none(), steps: steps)
+      .takeLock()
+    let lock = try await ProcessReplacement(plan: plan, folder: folder, loop: loop).takeLock()
+    try await check([])
+    let takesMembers =
+      plan.members.isEmpty || previous.program.storeFormat >= StoreConfiguration.newestFormat
+    let present = try files.table()
+    // Add-ons may have been enabled or disabled since the upgrade.
+    let addOns = present.rows.filter(\.isAddOn).map { table[$0.name] ?? $0 }
+    table.rows = table.rows.filter { !$0.isAddOn } + addOns
+    if !takesMembers {
+      table.rows = table.rows.map { isMember($0.name) ? present[$0.name] ?? $0 : $0 }
+    }
+    try folder.withFilesLocked { try files.write(table, of: plan) }
+    try await replace(try outdated(under: table).reversed())
+    try lock.unlock()
+    try upLock.unlock()
+    return takesMembers
+  }
+
+  private func replace(_ changes: [Outdated]) async throws {
+    let replacement = ProcessReplacement(plan: plan, folder: folder, loop: loop)
+    for change in changes {
+      guard let row = change.row else { continue }
+      if isMember(change.name) { try await checkMembers() }
+      steps.done(change.name, try await replacement.replace(change.running.process, by: row))
+    }
+  }
+
+  /// A supervisor of an earlier version ends at the signal, and another is started then.
+  private func replace(supervisor old: ProcessStatus, _ start: ClusterStart) async throws {
+    let processes = try ClusterProcesses(folder: folder)
+    try processes.signal(old, .hangUp)
+    let isInPlace = try await loop.awaiting(within: .seconds(10)) {
+      CommandError(
+        "the supervisor does not become the new program",
+        advice: "see \(folder.log(of: "supervise"))")
+    } _: { () -> Bool? in
+      guard let running = try RunningCommand(old) else {
+        return try processes.isSupervised() ? nil : false
+      }
+      return try running.runs(try Machine.executablePath()) && processes.isSupervised() ? true : nil
+    }
+    if isInPlace {
+      steps.done("supervisor", "runs the new program")
+    } else {
+      try await start.startSupervisor(plan)
+    }
+  }
+}

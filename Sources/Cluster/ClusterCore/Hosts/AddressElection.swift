@@ -1,0 +1,63 @@
+public import Base
+
+/// Decides whether this control host holds the API's address. It follows VRRP (RFC 9568): the
+/// holder keeps claiming the address, and another host takes it when the claims stay out.
+///
+/// It does without the store, whose own election would have to end before this one could begin. Two
+/// holders do no harm to the data, since all API servers are alike.
+public struct AddressElection: Sendable {
+  /// The holder sends this to all other control hosts at each tick.
+  public struct Claim: Hashable, Sendable {
+    public let holder: IPv4Address
+    /// Its API server answers.
+    public let isReady: Bool
+
+    public init(holder: IPv4Address, isReady: Bool) {
+      self.holder = holder
+      self.isReady = isReady
+    }
+  }
+
+  /// The time between two ticks.
+  public static let interval = Duration.milliseconds(200)
+  /// Three claims in a row may be lost.
+  private static let silenceMax = Duration.milliseconds(900)
+  /// An API server gets this long to start again before its host loses the address.
+  private static let patience = Duration.seconds(2)
+
+  public private(set) var holds: Bool
+  private let own: IPv4Address
+  private var isReady = false
+  private var lastClaim: Instant
+  private var lastReadyClaim: Instant
+  private var lastTick: Instant
+
+  /// `holds` says that the host has the address already, from an earlier life of this process.
+  public init(own: IPv4Address, holds: Bool, now: Instant) {
+    self.own = own
+    self.holds = holds
+    (lastClaim, lastReadyClaim, lastTick) = (now, now, now)
+  }
+
+  /// Of two holders the ready one stays, or else the one with the lower address.
+  public mutating func hear(_ claim: Claim, now: Instant) {
+    guard claim.holder != own else { return }
+    lastClaim = now
+    if claim.isReady { lastReadyClaim = now }
+    if claim.isReady == isReady ? claim.holder < own : claim.isReady { holds = false }
+  }
+
+  /// Returns the claim to send, if this host holds the address. Hosts wait in the order of their
+  /// addresses, so that one takes it and the others hear of that in time.
+  public mutating func tick(isReady: Bool, others: [IPv4Address], now: Instant) -> Claim? {
+    self.isReady = isReady
+    // A host that was stalled may have claims waiting that it has not read yet.
+    let wasStalled = now - lastTick > Self.silenceMax
+    lastTick = now
+    let turn = Self.interval * 2 * others.count { $0 < own }
+    let isVacant = now - lastClaim >= Self.silenceMax + turn + (isReady ? .zero : Self.patience)
+    let isWasted = isReady && now - lastReadyClaim >= Self.patience + turn
+    if !wasStalled, isVacant || isWasted { holds = true }
+    return holds ? Claim(holder: own, isReady: isReady) : nil
+  }
+}

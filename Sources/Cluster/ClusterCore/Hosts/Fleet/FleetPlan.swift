@@ -1,0 +1,85 @@
+import Base
+
+/// Decides what has to change on a host, from what it is to have and what it has.
+public struct FleetPlan: Sendable {
+  /// What was found on one host. Files are known by their digests.
+  public struct Finding: Hashable, Sendable {
+    public var program: String?
+    /// Those of the inventory's files that are there.
+    public var files: [String: String] = [:]
+    /// Its folder holds a cluster.
+    public var hasCluster = false
+    /// Nil where that is no cluster of several hosts, or where its program cannot tell.
+    public var report: HostReport?
+
+    public init() {}
+  }
+
+  public enum Change: Hashable, Sendable, CustomStringConvertible {
+    case installProgram(isMissing: Bool)
+    case copy(file: String, isMissing: Bool)
+    case found
+    case join
+    /// `keelson up` mends this drift.
+    case start(drift: String)
+    case upgrade(processes: [String])
+    /// Only a person may resolve this, since data would be lost.
+    case conflict(String)
+
+    public var description: String {
+      switch self {
+      case .installProgram(let isMissing): "the program \(Self.state(isMissing)): install it"
+      case .copy(let file, let isMissing): "\(file) \(Self.state(isMissing)): copy it"
+      case .found: "there is no cluster: init"
+      case .join: "it is no part of the cluster: join"
+      case .start(let drift): "\(drift): up"
+      case .upgrade(let processes): "outdated \(processes.joined(separator: ", ")): upgrade"
+      case .conflict(let reason): reason
+      }
+    }
+
+    private static func state(_ isMissing: Bool) -> String { isMissing ? "is missing" : "differs" }
+  }
+
+  private let program: String
+  private let files: [String: String]
+  /// The cluster that the hosts are to be in; nil while there is none.
+  public var cluster: String?
+
+  /// `program` and the values of `files` are the digests that every host is to have.
+  public init(program: String, files: [String: String]) {
+    self.program = program
+    self.files = files
+  }
+
+  /// Lists the changes in their order. Each may bring further ones to light.
+  public func changes(for host: Host, found: Finding) -> [Change] {
+    if let reason = conflict(host, found) { return [.conflict(reason)] }
+    var changes: [Change] = []
+    if found.program != program { changes.append(.installProgram(isMissing: found.program == nil)) }
+    for name in files.keys.sorted() where found.files[name] != files[name] {
+      changes.append(.copy(file: name, isMissing: found.files[name] == nil))
+    }
+    guard found.hasCluster else { return changes + [cluster == nil ? .found : .join] }
+    guard let report = found.report else { return changes }
+    var drift = [("not running", report.stopped), ("no valid certificate", report.unsound)]
+      .filter { !$1.isEmpty }.map { "\($0) \($1.joined(separator: ", "))" }
+    if host.roles.isServer, !report.host.isServing { drift.append("its joining was cut short") }
+    if !drift.isEmpty { changes.append(.start(drift: drift.joined(separator: "; "))) }
+    if !report.outdated.isEmpty { changes.append(.upgrade(processes: report.outdated)) }
+    return changes
+  }
+
+  private func conflict(_ wanted: Host, _ found: Finding) -> String? {
+    guard let report = found.report else {
+      guard found.hasCluster, found.program == program else { return nil }
+      return "it has a cluster of keelson up, or a damaged one: see keelson status there"
+    }
+    let (host, advice) = (report.host, "; keelson reset there, and apply again")
+    if let cluster, report.cluster != cluster { return "it belongs to another cluster" + advice }
+    if (host.name, host.address, host.roles) == (wanted.name, wanted.address, wanted.roles) {
+      return nil
+    }
+    return "it has joined as \(host.name) at \(host.address) with the roles \(host.roles)" + advice
+  }
+}

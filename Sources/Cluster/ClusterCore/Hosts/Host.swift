@@ -1,0 +1,74 @@
+public import Base
+public import JSON
+
+/// One host of a cluster that has several, as the store has it under `/cluster/hosts/`.
+public struct Host: Hashable, Sendable {
+  /// It is also the name of the host's node.
+  public let name: String
+  /// The other hosts reach it there.
+  public let address: IPv4Address
+  public let roles: HostRoles
+  /// Each joining gives a new one, so an earlier host of the same name cannot pass for this one.
+  public var uid = ""
+  /// The host's pods have this /24 of the cluster's range, counted from 0.
+  public var podRangeIndex = 0
+  /// Its servers have been ready once. Until then other hosts do not call them.
+  public var isServing = false
+
+  /// The number of hexadecimal digits in a new uid. Releases that did not record removals used 16.
+  public static let uidLength = 32
+
+  /// A certificate's CN holds 64 characters, and `system:node:` stands before the name.
+  private static let nameLengthMax = 52
+  /// Processes, and the certificates of servers and of their clients, have these names.
+  private static let reservedNames: Set = [
+    "apiserver-1", "controller-manager", "controller-manager-1", "host", "keeper", "kube-apiserver",
+    "kube-apiserver-kubelet-client", "kubernetes", "kubernetes-admin", "localhost", "root",
+    "scheduler-1", "supervise",
+  ]
+
+  public init(name: String, address: IPv4Address, roles: HostRoles) {
+    self.name = name
+    self.address = address
+    self.roles = roles
+  }
+
+  /// Says why no host can have this name or address; nil if one can.
+  public var objection: String? {
+    let isName = name.split(byte: ".", omittingEmptySubsequences: false).allSatisfy { label in
+      !label.isEmpty && label.first != "-" && label.last != "-"
+        && label.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "-") }
+    }
+    guard isName, name.count <= Self.nameLengthMax else {
+      return
+        "the name \"\(name.prefix(80))\" must be up to \(Self.nameLengthMax) lower-case letters, "
+        + "digits, '-' and '.'"
+    }
+    if Self.reservedNames.contains(name) || name.hasPrefix("kubernetes.") {
+      return "the name \"\(name)\" is reserved"
+    }
+    let isUnicast = !address.isLoopback && (1..<224).contains(address.bits >> 24)
+    return isUnicast ? nil : "other hosts cannot reach the address \(address)"
+  }
+
+  /// Fails if the value is not one that `json` gives.
+  public init?(_ json: JSONValue?) {
+    guard let name = json?["name"]?.string,
+      let address = json?["address"]?.string.flatMap({ IPv4Address($0) }),
+      let roles = json?["roles"]?.string.flatMap({ HostRoles($0) }), let uid = json?["uid"]?.string,
+      let index = json?["podRangeIndex"]?.int64, (0..<1 << 16).contains(index)
+    else { return nil }
+    self.init(name: name, address: address, roles: roles)
+    self.uid = uid
+    podRangeIndex = Int(index)
+    isServing = json?["isServing"]?.bool == true
+  }
+
+  public var json: JSONValue {
+    [
+      "name": .string(name), "address": .string("\(address)"), "roles": .string("\(roles)"),
+      "uid": .string(uid), "podRangeIndex": .number(JSONNumber(Int64(podRangeIndex))),
+      "isServing": .bool(isServing),
+    ]
+  }
+}

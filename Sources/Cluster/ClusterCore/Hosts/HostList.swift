@@ -1,0 +1,111 @@
+public import Base
+public import JSON
+
+/// The hosts of a cluster, in the order of their names. It decides who may come and who may go.
+public struct HostList: Hashable, Sendable {
+  public let hosts: [Host]
+
+  /// Says why the roster stays as it is, in words for the person who asked.
+  public struct Refusal: Error, Hashable, Sendable {
+    public let message: String
+
+    init(_ message: String) {
+      self.message = message
+    }
+  }
+
+  public init(_ hosts: [Host] = []) {
+    self.hosts = hosts.sorted { $0.name < $1.name }
+  }
+
+  /// Fails if the value is not one that `json` gives.
+  public init?(_ json: JSONValue?) {
+    guard let values = json?.array else { return nil }
+    self.init(values.compactMap { Host($0) })
+    guard hosts.count == values.count else { return nil }
+  }
+
+  public var json: JSONValue { .array(hosts.map(\.json)) }
+
+  public subscript(name: String) -> Host? { hosts.first { $0.name == name } }
+
+  /// The part of it that every host keeps a copy of.
+  public var servers: HostList { HostList(hosts.filter { $0.roles.isServer && $0.isServing }) }
+
+  /// Lists the hosts that have a role, without the one of that name.
+  public func hosts(with role: HostRoles, beside name: String) -> [Host] {
+    hosts.filter { $0.roles.contains(role) && $0.name != name }
+  }
+
+  /// Returns the record of a host that asks to join. `hasNode` is true if a Node has its name.
+  ///
+  /// A name that is in use needs a token that replaces it, or the same `uid`, which shows that the
+  /// host is repeating an interrupted join.
+  public func admit(
+    _ applicant: Host, as uid: String, podRange: IPv4Range, apiAddress: IPv4Address?,
+    replacing replaced: JoinGrant.ReplacedHost? = nil, hasNode: Bool = false
+  ) throws(Refusal) -> Host {
+    if let objection = applicant.objection { throw Refusal(objection) }
+    var host = Host(name: applicant.name, address: applicant.address, roles: applicant.roles)
+    host.uid = uid
+    if let other = hosts.first(where: { $0.address == host.address && $0.name != host.name }) {
+      throw Refusal(
+        "the address \(host.address) is that of \(other.name)" + Self.removal(of: other))
+    }
+    guard host.address != apiAddress else {
+      throw Refusal("\(host.address) is the API's address, which moves: give --address")
+    }
+    if let replaced, replaced.name != host.name {
+      throw Refusal("the token is only for the host \(replaced.name)")
+    }
+    let mayReplace = replaced != nil && replaced?.uid == self[host.name]?.uid
+    let advice =
+      ": give another --name, or replace it with a token from keelson token create --roles "
+      + "\(host.roles) --replace \(host.name)"
+    if let known = self[host.name] {
+      guard known.address == host.address, known.roles == host.roles else {
+        throw Refusal(
+          "the name \(known.name) is that of a host at \(known.address) with the roles "
+            + "\(known.roles): give another --name" + Self.removal(of: known))
+      }
+      guard mayReplace || known.uid == uid else {
+        throw Refusal("the host \(host.name) has already joined" + advice)
+      }
+      host.podRangeIndex = known.podRangeIndex
+      return host
+    }
+    guard mayReplace || !hasNode else {
+      throw Refusal(
+        "the Node \(host.name) already exists" + advice
+          + "; if it is unused: kubectl delete node \(host.name)")
+    }
+    let taken = Set(hosts.map(\.podRangeIndex))
+    while taken.contains(host.podRangeIndex) { host.podRangeIndex += 1 }
+    guard podRange.part(host.podRangeIndex, prefixLength: 24) != nil else {
+      throw Refusal("the pods' range \(podRange) has room for \(hosts.count) hosts, and is full")
+    }
+    return host
+  }
+
+  /// Returns the host whose removal or replacement turned this list into `next`. Any other change,
+  /// such as an accidental deletion of all keys, gives nil, so that a restore can undo it.
+  public func host(removedIn next: HostList) -> Host? {
+    let remaining = Set(next.hosts.map(\.uid))
+    let gone = hosts.filter { !remaining.contains($0.uid) }
+    let roles = next.hosts.reduce(HostRoles()) { $0.union($1.roles) }
+    return gone.count == 1 && roles.isSuperset(of: [.store, .controlPlane]) ? gone.first : nil
+  }
+
+  /// Throws where the others could not go on without that host.
+  public func checkRemoval(of name: String) throws(Refusal) {
+    guard let host = self[name] else { throw Refusal("no host is named \"\(name)\"") }
+    for role in [HostRoles.store, .controlPlane]
+    where host.roles.contains(role) && servers.hosts(with: role, beside: name).isEmpty {
+      throw Refusal("\(name) is the cluster's last host with the role \(role)")
+    }
+  }
+
+  private static func removal(of host: Host) -> String {
+    "; if that host is gone: keelson hosts remove \(host.name)"
+  }
+}

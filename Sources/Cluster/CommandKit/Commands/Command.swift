@@ -1,0 +1,56 @@
+public import Base
+
+/// One subcommand: a role, a verb, or a table of further ones.
+public struct Command: Sendable {
+  public let name: String
+  let aliases: [String]
+  /// `help` prints this one line in its list.
+  public let summary: String
+  public let syntax: Syntax
+  /// Takes the arguments behind the name, and returns the exit code.
+  public let run: @Sendable ([String]) -> Int32
+
+  /// Says what may follow the command's name.
+  public enum Syntax: Sendable {
+    case verbs(CommandTable)
+    /// The flags are declared on demand, since every start of the program lists all commands.
+    case arguments(flags: @Sendable () -> FlagSet, Operands)
+  }
+
+  /// Says what a command's operands name, so that a shell can complete them.
+  public enum Operands: Sendable {
+    case none
+    case words([String])
+    case files
+    /// They are kinds and names, as kubectl takes them.
+    case objects
+    case storeKeys
+    case images
+  }
+
+  public init(
+    _ name: String, aliases: [String] = [], summary: String, operands: Operands = .none,
+    flags: @escaping @Sendable () -> FlagSet, run: @escaping @Sendable (FlagSet, [String]) -> Int32
+  ) {
+    self.name = name
+    self.aliases = aliases
+    self.summary = summary
+    syntax = .arguments(flags: flags, operands)
+    self.run = { run(flags(), $0) }
+  }
+
+  /// Makes a command of a table of further ones. `arrange` may reorder the arguments first.
+  public init(
+    _ table: CommandTable, name: String,
+    arrange: @escaping @Sendable ([String]) -> [String] = { $0 }
+  ) {
+    self.name = name
+    aliases = []
+    summary = table.summary
+    syntax = .verbs(table)
+    run = { table.run(arrange($0)) }
+  }
+
+  /// Such a command serves the program's own scripts, and no list shows it.
+  public var isHidden: Bool { name.hasPrefix("__") }
+}

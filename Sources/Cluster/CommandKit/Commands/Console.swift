@@ -1,0 +1,40 @@
+import Base
+public import Linux
+import NodeAgent
+
+/// Prints on standard output at once: `print` would keep it in a buffer, which `Machine.exit`
+/// drops.
+public func say(_ text: String, terminator: String = "\n") {
+  do {
+    try StandardStream.output.write(Bytes(text + terminator))
+  } catch {
+    exit(afterLosingOutput: error, quietly: 0)
+  }
+}
+
+/// Ends the program because its output cannot be written. A reader that is gone, as behind
+/// `| head`, is no news, and gives the exit code `code`.
+public func exit(afterLosingOutput error: Errno, quietly code: Int32) -> Never {
+  guard error != .brokenPipe else { Machine.exit(code) }
+  complain("Error: cannot write the output: \(error)")
+  Machine.exit(max(code, 1))
+}
+
+/// Says on standard error what went wrong.
+public func complain(_ message: String) {
+  do {
+    try StandardStream.error.write(Bytes(message + "\n"))
+  } catch {
+    // Nobody listens: the exit code still tells.
+  }
+}
+
+/// The environment as a dictionary, for flags' defaults.
+public func environmentVariables() -> [String: String] {
+  var variables: [String: String] = [:]
+  for assignment in Machine.environment {
+    guard let (name, value) = assignment.split(atFirst: "=") else { continue }
+    variables[String(name)] = String(value)
+  }
+  return variables
+}

@@ -1,0 +1,27 @@
+public import Base
+public import JSON
+public import Linux
+
+extension Files {
+  /// Replaces a file unless it says that already, so that its time tells when it last changed.
+  public static func update(_ path: String, to bytes: Bytes, mode: UInt32 = 0o600) throws {
+    do throws(Errno) {
+      if exists(path), try read(path) == bytes { return }
+      try makeFolders(folder(of: path))
+      try replace(path, with: bytes, mode: mode)
+    } catch {
+      throw CommandError("\(path): \(error)")
+    }
+  }
+}
+
+extension JSONValue {
+  /// Parses JSON for a reader who treats all faults of its input alike.
+  public init?(ifValid bytes: Bytes) {
+    do {
+      self = try JSONValue(parsing: bytes)
+    } catch {
+      return nil
+    }
+  }
+}

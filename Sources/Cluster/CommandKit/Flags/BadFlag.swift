@@ -1,0 +1,30 @@
+public import Base
+public import NodeAgentCore
+
+/// A flag whose value makes no sense. The program says so and ends with 2.
+public struct BadFlag: Error {
+  public let message: String
+
+  public init(_ message: String) {
+    self.message = message
+  }
+}
+
+extension FlagValues {
+  /// Returns the items of a repeated flag, each occurrence of which may hold several with commas.
+  public func list(_ name: String) -> [String] {
+    repeated(name).flatMap { $0.split(byte: ",").map(String.init) }
+  }
+
+  /// Returns nil if the flag is missing or empty.
+  public func givenText(_ flag: String) -> String? { text(flag).isEmpty ? nil : text(flag) }
+
+  /// Reads `--runtime`; nil if it is not given.
+  public func runtime() throws(BadFlag) -> RuntimeClass? {
+    guard isGiven("runtime") else { return nil }
+    guard let runtime = RuntimeClass(rawValue: text("runtime")) else {
+      throw BadFlag("--runtime: containers or process")
+    }
+    return runtime
+  }
+}

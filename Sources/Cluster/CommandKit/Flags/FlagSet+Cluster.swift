@@ -1,0 +1,18 @@
+public import Base
+import EventLoop
+
+extension FlagSet {
+  /// Declares the flags of a command that works on a cluster's folder.
+  public static func ofCluster(_ command: String, operands: String = "") -> FlagSet {
+    var flags = FlagSet(command: command, operands: operands, environmentPrefixes: ["KEELSON_"])
+    flags.declare(
+      "dir", .text, help: "the cluster's folder (default \(ClusterDirectory.defaultPath))")
+    return flags
+  }
+}
+
+/// Returns `--dir`, or its default.
+public func clusterPath(_ values: FlagValues) -> String {
+  let given = values.text("dir")
+  return given.isEmpty ? ClusterDirectory.defaultPath : given
+}

@@ -1,0 +1,39 @@
+public import Base
+import Crypto
+import EventLoop
+import HTTP
+import Linux
+public import Transport
+
+extension FlagValues {
+  /// Reads how a component reaches the API servers that the flag `servers` names: `--api-cacert`,
+  /// `--api-cert` and `--api-key`. Nil where none of them is given.
+  public func apiAccess(servers: String) throws -> (
+    endpoints: [Endpoint], settings: ChannelSettings
+  )? {
+    let endpoints = try list(servers).map { try Self.endpoint($0, flag: servers) }
+    let files = ["api-cert", "api-key", "api-cacert"].map { text($0) }
+    if endpoints.isEmpty, files.allSatisfy(\.isEmpty) { return nil }
+    guard !endpoints.isEmpty, !files.contains(where: \.isEmpty) else {
+      throw BadFlag("--\(servers), --api-cacert, --api-cert and --api-key belong together")
+    }
+    let credentials = TLSCredentials(certificateFile: files[0], privateKeyFile: files[1])
+    let tls = try TLSContext(.client(credentials, trustedFile: files[2], protocols: ["http/1.1"]))
+    // Looking a name up blocks, and must not hold up the renewal of leases.
+    let hasNames = endpoints.contains { SocketHost($0.host) == nil }
+    let workers = hasNames ? try WorkerPool(threads: 1) : nil
+    return (endpoints, ChannelSettings(tls: tls, workers: workers))
+  }
+
+  private static func endpoint(_ text: String, flag: String) throws(BadFlag) -> Endpoint {
+    let refusal = BadFlag("--\(flag): expected hosts and ports, such as 192.0.2.10:6443")
+    let url: URL
+    do {
+      url = try URL(text.hasPrefix("https://") ? text : "https://" + text)
+    } catch {
+      throw refusal
+    }
+    guard url.target == "/", let port = url.effectivePort else { throw refusal }
+    return Endpoint(host: url.host, port: port)
+  }
+}

@@ -1,0 +1,43 @@
+public import Base
+
+/// Flags that take an address or a range take one of each family, with a comma between them.
+extension FlagValues {
+  /// Returns one or two ranges, IPv4 first. Each has at least `freeBitsMin` bits behind its prefix.
+  public func ranges(_ name: String, freeBitsMin: UInt8) throws(BadFlag) -> [IPRange] {
+    guard let ranges = oneOfEachFamily(name, family: \IPRange.family),
+      ranges.allSatisfy({ (8...$0.family.addressBits - freeBitsMin).contains($0.prefixLength) })
+    else { throw Self.badRanges(name, freeBitsMin: freeBitsMin) }
+    return ranges
+  }
+
+  /// Reads ranges of which one must be of IPv4.
+  public func dualRanges(_ name: String, freeBitsMin: UInt8) throws(BadFlag) -> (
+    v4: IPv4Range, v6: IPRange?
+  ) {
+    let ranges = try ranges(name, freeBitsMin: freeBitsMin)
+    guard let first = ranges[0].ipv4 else { throw Self.badRanges(name, freeBitsMin: freeBitsMin) }
+    return (first, ranges.first(of: .v6))
+  }
+
+  /// Returns one or two addresses, IPv4 first; nil where the flag holds anything else.
+  public func addresses(_ name: String) -> [IPAddress]? { oneOfEachFamily(name, family: \.family) }
+
+  private func oneOfEachFamily<Item: LosslessStringConvertible & Comparable>(
+    _ name: String, family: (Item) -> IPFamily
+  ) -> [Item]? {
+    let texts = text(name).split { $0 == "," || $0.isWhitespace }
+    let items = texts.compactMap { Item(String($0)) }
+    return !texts.isEmpty && Set(items.map(family)).count == texts.count ? items.sorted() : nil
+  }
+
+  private static func badRanges(_ name: String, freeBitsMin: UInt8) -> BadFlag {
+    BadFlag(
+      "--\(name): expected an IPv4 range of /8 to /\(32 - freeBitsMin), such as 10.244.0.0/16; "
+        + "for dual stack add a comma and an IPv6 range")
+  }
+}
+
+extension Sequence where Element: CustomStringConvertible {
+  /// The items as the value of one flag.
+  public var commaList: String { map(\.description).joined(separator: ",") }
+}

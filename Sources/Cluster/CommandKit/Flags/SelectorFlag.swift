@@ -1,0 +1,18 @@
+import Base
+import EtcdAPI
+import EventLoop
+public import Objects
+import ReconcilerKit
+import Registry
+import Schemas
+import StoreClient
+
+/// Parses a label selector. Returns nil for an empty string.
+public func selector(_ text: String) throws -> LabelSelector? {
+  guard !text.isEmpty else { return nil }
+  do throws(LabelSelectorError) {
+    return try LabelSelector(parsing: text)
+  } catch {
+    throw ObjectFailure("error: --selector: \(error)")
+  }
+}

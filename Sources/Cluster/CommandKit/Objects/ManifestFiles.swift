@@ -1,0 +1,169 @@
+public import Base
+public import EventLoop
+import Linux
+public import Registry
+import Schemas
+
+/// Reads the manifests that `-f` and `-k` name.
+public struct ManifestFiles {
+  let values: FlagValues
+  let loop: EventLoop
+
+  public init(values: FlagValues, loop: EventLoop) {
+    self.values = values
+    self.loop = loop
+  }
+
+  private static let endings = [".json", ".yaml", ".yml"]
+  /// What kustomize takes for its own file, in any folder.
+  private static let kustomizations = ["kustomization.yaml", "kustomization.yml", "Kustomization"]
+  /// Lines about unknown kinds: a bundle for another system has dozens.
+  private static let unknownKindsMax = 10
+
+  public static func isGiven(_ values: FlagValues) -> Bool {
+    !values.repeated("filename").isEmpty || !values.text("kustomize").isEmpty
+  }
+
+  /// All of them, or what is wrong with any: then nothing is to be written.
+  public func read(_ access: ObjectAccess) async throws -> [Manifest] {
+    let texts = try await texts()
+    var reader = reader(of: texts, APITypes())
+    if !reader.unknownKinds.isEmpty {
+      let apply = ManifestApply(registry: access.registry, mode: .serverSide(takesFields: true))
+      let types = apply.types(
+        after: reader.manifests, in: try await access.definitions(), context: ObjectAccess.context()
+      )
+      reader = self.reader(of: texts, types)
+    }
+    for warning in reader.warnings { complain("Warning: \(warning)") }
+    try check(reader)
+    guard !reader.manifests.isEmpty else { throw ObjectFailure("error: no objects passed") }
+    return reader.manifests
+  }
+
+  private typealias Text = (bytes: Bytes, file: String)
+
+  private func reader(of texts: [Text], _ types: APITypes) -> ManifestReader {
+    var reader = ManifestReader(
+      namespace: values.text("namespace"), isNamespaceGiven: values.isGiven("namespace"),
+      types: types)
+    for text in texts { reader.read(text.bytes, file: text.file) }
+    return reader
+  }
+
+  private func texts() async throws -> [Text] {
+    var texts: [Text] = []
+    let folder = values.text("kustomize")
+    if !folder.isEmpty {
+      guard values.repeated("filename").isEmpty, !values.boolean("recursive") else {
+        throw ObjectFailure("error: the -k flag can't be used with -f or -R")
+      }
+      texts.append((try Kustomization(folder: folder).build(), folder))
+    }
+    for path in try values.repeated("filename").flatMap(Self.paths) {
+      if path == "-" {
+        texts.append((try Self.standardInput(), "-"))
+      } else if path.hasPrefix("http://") || path.hasPrefix("https://") {
+        texts.append((try await ManifestDownload(loop: loop).text(of: path), path))
+      } else {
+        try readFiles(path, into: &texts)
+      }
+    }
+    return texts
+  }
+
+  private func readFiles(_ path: String, into texts: inout [Text]) throws {
+    let skips = values.boolean("skip-unknown-kinds")
+    for file in try Self.files(path, isRecursive: values.boolean("recursive")) {
+      if file != path, Self.kustomizations.contains(Self.name(of: file)) {
+        guard skips else {
+          throw ObjectFailure(
+            "error: \(file) says how the manifests beside it are built: give its folder with -k, "
+              + "or take the other files as they are with --skip-unknown-kinds")
+        }
+        complain("Warning: skipped: \(file)")
+        continue
+      }
+      do throws(Errno) {
+        texts.append((try Files.read(file), file))
+      } catch {
+        throw ObjectFailure("error: \(file): \(error)")
+      }
+    }
+  }
+
+  /// Refuses what is wrong. Unknown kinds are only named where the user asked for the rest.
+  private func check(_ reader: ManifestReader) throws {
+    let unknown = reader.unknownKinds
+    var lines = unknown.prefix(Self.unknownKindsMax).map(\.description)
+    if unknown.count > lines.count {
+      lines.append("and \(unknown.count - lines.count) further kinds that Keelson does not keep")
+    }
+    if values.boolean("skip-unknown-kinds") {
+      for line in lines { complain("Warning: skipped: \(line)") }
+      return try Self.refuse(reader.problems)
+    }
+    guard !unknown.isEmpty else { return try Self.refuse(reader.problems) }
+    lines = reader.problems.map(\.description) + lines
+    throw ObjectFailure(
+      lines.map { "error: \($0)" }.joined(separator: "\n")
+        + "\nNothing was done. With --skip-unknown-kinds the other objects are taken.")
+  }
+
+  static func refuse(_ problems: [ManifestProblem]) throws {
+    guard !problems.isEmpty else { return }
+    throw ObjectFailure(problems.map { "error: \($0)" }.joined(separator: "\n"))
+  }
+
+  // MARK: - Paths
+
+  /// `a,b` names two, unless there is a file of just that name.
+  private static func paths(_ text: String) throws -> [String] {
+    guard text.contains(byte: ","), !Files.exists(text) else { return [text] }
+    return text.split(byte: ",").map(String.init)
+  }
+
+  /// A file as it is named; of a folder what looks like a manifest, by name.
+  private static func files(_ path: String, isRecursive: Bool) throws -> [String] {
+    let found: [String]
+    do throws(Errno) {
+      guard try Files.status(path).kind == .folder else { return [path] }
+      found = try files(within: path, isRecursive: isRecursive)
+    } catch {
+      throw ObjectFailure("error: the path \"\(path)\" cannot be accessed: \(error)")
+    }
+    guard !found.isEmpty else {
+      throw ObjectFailure(
+        "error: \(path): no files with the endings \(endings.joined(separator: ", "))")
+    }
+    return found
+  }
+
+  private static func name(of path: String) -> String {
+    path.split(byte: "/").last.map(String.init) ?? path
+  }
+
+  private static func files(
+    within folder: String, isRecursive: Bool
+  ) throws(Errno) -> [String] {
+    var found: [String] = []
+    for name in try Files.list(folder).sorted() {
+      let path = folder.hasSuffix(bytes: "/") ? folder + name : "\(folder)/\(name)"
+      if try Files.status(path).kind == .folder {
+        if isRecursive { found += try files(within: path, isRecursive: true) }
+      } else if endings.contains(where: name.hasSuffix) {
+        found.append(path)
+      }
+    }
+    return found
+  }
+
+  public static func standardInput() throws -> Bytes {
+    var all = ByteBuffer()
+    while true {
+      let part = try StandardStream.input.read(64 << 10)
+      if part.isEmpty { return all.take() }
+      all.write(part)
+    }
+  }
+}

@@ -1,0 +1,58 @@
+import Base
+import EtcdAPI
+import Linux
+import NetworkModel
+public import Objects
+public import ReconcilerKit
+public import Reconcilers
+import Registry
+import Schemas
+import StoreClient
+
+extension ObjectAccess {
+  /// Reads all that bears on an object, and says what blocks it.
+  public func explanation(
+    of object: StoredObject, scheduling: SchedulerConfiguration = SchedulerConfiguration()
+  ) async throws -> Explanation {
+    var view = object.meta.isBeingDeleted ? try await definitions() : ClusterView()
+    for (kind, namespace) in Inquiry.reads(for: object, types: view.types) {
+      for found in try await list(kind, in: namespace).objects {
+        _ = view.put(found.named(as: kind))
+      }
+    }
+    return try await explanation(of: object, among: view, scheduling: scheduling)
+  }
+
+  /// Adds the nodes' reports and the elections to these API objects, and says what blocks one.
+  public func explanation(
+    of object: StoredObject, among objects: ClusterView, isPartial: Bool = false,
+    scheduling: SchedulerConfiguration
+  ) async throws -> Explanation {
+    var view = objects
+    let entries = try await self.view(of: [], below: Inquiry.nodePrefixes(for: object, in: view))
+    for entry in entries.objects(in: .nodes) { _ = view.put(entry) }
+    let signs = view.objects(.node).flatMap { node -> [StoreKey] in
+      [.heartbeat(node.meta.name), .actualNode(node.meta.name)]
+    }
+    for sign in try await presence(of: signs) + [object] { _ = view.put(sign) }
+    if object.objectKey?.kind == .networkPolicy {
+      let records = try await self.view(of: [], below: [PolicyKey.prefix])
+      for record in records.objects(in: .network) { _ = view.put(record) }
+    }
+    return Inquiry(
+      view, elected: try await electedReconcilers(), scheduling: scheduling,
+      isPartial: isPartial, now: Machine.wallTime()
+    ).explain(object)
+  }
+
+  /// The reconcilers whose leader election has a candidate.
+  private func electedReconcilers() async throws -> Set<String> {
+    let prefix = Collection.candidates.prefix
+    let found = try await client.range(
+      RangeRequest(key: prefix, rangeEnd: Self.end(ofPrefix: prefix)))
+    return Set(
+      found.kvs.compactMap {
+        if case .candidate(let name, _)? = StoreKey($0.key) { name } else { nil }
+      })
+  }
+}

@@ -1,0 +1,35 @@
+public import Base
+import CommandKit
+public import EventLoop
+public import KubeClient
+import Linux
+
+extension FlagSet {
+  /// Declares the flags that `runAddOnProcess` reads.
+  public mutating func declareAddOnProcess() {
+    declareAPIAccess()
+    declare("log-level", .text, default: "info", help: "debug, info, warn or error")
+  }
+}
+
+/// Runs the process of an add-on whose state lies in objects, so that any signal may just end it.
+///
+/// `start` returns the object that does the work. This function returns only if the start fails.
+public func runAddOnProcess(
+  _ name: String, _ values: FlagValues, start: (APIClient, EventLoop, Logger) throws -> AnyObject
+) -> Int32 {
+  do {
+    let loop = try EventLoop()
+    Signal.pipe.ignore()
+    let logger = Logger(name, minimum: try values.logLevel())
+    let worker = try start(values.apiClient(loop: loop), loop, logger)
+    withExtendedLifetime(worker) { loop.run() }
+    return 0
+  } catch let error as BadFlag {
+    complain(error.message)
+    return 2
+  } catch {
+    complain("\(name): \(error)")
+    return 1
+  }
+}

@@ -1,0 +1,33 @@
+import Base
+import CommandKit
+import EventLoop
+import KubeClient
+import Linux
+
+extension FlagSet {
+  /// Declares the flags of an add-on's process that has a `AddOnServer`.
+  mutating func declareFrontDoor() {
+    declareAddOnProcess()
+    declare("listen", .repeated, help: "where HTTPS is served, as ADDRESS:PORT")
+    declare("cert-dir", .text, help: "the folder with serving.crt and serving.key")
+  }
+}
+
+extension FlagValues {
+  func frontDoor(to service: any FrontService, client: APIClient, loop: EventLoop, logger: Logger)
+    throws -> AddOnServer
+  {
+    let addresses = try repeated("listen").map { text in
+      guard let address = SocketAddress(flag: text) else {
+        throw BadFlag("--listen \(text): write it like 127.0.0.1:8443")
+      }
+      return address
+    }
+    guard !addresses.isEmpty, isGiven("cert-dir") else {
+      throw BadFlag("--listen and --cert-dir are needed; keelson addon enable sets them")
+    }
+    return try AddOnServer(
+      to: service, at: addresses, certificateFolder: text("cert-dir"), client: client, loop: loop,
+      logger: logger)
+  }
+}

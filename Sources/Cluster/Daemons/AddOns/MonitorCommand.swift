@@ -1,0 +1,46 @@
+import Base
+public import CommandKit
+import EventLoop
+import KubeClient
+import Linux
+import Monitoring
+
+extension Command {
+  public static let monitor = Command(
+    "monitor", summary: "Scrape and keep metrics, and answer PromQL."
+  ) {
+    MonitorFlags.declared
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
+      do {
+        try runMonitor(values)
+        return 0
+      } catch let error as BadFlag {
+        complain(error.message)
+        return 2
+      } catch {
+        complain("monitor: \(error)")
+        return 1
+      }
+    }
+  }
+}
+
+private func runMonitor(_ values: FlagValues) throws {
+  let settings = try MonitorFlags(values: values).settings()
+  let logger = Logger("monitor", minimum: try values.logLevel())
+  let loop = try EventLoop()
+  var isEnding = false
+  // This comes before any other thread runs, which must not take the signals.
+  let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in isEnding = true }
+  Signal.pipe.ignore()
+  try Machine.raiseOpenFilesLimit()
+  let kubeconfig = values.text("kubeconfig")
+  let client = kubeconfig.isEmpty ? nil : try APIClient(kubeconfig: kubeconfig, loop: loop)
+  let monitor = try Monitor(settings, client: client, loop: loop, logger: logger)
+  for address in monitor.addresses { logger.info("serving", ["address": address]) }
+  loop.run { isEnding }
+  logger.info("told to end")
+  monitor.stop()
+  signals.close()
+}

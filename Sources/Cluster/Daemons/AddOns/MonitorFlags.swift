@@ -1,0 +1,134 @@
+import Base
+import CommandKit
+import Linux
+import Monitoring
+import MonitoringCore
+import Objects
+
+/// The flags of `keelson monitor`, and the settings that they spell.
+struct MonitorFlags {
+  let values: FlagValues
+
+  static var declared: FlagSet {
+    var flags = FlagSet(command: "keelson monitor")
+    flags.declare("data-dir", .text, help: "the folder of the samples; required")
+    flags.declare(
+      "listen", .text, default: "127.0.0.1:9090",
+      help: "where Prometheus' API is served, with commas; port 0 takes a free one")
+    flags.declare("allow", .repeated, help: "ranges of clients to serve beside loopback and nodes")
+    flags.declare("external-url", .text, default: "auto", help: "how the links in alerts begin")
+    flags.declare("kubeconfig", .text, help: "find targets and rules in this cluster")
+    flags.declare("target", .repeated, help: "pages to scrape, as JOB=URL or JOB=HOST:PORT")
+    flags.declare("job-tls", .repeated, help: "the files for a job's HTTPS, as JOB=CA[,CERT,KEY]")
+    flags.declare(
+      "node-target", .repeated,
+      help: "a further page of each agent, as JOB=PATH[,LABEL] for the nodes with that label")
+    flags.declare("interval", .duration, default: "15s", help: "for targets that name no interval")
+    flags.declare("retention", .duration, default: "336h", help: "how long samples are kept")
+    flags.declare(
+      "max-size", .text, default: "16Gi", help: "beyond this the oldest samples go early")
+    flags.declare("max-series", .integer, default: "500000", help: "how many series are in memory")
+    flags.declare("log-level", .text, default: "info", help: "debug, info, warn or error")
+    return flags
+  }
+
+  func settings() throws(BadFlag) -> MonitorSettings {
+    let (folder, interval) = (values.text("data-dir"), values.duration("interval"))
+    guard !folder.isEmpty else { throw BadFlag("--data-dir: name a folder for the samples") }
+    guard ScrapeSettings.intervals.contains(interval) else {
+      throw BadFlag("--interval: expected a time from 1s to 24h")
+    }
+    var settings = MonitorSettings(folder: folder, interval: interval)
+    settings.limits = try limits()
+    settings.externalURL = try externalURL()
+    settings.staticTargets = try targets(every: interval)
+    settings.nodePages = try byJob("node-target", like: "JOB=/PATH[,LABEL]") { job, text in
+      let words = Self.words(text)
+      guard words.count <= 2, text.hasPrefix(bytes: "/") else { return nil }
+      return NodeMetricsEndpoint(job: job, path: words[0], nodeLabel: words.dropFirst().first)
+    }
+    settings.addresses = try Self.each(
+      Self.words(values.text("listen")), of: "listen", like: "127.0.0.1:9090",
+      SocketAddress.init(flag:))
+    settings.allowedClients = try Self.each(values.list("allow"), of: "allow", like: "192.0.2.0/24")
+    {
+      IPRange($0) ?? IPAddress($0).map(IPRange.init(only:))
+    }
+    return settings
+  }
+
+  private func externalURL() throws(BadFlag) -> String? {
+    let text = values.text("external-url")
+    if text == "auto" { return nil }
+    guard text.hasPrefix("http://") || text.hasPrefix("https://") else {
+      throw BadFlag("--external-url: expected a URL such as https://metrics.example, or auto")
+    }
+    return text.hasSuffix(bytes: "/") ? String(text.dropLast()) : text
+  }
+
+  private func limits() throws(BadFlag) -> StorageLimits {
+    guard let bytes = Quantity(values.text("max-size"))?.value, bytes >= 1 << 20 else {
+      throw BadFlag("--max-size: expected a size from 1Mi on, such as 16Gi")
+    }
+    guard values.duration("retention") >= .seconds(1) else {
+      throw BadFlag("--retention: expected a time from 1s on, such as 336h")
+    }
+    guard (1...100_000_000).contains(values.integer("max-series")) else {
+      throw BadFlag("--max-series: expected a number from 1 to 100000000")
+    }
+    var limits = StorageLimits()
+    limits.bytesMax = Int(bytes)
+    limits.retention = values.duration("retention")
+    limits.seriesMax = Int(values.integer("max-series"))
+    return limits
+  }
+
+  private func targets(every interval: Duration) throws(BadFlag) -> [ScrapeTarget] {
+    let tls = try byJob("job-tls", like: "JOB=CA[,CERT,KEY], of files that exist") { job, text in
+      Self.tls(files: Self.words(text)).map { (job: job, settings: $0) }
+    }
+    let targets = try byJob("target", like: "web=http://127.0.0.1:8080/metrics") { job, address in
+      var settings = ScrapeSettings(interval: interval)
+      settings.tls = tls.last { $0.job == job }?.settings ?? settings.tls
+      return ScrapeTarget(job: job, address: address, settings: settings)
+    }
+    guard Set(targets.map(\.labels)).count == targets.count else {
+      throw BadFlag("--target: two pages of one host and port need different jobs")
+    }
+    return targets
+  }
+
+  private static func tls(files: [String]) -> ScrapeTLS? {
+    guard [1, 3].contains(files.count), files.allSatisfy(Files.exists) else { return nil }
+    var tls = ScrapeTLS()
+    tls.trust = .file(files[0])
+    if files.count == 3 { tls.identity = .files(certificate: files[1], key: files[2]) }
+    return tls
+  }
+
+  /// Reads a repeated flag whose values begin with `JOB=`. Commas part several targets.
+  private func byJob<Item>(_ flag: String, like example: String, _ read: (String, String) -> Item?)
+    throws(BadFlag) -> [Item]
+  {
+    let texts = flag == "target" ? values.list(flag) : values.repeated(flag)
+    return try Self.each(texts, of: flag, like: example) { text in
+      let parts = text.split(byte: "=", maxSplits: 1).map(String.init)
+      return parts.count == 2 && !parts[0].contains("?") ? read(parts[0], parts[1]) : nil
+    }
+  }
+
+  private static func each<Item>(
+    _ texts: [String], of flag: String, like example: String, _ read: (String) -> Item?
+  ) throws(BadFlag) -> [Item] {
+    try texts.map { text throws(BadFlag) in
+      guard let item = read(text) else {
+        throw BadFlag("--\(flag) \(text): expected a value such as \(example)")
+      }
+      return item
+    }
+  }
+
+  private static func words(_ text: String) -> [String] {
+    text.split(byte: ",", omittingEmptySubsequences: false).map(String.init)
+  }
+}

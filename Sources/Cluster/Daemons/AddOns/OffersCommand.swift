@@ -1,0 +1,23 @@
+import Base
+public import CommandKit
+import EventLoop
+import Mesos
+
+extension Command {
+  public static let offers = Command(
+    "offers", summary: "Serve Mesos' scheduler API (started by addon enable offers)."
+  ) {
+    var flags = FlagSet(command: "keelson offers")
+    flags.declareFrontDoor()
+    flags.declare("image", .text, default: "busybox", help: "the image of a task that names none")
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
+      runAddOnProcess("offers", values) { client, loop, logger in
+        let server = OffersServer(
+          defaultImage: values.text("image"), client: client, logger: logger)
+        return try values.frontDoor(to: server, client: client, loop: loop, logger: logger)
+      }
+    }
+  }
+}

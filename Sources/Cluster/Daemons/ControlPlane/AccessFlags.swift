@@ -1,0 +1,170 @@
+public import APIServer
+import APIServerCore
+public import Base
+public import CommandKit
+import Crypto
+import HTTP
+import JSON
+import Linux
+
+/// Reads the flags of `keelson apiserver` for foreign tokens, the audit log and flow control.
+public struct AccessFlags {
+  private let values: FlagValues
+
+  public init(_ values: FlagValues) {
+    self.values = values
+  }
+
+  static func declare(in flags: inout FlagSet) {
+    flags.declare(
+      "enable-bootstrap-token-auth", .boolean,
+      help: "believe the tokens of Secrets of the type bootstrap.kubernetes.io/token")
+    declareOIDC(in: &flags)
+    flags.declare("audit-policy-file", .text, help: "the Policy that says what is logged")
+    flags.declare("audit-log-path", .text, help: "the audit log's file; - is the standard output")
+    flags.declare(
+      "audit-log-maxsize", .integer, default: "100", help: "MiB at which that file is set aside")
+    flags.declare(
+      "audit-log-maxbackup", .integer, default: "0", help: "old files that are kept; 0 keeps all")
+    flags.declare(
+      "audit-log-maxage", .integer, default: "0", help: "days that they are kept; 0 is for ever")
+    flags.declare(
+      "max-requests-inflight", .integer, default: "400",
+      help: "seats that the priority levels share, together with the next flag's")
+    flags.declare(
+      "max-mutating-requests-inflight", .integer, default: "200", help: "further such seats")
+  }
+
+  private static func declareOIDC(in flags: inout FlagSet) {
+    flags.declare("oidc-issuer-url", .text, help: "https URL of the issuer of ID tokens")
+    flags.declare("oidc-client-id", .text, help: "the audience that those tokens must have")
+    flags.declare(
+      "oidc-ca-file", .text,
+      help: "PEM certificates of whoever vouches for the issuer (default: the system's)")
+    flags.declare(
+      "oidc-jwks-file", .text, help: "the issuer's keys as a JWK Set; it is then never called")
+    flags.declare(
+      "oidc-signing-algs", .repeated,
+      help: "comma-separated, of \(WebKey.algorithms.joined(separator: ", ")) (default RS256)")
+    flags.declare("oidc-username-claim", .text, default: "sub", help: "the user's name")
+    flags.declare(
+      "oidc-username-prefix", .text,
+      help: "put before that name; - for none (default: the issuer and #, none for email)")
+    flags.declare("oidc-groups-claim", .text, help: "the claim that holds the user's groups")
+    flags.declare("oidc-groups-prefix", .text, help: "put before each of those groups")
+    flags.declare("oidc-required-claim", .repeated, help: "NAME=VALUE, a claim that tokens need")
+  }
+
+  func apply(to core: inout APICore.Configuration) throws(BadFlag) {
+    core.settings.hasBootstrapTokens = values.boolean("enable-bootstrap-token-auth")
+    core.settings.oidc = try oidc(beside: core.settings.issuer)
+    core.auditPolicy = try auditPolicy()
+    core.seats = try number("max-requests-inflight") + number("max-mutating-requests-inflight")
+    guard core.seats > 0 else {
+      throw BadFlag("--max-requests-inflight and --max-mutating-requests-inflight: both are 0")
+    }
+  }
+
+  // MARK: - The audit log
+
+  private func auditPolicy() throws(BadFlag) -> AuditPolicy? {
+    let path = values.text("audit-policy-file")
+    guard path.isEmpty == values.text("audit-log-path").isEmpty else {
+      throw BadFlag("--audit-policy-file and --audit-log-path: give both, or nothing is logged")
+    }
+    guard let text = try file("audit-policy-file") else { return nil }
+    do throws(AuditPolicy.Invalid) {
+      return try AuditPolicy(parsing: text)
+    } catch {
+      throw BadFlag("--audit-policy-file: \(path): \(error.text)")
+    }
+  }
+
+  /// Makes the file and its folder, so that a path that cannot be written is an error of the start.
+  public func auditFile() throws(BadFlag) -> AuditFile? {
+    let path = values.text("audit-log-path")
+    guard !path.isEmpty else { return nil }
+    var rotation = AuditRotation()
+    let mebibytes = try number("audit-log-maxsize")
+    if mebibytes > 0 { rotation.bytesMax = UInt64(mebibytes) << 20 }
+    rotation.backupsMax = try number("audit-log-maxbackup")
+    rotation.daysMax = Int64(try number("audit-log-maxage"))
+    do throws(Errno) {
+      return try AuditFile(path: path, rotation)
+    } catch {
+      throw BadFlag("--audit-log-path: \(path): \(error)")
+    }
+  }
+
+  // MARK: - OIDC
+
+  private func oidc(beside ownIssuer: String) throws(BadFlag) -> OIDCSettings? {
+    let (issuer, clientID) = (values.text("oidc-issuer-url"), values.text("oidc-client-id"))
+    guard !issuer.isEmpty, !clientID.isEmpty else {
+      let names = FlagSet.ofAPIServer.flags.map(\.name).filter { $0.hasPrefix("oidc-") }
+      guard let given = names.first(where: values.isGiven) else { return nil }
+      throw BadFlag("--\(given): give both --oidc-issuer-url and --oidc-client-id")
+    }
+    guard Self.isIssuer(issuer), issuer != ownIssuer else {
+      throw BadFlag(
+        "--oidc-issuer-url: expected an https URL without a query, and not that of "
+          + "--service-account-issuer")
+    }
+    var settings = OIDCSettings(issuer: issuer, clientID: clientID)
+    if let pem = try file("oidc-ca-file") {
+      do throws(CryptoError) { _ = try Certificate(pem: pem) } catch {
+        throw BadFlag("--oidc-ca-file: \(values.text("oidc-ca-file")): no PEM certificate")
+      }
+      settings.authorities = pem
+    }
+    if let keys = try file("oidc-jwks-file") {
+      guard JSONValue(ifValid: keys)?["keys"]?.array != nil else {
+        throw BadFlag("--oidc-jwks-file: expected a JWK Set: {\"keys\": [...]}")
+      }
+      settings.keyFile = values.text("oidc-jwks-file")
+    }
+    let algorithms = values.list("oidc-signing-algs")
+    if let unknown = algorithms.first(where: { !WebKey.algorithms.contains($0) }) {
+      throw BadFlag(
+        "--oidc-signing-algs: \(unknown) is none of \(WebKey.algorithms.joined(separator: ", "))")
+    }
+    if !algorithms.isEmpty { settings.algorithms = algorithms }
+    settings.usernameClaim = values.text("oidc-username-claim")
+    settings.usernamePrefix = values.text("oidc-username-prefix")
+    settings.groupsClaim = values.text("oidc-groups-claim")
+    settings.groupsPrefix = values.text("oidc-groups-prefix")
+    for claim in values.repeated("oidc-required-claim") {
+      let sides = claim.split(byte: "=", maxSplits: 1).map(String.init)
+      guard sides.count == 2 else { throw BadFlag("--oidc-required-claim: expected NAME=VALUE") }
+      settings.requiredClaims[sides[0]] = sides[1]
+    }
+    return settings
+  }
+
+  private static func isIssuer(_ text: String) -> Bool {
+    do throws(URLError) {
+      let url = try URL(text)
+      return url.scheme == "https" && !text.contains("?") && !text.contains("#")
+    } catch {
+      return false
+    }
+  }
+
+  // MARK: - Values
+
+  private func number(_ flag: String) throws(BadFlag) -> Int {
+    guard (0...1_000_000).contains(values.integer(flag)) else {
+      throw BadFlag("--\(flag): 0 to 1000000")
+    }
+    return Int(values.integer(flag))
+  }
+
+  /// Returns nil if the flag names no file.
+  private func file(_ flag: String) throws(BadFlag) -> Bytes? {
+    let path = values.text(flag)
+    guard !path.isEmpty else { return nil }
+    do throws(Errno) { return try Files.read(path) } catch {
+      throw BadFlag("--\(flag): \(path): \(error)")
+    }
+  }
+}

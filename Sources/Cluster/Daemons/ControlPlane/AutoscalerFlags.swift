@@ -1,0 +1,68 @@
+public import Base
+public import CommandKit
+import Reconcilers
+
+/// The flags `--horizontal-pod-autoscaler-*`, named as kube-controller-manager's. `keelson up`
+/// takes them too, and hands them on.
+public enum AutoscalerFlags {
+  private static let prefix = "horizontal-pod-autoscaler-"
+  private static let tolerance = prefix + "tolerance"
+
+  private static var durations:
+    [(name: String, field: WritableKeyPath<AutoscalerSettings, Duration>, help: String)]
+  {
+    [
+      ("sync-period", \.syncPeriod, "how often each autoscaler decides"),
+      (
+        "downscale-stabilization", \.downscaleStabilization,
+        "how long usage must be low before replicas go, unless an autoscaler says otherwise"
+      ),
+      (
+        "cpu-initialization-period", \.cpuInitializationPeriod,
+        "how long after its start a pod's processor time counts only while it is ready"
+      ),
+      (
+        "initial-readiness-delay", \.initialReadinessDelay,
+        "a pod that is unready since this soon after its start was never ready"
+      ),
+    ]
+  }
+
+  public static func declare(in flags: inout FlagSet) {
+    let defaults = AutoscalerSettings()
+    for (name, field, help) in durations {
+      let seconds = defaults[keyPath: field].milliseconds / 1000
+      flags.declare(prefix + name, .duration, default: "\(seconds)s", help: help)
+    }
+    flags.declare(
+      tolerance, .text, default: "\(defaults.tolerance)",
+      help: "the share by which usage may miss its target without a change")
+  }
+
+  static func settings(_ values: FlagValues) throws(BadFlag) -> AutoscalerSettings {
+    var settings = AutoscalerSettings()
+    for (name, field, _) in durations {
+      let secondsMin = field == \.syncPeriod ? 1 : 0
+      let duration = values.duration(prefix + name)
+      guard duration >= .seconds(secondsMin), duration <= .seconds(86_400) else {
+        throw BadFlag("--\(prefix)\(name): \(secondsMin)s to 24h")
+      }
+      settings[keyPath: field] = duration
+    }
+    guard let share = Double(values.text(tolerance)), (0...1).contains(share) else {
+      throw BadFlag("--\(tolerance): 0 to 1, such as 0.1")
+    }
+    settings.tolerance = share
+    return settings
+  }
+
+  /// Checks the flags, and returns the values of those that were given, by name.
+  public static func given(_ values: FlagValues) throws(BadFlag) -> [String: String] {
+    let settings = try settings(values)
+    var texts = [tolerance: "\(settings.tolerance)"]
+    for (name, field, _) in durations {
+      texts[prefix + name] = "\(settings[keyPath: field].milliseconds)ms"
+    }
+    return texts.filter { values.isGiven($0.key) }
+  }
+}

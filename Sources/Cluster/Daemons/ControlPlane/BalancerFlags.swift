@@ -1,0 +1,56 @@
+public import Base
+public import CommandKit
+import Linux
+public import NetworkModel
+import Reconcilers
+
+/// The flags `--load-balancer-*` of the controller manager. `keelson up` and `keelson init` take
+/// them too, and hand them on.
+public enum BalancerFlags {
+  public static let pool = "load-balancer-pool"
+  private static let provider = "load-balancer-provider"
+  private static let timeout = "load-balancer-timeout"
+
+  public static func declare(in flags: inout FlagSet) {
+    flags.declare(
+      pool, .text,
+      help: "free addresses of the nodes' network for Services of type LoadBalancer, "
+        + "comma-separated, such as 192.0.2.16/28 or 192.0.2.40-192.0.2.49")
+    flags.declare(provider, .text, help: "a program that makes a cloud's load balancers")
+    flags.declare(
+      timeout, .duration, default: "\(BalancerSettings().patience.milliseconds / 1000)s",
+      help: "how long one run of that program may take")
+  }
+
+  static func settings(_ values: FlagValues) throws(BadFlag) -> BalancerSettings {
+    var settings = BalancerSettings()
+    settings.pool = try addresses(values.text(pool))
+    settings.provider = values.text(provider).isEmpty ? nil : values.text(provider)
+    guard settings.provider?.hasPrefix(bytes: "/") != false else {
+      throw BadFlag("--\(provider): expected a program's whole path, which begins with /")
+    }
+    settings.patience = values.duration(timeout)
+    guard (.seconds(1) ... .seconds(3600)).contains(settings.patience) else {
+      throw BadFlag("--\(timeout): 1s to 1h")
+    }
+    return settings
+  }
+
+  /// Checks the flags, and returns the values of those that were given, by name.
+  public static func given(_ values: FlagValues) throws(BadFlag) -> [String: String] {
+    let settings = try settings(values)
+    // The controller manager itself starts without the program, since all else depends on it.
+    if let path = settings.provider, !Files.exists(path) {
+      throw BadFlag("--\(provider): \(path) does not exist")
+    }
+    let texts = [
+      pool: values.text(pool), provider: values.text(provider),
+      timeout: "\(settings.patience.milliseconds)ms",
+    ]
+    return texts.filter { values.isGiven($0.key) }
+  }
+
+  public static func addresses(_ text: String) throws(BadFlag) -> AddressPool {
+    do { return try AddressPool(parsing: text) } catch { throw BadFlag("--\(pool): \(error)") }
+  }
+}

@@ -1,0 +1,39 @@
+import Base
+import CommandKit
+import Dashboard
+import EventLoop
+import Linux
+import Reconcilers
+import StoreClient
+
+extension DashboardServer {
+  /// The page shows a member as silent when it has not answered within this time.
+  private static let memberTimeout = Duration.seconds(1)
+
+  /// An API server without a cluster's folder shows the certificates that these flags name.
+  private static let certificateFlags = [
+    "tls-cert-file", "client-ca-file", "cert", "cacert", "kubelet-client-certificate",
+    "kubelet-certificate-authority", "proxy-client-cert-file",
+  ]
+
+  /// Makes the page of an API server from the flags of `keelson apiserver`.
+  init(_ values: FlagValues, store: StoreClient, loop: EventLoop) throws {
+    let path = values.text("cluster-dir")
+    let folder = path.isEmpty ? nil : try ClusterDirectory(path)
+    let files = Set(Self.certificateFlags.map { values.text($0) }).subtracting([""]).sorted()
+    let credentials = values.storeCredentials
+    self.init(store: store, certificates: folder.map { .folder($0.pki) } ?? .files(files)) { urls in
+      let options = StoreClientOptions(requestTimeout: Self.memberTimeout)
+      return try StoreClient(
+        endpoints: urls, credentials: credentials, options: options, loop: loop)
+    } explain: { evidence in
+      var scheduling = SchedulerConfiguration()
+      if let file = folder?.schedulerFile, Files.exists(file) {
+        scheduling = try SchedulerConfiguration(file: file)
+      }
+      return try await ObjectAccess(client: store).explanation(
+        of: evidence.subject, among: evidence.view, isPartial: evidence.isPartial,
+        scheduling: scheduling)
+    }
+  }
+}

@@ -1,0 +1,44 @@
+import Base
+import EventLoop
+import JSON
+import Linux
+import NodeAgent
+import NodeAgentCore
+import ReconcilerKit
+
+/// Runs the programs that reconcilers ask for, on threads that start when they are first needed.
+struct ExternalCallRunner {
+  private let loop: EventLoop
+  private let workers: WorkerPool
+
+  private static let concurrentMax = 16
+  private static let reasonLengthMax = 300
+
+  init(loop: EventLoop) throws(Errno) {
+    self.loop = loop
+    workers = try WorkerPool(threads: Self.concurrentMax)
+  }
+
+  func run(_ errand: ExternalCall, then finish: @escaping (ExternalCall.Outcome) -> Void) {
+    // The wait for a thread counts too, because the next leader relies on the deadline.
+    let deadline = Machine.now() + errand.patience
+    loop.offload(to: workers, { Self.outcome(of: errand, by: deadline) }, completion: finish)
+  }
+
+  private static func outcome(of errand: ExternalCall, by deadline: Instant) -> ExternalCall.Outcome
+  {
+    let late = "\(errand.program) did not end within \(errand.patience.milliseconds / 1000)s"
+    guard Machine.now() < deadline else { return .failed(reason: late) }
+    do {
+      let run = try ProgramRun(
+        ProcessSpecification(errand.program, errand.arguments),
+        input: Bytes(errand.input.text() + "\n"),
+        patience: deadline - Machine.now() + .milliseconds(1))
+      if run.hasSucceeded { return .done(output: run.output) }
+      let lastLine = run.errors.text.split(byte: "\n").last?.prefix(reasonLengthMax)
+      return .failed(reason: lastLine.map(String.init) ?? "exit code \(run.exit.shellCode)")
+    } catch {
+      return .failed(reason: Machine.now() < deadline ? error.message : late)
+    }
+  }
+}

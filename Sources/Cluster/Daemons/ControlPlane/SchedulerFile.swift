@@ -1,0 +1,40 @@
+public import Base
+public import CommandKit
+import JSON
+import Linux
+public import Reconcilers
+
+extension FlagValues {
+  /// Reads the KubeSchedulerConfiguration that a flag names; without the flag, the usual profiles.
+  public func schedulerConfiguration(_ flag: String) throws(BadFlag) -> SchedulerConfiguration {
+    guard isGiven(flag) else { return SchedulerConfiguration() }
+    do {
+      return try SchedulerConfiguration(file: text(flag))
+    } catch {
+      throw BadFlag("--\(flag): \(error.message)")
+    }
+  }
+}
+
+extension SchedulerConfiguration {
+  /// Reads a file of YAML or JSON. An error names the file, the line and the field.
+  public init(file path: String) throws(BadFlag) {
+    let documents: [YAMLDocument]
+    do {
+      let text = try YAMLEncoding.utf8(Files.read(path))
+      documents = try YAMLDocument.documents(in: text).filter { !$0.value.isNull }
+    } catch {
+      throw BadFlag("\(path): \(error)")
+    }
+    guard let document = documents.first, documents.count == 1 else {
+      throw BadFlag(
+        "\(path): expected one KubeSchedulerConfiguration; see 'keelson help scheduler'")
+    }
+    do {
+      try self.init(document.value)
+    } catch {
+      let line = document.positions.position(of: error.path).line
+      throw BadFlag("\(path):\(line): \(error.path): \(error.text)")
+    }
+  }
+}

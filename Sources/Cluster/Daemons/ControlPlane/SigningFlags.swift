@@ -1,0 +1,96 @@
+import Base
+import CommandKit
+import Crypto
+import Linux
+import ObjectRules
+import Reconcilers
+
+/// The `--cluster-signing-*` flags of the controller manager, named as Kubernetes names them.
+enum SigningFlags {
+  private static let general = "cluster-signing"
+
+  /// The start of the names of a signer's own two flags.
+  private static func prefix(of signer: SigningRequest.Signer) -> String {
+    switch signer {
+    case .client: "\(general)-kube-apiserver-client"
+    case .nodeClient: "\(general)-kubelet-client"
+    case .nodeServing: "\(general)-kubelet-serving"
+    }
+  }
+
+  static func declare(in flags: inout FlagSet) {
+    let own = SigningRequest.Signer.allCases.map { (prefix(of: $0), $0.rawValue) }
+    for (prefix, signer) in [(general, "every signer that has no CA of its own")] + own {
+      flags.declare("\(prefix)-cert-file", .text, help: "PEM certificate of the CA of \(signer)")
+      flags.declare("\(prefix)-key-file", .text, help: "PEM key for --\(prefix)-cert-file")
+    }
+    flags.declare(
+      "\(general)-duration", .duration, default: "8760h",
+      help: "the longest that a signed certificate lasts")
+  }
+
+  static func signers(_ values: FlagValues) throws(BadFlag) -> CertificateSigners {
+    var signers = CertificateSigners()
+    signers.validityMax = values.duration("\(general)-duration")
+    guard signers.validityMax > .zero else { throw BadFlag("--\(general)-duration: more than 0s") }
+    let fallback = try authority(general, values)
+    for signer in SigningRequest.Signer.allCases {
+      guard let authority = try authority(prefix(of: signer), values) ?? fallback else { continue }
+      signers.sign[signer] = { authority.sign($0) }
+    }
+    return signers
+  }
+
+  private static func authority(_ prefix: String, _ values: FlagValues) throws(BadFlag)
+    -> CertificateAuthority?
+  {
+    let (certificate, key) = ("\(prefix)-cert-file", "\(prefix)-key-file")
+    guard values.text(certificate).isEmpty == values.text(key).isEmpty else {
+      throw BadFlag("--\(certificate) and --\(key) belong together")
+    }
+    guard !values.text(key).isEmpty else { return nil }
+    let authority = CertificateAuthority(
+      certificate: try read(certificate, values, Certificate.init(pem:)),
+      key: try read(key, values) { try PrivateKey(pem: $0) })
+    guard authority.canSign else {
+      throw BadFlag("--\(certificate): expected the certificate of a CA whose key is --\(key)")
+    }
+    // The store takes a certificate's O for a role: a user of the group `root` would own it.
+    if !values.text("cert").isEmpty,
+      authority.hasSigned(try read("cert", values, Certificate.init(pem:)))
+    {
+      throw BadFlag(
+        "--\(certificate): this CA has signed --cert, so its certificates open the store; "
+          + "give the API's users a CA of their own")
+    }
+    return authority
+  }
+
+  private static func read<Value>(
+    _ flag: String, _ values: FlagValues, _ parse: (Bytes) throws -> Value
+  ) throws(BadFlag) -> Value {
+    do {
+      return try parse(Files.read(values.text(flag)))
+    } catch {
+      throw BadFlag("--\(flag): \(values.text(flag)): \(error)")
+    }
+  }
+}
+
+extension CertificateAuthority {
+  fileprivate func sign(_ order: CertificateSigners.Order) -> Result<
+    Bytes, CertificateSigners.Refusal
+  > {
+    var grant = Grant(
+      usage: order.usages.contains("server auth") ? .server : .client, validity: order.validity)
+    grant.subject = order.names.subject.map { ("2.5.4.\($0.number)", $0.text) }
+    grant.alternativeNames = order.names.alternativeNamesDER
+    if order.usages.contains("digital signature") { grant.keyUsages.append(.digitalSignature) }
+    if order.usages.contains("key encipherment") { grant.keyUsages.append(.keyEncipherment) }
+    do throws(CryptoError) {
+      return .success(try issue(grant, forKeyOf: order.names.der).pem())
+    } catch {
+      return .failure(CertificateSigners.Refusal(error.description))
+    }
+  }
+}

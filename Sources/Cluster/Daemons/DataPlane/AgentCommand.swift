@@ -1,0 +1,98 @@
+import Base
+public import CommandKit
+import EventLoop
+import Linux
+import NodeAgent
+import NodeAgentCore
+
+extension Command {
+  public static let agent = Command("agent", summary: "Run the pods of one node.") {
+    AgentFlags.declared
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
+      values.integer("hollow") > 0 ? runHollowAgents(values) : runAgent(values)
+    }
+  }
+}
+
+private func runAgent(_ values: FlagValues) -> Int32 {
+  let logger = Logger("agent")
+  do {
+    let loop = try EventLoop()
+    let ending = Ending(loop: loop) { logger.info("told to end; the pods go on") }
+    var children: (() -> Void)?
+    // Before any other thread runs: it must not take the signals.
+    let signals = try SignalSource([.child, .terminate, .interrupt], loop: loop) { signal in
+      if signal == .child { children?() } else { ending.begin() }
+    }
+    Signal.pipe.ignore()
+    // Every forwarded connection takes a descriptor, and containers inherit the limit.
+    try Machine.raiseOpenFilesLimit()
+    var configuration = try AgentFlags(values: values).configuration()
+    let folder = NodeDirectory(configuration.folder)
+    configuration.runtime = try values.runtime() ?? folder.runtime()
+    let client = try values.storeClient(loop: loop)
+    let agent = try NodeAgent(configuration, client: client, loop: loop, logger: logger)
+    // Only now, with the folder's lock held.
+    try folder.remember(configuration.runtime)
+    children = agent.childrenChanged
+    ending.stop = agent.stop
+    try agent.start()
+    loop.run()
+    signals.close()
+    return 0
+  } catch let error as BadFlag {
+    complain(error.message)
+    return 2
+  } catch let error as HostFailure {
+    complain("agent: \(error.message)")
+    return 1
+  } catch let error as NodeAgent.Failure {
+    complain("agent: \(error.message)")
+    return 1
+  } catch {
+    complain("agent: \(error)")
+    return 1
+  }
+}
+
+/// `hollow-1` ... `hollow-<N>`, each drawing from a seed of its own.
+private func runHollowAgents(_ values: FlagValues) -> Int32 {
+  let prefix = values.text("node-prefix")
+  guard NodeKeys.isValidName(prefix + "1") else {
+    complain("--node-prefix: expected lower-case letters, digits, '-' and '.'")
+    return 2
+  }
+  var seeds = PRNG(seed: UInt64(bitPattern: values.integer("seed")))
+  do {
+    let nodes = try (1...values.integer("hollow")).map { number in
+      var node = HollowNode.Configuration(node: "\(prefix)\(number)", seed: seeds.next())
+      node.address = AgentFlags(values: values).address
+      node.agent.leaseSeconds = try AgentFlags(values: values).leaseSeconds()
+      return node
+    }
+    let loop = try EventLoop()
+    let logger = Logger("hollow-agents")
+    let ending = Ending(loop: loop) { logger.info("told to end; the pods end too") }
+    // Before any other thread runs: it must not take the signals.
+    let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in ending.begin() }
+    Signal.pipe.ignore()
+    // Each API server keeps a connection for each node.
+    try Machine.raiseOpenFilesLimit()
+    let client = try values.storeClient(loop: loop)
+    let agents = try HollowAgents(
+      nodes, port: try AgentFlags(values: values).agentPort(), client: client, loop: loop,
+      logger: logger)
+    ending.stop = agents.stop
+    agents.start()
+    loop.run()
+    signals.close()
+    return 0
+  } catch let error as BadFlag {
+    complain(error.message)
+    return 2
+  } catch {
+    complain("agent: \(error)")
+    return 1
+  }
+}

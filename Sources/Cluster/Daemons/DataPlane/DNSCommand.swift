@@ -1,0 +1,53 @@
+import Base
+public import CommandKit
+import EventLoop
+import Linux
+import NodeNetwork
+import NodeNetworkCore
+import Transport
+
+extension Command {
+  public static let dns = Command("dns", summary: "Answer one node's questions for names.") {
+    DNSFlags.declared
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
+      do {
+        try runNameServer(values)
+        return 0
+      } catch let error as BadFlag {
+        complain(error.message)
+        return 2
+      } catch {
+        complain("dns: \(error)")
+        return 1
+      }
+    }
+  }
+}
+
+private func runNameServer(_ values: FlagValues) throws {
+  let settings = try DNSFlags(values: values).settings()
+  let address = try values.socketAddress("metrics-address")
+  let logger = Logger("dns", minimum: try values.logLevel())
+  let loop = try EventLoop()
+  var isEnding = false
+  // Before any other thread runs: it must not take the signals.
+  let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in isEnding = true }
+  Signal.pipe.ignore()
+  try Machine.raiseOpenFilesLimit()
+  let server = try DNSServer(settings, loop: loop, worker: WorkerPool(threads: 1), logger: logger)
+  let feed = try NetworkFeed(values.networkOrigin(loop: loop), loop: loop, logger: logger) {
+    server.apply($0.changes)
+  }
+  let port = try HealthPort(
+    metricsAddress: address, loop: loop, logger: logger, metrics: server.renderMetrics,
+    obstacles: { server.isReady ? [] : ["no Service is known yet"] })
+  logger.info(
+    "serving", ["address": settings.address, "domain": settings.domain, "metrics": port.address])
+  loop.run { isEnding }
+  logger.info("told to end")
+  feed.close()
+  server.close()
+  port.close()
+  signals.close()
+}

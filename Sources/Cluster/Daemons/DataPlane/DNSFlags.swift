@@ -1,0 +1,110 @@
+import Base
+import CommandKit
+import DNS
+import Linux
+import NodeAgent
+import NodeAgentCore
+import NodeNetwork
+
+/// The flags of `keelson dns`, and the settings that they spell.
+struct DNSFlags {
+  let values: FlagValues
+
+  static var declared: FlagSet {
+    let network = NetworkSettings()
+    var flags = FlagSet(command: "keelson dns", environmentPrefixes: ["KEELSON_"])
+    flags.declareStoreFlags()
+    flags.declare(
+      "table", .text,
+      help: "follow this file of Services, EndpointSlices and Nodes instead of the store")
+    flags.declare(
+      "listen", .text,
+      help: "the address and port to serve (default: the tenth of --service-cidr, port 53)")
+    flags.declare(
+      "cluster-domain", .text, default: network.clusterDomain, help: "the domain of the cluster")
+    flags.declare(
+      "cluster-cidr", .text, default: "\(network.clusterRange)",
+      help: "the addresses of all nodes' pods")
+    flags.declare(
+      "service-cidr", .text, default: "\(network.serviceRange)", help: "the addresses of Services")
+    flags.declare("node-ip", .text, help: "this node's address, served even before it is a Node's")
+    flags.declare("allow", .repeated, help: "ranges of clients to serve beside pods and nodes")
+    flags.declare(
+      "resolv-conf", .text, default: "/etc/resolv.conf",
+      help: "the file that lists the upstreams for other names; empty for none")
+    flags.declare("forward", .repeated, help: "upstreams instead of those, as ADDRESS[:PORT]")
+    flags.declare(
+      "upstream-netns", .text, help: "ask upstreams from the network namespace at this path")
+    flags.declare(
+      "data-dir", .text, help: "where to keep a copy of the names, for a start without the store")
+    flags.declare(
+      "agent-dir", .repeated,
+      help: "the --data-dir of an agent whose pods' search lists the server is to walk")
+    flags.declare(
+      "metrics-address", .text, default: "127.0.0.1:9153",
+      help: "where /healthz, /livez, /readyz and /metrics are served; port 0 takes a free one")
+    flags.declare(
+      "log-level", .text, default: "info", help: "debug (every query), info, warn or error")
+    return flags
+  }
+
+  func settings() throws(BadFlag) -> DNSSettings {
+    // Agents take an empty domain for "no search list", and `up` hands theirs on.
+    guard let domain = DomainName(text("cluster-domain") ?? NetworkSettings().clusterDomain) else {
+      throw BadFlag("--cluster-domain: expected a domain name, such as cluster.local")
+    }
+    let services = try values.ranges("service-cidr", freeBitsMin: 4)
+    var settings = DNSSettings(address: try address(in: services[0]), domain: domain)
+    settings.clusterRanges = try values.ranges("cluster-cidr", freeBitsMin: 2) + services
+    settings.furtherClients = try furtherClients()
+    settings.upstreams = try upstreams()
+    settings.upstreamNetwork = text("upstream-netns")
+    settings.folder = text("data-dir")
+    settings.resolverFolders = values.repeated("agent-dir").map {
+      ResolverLinks(nodeFolder: $0).path
+    }
+    return settings
+  }
+
+  private func address(in services: IPRange) throws(BadFlag) -> IPEndpoint {
+    guard let text = text("listen") else {
+      return IPEndpoint(services.first.advanced(by: 10), port: 53)
+    }
+    // A socket on 0.0.0.0 would answer from another address than the one that was asked.
+    guard let address = Self.server(text), case .v4(let bits) = address.host, bits != 0 else {
+      throw BadFlag("--listen: expected one IPv4 address and a port, such as 10.96.0.10:53")
+    }
+    return address.endpoint
+  }
+
+  private func furtherClients() throws(BadFlag) -> [IPRange] {
+    let allowed = values.list("allow").compactMap { IPRange($0) }
+    guard allowed.count == values.list("allow").count else {
+      throw BadFlag("--allow: expected IPv4 ranges, such as 192.0.2.0/24")
+    }
+    guard text("node-ip") != nil else { return allowed }
+    guard let addresses = values.addresses("node-ip") else {
+      throw BadFlag("--node-ip: expected an IPv4 address, such as 192.0.2.10")
+    }
+    return allowed + addresses.map(IPRange.init(only:))
+  }
+
+  private func upstreams() throws(BadFlag) -> DNSSettings.Upstreams {
+    let given = values.list("forward")
+    if given.isEmpty, let path = text("resolv-conf") { return .listed(path: path) }
+    let servers = given.compactMap(Self.server)
+    guard servers.count == given.count else {
+      throw BadFlag("--forward: expected addresses, such as 192.0.2.53 or [2001:db8::53]:5353")
+    }
+    return .fixed(servers)
+  }
+
+  private func text(_ name: String) -> String? {
+    values.text(name).isEmpty ? nil : values.text(name)
+  }
+
+  private static func server(_ text: String) -> SocketAddress? {
+    let address = SocketHost(text).map { SocketAddress($0, port: 53) } ?? SocketAddress(flag: text)
+    return address?.port == 0 ? nil : address
+  }
+}

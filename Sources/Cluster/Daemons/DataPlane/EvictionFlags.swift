@@ -1,0 +1,89 @@
+import Base
+import CommandKit
+import NodeAgentCore
+
+/// The agent's flags that say when its node is under pressure. They are spelled as the kubelet's.
+struct EvictionFlags {
+  let values: FlagValues
+
+  /// A share alone would evict pods from a large disk that has many gigabytes left.
+  private static let hardDefault = [
+    "memory.available<100Mi", "pid.available<5%:1k",
+    "nodefs.available<5%:512Mi", "nodefs.inodesFree<5%:10k",
+    "imagefs.available<5%:512Mi", "imagefs.inodesFree<5%:10k",
+  ]
+
+  static func declare(in flags: inout FlagSet) {
+    flags.declare(
+      "system-reserved", .text, default: "memory=20%:512Mi",
+      help: "memory that pods cannot use, kept for Keelson and the host; empty for none")
+    flags.declare(
+      "eviction-hard", .text, default: hardDefault.joined(separator: ","),
+      help: "below these amounts pods are evicted at once; empty for never")
+    flags.declare(
+      "eviction-soft", .text, help: "below these amounts pods are evicted after a while")
+    flags.declare(
+      "eviction-soft-grace-period", .text, help: "that while, such as memory.available=1m30s")
+    flags.declare(
+      "eviction-max-pod-grace-period", .integer, default: "0",
+      help: "the most seconds that a pod gets to end in a soft eviction; negative: its own")
+    flags.declare(
+      "eviction-minimum-reclaim", .text,
+      help: "how much to free beyond a threshold, such as nodefs.available=500Mi")
+    flags.declare(
+      "eviction-pressure-transition-period", .duration, default: "5m",
+      help: "how long a pressure condition outlasts its cause")
+  }
+
+  func settings() throws(BadFlag) -> EvictionSettings {
+    let amounts = "100Mi, 5% or 5%:1Gi"
+    var settings = EvictionSettings()
+    settings.hard = try table("eviction-hard", "<", like: amounts, Threshold.init)
+    settings.soft = try table("eviction-soft", "<", like: amounts, Threshold.init)
+    settings.minimumReclaim = try table(
+      "eviction-minimum-reclaim", "=", like: amounts, Threshold.init)
+    settings.softPeriods = try table("eviction-soft-grace-period", "=", like: "1m30s") {
+      Duration(goText: $0).flatMap { $0 < .zero ? nil : $0 }
+    }
+    for signal in PressureSignal.allCases
+    where settings.soft[signal] != nil && settings.softPeriods[signal] == nil {
+      throw BadFlag("--eviction-soft: give \(signal.rawValue) an --eviction-soft-grace-period")
+    }
+    let (grace, limit) = (
+      values.integer("eviction-max-pod-grace-period"), DisruptionTerms.graceSecondsLimit
+    )
+    settings.podGraceSecondsMax = grace < 0 ? limit : min(Int(grace), limit)
+    settings.transitionPeriod = values.duration("eviction-pressure-transition-period")
+    settings.reservedMemory = try reservedMemory()
+    return settings
+  }
+
+  private func reservedMemory() throws(BadFlag) -> Threshold? {
+    let text = values.text("system-reserved")
+    if text.isEmpty { return nil }
+    guard let amount = text.removingPrefix("memory=").flatMap(Threshold.init) else {
+      throw BadFlag("--system-reserved: expected memory= and a value like 512Mi, 10% or 20%:1Gi")
+    }
+    return amount
+  }
+
+  private func table<Value>(
+    _ flag: String, _ separator: Character, like examples: String, _ read: (String) -> Value?
+  ) throws(BadFlag) -> [PressureSignal: Value] {
+    var table: [PressureSignal: Value] = [:]
+    for entry in values.text(flag).filter({ $0 != " " }).split(byte: ",") {
+      let parts = entry.split(separator: separator).map(String.init)
+      guard parts.count == 2, let value = read(parts[1]) else {
+        throw BadFlag(
+          "--\(flag): \"\(entry)\": expected a signal, \"\(separator)\" and a value like \(examples)"
+        )
+      }
+      guard let signal = PressureSignal(rawValue: parts[0]) else {
+        let known = PressureSignal.allCases.map(\.rawValue).joined(separator: ", ")
+        throw BadFlag("--\(flag): unknown signal \"\(parts[0])\": expected one of \(known)")
+      }
+      table[signal] = value
+    }
+    return table
+  }
+}

@@ -1,0 +1,30 @@
+import Base
+public import CommandKit
+import EventLoop
+import Linux
+import NodeAgent
+
+extension Command {
+  /// Started by the node agent for the first exec probe or hook of a container; not for users.
+  public static let probeRunner = Command(
+    "probe-runner", summary: "Run probes within containers (started by the node agent)."
+  ) {
+    var flags = FlagSet(command: "keelson probe-runner")
+    flags.declare("pods", .text, help: "the folder of the node's pods")
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments) { values in
+      guard !values.text("pods").isEmpty else {
+        complain("--pods is missing: the agent names the folder of its pods")
+        return 2
+      }
+      do throws(Errno) {
+        try ProbeRunner(podsFolder: values.text("pods"), loop: EventLoop()).run()
+        return 0
+      } catch {
+        complain("probe-runner: \(error)")
+        return 74
+      }
+    }
+  }
+}

@@ -1,0 +1,53 @@
+import Base
+public import CommandKit
+import EventLoop
+import Linux
+import NodeNetwork
+import NodeNetworkCore
+import Transport
+
+extension Command {
+  public static let proxy = Command("proxy", summary: "Carry one node's traffic to Services.") {
+    ProxyFlags.declared
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
+      do {
+        if values.boolean("cleanup") {
+          try ProxyKernel.remove()
+          try IngressServer.remove()
+        } else {
+          try runProxy(values)
+        }
+        return 0
+      } catch let error as BadFlag {
+        complain(error.message)
+        return 2
+      } catch {
+        complain("proxy: \(error)")
+        return 1
+      }
+    }
+  }
+}
+
+private func runProxy(_ values: FlagValues) throws {
+  let settings = try ProxyFlags(values: values).settings()
+  let address = try values.socketAddress("metrics-address")
+  let logger = Logger("proxy", minimum: try values.logLevel())
+  let loop = try EventLoop()
+  let ending = Ending(loop: loop) { logger.info("told to end; the rules stay") }
+  // Before any other thread runs: it must not take the signals.
+  let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in ending.begin() }
+  Signal.pipe.ignore()
+  let proxy = try ProxyProcess(
+    settings, origin: values.networkOrigin(loop: loop), loop: loop, logger: logger)
+  let port = try HealthPort(
+    metricsAddress: address, loop: loop, logger: logger, metrics: { proxy.metricsPage },
+    obstacles: { proxy.obstacles })
+  logger.info(
+    "proxy runs", ["node": settings.node, "mode": proxy.mode.rawValue, "metrics": port.address])
+  ending.stop = proxy.stop
+  loop.run()
+  port.close()
+  signals.close()
+}

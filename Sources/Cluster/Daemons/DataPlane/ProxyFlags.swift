@@ -1,0 +1,110 @@
+public import Base
+public import CommandKit
+import NodeAgentCore
+import NodeNetwork
+public import NodeNetworkCore
+
+/// The flags of `keelson proxy`, and the settings that they spell.
+public struct ProxyFlags {
+  let values: FlagValues
+
+  public init(values: FlagValues) {
+    self.values = values
+  }
+
+  private static let schedulers = IPVSScheduler.allCases.map(\.rawValue).joined(separator: ", ")
+
+  static var declared: FlagSet {
+    let network = NetworkSettings()
+    var flags = FlagSet(command: "keelson proxy", environmentPrefixes: ["KEELSON_"])
+    flags.declare("node", .text, help: "the node's name, as in /nodes/<name>/")
+    flags.declare(
+      "node-ip", .text, help: "where other nodes reach this one; IPV4,IPV6 for dual stack")
+    flags.declareStoreFlags()
+    flags.declare(
+      "table", .text,
+      help: "follow this file of Services, EndpointSlices and Nodes instead of the store")
+    flags.declare(
+      "cluster-cidr", .text, default: "\(network.clusterRange)",
+      help: "the addresses of all nodes' pods")
+    flags.declare(
+      "service-cidr", .text, default: "\(network.serviceRange)", help: "the addresses of Services")
+    flags.declare(
+      "proxy-mode", .text, default: "auto",
+      help: "ipvs, nftables, or auto: IPVS where the kernel has it")
+    flags.declare("ipvs-scheduler", .text, default: "wrr", help: "one of \(schedulers)")
+    flags.declare(
+      "overlay", .text, default: "none",
+      help: "how the pods of other nodes are reached: none (by host routes) or vxlan")
+    flags.declare(
+      "pod-routes", .boolean, default: "true",
+      help: "route to the pods of other nodes; false where a CNI plugin does")
+    flags.declare(
+      "sync-period", .duration, default: "10s",
+      help: "how often the kernel is checked for changes by others")
+    flags.declare(
+      "cleanup", .boolean, help: "remove what proxies have left in this network namespace, and end")
+    flags.declare(
+      "metrics-address", .text, default: "127.0.0.1:10249",
+      help: "where /healthz, /livez, /readyz and /metrics are served; port 0 takes a free one")
+    flags.declare("log-level", .text, default: "info", help: "debug, info, warn or error")
+    return flags
+  }
+
+  func settings() throws(BadFlag) -> ProxySettings {
+    guard NodeKeys.isValidName(values.text("node")) else {
+      throw BadFlag("--node: expected a name of lower-case letters, digits, '-' and '.'")
+    }
+    var settings = ProxySettings(node: values.text("node"), networks: try networks())
+    settings.mode = try mode()
+    settings.scheduler = try scheduler()
+    settings.overlay = try overlay()
+    if settings.overlay == .vxlan, settings.networks[0].family == .v6 {
+      throw BadFlag("--overlay vxlan runs over IPv4: give --node-ip and the ranges both families")
+    }
+    settings.routesPods = values.boolean("pod-routes")
+    settings.syncPeriod = values.duration("sync-period")
+    guard (.milliseconds(100) ... .seconds(3600)).contains(settings.syncPeriod) else {
+      throw BadFlag("--sync-period: 100ms to 1h")
+    }
+    return settings
+  }
+
+  /// Returns nil for `auto`.
+  public func mode() throws(BadFlag) -> ProxyMode? {
+    if values.text("proxy-mode") == "auto" { return nil }
+    return try choice("proxy-mode", of: "auto, ipvs, nftables") as ProxyMode
+  }
+
+  public func scheduler() throws(BadFlag) -> IPVSScheduler {
+    try choice("ipvs-scheduler", of: Self.schedulers)
+  }
+
+  public func overlay() throws(BadFlag) -> Overlay { try choice("overlay", of: "none, vxlan") }
+
+  private func networks() throws(BadFlag) -> [NodeNetwork] {
+    guard let addresses = values.addresses("node-ip") else {
+      throw BadFlag(
+        "--node-ip: expected an IPv4 address of this host, such as 192.0.2.10; "
+          + "for dual stack add a comma and an IPv6 address")
+    }
+    let pods = try values.ranges("cluster-cidr", freeBitsMin: 2)
+    // The range has to hold the name server's address, which is the tenth.
+    let services = try values.ranges("service-cidr", freeBitsMin: 4)
+    guard [pods, services].allSatisfy({ $0.map(\.family) == addresses.map(\.family) }) else {
+      throw BadFlag("--node-ip, --cluster-cidr and --service-cidr must name the same families")
+    }
+    return addresses.indices.map {
+      NodeNetwork(nodeAddress: addresses[$0], clusterRange: pods[$0], serviceRange: services[$0])
+    }
+  }
+
+  private func choice<Choice: RawRepresentable<String>>(
+    _ name: String, of choices: String
+  ) throws(BadFlag) -> Choice {
+    guard let choice = Choice(rawValue: values.text(name)) else {
+      throw BadFlag("--\(name): expected one of \(choices)")
+    }
+    return choice
+  }
+}

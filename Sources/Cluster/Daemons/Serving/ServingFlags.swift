@@ -1,0 +1,33 @@
+import Base
+import CommandKit
+import EventLoop
+import Linux
+
+/// Readers for the flags that long-running components have in common.
+extension FlagValues {
+  func socketAddress(_ name: String) throws(BadFlag) -> SocketAddress {
+    guard let address = SocketAddress(flag: text(name)) else {
+      throw BadFlag("--\(name): expected an IP address and a port, such as 127.0.0.1:10257")
+    }
+    return address
+  }
+
+  func logLevel() throws(BadFlag) -> LogLevel {
+    guard let level = LogLevel(name: text("log-level")) else {
+      throw BadFlag("--log-level: expected debug, info, warn or error")
+    }
+    return level
+  }
+}
+
+extension SocketAddress {
+  /// Reads `192.0.2.10:6443` or `[::1]:6443`.
+  public init?(flag text: String) {
+    guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[text.index(after: colon)...])
+    else { return nil }
+    var host = text[..<colon]
+    if host.hasPrefix("[") && host.hasSuffix("]") { host = host.dropFirst().dropLast() }
+    guard let address = SocketHost(String(host)) else { return nil }
+    self.init(address, port: port)
+  }
+}

@@ -1,0 +1,31 @@
+public import Base
+public import CommandKit
+public import Crypto
+
+extension FlagSet {
+  /// Declares the TLS restrictions of kube-apiserver and the kubelet.
+  mutating func declareTLSFlags() {
+    declare("tls-min-version", .text, default: "VersionTLS12", help: "VersionTLS12 or VersionTLS13")
+    declare("tls-cipher-suites", .repeated, help: "allowed TLS cipher suites, comma-separated")
+  }
+}
+
+extension FlagValues {
+  /// Reads the flags of `declareTLSFlags`.
+  public func tlsPolicy() throws(BadFlag) -> TLSPolicy {
+    var policy = TLSPolicy()
+    switch text("tls-min-version") {
+    case "VersionTLS12": policy.versionMin = .tls12
+    case "VersionTLS13": policy.versionMin = .tls13
+    default: throw BadFlag("--tls-min-version: expected VersionTLS12 or VersionTLS13")
+    }
+    policy.cipherSuites = list("tls-cipher-suites")
+    guard !policy.cipherSuites.isEmpty else { return policy }
+    do {
+      _ = try TLSContext(.client(trustedFile: nil).restricted(by: policy))
+    } catch {
+      throw BadFlag("--tls-cipher-suites: \(error)")
+    }
+    return policy
+  }
+}

@@ -1,0 +1,341 @@
+import Base
+import EtcdAPI
+import HTTP
+import JSON
+import Objects
+import ReconcilerKit
+import ReconcilerRuntimeCore
+
+/// The way of a request: who asks, may they, what is done about it.
+extension APICore {
+  /// Txns of one request that may be refused because something else changed meanwhile. Each refusal
+  /// means that somebody else's write was taken, so that the store as a whole goes on.
+  private static let refusalsMax = 100
+
+  mutating func begin(_ id: RequestID, _ request: APIRequest) {
+    guard let info = request.info else {
+      return respond(id, APIStatus.noSuchPath.response)
+    }
+    for field in request.fields where field.value.count > 2 * String.combiningMarksMax {
+      guard field.value.text.hasTooManyCombiningMarks else { continue }
+      return respond(
+        id, APIStatus.badRequest("a header has \(String.combiningMarksMessage)").response)
+    }
+    advance(Exchange(id: id, request: request, info: info, arrived: now))
+  }
+
+  mutating func forget(_ id: RequestID) {
+    exchanges[id] = nil
+    if !waiting.isEmpty { waiting[id] = nil }
+    if !lingering.isEmpty { lingering[id] = nil }
+  }
+
+  mutating func respond(_ id: RequestID, _ response: APIResponse) {
+    let warnings = exchanges[id]?.warnings ?? []
+    forget(id)
+    finish(id, response, warnings)
+  }
+
+  /// The request is in no table any more.
+  private mutating func finish(_ id: RequestID, _ response: APIResponse, _ warnings: [String]) {
+    guard !warnings.isEmpty else { return emit(.respond(id, response)) }
+    var response = response
+    response.fields.append(warnings: warnings)
+    emit(.respond(id, response))
+  }
+
+  /// Asks the handlers what is to be done now, and does it.
+  mutating func advance(_ id: RequestID) {
+    // Taken out, for a copy would cost as much as many a handler.
+    guard let exchange = exchanges.removeValue(forKey: id) else { return }
+    advance(exchange)
+  }
+
+  /// The exchange has been taken out of the table.
+  private mutating func advance(_ taken: consuming Exchange) {
+    var exchange = taken
+    let id = exchange.id
+    crashContext.set(exchange.request.method, exchange.info.target.path)
+    let verdict: Verdict
+    do throws(APIStatus) {
+      guard let decided = try decide(&exchange) else {
+        exchanges[id] = exchange
+        return
+      }
+      verdict = decided
+    } catch {
+      // What a view refuses that is older than the request may be right in the store.
+      if exchange.isFresh || RequestHandling.isFinal(error) {
+        return finish(id, error.response, exchange.warnings)
+      }
+      verdict = .refresh
+    }
+    if case .respond(let response) = verdict {
+      charge(response, of: exchange)
+      return finish(id, response, exchange.warnings)
+    }
+    exchanges[id] = exchange
+    carryOut(verdict, id)
+  }
+
+  /// Returns nil for a request that waits for a seat, or for a slice of the server's time.
+  private mutating func decide(_ exchange: inout Exchange) throws(APIStatus) -> Verdict? {
+    let serving = Serving(
+      view: cache.view, revision: cache.revision, isReady: isReady,
+      settings: configuration.settings, now: now.wall,
+      instant: now.instant, access: access, tokens: tokens, issuerKeys: issuerKeys,
+      labels: cache.labels, extensions: extensions, unreadable: cache.unreadable)
+    defer { audit?.note(exchange, access) }
+    if exchange.user == nil {
+      if let verdict = try Authentication.verdict(&exchange, serving) { return verdict }
+    }
+    guard hasSeatAndTime(&exchange) else { return nil }
+    var context = PlanContext(now: now.wall, random: PRNG(seed: random.next()))
+    return try RequestHandling.verdict(&exchange, serving, &context)
+  }
+
+  private mutating func carryOut(_ verdict: Verdict, _ id: RequestID) {
+    if verdict.givesSeatBack { flows.release(id) }
+    switch verdict {
+    case .respond(let response): respond(id, response)
+    case .refresh:
+      wantFreshness.append(id)
+      readFreshness()
+    case .wait(let revision): wait(id, for: revision)
+    case .linger(let revision, let until):
+      waiting[id] = revision
+      lingering[id] = until
+    case .commit(let commit): if takeTurn(id, commit) { send(commit, id) }
+    case .read(let request): call(.range(request), for: .read(id))
+    case .ask(let question):
+      exchanges[id]?.asked = question
+      exchanges[id]?.answer = nil
+      emit(.ask(id, question))
+    case .awaitKeys: issuerKeys?.wait(id)
+    case .select(let selection): goOn(selecting: selection, id)
+    case .watch(let plan) where cache.isPastUnread && !hub.canBegin(plan, in: cache):
+      wantPast.append(id)
+    case .watch(var plan):
+      plan.warnings = exchanges[id]?.warnings ?? []
+      forget(id)
+      emit(hub.open(id, plan, in: cache, now: now))
+      // A server that stops has told its watches so already.
+      if isStopping { emit(hub.stop()) }
+    case .list(var stream):
+      stream.warnings = exchanges[id]?.warnings ?? []
+      forget(id)
+      lists.open(id, stream, flows.claim(of: id))
+      sendSlice(of: id)
+    case .forward(let request):
+      handOver(id)
+      emit(.forward(id, request))
+    case .proxy(let request):
+      handOver(id)
+      emit(.proxy(id, request))
+    case .delegate(let call): delegate(id, call)
+    case .page(let request):
+      handOver(id, adding: HeaderFields())
+      emit(.page(id, request))
+    }
+  }
+
+  private mutating func wait(_ id: RequestID, for revision: Int64) {
+    guard revision > cache.revision else { return advance(id) }
+    waiting[id] = revision
+    cache.want(revision)
+  }
+
+  /// The shell has answered what was asked for a request.
+  mutating func answered(_ id: RequestID, _ answer: ShellResponse) {
+    if let errand = errands.removeValue(forKey: id) { return answered(errand, answer) }
+    guard let asked = exchanges[id]?.asked else { return }
+    if case .verify(let token) = asked, case .verified(let claims?) = answer {
+      tokens.put(token, claims: claims, now: now.instant)
+    }
+    if case .check(let token, let keys) = asked, case .verified(let claims?) = answer {
+      issuerKeys?.put(token, claims: claims, signedByOneOf: keys)
+    }
+    exchanges[id]?.answer = .shell(answer)
+    advance(id)
+  }
+
+  // MARK: - Freshness
+
+  /// Any linearizable read tells the store's revision, and that it answers; this key is nobody's.
+  static let probe = RangeRequest(key: "/registry/health", limit: 1)
+
+  /// One linearizable read serves every request that came before it: at most one is under way.
+  private mutating func readFreshness() {
+    guard !isFreshnessAsked, !wantFreshness.isEmpty else { return }
+    isFreshnessAsked = true
+    call(.range(Self.probe), for: .freshness(wantFreshness))
+    wantFreshness.removeAll()
+  }
+
+  mutating func readFresh(_ ids: [RequestID], _ answer: StoreResult) {
+    isFreshnessAsked = false
+    switch answer {
+    case .range(let response):
+      for id in ids { know(response.header?.revision ?? 0, id) }
+    case .refused(let status):
+      for id in ids where isOpen(id) { respond(id, Self.status(of: status).response) }
+    case .unknown:
+      // A read may be asked again; the request's own time-out ends it.
+      wantFreshness += ids.filter(isOpen)
+    case .txn, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
+      preconditionFailure("a range is answered by a range")
+    }
+    readFreshness()
+  }
+
+  private mutating func know(_ revision: Int64, _ id: RequestID) {
+    guard var exchange = exchanges.removeValue(forKey: id) else { return }
+    exchange.storeRevision = revision
+    if revision <= cache.revision {
+      exchange.isFresh = true
+      return advance(exchange)
+    }
+    if exchange.isGlancing {
+      exchange.isGlancing = false
+      exchanges[id] = exchange
+      waiting[id] = revision
+      glancing.append(id)
+    } else {
+      exchange.isFresh = true
+      exchanges[id] = exchange
+      wait(id, for: revision)
+    }
+  }
+
+  /// Those whom the changes of this step did not help go on without them.
+  mutating func endGlances() {
+    guard !glancing.isEmpty else { return }
+    let ids = glancing
+    glancing = []
+    for id in ids where waiting.removeValue(forKey: id) != nil { advance(id) }
+  }
+
+  mutating func read(_ id: RequestID, _ answer: StoreResult) {
+    switch answer {
+    case .range(let response):
+      exchanges[id]?.answer = .range(response)
+      advance(id)
+    case .refused(.compacted):
+      exchanges[id]?.answer = .compacted
+      advance(id)
+    case .refused(let status): unread(id, status.text, Self.status(of: status))
+    case .unknown:
+      let text = "the store did not answer"
+      unread(id, text, APIStatus.timeout(text))
+    case .txn, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
+      preconditionFailure("a range is answered by a range")
+    }
+  }
+
+  private mutating func unread(_ id: RequestID, _ reason: String, _ status: APIStatus) {
+    guard let exchange = exchanges[id] else { return }
+    guard exchange.probesStore else { return respond(id, status.response) }
+    exchanges[id]?.answer = .storeFailed(reason)
+    advance(id)
+  }
+
+  // MARK: - Commits
+
+  /// Returns false where the request has to wait. It is asked again when its turn has come.
+  private mutating func takeTurn(_ id: RequestID, _ commit: Commit) -> Bool {
+    var contended = commit.contendedKey
+    // Repeated conflicts show that many requests write the same object.
+    if contended == nil, case .respond = commit.then, exchanges[id]?.refusals ?? 0 >= 2 {
+      contended = commit.transaction.writes.first?.key
+    }
+    guard let key = contended?.bytes else { return true }
+    if turns[key]?.first != id { turns[key, default: Deque()].append(id) }
+    return turns[key]?.first == id
+  }
+
+  /// Resumes the next request of each queue whose first one has finished.
+  mutating func passTurn() {
+    guard !turns.isEmpty else { return }
+    for key in turns.filter({ $0.value.first.map(isOpen) != true }).keys.sorted() {
+      while let first = turns[key]?.first, !isOpen(first) {
+        _ = turns[key]?.popFirst()
+        if let next = turns[key]?.first { advance(next) }
+      }
+      if turns[key]?.isEmpty == true { turns[key] = nil }
+    }
+  }
+
+  private mutating func send(_ commit: Commit, _ id: RequestID) {
+    let needsLease = commit.transaction.writes.contains { write in
+      if case .putEvent = write { true } else { false }
+    }
+    var lease: Int64 = 0
+    if needsLease {
+      guard let held = eventLease.use(now: now.instant) else {
+        wantEventLease.append((id, commit))
+        return
+      }
+      lease = held
+    }
+    var request = commit.transaction.request(eventLease: lease)
+    let ticket = pipeline.rebase(&request, of: commit.transaction, in: cache.view)
+    call(.txn(request), for: .commit(id, commit, ticket))
+  }
+
+  mutating func committed(_ id: RequestID, _ commit: Commit, _ answer: StoreResult) {
+    guard let exchange = exchanges[id] else { return }
+    crashContext.set(exchange.request.method, exchange.info.target.path)
+    switch answer {
+    case .txn(let response):
+      let revision = response.header?.revision ?? 0
+      guard response.succeeded else {
+        exchanges[id]?.refusals += 1
+        // Every write in a namespace may change its quota: only the request timeout applies then.
+        let writesQuota = commit.transaction.written.contains { $0.key.kind == .resourceQuota }
+        guard exchange.refusals < Self.refusalsMax || writesQuota else {
+          return respond(id, APIStatus.timeout("the object kept changing").response)
+        }
+        return wait(id, for: revision)
+      }
+      switch commit.then {
+      case .respond(let make): respond(id, make(revision))
+      case .askAgain:
+        exchanges[id]?.answer = .committed(revision)
+        exchanges[id]?.refusals = 0
+        wait(id, for: revision)
+      }
+    case .refused(let status): respond(id, Self.status(of: status).response)
+    case .unknown:
+      respond(id, APIStatus.timeout("the store did not say whether it took the write").response)
+    case .range, .leaseGrant, .leaseKeepAlive, .leaseRevoke:
+      preconditionFailure("a Txn is answered by a Txn")
+    }
+  }
+
+  mutating func renewEventLease() {
+    guard !wantEventLease.isEmpty, let due = eventLease.callDue(now: now.instant) else { return }
+    call(due, for: .eventLease)
+  }
+
+  mutating func grantedEventLease(_ answer: StoreResult) {
+    if case .leaseGrant(let granted) = answer {
+      eventLease.granted(granted.id, now: now.instant)
+    } else {
+      eventLease.notGranted(now: now.instant, random: &random)
+    }
+    let commits = wantEventLease
+    wantEventLease = []
+    for (id, commit) in commits where exchanges[id] != nil { send(commit, id) }
+  }
+
+  /// What the store certainly has not done, and why, for a client.
+  private static func status(of status: EtcdStatus) -> APIStatus {
+    if status == .requestTooLarge || status.text.hasPrefix("grpc: received message larger") {
+      return APIStatus(
+        413, "RequestEntityTooLarge", "Request entity too large for the store: \(status.text)")
+    }
+    return status == .compacted
+      ? APIStatus(410, "Expired", "The provided resource version is too old.")
+      : .internalError(status.text)
+  }
+}

@@ -1,0 +1,117 @@
+import Base
+import HTTP
+import JSON
+import Objects
+import ReconcilerKit
+import Registry
+
+/// Shows webhooks and policies the requests whose documents are not stored: reviews, tokens,
+/// bindings, evictions and connections.
+///
+/// This runs before the request's handler, and only until it has passed. What a webhook changes is
+/// written back into the request, so the handlers need not know of it.
+enum DocumentAdmission {
+  /// Returns nil if the request may go on to its handler.
+  static func verdict(
+    _ exchange: inout Exchange, _ serving: Serving, _ context: inout PlanContext
+  ) throws(APIStatus) -> Verdict? {
+    guard !serving.view.admission.isEmpty, exchange.admission?.documentWarnings == nil,
+      let user = exchange.user, var request = request(of: exchange.info),
+      let kind = request.documentKind
+    else { return nil }
+    request.user = user.json
+    if request.operation == .connect {
+      request.object = ConnectionOptions.document(kind, of: exchange.info)
+    } else {
+      request.options = try exchange.admissionOptions()
+      request.object = try body(kind, of: exchange, serving)
+      if request.name.isEmpty { request.name = request.object?["metadata"]?["name"]?.string ?? "" }
+      request.isDryRun =
+        request.options["dryRun"] != nil
+        || request.object?["deleteOptions"]?["dryRun"]?.array?.isEmpty == false
+    }
+    let server = exchange.admissionContext(as: user, serving, &context).admission.server
+    var chain = AdmissionChain(request, in: serving.view, server: server)
+    var notes = AdmissionNotes()
+    do throws(Rejection) {
+      let admitted = try chain?.admitDocument(notes: &notes)
+      if let admitted, admitted != request.object { rewrite(&exchange, request, to: admitted) }
+    } catch {
+      exchange.take(notes)
+      return try exchange.verdict(after: error, serving, random: &context.random)
+    }
+    exchange.take(notes)
+    exchange.admission?.documentWarnings = notes.warnings
+    return nil
+  }
+
+  /// Handlers begin their warnings anew each time that they are asked, so these come after them.
+  static func addWarnings(to exchange: inout Exchange) {
+    if let warnings = exchange.admission?.documentWarnings { exchange.warnings += warnings }
+  }
+
+  /// Returns nil for a request about a stored object, which the registry shows.
+  private static func request(of info: RequestInfo) -> AdmissionRequest? {
+    guard let asked = info.resource, let resource = asked.resource else { return nil }
+    let kind: Kind
+    if asked.subresource.isEmpty {
+      guard resource.keptKind == nil, resource.verbs.contains("create") else { return nil }
+      kind = resource.kind
+    } else {
+      guard let served = resource.subresources.first(where: { $0.name == asked.subresource }),
+        documentSubresources.contains(served.name), ServedSubresources.isServed(served)
+      else { return nil }
+      // The table spells it as `v1/Binding` or `policy/v1/Eviction`.
+      let words = served.kind.split(byte: "/").map(String.init)
+      kind = Kind(
+        group: words.count > 2 ? words[0] : "", version: words[words.count - 2],
+        name: words[words.count - 1], plural: "", isNamespaced: true)
+    }
+    let isConnection = kind.name.hasSuffix("Options")
+    guard isConnection || info.verb == .create else { return nil }
+    guard resource.kind.isNamespaced != asked.namespace.isEmpty else { return nil }
+    var request = AdmissionRequest(isConnection ? .connect : .create, resource.kind)
+    (request.subresource, request.documentKind) = (asked.subresource, kind)
+    (request.namespace, request.name) = (asked.namespace, asked.name)
+    return request
+  }
+
+  private static let documentSubresources: Set = [
+    "attach", "binding", "eviction", "exec", "portforward", "proxy", "token",
+  ]
+
+  private static func body(
+    _ kind: Kind, of exchange: Exchange, _ serving: Serving
+  ) throws(APIStatus) -> JSONObject {
+    let validation = try WriteOptions(exchange).fieldValidation
+    var object = try RequestBody(kind: kind, validation: validation).decode(exchange.request).object
+    (object["apiVersion"], object["kind"]) = (.string(kind.apiVersion), .string(kind.name))
+    if let namespace = exchange.info.resource?.namespace, !namespace.isEmpty,
+      object["metadata"]?["namespace"] == nil
+    {
+      object.edit("metadata") { $0["namespace"] = .string(namespace) }
+    }
+    if kind.name == "TokenRequest" {
+      object["spec"] = .object(TokenRequest.filled(object, serving.settings))
+    }
+    return object
+  }
+
+  private static func rewrite(
+    _ exchange: inout Exchange, _ admission: AdmissionRequest, to document: JSONObject
+  ) {
+    let old = exchange.request
+    var (target, fields, body) = (old.target, old.fields, old.body)
+    if admission.operation == .connect {
+      target = ConnectionOptions.target(for: document, replacing: old.target, exchange.info)
+    } else {
+      fields = HeaderFields(old.fields.filter { $0.name != "content-type" })
+      fields.append("content-type", "application/json")
+      body = document.bytes
+    }
+    var request = APIRequest(method: old.method, target: target, fields: fields, body: body)
+    (request.certificate, request.address) = (old.certificate, old.address)
+    request.authority = old.authority
+    exchange.replaceRequest(by: request)
+  }
+}

@@ -1,0 +1,74 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+import Registry
+
+/// Tells the registry what webhooks and policies need to know of a client's write.
+extension WriteRequest {
+  mutating func prepareAdmission(_ exchange: inout Exchange) throws(APIStatus) {
+    guard !serving.view.admission.isEmpty, let user = exchange.user else { return }
+    let subresource = exchange.info.resource?.subresource ?? ""
+    // `DocumentAdmission` has shown these as what the client has posted.
+    guard subresource != "binding", subresource != "eviction" else {
+      context.admission.isExempt = true
+      return
+    }
+    var fresh = context
+    context = exchange.admissionContext(as: user, serving, &fresh)
+    var server = context.admission.server
+    server?.resource = target.served
+    server?.options = try exchange.admissionOptions()
+    server?.isOfCollection = exchange.info.verb == .deletecollection
+    context.admission.server = server
+    showsScale = subresource == "scale"
+    context.admission.isExempt = showsScale
+  }
+
+  /// Shows an update of the replicas as one of a Scale, and returns it as the webhooks leave it.
+  mutating func admittedAsScale(_ intents: [Intent]) throws(Rejection) -> [Intent] {
+    guard case .update(let current, var wanted)? = intents.first else { return intents }
+    var request = AdmissionRequest(.update, target.served)
+    (request.subresource, request.documentKind) = ("scale", Scale.kind)
+    (request.namespace, request.name) = (target.namespace, target.name)
+    request.user = context.admission.user ?? .null
+    request.options = context.admission.server?.options ?? JSONObject()
+    request.isDryRun = request.options["dryRun"] != nil
+    request.old = ObjectAspect.scale.shown(current.versionedJSON, target)
+    if wanted["metadata"]?["resourceVersion"] == nil {
+      wanted.edit("metadata") { $0["resourceVersion"] = .string(String(current.modRevision)) }
+    }
+    request.object = ObjectAspect.scale.shown(wanted, target)
+    var chain = AdmissionChain(request, in: serving.view, server: context.admission.server)
+    guard let scale = try chain?.admitDocument(notes: &context.admission.notes),
+      scale["spec"] != request.object?["spec"]
+    else { return intents }
+    do {
+      return [try ObjectAspect.scale.intent(from: current, to: scale, target)]
+    } catch {
+      throw .denied(Denial(status: error.json))
+    }
+  }
+}
+
+extension Exchange {
+  /// Returns the members of the request's CreateOptions, UpdateOptions or DeleteOptions.
+  func admissionOptions() throws(APIStatus) -> JSONObject {
+    guard info.verb == .delete || info.verb == .deletecollection else {
+      var options = JSONObject()
+      if !info.target.values(of: "dryRun").isEmpty { options["dryRun"] = ["All"] }
+      for name in ["fieldManager", "fieldValidation"] {
+        options[name] = info.target[name].map(JSONValue.string)
+      }
+      return options
+    }
+    let deletion = try DeleteRequest(self)
+    var options = deletion.options.json
+    var preconditions = JSONObject()
+    preconditions["uid"] = deletion.uid.map(JSONValue.string)
+    preconditions["resourceVersion"] = deletion.resourceVersion.map(JSONValue.string)
+    if !preconditions.isEmpty { options["preconditions"] = .object(preconditions) }
+    if deletion.isDryRun { options["dryRun"] = ["All"] }
+    return options
+  }
+}

@@ -1,0 +1,75 @@
+import Base
+import HTTP
+import JSON
+import Objects
+import ReconcilerKit
+
+/// The availability of an extension API is the condition `Available` of its APIService. Its reasons
+/// and messages are kube-apiserver's.
+struct Availability: Error, Hashable, Sendable {
+  let isAvailable: Bool
+  let reason: String
+  let message: String
+
+  static let passed = Availability(
+    isAvailable: true, reason: "Passed", message: "all checks passed")
+  static let local = Availability(
+    isAvailable: true, reason: "Local", message: "Local APIServices are always available")
+
+  static func failed(_ reason: String, _ message: String) -> Availability {
+    Availability(isAvailable: false, reason: reason, message: message)
+  }
+}
+
+extension Availability {
+  /// Says why a Service has no endpoint.
+  init(unreachable reference: ServiceReference, in view: ClusterView) {
+    let (namespace, name) = (reference.namespace, reference.name)
+    let what = "service/\(name) in \(GoText.quoted(namespace))"
+    guard let service = view[ObjectKey(.service, namespace: namespace, name: name)] else {
+      self = .failed("ServiceNotFound", "\(what) is not present")
+      return
+    }
+    let ports = service.json["spec"]?["ports"]?.array ?? []
+    guard let port = ports.first(where: { $0["port"]?.int64 == Int64(reference.port) }) else {
+      self = .failed("ServicePortError", "\(what) is not listening on port \(reference.port)")
+      return
+    }
+    let portName = GoText.quoted(port["name"]?.string ?? "")
+    self =
+      view[ObjectKey(.endpoints, namespace: namespace, name: name)] == nil
+      ? .failed("EndpointsNotFound", "cannot find endpoints for \(what)")
+      : .failed(
+        "MissingEndpoints", "endpoints for \(what) have no addresses with port name \(portName)")
+  }
+
+  /// Returns the request that writes this condition, or nil if the APIService has it already. Of
+  /// the API servers that find the same, the first one writes it and the others get a conflict.
+  func request(toTell object: StoredObject, at now: WallTime) -> APIRequest? {
+    let conditions = object.json["status"]?["conditions"]?.array ?? []
+    let old = conditions.first { $0["type"] == "Available" }
+    let status: JSONValue = isAvailable ? "True" : "False"
+    let since = old?["status"] == status ? old?["lastTransitionTime"] : nil
+    let new: JSONValue = [
+      "type": "Available", "status": status, "lastTransitionTime": since ?? .string(now.rfc3339),
+      "reason": .string(reason), "message": .string(message),
+    ]
+    guard ["status", "reason", "message"].contains(where: { old?[$0] != new[$0] }) else {
+      return nil
+    }
+    let patch: JSONValue = [
+      "metadata": ["resourceVersion": .string(String(object.modRevision))],
+      "status": ["conditions": .array([new] + conditions.filter { $0["type"] != "Available" })],
+    ]
+    var request = APIRequest(
+      method: "PATCH",
+      target: "/apis/apiregistration.k8s.io/v1/apiservices/"
+        + PercentEncoding.encoded(object.meta.name) + "/status",
+      fields: ["content-type": "application/merge-patch+json", "user-agent": "kube-apiserver"],
+      body: Bytes(patch.text()))
+    request.certificate = ClientCertificate(
+      commonName: "system:apiserver", organizations: ["system:masters"])
+    request.address = "::1"
+    return request
+  }
+}

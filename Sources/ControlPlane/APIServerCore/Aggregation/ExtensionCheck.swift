@@ -1,0 +1,121 @@
+import Base
+import HTTP
+import JSON
+import Objects
+import ReconcilerKit
+
+/// A check asks an extension API's server what it serves. The API is available if one of a few
+/// endpoints answers.
+struct ExtensionCheck: Sendable {
+  let spec: ExtensionAPI.Spec
+  /// Each endpoint has two calls: for its resources, and for its list of OpenAPI documents.
+  private(set) var calls: [ExtensionCall] = []
+
+  private static let draws = 4
+  private static let timeout = Duration.seconds(5)
+  /// A server's own words are cut to this length in the condition.
+  private static let reasonCountMax = 256
+
+  /// Throws if the Service has no endpoint.
+  init(_ api: ExtensionAPI, in view: ClusterView, random: inout PRNG) throws(Availability) {
+    spec = api.spec
+    var drawn: [ExtensionCall] = []
+    for _ in 0..<Self.draws {
+      var call = try api.call("/" + spec.name.path, in: view, random: &random)
+      (call.call.method, call.call.timeout) = ("GET", Self.timeout)
+      call.call.fields = [
+        "accept": "application/json", "x-remote-user": "system:kube-aggregator",
+        "x-remote-group": "system:masters",
+      ]
+      if !drawn.contains(call) { drawn.append(call) }
+    }
+    for var call in drawn.sorted(by: { $0.call.address ?? "" < $1.call.address ?? "" }) {
+      calls.append(call)
+      call.call.target = "/openapi/v3"
+      calls.append(call)
+    }
+  }
+
+  /// Enters what the calls have found. A server that fails keeps the resources that it had.
+  func apply(_ outcomes: [OutsideCall.Outcome], to api: inout ExtensionAPI) {
+    for index in stride(from: 0, to: outcomes.count - 1, by: 2) {
+      guard let list = Self.document(outcomes[index]) else { continue }
+      api.availability = .passed
+      api.resources = ExtensionResources.aggregated(list["resources"]?.array ?? [], of: spec.name)
+      let address = Self.document(outcomes[index + 1])?["paths"]?[spec.name.path]
+      api.openAPIQuery = address?["serverRelativeURL"]?.string.map { String($0.drop { $0 != "?" }) }
+      return
+    }
+    let reason =
+      switch outcomes.first {
+      case .failed(let text): String(text.prefix(Self.reasonCountMax))
+      case .answered(let response) where response.status != .ok:
+        "bad status: \(response.status.rawValue)"
+      case .answered, nil: "the answer is no JSON"
+      }
+    let url = "https://\(spec.service.host):\(spec.service.port)/\(spec.name.path)"
+    api.availability = .failed(
+      "FailedDiscoveryCheck", "failing or missing response from \(url): \(reason)")
+    api.openAPIQuery = nil
+  }
+
+  private static func document(_ outcome: OutsideCall.Outcome) -> JSONValue? {
+    guard case .answered(let response) = outcome, response.status == .ok else { return nil }
+    return JSONValue(ifValid: response.body)
+  }
+}
+
+/// Turns the entries of an APIResourceList into those of aggregated discovery.
+///
+/// Only fields of the right type are taken over. One wrong field would make the whole cluster's
+/// discovery unreadable for typed clients.
+enum ExtensionResources {
+  static func aggregated(_ entries: [JSONValue], of api: ExtensionAPI.Name) -> [JSONValue] {
+    var resources: [JSONObject] = []
+    var places: [Substring: Int] = [:]
+    var subresources: [Int: [JSONValue]] = [:]
+    for entry in entries {
+      let words = entry["name"]?.string?.split(byte: "/", maxSplits: 1) ?? []
+      guard let plural = words.first else { continue }
+      let place = places[plural] ?? resources.count
+      places[plural] = place
+      if place == resources.count {
+        resources.append(JSONObject([.init(name: "resource", value: .string(String(plural)))]))
+        // A subresource may stand without its resource, as those of custom metrics do.
+        describe(&resources[place], by: ["namespaced": entry["namespaced"] ?? false], api)
+      }
+      guard words.count == 2 else {
+        describe(&resources[place], by: entry, api)
+        continue
+      }
+      subresources[place, default: []].append([
+        "subresource": .string(String(words[1])), "responseKind": kind(entry, api),
+        "verbs": texts(entry["verbs"]),
+      ])
+    }
+    for (place, found) in subresources { resources[place]["subresources"] = .array(found) }
+    return resources.map(JSONValue.object)
+  }
+
+  private static func describe(
+    _ resource: inout JSONObject, by entry: JSONValue, _ api: ExtensionAPI.Name
+  ) {
+    resource["responseKind"] = entry["kind"] == nil ? nil : kind(entry, api)
+    resource["scope"] = entry["namespaced"] == true ? "Namespaced" : "Cluster"
+    resource["singularResource"] = .string(entry["singularName"]?.string ?? "")
+    resource["verbs"] = texts(entry["verbs"])
+    for name in ["shortNames", "categories"] { resource[name] = entry[name].map(texts) }
+  }
+
+  private static func kind(_ entry: JSONValue, _ api: ExtensionAPI.Name) -> JSONValue {
+    [
+      "group": .string(entry["group"]?.string ?? api.group),
+      "version": .string(entry["version"]?.string ?? api.version),
+      "kind": .string(entry["kind"]?.string ?? ""),
+    ]
+  }
+
+  private static func texts(_ list: JSONValue?) -> JSONValue {
+    .strings((list?.array ?? []).compactMap(\.string))
+  }
+}

@@ -1,0 +1,150 @@
+public import Base
+import HTTP
+import JSON
+import Objects
+import Registry
+
+/// An audit event tells of one request at one of its stages (audit.k8s.io/v1 Event).
+///
+/// It holds the bodies as they travelled. Only `line` reads them, and any thread may call it.
+public struct AuditEvent: Sendable {
+  let auditID: String
+  var request: APIRequest
+  let received: WallTime
+  var terms = AuditPolicy.Terms()
+  var stage = AuditPolicy.Stage.requestReceived
+  var time: WallTime
+  /// The user is empty for a request that was not authenticated.
+  var user = UserInfo(name: "")
+  var impersonated: UserInfo?
+  var annotations: [String: String] = [:]
+  /// The answer is nil until it has begun. Its body is kept only where the event shows some of it.
+  var response: APIResponse?
+
+  /// Longer values of these fields of a client's are cut, so that it cannot fill the disk by them.
+  private static let agentBytesMax = 1024
+  private static let sourceCountMax = 16
+
+  init(auditID: String, _ request: APIRequest, at time: WallTime) {
+    self.auditID = auditID
+    self.request = request
+    received = time
+    self.time = time
+  }
+
+  /// The event holds about this many bytes of memory.
+  public var byteCount: Int {
+    1024 + request.target.utf8.count + request.fields.listBytes + request.body.count
+      + (response?.body.count ?? 0)
+  }
+
+  /// Returns the event as one line of JSON, with its line feed.
+  public func line() -> Bytes {
+    var event = JSONObject()
+    event["kind"] = "Event"
+    event["apiVersion"] = "audit.k8s.io/v1"
+    event["level"] = .string(terms.level.rawValue)
+    event["auditID"] = .string(auditID)
+    event["stage"] = .string(stage.rawValue)
+    event["requestURI"] = .string(request.target)
+    event["verb"] = .string(request.auditedAttributes.verb)
+    event["user"] = user.json
+    event["impersonatedUser"] = impersonated?.json
+    event["sourceIPs"] = .strings(sources)
+    event["userAgent"] = request.fields["user-agent"].map {
+      .string($0.prefix(Self.agentBytesMax).text)
+    }
+    let asked = stage == .requestReceived ? nil : Self.document(request.body, request.fields)
+    let answered = response.flatMap { Self.document($0.body, $0.fields) }
+    event["objectRef"] = reference(asked)
+    if stage != .requestReceived { event["responseStatus"] = status(answered) }
+    if request.info?.resource != nil, terms.level != .metadata {
+      event["requestObject"] = asked.map(shown)
+      if terms.level == .requestResponse { event["responseObject"] = answered.map(shown) }
+    }
+    event["requestReceivedTimestamp"] = .string(received.rfc3339Micro)
+    event["stageTimestamp"] = .string(time.rfc3339Micro)
+    if !annotations.isEmpty {
+      event["annotations"] = .object(
+        JSONObject(annotations.sorted(by: <).map { .init(name: $0, value: .string($1)) }))
+    }
+    return Bytes(JSONValue.object(event).text() + "\n")
+  }
+
+  /// The client may have made up all of these addresses but the last.
+  private var sources: [String] {
+    let told = request.fields.list("x-forwarded-for") + request.fields.list("x-real-ip")
+    let addresses = told.prefix(Self.sourceCountMax).filter { text in
+      IPv4Address(text) != nil
+        || (text.contains(":") && text.allSatisfy { $0.isHexDigit || $0 == ":" })
+    }
+    return addresses.last == request.address ? addresses : addresses + [request.address]
+  }
+
+  /// The name of what is created stands in the body only.
+  private func reference(_ body: JSONValue?) -> JSONValue? {
+    guard case .resource(let resource) = request.auditedAttributes.target else { return nil }
+    let name = resource.name.isEmpty ? body?["metadata"]?["name"]?.string ?? "" : resource.name
+    let members = [
+      ("resource", resource.plural), ("namespace", resource.namespace), ("name", name),
+      ("apiGroup", resource.group), ("apiVersion", request.info?.resource?.version ?? ""),
+      ("subresource", resource.subresource),
+    ]
+    return .object(
+      JSONObject(members.filter { !$1.isEmpty }.map { .init(name: $0, value: .string($1)) }))
+  }
+
+  private func status(_ body: JSONValue?) -> JSONValue {
+    guard let response else { return ["metadata": [:], "message": "Connection closed early"] }
+    var status = JSONObject([.init(name: "metadata", value: [:])])
+    if let body, body["kind"] == "Status" {
+      for name in ["status", "message", "reason", "details"] { status[name] = body[name] }
+    }
+    status["code"] = .number(Int64(response.status.rawValue))
+    return .object(status)
+  }
+
+  private func shown(_ value: JSONValue) -> JSONValue {
+    guard terms.omitsManagedFields, var object = Self.unmanaged(value).object else { return value }
+    if let items = object["items"]?.array { object["items"] = .array(items.map(Self.unmanaged)) }
+    if let rows = object["rows"]?.array {
+      object["rows"] = .array(
+        rows.map { row in
+          guard var members = row.object else { return row }
+          members["object"] = members["object"].map(Self.unmanaged)
+          return .object(members)
+        })
+    }
+    return .object(object)
+  }
+
+  private static func unmanaged(_ value: JSONValue) -> JSONValue {
+    guard var object = value.object, value["metadata"]?["managedFields"] != nil else {
+      return value
+    }
+    object.edit("metadata") { $0["managedFields"] = nil }
+    return .object(object)
+  }
+
+  /// Returns nil for a body that is no object or patch in any of the API's forms.
+  private static func document(_ body: Bytes, _ fields: HeaderFields) -> JSONValue? {
+    guard !body.isEmpty else { return nil }
+    do {
+      if body.hasPrefix(ProtobufObject.magic) { return .object(try ProtobufObject.decode(body)) }
+      guard BodyFormat.name(in: fields)?.hasSuffix("yaml") == true else {
+        return try JSONValue(parsing: body)
+      }
+      return try YAMLDocument.documents(in: body).first?.value
+    } catch {
+      return nil
+    }
+  }
+}
+
+extension APIRequest {
+  /// A request that cannot be read is logged too, as one for a path.
+  var auditedAttributes: AccessAttributes {
+    info.map(Authorization.attributes)
+      ?? AccessAttributes(verb: method.lowercased(), .path(target))
+  }
+}

@@ -1,0 +1,157 @@
+import Base
+import HTTP
+import ReconcilerKit
+
+/// The trail follows each request from its arrival to its end, and makes the events that the policy
+/// asks for.
+///
+///     arrived --> user known --> answer begun --> ended
+///                 RequestReceived  ResponseStarted   ResponseComplete
+///
+/// Only requests that last, such as watches, have the stage ResponseStarted. As under Kubernetes,
+/// a request that is answered with 401 has that stage and no other.
+struct AuditTrail: Sendable {
+  /// A longer answer is left out of its event, which is marked as truncated.
+  static let responseBytesMax = 8 << 20
+  private static let givenIDBytesMax = 64
+  private static let lasting: Set = ["attach", "exec", "log", "portforward", "proxy"]
+  private static let decision = "authorization.k8s.io/decision"
+  private static let reason = "authorization.k8s.io/reason"
+  private static let truncated = "audit.k8s.io/truncated"
+
+  private let policy: AuditPolicy
+  private var random: PRNG
+  private var records: [RequestID: Record] = [:]
+  /// The owner takes these away after each step.
+  var events: [AuditEvent] = []
+
+  private struct Record: Sendable {
+    var event: AuditEvent
+    /// The policy has been asked.
+    var isJudged = false
+    /// The parts of the answer so far are gathered here, where the event shows them.
+    var parts: ByteBuffer?
+  }
+
+  init(_ policy: AuditPolicy, entropy: UInt64) {
+    self.policy = policy
+    random = PRNG(seed: entropy)
+  }
+
+  func auditID(of id: RequestID) -> String? { records[id]?.event.auditID }
+
+  /// A client may name its request, so that it is found under one name in the logs of all servers.
+  mutating func arrived(_ id: RequestID, _ request: APIRequest, at time: WallTime) {
+    let given = request.fields["audit-id"]?.prefix(Self.givenIDBytesMax).text ?? ""
+    let auditID = given.isEmpty ? ObjectNames.uid(&random) : given
+    records[id] = Record(event: AuditEvent(auditID: auditID, request, at: time))
+  }
+
+  /// Takes what the handlers have learned of a request so far.
+  mutating func note(_ exchange: Exchange, _ access: AccessRules) {
+    guard let requester = exchange.requester, var record = records[exchange.id] else { return }
+    if !record.isJudged { judge(&record, as: requester) }
+    if record.event.terms.level != .nothing {
+      record.event.annotations.merge(exchange.auditAnnotations) { _, new in new }
+      if exchange.request.fields["impersonate-user"]?.isEmpty == false {
+        record.event.impersonated = exchange.user
+      }
+      if exchange.isAuthorized, let user = exchange.user,
+        record.event.annotations.updateValue("allow", forKey: Self.decision) == nil
+      {
+        let asked = exchange.request.auditedAttributes
+        record.event.annotations[Self.reason] = access.reason(user, may: asked) ?? ""
+      }
+    }
+    records[exchange.id] = record
+  }
+
+  private mutating func judge(_ record: inout Record, as user: UserInfo, isRefused: Bool = false) {
+    record.isJudged = true
+    record.event.user = user
+    record.event.terms = policy.terms(for: user, record.event.request.auditedAttributes)
+    let level = record.event.terms.level
+    if level == .nothing || level == .metadata && record.event.request.info?.verb != .create {
+      record.event.request.body = Bytes()
+    }
+    if !isRefused { log(record.event, .requestReceived, at: record.event.received) }
+  }
+
+  // MARK: - Answers
+
+  /// The answer is whole, and the request has ended.
+  mutating func answered(_ id: RequestID, _ response: APIResponse, at time: WallTime) {
+    guard var record = records.removeValue(forKey: id) else { return }
+    let isRefused = !record.isJudged && response.status == .unauthorized
+    if !record.isJudged { judgeUnknown(&record, isRefused: isRefused) }
+    record.event.response = response
+    if response.status.rawValue < 400, !Self.showsAnswer(record.event) {
+      record.event.response?.body = Bytes()
+    } else if response.body.count > Self.responseBytesMax {
+      record.event.response?.body = Bytes()
+      record.event.annotations[Self.truncated] = "true"
+    }
+    if response.status == .forbidden, record.event.annotations[Self.decision] == nil {
+      record.event.annotations[Self.decision] = "forbid"
+      record.event.annotations[Self.reason] = ""
+    }
+    if isRefused || Self.lasts(record.event) { log(record.event, .responseStarted, at: time) }
+    if !isRefused { log(record.event, .responseComplete, at: time) }
+  }
+
+  /// An answer in parts begins.
+  mutating func began(_ id: RequestID, _ head: APIResponse, at time: WallTime) {
+    guard var record = records[id] else { return }
+    record.event.response = head
+    if Self.showsAnswer(record.event) { record.parts = ByteBuffer() }
+    if Self.lasts(record.event) { log(record.event, .responseStarted, at: time) }
+    records[id] = record
+  }
+
+  mutating func sent(_ id: RequestID, _ bytes: Bytes) {
+    guard let count = records[id]?.parts?.count else { return }
+    guard count + bytes.count > Self.responseBytesMax else {
+      records[id]?.parts?.write(bytes)
+      return
+    }
+    records[id]?.parts = nil
+    records[id]?.event.annotations[Self.truncated] = "true"
+  }
+
+  /// The last part is sent, or the client is gone.
+  mutating func ended(_ id: RequestID, at time: WallTime) {
+    guard var record = records.removeValue(forKey: id) else { return }
+    if !record.isJudged { judgeUnknown(&record, isRefused: false) }
+    if let parts = record.parts { record.event.response?.body = parts.bytes }
+    log(record.event, .responseComplete, at: time)
+  }
+
+  /// The server stops, and takes the streams that are still open with it.
+  mutating func endAll(at time: WallTime) {
+    for id in records.keys.sorted() { ended(id, at: time) }
+  }
+
+  /// The request has ended before authentication did. A certificate needs no further check.
+  private mutating func judgeUnknown(_ record: inout Record, isRefused: Bool) {
+    let user = record.event.request.certificate.map { UserInfo($0) } ?? UserInfo(name: "")
+    judge(&record, as: user, isRefused: isRefused)
+  }
+
+  private mutating func log(_ event: AuditEvent, _ stage: AuditPolicy.Stage, at time: WallTime) {
+    guard event.terms.level != .nothing, !event.terms.omittedStages.contains(stage) else { return }
+    var event = event
+    event.stage = stage
+    event.time = time
+    if stage == .requestReceived { event.request.body = Bytes() }
+    events.append(event)
+  }
+
+  private static func lasts(_ event: AuditEvent) -> Bool {
+    guard let info = event.request.info else { return false }
+    return info.verb == .watch || lasting.contains(info.resource?.subresource ?? "")
+  }
+
+  private static func showsAnswer(_ event: AuditEvent) -> Bool {
+    event.terms.level == .requestResponse && event.request.info?.resource != nil && !lasts(event)
+  }
+}

@@ -1,0 +1,66 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+
+/// A bootstrap token is `ID.SECRET`, and is good while the Secret `bootstrap-token-ID` in
+/// `kube-system` says so.
+struct BootstrapToken: Sendable {
+  private let id: String
+  private let secret: Bytes
+
+  private static let group = "system:bootstrappers"
+
+  /// Fails for a token of another form than `[a-z0-9]{6}\.[a-z0-9]{16}`.
+  init?(_ token: String) {
+    guard token.utf8.count == 23 else { return nil }
+    let parts = token.utf8.split(separator: UInt8(ascii: "."))
+    guard parts.map(\.count) == [6, 16], parts.joined().allSatisfy(Self.isLetterOrDigit) else {
+      return nil
+    }
+    id = String(decoding: parts[0], as: UTF8.self)
+    secret = Bytes(Array(parts[1]))
+  }
+
+  /// Returns whom the token speaks for, or nil if it is not good.
+  func user(in view: ClusterView, now: WallTime) -> UserInfo? {
+    let key = ObjectKey(.secret, namespace: "kube-system", name: "bootstrap-token-\(id)")
+    guard let object = view[key], !object.meta.isBeingDeleted else { return nil }
+    let json = object.json
+    func value(_ name: String) -> Bytes {
+      json["data"]?[name]?.string.flatMap(Base64.decode) ?? Bytes()
+    }
+    guard json["type"] == "bootstrap.kubernetes.io/token", isSecret(value("token-secret")),
+      value("token-id").text == id, value("usage-bootstrap-authentication") == "true"
+    else { return nil }
+    let expiry = value("expiration").text
+    guard expiry.isEmpty || WallTime(rfc3339: expiry).map({ now < $0 }) == true else { return nil }
+    let extra = value("auth-extra-groups").text.split(byte: ",").map(String.init)
+    guard extra.allSatisfy(Self.isExtraGroup) else { return nil }
+    return UserInfo(
+      name: "system:bootstrap:\(id)",
+      groups: Set(extra + [Self.group]).sorted() + [UserInfo.authenticated])
+  }
+
+  /// Looks at every byte, so that the time of a refusal tells nothing of the secret.
+  private func isSecret(_ stored: Bytes) -> Bool {
+    guard stored.count == secret.count else { return false }
+    var difference: UInt8 = 0
+    for offset in 0..<secret.count { difference |= stored[offset] ^ secret[offset] }
+    return difference == 0
+  }
+
+  /// Whoever may write such Secrets must not be able to give a token any group at all.
+  private static func isExtraGroup(_ name: String) -> Bool {
+    guard name.hasPrefix(group + ":"), let last = name.utf8.last, isLetterOrDigit(last) else {
+      return false
+    }
+    let rest = name.utf8.dropFirst(group.utf8.count + 1)
+    return rest.count <= 256 && rest.allSatisfy { isLetterOrDigit($0) || ":-".utf8.contains($0) }
+  }
+
+  private static func isLetterOrDigit(_ byte: UInt8) -> Bool {
+    (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte)
+      || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte)
+  }
+}

@@ -1,0 +1,230 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+import Registry
+
+/// Decides what a node's user may do (kube-apiserver's Node authorizer): read what the pods that
+/// are bound to the node use, and write its own Node, its Lease and its pods' status.
+///
+/// Decided from the view's index of pods by node: a node has some hundred at most. What an object
+/// that it writes may say is for `NodeRestriction`.
+struct NodeAuthorizer {
+  let node: String
+  let view: ClusterView
+
+  /// Rules that are the same for every node.
+  private static let rules = [
+    PolicyRule(
+      verbs: ["create"], groups: ["authentication.k8s.io"], resources: ["tokenreviews"]),
+    PolicyRule(
+      verbs: ["create"], groups: ["authorization.k8s.io"],
+      resources: ["localsubjectaccessreviews", "subjectaccessreviews"]),
+    PolicyRule(verbs: ["get", "list", "watch"], groups: [""], resources: ["services"]),
+    PolicyRule(verbs: ["create", "patch", "update"], groups: [""], resources: ["events"]),
+    PolicyRule(verbs: ["get"], groups: [""], resources: ["endpoints"]),
+    PolicyRule(
+      verbs: ["create", "get", "list", "watch"], groups: ["certificates.k8s.io"],
+      resources: ["certificatesigningrequests"]),
+    PolicyRule(
+      verbs: ["get", "list", "watch"], groups: ["storage.k8s.io"], resources: ["csidrivers"]),
+    PolicyRule(
+      verbs: ["get", "list", "watch"], groups: ["node.k8s.io"], resources: ["runtimeclasses"]),
+  ]
+
+  /// Why not, perhaps in no words; nil where it may. `selector`: a list's or a watch's for fields.
+  func refusal(of attributes: AccessAttributes, selector: String?) -> String? {
+    guard case .resource(let asked) = attributes.target else { return "" }
+    let verb = attributes.verb
+    switch (asked.group, asked.plural) {
+    case ("", "secrets"), ("", "configmaps"):
+      guard ["get", "list", "watch"].contains(verb) else {
+        return "can only read resources of this type"
+      }
+      guard asked.subresource.isEmpty else { return "cannot read subresource" }
+      guard !asked.namespace.isEmpty else {
+        return "can only read namespaced object of this type"
+      }
+      return relation(asked)
+    case ("", "persistentvolumeclaims") where asked.subresource == "status":
+      guard verb == "update" || verb == "patch" else {
+        return "can only get/update/patch this type"
+      }
+      return relation(asked)
+    case ("", "persistentvolumeclaims"), ("", "persistentvolumes"),
+      ("storage.k8s.io", "volumeattachments"):
+      return refusal(ofGet: verb, asked)
+    case ("", "serviceaccounts"):
+      guard verb == "create", !asked.name.isEmpty else {
+        return "can only create tokens for individual service accounts"
+      }
+      guard asked.subresource == "token" else {
+        return "can only create token subresource of serviceaccount"
+      }
+      return relation(asked)
+    case ("coordination.k8s.io", "leases"), ("storage.k8s.io", "csinodes"):
+      return refusal(ofOwn: verb, asked)
+    case ("", "nodes"): return refusal(ofNode: verb, asked)
+    case ("", "pods"): return refusal(ofPod: verb, asked, selector: selector)
+    default: return Self.rules.contains { $0.allows(attributes) } ? nil : ""
+    }
+  }
+
+  // MARK: - By kind
+
+  private func refusal(ofGet verb: String, _ asked: AccessAttributes.Resource) -> String? {
+    guard verb == "get" else { return "can only get individual resources of this type" }
+    guard asked.subresource.isEmpty else { return "cannot get subresource" }
+    return relation(asked)
+  }
+
+  /// Leases and CSINodes: of the node's own name, which a creation says only in its body.
+  private func refusal(ofOwn verb: String, _ asked: AccessAttributes.Resource) -> String? {
+    let isLease = asked.plural == "leases"
+    let (one, what) = isLease ? ("a node lease", "node lease") : ("a CSINode", "CSINode")
+    guard ["get", "create", "update", "patch", "delete"].contains(verb) else {
+      return "can only get, create, update, patch, or delete \(one)"
+    }
+    guard asked.subresource.isEmpty else { return "cannot authorize \(what) subresources" }
+    if isLease, asked.namespace != ClusterView.nodeLeases {
+      return "can only access leases in the \"\(ClusterView.nodeLeases)\" system namespace"
+    }
+    guard verb == "create" || asked.name == node else {
+      return "can only access \(what) with the same name as the requesting node"
+    }
+    return nil
+  }
+
+  private func refusal(ofNode verb: String, _ asked: AccessAttributes.Resource) -> String? {
+    switch (asked.subresource, verb) {
+    case ("", "create"), ("", "update"), ("", "patch"), ("status", "update"), ("status", "patch"):
+      return nil
+    case ("", "get"), ("", "list"), ("", "watch"):
+      if asked.name == node { return nil }
+      return asked.name.isEmpty
+        ? "node '\(node)' cannot read all nodes, only its own Node object"
+        : "node '\(node)' cannot read '\(asked.name)', only its own Node object"
+    default: return ""
+    }
+  }
+
+  private func refusal(
+    ofPod verb: String, _ asked: AccessAttributes.Resource, selector: String?
+  ) -> String? {
+    switch (asked.subresource, verb) {
+    case ("", "get"): return refusal(ofGet: verb, asked)
+    case ("", "list"), ("", "watch"):
+      if selectedNode(selector) == node { return nil }
+      guard !asked.name.isEmpty else {
+        return "can only list/watch pods with spec.nodeName field selector"
+      }
+      return relation(asked)
+    case ("", "create"), ("", "delete"), ("status", "update"), ("status", "patch"),
+      ("eviction", "create"):
+      return nil
+    default: return ""
+    }
+  }
+
+  private func selectedNode(_ selector: String?) -> String? {
+    guard let selector else { return nil }
+    do throws(APIStatus) {
+      return try FieldSelector(parsing: selector, of: .pod).required("spec.nodeName", of: .pod)
+    } catch {
+      return nil
+    }
+  }
+
+  // MARK: - What the node's pods use
+
+  private func relation(_ asked: AccessAttributes.Resource) -> String? {
+    guard !asked.name.isEmpty else { return "No Object name found" }
+    if isRelated(asked) { return nil }
+    return "no relationship found between node '\(node)' and this object"
+  }
+
+  private func isRelated(_ asked: AccessAttributes.Resource) -> Bool {
+    switch asked.plural {
+    case "pods":
+      let key = ObjectKey(.pod, namespace: asked.namespace, name: asked.name)
+      return view[key]?.pod?.node == node
+    case "volumeattachments":
+      let attachment = view[ObjectKey(.volumeAttachment, name: asked.name)]
+      return attachment?.json["spec"]?["nodeName"]?.string == node
+    case "persistentvolumes":
+      let volume = view[ObjectKey(.persistentVolume, name: asked.name)]
+      guard let claim = volume?.json["spec"]?["claimRef"],
+        let namespace = claim["namespace"]?.string, let name = claim["name"]?.string
+      else { return false }
+      return uses(in: namespace) { $0.claims.contains(name) }
+    case "secrets":
+      return uses(in: asked.namespace) { $0.secrets.contains(asked.name) }
+        || volumes.contains { VolumeSecrets.names(asked.namespace, asked.name, in: $0) }
+    case "configmaps": return uses(in: asked.namespace) { $0.configMaps.contains(asked.name) }
+    case "persistentvolumeclaims":
+      return uses(in: asked.namespace) { $0.claims.contains(asked.name) }
+    case "serviceaccounts":
+      return uses(in: asked.namespace) { $0.serviceAccount == asked.name }
+    default: return false
+    }
+  }
+
+  /// The node makes mirror pods itself: what they name says nothing.
+  private var pods: [StoredObject] {
+    view.pods(onNode: node).filter { $0.meta.annotations[NodeRestriction.mirrorKey] == nil }
+  }
+
+  private func uses(in namespace: String, _ body: (PodReferences) -> Bool) -> Bool {
+    guard !namespace.isEmpty else { return false }
+    return pods.contains { $0.meta.namespace == namespace && body(PodReferences(of: $0.json)) }
+  }
+
+  /// Those behind the claims of the node's pods.
+  private var volumes: [StoredObject] {
+    pods.flatMap { pod in
+      PodReferences.claims(of: pod.json).sorted().compactMap { name -> StoredObject? in
+        let namespace = pod.meta.namespace
+        let claim = view[ObjectKey(.persistentVolumeClaim, namespace: namespace, name: name)]
+        guard let volume = claim?.json["spec"]?["volumeName"]?.string, !volume.isEmpty,
+          let found = view[ObjectKey(.persistentVolume, name: volume)],
+          let reference = found.json["spec"]?["claimRef"],
+          reference["namespace"]?.string == namespace, reference["name"]?.string == name
+        else { return nil }
+        return found
+      }
+    }
+  }
+}
+
+/// The secrets that a volume's driver is told on a node (persistentvolume VisitPVSecretNames).
+enum VolumeSecrets {
+  private static let fields = [
+    "nodeExpandSecretRef", "nodePublishSecretRef", "nodeStageSecretRef",
+  ]
+
+  static func names(_ namespace: String, _ name: String, in volume: StoredObject) -> Bool {
+    let spec = volume.json["spec"]
+    let home = spec?["claimRef"]?["namespace"]?.string ?? ""
+    let references =
+      PodReferences.driversBySecret.map { spec?[$0]?["secretRef"] }
+      + fields.map { spec?["csi"]?[$0] }
+    let isNamed = references.contains { reference in
+      reference?["name"]?.string == name
+        && (reference?["namespace"]?.string ?? home) == namespace
+    }
+    let file = spec?["azureFile"]
+    return isNamed
+      || file?["secretName"]?.string == name
+        && (file?["secretNamespace"]?.string ?? home) == namespace
+  }
+}
+
+extension UserInfo {
+  /// The node that the user speaks for (auth/nodeidentifier); nil for everybody else.
+  var node: String? {
+    guard groups.contains("system:nodes"), let node = name.removingPrefix("system:node:") else {
+      return nil
+    }
+    return node.isEmpty ? nil : node
+  }
+}

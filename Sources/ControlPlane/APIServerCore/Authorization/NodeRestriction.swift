@@ -1,0 +1,218 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+import Registry
+
+/// Limits what a node may change in the objects that it may write (kube-apiserver's NodeRestriction
+/// admission plugin), so that a stolen node certificate changes nothing of other nodes, and draws
+/// no pods to its own.
+struct NodeRestriction {
+  static let mirrorKey = "kubernetes.io/config.mirror"
+  private let node: String
+  private let view: ClusterView
+
+  /// Nil for a user who is no node.
+  init?(_ user: UserInfo?, _ serving: Serving) {
+    guard let node = user?.node, user?.isMaster == false else { return nil }
+    self.node = node
+    view = serving.view
+  }
+
+  // MARK: - Whose it is
+
+  /// Throws 403 for a request about another node's Node or pod. What is not there is for the
+  /// handler to tell.
+  func check(_ info: RequestInfo) throws(APIStatus) {
+    guard let asked = info.resource, asked.group.isEmpty, !asked.name.isEmpty else { return }
+    switch (asked.plural, asked.subresource, info.verb) {
+    case ("nodes", _, .update), ("nodes", _, .patch):
+      guard asked.name != node else { return }
+      throw refusal(
+        .node, asked.name, "node \"\(node)\" is not allowed to modify node \"\(asked.name)\"")
+    case ("pods", "", .delete):
+      try checkPod(asked, "node \"\(node)\" can only delete pods with spec.nodeName set to itself")
+    case ("pods", "status", .update), ("pods", "status", .patch):
+      try checkPod(
+        asked,
+        "node \"\(node)\" can only update pod status for pods with spec.nodeName set to itself")
+    case ("pods", "eviction", .create):
+      try checkPod(asked, "node \(node) can only evict pods with spec.nodeName set to itself")
+    default: break
+    }
+  }
+
+  private func checkPod(
+    _ asked: RequestInfo.ResourceRequest, _ reason: String
+  ) throws(APIStatus) {
+    guard !asked.namespace.isEmpty,
+      let pod = view[ObjectKey(.pod, namespace: asked.namespace, name: asked.name)],
+      pod.pod?.node != node
+    else { return }
+    throw refusal(.pod, asked.name, reason)
+  }
+
+  private func refusal(_ kind: Kind, _ name: String, _ reason: String) -> APIStatus {
+    APIStatus(.forbidden(kind, name: name, reason: reason))
+  }
+
+  // MARK: - What it says
+
+  /// A pod as its writer sent it: a node makes only mirrors of what it runs already, which name no
+  /// other object and belong to the node alone.
+  func check(newPod pod: JSONObject) throws(APIStatus) {
+    let name = pod["metadata"]?["name"]?.string ?? ""
+    guard pod["metadata"]?["annotations"]?[Self.mirrorKey]?.string != nil else {
+      throw refusal(
+        .pod, name,
+        "pod does not have \"\(Self.mirrorKey)\" annotation, node \"\(node)\" can only create "
+          + "mirror pods")
+    }
+    guard pod["spec"]?["nodeName"]?.string == node else {
+      throw refusal(
+        .pod, name, "node \"\(node)\" can only create pods with spec.nodeName set to itself")
+    }
+    if let reason = wrongOwner(of: pod) { throw refusal(.pod, name, reason) }
+    let references = PodReferences(of: pod)
+    let named = [
+      (!references.serviceAccount.isEmpty, "a service account"),
+      (!references.secrets.isEmpty, "secrets"), (!references.configMaps.isEmpty, "configmaps"),
+      (!references.claims.isEmpty, "persistentvolumeclaims"),
+    ]
+    for (isNamed, what) in named where isNamed {
+      throw refusal(.pod, name, "node \"\(node)\" can not create pods that reference \(what)")
+    }
+  }
+
+  /// Why the pod's owners are not the node itself; nil where they are. Else a node could give its
+  /// pod to a ReplicaSet, which would delete a real one for it.
+  private func wrongOwner(of pod: JSONObject) -> String? {
+    let owners = pod["metadata"]?["ownerReferences"]?.array ?? []
+    guard owners.count == 1, owners[0]["apiVersion"] == "v1", owners[0]["kind"] == "Node",
+      owners[0]["name"]?.string == node
+    else {
+      return "node \"\(node)\" can only create pods with an owner reference set to itself"
+    }
+    guard owners[0]["controller"] == true else {
+      return "node \"\(node)\" can only create pods with a controller owner reference set to itself"
+    }
+    if owners[0]["blockOwnerDeletion"] == true {
+      return "node \"\(node)\" must not set blockOwnerDeletion on an owner reference"
+    }
+    let (uid, said) = (
+      view[ObjectKey(.node, name: node)]?.meta.uid ?? "", owners[0]["uid"]?.string ?? ""
+    )
+    return said == uid && !uid.isEmpty
+      ? nil : "node \(node) UID mismatch: expected \(said) got \(uid)"
+  }
+
+  /// Throws 403 for objects that the node may not write so.
+  func check(_ transaction: ObjectTransaction) throws(APIStatus) {
+    for written in transaction.written {
+      let (key, old) = (written.key, view[written.key]?.json)
+      switch key.kind {
+      case .node: try check(node: written.json, replacing: old, key.name)
+      case .lease, .csiNode:
+        guard key.name != node else { continue }
+        let what = key.kind == .lease ? "node lease" : "CSINode"
+        throw refusal(
+          key.kind, key.name, "can only access \(what) with the same name as the requesting node")
+      case .pod:
+        guard let old, written.json["metadata"]?["labels"] != old["metadata"]?["labels"] else {
+          continue
+        }
+        throw refusal(
+          .pod, key.name, "node \"\(node)\" cannot update labels through pod status")
+      case .persistentVolumeClaim: try check(claim: written.json, replacing: old, key.name)
+      default: continue
+      }
+    }
+  }
+
+  private func check(
+    node json: JSONObject, replacing old: JSONObject?, _ name: String
+  ) throws(APIStatus) {
+    let meta = json["metadata"]
+    guard name == node else {
+      throw refusal(.node, name, "node \"\(node)\" is not allowed to modify node \"\(name)\"")
+    }
+    if let old {
+      if json["spec"]?["taints"] != old["spec"]?["taints"] {
+        throw refusal(.node, name, "node \"\(node)\" is not allowed to modify taints")
+      }
+      if meta?["ownerReferences"] != old["metadata"]?["ownerReferences"] {
+        throw refusal(.node, name, "node \"\(node)\" is not allowed to modify ownerReferences")
+      }
+    }
+    let labels = meta?["labels"]?.object ?? JSONObject()
+    let before = old?["metadata"]?["labels"]?.object ?? JSONObject()
+    let changed = Set((labels.members + before.members).map(\.name)).filter {
+      labels[$0] != before[$0] && NodeLabels.isRestricted($0)
+    }
+    guard !changed.isEmpty else { return }
+    let verb = old == nil ? "set the following" : "modify"
+    throw refusal(
+      .node, name,
+      "node \"\(node)\" is not allowed to \(verb) labels: "
+        + changed.sorted().joined(separator: ", "))
+  }
+
+  private func check(
+    claim json: JSONObject, replacing old: JSONObject?, _ name: String
+  ) throws(APIStatus) {
+    func rest(_ claim: JSONObject?) -> JSONObject {
+      var rest = claim ?? JSONObject()
+      rest.edit("metadata") { $0["managedFields"] = nil }
+      rest.edit("status") { status in
+        for field in [
+          "allocatedResourceStatuses", "allocatedResources", "capacity", "conditions",
+        ] { status[field] = nil }
+      }
+      return rest
+    }
+    guard rest(json) != rest(old) else { return }
+    throw refusal(
+      .persistentVolumeClaim, name,
+      "node \"\(node)\" is not allowed to update fields other than status.quantity and "
+        + "status.conditions")
+  }
+
+  /// Throws 403 for a token that is not for one of the node's pods. `uid`: of the pod, as the
+  /// request names it.
+  func check(_ claims: ServiceAccountClaims, boundTo uid: String) throws(APIStatus) {
+    guard case .pod? = claims.bound else {
+      throw refusal(
+        .serviceAccount, claims.account.name, "node requested token not bound to a pod")
+    }
+    guard !uid.isEmpty else {
+      throw refusal(
+        .serviceAccount, claims.account.name,
+        "node requested token with a pod binding without a uid")
+    }
+    guard claims.node?.name == node else {
+      throw refusal(
+        .serviceAccount, claims.account.name,
+        "node requested token bound to a pod scheduled on a different node")
+    }
+  }
+
+  /// Throws 403 unless a volume of the token's pod uses each requested audience, or `isGranted`
+  /// allows it. A volume that names no audience uses `defaults`.
+  func check(
+    audiencesOf claims: ServiceAccountClaims, defaults: [String], isGranted: (String) -> Bool
+  ) throws(APIStatus) {
+    guard case .pod(let bound)? = claims.bound else { return }
+    let pod = view[ObjectKey(.pod, namespace: claims.namespace, name: bound.name)]
+    let volumes = pod?.json["spec"]?["volumes"]?.array ?? []
+    let sources = volumes.flatMap { $0["projected"]?["sources"]?.array ?? [] }
+    let tokens = sources.compactMap { $0["serviceAccountToken"] }
+    let named = tokens.map { $0["audience"]?.string ?? "" }
+    let used = Set(named.flatMap { $0.isEmpty ? defaults : [$0] }.map(ExactString.init))
+    for audience in claims.audiences
+    where !used.contains(ExactString(audience)) && !isGranted(audience) {
+      throw refusal(
+        .serviceAccount, claims.account.name,
+        "no volume of the pod uses a token with the audience \(GoText.quoted(audience))")
+    }
+  }
+}

@@ -1,0 +1,57 @@
+import Base
+import JSON
+import ObjectRules
+import Objects
+import ReconcilerKit
+import Registry
+
+/// Judges a write to a CertificateSigningRequest by its signer and its subject, which RBAC on the
+/// request's path cannot see.
+struct SigningAdmission {
+  let user: UserInfo
+  let serving: Serving
+
+  /// Throws 403. `object` is the request as it would be written.
+  func check(_ object: JSONObject, _ key: ObjectKey, _ aspect: ObjectAspect) throws(APIStatus) {
+    let request = SigningRequest(object)
+    let reason =
+      if let old = serving.view[key] {
+        refusal(ofChanging: SigningRequest(old.json), to: request, aspect)
+      } else {
+        refusal(ofNew: request)
+      }
+    if let reason { throw APIStatus(.forbidden(key.kind, name: key.name, reason: reason)) }
+  }
+
+  private func refusal(ofNew request: SigningRequest) -> String? {
+    switch request.signer {
+    case .client:
+      guard request.names()?.organizations.contains("system:masters") == true else { return nil }
+      return "use of \(request.signerName) signer with system:masters group is not allowed"
+    case .nodeClient, .nodeServing:
+      guard user.node != nil, request.names()?.commonName.hasBytes(of: user.name) != true else {
+        return nil
+      }
+      return "can only create a node CSR with CN=\(user.name)"
+    case nil: return nil
+    }
+  }
+
+  private func refusal(
+    ofChanging old: SigningRequest, to new: SigningRequest, _ aspect: ObjectAspect
+  ) -> String? {
+    guard
+      aspect == .approval || new.conditions != old.conditions || new.certificate != old.certificate
+    else { return nil }
+    let verb = aspect == .approval ? "approve" : "sign"
+    let wholeDomain = "\(old.signerName.prefix { $0 != "/" })/*"
+    let isPermitted = [old.signerName, wholeDomain].contains { name in
+      let signer = AccessAttributes.Resource(
+        group: Kind.certificateSigningRequest.group, plural: "signers", name: name)
+      return serving.access.reason(user, may: AccessAttributes(verb: verb, .resource(signer)))
+        != nil
+    }
+    guard !isPermitted else { return nil }
+    return "user not permitted to \(verb) requests with signerName \(GoText.quoted(old.signerName))"
+  }
+}

@@ -1,0 +1,93 @@
+import Base
+import HTTP
+import JSON
+import Objects
+import ReconcilerKit
+import Schemas
+
+extension UnreadableKeys {
+  /// Handles an authorized request that depends on an unreadable key: deletes the key if the
+  /// request asks for that, and throws 500 otherwise. Returns nil for all other requests.
+  func verdict(_ exchange: Exchange, _ serving: Serving) throws(APIStatus) -> Verdict? {
+    guard count > 0, let asked = exchange.info.resource else { return nil }
+    let definition = ObjectKey(.customResourceDefinition, name: "\(asked.plural).\(asked.group)")
+    if let entry = self[StoreKey.object(definition).bytes] { throw .unreadable([entry]) }
+    guard
+      let resource = serving.view.types.resource(
+        group: asked.group, version: asked.version, plural: asked.plural),
+      let kind = resource.keptKind
+    else { return nil }
+    let verb = exchange.info.verb
+    let key = ObjectKey(kind, namespace: asked.namespace, name: asked.name)
+    if !asked.name.isEmpty, let entry = self[StoreKey.object(key).bytes] {
+      // An encoded slash in the name must not reach an object that was not authorized.
+      guard entry.object == nil || entry.object == key else { throw .noSuchPath }
+      guard verb == .delete, asked.subresource.isEmpty else { throw .unreadable([entry]) }
+      return try delete(entry, at: key, exchange, serving)
+    }
+    var needed: [UnreadableKey] = []
+    if asked.name.isEmpty, [.list, .watch, .deletecollection].contains(verb) {
+      let options = try ListOptions(
+        exchange.info.target, of: resource.kind, isWatch: verb == .watch)
+      if verb == .watch, case .at = options.revision, options.sendsInitialEvents != true {
+        return nil
+      }
+      let scope = ObjectScope(
+        kind, namespace: asked.namespace.isEmpty ? nil : asked.namespace, options.selector)
+      let name = options.selector.fields.name
+      needed = objects { scope.covers($0) && $0.name.hasBytes(of: name ?? $0.name) }
+    }
+    if [.create, .update, .patch, .delete, .deletecollection].contains(verb) {
+      needed += objects { Self.admission(of: key, verb, reads: $0) }
+    }
+    if asked.subresource == "eviction" {
+      needed += objects { $0.kind == .podDisruptionBudget && $0.namespace == key.namespace }
+    }
+    guard needed.isEmpty else { throw .unreadable(needed) }
+    return nil
+  }
+
+  /// Throws if a transaction requires that an unreadable key does not exist or is unchanged.
+  func check(_ transaction: ObjectTransaction) throws(APIStatus) {
+    guard count > 0 else { return }
+    let needed = transaction.compares.compactMap { self[$0.key] }
+    guard needed.isEmpty else { throw .unreadable(needed) }
+  }
+
+  /// Whether `other` could restrict a write of `key`. If it is unreadable, the write must fail.
+  private static func admission(of key: ObjectKey, _ verb: RequestInfo.Verb, reads other: ObjectKey)
+    -> Bool
+  {
+    if AdmissionRules.isConfiguration(other.kind) {
+      return !AdmissionRules.isConfiguration(key.kind)
+    }
+    if other.kind == .namespace { return other.name == key.namespace }
+    return (other.kind == .resourceQuota || other.kind == .limitRange)
+      && other.namespace == key.namespace && verb != .delete && verb != .deletecollection
+  }
+
+  /// Deletes the key at once. Finalizers and admission do not apply, because they need the object.
+  private func delete(
+    _ entry: UnreadableKey, at key: ObjectKey, _ exchange: Exchange, _ serving: Serving
+  ) throws(APIStatus) -> Verdict {
+    let request = try DeleteRequest(exchange)
+    // Neither the UID nor the node of the object can be verified.
+    guard request.uid == nil, NodeRestriction(exchange.user, serving) == nil else {
+      throw .unreadable([entry])
+    }
+    if let version = request.resourceVersion, version != String(entry.modRevision) {
+      throw APIStatus(.conflict(key.kind, name: key.name, reason: Rejection.modified))
+    }
+    let details = APIStatus.Details(name: key.name, group: key.kind.group, kind: key.kind.plural)
+    let status: JSONValue = [
+      "kind": "Status", "apiVersion": "v1", "metadata": [:], "status": "Success",
+      "details": details.json,
+    ]
+    let response = Representation.plain.response(.ok, json: Bytes(status.text()))
+    if request.isDryRun { return exchange.isFresh ? .respond(response) : .refresh }
+    let transaction = ObjectTransaction(
+      compares: [.init(key: entry.key, modRevision: entry.modRevision)],
+      writes: [.delete(key: .object(key))])
+    return .commit(Commit(transaction, then: .respond { _ in response }))
+  }
+}

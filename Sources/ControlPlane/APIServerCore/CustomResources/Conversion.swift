@@ -1,0 +1,159 @@
+import Base
+import JSON
+import ObjectRules
+import Objects
+import ReconcilerKit
+import Schemas
+
+/// One call to a definition's webhook, which turns objects into another version
+/// (apiextensions.k8s.io ConversionReview).
+struct Conversion: Sendable {
+  /// One call carries at most this many objects.
+  static let objectsMax = 100
+  /// No further object is added to a call of this many bytes.
+  static let bytesMax = 1 << 20
+  private static let timeoutSeconds: Int64 = 30
+
+  struct Question: Hashable, Sendable {
+    let object: JSONObject
+    let apiVersion: String
+  }
+
+  let objects: [JSONObject]
+  let apiVersion: String
+  let call: OutsideCall
+  private let uid: String
+
+  /// Throws 500 where the webhook cannot be reached. There is at least one object.
+  init(
+    _ objects: [JSONObject], to apiVersion: String, by definition: CustomDefinition,
+    in view: ClusterView, random: inout PRNG
+  ) throws(APIStatus) {
+    self.objects = objects
+    self.apiVersion = apiVersion
+    uid = ObjectNames.uid(&random)
+    let webhook = definition.webhook ?? JSONObject()
+    var call: OutsideCall
+    do throws(UnreachableWebhook) {
+      call = try OutsideCall(
+        clientConfig: webhook["clientConfig"]?.object ?? JSONObject(),
+        timeoutSeconds: Self.timeoutSeconds, in: view, random: &random)
+    } catch {
+      throw Self.failure(error.text, objects)
+    }
+    let spoken = (webhook["conversionReviewVersions"]?.array ?? []).compactMap(\.string)
+    let version = spoken.first { ["v1", "v1beta1"].contains($0) } ?? "v1"
+    let review: JSONValue = [
+      "kind": "ConversionReview", "apiVersion": .string("apiextensions.k8s.io/\(version)"),
+      "request": [
+        "uid": .string(uid), "desiredAPIVersion": .string(apiVersion),
+        "objects": .array(objects.map(JSONValue.object)),
+      ],
+      "response": ["uid": "", "convertedObjects": nil, "result": ["metadata": [:]]],
+    ]
+    call.body = Bytes(review.text())
+    self.call = call
+  }
+
+  var question: ShellRequest { .call([call]) }
+
+  /// Returns the converted objects in their order; throws 500 for an answer that is of no use.
+  func objects(in answer: ShellResponse) throws(APIStatus) -> [JSONObject] {
+    let response = try response(in: answer)
+    guard response["uid"]?.string == uid else {
+      let other = GoText.quoted(response["uid"]?.string ?? "")
+      throw failure("expected response.uid=\(GoText.quoted(uid)), got \(other)")
+    }
+    guard response["result"]?["status"] == "Success" else {
+      let status = response["result"]?["status"]?.string ?? ""
+      throw failure(
+        response["result"]?["message"]?.string
+          ?? "response.result.status was '\(status)', not 'Success'")
+    }
+    let converted = response["convertedObjects"]?.array ?? []
+    guard converted.count == objects.count else {
+      throw failure("returned \(converted.count) objects, expected \(objects.count)")
+    }
+    return try objects.indices.map { place throws(APIStatus) in
+      try checked(converted[place].object ?? JSONObject(), against: objects[place])
+    }
+  }
+
+  private func response(in answer: ShellResponse) throws(APIStatus) -> JSONValue {
+    guard case .called(let outcomes) = answer, let outcome = outcomes.first else {
+      throw failure("this API server calls no webhooks")
+    }
+    let body: Bytes
+    do throws(UnreachableWebhook) {
+      body = try call.body(of: outcome)
+    } catch {
+      throw failure(error.text)
+    }
+    let review: JSONValue
+    do throws(JSONError) {
+      review = try JSONValue(parsing: body)
+    } catch {
+      throw failure("json parse error: \(GoJSON.text(of: error, in: body))")
+    }
+    guard let response = review["response"], !response.isNull else {
+      throw failure("no response provided")
+    }
+    return response
+  }
+
+  /// Checks a converted object. A webhook may change no metadata but labels and annotations.
+  private func checked(
+    _ converted: JSONObject, against original: JSONObject
+  ) throws(APIStatus) -> JSONObject {
+    let said = converted["apiVersion"]?.string ?? ""
+    guard said == apiVersion else {
+      throw failure("returned invalid object: expected \(apiVersion), received \(said)")
+    }
+    let (meta, before) = (converted["metadata"], original["metadata"])
+    let pairs =
+      [("kind", converted["kind"], original["kind"])]
+      + ["name", "namespace", "uid"].map { ($0, meta?[$0], before?[$0]) }
+    for (name, new, old) in pairs where (new?.string ?? "") != (old?.string ?? "") {
+      throw failure(
+        "returned invalid object: must have the same \(name): "
+          + "\(new?.string ?? "") != \(old?.string ?? "")")
+    }
+    var restored = before?.object ?? JSONObject()
+    for name in ["labels", "annotations"] {
+      restored[name] = meta?[name]?.object.flatMap { $0.isEmpty ? nil : .object($0) }
+      guard restored[name] != before?[name] else { continue }
+      let errors = MetadataCheck.errors(in: name, of: restored)
+      if let first = errors.first { throw failure("returned invalid metadata: \(first)") }
+    }
+    var result = converted
+    result["metadata"] = .object(restored)
+    return result
+  }
+
+  private func failure(_ reason: String) -> APIStatus { Self.failure(reason, objects) }
+
+  private static func failure(_ reason: String, _ objects: [JSONObject]) -> APIStatus {
+    let type = ["apiVersion", "kind"].map { objects.first?[$0]?.string ?? "" }
+    return APIStatus(
+      500, "", "conversion webhook for \(type[0]), Kind=\(type[1]) failed: \(reason)")
+  }
+}
+
+extension Conversion {
+  /// Converts stored states for a reader of `custom`.
+  init(
+    _ states: [ObjectState], to custom: CustomVersion, in view: ClusterView, seed: UInt64
+  ) throws(APIStatus) {
+    var random = PRNG(seed: seed)
+    try self.init(
+      states.map { custom.read($0.object?.json ?? JSONObject()) }, to: custom.apiVersion,
+      by: custom.definition, in: view, random: &random)
+  }
+
+  /// Returns the states that were asked about, each with its converted text.
+  func states(_ asked: [ObjectState], in answer: ShellResponse) throws(APIStatus) -> [ObjectState] {
+    zip(asked, try objects(in: answer)).map { state, object in
+      ObjectState(state.key, object.bytes, revision: state.revision)
+    }
+  }
+}

@@ -1,0 +1,96 @@
+import Base
+import JSON
+public import Objects
+import ReconcilerKit
+import Schemas
+
+/// Leads a request for a custom resource to the handlers that serve every kind.
+enum CustomRequest {
+  /// Returns nil for a group that is built in and has no such definition.
+  static func verdict(
+    _ exchange: inout Exchange, _ serving: Serving, _ context: inout PlanContext
+  ) throws(APIStatus) -> Verdict? {
+    exchange.resolve(in: serving.view.types)
+    guard let asked = exchange.info.resource else { return nil }
+    guard let resource = asked.resource, let custom = resource.kind.custom else {
+      if GroupVersion.builtInGroups.contains(asked.group) { return nil }
+      throw .pageNotFound
+    }
+    exchange.warnings = custom.deprecation.map { [$0] } ?? []
+    try checkPath(asked, of: resource, exchange.info.verb)
+    if let verdict = try Reading.resume(&exchange, serving) { return verdict }
+    switch exchange.info.verb {
+    case .get, .list, .watch: return try Reading.verdict(&exchange, serving)
+    case .create where custom.definition.object.meta.isBeingDeleted:
+      guard exchange.isFresh else { return .refresh }
+      throw .notAllowed(CustomDefinition.refusalWhileTerminating, for: resource.kind)
+    case .create, .update, .patch, .delete, .deletecollection:
+      return try Writing.verdict(custom, &exchange, serving, &context)
+    case .post, .put, .head, .options: throw .pageNotFound
+    }
+  }
+
+  /// Refuses paths and verbs in the words of Kubernetes' handler for custom resources.
+  private static func checkPath(
+    _ asked: RequestInfo.ResourceRequest, of resource: Resource, _ verb: RequestInfo.Verb
+  ) throws(APIStatus) {
+    let kind = resource.kind
+    let isAcrossNamespaces = [.list, .watch].contains(verb)
+    guard
+      kind.isNamespaced ? !asked.namespace.isEmpty || isAcrossNamespaces : asked.namespace.isEmpty
+    else { throw .pageNotFound }
+    guard !asked.subresource.isEmpty else { return }
+    guard let verbs = resource.subresources.first(where: { $0.name == asked.subresource })?.verbs
+    else { throw APIStatus(.notFound(kind, name: asked.name)) }
+    guard verbs.contains(verb.rawValue) else {
+      throw .notAllowed(
+        "\(verb.rawValue) is not supported on resources of kind \"\(kind.plural).\(kind.group)\"",
+        for: kind)
+    }
+  }
+}
+
+/// Holds the state of a request for a custom resource or a definition, between its waits.
+struct CustomProgress: Sendable {
+  /// A read waits for these objects.
+  var reading: PendingRead?
+  /// A write has had the stored object of this revision converted, or waits for that.
+  var current: (revision: Int64, conversion: Conversion, json: JSONObject?)?
+  /// A write waits until what it stores is in the storage version.
+  var storing: (commit: Commit, key: ObjectKey, conversion: Conversion)?
+  /// The answer to a write that waits is to have these warnings.
+  var warnings: [String] = []
+  /// A definition is being written, and this makes the answer.
+  var definition: (name: String, answer: @Sendable (Int64) -> APIResponse)?
+  /// A definition has been written, and this is the answer once it is settled.
+  var settling: (name: String, response: APIResponse)?
+}
+
+extension APICore {
+  /// Returns the resource that a request names, whether it is built in or custom.
+  public func resource(for asked: RequestInfo.ResourceRequest) -> Resource? {
+    cache.view.types.resource(group: asked.group, version: asked.version, plural: asked.plural)
+  }
+}
+
+extension Exchange {
+  /// Looks up the custom resource that the path names.
+  mutating func resolve(in types: APITypes) {
+    guard let asked = info.resource else { return }
+    let found = types.resource(group: asked.group, version: asked.version, plural: asked.plural)
+    if found !== asked.resource { resolved = RequestInfo(info, resource: found) }
+  }
+
+  /// Changes what the request keeps.
+  mutating func withCustom(_ change: (inout CustomProgress) -> Void) {
+    var progress = custom.take() ?? CustomProgress()
+    change(&progress)
+    custom = progress
+  }
+}
+
+extension APIStatus {
+  static func notAllowed(_ message: String, for kind: Kind) -> APIStatus {
+    APIStatus(405, "MethodNotAllowed", message, Details(group: kind.group, kind: kind.plural))
+  }
+}

@@ -1,0 +1,52 @@
+import Base
+import JSON
+import Objects
+import Schemas
+
+/// Custom objects in answers. The registry stores their members in the order of their names, as
+/// Kubernetes answers them, so that most are copied as they are.
+extension ObjectState {
+  private static let versionStart = Bytes("{\"apiVersion\":\"")
+  private static let uidStart = Bytes("\"uid\":\"")
+  private static let revisionStart = Bytes("\"resourceVersion\":\"")
+  /// The last member of the metadata is `"uid":"…"`, with a UUID of 36 characters.
+  private static let uidBytes = 44
+
+  /// Tells by its first bytes whether the text is of this version. A text that another writer laid
+  /// out differently is never said to be.
+  private func begins(as custom: CustomVersion) -> Bool {
+    guard value.hasPrefix(Self.versionStart) else { return false }
+    let rest = value.array.dropFirst(Self.versionStart.count)
+    return rest.starts(with: custom.apiVersion.utf8)
+      && rest.dropFirst(custom.apiVersion.utf8.count).first == UInt8(ascii: "\"")
+  }
+
+  func needsWebhook(for custom: CustomVersion) -> Bool {
+    custom.definition.webhook != nil && !begins(as: custom)
+      && custom.needsWebhook(from: object?.json["apiVersion"]?.string)
+  }
+
+  /// Returns the object as a reader of this version sees it, with its resourceVersion.
+  func json(as custom: CustomVersion) -> JSONObject {
+    var json = custom.shown(object?.json ?? JSONObject())
+    if revision > 0 { json.edit("metadata") { $0["resourceVersion"] = .string(String(revision)) } }
+    return json
+  }
+
+  /// Writes the whole object. Items of lists have `apiVersion` and `kind` too.
+  func write(as custom: CustomVersion, into buffer: inout ByteBuffer) {
+    // An object that is newer than its definition has its defaults already, so it is copied.
+    guard revision > custom.definition.object.modRevision, custom.definition.webhook == nil,
+      begins(as: custom), let metadata = ObjectText(value)?.metadata,
+      metadata.count >= Self.uidBytes,
+      value.dropFirst(metadata.upperBound - Self.uidBytes).hasPrefix(Self.uidStart)
+    else { return JSONValue.object(json(as: custom)).sorted.write(into: &buffer) }
+    let place = metadata.upperBound - Self.uidBytes
+    buffer.reserve(value.count + 48)
+    buffer.write(value.prefix(place))
+    buffer.write(Self.revisionStart)
+    buffer.write(String(revision))
+    buffer.write("\",")
+    buffer.write(value.dropFirst(place))
+  }
+}

@@ -1,0 +1,86 @@
+import Base
+import Objects
+import ReconcilerKit
+import Schemas
+
+/// Holds what a webhook has converted for one watch: the objects that it is about to be told.
+struct WatchConversions: Sendable {
+  private let custom: CustomVersion
+  /// They are keyed by the stored text.
+  private var converted: [Bytes: Bytes] = [:]
+  private var asked: (states: [ObjectState], conversion: Conversion)?
+
+  /// The next objects or changes of a watch, as many as one call of the webhook takes.
+  struct Batch {
+    private(set) var count = 0
+    fileprivate var states: [ObjectState] = []
+    private var bytes = 0
+
+    init(_ objects: ArraySlice<StoredObject>, _ scope: ObjectScope) {
+      for object in objects {
+        guard !isFull else { break }
+        count += 1
+        if scope.selector.matches(object), let state = ObjectState(object) { add(state) }
+      }
+    }
+
+    init(_ changes: some Sequence<PastChange>, _ scope: ObjectScope) {
+      for change in changes {
+        guard !isFull else { break }
+        count += 1
+        guard scope.covers(change.key) else { continue }
+        let sides = [change.new, change.old].compactMap { $0 }.filter {
+          scope.selector.matches(change.key, $0.facts)
+        }
+        // A selector of custom fields has to see both sides. Else only one is told.
+        for side in scope.selector.fields.hasCustomFields ? sides[...] : sides.prefix(1) {
+          add(ObjectState(change.key, side.value, revision: change.revision))
+        }
+      }
+    }
+
+    private var isFull: Bool {
+      states.count >= Conversion.objectsMax || bytes >= Conversion.bytesMax
+    }
+
+    private mutating func add(_ state: ObjectState) {
+      states.append(state)
+      bytes += state.value.count
+    }
+  }
+
+  /// Returns nil for a kind without a conversion webhook.
+  init?(_ kind: Kind) {
+    guard let custom = kind.custom, custom.definition.webhook != nil else { return nil }
+    self.custom = custom
+  }
+
+  var isAsking: Bool { asked != nil }
+
+  /// Returns what is to be asked before the batch can be told; nil where nothing is. What was
+  /// converted for earlier batches is dropped.
+  mutating func question(
+    for batch: Batch, in view: ClusterView, seed: UInt64
+  ) throws(APIStatus) -> ShellRequest? {
+    let needed = batch.states.filter { $0.needsWebhook(for: custom) }
+    let texts = Set(needed.map(\.value))
+    converted = converted.filter { texts.contains($0.key) }
+    let missing = needed.filter { converted[$0.value] == nil }
+    guard !missing.isEmpty else { return nil }
+    let conversion = try Conversion(missing, to: custom, in: view, seed: seed)
+    asked = (missing, conversion)
+    return conversion.question
+  }
+
+  mutating func take(_ answer: ShellResponse) throws(APIStatus) {
+    guard let (states, conversion) = asked.take() else { return }
+    for (stored, state) in zip(states, try conversion.states(states, in: answer)) {
+      converted[stored.value] = state.value
+    }
+  }
+
+  /// Returns a state of the last batch in the watch's version.
+  func shown(_ state: ObjectState) -> ObjectState {
+    converted[state.value].map { ObjectState(state.key, $0, revision: state.revision) } ?? state
+  }
+}

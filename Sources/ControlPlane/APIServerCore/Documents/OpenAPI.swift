@@ -1,0 +1,144 @@
+import Base
+import HTTP
+import JSON
+import Objects
+import Schemas
+
+/// OpenAPI 3 by group and version, generated from the schema and the table of resources.
+enum OpenAPI {
+  /// Nil for a path that is none of theirs.
+  static func response(_ exchange: Exchange, _ types: APITypes = APITypes()) -> APIResponse? {
+    let parts = exchange.info.target.parts
+    guard parts.count >= 2, parts[0] == "openapi", parts[1] == "v3" else { return nil }
+    if parts.count == 2 {
+      let root = types.derived(Index.init).root
+      return answer(root.tag, exchange, isImmutable: false) { root.body }
+    }
+    let path = parts.dropFirst(2).joined(separator: "/")
+    // Servers of two versions may stand behind one address: what is asked for by another one's hash
+    // must not be kept under it.
+    let asked = exchange.info.target["hash"]
+    if let document = documents[path] {
+      return answer(document.tag, exchange, isImmutable: asked == hash(of: document)) {
+        document.body
+      }
+    }
+    guard parts.count == 5, parts[2] == "apis" else { return nil }
+    let custom = definitions(in: parts[3], serving: parts[4], types)
+    guard !custom.isEmpty else { return nil }
+    let hash = CustomResource.hash(of: custom)
+    return answer(Bytes("\"\(hash)\""), exchange, isImmutable: asked == hash) {
+      body(of: custom, version: parts[4])
+    }
+  }
+
+  /// The hash at the end of a document's address, which changes with its content.
+  private static func hash(of document: Document) -> String {
+    document.tag.text.filter { $0 != "\"" && $0 != "-" }
+  }
+
+  private static func answer(
+    _ tag: Bytes, _ exchange: Exchange, isImmutable: Bool, body: () -> Bytes
+  ) -> APIResponse {
+    var fields = HeaderFields()
+    fields.append("content-type", "application/json")
+    fields.append("etag", tag)
+    fields.append("vary", "Accept")
+    fields.append("cache-control", isImmutable ? "public, immutable" : "no-cache, private")
+    if isImmutable {
+      // Clients reckon the time that is left from the date of the answer.
+      fields.append("date", exchange.arrived.wall.httpDate)
+      let yearMilliseconds: Int64 = 365 * 86_400_000
+      let end = WallTime(milliseconds: exchange.arrived.wall.milliseconds + yearMilliseconds)
+      fields.append("expires", end.httpDate)
+    }
+    return exchange.request.fields["if-none-match"] == tag
+      ? APIResponse(.notModified, fields) : APIResponse(.ok, fields, body: body())
+  }
+
+  /// By what follows `/openapi/v3/`: `api/v1`, `apis/apps/v1`.
+  private static let documents: [String: Document] = {
+    var texts: [String: String] = [:]
+    return Dictionary(
+      uniqueKeysWithValues: GroupVersion.published.map { version in
+        (path(of: version), Document(body(of: version, &texts)))
+      })
+  }()
+
+  private static func path(of version: GroupVersion) -> String {
+    version.group.isEmpty ? "api/\(version.version)" : "apis/\(version.name)"
+  }
+
+  /// A type's text is made once for all the documents that have it.
+  private static func body(of version: GroupVersion, _ texts: inout [String: String]) -> Bytes {
+    let paths = OpenAPIPaths(schemas: .v3, version: version)
+    var buffer = ByteBuffer()
+    buffer.write(
+      """
+      {"openapi":"3.0.0","info":{"title":"Kubernetes","version":"v1.33"},"paths":
+      """)
+    JSONValue.object(paths.paths).write(into: &buffer)
+    buffer.write(",\"components\":{\"schemas\":{")
+    var isFirst = true
+    for type in OpenAPISchemas.closure(of: paths.types) {
+      let text = texts[type.name] ?? OpenAPISchemas.v3.schema(type).text()
+      texts[type.name] = text
+      buffer.write("\(isFirst ? "" : ",")\"\(OpenAPISchemas.name(type.name))\":\(text)")
+      isFirst = false
+    }
+    buffer.write("}}}")
+    return buffer.take()
+  }
+
+  // MARK: - Custom kinds
+
+  private static func definitions(in group: String, serving version: String, _ types: APITypes)
+    -> [CustomResource]
+  {
+    types.definitions(in: group).filter { $0.published.contains { $0.kind.version == version } }
+  }
+
+  private static func body(of custom: [CustomResource], version: String) -> Bytes {
+    let form = OpenAPIPart.Form.v3(version: version)
+    let isScaled = custom.contains {
+      $0.definition.versions.contains { $0.name == version && $0.scale != nil }
+    }
+    return OpenAPIPart.document(
+      custom.map { $0.part(form) } + [isScaled ? metaAndScale : meta], form,
+      title: "Kubernetes CRD Swagger", version: "v0.1.0")
+  }
+
+  private static let meta = shared([])
+  private static let metaAndScale = shared(["autoscaling.v1.Scale"])
+
+  /// Makes the part with the built-in types that custom kinds refer to.
+  private static func shared(_ more: [String]) -> OpenAPIPart {
+    let names = ["ObjectMeta", "DeleteOptions", "Patch", "Status"].map { "meta.v1.\($0)" }
+    return OpenAPIPart(
+      paths: JSONObject(), schemas: OpenAPIPart.schemas(of: names + more, .v3), .v3(version: ""))
+  }
+
+  /// The index names each document with its hash. No custom kind's document is made for that.
+  private struct Index: Sendable {
+    let root: Document
+
+    init(_ types: APITypes) {
+      var paths = JSONObject()
+      func add(_ path: String, hash: @autoclosure () -> String) {
+        guard paths[path] == nil else { return }
+        paths[path] = ["serverRelativeURL": .string("/openapi/v3/\(path)?hash=\(hash())")]
+      }
+      for path in GroupVersion.published.map(path) {
+        add(path, hash: documents[path].map(hash) ?? "")
+      }
+      for group in types.customGroups {
+        for version in types.definitions(in: group).flatMap(\.published).map(\.kind.version) {
+          add(
+            "apis/\(group)/\(version)",
+            hash: CustomResource.hash(of: definitions(in: group, serving: version, types)))
+        }
+      }
+      root = Document(["paths": .object(paths)])
+    }
+  }
+}

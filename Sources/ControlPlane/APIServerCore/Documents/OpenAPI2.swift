@@ -1,0 +1,66 @@
+import Base
+import HTTP
+import JSON
+import Objects
+import Schemas
+
+/// OpenAPI 2: one document of everything, as JSON and as gnostic's protobuf, which is the only form
+/// that kubectl takes. It is asked for by kubectl up to 1.28, and by newer ones for explain's older
+/// output. The built-in kinds of both take about 4 MB from the first request on.
+enum OpenAPI2 {
+  /// The type that clients ask for; the answer's has a dot for the at sign, which no media type may
+  /// have.
+  private static let acceptedType = "com.github.proto-openapi.spec.v2@v1.0+protobuf"
+  private static let protobufType = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
+
+  /// Nil for a path that is not its.
+  static func response(_ exchange: Exchange, _ types: APITypes = APITypes()) -> APIResponse? {
+    guard exchange.info.target.parts == ["openapi", "v2"] else { return nil }
+    for clause in AcceptClause.clauses(exchange.request.fields) {
+      if clause.includes("json") { return answer(.v2, "application/json", exchange, types) }
+      if clause.type == "application", clause.subtype == acceptedType {
+        return answer(.v2Protobuf, protobufType, exchange, types)
+      }
+    }
+    return APIStatus(
+      406, "NotAcceptable",
+      "only the following media types are accepted: application/json, application/\(acceptedType)"
+    ).response
+  }
+
+  private static func answer(
+    _ form: OpenAPIPart.Form, _ type: String, _ exchange: Exchange, _ types: APITypes
+  ) -> APIResponse {
+    let own = form == .v2 ? json : protobuf
+    let custom = types.customGroups.flatMap(types.definitions)
+    let tag = Bytes("\"\(own.hash)-\(CustomResource.hash(of: custom))\"")
+    var fields = HeaderFields()
+    fields.append("content-type", Bytes(type))
+    fields.append("etag", tag)
+    fields.append("vary", "Accept")
+    fields.append("cache-control", "no-cache, private")
+    guard exchange.request.fields["if-none-match"] != tag else {
+      return APIResponse(.notModified, fields)
+    }
+    return APIResponse(.ok, fields, body: document([own.part] + custom.map { $0.part(form) }, form))
+  }
+
+  private static func document(_ parts: [OpenAPIPart], _ form: OpenAPIPart.Form) -> Bytes {
+    OpenAPIPart.document(parts, form, title: "Kubernetes", version: "v1.33")
+  }
+
+  private static let json = builtIn(.v2)
+  private static let protobuf = builtIn(.v2Protobuf)
+
+  private static func builtIn(_ form: OpenAPIPart.Form) -> (part: OpenAPIPart, hash: String) {
+    var paths = JSONObject()
+    var names: [String] = []
+    for version in GroupVersion.published {
+      let own = OpenAPIPaths(schemas: .v2, version: version)
+      for path in own.paths.members { paths[path.name] = path.value }
+      names += own.types
+    }
+    let part = OpenAPIPart(paths: paths, schemas: OpenAPIPart.schemas(of: names, .v2), form)
+    return (part, Hex.digits(UInt64(CRC32C.checksum(document([part], form)))))
+  }
+}

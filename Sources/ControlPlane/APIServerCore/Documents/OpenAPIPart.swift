@@ -1,0 +1,115 @@
+import Base
+import JSON
+import Objects
+import Schemas
+
+/// A part is what some resources add to a document of OpenAPI. Documents are joined from parts when
+/// they are asked for, so a changed definition costs only the making of its own part.
+struct OpenAPIPart: Sendable {
+  /// Each of these is the members of an object in JSON, without the braces. In protobuf, `paths`
+  /// has everything, as a message that readers merge with those before it.
+  private let paths: Bytes
+  private let schemas: Bytes
+
+  enum Form: Hashable {
+    case v2, v2Protobuf
+    case v3(version: String)
+  }
+
+  init(paths: JSONObject, schemas: JSONObject, _ form: Form) {
+    func members(_ object: JSONObject) -> Bytes {
+      let text = Bytes(JSONValue.object(object).text())
+      return text[1..<text.count - 1]
+    }
+    if form == .v2Protobuf {
+      self.paths = GnosticEncoding.bytes(paths: paths, definitions: schemas)
+      self.schemas = Bytes()
+    } else {
+      (self.paths, self.schemas) = (members(paths), members(schemas))
+    }
+  }
+
+  /// Joins parts of one form. The title and the version are those of the document's `info`.
+  static func document(_ parts: [OpenAPIPart], _ form: Form, title: String, version: String)
+    -> Bytes
+  {
+    guard form != .v2Protobuf else {
+      return Bytes(joining: [GnosticEncoding.head(title, version)] + parts.map(\.paths))
+    }
+    func joined(_ members: [Bytes]) -> [Bytes] {
+      Array(members.filter { !$0.isEmpty }.flatMap { [",", $0] }.dropFirst())
+    }
+    let standard = form == .v2 ? #""swagger":"2.0""# : #""openapi":"3.0.0""#
+    let head = #"{\#(standard),"info":{"title":"\#(title)","version":"\#(version)"},"paths":{"#
+    let middle: Bytes = form == .v2 ? #"},"definitions":{"# : #"},"components":{"schemas":{"#
+    let end: Bytes = form == .v2 ? "}}" : "}}}"
+    return Bytes(
+      joining: [Bytes(head)] + joined(parts.map(\.paths)) + [middle] + joined(parts.map(\.schemas))
+        + [end])
+  }
+
+  /// Makes the schemas of these built-in types and of all that they lead to.
+  static func schemas(of types: [String], _ schemas: OpenAPISchemas) -> JSONObject {
+    JSONObject(
+      distinct: OpenAPISchemas.closure(of: types).map {
+        .init(name: OpenAPISchemas.name($0.name), value: schemas.schema($0))
+      })
+  }
+}
+
+extension CustomResource {
+  private final class Parts: Sendable {
+    let made = Guarded<[OpenAPIPart.Form: OpenAPIPart]>([:])
+  }
+
+  /// These are the served versions that no built-in resource hides.
+  var published: [Resource] {
+    served.filter {
+      let kind = $0.kind
+      return ResourceTable.kubernetes.resource(
+        group: kind.group, version: kind.version, plural: kind.plural) == nil
+    }
+  }
+
+  /// The part is made at its first use, and kept for as long as the definition stays as it is.
+  func part(_ form: OpenAPIPart.Form) -> OpenAPIPart {
+    derivations.value { Parts() }.made.with { made in
+      let part = made[form] ?? makePart(form)
+      made[form] = part
+      return part
+    }
+  }
+
+  private func makePart(_ form: OpenAPIPart.Form) -> OpenAPIPart {
+    let wanted: String? = if case .v3(let version) = form { version } else { nil }
+    let style = CustomKindSchema(schemas: wanted == nil ? .v2 : .v3)
+    var (paths, schemas) = (JSONObject(), JSONObject())
+    for resource in published where wanted == nil || resource.kind.version == wanted {
+      let kind = resource.kind
+      guard let version = definition.versions.first(where: { $0.name == kind.version }) else {
+        continue
+      }
+      let list = definition.accepted.listKind
+      let operations = OpenAPIPaths(
+        schemas: style.schemas,
+        version: GroupVersion(group: kind.group, version: kind.version, resources: [resource]),
+        customList: list)
+      for path in operations.paths.members { paths[path.name] = path.value }
+      schemas[CustomKindSchema.name(kind.name, in: kind)] = style.object(
+        kind, schema: version.schemaJSON, selectableFields: version.selectableFields)
+      schemas[CustomKindSchema.name(list, in: kind)] = style.list(list, of: kind)
+    }
+    return OpenAPIPart(paths: paths, schemas: schemas, form)
+  }
+
+  /// Returns a hash that changes with what these definitions publish, without making their parts.
+  /// All servers of one release get the same.
+  static func hash(of definitions: [CustomResource]) -> String {
+    let states = definitions.map {
+      "\($0.definition.object.meta.uid)@\($0.definition.object.modRevision)"
+    }
+    let text = ([ProductVersion.text] + states).joined(separator: " ")
+    let newest = definitions.map(\.definition.object.modRevision).max() ?? 0
+    return Hex.digits(UInt64(CRC32C.checksum(Bytes(text)))) + String(newest)
+  }
+}

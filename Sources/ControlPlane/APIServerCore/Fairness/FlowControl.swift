@@ -1,0 +1,264 @@
+import Base
+import HTTP
+import JSON
+import Objects
+import ReconcilerKit
+
+/// Flow control bounds the requests that the server works on, and shares them among flows by the
+/// cluster's FlowSchemas and PriorityLevelConfigurations.
+///
+///     admit --> seated --> (seat given back) --> finished
+///       |         ^
+///       +-----> queued --> refused
+///
+/// A seat is a claim on the server's own time. A request gives it back for good once it waits for
+/// somebody else: a webhook, an agent, changes to watch, or a client that does not read.
+struct FlowControl: Sendable {
+  private let seatCount: Int
+  private let waitMax: Duration
+  /// The schemas are in the order in which they are tried, and the last matches everything.
+  private var schemas: [FlowSchema] = []
+  private var levels: [String: PriorityLevel] = [:]
+  /// The levels take turns at borrowed seats in this order.
+  private var levelNames: [String] = []
+  private var tickets: [RequestID: Ticket] = [:]
+  /// Requests are refused at these times, unless they have left their queues.
+  private var deadlines = Deque<(id: RequestID, at: Instant)>()
+  private var waitingCount = 0
+  private var figures = FlowMetrics()
+
+  enum Admission: Hashable, Sendable {
+    case seated
+    case queued
+    case refused
+  }
+
+  private struct Ticket: Sendable {
+    let schema: FlowSchema
+    let flow: UInt64
+    var state = State.unseated
+  }
+
+  private enum State: Sendable {
+    case queued(queue: Int, since: Instant)
+    case seated
+    case unseated
+  }
+
+  static let tooManyRequests = APIResponse(
+    .tooManyRequests, ["content-type": "text/plain; charset=utf-8", "retry-after": "1"],
+    body: "Too many requests, please try again later.\n")
+
+  /// The levels share `seats` among them, and a request waits for one no longer than `waitMax`.
+  init(seats: Int, waitMax: Duration) {
+    seatCount = seats
+    self.waitMax = waitMax
+    configure(schemas: [], levels: [])
+  }
+
+  // MARK: - Following the view
+
+  private static let schemaKind = Kind.kept(plural: "flowschemas")
+  private static let levelKind = Kind.kept(plural: "prioritylevelconfigurations")
+
+  mutating func take(_ changes: [ObjectChange], in view: ClusterView) {
+    guard let schemaKind = Self.schemaKind, let levelKind = Self.levelKind else {
+      preconditionFailure("the kinds of flow control are kept")
+    }
+    let isConcerned = changes.contains { change in
+      let kind = (change.new ?? change.old)?.objectKey?.kind
+      return kind == schemaKind || kind == levelKind
+    }
+    guard isConcerned else { return }
+    configure(schemas: view.objects(schemaKind), levels: view.objects(levelKind))
+  }
+
+  private mutating func configure(
+    schemas objects: ArraySlice<StoredObject>, levels given: ArraySlice<StoredObject>
+  ) {
+    var terms = Self.standInLevels
+    var uids: [String: String] = [:]
+    for level in given {
+      terms[level.meta.name] = PriorityLevel.Terms(level.json["spec"])
+      uids[level.meta.name] = level.meta.uid
+    }
+    schemas = objects.compactMap { object in
+      let spec = object.json["spec"]
+      return uids[FlowSchema.level(in: spec)].map {
+        FlowSchema(name: object.meta.name, spec: spec, uid: object.meta.uid, levelUID: $0)
+      }
+    }
+    if !schemas.contains(where: { $0.name == "exempt" }) { schemas += Self.standInSchemas }
+    schemas.sort { ($0.precedence, $0.name) < ($1.precedence, $1.name) }
+    schemas.append(Self.lastSchema)
+    // A level that is gone keeps its seats until its requests have ended.
+    levels = levels.filter { terms[$0] != nil || $1.takenSeats > 0 || $1.hasWaiting }
+    let shares = max(1, terms.values.reduce(0) { $0 + $1.shares })
+    for (name, terms) in terms {
+      levels[name, default: PriorityLevel(terms)].terms = terms
+      levels[name]?.nominalSeats = (seatCount * terms.shares + shares - 1) / shares
+    }
+    levelNames = levels.keys.sorted()
+    figures.keep(only: schemas)
+  }
+
+  /// These stand in while the cluster lacks its objects, so that nobody can lock administrators and
+  /// probes out by deleting them.
+  private static let standInLevels = [
+    "exempt": PriorityLevel.Terms(["type": "Exempt"]),
+    "catch-all": PriorityLevel.Terms([
+      "limited": ["nominalConcurrencyShares": 5, "limitResponse": ["type": "Queue"]]
+    ]),
+  ]
+  private static let standInSchemas = [
+    standIn("exempt", group: "system:masters", paths: ["*"], precedence: 1),
+    standIn("probes", group: "*", paths: ["/healthz", "/livez", "/readyz"], precedence: 2),
+  ]
+  private static let lastSchema = FlowSchema(
+    name: "catch-all",
+    spec: [
+      "priorityLevelConfiguration": ["name": "catch-all"],
+      "distinguisherMethod": ["type": "ByUser"],
+    ])
+
+  private static func standIn(
+    _ name: String, group: String, paths: [String], precedence: Int64
+  ) -> FlowSchema {
+    let everything: JSONValue = [
+      "verbs": ["*"], "apiGroups": ["*"], "resources": ["*"], "namespaces": ["*"],
+      "clusterScope": true,
+    ]
+    let rule: JSONValue = [
+      "subjects": [["group": ["name": .string(group)]]],
+      "nonResourceRules": [["verbs": ["*"], "nonResourceURLs": .strings(paths)]],
+      "resourceRules": paths == ["*"] ? [everything] : [],
+    ]
+    return FlowSchema(
+      name: name,
+      spec: [
+        "priorityLevelConfiguration": ["name": "exempt"], "rules": [rule],
+        "matchingPrecedence": .number(precedence),
+      ])
+  }
+
+  // MARK: - Requests
+
+  /// A request that is queued comes out of `nextSeated` or `nextOverdue` later.
+  mutating func admit(
+    _ id: RequestID, of user: UserInfo, _ info: RequestInfo, now: Instant
+  ) -> Admission {
+    let schema = schemas.first { $0.matches(user, info) } ?? Self.lastSchema
+    var ticket = Ticket(schema: schema, flow: schema.flow(of: user, info))
+    defer { tickets[id] = ticket }
+    if levels[schema.level]?.hasWaiting == false, hasSeat(schema.level) {
+      seat(&ticket, after: .zero)
+      return .seated
+    }
+    guard levels[schema.level]?.terms.queueCount != 0 else {
+      figures[schema].refused[.concurrencyLimit, default: 0] += 1
+      return .refused
+    }
+    guard let queue = levels[schema.level]?.enqueue(id, of: ticket.flow) else {
+      figures[schema].refused[.queueFull, default: 0] += 1
+      return .refused
+    }
+    ticket.state = .queued(queue: queue, since: now)
+    figures[schema].waiting += 1
+    waitingCount += 1
+    deadlines.append((id, now + waitMax))
+    return .queued
+  }
+
+  /// Gives one queued request a seat, if there is one for it. Own seats go before borrowed ones.
+  mutating func nextSeated(now: Instant) -> RequestID? {
+    guard waitingCount > 0 else { return nil }
+    let waiting = levelNames.filter { levels[$0]?.hasWaiting == true }
+    guard
+      let name = waiting.first(where: { levels[$0]?.hasOwnSeat == true })
+        ?? waiting.first(where: hasSeat),
+      let id = levels[name]?.dequeue(), var ticket = tickets[id],
+      case .queued(_, let since) = ticket.state
+    else { return nil }
+    levelNames = levelNames.filter { $0 != name } + [name]
+    figures[ticket.schema].waiting -= 1
+    waitingCount -= 1
+    seat(&ticket, after: now - since)
+    tickets[id] = ticket
+    return id
+  }
+
+  /// Takes one request that has waited too long out of its queue.
+  mutating func nextOverdue(now: Instant) -> RequestID? {
+    while let first = deadlines.first {
+      guard case .queued? = tickets[first.id]?.state else {
+        _ = deadlines.popFirst()
+        continue
+      }
+      guard first.at <= now else { return nil }
+      release(first.id, as: .timeOut)
+      return first.id
+    }
+    return nil
+  }
+
+  var nextDue: Instant? { deadlines.first?.at }
+
+  /// The request goes on without its seat, or leaves its queue for this reason.
+  mutating func release(_ id: RequestID, as reason: FlowMetrics.Refusal = .cancelled) {
+    guard let ticket = tickets[id] else { return }
+    tickets[id]?.state = .unseated
+    vacate(id, ticket, reason)
+  }
+
+  /// The request has ended. Returns the fields that tell its client how it was classified.
+  @discardableResult
+  mutating func finish(_ id: RequestID) -> HeaderFields? {
+    guard let ticket = tickets.removeValue(forKey: id) else { return nil }
+    vacate(id, ticket, .cancelled)
+    return ticket.schema.fields
+  }
+
+  func fields(of id: RequestID) -> HeaderFields? { tickets[id]?.schema.fields }
+
+  /// Says whose share of the server's time the request uses.
+  func claim(of id: RequestID) -> TimeSharing.Claim {
+    let ticket = tickets[id] ?? Ticket(schema: Self.lastSchema, flow: 0)
+    let terms = levels[ticket.schema.level]?.terms
+    return TimeSharing.Claim(
+      level: ticket.schema.level,
+      weight: terms?.isExempt == true ? TimeSharing.exemptWeight : max(1, terms?.shares ?? 1),
+      flow: ticket.flow)
+  }
+
+  /// Returns the metrics of flow control in Prometheus' text format.
+  var page: String {
+    figures.page(seats: levels.map { ($0, $1.nominalSeats) }.sorted(by: <))
+  }
+
+  // MARK: - Seats
+
+  private func hasSeat(_ name: String) -> Bool {
+    guard let level = levels[name] else { return false }
+    return level.hasOwnSeat || level.mayBorrow && levels.values.reduce(0) { $0 + $1.spareSeats } > 0
+  }
+
+  private mutating func seat(_ ticket: inout Ticket, after wait: Duration) {
+    ticket.state = .seated
+    levels[ticket.schema.level]?.takenSeats += 1
+    figures[ticket.schema].seat(after: wait)
+  }
+
+  private mutating func vacate(_ id: RequestID, _ ticket: Ticket, _ reason: FlowMetrics.Refusal) {
+    switch ticket.state {
+    case .unseated: break
+    case .seated:
+      levels[ticket.schema.level]?.takenSeats -= 1
+      figures[ticket.schema].seated -= 1
+    case .queued(let queue, _):
+      levels[ticket.schema.level]?.remove(id, from: queue)
+      waitingCount -= 1
+      figures[ticket.schema].waiting -= 1
+      figures[ticket.schema].refused[reason, default: 0] += 1
+    }
+  }
+}

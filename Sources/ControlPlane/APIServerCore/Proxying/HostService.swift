@@ -1,0 +1,27 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+
+/// A Service that a process of a host serves, as an add-on's process does.
+///
+/// `proxy` trusts no Endpoints that lead to anything but pods. An administrator makes an exception
+/// by the ConfigMap `host-service.NAMESPACE.SERVICE` in `kube-system`, whose keys are the names of
+/// the Service's ports, and whose values are IPv4 addresses with a port.
+enum HostService {
+  private static let linkLocal = IPv4Range(IPv4Address(bits: 0xA9FE_0000), prefixLength: 16)
+
+  /// Returns nil unless there is such an exception. Even that never leads to a cloud's metadata.
+  static func endpoint(of service: StoredObject, at portName: String, in view: ClusterView)
+    -> (address: String, port: Int)?
+  {
+    let name = "host-service.\(service.meta.namespace).\(service.meta.name)"
+    let exception = view[ObjectKey(.configMap, namespace: "kube-system", name: name)]
+    let words = exception?.json["data"]?[portName]?.string?.split(byte: ":") ?? []
+    guard words.count == 2, let address = IPv4Address(String(words[0])),
+      let port = UInt16(words[1]),
+      !linkLocal.contains(address)
+    else { return nil }
+    return (address.description, Int(port))
+  }
+}

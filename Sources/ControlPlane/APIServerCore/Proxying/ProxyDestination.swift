@@ -1,0 +1,112 @@
+import Base
+import JSON
+import Objects
+import ReconcilerKit
+
+/// The port of a pod that a request to `proxy` goes to. Its path names a pod or a Service as
+/// `NAME`, `NAME:PORT` or `SCHEME:NAME:PORT` (registry/core ResourceLocation).
+public struct ProxyDestination: Hashable, Sendable {
+  /// The pod's IPv4 address.
+  public let address: String
+  public let port: Int
+  public let usesTLS: Bool
+
+  /// The ways in which the pod may write its own root in a link. A usual port may be left out.
+  var origins: [String] {
+    let host = "\(usesTLS ? "https" : "http")://\(address)"
+    return ["\(host):\(port)"] + (port == (usesTLS ? 443 : 80) ? [host] : [])
+  }
+
+  /// No pod has an address of these ranges: "this network", loopback, link-local, and multicast
+  /// with all above it (RFC 6890). A forged status must not lead to the API server's own host, or
+  /// to a cloud's metadata.
+  private static let refusedRanges = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3"]
+    .compactMap(IPv4Range.init)
+
+  init(
+    _ asked: RequestInfo.ResourceRequest, in view: ClusterView, random: inout PRNG
+  ) throws(APIStatus) {
+    let kind: Kind = asked.plural == "pods" ? .pod : .service
+    let invalid = APIStatus.badRequest(
+      "invalid \(kind.name.lowercased()) request \(GoText.quoted(asked.name))")
+    var words = asked.name.split(byte: ":", omittingEmptySubsequences: false).map(String.init)
+    let scheme = words.count == 3 ? words.removeFirst() : ""
+    guard words.count <= 2, !words[0].isEmpty, ["", "http", "https"].contains(scheme) else {
+      throw invalid
+    }
+    let wanted = words.count == 2 ? words[1] : ""
+    guard let object = view[ObjectKey(kind, namespace: asked.namespace, name: words[0])] else {
+      throw APIStatus(.notFound(kind, name: words[0]))
+    }
+    usesTLS = scheme == "https"
+    if kind == .pod {
+      guard let address = Self.address(of: object) else { throw .badRequest("address not allowed") }
+      let usual = Self.firstPort(of: object) ?? (usesTLS ? 443 : 80)
+      guard let port = wanted.isEmpty ? usual : Int(wanted), (1...65_535).contains(port) else {
+        throw invalid
+      }
+      (self.address, self.port) = (address, port)
+    } else {
+      let name = try Self.portName(wanted, of: object)
+      let onHost = HostService.endpoint(of: object, at: name, in: view)
+      let found = onHost.map { [$0] } ?? Self.endpoints(of: object, at: name, in: view)
+      guard !found.isEmpty else {
+        throw Self.unavailable("no endpoints available for service \(GoText.quoted(asked.name))")
+      }
+      (address, port) = found[random.below(found.count)]
+    }
+  }
+
+  private static func address(of pod: StoredObject) -> String? {
+    guard let text = pod.json["status"]?["podIP"]?.string, let address = IPv4Address(text),
+      !refusedRanges.contains(where: { $0.contains(address) })
+    else { return nil }
+    return address.description
+  }
+
+  private static func firstPort(of pod: StoredObject) -> Int? {
+    let ports = (pod.json["spec"]?["containers"]?.array ?? []).flatMap { $0["ports"]?.array ?? [] }
+    return ports.first?["containerPort"]?.int64.map { Int($0) }
+  }
+
+  /// Returns the name of the Service's port that a name or a number stands for.
+  private static func portName(_ wanted: String, of service: StoredObject) throws(APIStatus)
+    -> String
+  {
+    guard let number = Int64(wanted) else { return wanted }
+    let ports = service.json["spec"]?["ports"]?.array ?? []
+    guard let port = ports.first(where: { $0["port"]?.int64 == number }) else {
+      throw unavailable("no service port \(number) found for service \"\(service.meta.name)\"")
+    }
+    return port["name"]?.string ?? ""
+  }
+
+  /// Returns the ready endpoints that are pods of the Service's namespace. Whoever may write
+  /// Endpoints could otherwise reach all that the API server does.
+  private static func endpoints(
+    of service: StoredObject, at portName: String, in view: ClusterView
+  ) -> [(address: String, port: Int)] {
+    let namespace = service.meta.namespace
+    let listed = view[ObjectKey(.endpoints, namespace: namespace, name: service.meta.name)]
+    var found: [(address: String, port: Int)] = []
+    for subset in listed?.json["subsets"]?.array ?? [] {
+      let port = subset["ports"]?.array?.first { $0["name"]?.string ?? "" == portName }
+      guard let number = port?["port"]?.int64 else { continue }
+      for endpoint in subset["addresses"]?.array ?? [] {
+        guard let name = endpoint["targetRef"]?["name"]?.string,
+          let pod = view[ObjectKey(.pod, namespace: namespace, name: name)],
+          let address = address(of: pod), let listed = endpoint["ip"]?.string
+        else { continue }
+        // The Endpoints of an IPv6 Service list the pod by its second address.
+        let second = pod.json["status"]?["podIPs"]?[1]?["ip"]?.string
+        guard listed == address || listed == second else { continue }
+        found.append((address, Int(number)))
+      }
+    }
+    return found
+  }
+
+  private static func unavailable(_ message: String) -> APIStatus {
+    APIStatus(503, "ServiceUnavailable", message)
+  }
+}

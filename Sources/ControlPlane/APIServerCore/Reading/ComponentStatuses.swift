@@ -1,0 +1,96 @@
+import Base
+import EtcdAPI
+import HTTP
+import JSON
+import Objects
+import ReconcilerKit
+
+/// `componentstatuses`: how the parts of the control plane are. They are kept nowhere, but found
+/// out when somebody asks.
+///
+/// kube-apiserver asks a port of each component on its own host. Here components run anywhere, and
+/// each holds a place in an election for as long as it lives: the store tells who does, and by
+/// telling that it is well itself.
+enum ComponentStatuses {
+  fileprivate struct Component {
+    let name: String
+    /// Nil for one that is well.
+    let trouble: String?
+  }
+
+  static func verdict(
+    _ exchange: inout Exchange, _ serving: Serving
+  ) throws(APIStatus) -> Verdict {
+    guard let asked = exchange.info.resource, let kind = asked.resource?.kind,
+      asked.namespace.isEmpty, asked.subresource.isEmpty
+    else { throw .noSuchPath }
+    let isList = exchange.info.verb == .list
+    let representation = try Representation(exchange, of: isList ? .list : .object)
+    let options = try ListOptions(exchange.info.target, of: kind, isWatch: false)
+    let components: [Component]
+    switch exchange.answer {
+    case .range(let response): components = self.components(response)
+    case .storeFailed(let reason): components = self.components(without: reason)
+    case .compacted, .shell, .committed, nil:
+      exchange.probesStore = true
+      var request = RangeRequest(prefix: Collection.candidates.prefix)
+      request.keysOnly = true
+      return .read(request)
+    }
+    let states = components.map { $0.object(kind) }.filter(options.selector.matches)
+      .compactMap(ObjectState.init)
+    guard isList else {
+      guard let state = states.first(where: { $0.key.name == asked.name }) else {
+        return .respond(Self.notFound(asked.name).response)
+      }
+      return .respond(representation.response(.ok, state, as: kind, now: serving.now))
+    }
+    let scope = ObjectScope(kind, namespace: nil, options.selector)
+    return .list(
+      ListStream(
+        ListPlan(scope: scope, representation: representation, limit: 0), .states(states[...]),
+        ListMetadata(revision: 0), now: serving.now))
+  }
+
+  /// Named by its singular, unlike all else.
+  private static func notFound(_ name: String) -> APIStatus {
+    let kind = Kind(
+      group: "", version: "v1", name: "ComponentStatus", plural: "componentstatus",
+      isNamespaced: false)
+    return APIStatus(.notFound(kind, name: name))
+  }
+
+  private static func components(_ response: RangeResponse) -> [Component] {
+    var elections: Set<String> = []
+    for kv in response.kvs {
+      if case .candidate(let election, _)? = StoreKey(kv.key) { elections.insert(election) }
+    }
+    func trouble(_ isThere: Bool) -> String? { isThere ? nil : "nobody stands for election" }
+    return [
+      Component(name: "scheduler", trouble: trouble(elections.contains("scheduler"))),
+      Component(
+        name: "controller-manager", trouble: trouble(elections.contains { $0 != "scheduler" })),
+      Component(name: "etcd-0", trouble: nil),
+    ]
+  }
+
+  /// Who is not told of may be well.
+  private static func components(without reason: String) -> [Component] {
+    ["scheduler", "controller-manager", "etcd-0"].map { Component(name: $0, trouble: reason) }
+  }
+}
+
+extension ComponentStatuses.Component {
+  func object(_ kind: Kind) -> StoredObject {
+    let condition: JSONValue = [
+      "type": "Healthy", "status": trouble == nil ? "True" : "False",
+      "message": .string(trouble ?? "ok"),
+    ]
+    let json = JSONObject([
+      .init(name: "metadata", value: ["name": .string(name), "creationTimestamp": nil]),
+      .init(name: "conditions", value: [condition]),
+    ])
+    return StoredObject(
+      key: .object(ObjectKey(kind, name: name)), json: json, createRevision: 0, modRevision: 0)
+  }
+}

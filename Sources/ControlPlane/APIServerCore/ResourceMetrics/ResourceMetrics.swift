@@ -1,0 +1,76 @@
+import Base
+import HTTP
+import JSON
+import Objects
+import ReconcilerKit
+
+/// Serves `metrics.k8s.io`, for which Kubernetes needs a metrics-server: how much nodes and pods
+/// use. Nothing is stored; the agents that a request concerns are asked when it comes.
+enum ResourceMetrics {
+  static func verdict(
+    _ exchange: Exchange, _ asked: RequestInfo.ResourceRequest, _ serving: Serving
+  ) throws(APIStatus) -> Verdict {
+    let resource = ResourceTable.metrics.resource(
+      group: asked.group, version: asked.version, plural: asked.plural)
+    guard let kind = resource?.kind, asked.subresource.isEmpty,
+      asked.namespace.isEmpty ? !kind.isNamespaced || asked.name.isEmpty : kind.isNamespaced
+    else { throw .noSuchPath }
+    let isList = exchange.info.verb == .list
+    guard isList || exchange.info.verb == .get else { throw .methodNotAllowed }
+    let representation = try Representation(exchange, of: isList ? .list : .object)
+    guard exchange.isFresh else { return .refresh }
+    let subjects = try subjects(
+      kind.isNamespaced ? .pod : .node, asked, exchange.info.target, in: serving.view)
+    guard case .shell(.usage(let usage))? = exchange.answer else {
+      return .ask(.usage(agents(of: subjects, in: serving.view)))
+    }
+    let items = subjects.compactMap { subject in
+      // A node is believed about its own pods only.
+      usage[node(of: subject)].flatMap { MetricsItem(subject, on: $0, now: serving.now) }
+    }
+    if !isList, items.isEmpty { throw unmeasured(kind, asked) }
+    let document = MetricsDocument(kind: kind, representation: representation)
+    let json = isList ? document.list(items) : document.object(items[0])
+    return .respond(representation.response(.ok, json: Bytes(json.text())))
+  }
+
+  /// Returns the pods or the nodes that are asked about.
+  private static func subjects(
+    _ kind: Kind, _ asked: RequestInfo.ResourceRequest, _ target: RequestTarget,
+    in view: ClusterView
+  ) throws(APIStatus) -> [StoredObject] {
+    guard asked.name.isEmpty else {
+      guard let object = view[ObjectKey(kind, namespace: asked.namespace, name: asked.name)] else {
+        throw APIStatus(.notFound(kind, name: asked.name))
+      }
+      return [object]
+    }
+    let selector = try ListOptions(target, of: kind, isWatch: false).selector
+    return view.objects(kind, in: asked.namespace.isEmpty ? nil : asked.namespace)
+      .filter { selector.matches($0) && $0.pod?.hasEnded != true }
+  }
+
+  private static func node(of subject: StoredObject) -> String {
+    subject.pod?.node ?? subject.meta.name
+  }
+
+  /// Leaves out the nodes that are not ready or have no port.
+  private static func agents(of subjects: [StoredObject], in view: ClusterView) -> [AgentRequest] {
+    Set(subjects.map(node)).sorted().compactMap { name in
+      guard let node = view[ObjectKey(.node, name: name)], node.node?.isReady == true,
+        let (address, port) = PodLocation.agent(of: node)
+      else { return nil }
+      return AgentRequest(
+        node: name, address: address, port: port, method: "GET", target: "/usage/\(name)")
+    }
+  }
+
+  /// metrics-server names the resource by its kind here, and a pod with its namespace.
+  private static func unmeasured(_ kind: Kind, _ asked: RequestInfo.ResourceRequest) -> APIStatus {
+    let named = Kind(
+      group: kind.group, version: kind.version, name: kind.name, plural: kind.name.lowercased(),
+      isNamespaced: kind.isNamespaced)
+    let name = kind.isNamespaced ? "\(asked.namespace)/\(asked.name)" : asked.name
+    return APIStatus(.notFound(named, name: name))
+  }
+}

@@ -1,0 +1,76 @@
+import HTTP
+import Objects
+import ReconcilerKit
+import Registry
+
+/// The subresources by which a client connects to a pod. An API server decides who may and which
+/// agent it is; the agent speaks the protocols.
+enum PodConnection: String {
+  case exec, attach, portforward
+
+  /// The flags of `exec` and `attach`, as clients and as agents name them.
+  private static let streamFlags: [(client: String, agent: String)] = [
+    ("stdin", "input"), ("stdout", "output"), ("stderr", "error"), ("tty", "tty"),
+  ]
+
+  /// The parameters of the query with their types, for OpenAPI.
+  var parameters: [(name: String, type: String)] {
+    let shared = [("container", "string")] + Self.streamFlags.map { ($0.client, "boolean") }
+    switch self {
+    case .exec: return [("command", "string")] + shared
+    case .attach: return shared
+    case .portforward: return [("ports", "integer")]
+    }
+  }
+
+  func verdict(
+    _ exchange: Exchange, _ asked: RequestInfo.ResourceRequest, _ serving: Serving
+  ) throws(APIStatus) -> Verdict {
+    guard !asked.namespace.isEmpty, asked.rest.isEmpty, !asked.isWatchPath else {
+      throw .noSuchPath
+    }
+    let request = exchange.request
+    guard request.method == "GET" || request.method == "POST" else { throw .methodNotAllowed }
+    // A session lasts long: it begins on no right that has just been taken away.
+    guard exchange.isFresh else { return .refresh }
+    try Self.authorize(exchange, serving)
+    guard let pod = serving.view[ObjectKey(.pod, namespace: asked.namespace, name: asked.name)]
+    else { throw APIStatus(.notFound(.pod, name: asked.name)) }
+    let target = try agentTarget(for: exchange.info.target, pod)
+    guard let node = pod.pod?.node, !node.isEmpty else {
+      throw .badRequest("pod \(asked.name) does not have a host assigned")
+    }
+    let agent = try PodLocation.agent(of: node, for: "streams", in: serving.view)
+    guard !request.fields.upgrades.isEmpty else { throw .badRequest("Upgrade request required") }
+    return .forward(
+      AgentRequest(
+        node: node, address: agent.address, port: agent.port, method: request.method, target: target
+      )
+      .withHandshake(of: request))
+  }
+
+  /// A WebSocket begins with GET, and a right to read must not be enough to run commands.
+  private static func authorize(_ exchange: Exchange, _ serving: Serving) throws(APIStatus) {
+    guard let user = exchange.user else { preconditionFailure("who asks is known by now") }
+    guard !user.isMaster else { return }
+    let target = Authorization.attributes(of: exchange.info).target
+    try Authorization.check(user, may: AccessAttributes(verb: "create", target), serving)
+  }
+
+  private func agentTarget(for asked: RequestTarget, _ pod: StoredObject) throws(APIStatus)
+    -> String
+  {
+    let name = "\(pod.meta.namespace)/\(pod.meta.name)"
+    var query = URLQuery()
+    if self == .portforward {
+      for ports in asked.values(of: "ports") { query.append("port", ports) }
+      return "/portForward/\(name)\(query.encoded)"
+    }
+    let container = try PodLocation.container(asked["container"] ?? "", of: pod)
+    for word in asked.values(of: "command") where self == .exec { query.append("command", word) }
+    for flag in Self.streamFlags where asked.flag(flag.client) == true {
+      query.append(flag.agent, "1")
+    }
+    return "/\(rawValue)/\(name)/\(container)\(query.encoded)"
+  }
+}

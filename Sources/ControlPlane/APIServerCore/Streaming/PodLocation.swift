@@ -1,0 +1,55 @@
+import JSON
+import Objects
+import ReconcilerKit
+
+/// Finds the container and the agent that a request for a log or for streams is meant for.
+enum PodLocation {
+  /// Returns the container that a client means; it need not name the only one.
+  static func container(
+    _ wanted: String, of pod: StoredObject
+  ) throws(APIStatus) -> String {
+    let name = pod.meta.name
+    let spec = pod.json["spec"]
+    let main = names(spec?["containers"])
+    let initial = names(spec?["initContainers"])
+    guard wanted.isEmpty else {
+      if (main + initial + names(spec?["ephemeralContainers"])).contains(wanted) { return wanted }
+      throw .badRequest("container \(wanted) is not valid for pod \(name)")
+    }
+    if main.count == 1 { return main[0] }
+    var text = "a container name must be specified for pod \(name)"
+    if !main.isEmpty { text += ", choose one of: [\(main.joined(separator: " "))]" }
+    if !initial.isEmpty {
+      text += " or one of the init containers: [\(initial.joined(separator: " "))]"
+    }
+    throw .badRequest(text)
+  }
+
+  private static func names(_ containers: JSONValue?) -> [String] {
+    (containers?.array ?? []).compactMap { $0["name"]?.string }
+  }
+
+  /// Returns where a node's agent listens. `offer` names what is wanted of it, for the refusal.
+  static func agent(
+    of node: String, for offer: String, in view: ClusterView
+  ) throws(APIStatus) -> (address: String, port: Int) {
+    guard let object = view[ObjectKey(.node, namespace: "", name: node)] else {
+      throw APIStatus(.notFound(.node, name: node))
+    }
+    guard let place = agent(of: object) else {
+      throw APIStatus(501, "NotImplemented", "the agent of node \"\(node)\" serves no \(offer)")
+    }
+    return place
+  }
+
+  /// Nil for an agent that has no port.
+  static func agent(of node: StoredObject) -> (address: String, port: Int)? {
+    let status = node.json["status"]
+    let addresses = status?["addresses"]?.array ?? []
+    let port = status?["daemonEndpoints"]?["kubeletEndpoint"]?["Port"]?.int64 ?? 0
+    guard let address = addresses.first(where: { $0["type"]?.string == "InternalIP" })?["address"],
+      let text = address.string, (1...65_535).contains(port)
+    else { return nil }
+    return (text, Int(port))
+  }
+}

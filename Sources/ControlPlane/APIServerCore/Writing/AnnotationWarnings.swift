@@ -1,0 +1,51 @@
+import JSON
+import NetworkModel
+import Objects
+import ReconcilerKit
+import Registry
+
+/// Warns of annotations for rollouts that will have no effect. Without a word, a user would rely on
+/// a revert or a canary that never comes.
+enum AnnotationWarnings {
+  private static let names =
+    RolloutAnnotation.allCases.map(\.rawValue)
+    + [TrafficWeights.annotation, SteeringOrder.strategyAnnotation]
+
+  static func content(of intent: Intent) -> [String] {
+    switch intent {
+    case .create(let kind, let object): warnings(about: object, of: kind)
+    case .update(let old, let new): old.objectKey.map { warnings(about: new, of: $0.kind) } ?? []
+    default: []
+    }
+  }
+
+  private static func warnings(about object: JSONObject, of kind: Kind) -> [String] {
+    // A ReplicaSet carries copies of its Deployment's annotations.
+    guard kind != .replicaSet else { return [] }
+    return warnings(in: object["metadata"], at: "metadata", of: kind)
+      + warnings(
+        in: object["spec"]?["template"]?["metadata"], at: "spec.template.metadata", of: .pod)
+  }
+
+  private static func warnings(in metadata: JSONValue?, at place: String, of kind: Kind) -> [String]
+  {
+    guard let annotations = metadata?["annotations"] else { return [] }
+    return names.compactMap { name in
+      guard let value = annotations[name]?.string, let advice = advice(on: name, value, in: kind)
+      else { return nil }
+      return "\(place).annotations[\(name)]: has no effect; \(advice)"
+    }
+  }
+
+  private static func advice(on name: String, _ value: String, in kind: Kind) -> String? {
+    switch name {
+    case TrafficWeights.annotation:
+      guard kind == .service else { return "it belongs on a Service" }
+      guard TrafficWeights(value) == nil else { return nil }
+      return #"write a label and weights from 0 to 100, such as "track: stable=95, canary=5""#
+    case SteeringOrder.strategyAnnotation:
+      return kind == .deployment ? nil : "it belongs in a Deployment's own metadata"
+    default: return RolloutAnnotation(rawValue: name)?.advice(on: value, in: kind)
+    }
+  }
+}

@@ -1,0 +1,148 @@
+import Base
+import HTTP
+import JSON
+import Objects
+import ReconcilerKit
+import Schemas
+
+/// Where a deletion of many objects stands: each goes in a Txn of its own, so that no revision
+/// changes two objects of a collection.
+struct CollectionDeletion: Sendable {
+  /// As they were when the request came, in the order of their keys.
+  var objects: [StoredObject]
+  /// The field selector has still to be held against the custom fields of these.
+  var unscreened: ArraySlice<StoredObject> = []
+  /// A webhook is converting the first of them.
+  var conversion: Conversion?
+  /// Everything before it has been dealt with.
+  var next = 0
+  /// Of the view that they were read from.
+  let revision: Int64
+  /// Admission has given these for the objects that are dealt with.
+  var warnings: [String] = []
+}
+
+/// DELETE of a collection.
+extension WriteRequest {
+  /// An answer has no room for more.
+  private static let warningsMax = 256
+
+  mutating func deleteCollection(_ exchange: inout Exchange) throws(APIStatus) -> Verdict {
+    let request = try DeleteRequest(exchange)
+    exchange.warnings = request.warnings(for: target.kind)
+    var deletion: CollectionDeletion
+    if let begun = exchange.deletion {
+      deletion = begun
+      // An object that finalizers hold must not be shown to webhooks a second time.
+      if case .committed? = exchange.answer {
+        (deletion.next, exchange.answer) = (begun.next + 1, nil)
+      }
+    } else {
+      guard exchange.isFresh else { return .refresh }
+      deletion = try select(by: exchange.info.target)
+    }
+    if let verdict = try screen(&deletion, &exchange) {
+      exchange.deletion = deletion
+      return verdict
+    }
+    exchange.warnings += deletion.warnings
+    while deletion.next < deletion.objects.count {
+      exchange.deletion = deletion
+      let transaction = try transaction(
+        deleting: deletion.objects[deletion.next], request, among: deletion)
+      for warning in transaction?.warnings ?? []
+      where deletion.warnings.count < Self.warningsMax && !deletion.warnings.contains(warning) {
+        deletion.warnings.append(warning)
+      }
+      guard let transaction, !transaction.writes.isEmpty, !request.isDryRun else {
+        deletion.next += 1
+        continue
+      }
+      exchange.deletion = deletion
+      return .commit(Commit(transaction, then: .askAgain))
+    }
+    let (kind, representation) = (target.served, representation)
+    let states = deletion.objects.compactMap(ObjectState.init)
+    let answer: @Sendable ([ObjectState]) -> Verdict = { [revision = deletion.revision] states in
+      .respond(representation.response(.ok, document: Self.list(states, kind, at: revision)))
+    }
+    guard let custom = kind.custom else { return answer(states) }
+    return try Reading.converting(states, to: custom, &exchange, serving, finish: answer)
+  }
+
+  /// Nil for an object that is gone already, or has been made anew. Preconditions are of each one.
+  private mutating func transaction(
+    deleting listed: StoredObject, _ request: DeleteRequest, among deletion: CollectionDeletion
+  ) throws(APIStatus) -> ObjectTransaction? {
+    guard let current = serving.view[listed.key], current.meta.uid == listed.meta.uid else {
+      return nil
+    }
+    // What this request has marked already has another version than it was to have.
+    if !current.meta.isBeingDeleted || listed.meta.isBeingDeleted {
+      try check(request, current)
+    }
+    return try transaction([.delete(current, request.options(for: current))], manager: nil)
+  }
+
+  private func select(by target: RequestTarget) throws(APIStatus) -> CollectionDeletion {
+    let options = try ListOptions(target, of: self.target.served, isWatch: false)
+    let namespace = self.target.namespace
+    let scope = ObjectScope(
+      self.target.served, namespace: namespace.isEmpty ? nil : namespace, options.selector)
+    let found = scope.candidates(in: serving.view, serving.labels).filter {
+      scope.selector.matches($0)
+    }
+    guard scope.selector.fields.hasCustomFields else {
+      return CollectionDeletion(objects: found, revision: serving.revision)
+    }
+    return CollectionDeletion(objects: [], unscreened: found[...], revision: serving.revision)
+  }
+
+  /// Keeps the objects whose custom fields are selected in the path's version. Returns a verdict
+  /// where a webhook has to be asked for that version, or has failed.
+  private func screen(
+    _ deletion: inout CollectionDeletion, _ exchange: inout Exchange
+  ) throws(APIStatus) -> Verdict? {
+    guard let custom = target.served.custom, !deletion.unscreened.isEmpty else { return nil }
+    let options = try ListOptions(exchange.info.target, of: target.served, isWatch: false)
+    while !deletion.unscreened.isEmpty {
+      let batch = deletion.unscreened.prefix(Conversion.objectsMax)
+      var states = batch.compactMap(ObjectState.init)
+      let places = states.indices.filter { states[$0].needsWebhook(for: custom) }
+      if !places.isEmpty {
+        let asked = places.map { states[$0] }
+        let seed = exchange.id.number &+ UInt64(deletion.unscreened.count)
+        let conversion =
+          if let known = deletion.conversion.take() { known } else {
+            try Conversion(asked, to: custom, in: serving.view, seed: seed)
+          }
+        guard let answer = exchange.answer(to: conversion.question) else {
+          deletion.conversion = conversion
+          return .ask(conversion.question)
+        }
+        do throws(APIStatus) {
+          for (place, state) in zip(places, try conversion.states(asked, in: answer)) {
+            states[place] = state
+          }
+        } catch {
+          return .respond(error.response)
+        }
+      }
+      deletion.objects += zip(batch, states).filter { options.selector.fields.matchesCustom($1) }
+        .map(\.0)
+      deletion.unscreened = deletion.unscreened.dropFirst(batch.count)
+    }
+    return nil
+  }
+
+  /// What was there, as a list.
+  private static func list(_ states: [ObjectState], _ kind: Kind, at revision: Int64) -> JSONObject
+  {
+    JSONObject([
+      .init(name: "kind", value: .string(kind.listName)),
+      .init(name: "apiVersion", value: .string(kind.apiVersion)),
+      .init(name: "metadata", value: ["resourceVersion": .string(String(revision))]),
+      .init(name: "items", value: .array(states.map { .object($0.json(as: kind)) })),
+    ])
+  }
+}

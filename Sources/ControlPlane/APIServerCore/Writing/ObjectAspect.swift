@@ -1,0 +1,54 @@
+import JSON
+import Objects
+import ReconcilerKit
+
+/// What a path shows of an object, and what a write through it changes: all else stays as it is.
+enum ObjectAspect: String, Hashable, Sendable {
+  /// The object itself, but for its status.
+  case whole = ""
+  case status
+  /// A Scale in the object's place: how many replicas are wanted.
+  case scale
+  /// A namespace's own finalizers.
+  case finalize
+  /// A pod's containers for debugging: they only become more.
+  case ephemeralContainers = "ephemeralcontainers"
+  /// The resources of a pod's containers.
+  case resize
+  /// Whether a certificate is to be signed.
+  case approval
+
+  /// The kind of bodies and answers.
+  func served(_ target: WriteTarget) -> Kind {
+    switch self {
+    case .scale: Scale.kind
+    case .whole, .status, .finalize, .ephemeralContainers, .resize, .approval: target.served
+    }
+  }
+
+  /// What a client sees, without a resourceVersion.
+  func shown(_ object: JSONObject, _ target: WriteTarget) -> JSONObject {
+    switch self {
+    case .scale: Scale.of(object, target.kind)
+    case .whole, .status, .finalize, .ephemeralContainers, .resize, .approval:
+      KindVersion.shown(object, as: target.served)
+    }
+  }
+
+  /// The write that makes the object as `wanted` shows it.
+  func intent(
+    from current: StoredObject, to shown: JSONObject, _ target: WriteTarget
+  ) throws(APIStatus) -> Intent {
+    let wanted = self == .scale ? shown : KindVersion.stored(shown, of: target.kind)
+    return switch self {
+    case .whole: .update(from: current, to: wanted)
+    case .status: .updateStatus(from: current, to: wanted)
+    case .scale: .update(from: current, to: try Scale.applied(wanted, to: current, target.kind))
+    case .finalize: .updateSubresource(from: current, to: wanted, .finalize)
+    case .ephemeralContainers:
+      .updateSubresource(from: current, to: wanted, .ephemeralContainers)
+    case .resize: .updateSubresource(from: current, to: wanted, .resize)
+    case .approval: .updateSubresource(from: current, to: wanted, .approval)
+    }
+  }
+}

@@ -1,0 +1,143 @@
+import Base
+import HTTP
+import JSON
+import Objects
+import ReconcilerKit
+import Registry
+
+/// POST below a pod: what is done with it, rather than what it is to be.
+extension WriteRequest {
+  // MARK: - Binding
+
+  /// `pods/NAME/binding`, and `bindings`, which names the pod in its body.
+  mutating func bind(_ exchange: inout Exchange) throws(APIStatus) -> Verdict {
+    let options = try WriteOptions(exchange)
+    let binding = try action(.bindingBody, &exchange, options)
+    if let uid = binding["metadata"]?["uid"]?.string, !uid.isEmpty,
+      let current, uid != current.meta.uid
+    {
+      throw APIStatus(
+        .conflict(
+          Kind(group: "", version: "v1", name: "", plural: "pods/binding", isNamespaced: true),
+          name: target.name,
+          reason: "Precondition failed: UID in precondition: \(uid), "
+            + "UID in object meta: \(current.meta.uid)"))
+    }
+    let kind = binding["target"]?["kind"]?.string ?? ""
+    let node = binding["target"]?["name"]?.string ?? ""
+    var errors: [FieldError] = []
+    if !kind.isEmpty, kind != "Node" {
+      errors.append(
+        FieldError(
+          path: "target.kind", type: .unsupported, value: "\"\(kind)\"",
+          detail: #"supported values: "Node", "<empty>""#))
+    }
+    if node.isEmpty { errors.append(FieldError(path: "target.name", type: .required)) }
+    guard errors.isEmpty else {
+      let texts = errors.map(\.description)
+      throw APIStatus(
+        500, "", texts.count == 1 ? texts[0] : "[\(texts.joined(separator: ", "))]")
+    }
+    let transaction = try transaction(
+      [.bind(pod: existing(), node: node)], manager: manager(options))
+    return done(exchange, transaction, isDryRun: options.isDryRun)
+  }
+
+  /// The body of an action, which must be about the pod that the path names.
+  private func action(
+    _ kind: Kind, _ exchange: inout Exchange, _ options: WriteOptions
+  ) throws(APIStatus) -> JSONObject {
+    let reader = RequestBody(kind: kind, validation: options.fieldValidation)
+    let decoded = try reader.decode(exchange.request)
+    exchange.warnings = decoded.warnings
+    var object = decoded.object
+    try placeInNamespace(&object)
+    guard object["metadata"]?["name"]?.string == target.name else {
+      throw .badRequest("name in URL does not match name in \(kind.name) object")
+    }
+    return object
+  }
+
+  /// Answers with a Status: what was done is no object.
+  private func done(
+    _ exchange: Exchange, _ transaction: ObjectTransaction, isDryRun: Bool
+  ) -> Verdict {
+    let success: JSONValue = [
+      "kind": "Status", "apiVersion": "v1", "metadata": [:], "status": "Success", "code": 201,
+    ]
+    let response = representation.response(.created, document: success.object ?? JSONObject())
+    guard !isDryRun, !transaction.writes.isEmpty else {
+      return exchange.isFresh ? .respond(response) : .refresh
+    }
+    var commit = Commit(transaction, then: .respond { _ in response })
+    // A drain evicts all pods of a node at once, and many of them spend the same budget.
+    commit.contendedKey = transaction.writes.map(\.key).first {
+      $0.collection == .objects(.podDisruptionBudget)
+    }
+    return .commit(commit)
+  }
+
+  // MARK: - Eviction
+
+  /// Deletes a pod if its disruption budget allows it.
+  mutating func evict(_ exchange: inout Exchange) throws(APIStatus) -> Verdict {
+    let options = try WriteOptions(exchange)
+    let eviction = try action(.eviction, &exchange, options)
+    let request = try DeleteRequest(eviction["deleteOptions"]?.object ?? JSONObject())
+    // No Txn can compare that a pod has no budget, so the view must know of every budget.
+    guard exchange.isFresh else { return .refresh }
+    let pod = try existing()
+    try check(request, pod)
+    let step: Step
+    do throws(VoluntaryEviction.Refusal) {
+      step = try VoluntaryEviction.step(
+        evicting: pod, request.options, in: serving.view, at: serving.now)
+    } catch {
+      throw Self.status(of: error)
+    }
+    let transaction = try transaction(step.intents, guards: step.guards, manager: nil)
+    return done(exchange, transaction, isDryRun: options.isDryRun || request.isDryRun)
+  }
+
+  private static func status(of refusal: VoluntaryEviction.Refusal) -> APIStatus {
+    switch refusal {
+    case .severalBudgets:
+      APIStatus(
+        500, "",
+        "This pod has more than one PodDisruptionBudget, which the eviction subresource does not "
+          + "support.")
+    case .unprocessed(let name):
+      tooManyRequests(
+        "The disruption budget \(name) is still being processed by the server.", after: 10)
+    case .uncounted(let name, let reason):
+      tooManyRequests(
+        "The disruption budget \(name) does not allow evicting pods currently because it failed "
+          + "sync: \(reason)", after: 0)
+    case .backlog(let name):
+      APIStatus(
+        .forbidden(
+          .podDisruptionBudget, name: name,
+          reason: "DisruptedPods map too big - too many evictions not confirmed by PDB controller"))
+    case .exhausted(let name, let desired, let healthy):
+      tooManyRequests(
+        "The disruption budget \(name) needs \(desired) healthy pods and has \(healthy) currently",
+        after: 0)
+    }
+  }
+
+  private static func tooManyRequests(_ cause: String, after seconds: Int64) -> APIStatus {
+    var details = APIStatus.Details()
+    details.causes = [APIStatus.Cause(reason: "DisruptionBudget", message: cause, field: "")]
+    details.retryAfterSeconds = seconds
+    return APIStatus(
+      429, "TooManyRequests",
+      "Cannot evict pod as it would violate the pod's disruption budget.", details)
+  }
+}
+
+extension Kind {
+  static let bindingBody = Kind(
+    group: "", version: "v1", name: "Binding", plural: "bindings", isNamespaced: true)
+  fileprivate static let eviction = Kind(
+    group: "policy", version: "v1", name: "Eviction", plural: "evictions", isNamespaced: true)
+}

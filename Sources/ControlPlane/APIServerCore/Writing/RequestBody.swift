@@ -1,0 +1,265 @@
+import Base
+import HTTP
+import JSON
+import Objects
+import Schemas
+
+/// Reads the object of a request's body, as Kubernetes' decoders do: what they cannot read is 400
+/// with Go's texts, fields that the kind does not have are dropped, named in warnings or refused.
+struct RequestBody {
+  /// Bytes of a body.
+  static let bytesMax = 3 << 20
+
+  /// What is served under the path: its version is the body's.
+  let kind: Kind
+  let validation: WriteOptions.FieldValidation
+  /// Options are a kind of every group, and of no resource.
+  var isOptions = false
+
+  /// What the text of a body says beside its object.
+  private struct TextNotes {
+    /// An object in JSON has a member twice.
+    var isRepeating = false
+    var repeatedKeys = RepeatedKeys([])
+  }
+
+  /// An object with the fields that its kind has, without nulls.
+  struct Decoded: Hashable, Sendable {
+    var object: JSONObject
+    var warnings: [String]
+  }
+
+  static func checkLength(_ body: Bytes) throws(APIStatus) {
+    guard body.count > bytesMax else { return }
+    throw APIStatus(
+      413, "RequestEntityTooLarge", "Request entity too large: limit is \(bytesMax)")
+  }
+
+  /// Options that apply `bytesMax` to the body with its aliases expanded.
+  static func yamlOptions(for body: Bytes) -> YAMLOptions {
+    var options = YAMLOptions()
+    options.aliasBytesMax = bytesMax - body.count
+    return options
+  }
+
+  func decode(_ request: APIRequest) throws(APIStatus) -> Decoded {
+    try Self.checkLength(request.body)
+    var notes = TextNotes()
+    var object: JSONObject
+    let format = try BodyFormat(of: request.fields)
+    switch format {
+    case .json: object = try json(request.body, &notes)
+    case .yaml: object = try yaml(request.body, &notes)
+    case .protobuf where kind.isCustom:
+      throw BodyFormat.unsupported([BodyFormat.json, .yaml].map(\.rawValue))
+    case .protobuf: object = try protobuf(request.body)
+    }
+    if let custom = kind.custom {
+      return try checked(object, as: custom, notes, request.body, isJSON: format == .json)
+    }
+    try setType(of: &object)
+    return try checked(object, notes, text: format == .json ? request.body : nil)
+  }
+
+  // MARK: - Formats
+
+  private func json(
+    _ body: Bytes, _ notes: inout TextNotes
+  ) throws(APIStatus) -> JSONObject {
+    var duplicates: [String] = []
+    let value: JSONValue
+    do throws(JSONError) {
+      value = try JSONValue(parsing: body, duplicates: &duplicates)
+    } catch {
+      throw unrecognized(
+        "couldn't get version/kind; json parse error: \(GoJSON.text(of: error, in: body))", body)
+    }
+    notes.isRepeating = !duplicates.isEmpty
+    return try self.object(value, body)
+  }
+
+  private func yaml(
+    _ body: Bytes, _ notes: inout TextNotes
+  ) throws(APIStatus) -> JSONObject {
+    let documents: [YAMLDocument]
+    do throws(YAMLError) {
+      documents = try YAMLDocument.documents(in: body, options: Self.yamlOptions(for: body))
+    } catch {
+      throw unrecognized("yaml: line \(error.position.line): \(error.reason.text)", body)
+    }
+    guard documents.count <= 1 else {
+      throw unrecognized("yaml: the body holds \(documents.count) documents", body)
+    }
+    notes.repeatedKeys = RepeatedKeys(documents.first?.duplicateKeys ?? [])
+    return try object(documents.first?.value ?? .null, body)
+  }
+
+  private func object(_ value: JSONValue, _ body: Bytes) throws(APIStatus) -> JSONObject {
+    if case .object(let object) = value { return object }
+    throw unrecognized(
+      "couldn't get version/kind; json parse error: json: cannot unmarshal \(value.goKind) "
+        + #"into Go value of type struct { APIVersion string "json:\"apiVersion,omitempty\""; "#
+        + #"Kind string "json:\"kind,omitempty\"" }"#, body)
+  }
+
+  // MARK: - Type
+
+  /// Puts `apiVersion` and `kind` first; what the body leaves out is what the path says.
+  private func setType(of object: inout JSONObject) throws(APIStatus) {
+    let apiVersion = object["apiVersion"]?.string ?? ""
+    let name = object["kind"]?.string ?? ""
+    if apiVersion == kind.apiVersion, name == kind.name { return }
+    let wanted = (
+      apiVersion.isEmpty ? kind.apiVersion : apiVersion, name.isEmpty ? kind.name : name
+    )
+    if isOptions {
+      guard wanted.1 == kind.name else { throw noOptions(wanted.0, wanted.1) }
+    } else if wanted != (kind.apiVersion, kind.name) {
+      throw otherKind(wanted.0, wanted.1)
+    }
+    var members = [
+      JSONObject.Member(name: "apiVersion", value: .string(kind.apiVersion)),
+      JSONObject.Member(name: "kind", value: .string(kind.name)),
+    ]
+    members += object.members.filter { $0.name != "apiVersion" && $0.name != "kind" }
+    object = JSONObject(members)
+  }
+
+  private func noOptions(_ apiVersion: String, _ name: String) -> APIStatus {
+    APIStatus(
+      500, "",
+      "no kind \"\(name)\" is registered for version \"\(apiVersion)\" "
+        + "in scheme \"pkg/apis/meta/internalversion/scheme/register.go:27\"")
+  }
+
+  private func otherKind(_ apiVersion: String, _ name: String) -> APIStatus {
+    let version = String(apiVersion.split(byte: "/").last ?? "")
+    // Kubernetes still knows the first version of definitions, although it serves it no more.
+    let served =
+      apiVersion == "apiextensions.k8s.io/v1beta1" ? "apiextensions.k8s.io/v1" : apiVersion
+    guard let other = ResourceTable.kubernetes.resource(apiVersion: served, kind: name) else {
+      return refusal(
+        name, version,
+        "no kind \"\(name)\" is registered for version \"\(apiVersion)\" "
+          + "in scheme \"pkg/api/legacyscheme/scheme.go:30\"")
+    }
+    if other.kind.name == kind.name {
+      return .badRequest(
+        "the API version in the data (\(apiVersion)) does not match the expected API version "
+          + "(\(kind.apiVersion))")
+    }
+    return refusal(
+      name, version,
+      "converting (\(version).\(name)) to (\(Self.package(kind)).\(kind.name)): unknown conversion")
+  }
+
+  /// Go's package of a group's internal types.
+  private static func package(_ kind: Kind) -> String {
+    kind.group.isEmpty ? "core" : String(kind.group.prefix { $0 != "." })
+  }
+
+  // MARK: - Fields
+
+  /// `text`: of a body in JSON.
+  private func checked(
+    _ object: JSONObject, _ notes: TextNotes, text: Bytes?
+  ) throws(APIStatus) -> Decoded {
+    guard let type = Schema.kubernetes.type(of: kind) else { throw .noSuchPath }
+    let fitted: FittedObject
+    do throws(SchemaProblem) {
+      fitted = try FittedObject(object, type)
+    } catch {
+      throw refusal(kind.name, kind.version, error.kubernetesText)
+    }
+    let decoded = Decoded(object: fitted.object, warnings: [])
+    guard validation != .ignore else { return decoded }
+    var complaints: [String] = []
+    if notes.isRepeating || !fitted.unknownFields.isEmpty {
+      complaints =
+        text.map { StrictFields.complaints(in: $0, as: .type(.object(type.name))) }
+        ?? StrictFields.complaints(in: object, type: type)
+    }
+    return try judged(fitted.object, complaints, notes)
+  }
+
+  /// A custom object must say its own type, and its schema tells which fields it has.
+  private func checked(
+    _ object: JSONObject, as custom: CustomVersion, _ notes: TextNotes, _ body: Bytes, isJSON: Bool
+  ) throws(APIStatus) -> Decoded {
+    guard let name = object["kind"]?.string, !name.isEmpty else {
+      throw unrecognized("Object 'Kind' is missing in '\(body.text)'", body)
+    }
+    let apiVersion = object["apiVersion"]?.string ?? ""
+    guard apiVersion == kind.apiVersion else {
+      throw .badRequest(
+        "the API version in the data (\(apiVersion)) does not match the expected API version "
+          + "(\(kind.apiVersion))")
+    }
+    let fitted: FittedObject
+    do throws(UndecodableMetadata) {
+      fitted = try FittedObject(object, custom)
+    } catch {
+      throw refusal(kind.name, kind.version, error.text)
+    }
+    try fitted.checkKind(is: kind)
+    guard validation != .ignore else { return Decoded(object: fitted.object, warnings: []) }
+    let repeated = notes.isRepeating && isJSON ? StrictFields.complaints(in: body, as: .free) : []
+    return try judged(fitted.object, repeated + fitted.complaints, notes)
+  }
+
+  /// Warns of what strict decoding minds, or refuses it.
+  private func judged(
+    _ object: JSONObject, _ complaints: [String], _ notes: TextNotes
+  ) throws(APIStatus) -> Decoded {
+    guard validation == .strict else {
+      return Decoded(object: object, warnings: notes.repeatedKeys.lines + complaints)
+    }
+    let complaints = (notes.repeatedKeys.error.map { [$0] } ?? []) + complaints
+    guard !complaints.isEmpty else { return Decoded(object: object, warnings: []) }
+    throw refusal(
+      kind.name, kind.version,
+      "strict decoding error: " + complaints.joined(separator: ", "))
+  }
+
+  // MARK: - Refusals (apiserver transformDecodeError)
+
+  private func refusal(_ name: String, _ version: String, _ reason: String) -> APIStatus {
+    .badRequest(
+      "\(name) in version \"\(version)\" cannot be handled as a \(kind.name): \(reason)")
+  }
+
+  private func protobuf(_ body: Bytes) throws(APIStatus) -> JSONObject {
+    do throws(ProtobufObjectError) {
+      return try ProtobufObject.decode(body)
+    } catch {
+      switch error {
+      case .unknownKind(let apiVersion, let name): throw otherKind(apiVersion, name)
+      case .notEnveloped:
+        throw unrecognized(
+          "provided data does not appear to be a protobuf message, "
+            + "expected prefix [107 56 115 0]", body)
+      case .malformed(let reason): throw unrecognized(reason.goText, body)
+      case .badValue(let field): throw unrecognized("\(field)", body)
+      case .tooDeep: throw unrecognized("objects lie too deep in each other", body)
+      case .tooManyValues: throw unrecognized("the object would have too many fields", body)
+      }
+    }
+  }
+
+  private func unrecognized(_ reason: String, _ body: Bytes) -> APIStatus {
+    .badRequest(
+      "the object provided is unrecognized (must be of type \(kind.name)): \(reason) "
+        + "(\(Self.summary(body)))")
+  }
+
+  /// Bytes of a body that an error shows.
+  private static let summaryMax = 30
+
+  private static func summary(_ body: Bytes) -> String {
+    guard let first = body.array.first else { return "<empty>" }
+    let shown = body.array.prefix(summaryMax)
+    let rest = body.count > summaryMax ? " ..." : ""
+    if first == UInt8(ascii: "{") { return String(decoding: shown, as: UTF8.self) + rest }
+    return Hex.encode(Bytes(Array(shown))) + rest
+  }
+}

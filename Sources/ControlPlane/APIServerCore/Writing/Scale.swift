@@ -1,0 +1,99 @@
+import JSON
+import Objects
+import ReconcilerKit
+import Schemas
+
+/// An object's number of replicas (autoscaling/v1 Scale).
+enum Scale {
+  static let kind = Kind(
+    group: "autoscaling", version: "v1", name: "Scale", plural: "scales", isNamespaced: true)
+
+  private static let specPath = MemberPath(".spec.replicas")
+  private static let actualPath = MemberPath(".status.replicas")
+
+  /// Returns where objects of a kind say how many replicas are wanted.
+  static func wantedPath(_ kind: Kind) -> MemberPath {
+    kind.custom?.version.scale?.wanted ?? specPath
+  }
+
+  /// Returns the Scale of a custom object. Throws 500 for one that wants no number of replicas.
+  static func state(
+    of state: ObjectState, _ custom: CustomVersion, _ kind: Kind
+  ) throws(APIStatus) -> ObjectState {
+    var object = state.json(as: custom)
+    let path = wantedPath(kind)
+    guard path.value(in: object) != nil else {
+      throw .internalError("the spec replicas field \"\(path.text)\" does not exist")
+    }
+    object.edit("metadata") { $0["resourceVersion"] = nil }
+    return ObjectState(state.key, of(object, kind).bytes, revision: state.revision)
+  }
+
+  /// Returns the Scale that the scale subresource shows of an object.
+  static func of(_ object: JSONObject, _ kind: Kind) -> JSONObject {
+    let meta = object["metadata"]
+    var shown = JSONObject()
+    for name in [
+      "name", "namespace", "uid", "resourceVersion", "creationTimestamp",
+    ] {
+      if let value = meta?[name], !value.isNull { shown[name] = value }
+    }
+    let paths = kind.custom?.version.scale
+    let wanted = wantedPath(kind).value(in: object)?.int64 ?? 0
+    let actual = (paths?.actual ?? actualPath).value(in: object)?.int64 ?? 0
+    var status = JSONObject([.init(name: "replicas", value: .number(actual))])
+    let selector =
+      kind.isCustom
+      ? paths?.selector?.value(in: object)?.string : selector(object["spec"]?["selector"], kind)
+    if let selector, !kind.isCustom || !selector.isEmpty { status["selector"] = .string(selector) }
+    return JSONObject([
+      .init(name: "kind", value: "Scale"), .init(name: "apiVersion", value: "autoscaling/v1"),
+      .init(name: "metadata", value: .object(shown)),
+      .init(name: "spec", value: wanted == 0 ? [:] : ["replicas": .number(wanted)]),
+      .init(name: "status", value: .object(status)),
+    ])
+  }
+
+  /// The object with the replicas that a Scale wants. Its metadata may name the state that was
+  /// read.
+  static func applied(
+    _ scale: JSONObject, to current: StoredObject, _ kind: Kind
+  ) throws(APIStatus) -> JSONObject {
+    let replicas = scale["spec"]?["replicas"]?.int64 ?? 0
+    // A custom kind's own validation words the refusal.
+    if !kind.isCustom { try checkReplicas(replicas, name: current.meta.name) }
+    var object = current.json
+    wantedPath(kind).set(.number(replicas), in: &object)
+    object.edit("metadata") { meta in
+      for name in ["uid", "resourceVersion"] {
+        if let said = scale["metadata"]?[name]?.string, !said.isEmpty {
+          meta[name] = .string(said)
+        }
+      }
+    }
+    return object
+  }
+
+  static func checkReplicas(_ replicas: Int64, name: String) throws(APIStatus) {
+    guard replicas < 0 else { return }
+    throw APIStatus(
+      .invalid(
+        kind, name: name,
+        [
+          FieldError(
+            path: "spec.replicas", type: .invalid, value: String(replicas),
+            detail: "must be greater than or equal to 0")
+        ]))
+  }
+
+  /// In the form of a query's `labelSelector`; nil where there is none.
+  private static func selector(_ selector: JSONValue?, _ kind: Kind) -> String? {
+    guard let selector, !selector.isNull else { return nil }
+    let json: JSONValue = kind == .replicationController ? ["matchLabels": selector] : selector
+    do throws(LabelSelectorError) {
+      return try LabelSelector(json: json).description
+    } catch {
+      return nil
+    }
+  }
+}

@@ -1,0 +1,184 @@
+import Base
+import JSON
+public import Objects
+public import ReconcilerKit
+
+/// What Kubernetes warns of although it takes it: versions that will go, and pods that are hardly
+/// meant so (api/pod/warnings.go).
+public enum WriteWarnings {
+  /// Of every request for such a kind, reads too (apiserver deprecation.WarningMessage).
+  public static func deprecation(_ kind: Kind) -> [String] {
+    // Every request comes by: most are seen not to be one by their kind alone.
+    guard kind.group.isEmpty else { return [] }
+    switch kind.name {
+    case "ComponentStatus": return ["v1 ComponentStatus is deprecated in v1.19+"]
+    case "Endpoints":
+      return ["v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice"]
+    default: return []
+    }
+  }
+
+  /// Of a new object, or of what a change makes of an older one: once is enough.
+  public static func content(of intent: Intent) -> [String] {
+    switch intent {
+    case .create(let kind, let object) where kind.isCustom: return finalizers(of: object, were: [])
+    case .update(let old, let object) where old.objectKey?.kind.isCustom == true:
+      return finalizers(of: object, were: Set(old.meta.finalizers))
+    case .create(let kind, let object): return name(of: object, kind) + content(of: object, kind)
+    case .update(let old, let object):
+      guard case .object(let key) = old.key, object["spec"] != old.json["spec"] else { return [] }
+      let before = Set(content(of: old.json, key.kind))
+      return content(of: object, key.kind).filter { !before.contains($0) }
+    case .updateStatus, .updateSubresource, .bind, .delete, .put, .mark, .putRecord, .remove:
+      return []
+    }
+  }
+
+  /// Custom objects may have finalizers without a domain, which other kinds refuse.
+  private static func finalizers(of object: JSONObject, were known: Set<String>) -> [String] {
+    let finalizers = (object["metadata"]?["finalizers"]?.array ?? []).compactMap(\.string)
+    return finalizers.filter {
+      !$0.contains(byte: "/") && !known.contains($0)
+        && !["orphan", "foregroundDeletion"].contains($0)
+    }.map {
+      "metadata.finalizers: \(GoText.quoted($0)): prefer a domain-qualified finalizer name to "
+        + "avoid accidental conflicts with other finalizer writers"
+    }
+  }
+
+  /// Names that pods' hostnames are made of.
+  private static func name(of object: JSONObject, _ kind: Kind) -> [String] {
+    let owner: String
+    switch kind.folder {
+    case "pods": owner = "the Pod's hostname"
+    case "cronjobs", "deployments", "jobs", "replicasets", "replicationcontrollers",
+      "statefulsets":
+      owner = "Pod names and hostnames"
+    default: return []
+    }
+    // A generated name is longer only by letters and digits.
+    let name = object["metadata"]?["name"]?.string ?? ""
+    let complaints = name.isEmpty ? [] : NameSyntax.labelComplaints(name)
+    guard !complaints.isEmpty else { return [] }
+    return [
+      "metadata.name: this is used in \(owner), which can result in surprising behavior; "
+        + "a DNS label is recommended: [\(complaints.joined(separator: " "))]"
+    ]
+  }
+
+  private static func content(of object: JSONObject, _ kind: Kind) -> [String] {
+    guard let path = podSpecPath(kind) else { return ownContent(of: object, kind) }
+    var template: JSONValue? = .object(object)
+    for name in path.dropLast() { template = template?[name] }
+    guard let spec = template?["spec"]?.object else { return [] }
+    let place = path.joined(separator: ".")
+    let pod = PodWarnings(template, spec: spec, at: path)
+    let containers = ["initContainers", "containers"].flatMap { list in
+      (spec[list]?.array ?? []).enumerated().flatMap { index, container in
+        pod.profiles(of: container) + warnings(of: container, at: "\(place).\(list)[\(index)]")
+      }
+    }
+    return pod.before + AddressWarnings.pod(spec, at: place) + containers + pod.behind
+  }
+
+  // MARK: - Other kinds
+
+  private static func ownContent(of object: JSONObject, _ kind: Kind) -> [String] {
+    let annotations = object["metadata"]?["annotations"]
+    switch kind.folder {
+    case "services": return AddressWarnings.service(object["spec"])
+    case "networkpolicies": return AddressWarnings.networkPolicy(object["spec"])
+    case "ingresses":
+      let name = "kubernetes.io/ingress.class"
+      guard annotations?[name] != nil, object["spec"]?["ingressClassName"]?.string == nil
+      else { return [] }
+      return ["annotation \"\(name)\" is deprecated, please use 'spec.ingressClassName' instead"]
+    case "persistentvolumes", "persistentvolumeclaims":
+      let name = "volume.beta.kubernetes.io/storage-class"
+      var warnings: [String] = []
+      if annotations?[name] != nil {
+        warnings.append(
+          "metadata.annotations[\(name)]: deprecated since v1.8; "
+            + "use \"storageClassName\" attribute instead")
+      }
+      if object["spec"]?["persistentVolumeReclaimPolicy"] == "Recycle" {
+        warnings.append(
+          "spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. "
+            + "Instead, the recommended approach is to use dynamic provisioning.")
+      }
+      return warnings
+    default: return []
+    }
+  }
+
+  private static func podSpecPath(_ kind: Kind) -> [String]? {
+    switch kind.folder {
+    case "pods": ["spec"]
+    case "daemonsets", "deployments", "jobs", "replicasets", "replicationcontrollers",
+      "statefulsets":
+      ["spec", "template", "spec"]
+    case "cronjobs": ["spec", "jobTemplate", "spec", "template", "spec"]
+    case "podtemplates": ["template", "spec"]
+    default: nil
+    }
+  }
+
+  private static func warnings(of container: JSONValue, at place: String) -> [String] {
+    portWarnings(container["ports"]?.array ?? [], at: place)
+      + amountWarnings(container["resources"], at: place)
+      + environmentWarnings(container["env"]?.array ?? [], at: place)
+  }
+
+  private static func portWarnings(_ ports: [JSONValue], at place: String) -> [String] {
+    struct Port: Hashable {
+      let number: Int64
+      let name: String
+      let host: String
+    }
+    var firsts: [Port: Int] = [:]
+    var warnings: [String] = []
+    for (index, port) in ports.enumerated() {
+      let key = Port(
+        number: port["containerPort"]?.int64 ?? 0, name: port["protocol"]?.string ?? "TCP",
+        host: "\(port["hostIP"]?.string ?? "")/\(port["hostPort"]?.int64 ?? 0)")
+      if let first = firsts[key] {
+        warnings.append(
+          "\(place).ports[\(index)]: duplicate port definition with \(place).ports[\(first)]")
+      } else {
+        firsts[key] = index
+      }
+    }
+    return warnings
+  }
+
+  /// Nobody can have half a byte.
+  private static func amountWarnings(_ resources: JSONValue?, at place: String) -> [String] {
+    ["limits", "requests"].flatMap { side in
+      ["memory", "ephemeral-storage"].compactMap { name in
+        guard let amount = Quantity(json: resources?[side]?[name]), !amount.isWhole else {
+          return nil
+        }
+        return "\(place).resources.\(side)[\(name)]: fractional byte value "
+          + "\(GoText.quoted(amount.description)) is invalid, must be an integer"
+      }
+    }
+  }
+
+  private static func environmentWarnings(_ variables: [JSONValue], at place: String) -> [String] {
+    var seen: Set<String> = []
+    var warnings: [String] = []
+    for (index, variable) in variables.enumerated() {
+      guard let name = variable["name"]?.string else { continue }
+      // A value that is made of the earlier one of the name needs that one.
+      guard !seen.insert(name).inserted else { continue }
+      // The search can take quadratic time, so it uses only the start of a long name.
+      let reference = "$(\(name))".utf8.prefix(64)
+      if variable["value"]?.string?.utf8.firstRange(of: reference) == nil {
+        warnings.append(
+          "\(place).env[\(index)]: hides previous definition of \(GoText.quoted(name)), "
+            + "which may be dropped when using apply")
+      }
+    }
+    return warnings
+  }
+}

@@ -1,0 +1,178 @@
+import Base
+import HTTP
+import JSON
+import Objects
+import ReconcilerKit
+import Schemas
+
+/// Server-side apply: a PATCH that says what a manager wants of an object, and makes it where it is
+/// not there.
+extension WriteRequest {
+  mutating func apply(
+    _ exchange: inout Exchange, _ aspect: ObjectAspect
+  ) throws(APIStatus) -> Verdict {
+    let options = try WriteOptions(exchange, isApply: true)
+    var configuration = try Self.configuration(&exchange, options)
+    let manager = FieldManager(
+      name: options.fieldManager, operation: .apply, apiVersion: target.served.apiVersion,
+      subresource: aspect.rawValue)
+    if target.served.apiVersion != target.kind.apiVersion {
+      configuration = KindVersion.stored(configuration, of: target.kind)
+    }
+    if aspect == .scale { configuration = try Scale.configuration(configuration, target.kind) }
+    var merged: JSONObject
+    do throws(ApplyFailure) {
+      merged = try ManagedFields.apply(
+        configuration, to: current?.json, of: target.kind, by: manager,
+        force: options.isForced, at: context.now)
+    } catch {
+      throw APIStatus(error)
+    }
+    try placeInNamespace(&merged)
+    try checkName(merged)
+    try checkNulls(merged, aspect)
+    guard let current else {
+      return try createByApply(exchange, options, aspect, merged, manager)
+    }
+    let intent: Intent =
+      aspect == .scale
+      ? .update(from: current, to: merged)
+      : try aspect.intent(from: current, to: merged, target)
+    let transaction = try transaction([intent], manager: manager)
+    return try verdict(exchange, transaction, isDryRun: options.isDryRun, aspect)
+  }
+
+  /// Rejects a null in a custom object's field that is neither nullable nor defaulted. Other writes
+  /// drop such nulls while decoding the request; kube-apiserver validates them in an apply.
+  private func checkNulls(_ object: JSONObject, _ aspect: ObjectAspect) throws(APIStatus) {
+    guard let version = target.kind.custom?.version else { return }
+    let written = object.members.filter {
+      !target.kind.hasStatus || ($0.name == "status") == (aspect == .status)
+    }
+    let value = JSONValue.object(JSONObject(distinct: written))
+    guard let suffix = value.firstNull(droppedFrom: .object(version.normalized(object))) else {
+      return
+    }
+    let error = FieldError(
+      path: suffix.removingPrefix(".") ?? suffix, type: .typeInvalid, value: "\"null\"",
+      detail: "must not be null; omit the field to remove it or its last entry")
+    throw APIStatus(.invalid(target.kind, name: target.name, [error]))
+  }
+
+  private mutating func createByApply(
+    _ exchange: Exchange, _ options: WriteOptions, _ aspect: ObjectAspect, _ object: JSONObject,
+    _ manager: FieldManager
+  ) throws(APIStatus) -> Verdict {
+    guard aspect == .whole else { throw APIStatus(.notFound(target.kind, name: target.name)) }
+    if let uid = object["metadata"]?["uid"]?.string, !uid.isEmpty {
+      throw APIStatus(
+        .conflict(
+          target.kind, name: target.name,
+          reason: "uid mismatch: the provided object specified uid \(uid), "
+            + "and no existing object was found"))
+    }
+    try checkMayCreate(exchange)
+    let transaction = try transaction([creation(of: object, exchange)], manager: manager)
+    return try verdict(exchange, transaction, isDryRun: options.isDryRun, .whole, .created)
+  }
+
+  /// The body as it is: which fields it has is what apply is about. It is YAML, and so may be JSON.
+  private static func configuration(
+    _ exchange: inout Exchange, _ options: WriteOptions
+  ) throws(APIStatus) -> JSONObject {
+    let body = exchange.request.body
+    if let first = body.array.first, first == UInt8(ascii: "{") {
+      do throws(JSONError) {
+        if let object = try JSONValue(
+          parsing: body, options: JSONOptions(limitsCombiningMarks: true)
+        ).object {
+          return object
+        }
+      } catch {
+        // YAML's reader tells what is wrong.
+      }
+    }
+    let documents: [YAMLDocument]
+    do throws(YAMLError) {
+      documents = try YAMLDocument.documents(in: body, options: RequestBody.yamlOptions(for: body))
+    } catch {
+      throw .badRequest(
+        "error decoding YAML: yaml: line \(error.position.line): \(error.reason.text)")
+    }
+    guard documents.count == 1, let object = documents[0].value.object else {
+      throw .badRequest(
+        "error decoding YAML: json: cannot unmarshal "
+          + "\((documents.first?.value ?? .null).goKind) "
+          + "into Go value of type map[string]interface {}")
+    }
+    let repeated = RepeatedKeys(documents[0].duplicateKeys)
+    switch options.fieldValidation {
+    case .strict:
+      if let error = repeated.error {
+        throw .badRequest("error strict decoding YAML: error converting YAML to JSON: \(error)")
+      }
+    case .warn: exchange.warnings += repeated.lines
+    case .ignore: break
+    }
+    return object
+  }
+}
+
+extension JSONValue {
+  /// Returns the path of the first null outside object metadata that `normalized` does not have.
+  fileprivate func firstNull(droppedFrom normalized: JSONValue) -> String? {
+    for member in object?.members ?? [] where member.name != "metadata" {
+      if let kept = normalized[member.name] {
+        if let rest = member.value.firstNull(droppedFrom: kept) { return ".\(member.name)\(rest)" }
+      } else if member.value.isNull {
+        return ".\(member.name)"
+      }
+    }
+    for (index, (element, kept)) in zip(array ?? [], normalized.array ?? []).enumerated() {
+      if let rest = element.firstNull(droppedFrom: kept) { return "[\(index)]\(rest)" }
+    }
+    return nil
+  }
+}
+
+extension Scale {
+  /// What a Scale says of the object itself.
+  fileprivate static func configuration(
+    _ scale: JSONObject, _ kind: Kind
+  ) throws(APIStatus) -> JSONObject {
+    guard scale["kind"]?.string == Self.kind.name,
+      scale["apiVersion"]?.string == Self.kind.apiVersion
+    else {
+      throw .badRequest(
+        "invalid object type: \(scale["apiVersion"]?.string ?? ""), "
+          + "Kind=\(scale["kind"]?.string ?? "")")
+    }
+    let replicas = scale["spec"]?["replicas"]?.int64 ?? 0
+    try checkReplicas(replicas, name: scale["metadata"]?["name"]?.string ?? "")
+    // It names the object, and changes nothing else of its metadata.
+    let meta = (scale["metadata"]?.object?.members ?? []).filter {
+      ["name", "namespace", "resourceVersion", "uid"].contains($0.name)
+    }
+    var object = JSONObject([
+      .init(name: "apiVersion", value: .string(kind.apiVersion)),
+      .init(name: "kind", value: .string(kind.name)),
+      .init(name: "metadata", value: .object(JSONObject(meta))),
+    ])
+    if scale["spec"]?["replicas"] != nil { wantedPath(kind).set(.number(replicas), in: &object) }
+    return object
+  }
+}
+
+extension APIStatus {
+  init(_ failure: ApplyFailure) {
+    switch failure {
+    case .badRequest(let text): self = .badRequest(text)
+    case .untyped(let text): self.init(500, "", text)
+    case .conflicts(let conflicts):
+      self.init(409, "Conflict", failure.message, Details())
+      details?.causes = conflicts.map {
+        Cause(reason: "FieldManagerConflict", message: $0.message, field: $0.field)
+      }
+    }
+  }
+}

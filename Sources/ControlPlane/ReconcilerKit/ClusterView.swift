@@ -1,0 +1,325 @@
+public import Base
+import JSON
+import NetworkModel
+public import Objects
+public import Schemas
+
+/// Local, indexed copies of the collections that a component's informers follow.
+///
+/// Every answer is in the order of the store's keys, so that decisions do not depend on hashing.
+public struct ClusterView: Sendable {
+  private var objects: [StoreKey: StoredObject] = [:]
+  private var byCollection: [Collection: SortedObjects] = [:]
+  private var byUID: [String: StoredObject] = [:]
+  private var byOwner: [String: SortedObjects] = [:]
+  private var podsByJob: [String: SortedObjects] = [:]
+  private var podsByNode: [String: SortedObjects] = [:]
+  private var entriesByNode: [String: SortedObjects] = [:]
+  private var uncontrolledByKind: [Kind: SortedObjects] = [:]
+  private var byStorageGroup: [StorageGroup: SortedObjects] = [:]
+  private var groupsStorage = true
+  /// The API has these types, by the definitions in the view.
+  public private(set) var types = APITypes()
+  /// Every collection holds all changes up to this revision. What a component's informers say; a
+  /// view made of objects is complete.
+  public var reached: Int64 = .max
+  /// By node: when this process saw its Lease renewed last.
+  private var renewals: [String: WallTime] = [:]
+  /// The names of the Nodes that are silent as far as is known without a clock: their agent's
+  /// heartbeat is gone, or their kubelet has been found silent.
+  public private(set) var silentNodes: Set<String> = []
+  /// These are the webhooks and the policies among the objects, compiled.
+  public private(set) var admission = AdmissionRules()
+  /// Keys that exist but whose values cannot be read, as objects without content. They appear in no
+  /// other lookup, so a decision that relies on an object being absent must check here too.
+  public var unreadable: [StoreKey: StoredObject] = [:]
+  /// The crash context of the process, and the reconciler that is reading the view.
+  public var reader: (name: String, crashContext: CrashContext)?
+
+  public init() {}
+
+  /// A view without storage groups takes objects without parsing them.
+  public init(groupsStorage: Bool) {
+    self.groupsStorage = groupsStorage
+  }
+
+  /// For tests and tools: a view of just these.
+  public init(_ objects: [StoredObject]) {
+    for object in objects { _ = put(object) }
+  }
+
+  // MARK: - Reading
+
+  public subscript(key: StoreKey) -> StoredObject? { objects[key] }
+
+  public subscript(key: ObjectKey) -> StoredObject? { objects[.object(key)] }
+
+  /// The API object with this uid.
+  public func object(uid: String) -> StoredObject? { byUID[uid] }
+
+  /// All of a kind; within one namespace where one is named.
+  public func objects(_ kind: Kind, in namespace: String? = nil) -> ArraySlice<StoredObject> {
+    guard let all = byCollection[kind.collection] else { return [] }
+    guard let namespace else {
+      return kind.isCustom ? all.range(below: Collection.objects(kind).prefix) : all.items[...]
+    }
+    return all.range(below: Bytes("/registry/\(kind.folder)/\(namespace)/"))
+  }
+
+  public func objects(in collection: Collection) -> ArraySlice<StoredObject> {
+    switch collection {
+    case .objects(let kind): return objects(kind)
+    case .registry, .customObjects:
+      let parts = byCollection.keys.filter { part in
+        if case .objects = part { collection == .registry } else { part.isGroup }
+      }
+      return parts.sorted().flatMap { byCollection[$0]?.items ?? [] }[...]
+    case .group, .nodes, .candidates, .allocations, .network:
+      return byCollection[collection]?.items[...] ?? []
+    }
+  }
+
+  /// Returns the objects that name an owner of this custom kind which is not there, and that the
+  /// garbage collector has still to deal with. It looks at every owner in the view.
+  public func orphans(of kind: Kind) -> [StoredObject] {
+    byOwner.keys.filter { byUID[$0] == nil }.sorted().flatMap { uid in
+      dependents(of: uid).filter { dependent in
+        let meta = dependent.meta
+        return !meta.isBeingDeleted && (!kind.isNamespaced || !meta.namespace.isEmpty)
+          && dependent.objectKey?.kind != .event
+          && meta.owners.contains {
+            $0.uid == uid && $0.kind == kind.name && $0.apiVersion.hasPrefix("\(kind.group)/")
+          }
+      }
+    }
+  }
+
+  /// The API objects that name this uid among their owners.
+  public func dependents(of uid: String) -> ArraySlice<StoredObject> {
+    byOwner[uid]?.items[...] ?? []
+  }
+
+  /// The objects of a namespaced kind that no owner controls.
+  public func uncontrolled(_ kind: Kind, in namespace: String) -> ArraySlice<StoredObject> {
+    uncontrolledByKind[kind]?.range(below: Bytes("/registry/\(kind.folder)/\(namespace)/")) ?? []
+  }
+
+  /// The Pods that are bound to a node; for an empty name those that are bound to none.
+  public func pods(onNode node: String) -> ArraySlice<StoredObject> {
+    podsByNode[node]?.items[...] ?? []
+  }
+
+  /// The Pods that the Job with this uid has still to look after. Those that have ended and are
+  /// counted are left out, so that a Job's work does not grow with its past.
+  public func pods(attendedBy job: String) -> ArraySlice<StoredObject> {
+    podsByJob[job]?.items[...] ?? []
+  }
+
+  /// Everything under `/nodes/<node>/`.
+  public func entries(ofNode node: String) -> ArraySlice<StoredObject> {
+    entriesByNode[node]?.items[...] ?? []
+  }
+
+  public func members(of group: StorageGroup) -> ArraySlice<StoredObject> {
+    precondition(groupsStorage, "this view keeps no storage groups")
+    return byStorageGroup[group]?.items[...] ?? []
+  }
+
+  /// The Events about objects of this name, and perhaps a few more.
+  public func events(about name: String, in namespace: String) -> ArraySlice<StoredObject> {
+    let first = ObjectKey(.event, namespace: namespace, name: ObjectNames.eventPrefix(of: name))
+    return byCollection[.objects(.event)]?.range(below: StoreKey.object(first).bytes) ?? []
+  }
+
+  /// The records of a Service's EndpointSlices.
+  public func endpointsRecords(of service: ServiceName) -> ArraySlice<StoredObject> {
+    byCollection[.network]?.range(below: NetworkKey.endpoints(service, slice: "").bytes) ?? []
+  }
+
+  /// When the Lease of a node was renewed last: by the clock of whoever saw it, which needs not
+  /// agree with the node's; by the Lease itself where nobody watched. Nil for a node without one.
+  public func renewal(ofNode node: String) -> WallTime? {
+    if let seen = renewals[node] { return seen }
+    let lease = self[ObjectKey(.lease, namespace: Self.nodeLeases, name: node)]
+    return lease?.json["spec"]?["renewTime"]?.string.flatMap(WallTime.init(rfc3339:))
+  }
+
+  /// The namespace in which every node has a Lease of its own name.
+  public static let nodeLeases = "kube-node-lease"
+
+  // MARK: - Following the store
+
+  /// Takes a new or changed object; gives the one that it replaces. A change that moves the object
+  /// in no index replaces it in its places. `time`: when it was seen; nil where nobody watches.
+  public mutating func put(_ object: StoredObject, at time: WallTime? = nil) -> StoredObject? {
+    let bytes = object.key.bytes
+    let old = objects.updateValue(object, forKey: object.key)
+    if let time { noteRenewal(object, replacing: old, at: time) }
+    byCollection[object.key.collection, default: SortedObjects()].put(object, bytes)
+    switch object.key {
+    case .object(let key):
+      putIntoIndexes(object, bytes, key, replacing: old)
+      regroup(from: old, to: object, bytes, key)
+      admission.follow(key, object)
+      if key.kind == .customResourceDefinition { types.follow(key.name, object) }
+    case .desiredPod(let node, _), .grant(let node, _), .actualPod(let node, _),
+      .actualNode(let node), .actualProxy(let node), .actualBalancer(let node),
+      .desiredIngress(let node, _), .actualIngress(let node), .heartbeat(let node),
+      .desiredVolume(let node, _), .actualVolume(let node, _):
+      entriesByNode[node, default: SortedObjects()].put(object, bytes)
+    case .candidate, .policy, .balancer, .allocation, .record, .drain: break
+    }
+    noteSilence(after: object.key)
+    return old
+  }
+
+  /// Every Lease of a node counts as renewed at `time`: who has not watched until now cannot blame
+  /// a node for what it did not hear.
+  public mutating func restartRenewals(at time: WallTime) {
+    renewals = renewals.mapValues { _ in time }
+  }
+
+  private mutating func noteSilence(after change: StoreKey) {
+    let name: String
+    switch change {
+    case .heartbeat(let node), .actualNode(let node): name = node
+    case .object(let key) where key.kind == .node: name = key.name
+    case _: return
+    }
+    if isSilent(name) { silentNodes.insert(name) } else { silentNodes.remove(name) }
+  }
+
+  private func isSilent(_ name: String) -> Bool {
+    guard let node = self[ObjectKey(.node, name: name)], self[.heartbeat(name)] == nil else {
+      return false
+    }
+    guard self[.actualNode(name)] == nil else { return true }
+    let conditions = node.json["status"]?["conditions"]?.array ?? []
+    return conditions.first { $0["type"] == "Ready" }?["status"] == "Unknown"
+  }
+
+  private mutating func noteRenewal(
+    _ object: StoredObject, replacing old: StoredObject?, at time: WallTime
+  ) {
+    guard case .object(let key) = object.key, key.kind == .lease, key.namespace == Self.nodeLeases
+    else { return }
+    let renewed = object.json["spec"]?["renewTime"]
+    if renewed != nil, renewed != old?.json["spec"]?["renewTime"] { renewals[key.name] = time }
+  }
+
+  private mutating func putIntoIndexes(
+    _ object: StoredObject, _ bytes: Bytes, _ key: ObjectKey, replacing old: StoredObject?
+  ) {
+    let ties = object.ties
+    let before = old?.ties
+    if let before, byUID[before.uid] === old { byUID[before.uid] = nil }
+    if !ties.uid.isEmpty { byUID[ties.uid] = object }
+    if let owners = before?.owners, !owners.elementsEqual(ties.owners, by: { $0.uid == $1.uid }) {
+      for owner in owners { Self.remove(bytes, from: &byOwner, owner.uid) }
+    }
+    for owner in ties.owners { byOwner[owner.uid, default: SortedObjects()].put(object, bytes) }
+    if key.kind.isNamespaced {
+      if !ties.isControlled {
+        uncontrolledByKind[key.kind, default: SortedObjects()].put(object, bytes)
+      } else if before?.isControlled == false {
+        uncontrolledByKind[key.kind]?.remove(bytes)
+      }
+    }
+    guard key.kind == .pod else { return }
+    if let job = before?.attendingJob, job != ties.attendingJob {
+      Self.remove(bytes, from: &podsByJob, job)
+    }
+    if let job = ties.attendingJob { podsByJob[job, default: SortedObjects()].put(object, bytes) }
+    if let before, before.node != ties.node { Self.remove(bytes, from: &podsByNode, before.node) }
+    podsByNode[ties.node, default: SortedObjects()].put(object, bytes)
+  }
+
+  private mutating func regroup(
+    from old: StoredObject?, to new: StoredObject?, _ bytes: Bytes, _ key: ObjectKey
+  ) {
+    guard groupsStorage else { return }
+    for group in old.map({ StorageGroup.all(of: $0, at: key) }) ?? [] {
+      Self.remove(bytes, from: &byStorageGroup, group)
+    }
+    guard let new else { return }
+    for group in StorageGroup.all(of: new, at: key) {
+      byStorageGroup[group, default: SortedObjects()].put(new, bytes)
+    }
+  }
+
+  /// Forgets a key; gives what it held.
+  public mutating func remove(_ key: StoreKey) -> StoredObject? {
+    guard let old = objects.removeValue(forKey: key) else { return nil }
+    let bytes = key.bytes
+    byCollection[key.collection]?.remove(bytes)
+    switch key {
+    case .object(let key):
+      regroup(from: old, to: nil, bytes, key)
+      admission.follow(key, nil)
+      if key.kind == .customResourceDefinition { types.follow(key.name, nil) }
+      let ties = old.ties
+      if key.kind == .lease, key.namespace == Self.nodeLeases { renewals[key.name] = nil }
+      if key.kind.isNamespaced, !ties.isControlled { uncontrolledByKind[key.kind]?.remove(bytes) }
+      if byUID[ties.uid] === old { byUID[ties.uid] = nil }
+      for owner in ties.owners { Self.remove(bytes, from: &byOwner, owner.uid) }
+      if let job = ties.attendingJob { Self.remove(bytes, from: &podsByJob, job) }
+      if key.kind == .pod { Self.remove(bytes, from: &podsByNode, ties.node) }
+    case .desiredPod(let node, _), .grant(let node, _), .actualPod(let node, _),
+      .actualNode(let node), .actualProxy(let node), .actualBalancer(let node),
+      .desiredIngress(let node, _), .actualIngress(let node), .heartbeat(let node),
+      .desiredVolume(let node, _), .actualVolume(let node, _):
+      Self.remove(bytes, from: &entriesByNode, node)
+    case .candidate, .policy, .balancer, .allocation, .record, .drain: break
+    }
+    noteSilence(after: key)
+    return old
+  }
+
+  private static func remove<Name>(
+    _ key: Bytes, from index: inout [Name: SortedObjects], _ name: Name
+  ) {
+    index[name]?.remove(key)
+    if index[name]?.items.isEmpty == true { index[name] = nil }
+  }
+}
+
+/// Objects in the order of their keys.
+private struct SortedObjects: Sendable {
+  private(set) var items: [StoredObject] = []
+  private var keys: [Bytes] = []
+
+  /// `key`: the object's, which its maker has at hand.
+  mutating func put(_ object: StoredObject, _ key: Bytes) {
+    let place = place(of: key)
+    if place < keys.count, keys[place] == key {
+      items[place] = object
+    } else {
+      items.insert(object, at: place)
+      keys.insert(key, at: place)
+    }
+  }
+
+  mutating func remove(_ key: Bytes) {
+    let place = place(of: key)
+    guard place < keys.count, keys[place] == key else { return }
+    items.remove(at: place)
+    keys.remove(at: place)
+  }
+
+  /// Those whose key begins so. No key holds the byte 0xFF, since keys are UTF-8.
+  func range(below prefix: Bytes) -> ArraySlice<StoredObject> {
+    items[place(of: prefix)..<place(of: Bytes(prefix.array + [0xFF]))]
+  }
+
+  /// The first place whose key is not below this one.
+  private func place(of key: Bytes) -> Int {
+    if let last = keys.last, last < key { return keys.count }
+    var low = 0
+    var high = keys.count
+    while low < high {
+      let middle = (low + high) / 2
+      if keys[middle] < key { low = middle + 1 } else { high = middle }
+    }
+    return low
+  }
+}

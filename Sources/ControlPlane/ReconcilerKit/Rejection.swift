@@ -1,0 +1,109 @@
+public import Objects
+
+/// Why the registry does not write what was asked; Kubernetes' reasons and texts.
+public enum Rejection: Error, Hashable, Sendable {
+  /// 422 Invalid
+  case invalid(Kind, name: String, [FieldError])
+  /// 400 BadRequest
+  case badRequest(String)
+  /// 403 Forbidden
+  case forbidden(Kind, name: String, reason: String)
+  /// 403 Forbidden: nothing new comes into a namespace that is on its way out
+  case namespaceTerminating(Kind, name: String, namespace: String)
+  /// 404 NotFound
+  case notFound(Kind, name: String)
+  /// 409 AlreadyExists
+  case alreadyExists(Kind, name: String)
+  /// 409 AlreadyExists: what has the name is on its way out
+  case beingDeleted(Kind, name: String)
+  /// 409 Conflict
+  case conflict(Kind, name: String, reason: String)
+  /// 500 without a reason: what Kubernetes' registry words as a plain error.
+  case failed(String)
+  /// A webhook or a policy has refused the write, with a code of its own.
+  case denied(Denial)
+  /// Nothing is decided before these calls are answered. Only an API server gets this.
+  case awaitsWebhooks([WebhookCall])
+  /// Nothing is decided before this object is converted. Only an API server gets this.
+  case awaitsConversion(ConversionCall)
+  /// The webhook or the policy that the text names can be asked by an API server only.
+  case needsAPIServer(for: String)
+}
+
+extension Rejection {
+  public static let modified = """
+    the object has been modified; please apply your changes to the latest version and try again
+    """
+
+  /// HTTP's code, as kube-apiserver answers.
+  public var code: Int {
+    switch self {
+    case .invalid: 422
+    case .badRequest: 400
+    case .forbidden, .namespaceTerminating: 403
+    case .notFound: 404
+    case .alreadyExists, .beingDeleted, .conflict: 409
+    case .failed, .awaitsWebhooks, .awaitsConversion, .needsAPIServer: 500
+    case .denied(let denial): denial.code
+    }
+  }
+
+  /// meta/v1 StatusReason.
+  public var reason: String {
+    switch self {
+    case .invalid: "Invalid"
+    case .badRequest: "BadRequest"
+    case .forbidden, .namespaceTerminating: "Forbidden"
+    case .notFound: "NotFound"
+    case .alreadyExists, .beingDeleted: "AlreadyExists"
+    case .conflict: "Conflict"
+    case .failed: ""
+    case .awaitsWebhooks, .awaitsConversion, .needsAPIServer: "InternalError"
+    case .denied(let denial): denial.reason
+    }
+  }
+
+  /// The message as kube-apiserver words it: `Deployment.apps "web" is invalid: spec.replicas:
+  /// ...`.
+  public var message: String {
+    switch self {
+    case .invalid(let kind, let name, let errors):
+      return "\(Self.qualified(kind.name, kind)) \"\(name)\" is invalid: \(Self.joined(errors))"
+    case .badRequest(let text), .failed(let text): return text
+    case .denied(let denial): return denial.message
+    case .awaitsWebhooks(let calls):
+      return "no answer yet from \(calls.map(\.occasion.webhook).joined(separator: ", "))"
+    case .awaitsConversion(let call): return "not yet converted to \(call.version.apiVersion)"
+    case .needsAPIServer(let what): return "only an API server can ask \(what)"
+    case .forbidden(let kind, let name, let reason):
+      return "\(Self.resource(kind)) \"\(name)\" is forbidden: \(reason)"
+    case .namespaceTerminating(let kind, let name, let namespace):
+      return "\(Self.resource(kind)) \"\(name)\" is forbidden: unable to create new content in "
+        + "namespace \(namespace) because it is being terminated"
+    case .notFound(let kind, let name): return "\(Self.resource(kind)) \"\(name)\" not found"
+    case .alreadyExists(let kind, let name):
+      return "\(Self.resource(kind)) \"\(name)\" already exists"
+    case .beingDeleted(let kind, let name):
+      return "object is being deleted: \(Self.resource(kind)) \"\(name)\" already exists"
+    case .conflict(let kind, let name, let reason):
+      return "Operation cannot be fulfilled on \(Self.resource(kind)) \"\(name)\": \(reason)"
+    }
+  }
+
+  private static func resource(_ kind: Kind) -> String { qualified(kind.plural, kind) }
+
+  private static func qualified(_ name: String, _ kind: Kind) -> String {
+    kind.group.isEmpty ? name : "\(name).\(kind.group)"
+  }
+
+  /// Each once; in brackets where there are several (field.ErrorList.ToAggregate).
+  private static func joined(_ errors: [FieldError]) -> String {
+    var seen: Set<String> = []
+    let texts = errors.map(\.description).filter { seen.insert($0).inserted }
+    return texts.count == 1 ? texts[0] : "[\(texts.joined(separator: ", "))]"
+  }
+}
+
+extension Rejection: CustomStringConvertible {
+  public var description: String { message }
+}

@@ -1,0 +1,120 @@
+import Base
+import EtcdAPI
+import Informers
+import JSON
+import Objects
+import ReconcilerKit
+import Registry
+
+/// Decodes changes into the view, and handles values that cannot be decoded.
+extension ControlComponent {
+  /// Numerous kinds of which reconcilers mostly read the metadata.
+  private static let kindsAsText: Set<Kind> = [
+    .configMap, .customResourceDefinition, .event, .secret,
+  ]
+
+  /// Applies a change to the view. Returns the readable object before and after it.
+  mutating func updateView(
+    _ change: Informer.Change, at key: StoreKey
+  ) -> (old: StoredObject?, new: StoredObject?) {
+    guard let value = change.value else { return (view.remove(key), nil) }
+    configuration.crashContext?.set(
+      reconciler: Quarantine.informer, key: change.key.text, revision: value.modRevision)
+    guard let new = decode(value, at: key) else { return (view.remove(key), nil) }
+    return (view.put(new, at: now.wall), new)
+  }
+
+  private mutating func decode(_ value: KeyValue, at key: StoreKey) -> StoredObject? {
+    if quarantine.revision(of: .key(key), in: Quarantine.informer) == value.modRevision {
+      return substitute(for: value, at: key, because: "decoding it crashed the process twice")
+    }
+    guard key.reportingNode != nil else {
+      do throws(UndecodableObject) {
+        return try StoredObject(decoding: value, asText: Self.kindsAsText, sharing: &subtrees)
+      } catch {
+        return substitute(for: value, at: key, because: error.explanation)
+      }
+    }
+    do throws(ReportValidation.Failure) {
+      let report = try ReportValidation.decode(value.value, at: key, sharing: &subtrees)
+      return StoredObject(value, at: key, json: report)
+    } catch {
+      return substitute(for: value, at: key, because: error.reason)
+    }
+  }
+
+  /// Reports a bad value, and returns the object that reconcilers see in its place, if any.
+  private mutating func substitute(
+    for value: KeyValue, at key: StoreKey, because cause: String
+  ) -> StoredObject? {
+    let reason = String(decoding: cause.utf8.prefix(300), as: UTF8.self)
+    let fields = [["key", value.key.text], ["reason", reason]]
+    if let node = key.reportingNode {
+      // The report exists but states nothing, so API objects keep their last valid status.
+      var json = JSONObject()
+      json["failure"] = .string("invalid report: \(reason)")
+      if view[key]?.json != json {
+        note("invalid node report", fields)
+        warn(
+          about: ObjectKey(.node, name: node), "InvalidNodeReport",
+          "Ignoring \(value.key.text): \(reason)")
+      }
+      return StoredObject(value, at: key, json: json)
+    }
+    note("unreadable key", fields)
+    let empty = StoredObject(value, at: key, json: JSONObject())
+    // Reconcilers derive these keys from API objects, and so overwrite them.
+    if case .desiredPod = key { return empty }
+    if case .desiredIngress = key { return empty }
+    if case .policy = key { return empty }
+    view.unreadable[key] = empty
+    if case .object(let object) = key, object.kind != .event {
+      warn(
+        about: object, "UnreadableObject",
+        "Cannot read \(value.key.text): \(reason). Restore or delete the key.")
+    }
+    return nil
+  }
+
+  /// Rejects a step whose outcome depends on the content of an unreadable key.
+  func checkReadable(_ step: Step, _ transaction: ObjectTransaction) throws(Rejection) {
+    guard !view.unreadable.isEmpty, !transaction.writes.isEmpty else { return }
+    var needed = transaction.compares.compactMap { compare -> StoredObject? in
+      guard let object = StoreKey(compare.key).flatMap({ view.unreadable[$0] }) else { return nil }
+      return compare.revision == .modified(object.modRevision) ? nil : object
+    }
+    for case .create(let kind, let json) in step.intents {
+      let meta = ObjectMeta(of: json)
+      needed += view.unreadableObjects().filter { object in
+        if ObjectRegistry.ruleCollections.contains(object.key.collection) { return true }
+        guard let key = object.objectKey, key.namespace == meta.namespace else { return false }
+        if key.kind == .resourceQuota || key.kind == .limitRange { return true }
+        // A pod whose name differs only in the generated suffix may be the one being replaced.
+        return kind == .pod && key.kind == .pod && meta.controller?.kind != "StatefulSet"
+          && key.name.utf8.dropLast(5).elementsEqual(meta.name.utf8.dropLast(5))
+      }
+    }
+    guard let object = needed.first else { return }
+    throw .failed("\(object.key.bytes.text) is unreadable; restore or delete the key")
+  }
+}
+
+extension StoredObject {
+  fileprivate convenience init(_ value: KeyValue, at key: StoreKey, json: JSONObject) {
+    self.init(
+      key: key, json: json, createRevision: value.createRevision, modRevision: value.modRevision,
+      lease: value.lease)
+  }
+}
+
+extension UndecodableObject {
+  /// The reason as logs, events and API errors show it.
+  public var explanation: String {
+    switch self {
+    case .unknownKey: "unknown key"
+    case .notJSON(let reason, let line, let column): "invalid JSON at \(line):\(column): \(reason)"
+    case .notAnObject: "not a JSON object"
+    case .wrongIdentity: "metadata.name or metadata.uid is missing or wrong"
+    }
+  }
+}

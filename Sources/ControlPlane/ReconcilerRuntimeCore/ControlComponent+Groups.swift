@@ -1,0 +1,55 @@
+import Base
+import EtcdAPI
+import Informers
+import Objects
+import ReconcilerKit
+import Schemas
+
+/// Informers that come and go with the groups of custom resources.
+///
+/// A group's informer is added in the step that brings its first definition. It is at revision 0
+/// until it has listed, so no reconciler takes the group for empty before: `view.reached` says so.
+extension ControlComponent {
+  /// A definition has come, changed or gone.
+  mutating func followGroup(ofDefinition name: String) {
+    guard let group = APITypes.group(ofDefinition: name) else { return }
+    switch (informerOfCollection[.group(group)], view.types.hasDefinitions(in: group)) {
+    case (nil, true): addInformer(of: .group(group))
+    case (let index?, false): removeInformer(index)
+    case (nil, false), (_?, true): break
+    }
+  }
+
+  private mutating func addInformer(of collection: Collection) {
+    let reading = hosted.indices.filter {
+      hosted[$0].reconciler.collections.contains(.customObjects)
+    }
+    guard !reading.isEmpty else { return }
+    let index = freeInformers.popLast() ?? informers.count
+    if index == informers.count {
+      collections.append(collection)
+      informers.append(Informer(collection.prefix))
+      readers.append(reading)
+      for reader in hosted.indices { hosted[reader].queue.addInformer() }
+    } else {
+      (collections[index], informers[index]) = (collection, Informer(collection.prefix))
+    }
+    informerOfCollection[collection] = index
+    for reader in reading { hosted[reader].informers.append(index) }
+    goOn(index, informers[index].beginListing())
+  }
+
+  private mutating func removeInformer(_ index: Int) {
+    if let watch = informers[index].watch { emit(.store(.cancelWatch(watch))) }
+    purposes = purposes.filter { $0.value != .list(index) }
+    for object in Array(view.objects(in: collections[index])) { _ = view.remove(object.key) }
+    view.unreadable = view.unreadable.filter { $0.key.collection != collections[index] }
+    informerOfCollection[collections[index]] = nil
+    informers[index].retire()
+    freeInformers.append(index)
+    for reader in hosted.indices {
+      hosted[reader].informers.removeAll { $0 == index }
+      hosted[reader].queue.advance(informer: index, to: informers[index].revision)
+    }
+  }
+}

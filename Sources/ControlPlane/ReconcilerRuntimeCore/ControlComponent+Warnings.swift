@@ -1,0 +1,52 @@
+import Base
+import EtcdAPI
+import JSON
+import Objects
+import ReconcilerKit
+import Registry
+
+/// A Warning event that the component records on its own behalf.
+struct PendingWarning: Sendable {
+  let object: ObjectKey
+  let reason: String
+  let message: String
+  let expiry: Instant
+}
+
+/// Records warnings on a best-effort basis. Each is also logged.
+extension ControlComponent {
+  private static let warningsMax = 100
+
+  mutating func warn(about object: ObjectKey, _ reason: String, _ message: String) {
+    warnings.removeAll { [now] in $0.expiry < now.instant }
+    guard warnings.count < Self.warningsMax else { return }
+    warnings.append(
+      PendingWarning(
+        object: object, reason: reason, message: message, expiry: now.instant + .seconds(60)))
+  }
+
+  /// A standby sees the same faults as the leader, so its warnings expire unless it takes over.
+  mutating func sendWarnings() {
+    guard !warnings.isEmpty, !isStandby, hosted.contains(where: \.isActing) else { return }
+    while let warning = warnings.first {
+      guard let lease = eventLease.use(now: now.instant) else { return needEventLease() }
+      warnings.removeFirst()
+      guard warning.expiry >= now.instant else { continue }
+      let object =
+        view[warning.object]
+        ?? StoredObject(
+          key: .object(warning.object), json: JSONObject(), createRevision: 0, modRevision: 0)
+      let event = EventNote(
+        regarding: object, type: .warning, reason: warning.reason, message: warning.message)
+      var context = PlanContext(now: now.wall, random: random.fork())
+      do throws(Rejection) {
+        let transaction = try ObjectRegistry(writer: configuration.identity).transaction(
+          for: Step([], event: event), in: view, context: &context)
+        if transaction.writes.isEmpty { continue }
+        call(.txn(transaction.request(eventLease: lease)), for: .warning)
+      } catch {
+        note("event rejected", [["reason", "\(error)"]])
+      }
+    }
+  }
+}

@@ -1,0 +1,341 @@
+public import Base
+public import EtcdAPI
+import Informers
+import JSON
+import Objects
+public import ReconcilerKit
+public import Registry
+
+/// One component minus its sockets: informers, work queues, elections, the fence and the commits of
+/// the reconcilers that it hosts, as a value.
+///
+///     delivered --> informers --> view --> keys --> queue --> reconcile --> steps --> fenced Txns
+///     answered  --> election, freshness, commits ----------------^
+///
+/// `ReconcilerRuntime` runs it on real connections, the simulator on simulated ones.
+public struct ControlComponent: Core, Sendable {
+  public struct Configuration: Sendable {
+    /// Who stands for election, as candidates' values name it: `controller-manager-17`.
+    public var identity: String
+    public var reconcilers: [any Reconciler]
+    /// Seeds the names and uids of what is created.
+    public var entropy: UInt64
+    /// Without a renewal for this long the store drops the component's candidates.
+    public var leaseSeconds: Int64 = 10
+    /// What a process that is known to be dead stood under, and that nobody else ever will: ended
+    /// at the start, so that others need not wait until it lapses.
+    public var formerLease: Int64?
+    /// Txns under way at once of one reconciler, for plans whose steps are independent.
+    public var commitsMax = 64
+    /// How much later than the leader's process a standby plans what elects nobody: long enough
+    /// that it then finds it done, short beside a lease.
+    public var standbyDelay = Duration.seconds(1)
+    /// New pods run as service accounts that are there, see `ObjectRegistry`.
+    public var hasServiceAccounts = false
+    /// Writes are shown to the cluster's webhooks and policies, see `ObjectRegistry`.
+    public var hasAdmissionRules = false
+    /// Receives the reconciler and key that are being processed.
+    public var crashContext: CrashContext?
+    /// The crashes of earlier processes, oldest first.
+    public var crashes: [CrashRecord] = []
+    #if PLANTED_BUGS
+      public var plantedBug: PlantedBug?
+    #endif
+
+    public init(identity: String, reconcilers: [any Reconciler], entropy: UInt64) {
+      self.identity = identity
+      self.reconcilers = reconcilers
+      self.entropy = entropy
+    }
+  }
+
+  public enum Event: CoreEvent, Sendable {
+    /// First and once.
+    case start
+    case store(StoreEvent)
+    case usage(PlanTicket, UsageResponse.Outcome)
+    case errandEnded(PlanTicket, ExternalCall.Outcome)
+    case admitted(DelegationTicket, DelegatedStep.Outcome)
+    case tick
+    /// The process is asked to end: candidates are withdrawn, so that a standby acts at once.
+    case stop
+  }
+
+  public enum Effect: Hashable, Sendable {
+    case store(StoreEffect)
+    /// Keep the lease for the next process in this one's place, before anybody stands under it.
+    case saveLease(Int64)
+    /// Answered exactly once, by `usage`.
+    case askUsage(PlanTicket, UsageRequest)
+    /// Answered exactly once, by `errandEnded`.
+    case runErrand(PlanTicket, ExternalCall)
+    /// An API server is to admit the step. This is answered exactly once, by `admitted`.
+    case delegate(DelegationTicket, DelegatedStep)
+    /// A `tick` is wanted, at this time at the latest.
+    case wake(at: Instant)
+    case note(Note)
+    /// After `stop`: nothing is left to do.
+    case stopped
+  }
+
+  /// What one answer of the store is for.
+  enum Purpose: Hashable, Sendable {
+    case list(Int)
+    case leaseGrant
+    case leaseKeepAlive(Int64)
+    case leaseRevoke
+    case formerLease
+    case campaign(Int, lease: Int64)
+    case freshness(Int, created: Int64)
+    case resignation(Int, created: Int64)
+    case commit(Commit)
+    case eventLease
+    case warning
+  }
+
+  enum Life: Hashable, Sendable {
+    case fresh, running, stopping, stopped
+  }
+
+  let configuration: Configuration
+  var life = Life.fresh
+  var view = ClusterView()
+  /// What the view's objects have alike.
+  var subtrees = SharedSubtrees.ofObjects
+  /// The collections that reconcilers or admission read; `informers` has one for each, in order.
+  /// Those of custom groups come last, and follow the definitions.
+  var collections: [Collection]
+  var informers: [Informer]
+  /// In the order of the configuration.
+  var hosted: [Hosted]
+  /// By informer: the reconcilers that read it.
+  var readers: [[Int]]
+  var informerOfCollection: [Collection: Int]
+  /// The informers at these places were of groups that are gone, and wait for new ones.
+  var freeInformers: [Int] = []
+  var session: SessionLease
+  var eventLease = EventLease()
+  var pipeline = WritePipeline()
+  var quarantine: Quarantine
+  var warnings: [PendingWarning] = []
+  /// A step waits for a lease for its event.
+  var needsEventLease = false
+  var purposes: [StoreCallID: Purpose] = [:]
+  var random: PRNG
+  /// The moment of the step under way.
+  var now = Moment(instant: Instant(nanoseconds: 0), wall: WallTime(milliseconds: 0))
+  var storeRevision: Int64 = 0
+  private var nextNumber: UInt64 = 0
+  private var wakeAt: Instant?
+  private var outgoing: [Effect] = []
+
+  /// Two reconcilers of one name are a programmer error.
+  public init(_ configuration: Configuration) {
+    let reconcilers = configuration.reconcilers
+    precondition(
+      Set(reconcilers.map(\.name)).count == reconcilers.count, "a reconciler's name is its own")
+    self.configuration = configuration
+    session = SessionLease(seconds: configuration.leaseSeconds)
+    quarantine = Quarantine(after: configuration.crashes)
+    random = PRNG(seed: configuration.entropy)
+    var registry = ObjectRegistry(writer: "")
+    registry.hasServiceAccounts = configuration.hasServiceAccounts
+    registry.hasAdmissionRules = configuration.hasAdmissionRules
+    let admission = registry.admissionCollections
+    var collections = Set(reconcilers.flatMap(\.collections) + admission)
+    if reconcilers.contains(where: \.electsLeader) { collections.insert(.candidates) }
+    collections.remove(.customObjects)
+    let sorted = collections.sorted()
+    self.collections = sorted
+    informers = sorted.map { Informer($0.prefix) }
+    informerOfCollection = Dictionary(
+      uniqueKeysWithValues: sorted.enumerated().map { ($1, $0) })
+    readers = sorted.map { collection in
+      reconcilers.indices.filter { reconcilers[$0].collections.contains(collection) }
+    }
+    hosted = reconcilers.map { reconciler in
+      var read = Set(reconciler.collections + admission)
+      if reconciler.electsLeader { read.insert(.candidates) }
+      registry.writer = reconciler.eventSource
+      return Hosted(
+        reconciler, registry: registry,
+        informers: sorted.indices.filter { read.contains(sorted[$0]) },
+        informerCount: sorted.count)
+    }
+    #if PLANTED_BUGS
+      for index in hosted.indices { hosted[index].registry.plantedBug = configuration.plantedBug }
+    #endif
+  }
+
+  // MARK: - Steps
+
+  /// Takes what happened at once, in order, and plans after all of it.
+  ///
+  /// The order of `effects` matters: carry them out one after the other.
+  public mutating func step(
+    _ events: [Event], at moment: Moment, into effects: inout [Effect]
+  ) {
+    now = moment
+    for event in events {
+      take(event)
+      configuration.crashContext?.clear()
+    }
+    if life == .running {
+      runTimers()
+      runPlans()
+      configuration.crashContext?.clear()
+      sendWarnings()
+    }
+    askForWake()
+    effects += outgoing
+    outgoing.removeAll(keepingCapacity: true)
+  }
+
+  private mutating func take(_ event: Event) {
+    switch (life, event) {
+    case (.fresh, .start): start()
+    case (.running, .store(.answered(let id, let answer))),
+      (.stopping, .store(.answered(let id, let answer))):
+      answered(id, answer)
+    case (.running, .store(.delivered(let id, let delivery))): delivered(id, delivery)
+    case (.running, .usage(let ticket, let outcome)): answered(ticket, outcome)
+    case (.running, .errandEnded(let ticket, let outcome)): errandEnded(ticket, outcome)
+    case (.running, .admitted(let ticket, let outcome)): answered(ticket, outcome)
+    case (.running, .stop): stop()
+    case (.fresh, .stop), (.stopping, .stop): finishStop()
+    // The step's end asks for the next wake, if anything is still awaited.
+    case (.running, .tick): wakeAt = nil
+    case (_, .tick), (_, .start), (_, .usage), (_, .errandEnded), (_, .admitted), (.fresh, .store),
+      (.stopping, .store),
+      (.stopped, .store),
+      (.stopped, .stop):
+      break
+    }
+  }
+
+  private mutating func start() {
+    life = .running
+    // What the dead process had under way is carried out before that or refused by its fence.
+    if let lease = configuration.formerLease { call(.leaseRevoke(id: lease), for: .formerLease) }
+    for index in informers.indices { goOn(index, informers[index].beginListing()) }
+  }
+
+  private mutating func answered(_ id: StoreCallID, _ answer: StoreResult) {
+    guard let purpose = purposes.removeValue(forKey: id) else { return }
+    noteRevision(of: answer)
+    if life == .stopping {
+      if purpose == .leaseRevoke { finishStop() }
+      return
+    }
+    switch purpose {
+    case .list(let index):
+      goOn(index, informers[index].take(answer, now: now.instant, random: &random))
+    case .leaseGrant: sessionGranted(answer)
+    case .leaseKeepAlive(let lease): sessionRenewed(lease, answer)
+    // Gone, or gone already; where nobody answers, it lapses.
+    case .leaseRevoke, .formerLease: break
+    case .campaign(let index, let lease): campaigned(index, lease: lease, answer)
+    case .freshness(let index, let created): fresh(index, created: created, answer)
+    case .resignation(let index, let created): resigned(index, created: created, answer)
+    case .commit(let commit): committed(commit, answer)
+    case .eventLease: eventLeaseGranted(answer)
+    case .warning: break
+    }
+  }
+
+  private mutating func noteRevision(of answer: StoreResult) {
+    let header: ResponseHeader? =
+      switch answer {
+      case .range(let response): response.header
+      case .txn(let response): response.header
+      case .leaseGrant(let response): response.header
+      case .leaseKeepAlive, .leaseRevoke, .refused, .unknown: nil
+      }
+    storeRevision = max(storeRevision, header?.revision ?? 0)
+  }
+
+  // MARK: - The end
+
+  /// The candidates go with their lease, so that a standby acts at once. A Txn under way is carried
+  /// out before that or refused by its fence.
+  private mutating func stop() {
+    for watch in informers.compactMap(\.watch) { emit(.store(.cancelWatch(watch))) }
+    for index in hosted.indices { hosted[index].retire() }
+    life = .stopping
+    if let lease = session.id {
+      call(.leaseRevoke(id: lease), for: .leaseRevoke)
+    } else {
+      finishStop()
+    }
+  }
+
+  private mutating func finishStop() {
+    life = .stopped
+    emit(.stopped)
+  }
+
+  // MARK: - Effects
+
+  mutating func emit(_ effect: Effect) { outgoing.append(effect) }
+
+  mutating func call(_ call: StoreCall, for purpose: Purpose) {
+    nextNumber += 1
+    let id = StoreCallID(nextNumber)
+    purposes[id] = purpose
+    emit(.store(.call(id, call)))
+  }
+
+  mutating func watchID() -> StoreWatchID {
+    nextNumber += 1
+    return StoreWatchID(nextNumber)
+  }
+
+  mutating func note(_ text: String, warning: Bool = true, _ fields: [[String]]) {
+    emit(.note(Note(isWarning: warning, text: text, fields: fields)))
+  }
+
+  // MARK: - Time
+
+  private mutating func runTimers() {
+    for index in informers.indices { goOn(index, informers[index].due(now: now.instant)) }
+    runElectionTimers()
+    if needsEventLease, let grant = eventLease.callDue(now: now.instant) {
+      call(grant, for: .eventLease)
+    }
+    for index in hosted.indices { hosted[index].queue.runTimers(now.instant) }
+  }
+
+  /// The earliest time at which something is due, where no earlier wake was asked for.
+  private mutating func askForWake() {
+    guard life == .running else { return }
+    var due: [Instant] = informers.compactMap(\.nextDue)
+    for index in hosted.indices {
+      if let at = hosted[index].candidacy?.nextDue { due.append(at) }
+      if let at = hosted[index].queue.nextDue { due.append(at) }
+      // Keys that this step left for the next one.
+      if hosted[index].mayPlan(commitsMax: configuration.commitsMax) { due.append(now.instant) }
+    }
+    if hosted.contains(where: \.electsLeader), let at = session.nextDue { due.append(at) }
+    if needsEventLease, let at = eventLease.nextDue { due.append(at) }
+    if let wakeAt, wakeAt <= now.instant { self.wakeAt = nil }
+    guard let earliest = due.min() else { return }
+    if let wakeAt, wakeAt <= earliest { return }
+    wakeAt = earliest
+    emit(.wake(at: earliest))
+  }
+
+  // MARK: - Status
+
+  public var status: ComponentStatus {
+    ComponentStatus(
+      reconcilers: hosted.map(\.status),
+      informers: zip(collections, informers).filter { !$0.0.isGroup }.map { collection, informer in
+        InformerStatus(
+          collection: collection, isListed: informer.isListed, revision: informer.revision,
+          lastHeard: informer.lastHeard, lists: informer.listCount,
+          objects: view.objects(in: collection).count)
+      },
+      lease: session.id, storeRevision: storeRevision, unreadableKeys: view.unreadable.count,
+      quarantinedKeys: quarantine.count(in: view))
+  }
+}

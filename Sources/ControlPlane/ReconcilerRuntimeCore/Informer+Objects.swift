@@ -1,0 +1,26 @@
+import Base
+public import EtcdAPI
+public import Informers
+public import Objects
+
+extension Informer {
+  /// What a list tells of a view: in the order of the keys, the changed, the new and the gone.
+  public static func changes(
+    _ found: [KeyValue], against known: ArraySlice<StoredObject>
+  ) -> [Change] {
+    var changes: [Change] = []
+    var known = known
+    for value in found {
+      while let first = known.first, first.key.bytes < value.key {
+        changes.append(Change(key: first.key.bytes, value: nil))
+        known.removeFirst()
+      }
+      if let first = known.first, first.key.bytes == value.key {
+        known.removeFirst()
+        if first.modRevision == value.modRevision { continue }
+      }
+      changes.append(Change(key: value.key, value: value))
+    }
+    return changes + known.map { Change(key: $0.key.bytes, value: nil) }
+  }
+}

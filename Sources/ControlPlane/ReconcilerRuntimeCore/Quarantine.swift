@@ -1,0 +1,86 @@
+import Base
+import Objects
+import ReconcilerKit
+
+/// The keys that have crashed a reconciler twice. The reconciler skips such a key for as long as it
+/// has the revision of the last crash.
+struct Quarantine: Sendable {
+  /// The name under which decoding a key is recorded, since that belongs to no reconciler.
+  static let informer = "informer"
+  /// A key without an object has no revision that could change, so it is retried after this time.
+  static let retryDelay = Duration.seconds(300)
+
+  fileprivate struct Subject: Hashable {
+    let reconciler: String
+    let key: WorkKey
+  }
+
+  fileprivate struct Entry {
+    let revision: Int64
+    /// The time when the key was first skipped.
+    var since: Instant?
+  }
+
+  fileprivate var entries: [Subject: Entry] = [:]
+
+  init(after crashes: [CrashRecord]) {
+    var seen: Set<Subject> = []
+    for crash in crashes {
+      let subject = Subject(reconciler: crash.reconciler, key: crash.key)
+      if !seen.insert(subject).inserted { entries[subject] = Entry(revision: crash.revision) }
+    }
+  }
+
+  func revision(of key: WorkKey, in reconciler: String) -> Int64? {
+    entries.isEmpty ? nil : entries[Subject(reconciler: reconciler, key: key)]?.revision
+  }
+
+  /// Returns the number of keys that are being skipped.
+  func count(in view: ClusterView) -> Int {
+    entries.count { $0.value.since != nil && $0.value.revision == view.revision(of: $0.key.key) }
+  }
+}
+
+extension ControlComponent {
+  /// Attributes a crash from now on to this reconciler and key.
+  mutating func beginProcessing(_ key: WorkKey, in index: Int) {
+    guard let crashContext = configuration.crashContext else { return }
+    view.reader = (hosted[index].name, crashContext)
+    view.beginProcessing(key)
+  }
+
+  /// Returns whether the reconciler must skip the key, and reports it the first time.
+  mutating func isQuarantined(_ key: WorkKey, in index: Int) -> Bool {
+    guard !quarantine.entries.isEmpty else { return false }
+    let subject = Quarantine.Subject(reconciler: hosted[index].name, key: key)
+    guard let entry = quarantine.entries[subject], entry.revision == view.revision(of: key) else {
+      return false
+    }
+    if let since = entry.since {
+      if entry.revision > 0 || now.instant < since + Quarantine.retryDelay { return true }
+      quarantine.entries[subject] = nil
+      return false
+    }
+    quarantine.entries[subject]?.since = now.instant
+    note("key quarantined", [["reconciler", subject.reconciler], ["key", key.text]])
+    var object = ObjectKey(.namespace, name: "kube-system")
+    if case .key(let key) = key, let source = view.source(of: key) { object = source }
+    let end = entry.revision > 0 ? "until the object changes or is deleted" : "for 5 minutes"
+    warn(
+      about: object, "Quarantined",
+      "Reconciler \(subject.reconciler) crashed twice on \(key.text) and skips it \(end)")
+    return true
+  }
+
+  /// Returns the view without the objects that are quarantined for a reconciler.
+  mutating func viewWithoutQuarantined(for index: Int) -> ClusterView {
+    var rest = view
+    hosted[index].withheld = []
+    let keys = quarantine.entries.keys.map(\.key).sorted { $0.text < $1.text }
+    for case .key(let key) in keys where view[key] != nil && isQuarantined(.key(key), in: index) {
+      hosted[index].withheld.insert(key)
+      _ = rest.remove(key)
+    }
+    return rest
+  }
+}

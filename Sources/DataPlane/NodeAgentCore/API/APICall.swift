@@ -1,0 +1,28 @@
+public import Base
+import HTTP
+import JSON
+
+/// A request of a node to an API server.
+public struct APICall: Hashable, Sendable {
+  public let method: Bytes
+  public let path: String
+  public let contentType: Bytes
+  public let body: Bytes
+
+  static func create(_ object: JSONValue, at path: String) -> APICall {
+    APICall(method: "POST", path: path, contentType: "application/json", body: Bytes(object.text()))
+  }
+
+  static func merge(_ change: JSONValue, into path: String) -> APICall {
+    APICall(
+      method: "PATCH", path: path, contentType: "application/merge-patch+json",
+      body: Bytes(change.text()))
+  }
+
+  /// Returns the path of something in a namespace. The names come from the store, so each is
+  /// escaped to stay one segment.
+  static func path(in namespace: String, _ segments: String...) -> String {
+    (["/api/v1/namespaces"] + ([namespace] + segments).map(PercentEncoding.encoded)).joined(
+      separator: "/")
+  }
+}

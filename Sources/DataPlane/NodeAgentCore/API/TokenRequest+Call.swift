@@ -1,0 +1,39 @@
+public import Base
+import JSON
+
+extension TokenRequest {
+  /// The call that asks for the token, which then ends with the pod.
+  public var call: APICall {
+    let owner: JSONValue = [
+      "apiVersion": "v1", "kind": "Pod", "name": .string(pod.name), "uid": .string(pod.uid),
+    ]
+    let spec: JSONValue = [
+      "audiences": .array(audience.isEmpty ? [] : [.string(audience)]),
+      "expirationSeconds": .number(JSONNumber(lifeSeconds)), "boundObjectRef": owner,
+    ]
+    return .create(
+      ["apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": spec],
+      at: APICall.path(in: pod.namespace, "serviceaccounts", account, "token"))
+  }
+
+  /// Reads the API server's answer to `call`.
+  public func outcome(status: Int, body: Bytes) -> Result<AccountToken, HostFailure> {
+    let answer: JSONValue
+    do {
+      answer = try JSONValue(parsing: body)
+    } catch {
+      return .failure(failure("the API server answered \(status) without JSON"))
+    }
+    guard let text = answer["status"]?["token"]?.string, !text.isEmpty,
+      let expiry = answer["status"]?["expirationTimestamp"]?.string.flatMap(WallTime.init(rfc3339:))
+    else {
+      let reason = answer["message"]?.string ?? "the API server answered \(status) without a token"
+      return .failure(failure(reason))
+    }
+    return .success(AccountToken(text: text, expiry: expiry))
+  }
+
+  public func failure(_ reason: String) -> HostFailure {
+    HostFailure("failed to fetch token for service account \"\(account)\": \(reason)")
+  }
+}

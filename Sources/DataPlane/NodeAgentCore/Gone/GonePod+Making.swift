@@ -1,0 +1,78 @@
+public import Base
+import JSON
+import Objects
+public import PodHistory
+
+extension GonePod {
+  /// Sums up the files of a pod that has left its node. `log` returns the last lines of one attempt
+  /// of a container. The result is nil where the desired pod cannot be read.
+  public init?(
+    _ kept: KeptPod, history: PodHistory, goneAt: WallTime, log: (String, Int) -> Bytes
+  ) {
+    guard
+      case .success(.object(let pod)) = Result(catching: {
+        try JSONValue(parsing: kept.desired.value)
+      })
+    else { return nil }
+    let (meta, origin) = (ObjectMeta(of: pod), pod["origin"])
+    self.init(namespace: meta.namespace, name: meta.name, uid: kept.uid, goneAt: goneAt)
+    labels = meta.labels
+    namespaceUID = origin?["namespaceUID"]?.string ?? ""
+    owner = origin?["owner"]?.string ?? ""
+    reason = kept.orders?.failure?.reason ?? origin?["reason"]?.string ?? ""
+    message = kept.orders?.failure?.message ?? origin?["message"]?.string ?? ""
+    events = history.events
+
+    let record = kept.record ?? ObservedPodState()
+    var history = history
+    history.add(record)
+    let logCount = record.containers.flatMap(\.exits).count
+    containers = PodSetup.containerLists.flatMap { pod["spec"]?[$0]?.array ?? [] }.map { spec in
+      let name = spec["name"]?.string ?? ""
+      var container = Container(name: name, image: spec["image"]?.string ?? "")
+      container.peak = history.peaks[name]
+      container.attempts = (record[name]?.exits ?? []).map { exit in
+        Attempt(exit, log: LogTail.text(of: log(name, exit.attempt), logCount: logCount))
+      }
+      return container
+    }
+  }
+}
+
+extension GonePod.Attempt {
+  fileprivate init(_ exit: ContainerExit, log: String) {
+    self.init(
+      number: Int64(exit.attempt), exitCode: Int64(exit.code), reason: exit.reason.rawValue,
+      startedAt: exit.startedAt, finishedAt: exit.finishedAt)
+    message = exit.message
+    self.log = log
+  }
+}
+
+extension PodHistory {
+  public mutating func add(_ notice: PodNotice, at time: WallTime) {
+    add(
+      GonePod.Event(
+        isWarning: notice.isWarning, reason: notice.reason,
+        message: EventSeries.shortened(notice.message), lastSeen: time))
+  }
+
+  /// Raises the peaks by the attempts that have ended, which no sample may have met.
+  public mutating func add(_ record: ObservedPodState) {
+    for container in record.containers {
+      for exit in container.exits {
+        guard let used = exit.consumption else { continue }
+        add(used.usage(overMilliseconds: exit.ranMilliseconds), of: container.name)
+      }
+    }
+  }
+}
+
+extension ContainerRecord {
+  /// The older end comes first.
+  fileprivate var exits: [ContainerExit] {
+    let earlier = previous.map { [$0] } ?? []
+    guard case .exited(let last) = state else { return earlier }
+    return earlier + [last]
+  }
+}

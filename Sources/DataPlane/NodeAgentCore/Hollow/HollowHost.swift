@@ -1,0 +1,115 @@
+public import Base
+import ImageStoreCore
+import Objects
+
+/// Carries out `PrerequisiteCommand`s in memory: the twin of a host with its registry and its API server.
+/// Everything follows from the seed and the commands.
+public struct HollowHost: Sendable {
+  public struct Settings: Hashable, Sendable {
+    /// The longest that an answer takes; each draws up to it. With 0 it comes at once.
+    public var delayMillisecondsMax = 0
+    /// How many of the commands fail. One that makes something may have made it all the same.
+    public var failures = Ratio.never
+
+    public init() {}
+  }
+
+  /// The parts of one pod that stand.
+  public struct Parts: Hashable, Sendable {
+    public var sandbox: Sandbox?
+    public var address: String?
+    public var volumes: VolumeContents?
+  }
+
+  public var settings: Settings
+  /// By the pods' uids; a pod of which nothing stands is left out.
+  public private(set) var parts: [String: Parts] = [:]
+  /// The sizes of the local volumes in bytes, by their names. They outlast a reboot.
+  public private(set) var volumes: [String: Int64] = [:]
+  private var random: PRNG
+  private var answers: [(due: Instant, event: AgentCore.Event)] = []
+
+  init(settings: Settings, seed: UInt64) {
+    self.settings = settings
+    random = PRNG(seed: seed)
+  }
+
+  /// When the next answer comes; nil where none is awaited.
+  var nextDue: Instant? { answers.lazy.map(\.due).min() }
+
+  mutating func perform(_ command: PrerequisiteCommand, for uid: String, at moment: Moment) {
+    let failure = random.chance(settings.failures) ? HostFailure("the seed says no") : nil
+    let event: PrerequisiteEvent
+    switch command {
+    case .host(let step):
+      let isTaken = failure == nil || random.chance(Ratio(1, in: 2))
+      let answer = isTaken ? take(step, for: uid) : .done
+      event = .host(failure.map(HostStep.Answer.failed) ?? answer)
+    case .image(let container, let request):
+      var image = LocalImage(id: "")
+      image.command = [container]
+      let outcome = failure.map { ImageOutcome.failed($0.message) } ?? .present(image)
+      event = .image(container: container, request, outcome)
+    case .token(let request):
+      let expiry = WallTime(milliseconds: moment.wall.milliseconds + request.lifeSeconds * 1000)
+      let token = AccountToken(text: Hex.digits(random.next()), expiry: expiry)
+      event = .token(request, failure.map(Result.failure) ?? .success(token))
+    }
+    answer(.supply(uid: uid, event), after: moment)
+  }
+
+  mutating func perform(_ order: VolumeOrder, forVolume name: String, at moment: Moment) {
+    let outcome = random.chance(settings.failures) ? .failed("the seed says no") : take(order, name)
+    answer(.volume(name: name, outcome), after: moment)
+  }
+
+  private mutating func take(_ order: VolumeOrder, _ name: String) -> VolumeOutcome {
+    switch order {
+    case .make(let bytes), .keep(let bytes):
+      volumes[name] = max(bytes, volumes[name] ?? 0)
+      return .ready(path: "/hollow/volumes/\(name)")
+    case .delete, .deleteIfEmpty:
+      volumes[name] = nil
+      return .deleted
+    }
+  }
+
+  private mutating func answer(_ event: AgentCore.Event, after moment: Moment) {
+    let delay = Duration.milliseconds(random.below(settings.delayMillisecondsMax + 1))
+    answers.append((moment.instant + delay, event))
+  }
+
+  private mutating func take(_ step: HostStep, for uid: String) -> HostStep.Answer {
+    var own = parts[uid] ?? Parts()
+    defer { parts[uid] = own == Parts() ? nil : own }
+    switch step {
+    case .makeSandbox:
+      let sandbox = own.sandbox ?? Sandbox(id: Hex.digits(random.next()))
+      own.sandbox = sandbox
+      return .sandbox(sandbox)
+    case .attachNetwork:
+      // Nobody reaches these pods, so two may draw the same address.
+      let address = own.address ?? "10.244.\(random.below(256)).\(1 + random.below(254))"
+      own.address = address
+      return .addresses([address])
+    case .writeVolumes(let contents, _): own.volumes = contents
+    case .measureStorage, .remove(.containers): break
+    case .remove(.network): own.address = nil
+    case .remove(.volumes): own.volumes = nil
+    case .remove(.sandbox): own.sandbox = nil
+    }
+    return .done
+  }
+
+  /// The answers that are due by now.
+  mutating func answers(by now: Instant) -> [AgentCore.Event] {
+    defer { answers.removeAll { $0.due <= now } }
+    return answers.filter { $0.due <= now }.map(\.event)
+  }
+
+  /// The agent is gone, and hears none of the answers under way.
+  mutating func dropAnswers() { answers = [] }
+
+  /// Namespaces, links and mounts do not outlive their kernel.
+  mutating func reboot() { parts = [:] }
+}

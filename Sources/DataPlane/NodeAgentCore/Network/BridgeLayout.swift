@@ -1,0 +1,54 @@
+public import Base
+
+/// The names and addresses by which the nodes of one host meet. Nodes are counted from 0.
+///
+///     host     keelson0  10.243.0.1/24     ports keelson-n2, keelson-n3, ...
+///     node 1   eth0      10.243.0.2/24     default via 10.243.0.1
+public struct BridgeLayout: Hashable, Sendable {
+  /// The nodes' addresses: one range for each family, IPv4 first.
+  public let ranges: [IPRange]
+  /// The bridge's hardware address, which also tells whose bridge it is.
+  public let hardwareAddress: [UInt8]
+
+  /// All clusters use one name, since a host can route the addresses of Services for one only.
+  public static let name = "keelson0"
+  public static let table = "keelson-bridge"
+  public static let nodeEnd = "eth0"
+
+  /// `owner` is any text that no other cluster of the host has.
+  public init(ranges: [IPRange], owner: String) {
+    self.ranges = ranges
+    let tag = CRC32C.checksum(Bytes(owner))
+    // The first byte marks an address that no maker of hardware has given out.
+    hardwareAddress = [2] + [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: tag >> $0) } + [0]
+  }
+
+  /// Returns a node's address in each of the ranges. The host has those of node 0.
+  public func addresses(ofNode index: Int) -> [IPAddress] {
+    ranges.map { $0.first.advanced(by: UInt128(index + 1)) }
+  }
+
+  /// Describes the host's end of a node's link.
+  public func port(ofNode index: Int) -> (name: String, hardwareAddress: [UInt8]) {
+    ("keelson-n\(index + 1)", hardwareAddress.dropLast() + [UInt8(index)])
+  }
+
+  /// Writes the table for `nft -f` that gives the nodes a way out under the host's address.
+  ///
+  /// The cluster's own ranges are spared by address and not by link, because on many hosts even
+  /// the packets that only cross the bridge come by here.
+  public func rules(for range: IPRange, sparing inner: [IPRange]) -> String {
+    let (family, ip) = (range.family, range.family.nftName)
+    let spared = ([range] + inner).filter { $0.family == family }.map(\.description).joined(
+      separator: ", ")
+    return NFTScript.replacing(
+      Self.table, family,
+      with: """
+        chain leaving {
+          type nat hook postrouting priority srcnat
+          oif lo accept
+          \(ip) saddr \(range) \(ip) daddr != { \(spared) } masquerade fully-random
+        }
+        """)
+  }
+}

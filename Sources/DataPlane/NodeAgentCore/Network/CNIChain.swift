@@ -1,0 +1,129 @@
+public import Base
+import JSON
+
+/// A list of CNI plugins, each with the configuration that it gets for one pod (CNI specification
+/// 1.1, sections 1 to 3).
+public struct CNIChain: Hashable, Sendable {
+  /// ADD calls them in this order, DEL in the opposite one.
+  public let plugins: [Plugin]
+  /// The folders of the plugins' programs, with colons between them.
+  public let searchPath: String
+
+  public enum Command: String, Sendable {
+    case add = "ADD"
+    case delete = "DEL"
+  }
+
+  public struct Plugin: Hashable, Sendable {
+    /// The name of its program.
+    public let type: String
+    fileprivate var configuration: JSONObject
+
+    fileprivate init?(_ value: JSONValue) {
+      guard let object = value.object, let type = object["type"]?.string, !type.isEmpty,
+        !type.utf8.contains(UInt8(ascii: "/"))
+      else { return nil }
+      (self.type, configuration) = (type, object)
+    }
+
+    /// Writes the plugin's standard input. For ADD `previous` is the answer of the plugin before,
+    /// for DEL that of the whole chain.
+    public func input(previous: NetworkResult?) -> Bytes {
+      var input = configuration
+      input["prevResult"] = previous?.json
+      return Bytes(JSONValue.object(input).text())
+    }
+
+    /// Hands the plugin those of the runtime's offers that it names as its capabilities.
+    fileprivate mutating func accept(_ offers: JSONObject) {
+      let taken = offers.members.filter { configuration["capabilities"]?[$0.name] == true }
+      configuration["capabilities"] = nil
+      if !taken.isEmpty { configuration["runtimeConfig"] = .object(JSONObject(taken)) }
+    }
+  }
+
+  /// Picks the file that counts among those of a configuration folder.
+  public static func chosenFile(among names: [String]) -> String? {
+    names.filter { [".conflist", ".conf", ".json"].contains(where: $0.hasSuffix) }.min()
+  }
+
+  /// Reads a list of plugins, or a single plugin's configuration. `path` names it in errors.
+  public init(
+    parsing bytes: Bytes, path: String, ports: [PortMapping], settings: NetworkSettings
+  ) throws(HostFailure) {
+    let list: JSONValue
+    do {
+      list = try JSONValue(parsing: bytes)
+    } catch {
+      throw HostFailure("\(path) is not JSON: \(error)")
+    }
+    guard list["name"]?.string != nil else { throw HostFailure("\(path) lacks the network's name") }
+    var offers = JSONObject()
+    offers["ipRanges"] = .array(settings.families.map { [["subnet": .string("\($0.podRange)")]] })
+    if !ports.isEmpty { offers["portMappings"] = .array(ports.map(\.json)) }
+    let entries = list["plugins"]?.array ?? [list]
+    guard !entries.isEmpty else { throw HostFailure("\(path) names no plugin") }
+    guard ports.isEmpty || entries.contains(where: { $0["capabilities"]?["portMappings"] == true })
+    else {
+      throw HostFailure(
+        "cannot honour hostPort: no plugin in \(path) has the capability portMappings; add portmap")
+    }
+    plugins = try entries.enumerated().map { index, entry throws(HostFailure) in
+      guard var plugin = Plugin(entry) else {
+        throw HostFailure("\(path): the type of plugin \(index + 1) must be a program's bare name")
+      }
+      plugin.configuration["name"] = list["name"]
+      plugin.configuration["cniVersion"] = Self.version(of: list)
+      plugin.accept(offers)
+      return plugin
+    }
+    searchPath = settings.cniProgramFolders.joined(separator: ":")
+  }
+
+  /// Returns the highest version that both the list and Keelson know (CNI §1, "Version
+  /// considerations"). Where there is none, the plugins judge the list's own.
+  private static func version(of list: JSONValue) -> JSONValue? {
+    let offered = (list["cniVersions"]?.array ?? []) + [list["cniVersion"] ?? .null]
+    let known: [JSONValue] = ["1.0.0", "0.4.0", "0.3.1", "0.3.0", "0.2.0", "0.1.0"]
+    return known.first(where: offered.contains) ?? list["cniVersion"]
+  }
+
+  /// Lists the variables of a call. `namespace` is nil where the pod's network namespace is gone.
+  public func environment(
+    _ command: Command, for attachment: PodAttachment, namespace: String?
+  ) -> [String] {
+    let (pod, id) = (attachment.pod, attachment.sandboxID)
+    let arguments = [
+      "IgnoreUnknown=1", "K8S_POD_NAMESPACE=\(pod.namespace)", "K8S_POD_NAME=\(pod.name)",
+      "K8S_POD_INFRA_CONTAINER_ID=\(id)", "K8S_POD_UID=\(pod.uid)",
+    ]
+    return [
+      "CNI_COMMAND=\(command.rawValue)", "CNI_CONTAINERID=\(id)", "CNI_NETNS=\(namespace ?? "")",
+      "CNI_IFNAME=\(PodLink.podEnd)", "CNI_PATH=\(searchPath)",
+      "CNI_ARGS=" + arguments.joined(separator: ";"),
+    ]
+  }
+
+  /// Reads the error that a failed plugin printed; nil where it printed something else.
+  public static func complaint(in output: Bytes) -> String? {
+    do {
+      let error = try JSONValue(parsing: output)
+      let parts = ["msg", "details"].compactMap { error[$0]?.string }.filter { !$0.isEmpty }
+      return parts.isEmpty ? nil : parts.joined(separator: "; ")
+    } catch {
+      return nil
+    }
+  }
+
+  var json: JSONValue {
+    ["path": .string(searchPath), "plugins": .array(plugins.map { .object($0.configuration) })]
+  }
+
+  init(file: FileReader) throws(PodFileError) {
+    searchPath = try file.text("path")
+    plugins = try file.list("plugins").map { value throws(PodFileError) in
+      guard let plugin = Plugin(value) else { throw .invalid(field: "plugins") }
+      return plugin
+    }
+  }
+}

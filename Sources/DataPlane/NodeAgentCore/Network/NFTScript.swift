@@ -1,0 +1,18 @@
+public import Base
+
+/// Scripts for `nft -f`. Each is one transaction, and works whether or not the table exists.
+public enum NFTScript {
+  public static func removing(_ table: String, _ family: IPFamily) -> String {
+    // Adding a table that exists is no error, but deleting one that does not is.
+    "add table \(family.nftName) \(table)\ndelete table \(family.nftName) \(table)\n"
+  }
+
+  static func replacing(_ table: String, _ family: IPFamily, with chains: String) -> String {
+    removing(table, family) + "table \(family.nftName) \(table) {\n\(chains)\n}\n"
+  }
+}
+
+extension IPFamily {
+  /// `nft` calls the family's tables and headers so.
+  var nftName: String { self == .v4 ? "ip" : "ip6" }
+}

@@ -1,0 +1,93 @@
+public import Base
+
+/// The veth pair that joins one pod to its host, and the host ports that lead through it.
+///
+///     pod   eth0      10.244.0.2/32     default via 169.254.1.1
+///     host  vethkp…   169.254.1.1/32    10.244.0.2 dev vethkp…
+///
+/// There is no bridge: every packet between pods is routed, so the host's rules see all of them.
+public struct PodLink: Hashable, Sendable {
+  /// The name of the host's end.
+  public let name: String
+  public let ports: [PortMapping]
+
+  public static let podEnd = "eth0"
+  /// The host's end has a stated address, because udev would replace a random one a moment later,
+  /// when the pod may have learnt it already.
+  public static let gatewayHardwareAddress: [UInt8] = [0x02, 0x00, 0xA9, 0xFE, 0x01, 0x01]
+  /// DHCP clients and monitors are commonly told to leave `veth*` alone.
+  static let namePrefix = "vethkp"
+  private static let nameLengthMax = 15
+
+  public init(_ attachment: PodAttachment) {
+    name = String((Self.namePrefix + attachment.sandboxID).prefix(Self.nameLengthMax))
+    ports = attachment.ports
+  }
+
+  /// Returns the host's address on every pod's link: 169.254.1.1 or fe80::1.
+  public static func gateway(_ family: IPFamily) -> IPAddress {
+    family == .v4 ? IPAddress(.v4, bits: 0xA9FE_0101) : .linkLocal(1)
+  }
+
+  /// The nftables table of the pod's host ports.
+  public var table: String { "keelson-" + name }
+
+  /// Whether the host reaches one of the ports at 127.0.0.1.
+  public var servesLoopback: Bool {
+    ports.contains { $0.hostAddress.isEmpty || IPv4Address($0.hostAddress)?.isLoopback == true }
+  }
+
+  /// Writes the table for `nft -f`.
+  ///
+  /// A packet for 127.0.0.1 counts only if the host sent it. Clients keep their addresses, except
+  /// the two that the pod would answer without the host: a loopback address, and its own. Under
+  /// IPVS the addresses of Services count as the host's, but they have no host ports.
+  public func portRules(podAddress: IPAddress, serviceRange: IPRange) -> String {
+    let (family, ip) = (podAddress.family, podAddress.family.nftName)
+    let translations = ports.compactMap { port in
+      Self.match(port, family).map { "\($0) dnat to \(IPEndpoint(podAddress, port: port.podPort))" }
+    }
+    // IPv6 cannot route its loopback address to a pod.
+    let (loopback, routable) = family == .v4 ? ("127.0.0.0/8", "") : ("::1", "ip6 daddr != ::1 ")
+    let hide = family == .v4 ? "snat to \(Self.gateway(.v4))" : "masquerade"
+    return NFTScript.replacing(
+      table, family,
+      with: """
+        chain ports {
+          \(ip) daddr \(serviceRange) return
+          \(translations.joined(separator: "\n  "))
+        }
+        chain arriving {
+          type nat hook prerouting priority dstnat
+          \(ip) daddr != \(loopback) fib daddr type local jump ports
+        }
+        chain sent {
+          type nat hook output priority -100
+          \(routable)fib daddr type local jump ports
+        }
+        chain delivered {
+          type nat hook postrouting priority srcnat
+          oifname "\(name)" \(ip) saddr { \(loopback), \(podAddress) } \(hide)
+        }
+        """)
+  }
+
+  /// Throws for a port whose `hostIP` is no address of the pod's families.
+  public func checkPorts(for families: [IPFamily]) throws(HostFailure) {
+    for port in ports where families.allSatisfy({ Self.match(port, $0) == nil }) {
+      let wanted = families.map(\.description).joined(separator: " or ")
+      throw HostFailure(
+        "cannot open host port \(port.hostPort): "
+          + "its hostIP \(port.hostAddress) is no \(wanted) address")
+    }
+  }
+
+  /// Returns nil for a port that is not open in this family.
+  private static func match(_ port: PortMapping, _ family: IPFamily) -> String? {
+    let match = "\(port.transport.rawValue) dport \(port.hostPort)"
+    if port.hostAddress.isEmpty { return match }
+    // The API server does not check this text, so it never reaches nft as it was written.
+    guard let address = IPAddress(port.hostAddress), address.family == family else { return nil }
+    return address.bits == 0 ? match : "\(family.nftName) daddr \(address) \(match)"
+  }
+}

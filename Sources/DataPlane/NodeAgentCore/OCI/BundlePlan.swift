@@ -1,0 +1,118 @@
+import Base
+import ImageStoreCore
+public import JSON
+
+/// Decides a container's config.json (OCI runtime specification 1.0.2) from what the pod asks for
+/// and what was found on the host.
+public struct BundlePlan: Sendable {
+  private let spec: ContainerSpec
+  private let container: OCIContainer
+  private let sandbox: Sandbox
+  private let host: ContainerHost
+  public var quality = PodResources.Quality.bestEffort
+  public var accounts = ImageAccounts()
+  public var seccomp: SeccompProfile?
+  public var volumes: [BindMount] = []
+  /// The mounts that were prepared for `imageVolumes`.
+  public var imageMounts: [BindMount] = []
+  /// The file of a process namespace to join; nil for a new one, or for the host's.
+  public var processNamespace: String?
+
+  private static let usualPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+  public init(_ spec: ContainerSpec, in sandbox: Sandbox, on host: ContainerHost) {
+    guard let container = spec.oci else { preconditionFailure("a host's process has no bundle") }
+    self.spec = spec
+    self.container = container
+    self.sandbox = sandbox
+    self.host = host
+  }
+
+  /// The image's `VOLUME` paths that need a mount: those that are in none of the pod's `volumes`.
+  /// The root and the kernel's directories are left out. Parents come first.
+  public var imageVolumes: [String] {
+    let paths = container.image.volumes.compactMap { path -> String? in
+      let parts = VolumePath.parts(path)
+      guard let first = parts.first, !parts.contains(".."), !path.utf8.contains(0),
+        !["dev", "proc", "sys"].contains(first), !volumes.contains(where: { $0.covers(path) })
+      else { return nil }
+      return "/" + parts.joined(separator: "/")
+    }
+    return Set(paths.map(ExactString.init)).sorted().map(\.string)
+  }
+
+  /// Throws where the image lacks its user, or the host what the container must be confined by.
+  public func process() throws(HostFailure) -> ContainerProcess {
+    let security = container.security
+    let user = try accounts.user(for: security, imageUser: container.image.user)
+    if let count = sandbox.users?.count, let id = ([user.id] + user.groups).max(), id >= count {
+      throw HostFailure("with hostUsers: false, users and groups are below \(count): \(id) is not")
+    }
+    // The Pod Security level `restricted` allows any Localhost profile, but not this capability.
+    if security.seccomp == .localhost(SeccompProfile.buildsName),
+      sandbox.users == nil || !security.capabilities.holds("SETUID")
+    {
+      throw HostFailure(
+        "the seccomp profile \(SeccompProfile.buildsName) needs hostUsers: false and SETUID")
+    }
+    let usual = [
+      EnvironmentVariable("PATH", Self.usualPath),
+      EnvironmentVariable("HOME", accounts.home(of: user)),
+    ]
+    let missing = usual.filter { usual in !spec.environment.contains { $0.name == usual.name } }
+    let folder = spec.workingFolder ?? "/"
+    return ContainerProcess(
+      user: user, environment: (spec.environment + missing).map { "\($0.name)=\($0.value)" },
+      folder: folder.hasPrefix(bytes: "/") ? folder : "/" + folder,
+      capabilities: security.capabilities.intersection(host.capabilities),
+      forbidsNewPrivileges: security.forbidsNewPrivileges,
+      oomScore: host.oomScore(
+        quality, requestedBytes: container.resources.requests.memoryBytes ?? 0),
+      appArmorProfile: try host.modules.label(for: security), hasSeccompFilter: seccomp != nil,
+      hasOwnUsers: sandbox.users != nil)
+  }
+
+  /// The whole document. It names no host name, which would rename the pod's shared one.
+  public func configuration(_ process: ContainerProcess, root: String, cgroup: String) -> JSONValue
+  {
+    let security = container.security
+    let mounts = ContainerMounts(
+      volumes: volumes, ofImage: imageMounts, sandbox: sandbox, security: security)
+    let mapping = sandbox.users.map { users -> JSONValue in
+      [["containerID": 0, "hostID": .whole(users.firstHostID), "size": .whole(users.count)]]
+    }
+    var resources = CgroupValues(container.resources)
+      .members(host.cgroups, countsSwap: host.countsSwap)
+    // The runtime itself allows /dev/null and the few others that every program expects.
+    resources["devices"] = [["allow": .bool(security.isPrivileged), "access": "rwm"]]
+    let linux = JSONValue.present([
+      "namespaces": namespaces, "uidMappings": mapping, "gidMappings": mapping,
+      "cgroupsPath": .string(cgroup), "resources": .object(resources),
+      "devices": .array(security.isPrivileged ? host.devices.map(\.json) : []),
+      "maskedPaths": .strings(security.masksKernelFiles ? ContainerMounts.maskedPaths : []),
+      "readonlyPaths": .strings(security.masksKernelFiles ? ContainerMounts.readOnlyPaths : []),
+      "rootfsPropagation": mounts.rootPropagation.map { .string($0) },
+      "seccomp": seccomp?.json(architecture: host.architecture, capabilities: process.capabilities),
+    ])
+    return [
+      "ociVersion": "1.0.2",
+      "process": process.json(spec.arguments, isTerminal: container.console.isTerminal),
+      "root": ["path": .string(root), "readonly": .bool(security.isRootReadOnly)],
+      "mounts": mounts.json, "linux": linux,
+    ]
+  }
+
+  /// A namespace with a path is joined, one without is made, and one that is left out is the
+  /// host's.
+  private var namespaces: JSONValue {
+    let pinned = [
+      ("user", sandbox.users?.path), ("network", sandbox.network), ("ipc", sandbox.ipc),
+      ("uts", sandbox.uts),
+    ]
+    var all = pinned.filter { $0.1 != nil } + [("mount", nil)]
+    if sandbox.processes != .host { all.append(("pid", processNamespace)) }
+    if host.cgroups == .v2, !container.security.isPrivileged { all.append(("cgroup", nil)) }
+    return .array(
+      all.map { type, path in .present(["type": .string(type), "path": path.map { .string($0) }]) })
+  }
+}

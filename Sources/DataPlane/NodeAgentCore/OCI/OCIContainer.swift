@@ -1,0 +1,38 @@
+public import ImageStoreCore
+
+/// Everything that makes a container of a command: its image, walls, mounts and resources.
+public struct OCIContainer: Hashable, Sendable {
+  /// The image as the pod names it.
+  public var imageName: String
+  public var image: LocalImage
+  /// The `Sandbox.id` that it was ordered for: init containers run again in a new sandbox.
+  public var sandboxID = ""
+  public var security = ContainerSecurity()
+  public var mounts: [VolumeMount] = []
+  /// The only part that may change while an attempt runs.
+  public var resources = ContainerResources()
+  public var console = ContainerConsole()
+  /// The signal that asks it to end, by name or number; empty for SIGTERM.
+  public var stopSignal = ""
+  /// The file in the container whose text becomes its exit's message; empty for none.
+  public var terminationMessagePath = ""
+  /// Whether the end of its log is that message where it failed and left the file empty.
+  public var fallsBackToLogs = false
+  /// The container whose processes an ephemeral container sees; empty for none.
+  public var target = ""
+
+  public init(imageName: String, image: LocalImage) {
+    self.imageName = imageName
+    self.image = image
+  }
+}
+
+/// A container's `stdin`, `stdinOnce` and `tty`.
+public struct ContainerConsole: Hashable, Sendable {
+  public var hasInput = false
+  /// The input ends when the first client that attached leaves.
+  public var closesInputOnce = false
+  public var isTerminal = false
+
+  public init() {}
+}

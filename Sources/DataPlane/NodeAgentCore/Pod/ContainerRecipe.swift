@@ -1,0 +1,115 @@
+import Base
+import ImageStoreCore
+import JSON
+
+/// A container as its pod describes it. The spec of each attempt is made of it anew, with the
+/// image, the addresses, the ConfigMaps and the Secrets of that moment.
+struct ContainerRecipe: Sendable {
+  let name: String
+  let imageName: String
+  let pullPolicy: ImageRequest.Policy
+  let resources: ContainerResources
+  private let reader: PodReader
+
+  /// This annotation of a pod takes the place of its images' `USER`.
+  private static let userKey = "keelson.dev/image-user"
+
+  /// The search path of an image that names none, as Docker and containerd have it.
+  private static let searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+  init(_ reader: PodReader) throws(PodError) {
+    self.reader = reader
+    name = try reader.required("name")
+    imageName = try reader.text("image") ?? ""
+    pullPolicy =
+      try reader.text("imagePullPolicy").flatMap(ImageRequest.Policy.init) ?? .ifNotPresent
+    resources = try ContainerResources(reader)
+  }
+
+  /// Whether its `resizePolicy` wants a new attempt for the change from these resources to its own.
+  func restarts(toResizeFrom old: ContainerResources) -> Bool {
+    (reader.value["resizePolicy"]?.array ?? []).contains { policy in
+      guard policy["restartPolicy"]?.string == "RestartContainer" else { return false }
+      let amount: KeyPath<ResourceLimits, Int64?> =
+        policy["resourceName"]?.string == "cpu" ? \.cpuMillicores : \.memoryBytes
+      return old.requests[keyPath: amount] != resources.requests[keyPath: amount]
+        || old.limits[keyPath: amount] != resources.limits[keyPath: amount]
+    }
+  }
+
+  /// Throws where the container asks for what it cannot have, or not yet.
+  func spec(
+    image: LocalImage, in setup: PodSetup, reading: PodReading
+  ) throws(PodError) -> ContainerSpec {
+    try ContainerFields.check(container: reader)
+    let fields = setup.fields(for: reading)
+    var own = try fields.environment(of: reader, over: ServiceVariables.of(fields.pod))
+    _ = try reader.probeCommands(containerCount: fields.containerCount)
+    let fromImage = [image.user, image.workingFolder, image.stopSignal]
+    for text in [fromImage, image.environment, image.entrypoint, image.command, image.volumes]
+      .joined()
+    {
+      try own.count(bytes: text.utf8.count, field: reader.path + ".image")
+    }
+    var image = image
+    // `runAsUser` takes no names. It still overrules this, and `runAsNonRoot` still judges it.
+    image.user = fields.pod["metadata"]?["annotations"]?[Self.userKey]?.string ?? image.user
+    var oci = try container(image: image, pod: PodReader(fields.pod["spec"], path: "spec"))
+    try oci.security.confine(reader, by: fields.pod["metadata"]?["annotations"])
+    oci.mounts = try setup.volumes.mounts(of: reader, environment: &own)
+    do throws(HostFailure) {
+      // A refusal at the start would look like a crash.
+      _ = try reading.securityModules.label(for: oci.security)
+    } catch {
+      throw .absent(error.message)
+    }
+
+    var defaults = [EnvironmentVariable("PATH", Self.searchPath)]
+    let hostname = setup.sandbox.hostname
+    defaults.append(EnvironmentVariable("HOSTNAME", hostname.isEmpty ? reading.node : hostname))
+    if oci.console.isTerminal { defaults.append(EnvironmentVariable("TERM", "xterm")) }
+    // The image overrules these, as under containerd: some servers listen at their HOSTNAME.
+    defaults += image.environment.compactMap(EnvironmentVariable.init(assignment:))
+
+    let folders = [try reader.text("workingDir") ?? "", image.workingFolder]
+    let folder = folders.first { !$0.isEmpty } ?? "/"
+    var spec = ContainerSpec(
+      name: name, arguments: try arguments(image: image, variables: &own),
+      environment: (defaults + own.variables).withoutRepeats,
+      workingFolder: folder.hasPrefix(bytes: "/") ? folder : "/" + folder)
+    spec.oci = oci
+    return spec
+  }
+
+  /// `command` replaces the image's entrypoint and its arguments; `args` replaces the latter alone.
+  private func arguments(
+    image: LocalImage, variables: inout VariableExpansion
+  ) throws(PodError) -> [String] {
+    let command = try variables.expand(
+      all: reader.texts("command"), field: reader.path + ".command")
+    let given = try variables.expand(all: reader.texts("args"), field: reader.path + ".args")
+    // A Dockerfile clears an inherited entrypoint by `ENTRYPOINT [""]`.
+    let entrypoint = image.entrypoint == [""] ? [] : image.entrypoint
+    let arguments =
+      command.isEmpty ? entrypoint + (given.isEmpty ? image.command : given) : command + given
+    guard !arguments.isEmpty else {
+      throw .invalid(field: reader.path + ".command", expected: "one, as the image names none")
+    }
+    return arguments
+  }
+
+  private func container(image: LocalImage, pod: PodReader) throws(PodError) -> OCIContainer {
+    var oci = OCIContainer(imageName: imageName, image: image)
+    oci.security = try ContainerSecurity(reader, pod: pod)
+    if let refusal = oci.security.refusal(imageUser: image.user) { throw .absent(refusal) }
+    oci.resources = resources
+    oci.console.hasInput = reader.value["stdin"]?.bool == true
+    oci.console.closesInputOnce = reader.value["stdinOnce"]?.bool == true
+    oci.console.isTerminal = reader.value["tty"]?.bool == true
+    oci.stopSignal = reader.value["lifecycle"]?["stopSignal"]?.string ?? image.stopSignal
+    oci.terminationMessagePath = try reader.text("terminationMessagePath") ?? ""
+    oci.fallsBackToLogs = try reader.text("terminationMessagePolicy") == "FallbackToLogsOnError"
+    oci.target = try reader.text("targetContainerName") ?? ""
+    return oci
+  }
+}

@@ -1,0 +1,46 @@
+public import ImageStoreCore
+
+/// Asks a node for something that a pod's containers need, or to take it back. Each command is
+/// answered once, and may be repeated after a crash at any point of it.
+public enum PrerequisiteCommand: Hashable, Sendable {
+  /// A pod has at most one of these under way.
+  case host(HostStep)
+  case image(container: String, ImageRequest)
+  case token(TokenRequest)
+}
+
+/// One piece of work on the host, in the order of a pod's life.
+public enum HostStep: Hashable, Sendable {
+  case makeSandbox(SandboxSpec)
+  case attachNetwork(SandboxSpec, Sandbox)
+  case writeVolumes(VolumeContents, Sandbox)
+  case measureStorage(StorageLimits)
+  case remove(Part)
+
+  /// The parts of a pod on its host, in the order of their removal.
+  public enum Part: CaseIterable, Sendable {
+    case containers
+    case network
+    case volumes
+    case sandbox
+  }
+
+  public enum Answer: Hashable, Sendable {
+    case done
+    /// The volumes are written, and there is something to tell of signals.
+    case signalled([ChangeSignal.Outcome])
+    case sandbox(Sandbox)
+    case addresses([String])
+    /// The pod uses more storage than it may; the text says where.
+    case excess(String)
+    case failed(HostFailure)
+  }
+}
+
+/// The answer to a `PrerequisiteCommand`, or news of it.
+public enum PrerequisiteEvent: Hashable, Sendable {
+  case host(HostStep.Answer)
+  case pulling(container: String, ImageRequest, PullProgress)
+  case image(container: String, ImageRequest, ImageOutcome)
+  case token(TokenRequest, Result<AccountToken, HostFailure>)
+}

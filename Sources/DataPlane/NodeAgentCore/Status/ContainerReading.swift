@@ -1,0 +1,126 @@
+import Base
+import ImageStoreCore
+import Objects
+
+/// Reads the containers' states out of what was ordered and what was recorded.
+struct ContainerReading {
+  let view: PodPlanner.View
+  /// The state that a container shows before its first start.
+  var waiting: PodStatus.State
+  var backoff = RestartBackoff()
+  /// Nothing is started again.
+  var isEnding = false
+  /// The pod has ended by itself: nothing starts its sidecars again.
+  var isPodOver = false
+
+  init(view: PodPlanner.View, waiting: PodStatus.State) {
+    self.view = view
+    self.waiting = waiting
+  }
+
+  func status(
+    of name: String, in pod: Pod, isInitial: Bool
+  ) -> PodStatus.ContainerStatus {
+    let order = view.orders?[name]
+    var restarts = false
+    var waiting = waiting
+    if case .exited(let exit)? = view.record?[name]?.state, let order {
+      restarts =
+        !isEnding && !isPodOver && order.isRepeated(after: exit, by: pod.restartPolicy(of: name))
+      let delay = backoff.delay(streak: order.streak(before: exit, backoff))
+      if restarts && delay > .zero {
+        waiting = .waiting(
+          reason: "CrashLoopBackOff", message: Self.backOff(delay, of: name, in: pod))
+      }
+    }
+    if let obstacle = view.obstacles[name] {
+      waiting = .waiting(reason: obstacle.reason, message: obstacle.message)
+    }
+    var status = status(of: name, restarts: restarts, waiting: waiting)
+    if isEnding, view.record?[name] == nil, order == nil || isOver(order) {
+      status.state = .neverBegan
+    }
+    status.image = pod.traits[name]?.image ?? ""
+    if let oci = order?.spec.oci {
+      if status.isRunning { status.image = oci.imageName }
+      status.imageID = oci.image.digestName.isEmpty ? oci.image.id : oci.image.digestName
+      // `keelson compose` gives these paths claims. The root shows that the node has responded.
+      if order?.spec.environment.contains(where: { $0.name == "KEELSON_REPORT_IMAGE_VOLUMES" })
+        == true
+      {
+        status.imagePaths = ["/"] + oci.image.volumes.filter { $0 != "/" }
+      }
+      status.allocated = oci.resources.requests
+      status.resources = view.record?[name]?.resources
+    }
+    // One that has done its work is ready (kubelet convertToAPIContainerStatuses).
+    if isInitial, !pod.isSidecar(name), case .terminated(let exit) = status.state {
+      status.isReady = !exit.isFailure
+    }
+    return status
+  }
+
+  func status(ofEphemeral name: String, in pod: Pod) -> PodStatus.ContainerStatus {
+    var status = status(of: name, in: pod, isInitial: false)
+    status.isReady = false
+    if pod.setup == nil {
+      let refusal = WaitingReason(.notHonoured(fields: ["spec.ephemeralContainers"]), of: .process)
+      status.state = .waiting(reason: refusal.reason, message: refusal.message)
+    }
+    return status
+  }
+
+  func status(of name: String) -> PodStatus.ContainerStatus {
+    status(of: name, restarts: false, waiting: waiting)
+  }
+
+  private func status(
+    of name: String, restarts: Bool, waiting: PodStatus.State
+  ) -> PodStatus.ContainerStatus {
+    let (order, record) = (view.orders?[name], view.record?[name])
+    var last = record?.previous
+    let state: PodStatus.State
+    switch record?.state {
+    case .running(let running):
+      state = .running(since: running.startedAt)
+    case .exited(let exit)
+    where !restarts && (exit.attempt >= order?.attempt ?? 0 || isOver(order)):
+      state = .terminated(exit)
+    case .exited(let exit):
+      last = exit
+      state = waiting
+    case nil:
+      let isStopped = order?.stop != nil
+      state = isStopped ? .waiting(reason: "Stopped", message: "") : waiting
+    }
+    let attempt = record?.attempt ?? 0
+    var status = PodStatus.ContainerStatus(
+      name: name, state: state, lastExit: last, restartCount: max(0, attempt - 1),
+      containerID: record?.containerID ?? "")
+    status.isStarted = status.isRunning && view.health.started.contains(name)
+    status.isReady = status.isRunning && view.health.ready.contains(name)
+    return status
+  }
+
+  /// The kubelet's words (kuberuntime doBackOff).
+  private static func backOff(_ delay: Duration, of container: String, in pod: Pod) -> String {
+    let text = GoDuration.text(nanoseconds: delay.milliseconds * 1_000_000)
+    return "back-off \(text) restarting failed container=\(container) "
+      + "pod=\(pod.name)_\(pod.namespace)(\(pod.uid))"
+  }
+
+  /// The supervisor has taken up that the ordered attempt is to end: it does not begin any more.
+  private func isOver(_ order: ContainerOrder?) -> Bool {
+    guard let stop = order?.stop, let record = view.record else { return false }
+    return record.generation >= stop.generation
+  }
+}
+
+extension ContainerRecord {
+  /// Names the last attempt in a status. A process of the host has a name only while it runs.
+  var containerID: String {
+    if !runtimeID.isEmpty { return "runc://\(runtimeID)" }
+    guard case .running(let running) = state else { return "" }
+    return "process://\(running.process.pid)/\(running.process.startTicks)"
+  }
+}

@@ -1,0 +1,218 @@
+public import Base
+public import JSON
+
+/// What stands under `/nodes/<node>/actual/node`: a core/v1 Node's status, and what this runtime
+/// cannot isolate.
+public struct NodeReport: Hashable, Sendable {
+  public var node: String
+  public var address: String
+  /// The second address of a node of a dual-stack cluster.
+  public var ipv6Address: IPAddress?
+  public var facts: HostFacts
+  /// The memory that pods may request; nil for all of it.
+  public var allocatableKibibytes: Int64?
+  var pressures: Set<Pressure> = []
+  var isShuttingDown = false
+  /// When each condition took its present state.
+  var transitions: [String: Transition] = [:]
+  public var isolation: Isolation
+  /// Where the agent serves logs; nil where it does not.
+  public var port: Int?
+  /// The addresses of the node's pods, IPv4 first; empty where nobody is to route them.
+  public var podRanges: [IPRange] = []
+  public var images: [Image] = []
+  public var enforcesPolicies = false
+
+  struct Transition: Hashable {
+    let isTrue: Bool
+    let time: WallTime
+  }
+
+  /// An image that lies on the node (core/v1 ContainerImage).
+  public struct Image: Hashable, Sendable {
+    public var names: [String]
+    public var sizeBytes: Int64
+
+    public init(names: [String], sizeBytes: Int64) {
+      self.names = names
+      self.sizeBytes = sizeBytes
+    }
+  }
+
+  /// Limits that the runtime keeps here, out of `cpu` and `memory`.
+  public struct Isolation: Hashable, Sendable {
+    /// The runtime of pods that choose none: `containers`, `process` or `hollow`.
+    public var runtime: String
+    public var cgroupMode: String
+    public var keptLimits: [String]
+    /// Why not all are kept, for people.
+    public var shortcoming = ""
+    /// Why the node cannot run containers; nil where it can.
+    public var containersLack: String?
+
+    var unkeptLimits: [String] { ["cpu", "memory"].filter { !keptLimits.contains($0) } }
+
+    public init(runtime: String, cgroupMode: String, keptLimits: [String]) {
+      self.runtime = runtime
+      self.cgroupMode = cgroupMode
+      self.keptLimits = keptLimits
+    }
+  }
+
+  public init(node: String, address: String, facts: HostFacts, isolation: Isolation) {
+    self.node = node
+    self.address = address
+    self.facts = facts
+    self.isolation = isolation
+  }
+
+  /// Kubernetes' default for the kubelet's `--max-pods`.
+  public static let podsMax: Int64 = 110
+
+  /// The kubelet tells of as many, the largest ones.
+  private static let imagesMax = 50
+
+  private static let sharedByProcesses = ["filesystem", "network", "ports", "processes", "users"]
+
+  public var json: JSONValue {
+    var amounts = JSONObject([
+      .init(name: "cpu", value: .string("\(facts.processors)")),
+      .init(name: "memory", value: .string("\(facts.memoryKibibytes)Ki")),
+      .init(name: "pods", value: .string("\(Self.podsMax)")),
+    ])
+    if facts.storageKibibytes > 0 {
+      amounts["ephemeral-storage"] = .string("\(facts.storageKibibytes)Ki")
+    }
+    let capacity = JSONValue.object(amounts)
+    if let allocatableKibibytes { amounts["memory"] = .string("\(allocatableKibibytes)Ki") }
+    var status = JSONObject([
+      .init(name: "capacity", value: capacity), .init(name: "allocatable", value: .object(amounts)),
+      .init(name: "addresses", value: .array(addresses)),
+      .init(name: "conditions", value: .array(conditions)),
+    ])
+    if let port {
+      status["daemonEndpoints"] = ["kubeletEndpoint": ["Port": .number(JSONNumber(Int64(port)))]]
+    }
+    status["nodeInfo"] = facts.json
+    let hasContainers = isolation.runtime == RuntimeClass.containers.rawValue
+    if hasContainers || !images.isEmpty {
+      status["images"] = .array(
+        images.sorted { $0.sizeBytes > $1.sizeBytes }.prefix(Self.imagesMax).map {
+          [
+            "names": .array($0.names.map(JSONValue.string)),
+            "sizeBytes": .number(JSONNumber($0.sizeBytes)),
+          ]
+        })
+    }
+    return [
+      "apiVersion": "v1", "kind": "Node", "metadata": ["name": .string(node)],
+      "spec": spec, "status": .object(status),
+      "isolation": [
+        "runtime": .string(isolation.runtime), "cgroups": .string(isolation.cgroupMode),
+        "keptLimits": .array(isolation.keptLimits.map { .string($0) }),
+        "notKeptLimits": .array(isolation.unkeptLimits.map { .string($0) }),
+        "networkPolicies": .bool(enforcesPolicies),
+        "shared": .array(hasContainers ? [] : Self.sharedByProcesses.map { .string($0) }),
+      ],
+    ]
+  }
+
+  private var spec: JSONValue {
+    let ranges = podRanges.map { JSONValue.string($0.description) }
+    return ranges.first.map { ["podCIDR": $0, "podCIDRs": .array(ranges)] } ?? [:]
+  }
+
+  private var addresses: [JSONValue] {
+    let name: JSONValue = ["type": "Hostname", "address": .string(facts.hostName)]
+    let own = [address, ipv6Address?.description].compactMap(\.self)
+    return [name] + own.map { ["type": "InternalIP", "address": .string($0)] }
+  }
+
+  /// The conditions' states, by type.
+  private var states: [(type: String, isTrue: Bool)] {
+    let own = [
+      (Self.limitsUnkept, !isolation.unkeptLimits.isEmpty),
+      (Self.containersUnavailable, isolation.containersLack != nil),
+    ]
+    let shortages = Pressure.allCases.map { ($0.rawValue, pressures.contains($0)) }
+    return [("Ready", !isShuttingDown)] + shortages + own
+  }
+
+  mutating func noteTransitions(at time: WallTime) {
+    for (type, isTrue) in states where transitions[type]?.isTrue != isTrue {
+      transitions[type] = Transition(isTrue: isTrue, time: time)
+    }
+  }
+
+  /// A condition of our own, so that `kubectl describe node` tells of limits that containers have
+  /// in name only.
+  public static let limitsUnkept = "LimitsUnkept"
+
+  /// Another one of our own, which says why the node cannot run containers.
+  public static let containersUnavailable = "ContainersUnavailable"
+
+  private var limitsWords: (reason: String, message: String) {
+    let unkept = isolation.unkeptLimits.joined(separator: " and ")
+    if unkept.isEmpty { return ("LimitsKept", "cpu and memory limits are kept") }
+    let cause = isolation.shortcoming.isEmpty ? "" : ": " + isolation.shortcoming
+    return ("ControllersMissing", "\(unkept) limits are not kept" + cause)
+  }
+
+  private var conditions: [JSONValue] {
+    states.map { type, isTrue in
+      var object = JSONObject()
+      object["type"] = .string(type)
+      object["status"] = .string(isTrue ? "True" : "False")
+      object["lastTransitionTime"] = transitions[type].map { .string($0.time.rfc3339) }
+      if type == "Ready", isShuttingDown {
+        object["reason"] = "KubeletNotReady"
+        object["message"] = "node is shutting down"
+      } else if type == Self.limitsUnkept {
+        object["reason"] = .string(limitsWords.reason)
+        object["message"] = .string(limitsWords.message)
+      } else if type == Self.containersUnavailable {
+        object["reason"] = isTrue ? "RuntimeUnusable" : "RuntimeReady"
+        object["message"] = .string(isolation.containersLack ?? "the node can run containers")
+      }
+      return .object(object)
+    }
+  }
+}
+
+/// What a host is.
+public struct HostFacts: Hashable, Sendable {
+  public var hostName: String
+  public var processors: Int
+  public var memoryKibibytes: Int64
+  /// The size of the file system that pods write to; 0 where it is not known.
+  public var storageKibibytes: Int64 = 0
+  public var kernel: String
+  public var system: String
+  /// As Go and Kubernetes name it: `amd64`, `arm64`.
+  public var architecture: String
+  /// The kernel's random name of its present life.
+  public var boot: String
+  /// As `nodeInfo` names it: `process://1`.
+  public var runtimeVersion: String
+
+  public init(hostName: String, processors: Int, memoryKibibytes: Int64) {
+    self.hostName = hostName
+    self.processors = processors
+    self.memoryKibibytes = memoryKibibytes
+    kernel = ""
+    system = ""
+    architecture = "unknown"
+    boot = ""
+    runtimeVersion = ""
+  }
+
+  /// core/v1 NodeSystemInfo.
+  var json: JSONValue {
+    [
+      "kernelVersion": .string(kernel), "osImage": .string(system), "operatingSystem": "linux",
+      "architecture": .string(architecture), "bootID": .string(boot),
+      "containerRuntimeVersion": .string(runtimeVersion),
+      "kubeletVersion": .string("v\(ProductVersion.text)"),
+    ]
+  }
+}

@@ -1,0 +1,65 @@
+import Base
+public import HTTP
+
+/// An answer in plain words to a request that begins no session.
+public struct StreamRefusal: Error, Hashable, Sendable {
+  public let status: StatusCode
+  public let text: String
+
+  public init(_ status: StatusCode, _ text: String) {
+    self.status = status
+    self.text = text
+  }
+}
+
+/// The thing that a client wants of a pod, read from the query that a kubelet would get.
+public enum StreamPurpose: Hashable, Sendable {
+  /// Runs a command in a container, or attaches to one.
+  case command(StreamRequest)
+  /// Connects to ports of the pod. Clients that speak SPDY name them later.
+  case portForward(ports: [UInt16])
+
+  /// A port takes two channels, and the digits of a base64 message's channel are ASCII.
+  private static let portsMax = 40
+
+  public static func exec(in container: String, _ query: URLQuery) throws(StreamRefusal) -> Self {
+    var request = try request(container, query)
+    request.command = query.values(of: "command")
+    guard !request.command.isEmpty else {
+      throw StreamRefusal(.badRequest, "you must specify a command")
+    }
+    return .command(request)
+  }
+
+  public static func attach(to container: String, _ query: URLQuery) throws(StreamRefusal) -> Self {
+    .command(try request(container, query))
+  }
+
+  public static func forward(_ query: URLQuery) throws(StreamRefusal) -> Self {
+    var ports: [UInt16] = []
+    for text in query.values(of: "port").flatMap({ $0.split(byte: ",") }) {
+      guard let port = UInt16(text), port > 0 else {
+        throw StreamRefusal(.badRequest, "unable to parse \"\(text)\" as a port")
+      }
+      ports.append(port)
+    }
+    guard ports.count <= portsMax else {
+      throw StreamRefusal(.badRequest, "one request may name at most \(portsMax) ports")
+    }
+    return .portForward(ports: ports)
+  }
+
+  private static func request(
+    _ container: String, _ query: URLQuery
+  ) throws(StreamRefusal) -> StreamRequest {
+    // A terminal has only one output.
+    let isTerminal = query["tty"] == "1"
+    let request = StreamRequest(
+      container: container, hasInput: query["input"] == "1", hasOutput: query["output"] == "1",
+      hasErrors: query["error"] == "1" && !isTerminal, isTerminal: isTerminal)
+    guard request.hasInput || request.hasOutput || request.hasErrors else {
+      throw StreamRefusal(.badRequest, "you must specify at least 1 of stdin, stdout, stderr")
+    }
+    return request
+  }
+}

@@ -1,0 +1,81 @@
+import DNS
+import EventLoop
+import NodeNetworkCore
+
+/// The metrics of a name server. They bear CoreDNS' names wherever it has the same one.
+final class DNSMetrics {
+  private let registry = MetricsRegistry()
+  private let duration: Histogram
+  private let cached: Gauge
+  private let services: Gauge
+  private var counters: [Series: Counter] = [:]
+
+  enum Series: Hashable {
+    case request(type: String, isTCP: Bool)
+    case response(ResponseCode)
+    case forwarded(upstream: String)
+    case unanswered(upstream: String)
+    case occurrence(NameServer.Occurrence)
+  }
+
+  /// All other types share a label: a client must not be able to make series at will.
+  private static let typeNames: [RecordType: String] = [
+    .a: "A", .aaaa: "AAAA", .srv: "SRV", .ptr: "PTR", .cname: "CNAME", .txt: "TXT", .ns: "NS",
+    .soa: "SOA",
+  ]
+
+  init() {
+    registry.addProcessMetrics()
+    duration = registry.histogram(
+      "coredns_dns_request_duration_seconds", help: "Time from a query to its response.")
+    cached = registry.gauge("coredns_cache_entries", help: "Answers in the cache.")
+    services = registry.gauge("keelson_dns_services", help: "Services that the server knows.")
+  }
+
+  func count(_ response: DNSMessage, to client: NameClient, after elapsed: Duration) {
+    let type = response.question.flatMap { Self.typeNames[$0.type] } ?? "other"
+    count(.request(type: type, isTCP: client.connection != nil))
+    count(.response(response.answer.code))
+    duration.observe(elapsed)
+  }
+
+  func count(_ series: Series) {
+    if let counter = counters[series] { return counter.increment() }
+    counters[series] = register(series)
+    counters[series]?.increment()
+  }
+
+  func render(_ server: NameServer) -> String {
+    cached.set(server.cachedCount)
+    services.set(server.zone.index.serviceCount)
+    return registry.render()
+  }
+
+  private func register(_ series: Series) -> Counter {
+    switch series {
+    case .request(let type, let isTCP):
+      registry.counter(
+        "coredns_dns_requests_total", help: "Queries.",
+        labels: ["proto": isTCP ? "tcp" : "udp", "type": type])
+    case .response(let code):
+      registry.counter(
+        "coredns_dns_responses_total", help: "Responses.", labels: ["rcode": "\(code)"])
+    case .forwarded(let upstream):
+      registry.counter(
+        "coredns_forward_requests_total", help: "Questions put to upstreams.",
+        labels: ["to": upstream])
+    case .unanswered(let upstream):
+      registry.counter(
+        "keelson_dns_forward_failures_total", help: "Questions that an upstream left unanswered.",
+        labels: ["to": upstream])
+    case .occurrence(.cacheHit):
+      registry.counter("coredns_cache_hits_total", help: "Lookups that the cache answered.")
+    case .occurrence(.cacheMiss):
+      registry.counter("coredns_cache_misses_total", help: "Lookups that needed an upstream.")
+    case .occurrence(.overload):
+      registry.counter(
+        "coredns_forward_max_concurrent_rejects_total",
+        help: "Lookups that failed because too many were waiting.")
+    }
+  }
+}

@@ -1,0 +1,77 @@
+import Base
+import EventLoop
+import Linux
+import NodeNetworkCore
+
+/// The address at which clients ask, by UDP and by TCP.
+final class DNSPort {
+  private let loop: EventLoop
+  private let serves: (IPAddress) -> Bool
+  private let receive: (Bytes, NameClient) -> Void
+  private var datagrams: UDPPort?
+  private var listener: TCPListener?
+  private var streams: [UInt64: (client: IPAddress, stream: ClientStream)] = [:]
+  private var acceptedCount: UInt64 = 0
+
+  private static let streamsMax = 1000
+  private static let streamsOfOneClientMax = 200
+
+  /// Only clients that `serves` approves may hold a connection.
+  init(
+    on endpoint: IPEndpoint, loop: EventLoop, serves: @escaping (IPAddress) -> Bool,
+    receive: @escaping (Bytes, NameClient) -> Void
+  ) throws(Errno) {
+    self.loop = loop
+    self.serves = serves
+    self.receive = receive
+    let address = SocketAddress(endpoint)
+    let socket = try DatagramSocket.bind(to: address)
+    do {
+      // The proxy makes the address local, and may start later.
+      listener = try TCPListener(on: address, bindsFreely: true, loop: loop) { [weak self] in
+        self?.accept($0, from: $1)
+      }
+    } catch .addressInUse {
+      // dnsmasq listens on all addresses, and Linux lets only UDP share a port with that.
+    }
+    datagrams = try UDPPort(socket, loop: loop) { arrival in
+      guard case .success(let (bytes, peer)) = arrival else { return }
+      receive(bytes, NameClient(peer.endpoint, askedAt: loop.now))
+    }
+  }
+
+  var servesTCP: Bool { listener != nil }
+
+  func send(_ response: Bytes, to client: NameClient) throws(Errno) {
+    if let number = client.connection {
+      streams[number]?.stream.send(response)
+    } else {
+      try datagrams?.send(response, to: SocketAddress(client.endpoint))
+    }
+  }
+
+  func close() {
+    datagrams?.close()
+    listener?.close()
+    for (_, stream) in streams.values { stream.abort() }
+  }
+
+  private func accept(_ socket: consuming Socket, from peer: SocketAddress) {
+    let sender = peer.endpoint
+    guard serves(sender.address), streams.count < Self.streamsMax,
+      streams.values.count(where: { $0.client == sender.address }) < Self.streamsOfOneClientMax
+    else { return }
+    acceptedCount += 1
+    let number = acceptedCount
+    do {
+      let stream = try ClientStream(socket, peer: peer, loop: loop) { [self] query in
+        receive(query, NameClient(sender, connection: number, askedAt: loop.now))
+      } onClose: { [self] in
+        streams[number] = nil
+      }
+      streams[number] = (sender.address, stream)
+    } catch {
+      // The kernel has no room for it. The client sees its connection end, and asks again.
+    }
+  }
+}

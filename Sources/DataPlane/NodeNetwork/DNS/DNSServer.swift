@@ -1,0 +1,139 @@
+import Base
+import DNS
+public import EventLoop
+import Linux
+public import NetworkModel
+import NodeNetworkCore
+
+/// Runs a `NameServer` on an event loop, which holds it until `close`.
+public final class DNSServer {
+  private let settings: DNSSettings
+  private let loop: EventLoop
+  private let logger: Logger
+  private let network: UpstreamNetwork
+  private let metrics = DNSMetrics()
+  private var core: NameServer
+  private var port: DNSPort?
+  private var copy: IndexCopy?
+  private var upstreams: [SocketAddress]?
+  private var upstreamTimer: RepeatingTimer?
+  private var hasListed = false
+
+  /// The host's resolv.conf is read by a timer. It is often a chain of links or a mounted file,
+  /// whose changes a watch on its folder would miss.
+  private static let upstreamInterval = Duration.seconds(2)
+
+  /// Serves at once, from the copy on disk if there is one. The `worker` writes that copy.
+  public init(
+    _ settings: DNSSettings, loop: EventLoop, worker: WorkerPool, logger: Logger
+  ) throws(DNSStartError) {
+    self.settings = settings
+    self.loop = loop
+    self.logger = logger
+    network = try UpstreamNetwork(path: settings.upstreamNetwork)
+    let zone = ClusterZone(
+      domain: settings.domain, serverAddress: settings.address.address,
+      ranges: settings.clusterRanges)
+    core = NameServer(zone: zone, clientRanges: settings.clientRanges, seed: Machine.randomWord())
+    do {
+      port = try DNSPort(
+        on: settings.address, loop: loop, serves: { self.core.serves($0) },
+        receive: { self.take(.received($0, from: $1)) })
+    } catch {
+      throw .listening(settings.address, error)
+    }
+    if port?.servesTCP == false {
+      logger.warn("UDP only: \(DNSStartError.listening(settings.address, .addressInUse))")
+    }
+    copy = settings.folder.map {
+      IndexCopy(in: $0, loop: loop, worker: worker, logger: logger) { self.core.zone.index }
+    }
+    if let index = copy?.read() {
+      core.zone.index = index
+      logger.info("read the copy of the names", ["services": index.serviceCount])
+    }
+    refreshUpstreams()
+    upstreamTimer = loop.scheduleRepeating(every: Self.upstreamInterval, refreshUpstreams)
+  }
+
+  /// Tells whether the cluster's names can be answered.
+  public var isReady: Bool { core.zone.index.isInformed }
+
+  public func renderMetrics() -> String { metrics.render(core) }
+
+  /// Takes changes of the records. The first call brings all records, which replace the copy's.
+  public func apply(_ changes: [NetworkChange]) {
+    if hasListed {
+      guard !changes.isEmpty else { return }
+      core.zone.index.apply(changes)
+    } else {
+      hasListed = true
+      core.zone.index = NetworkIndex(changes)
+      logger.info("listed the names", ["services": core.zone.index.serviceCount])
+    }
+    copy?.noteChange()
+  }
+
+  /// Brings the copy up to date and stops. It runs the loop, so call it after `run` has returned.
+  public func close() {
+    upstreamTimer.take()?.cancel()
+    copy.take()?.close()
+    port.take()?.close()
+  }
+
+  private func refreshUpstreams() {
+    let found = settings.readUpstreams()
+    guard found != upstreams else { return }
+    upstreams = found
+    let names = found.map(\.description)
+    take(.upstreamsChanged(names))
+    if names.isEmpty { return logger.warn("no upstream: other names fail; give one by --forward") }
+    logger.info("forwarding other names", ["upstreams": names.joined(separator: ",")])
+  }
+
+  private func take(_ event: NameServer.Event) {
+    var effects: [NameServer.Effect] = []
+    core.step(event, at: loop.now, into: &effects)
+    for effect in effects {
+      switch effect {
+      case .respond(let response, let bytesMax, let client):
+        send(response.encoded(bytesMax: bytesMax), to: client)
+        report(response, to: client)
+      case .readResolver(let request):
+        let resolver = settings.readResolver(ofPodAt: request.client.endpoint.address)
+        take(.resolverRead(request, resolver ?? ResolverConfiguration()))
+      case .ask(let attempt): ask(attempt)
+      case .count(let occurrence): metrics.count(.occurrence(occurrence))
+      case .note(let note):
+        logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
+      }
+    }
+  }
+
+  private func send(_ response: Bytes, to client: NameClient) {
+    do {
+      try port?.send(response, to: client)
+    } catch {
+      logger.debug("cannot respond", ["client": client.endpoint, "error": "\(error)"])
+    }
+  }
+
+  private func report(_ response: DNSMessage, to client: NameClient) {
+    metrics.count(response, to: client, after: Machine.now() - client.askedAt)
+    guard let question = response.question else { return }
+    logger.debug(
+      "\(response.answer.code)",
+      ["client": client.endpoint, "name": question.name, "type": question.type.number])
+  }
+
+  private func ask(_ attempt: UpstreamAttempt) {
+    guard let server = upstreams?.first(where: { $0.description == attempt.upstream }) else {
+      return take(.attemptEnded(attempt, .failed(reason: "it is an upstream no more")))
+    }
+    metrics.count(.forwarded(upstream: attempt.upstream))
+    UpstreamExchange(attempt, with: server, from: network, loop: loop).start { [self] outcome in
+      if case .failed = outcome { metrics.count(.unanswered(upstream: attempt.upstream)) }
+      take(.attemptEnded(attempt, outcome))
+    }
+  }
+}

@@ -1,0 +1,57 @@
+public import Base
+public import DNS
+public import Linux
+
+/// The settings of a node's name server.
+public struct DNSSettings: Sendable {
+  public var address: IPEndpoint
+  public var domain: DomainName
+  /// The ranges of pods and of Services.
+  public var clusterRanges: [IPRange] = []
+  /// The clients that are served beside the cluster's pods and nodes, and the host itself.
+  public var furtherClients: [IPRange] = []
+  public var upstreams = Upstreams.fixed([])
+  /// The file of the network namespace from which upstreams are asked; nil for the process' own.
+  public var upstreamNetwork: String?
+  /// The folder for the copy of the records; nil for no copy.
+  public var folder: String?
+  /// Folders that hold each pod's resolv.conf under the pod's address.
+  public var resolverFolders: [String] = []
+
+  public enum Upstreams: Sendable {
+    case fixed([SocketAddress])
+    /// The servers that a resolv.conf names, now and after it has changed.
+    case listed(path: String)
+  }
+
+  public init(address: IPEndpoint, domain: DomainName) {
+    self.address = address
+    self.domain = domain
+  }
+
+  var clientRanges: [IPRange] {
+    let loopback = IPRange(IPAddress(.v4, bits: 127 << 24), prefixLength: 8)
+    return clusterRanges + furtherClients + [
+      loopback, IPRange(address.address, prefixLength: 32),
+    ]
+  }
+}
+
+/// The reasons for which a name server does not start.
+public enum DNSStartError: Error, Hashable, CustomStringConvertible {
+  case listening(IPEndpoint, Errno)
+  case upstreamNetwork(path: String, Errno)
+
+  public var description: String {
+    switch self {
+    case .listening(let address, .addressInUse):
+      "cannot listen on \(address): another name server holds the port; "
+        + "`ss -lntup` shows which: bind it to addresses of its own"
+    case .listening(let address, .accessDenied):
+      "cannot listen on \(address): this port needs root or CAP_NET_BIND_SERVICE"
+    case .listening(let address, let errno): "cannot listen on \(address): \(errno)"
+    case .upstreamNetwork(let path, let errno):
+      "cannot enter the network namespace \(path): \(errno)"
+    }
+  }
+}

@@ -1,0 +1,107 @@
+import Base
+import DNS
+import EventLoop
+import Linux
+import NodeNetworkCore
+
+/// Carries out one attempt. It has a socket of its own, so a forger has to guess a random port as
+/// well as a random id (RFC 5452 §9.2). Its timers keep it alive until it ends.
+final class UpstreamExchange: TCPConnectionDelegate {
+  private let loop: EventLoop
+  private let network: UpstreamNetwork
+  private let server: SocketAddress
+  private let patience: Duration
+  private var query: UpstreamQuery
+  private var completion: ((UpstreamAttempt.Outcome) -> Void)?
+  private var timers: [LoopTimer] = []
+  private var port: UDPPort?
+  private var stream: TCPConnection?
+  private var frames = DNSFrames()
+
+  init(
+    _ attempt: UpstreamAttempt, with server: SocketAddress, from network: UpstreamNetwork,
+    loop: EventLoop
+  ) {
+    self.loop = loop
+    self.network = network
+    self.server = server
+    patience = attempt.patience
+    query = UpstreamQuery(attempt.lookup, id: UInt16(truncatingIfNeeded: Machine.randomWord()))
+  }
+
+  /// Calls `completion` once, in a later turn.
+  func start(completion: @escaping (UpstreamAttempt.Outcome) -> Void) {
+    self.completion = completion
+    timers = [
+      // A lost datagram gets a second chance.
+      loop.schedule(after: patience / 2) { [self] in if !query.usesTCP { send() } },
+      loop.schedule(after: patience) { [self] in fail(.timedOut) },
+    ]
+    send()
+  }
+
+  private func send() {
+    do {
+      if query.usesTCP { try sendByTCP() } else { try sendByUDP() }
+    } catch {
+      fail(error)
+    }
+  }
+
+  private func sendByUDP() throws(Errno) {
+    if port == nil {
+      try network.within { () throws(Errno) in
+        port = try UDPPort(DatagramSocket.connect(to: server), loop: loop, receive: arrived)
+      }
+    }
+    try port?.send(query.bytes, to: server)
+  }
+
+  private func sendByTCP() throws(Errno) {
+    port?.close()
+    if stream == nil {
+      try network.within { () throws(Errno) in
+        stream = try TCPConnection(to: server, timeout: patience, loop: loop, delegate: self)
+      }
+    }
+    stream?.write(DNSFrames.frame(query.bytes))
+  }
+
+  private func arrived(_ arrival: UDPPort.Arrival) {
+    switch arrival {
+    case .success(let datagram): take(datagram.bytes)
+    case .failure(let error): fail(error)
+    }
+  }
+
+  private func take(_ response: Bytes) {
+    switch query.judge(response) {
+    case .answered(let answer): end(.answered(answer))
+    case .askAgain: send()
+    case .ignored: break
+    }
+  }
+
+  private func fail(_ error: Errno) { end(.failed(reason: "\(error)")) }
+
+  private func end(_ outcome: UpstreamAttempt.Outcome) {
+    guard let completion = completion.take() else { return }
+    for timer in timers { loop.cancel(timer) }
+    port?.close()
+    stream?.abort()
+    loop.submitLocally { completion(outcome) }
+  }
+
+  func connected(_ connection: TCPConnection) {}
+  func congestionChanged(_ connection: TCPConnection) {}
+  func peerClosed(_ connection: TCPConnection) { fail(.connectionReset) }
+
+  func received(_ bytes: Bytes, on connection: TCPConnection) {
+    frames.append(bytes)
+    while let response = frames.next() { take(response) }
+  }
+
+  func closed(_ connection: TCPConnection, because reason: TCPCloseReason) {
+    if case .failed(let error) = reason { fail(error) } else { fail(.timedOut) }
+  }
+}

@@ -1,0 +1,81 @@
+import Base
+import Crypto
+import Linux
+import NetworkModel
+import NodeNetworkCore
+
+/// Keeps the files of certificates and keys in haproxy's folder. One file that haproxy cannot load
+/// would keep it from starting, so each is tried alone before it gets its name.
+struct CertificateShelf: Sendable {
+  private let haproxy: HAProxy
+  private var verdicts: Verdicts = [:]
+
+  typealias Verdicts = [IngressRecord.Certificate: RouteTable.Verdict]
+
+  private static let fallbackValidity = Duration.seconds(10 * 365 * 86_400)
+
+  init(_ haproxy: HAProxy) {
+    self.haproxy = haproxy
+  }
+
+  /// Leaves the files of these certificates and of the fallback in the folder, and no others.
+  mutating func stock(_ wanted: Set<IngressRecord.Certificate>) throws -> Verdicts {
+    let present = Set(try Files.list(haproxy.folder).filter { $0.hasSuffix(".pem") })
+    if !present.contains(HAProxyFiles.fallbackCertificate) { try makeFallback() }
+    verdicts = verdicts.filter { certificate, verdict in
+      if case .usable(let file) = verdict, !present.contains(file) { return false }
+      return wanted.contains(certificate)
+    }
+    for each in wanted where verdicts[each] == nil { verdicts[each] = try admit(each) }
+    var unused = present.subtracting([HAProxyFiles.fallbackCertificate])
+    for case .usable(let file) in verdicts.values { unused.remove(file) }
+    for file in unused { try Files.removeTree(haproxy.path(file)) }
+    return verdicts
+  }
+
+  private func makeFallback() throws {
+    let (now, validity) = (Machine.wallTime(), Self.fallbackValidity)
+    let authority = try CertificateAuthority.make(
+      commonName: "Keelson ingress", now: now, validity: validity)
+    let made = try authority.issue(
+      CertificateProfile(
+        commonName: "Keelson ingress fallback", usage: .server, hostNames: ["ingress.invalid"],
+        now: now, validity: validity))
+    try Files.replace(
+      haproxy.path(HAProxyFiles.fallbackCertificate), with: Self.pem([made.certificate], made.key))
+  }
+
+  private func admit(_ certificate: IngressRecord.Certificate) throws -> RouteTable.Verdict {
+    let pem: Bytes
+    var field = "tls.crt"
+    do throws(CryptoError) {
+      let chain = try Certificate.all(inPEM: Base64.decode(certificate.chain) ?? Bytes())
+      field = "tls.key"
+      let key = try PrivateKey(pem: Base64.decode(certificate.key) ?? Bytes())
+      guard chain[0].belongs(to: key) else {
+        return .refused(reason: "tls.key is not the key of the first certificate in tls.crt")
+      }
+      pem = try Self.pem(chain, key)
+    } catch {
+      return .refused(reason: "\(field): \(error)")
+    }
+    // The name follows from the contents, so a rotated certificate changes the table.
+    let file = Hex.encode(Digest.hash(pem, .sha256)) + ".pem"
+    if Files.exists(haproxy.path(file)) { return .usable(file: file) }
+    let trial = haproxy.path("trial.pem")
+    try Files.replace(trial, with: pem)
+    guard try haproxy.accepts(HAProxyFiles.trial(ofCertificate: "trial.pem")) else {
+      try Files.remove(trial)
+      return .refused(reason: "haproxy cannot load it; its key or signature may be too weak")
+    }
+    try Files.rename(trial, to: haproxy.path(file))
+    return .usable(file: file)
+  }
+
+  /// Both are written anew, so that nothing else in a Secret reaches haproxy.
+  private static func pem(_ chain: [Certificate], _ key: PrivateKey) throws(CryptoError) -> Bytes {
+    var bytes: [UInt8] = []
+    for certificate in chain { bytes += try certificate.pem().array }
+    return Bytes(bytes + (try key.pem().array))
+  }
+}

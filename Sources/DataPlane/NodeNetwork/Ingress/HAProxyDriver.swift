@@ -1,0 +1,91 @@
+import Base
+import Linux
+import NetworkModel
+import NodeNetworkCore
+
+/// Makes haproxy serve an order by the smallest means: commands for endpoints, and a reload for
+/// rules and certificates. It blocks.
+struct HAProxyDriver: Sendable {
+  let haproxy: HAProxy
+  private var certificates: CertificateShelf
+  private var merged: Merged?
+  private var running: Running?
+
+  private struct Merged {
+    let records: [String: IngressRecord]
+    let table: RouteTable
+    let faults: [String: [IngressFault]]
+  }
+
+  private struct Running {
+    let pid: Int32
+    let table: RouteTable
+    var endpoints: BackendEndpoints
+  }
+
+  init(_ haproxy: HAProxy) {
+    self.haproxy = haproxy
+    certificates = CertificateShelf(haproxy)
+  }
+
+  var pid: Int32? { running?.pid }
+
+  /// An earlier proxy may have left a haproxy too.
+  var mayRun: Bool { running != nil || Files.exists(haproxy.folder) }
+
+  mutating func forgetProcess() { running = nil }
+
+  mutating func carryOut(_ order: IngressCore.Order) -> IngressCore.Event {
+    do {
+      guard !order.records.isEmpty else {
+        self = HAProxyDriver(haproxy)
+        try haproxy.remove()
+        return .served(faults: [:])
+      }
+      // Endpoints go first, so that they stay fresh even while a reload keeps failing.
+      do { try update(to: order.endpoints) } catch { running = nil }
+      let merged = try merge(order.records)
+      if merged.table != running?.table { try reload(merged.table, order.endpoints) }
+      return .served(faults: merged.faults)
+    } catch {
+      merged = nil
+      return .failed(reason: error is Errno ? "\(haproxy.folder): \(error)" : "\(error)")
+    }
+  }
+
+  private mutating func update(to wanted: BackendEndpoints) throws {
+    for (backend, present) in running?.endpoints ?? [:] {
+      guard let endpoints = wanted[backend], endpoints != present else { continue }
+      let servers = ServerList(backend)
+      for command in servers.commands(from: try haproxy.ask(servers.question), to: endpoints) {
+        _ = try haproxy.ask(command)
+      }
+      // Answers are prose that differs between versions, so the outcome is read back instead.
+      guard ServerList.shows(endpoints, in: try haproxy.ask(servers.question)) else {
+        throw HAProxy.Failure("haproxy has not taken the endpoints")
+      }
+      running?.endpoints[backend] = endpoints
+    }
+  }
+
+  private mutating func merge(_ records: [String: IngressRecord]) throws -> Merged {
+    if let merged, merged.records == records { return merged }
+    try haproxy.makeFolder()
+    let verdicts = try certificates.stock(Set(records.values.flatMap(\.certificates)))
+    var faults: [String: [IngressFault]] = [:]
+    let table = RouteTable(records, verdicts: verdicts, faults: &faults)
+    let fresh = Merged(records: records, table: table, faults: faults)
+    merged = fresh
+    return fresh
+  }
+
+  private mutating func reload(_ table: RouteTable, _ endpoints: BackendEndpoints) throws {
+    let hasIPv6 = IPStack.families.contains(.v6)
+    for (name, text) in HAProxyFiles(table, endpoints: endpoints, hasIPv6: hasIPv6).all {
+      try Files.replace(haproxy.path(name), with: Bytes(text))
+    }
+    let used = table.backends
+    running = Running(
+      pid: try haproxy.start(), table: table, endpoints: endpoints.filter { used.contains($0.key) })
+  }
+}

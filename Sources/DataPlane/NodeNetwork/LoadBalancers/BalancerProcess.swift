@@ -1,0 +1,51 @@
+import Base
+public import EventLoop
+import NetworkModel
+public import NodeNetworkCore
+public import StoreClient
+
+/// A node's part in load balancers, which runs beside its proxy and on the proxy's records. It has
+/// no socket, timer or key until a Service needs one. Every verb is for the loop's thread.
+public final class BalancerProcess {
+  private let node: String
+  private let client: StoreClient?
+  private let loop: EventLoop
+  private let logger: Logger
+  private let healthPorts: HealthCheckPorts
+  private var records: [IPAddress: BalancerRecord] = [:]
+  private var announcer: AnnouncerShell?
+  private var mayAnnounce = false
+
+  /// Without a client, as beside a proxy that follows a file, it only answers health checks.
+  public init(
+    node: String, client: StoreClient?, loop: EventLoop, logger: Logger,
+    isProxyReady: @escaping () -> Bool
+  ) {
+    (self.node, self.client, self.loop, self.logger) = (node, client, loop, logger)
+    healthPorts = HealthCheckPorts(
+      node: node, loop: loop, logger: logger, isProxyReady: isProxyReady)
+  }
+
+  public func take(_ batch: NetworkBatch) {
+    healthPorts.apply(batch.changes)
+    guard let balancers = batch.balancers else { return }
+    records = balancers
+    handOver()
+  }
+
+  /// Says that the kernel has the proxy's rules. Traffic that came sooner would be lost.
+  public func beginAnnouncing() {
+    guard !mayAnnounce else { return }
+    mayAnnounce = true
+    handOver()
+  }
+
+  private func handOver() {
+    guard mayAnnounce, let client, !records.isEmpty else {
+      announcer.take()?.close()
+      return
+    }
+    announcer = announcer ?? AnnouncerShell(node: node, client: client, loop: loop, logger: logger)
+    announcer?.take(records)
+  }
+}

@@ -1,0 +1,73 @@
+import Base
+import EventLoop
+import HTTP
+import JSON
+import Linux
+import NetworkModel
+import NodeNetworkCore
+import Objects
+import Transport
+
+/// Serves each Service's `healthCheckNodePort`, at all addresses of the node.
+final class HealthCheckPorts {
+  private let loop: EventLoop
+  private let logger: Logger
+  private let isProxyReady: () -> Bool
+  private var checks: HealthChecks
+  private var ports: [ServiceName: PlainHTTPPort] = [:]
+  private var isRetryPlanned = false
+
+  private static let retryPause = Duration.seconds(5)
+  /// Anybody may connect, and must not use up the proxy's descriptors or memory.
+  private static var limits: HTTPServerLimits {
+    var limits = HTTPServerLimits()
+    (limits.connectionsMax, limits.bodyBytesMax) = (128, 4096)
+    return limits
+  }
+
+  init(node: String, loop: EventLoop, logger: Logger, isProxyReady: @escaping () -> Bool) {
+    (self.loop, self.logger, self.isProxyReady) = (loop, logger, isProxyReady)
+    checks = HealthChecks(node: node)
+  }
+
+  func apply(_ changes: [NetworkChange]) {
+    let before = checks.ports
+    checks.apply(changes)
+    if checks.ports != before { listen() }
+  }
+
+  private func listen() {
+    for (service, port) in ports where checks.ports[service] != port.address.port {
+      ports.removeValue(forKey: service)?.close()
+    }
+    for (service, number) in checks.ports where ports[service] == nil {
+      do {
+        ports[service] = try PlainHTTPPort(
+          on: SocketAddress(.anyV4, port: number), limits: Self.limits, loop: loop, logger: logger
+        ) { [self] _ in page(of: service) }
+      } catch {
+        logger.warn(
+          "cannot serve a healthCheckNodePort",
+          ["service": service, "port": number, "error": error])
+        listenLater()
+      }
+    }
+  }
+
+  private func listenLater() {
+    guard !isRetryPlanned else { return }
+    isRetryPlanned = true
+    _ = loop.schedule(after: Self.retryPause) { [self] in
+      isRetryPlanned = false
+      listen()
+    }
+  }
+
+  private func page(of service: ServiceName) -> PlainHTTPPort.Page {
+    let count = checks.endpointCount(of: service)
+    return PlainHTTPPort.Page(
+      count > 0 && isProxyReady() ? .ok : .serviceUnavailable,
+      ["content-type": "application/json", "x-load-balancing-endpoint-weight": Bytes("\(count)")],
+      checks.page(of: service, isProxyReady: isProxyReady()).text() + "\n")
+  }
+}

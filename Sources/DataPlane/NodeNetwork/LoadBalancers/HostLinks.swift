@@ -1,0 +1,56 @@
+import Base
+import EventLoop
+import Linux
+import Netlink
+import NodeNetworkCore
+
+/// Tells when the host's devices or their networks may have changed.
+final class HostLinks: EventSource {
+  private let loop: EventLoop
+  private let notifications: NetlinkSocket
+  private let onChange: () -> Void
+
+  /// `RTNLGRP_LINK`, `RTNLGRP_IPV4_IFADDR` and `RTNLGRP_IPV6_IFADDR`.
+  private static let groups: [UInt32] = [1, 5, 9]
+
+  /// The loop holds the source until `close`. Call `read` afterwards, so as to miss no change.
+  init(loop: EventLoop, onChange: @escaping () -> Void) throws(Errno) {
+    (self.loop, self.onChange) = (loop, onChange)
+    notifications = try NetlinkSocket(.route)
+    for group in Self.groups { try notifications.join(group: group) }
+    try loop.register(notifications.rawValue, .readable, self)
+  }
+
+  /// Lists the networks in which the host has neighbours by Ethernet.
+  static func read() throws(Errno) -> [Announcer.Link] {
+    var kernel = try NetlinkSocket(.route)
+    var links: [Announcer.Link] = []
+    for own in try kernel.addresses(.v4) + kernel.addresses(.v6) where own.hasNeighbours {
+      let device = try kernel.answer(to: NetworkLink.find(index: own.linkIndex), NetworkLink.init)
+      let link = Announcer.Link(
+        index: device.index, station: device.hardwareAddress,
+        network: IPRange(own.address, prefixLength: own.prefixLength))
+      if device.isUp, device.hardwareAddress.count == 6, !links.contains(link) {
+        links.append(link)
+      }
+    }
+    return links
+  }
+
+  func close() { loop.deregister(notifications.rawValue) }
+
+  func ready(_ readiness: Epoll.Readiness) {
+    do {
+      _ = try notifications.takePending()
+    } catch {
+      // Everything is read anew, whatever the notifications said.
+    }
+    onChange()
+  }
+}
+
+extension LinkAddress {
+  fileprivate var hasNeighbours: Bool {
+    isGlobal && linkIndex != NetworkLink.loopbackIndex && prefixLength < address.family.addressBits
+  }
+}

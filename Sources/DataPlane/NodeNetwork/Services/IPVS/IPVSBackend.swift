@@ -1,0 +1,109 @@
+import Base
+import Linux
+import Netlink
+import NodeNetworkCore
+
+/// Carries Services by IPVS. It only picks endpoints, so nftables still refuses connections and
+/// translates their sources.
+final class IPVSBackend: ProxyBackend {
+  private let network: NodeNetwork
+  private let scheduler: IPVSScheduler
+  private let firewall: ServiceFirewall
+  private var plan: IPVSPlan
+  private var ipvs: IPVSSocket
+  private var routing: NetlinkSocket
+
+  /// Tells whether the kernel has IPVS with connection tracking, or can load it.
+  static var isAvailable: Bool {
+    do {
+      _ = try IPVSSocket()
+      return Files.exists(IPVSSetting.tracking.path)
+    } catch {
+      return false
+    }
+  }
+
+  init(_ network: NodeNetwork, scheduler: IPVSScheduler) throws(ProxyFailure) {
+    guard Self.isAvailable else {
+      throw ProxyFailure(
+        "this kernel offers no IPVS: try `modprobe ip_vs`, or use --proxy-mode nftables")
+    }
+    self.network = network
+    self.scheduler = scheduler
+    firewall = try ServiceFirewall(network, mode: .ipvs)
+    plan = IPVSPlan(network, scheduler: scheduler)
+    ipvs = try trying(to: "reach IPVS") { try IPVSSocket() }
+    routing = try trying(to: "open a netlink socket") { try NetlinkSocket(.route) }
+  }
+
+  /// Removes all that this back end makes. The settings stay, since others may rely on them.
+  static func remove(_ family: IPFamily) throws(ProxyFailure) {
+    try trying(to: "remove the Services from IPVS") {
+      var routing = try NetlinkSocket(.route)
+      let ports = try ExternalPorts(removingFrom: routing.rules(family), routing.routes(family))
+      try routing.perform(ports.deletions)
+      // Asking by netlink would load a module that nobody has used.
+      guard Files.exists(IPVSListing.path) else { return }
+      var ipvs = try IPVSSocket()
+      let services = try ipvs.services(family)
+      try ipvs.perform(IPVSPlan.removal(from: services))
+    }
+    try ServiceFirewall.remove(family, mode: .ipvs)
+  }
+
+  func synchronize(with table: [Frontend: VirtualService], now: Instant) throws(ProxyFailure) -> Int
+  {
+    let differences = try mendSettings() + firewall.synchronize(with: table)
+    let ports = try trying(to: "read the host's routing rules") {
+      try ExternalPorts(
+        from: routing.rules(network.family), routing.routes(network.family), to: table,
+        network: network)
+    }
+    let addresses = try trying(to: "read the host's addresses") {
+      try routing.addresses(network.family)
+    }
+    plan.avoidBroadcasts(of: addresses.map(\.network))
+    let commands = try trying(to: "read the IPVS table") {
+      try plan.synchronize(
+        ipvs.services(network.family), ipvs.allDestinations(), with: table, now: now)
+    }
+    try write(commands, ports)
+    return differences + commands.count + ports.deletions.count + ports.additions.count
+  }
+
+  func apply(_ changes: [TableChange], now: Instant) throws(ProxyFailure) {
+    try firewall.apply(changes)
+    try write(plan.apply(changes, now: now), ExternalPorts(changes))
+    guard let nextDue, nextDue <= now else { return }
+    try trying(to: "delete drained endpoints from IPVS") {
+      let destinations = try ipvs.destinations(of: plan.drainingServices)
+      try ipvs.perform(plan.endDrains(destinations, now: now))
+    }
+  }
+
+  var nextDue: Instant? { plan.nextDue }
+
+  /// IPVS neither counts its changes nor announces them, so only reading it back can tell.
+  func mayHaveDrifted() -> Bool { true }
+
+  /// Returns the number of settings that it has changed.
+  private func mendSettings() throws(ProxyFailure) -> Int {
+    try trying(to: "change the settings under net.ipv4.vs") {
+      let all = IPVSSetting.all(forKernel: try Files.read("/proc/sys/kernel/osrelease").text)
+      let wrong = try all.filter { try Files.read($0.path).text != "\($0.value)\n" }
+      for setting in wrong { try Files.open(setting.path, .write).write(Bytes("\(setting.value)")) }
+      return wrong.count
+    }
+  }
+
+  private func write(_ commands: [IPVSCommand], _ ports: ExternalPorts) throws(ProxyFailure) {
+    try trying(to: "stop routing an external address") { try routing.perform(ports.deletions) }
+    do {
+      try ipvs.perform(commands)
+    } catch {
+      let advice = error == .notFound ? "; does the kernel have the module ip_vs_\(scheduler)?" : ""
+      throw ProxyFailure("cannot change the IPVS table: \(error)\(advice)")
+    }
+    try trying(to: "route an external address") { try routing.perform(ports.additions) }
+  }
+}

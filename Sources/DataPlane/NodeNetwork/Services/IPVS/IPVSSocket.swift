@@ -1,0 +1,52 @@
+import Base
+import Linux
+import Netlink
+
+/// Reads and writes the IPVS table of this network namespace.
+struct IPVSSocket: ~Copyable {
+  private let family: IPVSFamily
+  private var socket: NetlinkSocket
+
+  /// So few commands share a datagram that the socket has room for an error about each.
+  private static let batchCommandsMax = 128
+
+  /// Makes the kernel load IPVS, and fails with `Errno.notFound` where it has none.
+  init() throws(Errno) {
+    var socket = try NetlinkSocket(.generic)
+    family = try socket.answer(to: IPVSFamily.find, IPVSFamily.init)
+    self.socket = socket
+  }
+
+  mutating func services(_ wanted: IPFamily) throws(Errno) -> [IPVSService] {
+    try socket.dump(family.listServices, IPVSService.init).filter {
+      $0.key.endpoint.address.family == wanted
+    }
+  }
+
+  func allDestinations() throws -> [IPVSService.Key: [IPVSDestination]] {
+    try IPVSListing.destinations(in: Files.read(IPVSListing.path))
+  }
+
+  mutating func destinations(
+    of services: [IPVSService.Key]
+  ) throws(Errno) -> [IPVSService.Key: [IPVSDestination]] {
+    var found: [IPVSService.Key: [IPVSDestination]] = [:]
+    for key in services {
+      found[key] = try socket.dump(family.listDestinations(of: key), IPVSDestination.init)
+    }
+    return found
+  }
+
+  /// Throws the first error, but tries all commands: one bad entry must not hold up the others.
+  mutating func perform(_ commands: [IPVSCommand]) throws(Errno) {
+    var failure: Errno?
+    for start in stride(from: 0, to: commands.count, by: Self.batchCommandsMax) {
+      do {
+        try socket.perform(family.batch(commands[start...].prefix(Self.batchCommandsMax)))
+      } catch {
+        failure = failure ?? error
+      }
+    }
+    if let failure { throw failure }
+  }
+}

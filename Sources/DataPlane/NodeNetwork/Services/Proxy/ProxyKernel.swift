@@ -1,0 +1,118 @@
+import Base
+import Linux
+import Netlink
+import NodeNetworkCore
+
+/// Carries out `KernelOrder`s in this network namespace: for each family its routes, one back end
+/// and tracked flows.
+///
+/// Rules are written before routes and removed after them. IPVS needs a route that makes the
+/// service range local, which alone would open the host's ports at every service address.
+public final class ProxyKernel {
+  let mode: ProxyMode
+  private let lock: NamespaceLock
+  /// IPv4 comes first, since it makes the tunnel that both use.
+  private let stacks: [Stack]
+  /// It stays open, because closing such a socket waits for nftables to free what was deleted.
+  private var conntrack: NetlinkSocket
+  private var mayHoldLeftovers = true
+
+  /// The part of the kernel that carries one family.
+  private struct Stack {
+    let family: IPFamily
+    let routes: ClusterRoutes
+    let backend: any ProxyBackend
+
+    init(_ network: NodeNetwork, mode: ProxyMode, _ settings: ProxySettings) throws(ProxyFailure) {
+      family = network.family
+      routes = try ClusterRoutes(
+        network, mode: mode, overlay: settings.overlay, routesPods: settings.routesPods)
+      switch mode {
+      case .ipvs: backend = try IPVSBackend(network, scheduler: settings.scheduler)
+      case .nftables: backend = try NFTablesBackend(network)
+      }
+    }
+
+    /// Writes this family's share, and returns the number of differences that reading has shown.
+    func write(_ services: KernelOrder.Services, now: Instant) throws(ProxyFailure) -> Int {
+      switch services {
+      case .apply(let changes):
+        try backend.apply(changes.filter { $0.frontend.family == family }, now: now)
+        return 0
+      case .check(let table):
+        return try backend.mayHaveDrifted() ? write(.synchronize(table), now: now) : 0
+      case .synchronize(let table):
+        return try backend.synchronize(with: table.filter { $0.key.family == family }, now: now)
+      }
+    }
+  }
+
+  init(_ settings: ProxySettings) throws(ProxyFailure) {
+    lock = try NamespaceLock()
+    let mode = settings.mode ?? (IPVSBackend.isAvailable ? .ipvs : .nftables)
+    self.mode = mode
+    stacks = try settings.networks.map { network throws(ProxyFailure) in
+      try Stack(network, mode: mode, settings)
+    }
+    conntrack = try trying(to: "open a netfilter socket") { try NetlinkSocket(.netfilter) }
+  }
+
+  public static var hasIPVS: Bool { IPVSBackend.isAvailable }
+
+  /// Removes all that proxies of either mode have left in this namespace. None may be running.
+  public static func remove() throws(ProxyFailure) {
+    let lock = try NamespaceLock()
+    for family in IPStack.families { try remove(family, sparing: nil) }
+    _ = consume lock
+  }
+
+  func carryOut(_ order: KernelOrder, now: Instant) throws(ProxyFailure) -> KernelOutcome {
+    var outcome = KernelOutcome()
+    for stack in stacks {
+      outcome.differences += try stack.write(order.services, now: now)
+      if let nodes = order.nodes {
+        outcome.differences += try stack.routes.synchronize(nodes: nodes)
+      }
+    }
+    try removeLeftovers()
+    outcome.problems = stacks.flatMap(\.routes.problems)
+    outcome.drainDue = stacks.compactMap(\.backend.nextDue).min()
+    if case .check = order.services, outcome.differences == 0 { return outcome }
+    do throws(Errno) {
+      if let staleFlows = order.staleFlows {
+        for stack in stacks { try delete(staleFlows, of: stack.family) }
+      }
+    } catch {
+      // A kernel without nf_conntrack_netlink still carries all other traffic.
+      outcome.problems.append("cannot delete stale UDP flows: \(error)")
+    }
+    return outcome
+  }
+
+  /// Removes what an earlier proxy has made in another mode, or for another family.
+  private func removeLeftovers() throws(ProxyFailure) {
+    guard mayHoldLeftovers else { return }
+    for family in IPStack.families {
+      try Self.remove(family, sparing: stacks.contains { $0.family == family } ? mode : nil)
+    }
+    mayHoldLeftovers = false
+  }
+
+  private static func remove(_ family: IPFamily, sparing mode: ProxyMode?) throws(ProxyFailure) {
+    if mode == nil { try ClusterRoutes.remove(family) }
+    if mode != .ipvs { try IPVSBackend.remove(family) }
+    if mode != .nftables { try NFTablesBackend.remove(family) }
+  }
+
+  private func delete(_ stale: StaleFlows, of family: IPFamily) throws(Errno) {
+    let flows = try conntrack.dump(TrackedFlow.list(of: .udp, family: family)) {
+      message -> TrackedFlow? in
+      guard let flow = try TrackedFlow(message), flow.transport == IPProtocol.udp.rawValue
+      else { return nil }
+      return stale.contains(flowTo: flow.destination, responder: flow.responder) ? flow : nil
+    }
+    var deletions = NetlinkBatch()
+    for flow in flows { deletions.add(flow.deletion) }
+    try conntrack.perform(deletions, ignoring: [.notFound])
+  }
+}

@@ -1,0 +1,122 @@
+import Base
+public import EventLoop
+import Linux
+import NetworkModel
+public import NodeNetworkCore
+import StoreClient
+
+/// Runs one `ProxyCore` on a real kernel.
+///
+///     NetworkFeed ----\                 /--> ProxyKernel
+///     HostAddresses ---+--> ProxyCore --+
+///     StoreCaller ----/                 \--> StoreCaller (the report)
+///
+/// A change reaches the kernel within the turn of the loop that brings it. Every verb is for the
+/// loop's thread.
+public final class ProxyProcess {
+  private let loop: EventLoop
+  private let logger: Logger
+  private let kernel: ProxyKernel
+  private let host: CoreHost<ProxyCore>
+  private let metrics: ProxyMetrics
+  private let caller: StoreCaller?
+  private let balancer: BalancerProcess
+  private let feed: NetworkFeed
+  private let ingress: IngressServer?
+  private var addresses: HostAddresses?
+  private var onStopped: (() -> Void)?
+
+  /// Begins to work as soon as the loop runs.
+  public init(
+    _ settings: ProxySettings, origin: NetworkFeed.Origin, loop: EventLoop, logger: Logger
+  ) throws {
+    self.loop = loop
+    self.logger = logger
+    kernel = try ProxyKernel(settings)
+    metrics = ProxyMetrics(mode: kernel.mode.rawValue)
+    let client: StoreClient? = if case .store(let client) = origin { client } else { nil }
+    let configuration = ProxyCore.Configuration(
+      node: settings.node, networks: settings.networks, mode: kernel.mode,
+      syncPeriod: settings.syncPeriod, hasStore: client != nil)
+    let host = CoreHost(ProxyCore(configuration, entropy: Machine.randomWord()), on: loop)
+    self.host = host
+    caller = client.map { StoreCaller(client: $0, logger: logger) { host.take(.store($0)) } }
+    ingress = try client.map {
+      try IngressServer(node: settings.node, client: $0, loop: loop, logger: logger) {
+        host.take(.ingressFollowed(revision: $0))
+      }
+    }
+    balancer = BalancerProcess(node: settings.node, client: client, loop: loop, logger: logger) {
+      host.core.obstacle == nil
+    }
+    feed = try NetworkFeed(origin, loop: loop, logger: logger) { [ingress, balancer] in
+      host.take(.batch($0))
+      ingress?.take($0)
+      balancer.take($0)
+    }
+    host.carryOut { [weak self] in self?.perform($0) }
+    if ingress != nil { host.take(.ingressFollowed(revision: 0)) }
+    addresses = try HostAddresses(loop: loop) { [weak self] in self?.readAddresses() }
+    host.take(.hostAddresses(try HostAddresses.read()))
+  }
+
+  public var mode: ProxyMode { kernel.mode }
+
+  /// The reasons for which the proxy is not ready.
+  public var obstacles: [String] { host.core.obstacle.map { [$0] } ?? [] }
+
+  public var metricsPage: String {
+    metrics.frontends.set(host.core.frontendCount)
+    metrics.repairs.increment(by: UInt64(host.core.report.repairs) - metrics.repairs.value)
+    return metrics.registry.render()
+  }
+
+  /// Withdraws the report, then runs `body`. The rules stay, so traffic goes on.
+  public func stop(then body: @escaping () -> Void) {
+    onStopped = body
+    feed.close()
+    ingress?.close()
+    addresses?.close()
+    host.take(.stop)
+  }
+
+  private func readAddresses() {
+    do {
+      host.take(.hostAddresses(try HostAddresses.read()))
+    } catch {
+      logger.warn("node ports stay at the host's former addresses", ["error": error])
+      _ = loop.schedule(after: .seconds(5)) { [weak self] in self?.readAddresses() }
+    }
+  }
+
+  private func perform(_ effect: ProxyCore.Effect) {
+    switch effect {
+    case .write(let order): write(order)
+    case .announce(let revision):
+      // A file's writer waits for this line. A store's changes would fill the log with it.
+      let level: LogLevel = caller == nil || metrics.revision.value == 0 ? .info : .debug
+      logger.log(level, "the table is in the kernel", ["revision": revision])
+      metrics.revision.set(revision)
+      balancer.beginAnnouncing()
+    case .store(let effect): caller?.perform(effect)
+    case .wake(let due): host.wake(at: due)
+    case .note(let note): logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
+    case .stopped:
+      host.close()
+      caller?.close()
+      onStopped.take()?()
+    }
+  }
+
+  private func write(_ order: KernelOrder) {
+    let begun = Machine.now()
+    do {
+      host.take(.written(try kernel.carryOut(order, now: begun)))
+      metrics.writeSeconds.observe(Machine.now() - begun)
+      metrics.lastWrite.set(Machine.wallTime().milliseconds / 1000)
+    } catch {
+      metrics.failures.increment()
+      host.take(.writeFailed(reason: error.description))
+    }
+  }
+}

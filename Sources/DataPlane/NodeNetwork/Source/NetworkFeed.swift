@@ -1,0 +1,54 @@
+import Base
+public import EventLoop
+import Linux
+public import NodeNetworkCore
+public import StoreClient
+
+/// Brings the network's records to a proxy or a name server: first all of them, then each change.
+///
+/// Every verb is for the loop's thread.
+public final class NetworkFeed {
+  private let end: () -> Void
+
+  public enum Origin {
+    case store(StoreClient)
+    /// The path of a `TableFile`.
+    case file(String)
+  }
+
+  /// A file cannot be read or followed.
+  public struct Failure: Error, CustomStringConvertible {
+    public let description: String
+  }
+
+  /// `deliver` is never called before this returns.
+  public init(
+    _ origin: Origin, loop: EventLoop, logger: Logger, deliver: @escaping (NetworkBatch) -> Void
+  ) throws(Failure) {
+    switch origin {
+    case .file(let path):
+      end = try FollowedFile(path, loop: loop, logger: logger, deliver: deliver).close
+    case .store(let client):
+      let host = CoreHost(NetworkFollower(entropy: Machine.randomWord()), on: loop)
+      let caller = StoreCaller(client: client, logger: logger) { [weak host] in
+        host?.take(.store($0))
+      }
+      host.carryOut { [weak host] effect in
+        switch effect {
+        case .store(let effect): caller.perform(effect)
+        case .deliver(let batch): deliver(batch)
+        case .wake(let due): host?.wake(at: due)
+        case .note(let note):
+          logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
+        }
+      }
+      host.take(.start)
+      end = {
+        host.close()
+        caller.close()
+      }
+    }
+  }
+
+  public func close() { end() }
+}

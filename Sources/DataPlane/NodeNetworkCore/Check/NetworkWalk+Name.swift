@@ -1,0 +1,79 @@
+import Base
+import JSON
+import NetworkModel
+import Objects
+
+/// Looks a name up as the client's programs would.
+extension NetworkWalk {
+  mutating func resolve(_ name: String, for client: Party) throws(Halt) -> IPAddress {
+    guard case .pod(let own) = ends.client, let pod = scene.object(.pod, own),
+      let node = client.node
+    else {
+      throw Halt(.name, "only pods know the cluster's names; give svc/\(name) or an address")
+    }
+    if Self.foreignResolver(of: pod) == nil, let server = scene.nameServer(on: node, .v4) {
+      try probeRoute(from: client, to: server.address, of: "the name server")
+    }
+    let answer = try ask(.resolve(name, family), on: node, in: pod)
+    let meant = serviceName(in: name)
+    let service = meant.flatMap { scene.object(.service, $0) }
+    guard let address = answer.values.first.flatMap({ IPAddress($0) }) else {
+      if let mode = Self.foreignResolver(of: pod), service != nil {
+        throw Halt(.name, "\(pod.title) does not ask the cluster's name server: it has \(mode)")
+      }
+      guard let failure = answer.failure else { throw absence(of: name, meant, service) }
+      if let server = scene.nameServer(on: node, .v4) {
+        _ = try judge(.egress, from: client, to: server, .udp, 53)
+      }
+      throw Halt(.name, "\(failure); see 'keelson status'")
+    }
+    if let service, let own = ServiceRecord(service.json).clusterIPs.first(of: family),
+      own != address
+    {
+      throw Halt(
+        .name,
+        "\(name) is \(address) in \(pod.title), but \(service.title) is \(own); see the pod's "
+          + "own host name, hostAliases and dnsConfig")
+    }
+    pass(.name, "\(name) is \(answer.values.joined(separator: ", "))")
+    return address
+  }
+
+  /// Returns the Service that the client would mean by `web`, `web.shop` or `web.shop.svc...`.
+  func serviceName(in name: String) -> NamespacedName? {
+    let labels = name.lowercased().split(byte: ".").map(String.init)
+    guard case .pod(let client) = ends.client, let first = labels.first,
+      labels.count <= 2 || labels[2] == "svc"
+    else { return nil }
+    return NamespacedName(namespace: labels.dropFirst().first ?? client.namespace, name: first)
+  }
+
+  /// Returns the setting by which a pod asks other name servers, if it has one.
+  private static func foreignResolver(of pod: StoredObject) -> String? {
+    let mode = pod.json["spec"]?["dnsPolicy"]?.string ?? "ClusterFirst"
+    if mode == "ClusterFirst", pod.json["spec"]?["hostNetwork"] == true {
+      return "hostNetwork without dnsPolicy ClusterFirstWithHostNet"
+    }
+    return mode.hasPrefix("ClusterFirst") ? nil : "dnsPolicy \(mode)"
+  }
+
+  private func absence(of name: String, _ meant: NamespacedName?, _ service: StoredObject?) -> Halt
+  {
+    if let service {
+      return Halt(
+        .name, "\(name) has no \(family) address, although there is \(service.title)",
+        about: service)
+    }
+    let services = scene[.service]
+    var text = "the name \(name) is not known"
+    guard let meant else { return Halt(.name, text) }
+    let near = services.filter { $0.meta.namespace == meant.namespace }.map(\.meta.name)
+    if let other = services.first(where: { $0.meta.name == meant.name }) {
+      text +=
+        "; that Service is in another namespace, so ask for \(meant.name).\(other.meta.namespace)"
+    } else if let spelling = Spelling.nearest(to: meant.name, among: near) {
+      text += "; there is a Service \(spelling)"
+    }
+    return Halt(.name, text)
+  }
+}

@@ -1,0 +1,107 @@
+import Base
+import DNS
+
+/// Takes lookups to the upstreams, one after another, and holds the requests that wait for them.
+/// Requests for the same lookup share one flight.
+struct Forwarder {
+  typealias Effect = NameServer.Effect
+
+  private var upstreams: Upstreams
+  private var flights: [Lookup: Flight] = [:]
+  private var waitingClients = Tally<IPAddress>()
+
+  private struct Flight {
+    var untried: ArraySlice<String>
+    var requests: [NameRequest]
+  }
+
+  enum Limits {
+    /// Each flight holds a socket.
+    static let flights = 1000
+    static let requests = 10_000
+    /// One pod cannot take all flights.
+    static let requestsOfOneClient = 500
+    static let patience = Duration.seconds(1)
+    /// With three upstreams the sum is the 5 s for which a C library waits.
+    static let patienceWithLast = Duration.seconds(3)
+  }
+
+  init(seed: UInt64) {
+    upstreams = Upstreams(seed: seed)
+  }
+
+  mutating func use(_ addresses: [String]) {
+    upstreams.replace(by: addresses)
+  }
+
+  /// Lets a request wait for a lookup. Returns false if there is no upstream, or no room.
+  mutating func forward(
+    _ lookup: Lookup, for request: NameRequest, at now: Instant, into effects: inout [Effect]
+  ) -> Bool {
+    let client = request.client.endpoint.address
+    guard waitingClients.total < Limits.requests,
+      waitingClients.count(of: client) < Limits.requestsOfOneClient,
+      flights.count < Limits.flights || flights[lookup] != nil
+    else {
+      effects.append(.count(.overload))
+      return false
+    }
+    if flights[lookup] == nil {
+      var untried = upstreams.order(at: now)
+      guard let attempt = Self.attempt(lookup, &untried) else { return false }
+      flights[lookup] = Flight(untried: untried, requests: [])
+      effects.append(.ask(attempt))
+    }
+    flights[lookup]?.requests.append(request)
+    waitingClients.add(client)
+    return true
+  }
+
+  /// Takes the outcome of an attempt. If that ends its flight, returns the answer and its takers.
+  mutating func finish(
+    _ attempt: UpstreamAttempt, _ outcome: UpstreamAttempt.Outcome, at now: Instant,
+    into effects: inout [Effect]
+  ) -> (answer: Answer, requests: [NameRequest])? {
+    guard var flight = flights.removeValue(forKey: attempt.lookup) else { return nil }
+    var answer = Answer(.serverFailure)
+    switch outcome {
+    case .answered(let given): if given.isConclusive { answer = given }
+    case .failed(let reason): probe(attempt.upstream, because: reason, at: now, into: &effects)
+    }
+    if !answer.isConclusive, let next = Self.attempt(attempt.lookup, &flight.untried) {
+      flights[attempt.lookup] = flight
+      effects.append(.ask(next))
+      return nil
+    }
+    for request in flight.requests { waitingClients.remove(request.client.endpoint.address) }
+    return (answer, flight.requests)
+  }
+
+  /// Tells whether a question is a probe that has come back, and shuns its upstream if so.
+  mutating func noticeLoop(_ question: Question, into effects: inout [Effect]) -> Bool {
+    guard let upstream = upstreams.noteArrival(of: question) else { return false }
+    let text = "loop: an upstream forwards to this server; name another by --forward"
+    effects.append(.note(Note(isWarning: true, text: text, fields: [["upstream", upstream]])))
+    return true
+  }
+
+  private mutating func probe(
+    _ upstream: String, because reason: String, at now: Instant, into effects: inout [Effect]
+  ) {
+    guard let question = upstreams.noteSilence(of: upstream, at: now) else { return }
+    let fields = [["upstream", upstream], ["reason", reason]]
+    effects.append(
+      .note(Note(isWarning: true, text: "an upstream does not answer", fields: fields)))
+    let lookup = Lookup(question: question)
+    effects.append(
+      .ask(UpstreamAttempt(lookup: lookup, upstream: upstream, patience: Limits.patience)))
+  }
+
+  private static func attempt(
+    _ lookup: Lookup, _ untried: inout ArraySlice<String>
+  ) -> UpstreamAttempt? {
+    guard let upstream = untried.popFirst() else { return nil }
+    let patience = untried.isEmpty ? Limits.patienceWithLast : Limits.patience
+    return UpstreamAttempt(lookup: lookup, upstream: upstream, patience: patience)
+  }
+}

@@ -1,0 +1,99 @@
+public import Base
+import DNS
+
+/// The sender of a query, and the way back to it.
+public struct NameClient: Hashable, Sendable {
+  public let endpoint: IPEndpoint
+  /// The number of the TCP connection; nil for UDP.
+  public let connection: UInt64?
+  public let askedAt: Instant
+
+  public init(_ endpoint: IPEndpoint, connection: UInt64? = nil, askedAt: Instant) {
+    self.endpoint = endpoint
+    self.connection = connection
+    self.askedAt = askedAt
+  }
+}
+
+/// A query on its way to a response. It looks up one name after another:
+///
+///     the name asked for --alias of an ExternalName--> its target --> ...
+///          | does not exist
+///          +--> the next step of the client's search --> ...
+public struct NameRequest: Hashable, Sendable {
+  public let client: NameClient
+  private var query: DNSMessage
+  let question: Question
+  /// The lookup whose answer is needed next.
+  private(set) var lookup: Lookup
+  /// The aliases that lead from the question to the lookup.
+  private var aliases: [ResourceRecord] = []
+  private var steps: ArraySlice<DomainName> = []
+  /// The answer to the question itself, once a search has begun.
+  private var plainAnswer: Answer?
+  private var isAuthoritative = false
+
+  private static let aliasesMax = 8
+
+  init(_ query: DNSMessage, question: Question, from client: NameClient) {
+    self.client = client
+    self.query = query
+    self.question = question
+    // The request may wait, and a client can fill its query with records.
+    self.query.answer = Answer(.noError)
+    lookup = Lookup(
+      question: question, wantsSignatures: query.edns?.wantsSignatures ?? false,
+      disablesChecking: query.flags.contains(.checkingDisabled))
+  }
+
+  mutating func search(_ steps: [DomainName]) {
+    self.steps = steps[...]
+  }
+
+  /// Takes the zone's answer to `lookup`. Returns the final answer, or nil for a further lookup.
+  mutating func take(fromZone answer: Answer) -> Answer? {
+    isAuthoritative = true
+    guard question.type != .cname, question.type != .any, let alias = answer.records.first,
+      alias.type == .cname, let target = alias.data.names.first
+    else {
+      // Most clients take the first address. Their random ids spread them over all.
+      // An address's first name, though, must stay the same.
+      var answer = answer
+      let cut = question.type == .ptr ? 0 : Int(query.id) % max(answer.records.count, 1)
+      if cut > 0 { answer.records = Array(answer.records[cut...] + answer.records[..<cut]) }
+      return take(answer)
+    }
+    guard aliases.count < Self.aliasesMax else { return plainAnswer ?? Answer(.serverFailure) }
+    aliases.append(alias)
+    lookup.question.name = target
+    return nil
+  }
+
+  /// Does the same for an answer whose aliases have been followed, such as an upstream's.
+  mutating func take(_ answer: Answer) -> Answer? {
+    if answer.code == .noSuchName, let step = steps.popFirst() {
+      plainAnswer = plainAnswer ?? answer
+      aliases = [ResourceRecord(question.name, ttlSeconds: ClusterZone.ttlSeconds, .cname(step))]
+      lookup.question.name = step
+      return nil
+    }
+    if let plainAnswer, !endsSearch(answer) { return plainAnswer }
+    var whole = answer
+    if !aliases.isEmpty { whole.records = aliases + answer.records }
+    return whole
+  }
+
+  func response(_ answer: Answer) -> NameServer.Effect {
+    var response = query.response(answer)
+    if isAuthoritative, answer.isConclusive { response.flags.insert(.authoritative) }
+    let bytesMax = client.connection == nil ? query.datagramBytesMax : DNSMessage.streamBytesMax
+    return .respond(response, bytesMax: bytesMax, to: client)
+  }
+
+  /// After a failure, or a name without addresses, glibc searches on and musl does not. The client
+  /// then gets the plain answer, and searches by itself.
+  private func endsSearch(_ answer: Answer) -> Bool {
+    answer.code == .noError
+      && (steps.isEmpty || answer.records.contains { $0.type == question.type })
+  }
+}

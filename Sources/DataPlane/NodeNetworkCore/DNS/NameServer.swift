@@ -1,0 +1,123 @@
+public import Base
+public import DNS
+
+/// All decisions of a node's name server.
+///
+///     query --> admitted? --> zone ------------------------> response
+///                               | not the cluster's name        ^
+///                               +--> cache --> upstreams -------+
+public struct NameServer {
+  public var zone: ClusterZone
+  private let clientRanges: [IPRange]
+  private var cache = ResponseCache()
+  private var forwarder: Forwarder
+  private var expansion: SearchExpansion
+
+  public enum Event {
+    case received(Bytes, from: NameClient)
+    /// Answers `readResolver`; with an empty configuration if the client is no known pod.
+    case resolverRead(NameRequest, ResolverConfiguration)
+    /// Answers `ask`.
+    case attemptEnded(UpstreamAttempt, UpstreamAttempt.Outcome)
+    case upstreamsChanged([String])
+  }
+
+  public enum Effect: Hashable {
+    case respond(DNSMessage, bytesMax: Int, to: NameClient)
+    /// Read the resolv.conf of the pod that has sent the request.
+    case readResolver(NameRequest)
+    case ask(UpstreamAttempt)
+    case count(Occurrence)
+    case note(Note)
+  }
+
+  /// The things that metrics count, and that no other effect shows.
+  public enum Occurrence: Hashable {
+    case cacheHit, cacheMiss, overload
+  }
+
+  /// The server answers clients in `clientRanges` and the cluster's nodes.
+  public init(zone: ClusterZone, clientRanges: [IPRange], seed: UInt64) {
+    self.zone = zone
+    self.clientRanges = clientRanges
+    forwarder = Forwarder(seed: seed)
+    expansion = SearchExpansion(domain: zone.domain)
+  }
+
+  public var cachedCount: Int { cache.count }
+
+  public func serves(_ address: IPAddress) -> Bool {
+    clientRanges.contains { $0.contains(address) } || zone.index.hasNode(at: address)
+  }
+
+  public mutating func step(_ event: Event, at now: Instant, into effects: inout [Effect]) {
+    switch event {
+    case .received(let bytes, let client):
+      guard let request = admit(bytes, from: client, into: &effects) else { return }
+      if expansion.mayApply(to: request.question) { return effects.append(.readResolver(request)) }
+      advance(request, at: now, into: &effects)
+    case .resolverRead(var request, let resolver):
+      let (name, client) = (request.question.name, request.client.endpoint.address)
+      request.search(expansion.steps(after: name, of: client, resolver: resolver, at: now))
+      advance(request, at: now, into: &effects)
+    case .attemptEnded(let attempt, let outcome):
+      guard let ended = forwarder.finish(attempt, outcome, at: now, into: &effects) else { return }
+      cache.insert(ended.answer, for: attempt.lookup, at: now)
+      let answer = cache.answer(to: attempt.lookup, at: now) ?? ended.answer.lasting(seconds: 0)
+      for request in ended.requests { advance(request, with: answer, at: now, into: &effects) }
+    case .upstreamsChanged(let addresses):
+      forwarder.use(addresses)
+      cache = ResponseCache()
+    }
+  }
+
+  /// Makes a request of the bytes, or tells the client why not.
+  private mutating func admit(
+    _ bytes: Bytes, from client: NameClient, into effects: inout [Effect]
+  ) -> NameRequest? {
+    // Two servers that responded to responses would never stop.
+    guard var query = DNSMessage(headerOf: bytes), !query.flags.contains(.response) else {
+      return nil
+    }
+    func reject(_ code: ResponseCode) -> NameRequest? {
+      effects.append(.respond(query.response(Answer(code)), bytesMax: 512, to: client))
+      return nil
+    }
+    // It is read first, so that a refusal too has the OPT record (RFC 6891 §6.1.1).
+    do {
+      query = try DNSMessage(decoding: bytes)
+    } catch {
+      return reject(query.opcode == 0 ? .formatError : .notImplemented)
+    }
+    guard query.opcode == 0 else { return reject(.notImplemented) }
+    guard let question = query.question else { return reject(.formatError) }
+    if forwarder.noticeLoop(question, into: &effects) { return reject(.noSuchName) }
+    guard serves(client.endpoint.address), question.recordClass == Question.internetClass,
+      question.type != .axfr, question.type != .ixfr
+    else { return reject(.refused) }
+    guard query.edns?.version ?? 0 == 0 else { return reject(.badVersion) }
+    return NameRequest(query, question: question, from: client)
+  }
+
+  /// Takes a request as far as it gets without waiting.
+  private mutating func advance(
+    _ request: NameRequest, with forwarded: Answer? = nil, at now: Instant,
+    into effects: inout [Effect]
+  ) {
+    var request = request
+    var final = forwarded.flatMap { request.take($0) }
+    while true {
+      if let final { return effects.append(request.response(final)) }
+      if let own = zone.answer(request.lookup.question) {
+        final = request.take(fromZone: own)
+      } else if let cached = cache.answer(to: request.lookup, at: now) {
+        effects.append(.count(.cacheHit))
+        final = request.take(cached)
+      } else {
+        effects.append(.count(.cacheMiss))
+        if forwarder.forward(request.lookup, for: request, at: now, into: &effects) { return }
+        final = request.take(Answer(.serverFailure))
+      }
+    }
+  }
+}

@@ -1,0 +1,27 @@
+import Base
+import DNS
+
+/// An address is spelled as one label with dashes: `10-244-0-5` or `2001-db8--1`.
+extension IPAddress {
+  init?(label: String) {
+    func text(_ separator: Character) -> String { String(label.map { $0 == "-" ? separator : $0 }) }
+    let address =
+      IPv4Address(canonical: text(".")).map(Self.v4) ?? IPv6Address(text(":")).map(Self.v6)
+    guard let address else { return nil }
+    self = address
+  }
+
+  var label: String {
+    let text = description
+    // A host name neither begins nor ends with a dash.
+    let padded = (text.hasPrefix(":") ? "0" : "") + text + (text.hasSuffix(":") ? "0" : "")
+    return String(padded.map { $0 == "." || $0 == ":" ? "-" : $0 })
+  }
+
+  var record: RecordData {
+    switch self {
+    case .v4(let address): .a(address)
+    case .v6(let address): .aaaa(address)
+    }
+  }
+}

@@ -1,0 +1,125 @@
+public import Base
+public import DNS
+import NetworkModel
+import Objects
+
+/// Answers for the cluster's names, after Kubernetes' DNS specification 1.1.0:
+///
+///     dns-version.<domain>                      TXT
+///     ns.dns.<domain>                           A, this server
+///     10-244-0-5.<namespace>.pod.<domain>       A, AAAA
+///     [...]<service>.<namespace>.svc.<domain>   see `ServiceNames`
+///     5.0.244.10.in-addr.arpa                   PTR
+///     5.0.0.0.[...].0.0.d.f.ip6.arpa            PTR
+///
+/// Records are made when they are asked for, so there is nothing to keep in step with the index.
+/// A name that only leads to others exists without records (RFC 8020): the functions below return
+/// an empty list for it, and nil for a name that does not exist.
+public struct ClusterZone: Sendable {
+  public let domain: DomainName
+  public var index = NetworkIndex()
+  private let server: (name: DomainName, address: IPAddress)
+  private let ranges: [IPRange]
+  private let authority: RecordData
+
+  /// The default of CoreDNS' kubernetes plugin, for records and for their absence.
+  static let ttlSeconds: UInt32 = 5
+
+  /// No upstream is asked for the names of the addresses in `ranges`.
+  public init(domain: DomainName, serverAddress: IPAddress, ranges: [IPRange]) {
+    self.domain = domain
+    self.ranges = ranges
+    server = (DomainName("ns.dns", in: domain) ?? domain, serverAddress)
+    authority = .soa(
+      server: server.name, mailbox: DomainName("hostmaster", in: domain) ?? domain,
+      negativeSeconds: Self.ttlSeconds)
+  }
+
+  /// Returns nil if the name is not the cluster's. An alias is not followed.
+  func answer(_ question: Question) -> Answer? {
+    if let stem = question.name.stem(in: domain) {
+      return answer(question, from: records(at: stem.labels[...], for: question.type), in: domain)
+    }
+    guard let range = question.name.reversedRange else { return nil }
+    // A name that leads to addresses exists. An upstream would deny it, and so all names below it.
+    let found = range.first == range.last ? pointers(of: range.first) : []
+    guard found?.isEmpty == false || ranges.contains(where: { $0.contains(range) }) else {
+      return nil
+    }
+    return answer(question, from: found, in: range.family == .v4 ? .reverseIPv4 : .reverseIPv6)
+  }
+
+  private func answer(_ question: Question, from found: [RecordData]?, in apex: DomainName)
+    -> Answer
+  {
+    guard index.isInformed else { return Answer(.serverFailure) }
+    var wanted = (found ?? []).filter {
+      $0.type == question.type || $0.type == .cname || question.type == .any
+    }
+    guard !wanted.isEmpty else {
+      let proof = ResourceRecord(apex, ttlSeconds: Self.ttlSeconds, authority)
+      return Answer(found == nil ? .noSuchName : .noError, authorities: [proof])
+    }
+    if wanted.count > 1 {
+      // An endpoint can stand in several slices.
+      var seen: Set<RecordData> = []
+      wanted = wanted.filter { seen.insert($0).inserted }
+    }
+    let records = wanted.map { ResourceRecord(question.name, ttlSeconds: Self.ttlSeconds, $0) }
+    var answer = Answer(.noError, records: records)
+    if question.type == .srv { answer.additionals = addresses(ofTargets: wanted) }
+    return answer
+  }
+
+  private func records(at labels: ArraySlice<String>, for type: RecordType) -> [RecordData]? {
+    let below = labels.dropLast()
+    switch labels.last {
+    case nil: return [authority, .ns(server.name)]
+    case "svc": return serviceRecords(at: below, for: type)
+    case "pod" where below.count < 2: return []
+    case "pod" where below.count == 2:
+      return below.first.flatMap(IPAddress.init(label:)).map { [$0.record] }
+    case "dns" where below.isEmpty: return []
+    case "dns" where below == ["ns"]: return [server.address.record]
+    case "dns-version" where below.isEmpty: return [.txt("1.1.0")]
+    default: return nil
+    }
+  }
+
+  private func serviceRecords(at labels: ArraySlice<String>, for type: RecordType) -> [RecordData]?
+  {
+    var labels = labels
+    guard let namespace = labels.popLast() else { return [] }
+    guard let name = labels.popLast() else { return index.hasServices(in: namespace) ? [] : nil }
+    // Compose files have names such as `my_db`, which no Service can have.
+    let label = name.utf8.contains(UInt8(ascii: "_")) ? name.replacing(bytes: "_", with: "-") : name
+    return names(of: ServiceName(namespace: namespace, name: label))?.records(at: labels, for: type)
+  }
+
+  private func pointers(of address: IPAddress) -> [RecordData]? {
+    let targets = index.services(holding: address).flatMap {
+      names(of: $0)?.names(of: address) ?? []
+    }
+    // getnameinfo takes the first, and programs expect the hostname that the pod was given.
+    let ordered = targets.filter(\.isChosen) + targets.filter { !$0.isChosen }
+    return ordered.isEmpty ? nil : ordered.map { .ptr($0.name) }
+  }
+
+  private func names(of service: ServiceName) -> ServiceNames? {
+    index.services[service].map {
+      ServiceNames(name: service, service: $0, index: index, domain: domain)
+    }
+  }
+
+  /// Finding each target's address walks all endpoints, so only short lists get this courtesy.
+  private static let resolvedTargetsMax = 32
+
+  private func addresses(ofTargets records: [RecordData]) -> [ResourceRecord] {
+    guard records.count <= Self.resolvedTargetsMax else { return [] }
+    var seen: Set<DomainName> = []
+    let targets = records.filter { $0.type == .srv }.flatMap(\.names)
+    return targets.filter { seen.insert($0).inserted }.flatMap {
+      answer(Question($0, .any))?.records ?? []
+    }
+  }
+}

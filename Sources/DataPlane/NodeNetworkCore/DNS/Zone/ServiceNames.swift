@@ -1,0 +1,84 @@
+import Base
+import DNS
+import NetworkModel
+import Objects
+
+/// The records at and below the name of one Service (the specification's §2.3 to §2.5).
+///
+/// CoreDNS adds two things on which programs rely, and so does this: the Service's own name has the
+/// SRV records of all ports, and endpoints have names even if the Service is not headless.
+struct ServiceNames {
+  let name: ServiceName
+  let service: ServiceRecord
+  let index: NetworkIndex
+  let domain: DomainName
+
+  /// Takes the labels in front of the Service's name. Returns nil if there is no such name, and
+  /// otherwise at least the records of `type`.
+  func records(at labels: ArraySlice<String>, for type: RecordType) -> [RecordData]? {
+    if let target = service.externalName {
+      return labels.isEmpty ? DomainName(target).map { [.cname($0)] } : nil
+    }
+    guard let first = labels.first, let last = labels.last else { return ownRecords(for: type) }
+    guard last.hasPrefix("_") else { return labels.count == 1 ? addresses(ofHost: first) : nil }
+    guard labels.count <= 2, let transport = IPProtocol(last.dropFirst().uppercased()) else {
+      return nil
+    }
+    let found = locations { ports in
+      let named = ports.filter { $0.transport == transport && !$0.name.isEmpty }
+      return named.filter { labels.count == 1 || "_" + $0.name == first }.map(\.number)
+    }
+    if found.isEmpty { return nil }
+    return labels.count == 1 ? [] : found
+  }
+
+  /// Lists the names at which the PTR records of an address point. A name is chosen unless it
+  /// merely spells the address.
+  func names(of address: IPAddress) -> [(name: DomainName, isChosen: Bool)] {
+    guard service.externalName == nil, let ownName else { return [] }
+    if service.clusterIPs.contains(address) { return [(ownName, true)] }
+    return endpoints.filter { $0.address == address && (service.isHeadless || $0.hostname != nil) }
+      .compactMap { found in
+        DomainName(found.label, in: ownName).map { ($0, found.hostname != nil) }
+      }
+  }
+
+  private var ownName: DomainName? { DomainName("\(name.name).\(name.namespace).svc", in: domain) }
+  private var endpoints: [EndpointsRecord.Endpoint] { index.slices(of: name).flatMap(\.ready) }
+
+  private func ownRecords(for type: RecordType) -> [RecordData]? {
+    let addresses = (service.isHeadless ? endpoints.map(\.address) : service.clusterIPs).map(
+      \.record)
+    if addresses.isEmpty { return nil }
+    return type == .srv ? locations { $0.isEmpty ? [0] : $0.map(\.number) } : addresses
+  }
+
+  private func addresses(ofHost label: String) -> [RecordData]? {
+    let spelled = IPAddress(label: label)
+    let found = endpoints.filter { $0.hostname == label || $0.address == spelled }
+    return found.isEmpty ? nil : found.map(\.address.record)
+  }
+
+  /// Makes SRV records for the ports that `choose` picks. No proxy stands before the endpoints of a
+  /// headless Service, so their own port numbers count.
+  private func locations(_ choose: ([NamedPort]) -> [UInt16]) -> [RecordData] {
+    func records(_ ports: [NamedPort], at targets: [DomainName]) -> [RecordData] {
+      choose(ports).flatMap { port in
+        targets.map { .srv(priority: 0, weight: 100, port: port, target: $0) }
+      }
+    }
+    guard let ownName else { return [] }
+    guard service.isHeadless else { return records(service.ports, at: [ownName]) }
+    return index.slices(of: name).flatMap { slice in
+      records(slice.ports, at: slice.ready.compactMap { DomainName($0.label, in: ownName) })
+    }
+  }
+}
+
+extension EndpointsRecord {
+  fileprivate var ready: [Endpoint] { endpoints.filter { $0.state == .ready } }
+}
+
+extension EndpointsRecord.Endpoint {
+  fileprivate var label: String { hostname ?? address.label }
+}

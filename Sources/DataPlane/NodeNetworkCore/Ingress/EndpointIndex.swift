@@ -1,0 +1,61 @@
+public import Base
+public import NetworkModel
+import Objects
+
+/// The endpoints that are to get each backend's requests, with their weights.
+public typealias BackendEndpoints = [IngressRoute.Backend: [IPEndpoint: Int]]
+
+/// Keeps the endpoints of the backends that a node's Ingresses name.
+struct EndpointIndex: Sendable {
+  private(set) var chosen: BackendEndpoints = [:]
+  private var slices: [ServiceName: [String: EndpointsRecord]] = [:]
+  private var weights: [ServiceName: TrafficWeights] = [:]
+  private var backends: [ServiceName: [IngressRoute.Backend]] = [:]
+
+  mutating func follow(_ wanted: Set<IngressRoute.Backend>) {
+    backends = Dictionary(grouping: wanted, by: \.service)
+    chosen = Dictionary(uniqueKeysWithValues: wanted.map { ($0, chosen[$0] ?? choose(for: $0)) })
+  }
+
+  /// Returns whether a backend has other endpoints or weights now.
+  mutating func take(_ changes: [NetworkChange]) -> Bool {
+    var concerned: Set<IngressRoute.Backend> = []
+    for case .endpoints(let service, let slice, let record) in changes {
+      slices[service, default: [:]][slice] = record
+      if slices[service]?.isEmpty == true { slices[service] = nil }
+      concerned.formUnion(backends[service] ?? [])
+    }
+    for case .service(let service, let record) in changes {
+      weights[service] = record?.weights
+      concerned.formUnion(backends[service] ?? [])
+    }
+    var hasChanged = false
+    for backend in concerned {
+      let endpoints = choose(for: backend)
+      if chosen.updateValue(endpoints, forKey: backend) != endpoints { hasChanged = true }
+    }
+    return hasChanged
+  }
+
+  /// As at a cluster IP, terminating endpoints serve only where no other is ready.
+  private func choose(for backend: IngressRoute.Backend) -> [IPEndpoint: Int] {
+    var found: [EndpointsRecord.State: [(group: String?, server: IPEndpoint)]] = [:]
+    for (_, slice) in slices[backend.service] ?? [:] {
+      let port = slice.ports.first { $0.name == backend.port && $0.transport == .tcp }
+      guard let port else { continue }
+      for endpoint in slice.endpoints where endpoint.address.isUnicast {
+        let server = IPEndpoint(endpoint.address, port: port.number)
+        found[endpoint.state, default: []].append((endpoint.group, server))
+      }
+    }
+    let serving = found[.ready] ?? found[.terminating] ?? []
+    // A pod with both families is listed twice, and many programs listen on IPv4 alone.
+    let family = serving.map(\.server).min()?.address.family
+    let usable = serving.filter { $0.server.address.family == family }
+    guard let weights = weights[backend.service] else {
+      return Dictionary(usable.map { ($0.server, 1) }, uniquingKeysWith: max)
+    }
+    let groups = Dictionary(grouping: usable, by: \.group)
+    return weights.spread(over: groups.mapValues { Set($0.map(\.server)) })
+  }
+}

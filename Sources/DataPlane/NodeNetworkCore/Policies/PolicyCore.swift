@@ -1,0 +1,197 @@
+public import Base
+public import EtcdAPI
+import JSON
+public import Netlink
+import NetworkModel
+
+/// Decides what a node's agent writes to the kernel for network policies, and when a pod may start.
+///
+///     store watch --> policies, namespaces, all pods --+--> a table for each family --> write
+///     agent --------> its own pods and their addresses-/                                 |
+///                                                                              admit <---/
+///
+/// A pod that gets its address waits until the kernel isolates it, so a policy holds from its first
+/// packet. Nothing is written before the first list: until then the table of an earlier life holds.
+public struct PolicyCore: Core, Sendable {
+  private var follower: PolicyFollower
+  private var writers = IPFamily.allCases.map(TableWriter.init)
+  private var pods: [String: OwnPod] = [:]
+  /// These pods wait for their `admit`, in the order of their arrival.
+  private var waiting: [String] = []
+  /// These pods wait for the write that is under way. It is nil while there is none.
+  private var underWay: [String]?
+  private var listDue: Instant?
+  private var hadTable = false
+
+  public enum Event: CoreEvent, Sendable {
+    /// It comes once, behind the pods that an earlier life has left. That life may have left
+    /// tables of these families.
+    case start(tables: [IPFamily])
+    case tick
+    case store(StoreEvent)
+    /// The agent has a pod's text, with its metadata and its spec; nil once it forgets the pod.
+    case described(uid: String, Bytes?)
+    /// A pod has these addresses from an earlier life of the agent, or with none gives its own up.
+    case addressed(uid: String, [IPAddress])
+    /// A pod has got these addresses, and waits for its `admit`.
+    case attached(uid: String, [IPAddress])
+    case done([IPFamily: Outcome])
+  }
+
+  public enum Effect: Sendable {
+    case store(StoreEffect)
+    /// The shell answers with `done`.
+    case write([IPFamily: Order])
+    /// The pod may start, unless there is a reason why its policies would not hold.
+    case admit(uid: String, refusal: String?)
+    case wake(Instant)
+    case note(Note)
+  }
+
+  public enum Order: Sendable {
+    case apply([NFTChange])
+    /// Read the kernel's table, and write what differs from this.
+    case synchronize(NFTLayout, elements: [String: [NFTElement]])
+    case remove
+    /// Ask whether somebody else has written to nftables.
+    case check
+  }
+
+  public enum Outcome: Equatable, Sendable {
+    case current
+    case mayHaveDrifted
+    case failed(String)
+  }
+
+  private struct OwnPod: Sendable {
+    var text: Bytes?
+    var addresses: [IPAddress] = []
+    /// An earlier life of the agent has given the pod these addresses.
+    var inherited: [IPAddress] = []
+    /// It stays nil in a cluster without policies, where nobody needs the text read.
+    var counted: PolicyPod?
+  }
+
+  /// Pods wait this long for the first list. It is longer than an election of the store.
+  private static let listPatience = Duration.seconds(3)
+
+  /// `nameServers` are the addresses at which this node's name server answers.
+  public init(nameServers: [IPAddress], entropy: UInt64) {
+    follower = PolicyFollower(entropy: entropy)
+    let pod = PolicyPod.nameServer(at: nameServers)
+    changeTables { $0.put(pod, in: pod.namespace, from: .settings) }
+  }
+
+  public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
+    let now = moment.instant
+    for event in events { take(event, now: now, &effects) }
+    if !follower.isListed {
+      if let listDue, listDue <= now {
+        let reason = "the store does not tell the network policies, and this node had some"
+        for uid in exchange(&waiting, with: []) {
+          effects.append(.admit(uid: uid, refusal: hadTable ? reason : nil))
+        }
+      }
+    } else if underWay == nil {
+      advance(now: now, &effects)
+    }
+    let patience = follower.isListed || waiting.isEmpty ? nil : listDue
+    if let due = [follower.nextDue, patience, orderDue].compactMap(\.self).min() {
+      effects.append(.wake(due))
+    }
+  }
+
+  // MARK: - Events
+
+  private mutating func take(_ event: Event, now: Instant, _ effects: inout [Effect]) {
+    switch event {
+    case .start(let families):
+      (hadTable, listDue) = (!families.isEmpty, now + Self.listPatience)
+      for index in writers.indices where families.contains(writers[index].table.family) {
+        writers[index].distrustKernel()
+      }
+      follower.start(&effects)
+    case .tick: take(follower.take(nil, now: now, &effects))
+    case .store(let event): take(follower.take(event, now: now, &effects))
+    case .described(let uid, let text): change(uid) { $0.text = text }
+    case .addressed(let uid, let addresses):
+      change(uid) { ($0.addresses, $0.inherited) = (addresses, addresses) }
+    case .attached(let uid, let addresses):
+      // An earlier life's table holds for such a pod, which is only taken up again.
+      if !follower.isListed, pods[uid]?.inherited == addresses {
+        return effects.append(.admit(uid: uid, refusal: nil))
+      }
+      change(uid) { $0.addresses = addresses }
+      waiting.append(uid)
+    case .done(let outcomes): finish(outcomes, now: now, &effects)
+    }
+  }
+
+  private mutating func take(_ records: [PolicyRecord]) {
+    let hadPolicies = hasPolicies
+    for record in records { changeTables { $0.take(record) } }
+    if hasPolicies != hadPolicies { for uid in pods.keys.sorted() { change(uid) { _ in } } }
+  }
+
+  private mutating func change(_ uid: String, _ body: (inout OwnPod) -> Void) {
+    var pod = pods[uid] ?? OwnPod()
+    body(&pod)
+    let old = exchange(&pod.counted, with: hasPolicies ? Self.read(pod) : nil)
+    if let namespace = (old ?? pod.counted)?.namespace {
+      changeTables { $0.put(pod.counted, in: namespace, from: .agent(uid: uid)) }
+    }
+    pods[uid] = pod.text == nil && pod.addresses.isEmpty ? nil : pod
+  }
+
+  private static func read(_ pod: OwnPod) -> PolicyPod? {
+    guard let text = pod.text, !pod.addresses.isEmpty else { return nil }
+    // The agent runs nothing of a text that is no JSON.
+    do { return PolicyPod(try JSONValue(parsing: text), at: pod.addresses) } catch { return nil }
+  }
+
+  private var hasPolicies: Bool { writers.contains(where: \.table.hasPolicies) }
+
+  private mutating func changeTables(_ body: (inout PolicyTable) -> Void) {
+    for index in writers.indices { body(&writers[index].table) }
+  }
+
+  // MARK: - Orders
+
+  private var orderDue: Instant? {
+    follower.isListed && underWay == nil ? writers.compactMap(\.nextDue).min() : nil
+  }
+
+  private mutating func advance(now: Instant, _ effects: inout [Effect]) {
+    let uids = exchange(&waiting, with: [])
+    var orders: [IPFamily: Order] = [:]
+    for index in writers.indices {
+      let order = writers[index].nextOrder(now: now)
+      orders[writers[index].table.family] = order
+    }
+    guard !orders.isEmpty else { return admit(uids, &effects) }
+    underWay = uids
+    effects.append(.write(orders))
+  }
+
+  private mutating func finish(
+    _ outcomes: [IPFamily: Outcome], now: Instant, _ effects: inout [Effect]
+  ) {
+    guard let uids = underWay.take() else { preconditionFailure("no write is under way") }
+    for index in writers.indices {
+      guard let outcome = outcomes[writers[index].table.family] else { continue }
+      writers[index].take(outcome, now: now, &effects)
+    }
+    guard writers.contains(where: \.isUndecided) else { return admit(uids, &effects) }
+    waiting = uids + waiting
+  }
+
+  /// While the kernel refuses a table, only pods that it would not isolate may start.
+  private func admit(_ uids: [String], _ effects: inout [Effect]) {
+    for uid in uids {
+      let needed = writers.filter { pods[uid]?.counted.map($0.table.isolates) ?? false }
+      let failure = needed.compactMap(\.failure).first
+      let refusal = failure.map { "cannot enforce the pod's network policies: \($0)" }
+      effects.append(.admit(uid: uid, refusal: refusal))
+    }
+  }
+}

@@ -1,0 +1,101 @@
+import Base
+import Netlink
+import NetworkModel
+
+/// The chains and sets that enforce one policy. Their names begin with `np/NAMESPACE/NAME`.
+///
+///     ingress or egress --a subject--> np/…/ingress --a peer--> np/…/ingress/0 --> accept
+///
+/// The rules depend on the policy alone. Pods are only ever elements of sets.
+struct PolicyRules: Sendable {
+  let policy: NetworkPolicy
+  /// This set holds the node's own pods for which the policy holds.
+  let subjects: NFTSet
+  private(set) var peers: [(set: NFTSet, group: PodGroup)] = []
+  private(set) var namedPorts: [NFTSet] = []
+  private(set) var chains: [NFTChain] = []
+  private let stem: String
+  private let family: IPFamily
+
+  /// The kernel takes names of 255 bytes, and a policy's own may have 253.
+  private static let nameBytesMax = 120
+
+  init(_ policy: NetworkPolicy, family: IPFamily) {
+    self.policy = policy
+    self.family = family
+    var name = policy.name
+    if name.utf8.count > Self.nameBytesMax {
+      name = "\(name.prefix(Self.nameBytesMax))_\(String(CRC32C.checksum(Bytes(name)), radix: 16))"
+    }
+    stem = "np/\(policy.namespace)/\(name)"
+    subjects = NFTSet("\(stem)/pods", key: [.destinationAddress])
+    for direction in NetworkPolicy.Direction.allCases {
+      guard let rules = policy.rules(direction), !rules.isEmpty else { continue }
+      let chain = "\(stem)/\(direction.rawValue)"
+      let all = rules.enumerated().flatMap { add($1, named: "\(chain)/\($0)", direction.peer) }
+      chains.append(NFTChain(chain, rules: all))
+    }
+  }
+
+  /// Returns the rule that leads a subject's packets here; nil if the policy allows them nothing.
+  func entry(_ direction: NetworkPolicy.Direction) -> NFTRule? {
+    guard policy.rules(direction)?.isEmpty == false else { return nil }
+    return [.found([direction.subject], in: subjects), .jump("\(stem)/\(direction.rawValue)")]
+  }
+
+  /// This set holds the address and the number of every pod's port of that name. Policies share it.
+  static func namedPort(_ transport: IPProtocol, _ name: String) -> NFTSet {
+    NFTSet("port/\(transport)/\(name)", key: [.destinationAddress, .destinationPort])
+  }
+
+  /// Ports get a chain of their own, so that the rules grow with peers plus ports, not times ports.
+  private mutating func add(
+    _ rule: NetworkPolicy.Rule, named name: String, _ field: NFTField
+  ) -> [NFTRule] {
+    var action = NFTStatement.accept
+    if let ports = rule.ports {
+      let rules = ports.map { match($0) + [.accept] }
+      chains.append(NFTChain(name, rules: rules))
+      action = .jump(name)
+    }
+    guard let peers = rule.peers else { return [[action]] }
+    return peers.enumerated().compactMap { index, peer -> NFTRule? in
+      let name = "\(name)/peer-\(index)"
+      switch peer {
+      case .pods(let group):
+        let set = NFTSet(name, key: [.sourceAddress])
+        self.peers.append((set, group))
+        return [.found([field], in: set), action]
+      case .block(let range, _) where range.family != family: return nil
+      case .block(let range, []): return [.within(field, range), action]
+      case .block(let range, let except):
+        chains.append(
+          NFTChain(name, rules: except.map { [.within(field, $0), .return] } + [[action]]))
+        return [.within(field, range), .jump(name)]
+      }
+    }
+  }
+
+  private mutating func match(_ port: NetworkPolicy.Port) -> NFTRule {
+    switch port {
+    case .numbered(let transport, let numbers) where numbers == 0...UInt16.max:
+      return [.transport(transport)]
+    case .numbered(let transport, let numbers) where numbers.count == 1:
+      return [.transport(transport), .destinationPort(numbers.lowerBound)]
+    case .numbered(let transport, let numbers):
+      return [.transport(transport), .destinationPorts(numbers)]
+    case .named(let transport, let name):
+      let set = Self.namedPort(transport, name)
+      namedPorts.append(set)
+      return [.transport(transport), .found(set.key, in: set)]
+    }
+  }
+}
+
+extension NetworkPolicy.Direction {
+  /// This field of a packet has the address of the pod that is isolated.
+  var subject: NFTField { self == .ingress ? .destinationAddress : .sourceAddress }
+
+  /// This field has the address of the other end.
+  var peer: NFTField { self == .ingress ? .sourceAddress : .destinationAddress }
+}

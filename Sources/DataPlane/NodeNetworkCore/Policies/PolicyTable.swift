@@ -1,0 +1,163 @@
+import Base
+import Netlink
+import NetworkModel
+
+/// The nftables table with which a node enforces network policies for its own pods, in one family.
+///
+/// A policy is in force here only while it selects one of them. A changed pod is counted out of its
+/// sets as it was and into them as it is, so it costs one look at each peer that is in force.
+struct PolicyTable: Sendable {
+  let family: IPFamily
+  /// They are keyed by namespace, and then by name.
+  private var policies: [String: [String: PolicyRules]] = [:]
+  private var namespaces: [String: [String: String]] = [:]
+  /// They are keyed by namespace. The node's own pods are here twice once the store knows them.
+  private var pods: [String: [Source: PolicyPod]] = [:]
+  /// These are in the order of their names. Their peers and named ports are counted in `contents`.
+  private var inForce: [PolicyRules] = []
+  private var namedPorts: Set<NFTSet> = []
+  private var mayChangeForce = false
+  private var contents = SetContents()
+  /// This is as of the last `takeChanges`.
+  private(set) var layout: NFTLayout
+
+  /// Says who has told of a pod.
+  enum Source: Hashable, Sendable {
+    case store(name: String)
+    /// The pod runs on this node.
+    case agent(uid: String)
+    /// The pod stands for this node's name server.
+    case settings
+  }
+
+  init(family: IPFamily) {
+    self.family = family
+    layout = IsolationRules.layout([], family: family)
+  }
+
+  var hasPolicies: Bool { !policies.isEmpty }
+
+  /// No policy selects a pod of this node, as of the last `takeChanges`: the kernel needs no table.
+  var isEmpty: Bool { inForce.isEmpty }
+
+  /// Returns the elements of the layout's sets by their names, as of the last `takeChanges`.
+  var elements: [String: [NFTElement]] { contents.all }
+
+  func isolates(_ pod: PolicyPod) -> Bool {
+    pod.addresses.contains { contents.contains($0.twice, in: IsolationRules.selves) }
+  }
+
+  // MARK: - Changes
+
+  mutating func take(_ record: PolicyRecord) {
+    switch record {
+    case .pod(let namespace, let name, let pod): put(pod, in: namespace, from: .store(name: name))
+    case .namespace(let name, let labels):
+      guard namespaces[name] != labels else { return }
+      let own = (pods[name] ?? [:]).values
+      for pod in own { countAsPeer(-1, pod) }
+      namespaces[name] = labels
+      for pod in own { countAsPeer(1, pod) }
+    case .policy(let namespace, let name, let policy):
+      let old = policies[namespace]?[name]
+      guard old?.policy != policy else { return }
+      let new = policy.map { PolicyRules($0, family: family) }
+      for case (.agent, let pod) in pods[namespace] ?? [:] {
+        if let old { countAsSubject(-1, pod, of: old) }
+        if let new { countAsSubject(1, pod, of: new) }
+      }
+      mayChangeForce = true
+      policies[namespace, default: [:]][name] = new
+      if policies[namespace]?.isEmpty == true { policies[namespace] = nil }
+    }
+  }
+
+  /// Takes a pod that came or changed or, where `pod` is nil, went.
+  mutating func put(_ pod: PolicyPod?, in namespace: String, from source: Source) {
+    let (old, pod) = (pods[namespace]?[source], pod?.narrowed(to: family))
+    guard old != pod else { return }
+    // In before out, so that a set that keeps the pod never seems to be empty.
+    for case (let sign, let pod?) in [(1, pod), (-1, old)] {
+      countAsPeer(sign, pod)
+      guard case .agent = source else { continue }
+      for rules in (policies[namespace] ?? [:]).values { countAsSubject(sign, pod, of: rules) }
+    }
+    pods[namespace, default: [:]][source] = pod
+    if pods[namespace]?.isEmpty == true { pods[namespace] = nil }
+  }
+
+  /// Returns the transaction that leads from the table of the last call to that of now.
+  mutating func takeChanges() -> [NFTChange] {
+    guard mayChangeForce else { return contents.takeChanges(without: []) }
+    mayChangeForce = false
+    let before = layout
+    updateForce()
+    layout = IsolationRules.layout(inForce, family: family)
+    let gone = Set(before.sets.map(\.name)).subtracting(layout.sets.map(\.name))
+    return layout.changes(from: before) + contents.takeChanges(without: gone)
+  }
+
+  // MARK: - Counting
+
+  private mutating func updateForce() {
+    let wanted = policies.values.flatMap(\.values).filter { !contents.isEmpty($0.subjects) }
+      .sorted { $0.subjects.name < $1.subjects.name }
+    let old = Dictionary(inForce.map { ($0.subjects.name, $0.policy) }) { first, _ in first }
+    let kept = Set(wanted.filter { old[$0.subjects.name] == $0.policy }.map(\.subjects.name))
+    let ports = Set(wanted.flatMap(\.namedPorts))
+    let changes = [
+      (-1, inForce.filter { !kept.contains($0.subjects.name) }, namedPorts.subtracting(ports)),
+      (1, wanted.filter { !kept.contains($0.subjects.name) }, ports.subtracting(namedPorts)),
+    ]
+    for (sign, policies, ports) in changes where !policies.isEmpty {
+      for pod in pods.values.flatMap(\.values) { countAsPeer(sign, pod, of: policies, ports) }
+    }
+    (inForce, namedPorts) = (wanted, ports)
+  }
+
+  private mutating func countAsSubject(_ sign: Int, _ pod: PolicyPod, of rules: PolicyRules) {
+    guard rules.policy.selects(pod) else { return }
+    let wasEmpty = contents.isEmpty(rules.subjects)
+    contents.count(sign, pod.elements, in: rules.subjects)
+    if wasEmpty || contents.isEmpty(rules.subjects) { mayChangeForce = true }
+    contents.count(sign, pod.addresses.map(\.twice), in: IsolationRules.selves)
+    for direction in NetworkPolicy.Direction.allCases where rules.policy.rules(direction) != nil {
+      contents.count(sign, pod.elements, in: IsolationRules.isolated(direction))
+    }
+  }
+
+  private mutating func countAsPeer(_ sign: Int, _ pod: PolicyPod) {
+    countAsPeer(sign, pod, of: inForce, namedPorts)
+  }
+
+  private mutating func countAsPeer(
+    _ sign: Int, _ pod: PolicyPod, of policies: [PolicyRules], _ ports: Set<NFTSet>
+  ) {
+    let labels = namespaces[pod.namespace]
+    for rules in policies {
+      for (set, group) in rules.peers where group.contains(pod, namespaceLabels: labels) {
+        contents.count(sign, pod.elements, in: set)
+      }
+    }
+    for port in pod.ports where !ports.isEmpty {
+      let set = PolicyRules.namedPort(port.transport, port.name)
+      guard ports.contains(set) else { continue }
+      contents.count(sign, pod.elements.map { NFTElement($0.key.and(port: port.number)) }, in: set)
+    }
+  }
+}
+
+extension PolicyPod {
+  fileprivate var elements: [NFTElement] { addresses.map { NFTElement(NFTTuple().and($0)) } }
+
+  /// Returns the pod with its addresses of one family, or nil if it has none of these.
+  fileprivate func narrowed(to family: IPFamily) -> PolicyPod? {
+    let own = addresses.filter { $0.family == family }
+    guard !own.isEmpty else { return nil }
+    return PolicyPod(namespace: namespace, addresses: own, labels: labels, ports: ports)
+  }
+}
+
+extension IPAddress {
+  fileprivate var twice: NFTElement { NFTElement(NFTTuple().and(self).and(self)) }
+}

@@ -1,0 +1,93 @@
+public import Base
+public import EtcdAPI
+import Informers
+import NetworkModel
+import Objects
+
+/// Follows the keys below `/network/`, and hands them on as batches of decoded changes.
+///
+/// Its reader never learns that a watch broke: a later list arrives as the changes that it means.
+public struct NetworkFollower: Core, Sendable {
+  private var feed: PrefixFeed
+  private var known = KnownRecords()
+  private var balancers: [IPAddress: BalancerRecord] = [:]
+
+  public enum Event: CoreEvent, Sendable {
+    case start
+    case tick
+    case store(StoreEvent)
+  }
+
+  public enum Effect: Hashable, Sendable {
+    case store(StoreEffect)
+    case deliver(NetworkBatch)
+    case wake(Instant)
+    case note(Note)
+  }
+
+  public init(entropy: UInt64) {
+    feed = PrefixFeed(NetworkKey.prefix, entropy: entropy)
+  }
+
+  public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
+    for event in events {
+      switch event {
+      case .start: feed.start { effects.append(.store($0)) }
+      case .tick: follow(nil, now: moment.instant, &effects)
+      case .store(let event): follow(event, now: moment.instant, &effects)
+      }
+    }
+    if let due = feed.informer.nextDue { effects.append(.wake(due)) }
+  }
+
+  private mutating func follow(_ event: StoreEvent?, now: Instant, _ effects: inout [Effect]) {
+    switch feed.take(event, now: now, asking: { effects.append(.store($0)) }) {
+    case .listed(let values):
+      let formerBalancers = balancers
+      balancers = [:]
+      var batch = decode(values, &effects)
+      batch.changes = known.replace(with: batch.changes)
+      batch.balancers = balancers == formerBalancers ? nil : balancers
+      effects.append(.deliver(batch))
+    case .changed(let changes):
+      let batch = decode(changes, &effects)
+      for change in batch.changes { known.take(change) }
+      if !batch.changes.isEmpty || batch.wantsAcknowledgement || batch.balancers != nil {
+        effects.append(.deliver(batch))
+      }
+    case .paused(let status):
+      let fields = [["reason", status?.text ?? "the store does not answer"]]
+      effects.append(.note(Note(isWarning: true, text: "cannot follow /network/", fields: fields)))
+    }
+  }
+
+  private mutating func decode(_ changes: [Informer.Change], _ effects: inout [Effect])
+    -> NetworkBatch
+  {
+    var batch = NetworkBatch([], revision: feed.informer.revision)
+    for change in changes {
+      if let key = NetworkKey(change.key) {
+        batch.changes.append(Self.decode(change.value?.value, at: key, &effects))
+      } else if let address = BalancerRecord.address(in: change.key) {
+        balancers[address] = change.value.flatMap { BalancerRecord(value: $0.value) }
+        batch.balancers = balancers
+      } else if change.value != nil, change.key.hasPrefix(DrainKey.prefix) {
+        batch.wantsAcknowledgement = true
+      }
+    }
+    return batch
+  }
+
+  /// An unreadable record counts as removed, so that all readers agree whenever they started.
+  private static func decode(
+    _ value: Bytes?, at key: NetworkKey, _ effects: inout [Effect]
+  ) -> NetworkChange {
+    do {
+      if let value { return try NetworkChange(key: key, value: value) }
+    } catch {
+      let fields = [["key", key.bytes.text], ["error", "\(error)"]]
+      effects.append(.note(Note(isWarning: true, text: "a record is unreadable", fields: fields)))
+    }
+    return NetworkChange(removing: key)
+  }
+}

@@ -1,0 +1,168 @@
+public import Base
+public import Netlink
+
+/// Turns a node's table into commands for IPVS, and keeps track of the endpoints that drain.
+///
+///                 leaves its row                no connection is left,
+///     weight n  ------------------>  weight 0  ------------------------>  deleted
+///               <------------------             or `drainTimeMax` is over
+///                   comes back
+///
+/// UDP has no connection to finish, so its endpoints are deleted at once. The weight is all that
+/// the kernel keeps of a drain: a proxy that starts takes it up, and counts the time anew.
+public struct IPVSPlan: Sendable {
+  private let scheduler: IPVSScheduler
+  private let serviceRange: IPRange
+  private var broadcasts: Set<IPAddress> = []
+  /// The time at which each draining endpoint is deleted at the latest.
+  private var drains: [IPVSService.Key: [IPEndpoint: Instant]] = [:]
+  /// The time at which `endDrains` wants to be called.
+  public private(set) var nextDue: Instant?
+
+  public typealias Destinations = [IPVSService.Key: [IPVSDestination]]
+
+  /// This flag tells our services from those of other programs, even after a restart.
+  private static let ownFlag = IPVSService.Flags.spare
+  private static let drainTimeMax = Duration.seconds(15 * 60)
+  /// The kernel does not tell when a connection ends, so it is asked this often.
+  private static let drainCheckInterval = Duration.seconds(1)
+
+  public init(_ network: NodeNetwork, scheduler: IPVSScheduler) {
+    self.scheduler = scheduler
+    serviceRange = network.serviceRange
+  }
+
+  /// Plans the removal of the services that a proxy has made.
+  public static func removal(from services: [IPVSService]) -> [IPVSCommand] {
+    services.filter { $0.flags.contains(ownFlag) }.map { .deleteService($0.key) }
+  }
+
+  /// Leaves out the endpoints at the broadcast addresses of the host's networks. The API cannot
+  /// know these, and IPVS would refuse them at every attempt. The next call must be `synchronize`.
+  public mutating func avoidBroadcasts(of networks: [IPRange]) {
+    let wide = networks.filter { $0.family == .v4 && $0.prefixLength < 31 }
+    broadcasts = Set(wide.map(\.last))
+  }
+
+  /// Plans the way from what the kernel holds to `table`. Another program's service stays, unless
+  /// it lies in the service range or at a frontend of the table.
+  public mutating func synchronize(
+    _ services: [IPVSService], _ destinations: Destinations, with table: [Frontend: VirtualService],
+    now: Instant
+  ) -> [IPVSCommand] {
+    var commands: [IPVSCommand] = []
+    var found: [IPVSService.Key: IPVSService] = [:]
+    for service in services {
+      let key = service.key
+      if table[Frontend(key.endpoint, key.transport)] != nil {
+        found[key] = service
+      } else if service.flags.contains(Self.ownFlag) || serviceRange.contains(key.endpoint.address)
+      {
+        commands.append(.deleteService(key))
+      }
+    }
+    drains = drains.filter { found[$0.key] != nil }
+    for (frontend, row) in table.sorted(by: { $0.key < $1.key }) {
+      let key = frontend.key
+      move(from: found[key], to: service(key, row), &commands)
+      move(key, from: destinations[key] ?? [], to: backends(of: row), now: now, &commands)
+    }
+    scheduleCheck(now: now)
+    return commands
+  }
+
+  /// Plans changes of a table that the kernel holds.
+  public mutating func apply(_ changes: [TableChange], now: Instant) -> [IPVSCommand] {
+    var commands: [IPVSCommand] = []
+    for change in changes {
+      let key = change.frontend.key
+      if let row = change.new {
+        let serving = backends(of: change.old)
+        let draining = (drains[key] ?? [:]).keys.sorted().map { IPVSDestination($0, weight: 0) }
+        move(from: change.old.map { service(key, $0) }, to: service(key, row), &commands)
+        move(key, from: serving + draining, to: backends(of: row), now: now, &commands)
+      } else if change.old != nil {
+        drains[key] = nil
+        commands.append(.deleteService(key))
+      }
+    }
+    scheduleCheck(now: now)
+    return commands
+  }
+
+  /// The services whose destinations `endDrains` has to see.
+  public var drainingServices: [IPVSService.Key] { drains.keys.sorted() }
+
+  /// Plans the deletion of the draining endpoints that have no connection left, or no time.
+  public mutating func endDrains(_ destinations: Destinations, now: Instant) -> [IPVSCommand] {
+    var commands: [IPVSCommand] = []
+    for key in drainingServices {
+      let deadlines = drains.removeValue(forKey: key)
+      for destination in destinations[key] ?? [] {
+        guard let deadline = deadlines?[destination.endpoint] else { continue }
+        if destination.connections > 0, now < deadline {
+          drains[key, default: [:]][destination.endpoint] = deadline
+        } else {
+          commands.append(.deleteDestination(key, destination.endpoint))
+        }
+      }
+    }
+    nextDue = nil
+    scheduleCheck(now: now)
+    return commands
+  }
+
+  private func backends(of row: VirtualService?) -> [IPVSDestination] {
+    guard let row else { return [] }
+    return row.backends.filter { !broadcasts.contains($0.address) }.map {
+      IPVSDestination($0, weight: UInt32(row.weight(of: $0)))
+    }
+  }
+
+  private func service(_ key: IPVSService.Key, _ row: VirtualService) -> IPVSService {
+    // No other scheduler gives each endpoint the share of its weight.
+    let scheduler = row.weights.contains { $0.value > 1 } ? .wrr : scheduler
+    return IPVSService(
+      key, scheduler: scheduler.rawValue, flags: scheduler.flags.union(Self.ownFlag),
+      persistenceSeconds: row.affinitySeconds)
+  }
+
+  private func move(from old: IPVSService?, to new: IPVSService, _ commands: inout [IPVSCommand]) {
+    if old != new { commands.append(old == nil ? .addService(new) : .setService(new)) }
+  }
+
+  /// Packets pass between two commands, so the new endpoints come before the old ones go.
+  private mutating func move(
+    _ key: IPVSService.Key, from present: [IPVSDestination], to backends: [IPVSDestination],
+    now: Instant, _ commands: inout [IPVSCommand]
+  ) {
+    var unwanted = Dictionary(present.lazy.map { ($0.endpoint, $0) }) { first, _ in first }
+    for backend in backends {
+      guard let found = unwanted.removeValue(forKey: backend.endpoint) else {
+        commands.append(.addDestination(key, backend.endpoint, weight: backend.weight))
+        continue
+      }
+      if found.weight != backend.weight || !found.isTranslated {
+        commands.append(.setDestination(key, backend.endpoint, weight: backend.weight))
+      }
+    }
+    let deadlines = drains.removeValue(forKey: key)
+    for destination in present where unwanted[destination.endpoint] != nil {
+      let endpoint = destination.endpoint
+      if key.transport == .udp {
+        commands.append(.deleteDestination(key, endpoint))
+      } else {
+        if destination.weight != 0 { commands.append(.setDestination(key, endpoint, weight: 0)) }
+        drains[key, default: [:]][endpoint] = deadlines?[endpoint] ?? now + Self.drainTimeMax
+      }
+    }
+  }
+
+  private mutating func scheduleCheck(now: Instant) {
+    nextDue = drains.isEmpty ? nil : nextDue ?? now + Self.drainCheckInterval
+  }
+}
+
+extension Frontend {
+  fileprivate var key: IPVSService.Key { IPVSService.Key(endpoint, transport) }
+}

@@ -1,0 +1,39 @@
+import Base
+import Netlink
+
+/// The rules that keep an external address to some clients, as for `loadBalancerSourceRanges`. Both
+/// back ends need them.
+///
+/// Each range that occurs has one rule, and a set of the frontends that it may use.
+enum ClientRules {
+  /// The frontends that only some clients may use.
+  static let restricted = NFTSet("restricted", key: FrontendKey.current)
+
+  /// Here a connection is tracked already, but neither translated nor refused.
+  private static let priority: Int32 = -160
+
+  static func frontends(openTo range: IPRange) -> NFTSet {
+    // `nft` reads no colon in a name.
+    NFTSet("open-to-" + String("\(range)".map { $0 == ":" ? "_" : $0 }), key: FrontendKey.current)
+  }
+
+  static func layout(ranges: [IPRange]) -> NFTLayout {
+    let admissions: [NFTRule] = ranges.map {
+      [
+        .within(.sourceAddress, $0), .found(FrontendKey.current, in: frontends(openTo: $0)),
+        .accept,
+      ]
+    }
+    let check = NFTChain("check-client", rules: admissions + [[.drop]])
+    let entry: NFTRule = [
+      .connection(.new), .found(FrontendKey.current, in: restricted), .goto(check.name),
+    ]
+    return NFTLayout(
+      sets: [restricted] + ranges.map(frontends),
+      chains: [
+        check,
+        NFTChain("clients-prerouting", .filter(.prerouting, priority: priority), rules: [entry]),
+        NFTChain("clients-output", .filter(.output, priority: priority), rules: [entry]),
+      ])
+  }
+}

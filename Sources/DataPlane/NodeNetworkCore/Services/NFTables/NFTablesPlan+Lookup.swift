@@ -1,0 +1,24 @@
+public import Base
+public import Netlink
+
+/// Reads from the kernel's elements where a frontend leads.
+extension NFTablesPlan {
+  /// `missing` needs the elements of these sets.
+  public static let lookupSets = (
+    served: BalancingRules.served.name, endpoints: BalancingRules.endpoints.name
+  )
+
+  /// Returns those of the endpoints to which no slot of the frontend leads.
+  public static func missing(
+    _ wanted: [IPEndpoint], of frontend: Frontend, served: [NFTElement], endpoints: [NFTElement]
+  ) -> [IPEndpoint] {
+    guard served.contains(NFTElement(frontend.tuple)) else { return wanted }
+    let slots = Dictionary(endpoints.map { ($0.key, $0.value) }) { first, _ in first }
+    var found: Set<NFTTuple> = []
+    for slot in 0..<UInt32(slots.count) {
+      guard let value = slots[frontend.tuple.and(number: slot)] else { break }
+      found.insert(value)
+    }
+    return wanted.filter { !found.contains(NFTTuple().and($0.address).and(port: $0.port)) }
+  }
+}

@@ -1,0 +1,132 @@
+import Base
+public import Netlink
+
+/// The proxy's nftables table for a flat table of services.
+///
+/// In both modes it refuses connections and translates sources. Where IPVS does not pick the
+/// endpoints, it does that too. A row becomes elements of sets, and these depend on that row alone.
+public struct NFTablesPlan: Sendable {
+  private let network: NodeNetwork
+  private let mode: ProxyMode
+  /// The rules depend only on which endpoint counts, affinities and source ranges occur.
+  private var endpointCounts = Tally<UInt32>()
+  private var timeouts = Tally<UInt32>()
+  private var sourceRanges = Tally<[IPRange]>()
+
+  /// Counts how many rows have each value.
+  private struct Tally<Value: Hashable & Sendable> {
+    private var rows: [Value: Int] = [:]
+
+    var values: Set<Value> { Set(rows.keys) }
+
+    mutating func add(_ count: Int, of value: Value) {
+      let sum = rows[value, default: 0] + count
+      rows[value] = sum == 0 ? nil : sum
+    }
+  }
+
+  /// Makes the plan for a table without rows.
+  public init(_ network: NodeNetwork, mode: ProxyMode) {
+    self.network = network
+    self.mode = mode
+  }
+
+  /// Each mode has its own table, so that a proxy can remove what the other mode has left.
+  public static func tableName(for mode: ProxyMode) -> String {
+    switch mode {
+    case .ipvs: "keelson-ipvs"
+    case .nftables: "keelson-services"
+    }
+  }
+
+  public var layout: NFTLayout {
+    var shared =
+      RefusalRules.layout(network, mode: mode) + SourceRules.layout(network)
+      + ClaimRules.layout(network)
+    if !sourceRanges.values.isEmpty {
+      shared = shared + ClientRules.layout(ranges: Set(sourceRanges.values.joined()).sorted())
+    }
+    guard mode == .nftables else { return shared }
+    let timeouts = timeouts.values.sorted()
+    let plain =
+      shared
+      + BalancingRules.layout(endpointCounts: endpointCounts.values, hasAffinity: !timeouts.isEmpty)
+    return timeouts.isEmpty ? plain : plain + AffinityRules.layout(timeouts: timeouts)
+  }
+
+  /// Starts anew with a whole table, and returns the elements that each set must have.
+  public mutating func load(_ table: [Frontend: VirtualService]) -> [String: [NFTElement]] {
+    self = NFTablesPlan(network, mode: mode)
+    var elements: [String: [NFTElement]] = [:]
+    for (frontend, service) in table.sorted(by: { $0.key < $1.key }) {
+      count(1, of: frontend, service, collecting: &elements)
+    }
+    return elements
+  }
+
+  /// Takes changes, each of another frontend, and returns the transaction that they call for.
+  public mutating func apply(_ changes: [TableChange]) -> [NFTChange] {
+    let before = self
+    var old: [String: [NFTElement]] = [:]
+    var new: [String: [NFTElement]] = [:]
+    for change in changes {
+      if let service = change.old { count(-1, of: change.frontend, service, collecting: &old) }
+      if let service = change.new { count(1, of: change.frontend, service, collecting: &new) }
+    }
+    let keepsLayout =
+      endpointCounts.values == before.endpointCounts.values
+      && timeouts.values == before.timeouts.values
+      && sourceRanges.values == before.sourceRanges.values
+    var steps = keepsLayout ? [] : layout.changes(from: before.layout)
+    for set in Set(old.keys).union(new.keys).sorted() where !steps.contains(.deleteSet(set)) {
+      steps += NFTChange.turning(old[set] ?? [], into: new[set] ?? [], in: set)
+    }
+    return steps
+  }
+
+  /// Counts a row in (1) or out (-1), and collects its elements by the names of their sets.
+  private mutating func count(
+    _ sign: Int, of frontend: Frontend, _ service: VirtualService,
+    collecting elements: inout [String: [NFTElement]]
+  ) {
+    let key = frontend.tuple
+    func enter(_ set: NFTSet) { elements[set.name, default: []].append(NFTElement(key)) }
+
+    if let ranges = service.sourceRanges {
+      sourceRanges.add(sign, of: ranges)
+      enter(ClientRules.restricted)
+      for range in ranges { enter(ClientRules.frontends(openTo: range)) }
+    }
+    if service.keepsClientAddress {
+      enter(SourceRules.keeping)
+    } else if service.kind != .clusterIP {
+      enter(SourceRules.hiding)
+    }
+    guard !service.backends.isEmpty else { return enter(RefusalRules.refused) }
+    guard mode == .nftables else { return }
+
+    var backends = service.backends
+    if let seconds = service.affinitySeconds {
+      // Only an endpoint's address is remembered, so one port must stand for each address.
+      var addresses: Set<IPAddress> = []
+      backends = backends.filter { addresses.insert($0.address).inserted }
+      timeouts.add(sign, of: seconds)
+      enter(AffinityRules.frontends(seconds: seconds))
+      elements[AffinityRules.endpoints.name, default: []] += backends.map {
+        NFTElement(key.and($0.address), $0.tuple)
+      }
+    }
+    if !service.weights.isEmpty {
+      backends = backends.flatMap { repeatElement($0, count: service.weight(of: $0)) }
+    }
+    endpointCounts.add(sign, of: UInt32(backends.count))
+    enter(BalancingRules.served)
+    elements[BalancingRules.endpoints.name, default: []] += backends.enumerated().lazy.map {
+      NFTElement(key.and(number: UInt32($0)), $1.tuple)
+    }
+  }
+}
+
+extension IPEndpoint {
+  fileprivate var tuple: NFTTuple { NFTTuple().and(address).and(port: port) }
+}

@@ -1,0 +1,97 @@
+public import Base
+public import EtcdAPI
+public import NetworkModel
+
+/// A value by which a process on a node tells the control plane how it is doing.
+public protocol LeasedReport: Equatable, Sendable {
+  var encoded: Bytes { get }
+}
+
+extension ProxyReport: LeasedReport {}
+
+/// Keeps a report in the store, under a lease that ends when the process falls silent.
+///
+///     no lease --grant--> leased: renew when it is due, write when the report has changed
+///         ^                  |
+///         +---lease is gone--+
+///
+/// One call is under way at a time, so that many changes in a row cost two writes. Ask `callDue`
+/// after each change of `report`, after each answer, and at `nextDue`.
+public struct LeasedReporter<Report: LeasedReport>: Sendable {
+  public var report: Report
+  private let key: Bytes
+  private var lease: Lease?
+  private var pending: Call?
+  private var failures = 0
+  private var pausedUntil: Instant?
+
+  /// Stopping pods wait for a proxy that has fallen silent until this time is over.
+  private static var leaseSeconds: Int64 { 10 }
+  private static var renewalInterval: Duration { .seconds(leaseSeconds) / 3 }
+
+  private struct Lease {
+    let id: Int64
+    var renewalDue: Instant
+    /// The report that is known to stand under this lease.
+    var written: Report?
+  }
+
+  private enum Call {
+    case grant
+    case renewal
+    case write(Report)
+  }
+
+  public init(_ report: Report, at key: Bytes) {
+    self.report = report
+    self.key = key
+  }
+
+  /// Tells whether the last call was refused or got no answer.
+  public var isFailing: Bool { failures > 0 }
+
+  /// The time at which a call is due although nothing changes.
+  public var nextDue: Instant? {
+    pending == nil ? pausedUntil ?? lease?.renewalDue : nil
+  }
+
+  /// The call that withdraws the report, so that no pod waits for a proxy that has ended.
+  public var farewell: StoreCall? { lease.map { .leaseRevoke(id: $0.id) } }
+
+  /// Returns the call to make now, if any. Its answer goes to `take`.
+  public mutating func callDue(now: Instant) -> StoreCall? {
+    guard pending == nil, pausedUntil ?? now <= now else { return nil }
+    pausedUntil = nil
+    guard let lease else {
+      pending = .grant
+      return .leaseGrant(ttlSeconds: Self.leaseSeconds)
+    }
+    if lease.renewalDue <= now {
+      pending = .renewal
+      return .leaseKeepAlive(id: lease.id)
+    }
+    guard lease.written != report else { return nil }
+    pending = .write(report)
+    // A write that gets no answer may have happened all the same.
+    self.lease?.written = nil
+    let put = PutRequest(key: key, value: report.encoded, lease: lease.id)
+    return .txn(TxnRequest(success: [RequestOp(request: .put(put))]))
+  }
+
+  public mutating func take(_ answer: StoreResult, now: Instant, random: inout PRNG) {
+    defer { pending = nil }
+    switch (pending, answer) {
+    case (.grant, .leaseGrant(let granted)):
+      lease = Lease(id: granted.id, renewalDue: now + Self.renewalInterval)
+    case (.renewal, .leaseKeepAlive(let seconds)) where seconds > 0:
+      lease?.renewalDue = now + Self.renewalInterval
+    case (.write(let report), .txn): lease?.written = report
+    case (_, .leaseKeepAlive), (_, .refused(.leaseNotFound)): lease = nil
+    case _:
+      failures += 1
+      pausedUntil = now + Backoff.ofCalls.delay(afterFailures: failures, random: &random)
+      return
+    }
+    failures = 0
+  }
+}

@@ -1,0 +1,126 @@
+public import Base
+public import NetworkModel
+import Objects
+
+/// The flat table of one node, kept up to date with the records of `/network/`.
+///
+///     records --> each Service's claims --> the strongest claim on a frontend is its row
+///
+/// A change costs what the Services that it concerns cost, whatever the table's size. The rows
+/// depend on the records alone, never on the order in which they came.
+public struct NodeTable: Sendable {
+  public private(set) var rows: [Frontend: VirtualService] = [:]
+
+  /// There is one for each of the node's families.
+  private var viewpoints: [Viewpoint]
+  private var services: [ServiceName: Entry] = [:]
+  /// Weaker claims are kept too, so that the next one takes over when the strongest goes.
+  private var claims: [Frontend: [Claim]] = [:]
+  private var servicesWithNodePorts: Set<ServiceName> = []
+  /// The Services whose rows depend on where their endpoints run.
+  private var servicesByTopology: Set<ServiceName> = []
+  /// The Services whose claims are out of date, each once. It is empty between calls.
+  private var stale: [ServiceName] = []
+
+  private struct Entry {
+    /// Slices may come before their Service, and may outlive it.
+    var record: ServiceRecord?
+    var slices: [String: EndpointsRecord] = [:]
+    var claimed: [Frontend] = []
+    var isStale = false
+  }
+
+  public init(node: String, networks: [NodeNetwork]) {
+    viewpoints = networks.map { Viewpoint(node: node, network: $0) }
+  }
+
+  /// Takes in changed records, and returns the rows that differ afterwards, each once.
+  public mutating func apply(_ changes: [NetworkChange]) -> [TableChange] {
+    // The first batch is the whole list, and a dictionary that grows hashes all its keys again.
+    if services.isEmpty {
+      let expected = changes.count / 2
+      services.reserveCapacity(expected)
+      claims.reserveCapacity(expected)
+      rows.reserveCapacity(expected)
+    }
+    for change in changes {
+      switch change {
+      case .service(let name, let record):
+        edit(name) { $0.record = record }
+        index(record, as: name)
+      case .endpoints(let name, let slice, let record):
+        edit(name) { $0.slices[slice] = record }
+      case .node(let name, let record):
+        for index in viewpoints.indices where viewpoints[index].take(record, ofNode: name) {
+          markStale(servicesByTopology)
+        }
+      }
+    }
+    return refresh()
+  }
+
+  /// Sets the addresses at which node ports are served, and returns the rows that differ.
+  public mutating func setHostAddresses(_ addresses: Set<IPAddress>) -> [TableChange] {
+    for index in viewpoints.indices where viewpoints[index].take(hostAddresses: addresses) {
+      markStale(servicesWithNodePorts.union(servicesByTopology))
+    }
+    return refresh()
+  }
+
+  // MARK: - Noting changes
+
+  private mutating func edit(_ name: ServiceName, _ change: (inout Entry) -> Void) {
+    func update(_ entry: inout Entry) -> Bool {
+      change(&entry)
+      return exchange(&entry.isStale, with: true)
+    }
+    let wasStale = update(&services[name, default: Entry()])
+    if !wasStale { stale.append(name) }
+  }
+
+  private mutating func markStale(_ names: Set<ServiceName>) {
+    for name in names.sorted() { edit(name) { _ in } }
+  }
+
+  private mutating func index(_ record: ServiceRecord?, as name: ServiceName) {
+    servicesWithNodePorts.remove(name)
+    servicesByTopology.remove(name)
+    guard let record else { return }
+    if record.ports.contains(where: { $0.nodePort != nil }) { servicesWithNodePorts.insert(name) }
+    let isLocal = record.internalPolicy == .local || record.externalPolicy == .local
+    if isLocal || record.distribution != .anywhere { servicesByTopology.insert(name) }
+  }
+
+  // MARK: - Making rows
+
+  private mutating func refresh() -> [TableChange] {
+    var touched: [Frontend] = []
+    for name in exchange(&stale, with: []) { renewClaims(of: name, touching: &touched) }
+    var changes: [TableChange] = []
+    for frontend in touched {
+      let old = rows[frontend]
+      let new = claims[frontend]?.min { $0.outranks($1) }?.row
+      if new == nil { claims[frontend] = nil }
+      guard new != old else { continue }
+      rows[frontend] = new
+      changes.append(TableChange(frontend, old: old, new: new))
+    }
+    return changes
+  }
+
+  private mutating func renewClaims(of name: ServiceName, touching touched: inout [Frontend]) {
+    guard var entry = services[name] else { preconditionFailure("a stale Service has an entry") }
+    for frontend in entry.claimed { claims[frontend]?.removeAll { $0.service == name } }
+    touched += entry.claimed
+
+    let renewed = viewpoints.flatMap { viewpoint in
+      entry.record.map { viewpoint.claims(of: name, $0, slices: entry.slices) } ?? []
+    }
+    for claim in renewed { claims[claim.frontend, default: []].append(claim) }
+    entry.claimed = renewed.map(\.frontend)
+    touched += entry.claimed
+
+    entry.isStale = false
+    services[name] = entry.record == nil && entry.slices.isEmpty ? nil : entry
+  }
+}

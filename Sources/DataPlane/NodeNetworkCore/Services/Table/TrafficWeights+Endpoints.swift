@@ -1,0 +1,62 @@
+public import Base
+public import NetworkModel
+
+/// Turns the weights of groups into weights of endpoints, for nftables, IPVS and haproxy alike.
+extension TrafficWeights {
+  /// haproxy takes no greater weight.
+  private static let endpointWeightMax = 256
+  /// With this weight on average, rounding makes the endpoints of a group differ by little.
+  private static let usualWeight = 20
+
+  private struct Share {
+    let endpoints: [IPEndpoint]
+    /// The part of all new connections, above 0 and up to 1.
+    let fraction: Double
+  }
+
+  /// Returns a weight of 1...256 for each endpoint that is to get new connections.
+  ///
+  /// The share of a group without endpoints goes to the others. Groups of weight 0 are the last
+  /// resort, since any answer is better than none.
+  public func spread(over groups: [String?: Set<IPEndpoint>]) -> [IPEndpoint: Int] {
+    let shares = shares(of: groups)
+    guard shares.count > 1 else {
+      let equals = shares.first?.endpoints ?? groups.flatMap(\.value)
+      return Dictionary(equals.map { ($0, 1) }, uniquingKeysWith: max)
+    }
+    let total = Double(Self.totalWeight(of: shares))
+    var weights: [IPEndpoint: Int] = [:]
+    for share in shares {
+      let sum = max(1, Int((share.fraction * total).rounded()))
+      let (each, extra) = sum.quotientAndRemainder(dividingBy: share.endpoints.count)
+      for (index, endpoint) in share.endpoints.prefix(sum).enumerated() {
+        weights[endpoint] = index < extra ? each + 1 : each
+      }
+    }
+    return weights
+  }
+
+  /// Endpoints of no listed group, such as another Deployment's, keep the share of their number.
+  private func shares(of groups: [String?: Set<IPEndpoint>]) -> [Share] {
+    let listed = byGroup.sorted(by: <).compactMap { group, weight in
+      let endpoints = groups[group]?.sorted() ?? []
+      return weight == 0 || endpoints.isEmpty ? nil : (endpoints: endpoints, weight: Double(weight))
+    }
+    let others = groups.filter { group, _ in group.flatMap { byGroup[$0] } == nil }.flatMap(\.value)
+    let count = listed.reduce(others.count) { $0 + $1.endpoints.count }
+    let rest = Share(endpoints: others.sorted(), fraction: Double(others.count) / Double(count))
+    let sum = listed.reduce(0) { $0 + $1.weight }
+    let shares = listed.map {
+      Share(endpoints: $0.endpoints, fraction: (1 - rest.fraction) * $0.weight / sum)
+    }
+    return others.isEmpty ? shares : shares + [rest]
+  }
+
+  /// A multiple of 100 makes whole percentages exact, and lets Services share nftables' rules.
+  private static func totalWeight(of shares: [Share]) -> Int {
+    let count = shares.reduce(0) { $0 + $1.endpoints.count }
+    let heaviest = shares.map { $0.fraction / Double($0.endpoints.count) }.max() ?? 1
+    let hundredsMax = Int(Double(endpointWeightMax) / heaviest) / 100
+    return 100 * min((count * usualWeight + 99) / 100, hundredsMax)
+  }
+}

@@ -1,0 +1,200 @@
+import Base
+import NetworkModel
+import Objects
+
+/// The facts of a node that decide where it serves a Service, and to which endpoints it sends. It
+/// sees the addresses of one family.
+///
+/// The rules are those of "Virtual IPs and Service Proxies" in Kubernetes' reference.
+struct Viewpoint {
+  private var hostAddresses: [IPAddress] = []
+  private let node: String
+  private let network: NodeNetwork
+  private var zone: String?
+  /// Other nodes at this one's address share its network and its proxy, so their pods are local.
+  private var housemates: Set<String> = []
+
+  init(node: String, network: NodeNetwork) {
+    self.node = node
+    self.network = network
+  }
+
+  /// Takes in the record of a node, and tells whether that changes which endpoints are near.
+  mutating func take(_ record: NodeRecord?, ofNode name: String) -> Bool {
+    if name == node { return exchange(&zone, with: record?.zone) != record?.zone }
+    if record?.addresses.contains(network.nodeAddress) == true {
+      return housemates.insert(name).inserted
+    }
+    return housemates.remove(name) != nil
+  }
+
+  /// Takes in all addresses of the host, and tells whether those of this family have changed.
+  mutating func take(hostAddresses all: Set<IPAddress>) -> Bool {
+    let own = all.filter { $0.family == network.family }.sorted()
+    return exchange(&hostAddresses, with: own) != own
+  }
+
+  /// Returns the rows that a Service wants on this node.
+  func claims(
+    of name: ServiceName, _ service: ServiceRecord, slices: [String: EndpointsRecord]
+  ) -> [Claim] {
+    guard service.isProxied, let clusterIP = service.clusterIPs.first(of: network.family) else {
+      return []
+    }
+    var claims: [Claim] = []
+    for port in service.ports {
+      let candidates = candidates(for: port, in: slices)
+      func claim(
+        _ kind: VirtualService.Kind, at endpoint: IPEndpoint, from clients: [IPRange]? = nil
+      ) {
+        let row = row(kind, of: service, among: candidates, from: clients)
+        let frontend = Frontend(endpoint, port.transport)
+        guard mayServe(row, at: frontend) else { return }
+        claims.append(
+          Claim(
+            frontend: frontend, row: row, service: name, creationSeconds: service.creationSeconds))
+      }
+      claim(.clusterIP, at: IPEndpoint(clusterIP, port: port.number))
+      if let number = port.nodePort {
+        for address in hostAddresses { claim(.nodePort, at: IPEndpoint(address, port: number)) }
+      }
+      for address in service.externalAddresses {
+        claim(.externalIP, at: IPEndpoint(address, port: port.number))
+      }
+      for address in service.restrictedAddresses {
+        let clients = service.sourceRanges.filter { $0.family == network.family }
+        claim(.externalIP, at: IPEndpoint(address, port: port.number), from: clients)
+      }
+    }
+    return claims
+  }
+
+  // MARK: - Frontends
+
+  private func mayServe(_ row: VirtualService, at frontend: Frontend) -> Bool {
+    let address = frontend.endpoint.address
+    switch row.kind {
+    case .clusterIP:
+      // The node's own name server answers there, unless a user has put another in its place.
+      let isNameServer = frontend.endpoint == IPEndpoint(network.nameServer, port: 53)
+      return network.serviceRange.contains(address) && !(isNameServer && row.backends.isEmpty)
+    case .nodePort: return isOrdinary(address)
+    // Otherwise whoever may make a Service could intercept the traffic to a pod.
+    case .externalIP: return isOrdinary(address) && !network.clusterRange.contains(address)
+    }
+  }
+
+  /// Tells whether an address can be one machine's or one pod's. The API lets some others pass,
+  /// such as multicast addresses, which IPVS refuses: they must not hold up the whole table.
+  private func isOrdinary(_ address: IPAddress) -> Bool {
+    address.family == network.family && address.isUnicast
+      && !network.serviceRange.contains(address)
+  }
+
+  // MARK: - Backends
+
+  /// An endpoint that has the port in question.
+  private struct Candidate {
+    let backend: IPEndpoint
+    let isReady: Bool
+    let group: String?
+    /// Each of these is nil if the slice does not say where the endpoint is.
+    let isOnNode: Bool?
+    let isInZone: Bool?
+  }
+
+  /// The result is sorted by address, so the dictionary's order does not reach a row.
+  private func candidates(for port: NamedPort, in slices: [String: EndpointsRecord]) -> [Candidate]
+  {
+    var candidates: [Candidate] = []
+    candidates.reserveCapacity(slices.values.reduce(0) { $0 + $1.endpoints.count })
+    for slice in slices.values {
+      let target = slice.ports.first { $0.name == port.name && $0.transport == port.transport }
+      guard let target else { continue }
+      for endpoint in slice.endpoints {
+        guard isOrdinary(endpoint.address) else { continue }
+        candidates.append(
+          Candidate(
+            backend: IPEndpoint(endpoint.address, port: target.number),
+            isReady: endpoint.state == .ready, group: endpoint.group,
+            isOnNode: endpoint.node.map { $0 == node || housemates.contains($0) },
+            isInZone: endpoint.zone.map { $0 == zone }))
+      }
+    }
+    candidates.sort { $0.backend < $1.backend }
+    return candidates
+  }
+
+  private func row(
+    _ kind: VirtualService.Kind, of service: ServiceRecord, among candidates: [Candidate],
+    from clients: [IPRange]?
+  ) -> VirtualService {
+    let policy = kind == .clusterIP ? service.internalPolicy : service.externalPolicy
+    var row = row(kind, of: service, among: candidates, by: policy)
+    row.sourceRanges = clients
+    guard kind == .externalIP, row.backends.isEmpty, !candidates.isEmpty else { return row }
+    // The local policy is for clients outside, whom a balancer leads to another node. Pods and the
+    // host have no such way round, so they get any endpoint, as with kube-proxy.
+    row = self.row(kind, of: service, among: candidates, by: .cluster)
+    row.sourceRanges = insiders(among: clients ?? [IPRange(all: network.family)])
+    return row
+  }
+
+  /// Returns the parts of these ranges that belong to pods or to this host.
+  private func insiders(among clients: [IPRange]) -> [IPRange] {
+    let inner = [network.clusterRange] + hostAddresses.map(IPRange.init(only:))
+    let parts = inner.flatMap { own in
+      clients.filter(own.overlaps).map { own.contains($0) ? $0 : own }
+    }
+    return Set(parts).sorted()
+  }
+
+  private func row(
+    _ kind: VirtualService.Kind, of service: ServiceRecord, among candidates: [Candidate],
+    by policy: ServiceRecord.TrafficPolicy
+  ) -> VirtualService {
+    var chosen = policy == .local ? candidates.filter { $0.isOnNode == true } : candidates
+    // Without a ready endpoint, the terminating ones are the last resort.
+    let hasReady = chosen.contains(where: \.isReady)
+    if hasReady { chosen.removeAll { !$0.isReady } }
+    let distribution = hasReady && policy == .cluster ? service.distribution : .anywhere
+    var row = VirtualService(
+      kind, backends: [], affinitySeconds: service.affinitySeconds,
+      keepsClientAddress: kind != .clusterIP && policy == .local)
+    if let weights = service.weights {
+      // Nearness counts within each group, so that it cannot change the groups' shares.
+      let groups = Dictionary(grouping: chosen, by: \.group)
+      row.weights = weights.spread(
+        over: groups.mapValues { Set(Self.nearest($0, by: distribution).map(\.backend)) })
+      row.backends = row.weights.keys.sorted()
+    } else {
+      row.backends = Self.backends(of: Self.nearest(chosen, by: distribution))
+    }
+    return row
+  }
+
+  private static func backends(of chosen: [Candidate]) -> [IPEndpoint] {
+    var backends: [IPEndpoint] = []
+    backends.reserveCapacity(chosen.count)
+    // An endpoint on its way from one slice to another is in both for a moment.
+    for candidate in chosen where candidate.backend != backends.last {
+      backends.append(candidate.backend)
+    }
+    return backends
+  }
+
+  private static func nearest(
+    _ ready: [Candidate], by distribution: ServiceRecord.TrafficDistribution
+  ) -> [Candidate] {
+    // No node would prefer an endpoint of unknown place, so such a one switches the preference off.
+    func preferring(_ isNear: (Candidate) -> Bool?) -> [Candidate]? {
+      let near = ready.filter { isNear($0) == true }
+      return near.isEmpty || ready.contains { isNear($0) == nil } ? nil : near
+    }
+    return switch distribution {
+    case .anywhere: ready
+    case .sameZone: preferring(\.isInZone) ?? ready
+    case .sameNode: preferring(\.isOnNode) ?? preferring(\.isInZone) ?? ready
+    }
+  }
+}

@@ -1,0 +1,83 @@
+public import Base
+import EventLoop
+import HTTP
+public import JSON
+import KubeClientCore
+import Transport
+
+extension APIClient {
+  /// Makes a part of a container's input, at the time when it can be sent.
+  public typealias InputPart = @Sendable () throws -> Bytes
+
+  /// Tells the lines of an answer as they come, such as those of a log that is followed.
+  public func lines(of path: String) -> AsyncThrowingStream<String, any Error> {
+    let (lines, output) = AsyncThrowingStream.makeStream(of: String.self)
+    let stream = LoopBound(on: loop) { [route, loop] in
+      var (status, line) = (0, ByteBuffer())
+      return HTTPStream(
+        "GET", route.target(path), settings: route.settings, loop: loop, headTimeout: .seconds(30)
+      ) { event in
+        switch event {
+        case .head(let code, _): status = Int(code.rawValue)
+        case .body(var bytes):
+          while status == 200, let end = bytes.firstOffset(where: { $0 == UInt8(ascii: "\n") }) {
+            line.write(bytes.prefix(end))
+            output.yield(line.take().text)
+            bytes = bytes.dropFirst(end + 1)
+          }
+          line.write(bytes)
+        case .end where status == 200:
+          if !line.isEmpty { output.yield(line.take().text) }
+          output.finish()
+        case .end: output.finish(throwing: APIFailure(status: status, body: line.take()))
+        case .failed(let error): output.finish(throwing: route.failure(error))
+        }
+      }
+    }
+    loop.submit { _ = stream.value }
+    output.onTermination = { [loop] _ in loop.submit { stream.value.cancel() } }
+    return lines
+  }
+
+  /// Sends the parts to a container's standard input and closes that. Returns when the server ends
+  /// the session. `pod` is the pod's path.
+  public func attach(to container: String, ofPod pod: String, sending parts: [InputPart])
+    async throws
+  {
+    try await withCheckedThrowingContinuation { continuation in
+      loop.submit {
+        InputSession(parts, ending: continuation)
+          .start("\(pod)/attach?container=\(container)&stdin=true", route: route, loop: loop)
+      }
+    }
+  }
+
+  /// Watches several collections, and tells the objects of each after any change. A slow reader
+  /// gets only the newest state. Fails if the server refuses a request, or has never answered.
+  /// The stream ends after `limit`.
+  public func snapshots(of paths: [String], for limit: Duration? = nil) -> AsyncThrowingStream<
+    [[JSONValue]], any Error
+  > {
+    let (snapshots, output) = AsyncThrowingStream.makeStream(
+      of: [[JSONValue]].self, bufferingPolicy: .bufferingNewest(1))
+    let copies = LoopBound(on: loop) { [String: CollectionCopy]() }
+    let watches = paths.map { path in
+      Task(executorPreference: loop) {
+        for await change in follow(path, for: limit) {
+          if case .interrupted(let failure) = change {
+            if copies.value[path] == nil || failure.isRefusal { output.finish(throwing: failure) }
+            continue
+          }
+          copies.value[path, default: CollectionCopy()].apply(change)
+          let objects = paths.compactMap { copies.value[$0]?.objects }
+          if objects.count == paths.count { output.yield(objects) }
+        }
+        output.finish()
+      }
+    }
+    output.onTermination = { _ in
+      for watch in watches { watch.cancel() }
+    }
+    return snapshots
+  }
+}

@@ -1,0 +1,127 @@
+public import Base
+public import EventLoop
+import HTTP
+public import JSON
+public import KubeClientCore
+import Linux
+public import Transport
+
+/// A client of the Kubernetes API, for tasks on any thread.
+///
+/// Paths are the API's own, such as `/api/v1/namespaces/default/pods`, and may have a query.
+/// Certificates that the kubeconfig names as files are read again when they are renewed.
+public struct APIClient: Sendable {
+  let route: APIRoute
+  let loop: EventLoop
+  private let pool: LoopBound<PooledHTTPClient>
+
+  /// Reads the kubeconfig's context of that name, or else its current one. Nothing is dialled yet.
+  public init(kubeconfig path: String, context name: String? = nil, loop: EventLoop)
+    throws(APIFailure)
+  {
+    do {
+      let text = try Files.read(path)
+      route = try APIRoute(KubeconfigContext(name, in: text, folder: Files.folder(of: path)))
+    } catch {
+      throw APIFailure("the kubeconfig \(path) cannot be used: \(error)")
+    }
+    self.loop = loop
+    pool = LoopBound(on: loop) { [route] in PooledHTTPClient(loop: loop, settings: route.settings) }
+  }
+
+  /// The context names the server and the user's namespace.
+  public var context: KubeconfigContext { route.context }
+
+  /// Returns the answer whatever its status is. Its body may have 16 MiB.
+  public func send(
+    _ method: Bytes, _ path: String, contentType: String? = nil, body: Bytes = Bytes(),
+    timeout: Duration = .seconds(30)
+  ) async throws(APIFailure) -> HTTPResponse {
+    let target = route.target(path, contentType: contentType)
+    let outcome = await withCheckedContinuation { continuation in
+      loop.submit {
+        var request = PooledHTTPClient.Request(method, path)
+        request.fields = target.fields
+        request.body = body
+        let server = PooledHTTPClient.Server(target.endpoint, named: target.serverName)
+        pool.value.send(request, to: server, timeout: timeout) {
+          continuation.resume(returning: $0)
+        }
+      }
+    }
+    return try outcome.mapError(route.failure).get()
+  }
+
+  /// Returns nil if there is no such object.
+  public func get(_ path: String) async throws(APIFailure) -> JSONValue? {
+    try await callIfFound("GET", path)
+  }
+
+  /// Creates the object in the collection at `path`, and returns it as it was stored.
+  @discardableResult
+  public func create(_ object: JSONValue, in path: String) async throws(APIFailure) -> JSONValue {
+    try await call("POST", path, sending: object, as: "application/json")
+  }
+
+  /// Applies the object on the server's side. `manager` takes over the fields that others own.
+  @discardableResult
+  public func apply(_ object: JSONValue, at path: String, manager: String)
+    async throws(APIFailure) -> JSONValue
+  {
+    let target = "\(path)?force=true&fieldManager=\(manager)"
+    return try await call("PATCH", target, sending: object, as: "application/apply-patch+yaml")
+  }
+
+  /// Changes the object by a JSON merge patch (RFC 7386).
+  @discardableResult
+  public func patch(_ path: String, merging patch: JSONValue) async throws(APIFailure) -> JSONValue
+  {
+    try await call("PATCH", path, sending: patch, as: "application/merge-patch+json")
+  }
+
+  /// Begins the object's deletion. Returns false if there was no such object.
+  @discardableResult
+  public func delete(_ path: String) async throws(APIFailure) -> Bool {
+    try await callIfFound("DELETE", path) != nil
+  }
+
+  /// Makes the write, and returns the object as it was stored. A deletion returns nil.
+  @discardableResult
+  public func perform(_ write: APIWrite) async throws(APIFailure) -> JSONValue? {
+    let isDeletion = write.method == "DELETE"
+    do {
+      let object = try await call(
+        Bytes(write.method), write.path, sending: write.body, as: write.contentType)
+      return isDeletion ? .none : .some(object)
+    } catch {
+      guard isDeletion, error.status == 404 else { throw error }
+      return .none
+    }
+  }
+
+  func answer(_ question: APIQuery) async -> Result<Bytes, APIFailure> {
+    do {
+      let answer = try await send("GET", question.path, timeout: question.timeout)
+      let status = Int(answer.status.rawValue)
+      guard (200..<300).contains(status) else {
+        return .failure(APIFailure(status: status, body: answer.body))
+      }
+      return .success(answer.body)
+    } catch {
+      return .failure(error)
+    }
+  }
+
+  private func call(_ method: Bytes, _ path: String, sending body: JSONValue, as type: String)
+    async throws(APIFailure) -> JSONValue
+  {
+    let answer = try await send(method, path, contentType: type, body: Bytes(body.text()))
+    return try JSONValue(answer: answer.body, status: Int(answer.status.rawValue))
+  }
+
+  private func callIfFound(_ method: Bytes, _ path: String) async throws(APIFailure) -> JSONValue? {
+    let answer = try await send(method, path)
+    guard answer.status.rawValue != 404 else { return .none }
+    return try JSONValue(answer: answer.body, status: Int(answer.status.rawValue))
+  }
+}

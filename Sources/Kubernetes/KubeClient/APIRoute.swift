@@ -1,0 +1,64 @@
+import Base
+import Crypto
+import EventLoop
+import HTTP
+import KubeClientCore
+import Linux
+import Transport
+
+/// A kubeconfig's context, made ready for dialling.
+final class APIRoute: Sendable {
+  let context: KubeconfigContext
+  let settings: ChannelSettings
+  /// OpenSSL reads credentials from files. Those within the kubeconfig lie in this one, which is in
+  /// memory alone.
+  private let embedded: FileDescriptor
+
+  init(_ context: KubeconfigContext) throws {
+    var texts = ByteBuffer()
+    for case .text(let text) in [context.certificate, context.key] {
+      texts.write(text)
+      texts.write("\n")
+    }
+    let embedded = try Files.seal(texts.take(), named: "credentials")
+    let tls = Self.tls(of: context, embeddedIn: "/proc/self/fd/\(embedded.rawValue)")
+    // Looking a name up blocks, and must not hold up the loop.
+    let workers = SocketHost(context.server.host) == nil ? try WorkerPool(threads: 1) : nil
+    settings = ChannelSettings(tls: try TLSContext(tls), workers: workers)
+    self.context = context
+    self.embedded = embedded
+  }
+
+  func target(_ path: String, contentType: String? = nil, fields more: HeaderFields = [:])
+    -> HTTPStream.Target
+  {
+    var fields: HeaderFields = ["accept": "application/json, */*", "user-agent": "keelson"]
+    for field in more { fields.append(field) }
+    if let token = context.token { fields.append("authorization", Bytes("Bearer \(token)")) }
+    if let contentType { fields.append("content-type", Bytes(contentType)) }
+    return HTTPStream.Target(
+      endpoint: Endpoint(host: context.server.host, port: context.server.port ?? 443),
+      serverName: context.serverName, path: Bytes(path), fields: fields)
+  }
+
+  func failure(_ error: HTTPClientError) -> APIFailure {
+    APIFailure("the API server at \(context.server.authority) does not answer: \(error)")
+  }
+
+  private static func tls(of context: KubeconfigContext, embeddedIn file: String) -> TLSSettings {
+    func path(_ pem: KubeconfigContext.PEM) -> String {
+      if case .file(let path) = pem { path } else { file }
+    }
+    var tls = TLSSettings.client(trustedFile: nil, protocols: ["http/1.1"])
+    if let certificate = context.certificate, let key = context.key {
+      tls.credentials = TLSCredentials(
+        certificateFile: path(certificate), privateKeyFile: path(key))
+    }
+    switch context.authority {
+    case .file(let path): tls.trustedFile = path
+    case .text(let text): tls.trustedPEM = text
+    case nil: break
+    }
+    return tls
+  }
+}

@@ -1,0 +1,120 @@
+public import Base
+import Crypto
+public import EventLoop
+public import HTTP
+import JSON
+import KubeClientCore
+public import Linux
+public import Transport
+
+/// The API that an add-on serves behind a `AddOnServer`. It is called on the loop's thread.
+public protocol FrontService: AnyObject {
+  /// Returns the rights that the request needs. A request that needs none needs no token either.
+  func rights(for request: HTTPRequest) -> [AccessRight]
+
+  /// Answers a call whose user has these rights, at once or later.
+  func serve(_ call: FrontCall)
+}
+
+/// The HTTPS port of an add-on that serves another system's API to holders of the cluster's tokens.
+public final class AddOnServer: HTTPServerDelegate {
+  private(set) var server: HTTPServer?
+  private let service: any FrontService
+  private let tokens: TokenCheck
+  private let loop: EventLoop
+  private var calls: [HTTPStreamID: FrontCall] = [:]
+
+  /// An address cannot be listened at.
+  struct ListenFailure: Error, CustomStringConvertible {
+    let address: SocketAddress
+    let reason: Errno
+
+    var description: String { "cannot listen at \(address): \(reason)" }
+  }
+
+  /// Listens at once. `serving.crt` and `serving.key` in the folder are read again when renewed.
+  public init(
+    to service: any FrontService, at addresses: [SocketAddress], certificateFolder folder: String,
+    client: APIClient, loop: EventLoop, logger: Logger
+  ) throws {
+    self.service = service
+    self.loop = loop
+    tokens = TokenCheck(client: client, loop: loop)
+    let credentials = TLSCredentials(
+      certificateFile: folder + "/serving.crt", privateKeyFile: folder + "/serving.key")
+    let settings = ChannelSettings(tls: try TLSContext(.server(credentials)))
+    var limits = HTTPServerLimits()
+    limits.connectionsMax = 1000
+    server = HTTPServer(loop: loop, delegate: self, logger: logger, limits: limits)
+    for address in addresses {
+      do {
+        try server?.listen(on: address, settings: settings)
+      } catch {
+        throw ListenFailure(address: address, reason: error)
+      }
+    }
+  }
+
+  public func received(_ request: HTTPRequest, on stream: HTTPStreamID) {
+    let call = FrontCall(request, on: stream, door: self)
+    calls[stream] = call
+    check(call) { [service] verdict in
+      switch verdict {
+      case .success(let user):
+        call.user = user
+        service.serve(call)
+      case .failure(let failure):
+        let status = StatusCode(rawValue: UInt16(failure.status ?? 503))
+        // A challenge for Basic would make a browser keep the token, and send it for other sites.
+        let fields: HeaderFields = status == .unauthorized ? ["www-authenticate": "Bearer"] : [:]
+        call.respond(status, fields, json: ["message": .string(failure.description)])
+      }
+    }
+  }
+
+  public func requestClosed(on stream: HTTPStreamID) {
+    // The service may be in the middle of a `send`, so it hears of this in a later turn.
+    guard let onClose = calls.removeValue(forKey: stream)?.onClose.take() else { return }
+    loop.schedule(after: .zero, onClose)
+  }
+
+  func forget(_ stream: HTTPStreamID) { calls.removeValue(forKey: stream)?.onClose = nil }
+
+  func cutOff(_ stream: HTTPStreamID) {
+    requestClosed(on: stream)
+    server?.reset(stream, .cancel)
+  }
+
+  /// Cuts a stream off once its token is refused. It outlasts an API server that does not answer.
+  func keepChecking(_ stream: HTTPStreamID) {
+    loop.schedule(after: TokenCheck.lifetime) { [self] in
+      guard let call = calls[stream] else { return }
+      check(call) { [self] verdict in
+        if case .failure(let failure) = verdict, failure.status != nil { return cutOff(stream) }
+        keepChecking(stream)
+      }
+    }
+  }
+
+  /// The verdict is dropped if the client leaves before it is known.
+  private func check(_ call: FrontCall, then act: @escaping (TokenCheck.Verdict) -> Void) {
+    let rights = service.rights(for: call.request)
+    guard !rights.isEmpty else { return act(.success("")) }
+    tokens.check(call.request.fields, for: rights) { [self, stream = call.stream] verdict in
+      if calls[stream] != nil { act(verdict) }
+    }
+  }
+
+  // MARK: - No gRPC
+
+  public func callOpened(_ call: GRPCRequest, on stream: HTTPStreamID, from peer: HTTPPeer)
+    -> CallAdmission
+  {
+    .refuse(GRPCStatus(.unimplemented, "this port serves no gRPC"))
+  }
+
+  public func callReceived(_ message: Bytes, on stream: HTTPStreamID, tag: UInt32) {}
+  public func callHalfClosed(on stream: HTTPStreamID, tag: UInt32) {}
+  public func callClosed(on stream: HTTPStreamID, tag: UInt32) {}
+  public func callWritable(on stream: HTTPStreamID, tag: UInt32) {}
+}

@@ -1,0 +1,77 @@
+public import Base
+
+/// The addresses that load balancers may get, written `192.0.2.16/28,192.0.2.40-192.0.2.49`.
+public struct AddressPool: Hashable, Sendable {
+  private var spans: [ClosedRange<IPAddress>] = []
+
+  /// The reason why a text names no pool.
+  public struct Mistake: Error, Hashable, CustomStringConvertible {
+    public let description: String
+  }
+
+  public init() {}
+
+  /// Reads prefixes, spans and single addresses of both families, with commas between them.
+  public init(parsing text: String) throws(Mistake) {
+    for part in text.split(whereSeparator: { $0 == "," || $0 == " " }) {
+      guard let span = Self.span(String(part)) else {
+        throw Mistake(
+          description: "\"\(part)\" is neither an address, nor a prefix such as 192.0.2.16/28, "
+            + "nor a span such as 192.0.2.40-192.0.2.49")
+      }
+      guard span.lowerBound.isUnicast, span.upperBound.isUnicast else {
+        throw Mistake(description: "\(part) has addresses that no host can have")
+      }
+      // Whoever writes 192.0.2.200/24 hardly means the whole network with its router.
+      if let range = IPRange(String(part)),
+        IPAddress(String(part.prefix { $0 != "/" })) != range.first
+      {
+        throw Mistake(description: "\(part) would be all of \(range); write that, or FIRST-LAST")
+      }
+      spans.append(span)
+    }
+  }
+
+  private static func span(_ text: String) -> ClosedRange<IPAddress>? {
+    if let range = IPRange(text) { return range.first...range.last }
+    let ends = text.split(byte: "-", maxSplits: 1, omittingEmptySubsequences: false)
+    guard let first = IPAddress(String(ends[0])),
+      let last = IPAddress(String(ends[ends.count - 1])),
+      first.family == last.family, first <= last
+    else { return nil }
+    return first...last
+  }
+
+  public var isEmpty: Bool { spans.isEmpty }
+
+  public func has(_ family: IPFamily) -> Bool { spans.contains { $0.lowerBound.family == family } }
+
+  public func contains(_ address: IPAddress) -> Bool { spans.contains { $0.contains(address) } }
+
+  public func overlaps(_ range: IPRange) -> Bool {
+    spans.contains { $0.overlaps(range.first...range.last) }
+  }
+
+  /// Finds a free address in the first span that has one. The search begins at a place that `seed`
+  /// chooses, so that Services which come together seldom reach for the same address.
+  public func pick(_ family: IPFamily, seed: UInt32, isFree: (IPAddress) -> Bool) -> IPAddress? {
+    for span in spans where span.lowerBound.family == family {
+      let count = span.upperBound.bits - span.lowerBound.bits + 1
+      for step in 0..<count {
+        let address = span.lowerBound.advanced(by: (UInt128(seed) + step) % count)
+        if !address.looksReserved, isFree(address) { return address }
+      }
+    }
+    return nil
+  }
+}
+
+extension IPAddress {
+  /// Such an address mostly stands for a network, for all of its hosts, or for its routers.
+  fileprivate var looksReserved: Bool {
+    switch self {
+    case .v4(let address): [0, 255].contains(address.bits & 255)
+    case .v6(let address): address.low == 0
+    }
+  }
+}

@@ -1,0 +1,36 @@
+public import Base
+public import JSON
+
+/// The value of `/nodes/<node>/actual/balancer`. The key is leased, and a node keeps it only while
+/// the cluster has addresses to announce.
+public struct BalancerReport: Hashable, Sendable {
+  /// The node can announce the addresses of these networks.
+  public var networks: [IPRange]
+  /// The addresses that it announces, each with the term in which it began to.
+  public var held: [IPAddress: Int64]
+
+  public init(networks: [IPRange] = [], held: [IPAddress: Int64] = [:]) {
+    self.networks = networks
+    self.held = held
+  }
+
+  public static func key(_ node: String) -> Bytes { Bytes("/nodes/\(node)/actual/balancer") }
+
+  /// Reads a stored report. Members that make no sense count as absent.
+  public init(_ json: JSONObject) {
+    self.init(networks: (json["networks"]?.array ?? []).compactMap { IPRange($0.string ?? "") })
+    for member in json["held"]?.object?.members ?? [] {
+      if let address = IPAddress(member.name) { held[address] = member.value.int64 }
+    }
+  }
+
+  public var json: JSONObject {
+    var json = JSONObject()
+    json["networks"] = .array(networks.map { .string("\($0)") })
+    json["held"] = .object(
+      JSONObject(held.sorted(by: <).map { .init(name: "\($0)", value: .number(JSONNumber($1))) }))
+    return json
+  }
+
+  public var encoded: Bytes { Bytes(JSONValue.object(json).text()) }
+}

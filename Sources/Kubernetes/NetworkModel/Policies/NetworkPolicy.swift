@@ -1,0 +1,156 @@
+public import Base
+public import JSON
+public import Objects
+
+/// The connections that a networking.k8s.io/v1 NetworkPolicy allows.
+///
+/// Policies only add: a pod that any of them isolates in a direction takes what any of their rules
+/// allows. So a part that cannot be read allows nothing.
+public struct NetworkPolicy: Hashable, Sendable {
+  public let namespace: String
+  public let name: String
+  /// The policy holds for these pods of its namespace.
+  public let subjects: LabelSelector
+  private let ingress: [Rule]?
+  private let egress: [Rule]?
+
+  public enum Direction: String, CaseIterable, Sendable {
+    case ingress
+    case egress
+  }
+
+  /// A rule allows the connections that have one of its peers and one of its ports.
+  public struct Rule: Hashable, Sendable {
+    /// It is nil where the rule allows every peer.
+    public let peers: [Peer]?
+    /// It is nil where the rule allows every port, and also protocols that have no ports.
+    public let ports: [Port]?
+  }
+
+  public enum Peer: Hashable, Sendable {
+    case pods(PodGroup)
+    case block(IPRange, except: [IPRange])
+  }
+
+  public enum Port: Hashable, Sendable {
+    case numbered(IPProtocol, ClosedRange<UInt16>)
+    /// The pod that is connected to says which number the name has.
+    case named(IPProtocol, String)
+  }
+
+  public init(namespace: String, name: String, spec: JSONValue) {
+    self.namespace = namespace
+    self.name = name
+    subjects = LabelSelector(lenient: spec["podSelector"]) ?? .everything
+    // These are the API's defaults for `policyTypes`.
+    let given = spec["policyTypes"].list
+    let types =
+      !given.isEmpty ? given : spec["egress"].list.isEmpty ? ["Ingress"] : ["Ingress", "Egress"]
+    func rules(_ list: String, peers: String) -> [Rule] {
+      spec[list].list.map { Rule(peers: $0[peers].list, ports: $0["ports"].list, in: namespace) }
+    }
+    ingress = types.contains("Ingress") ? rules("ingress", peers: "from") : nil
+    egress = types.contains("Egress") ? rules("egress", peers: "to") : nil
+  }
+
+  /// Returns nil for a direction in which the policy does not isolate its pods.
+  public func rules(_ direction: Direction) -> [Rule]? {
+    switch direction {
+    case .ingress: ingress
+    case .egress: egress
+    }
+  }
+
+  public func selects(_ pod: PolicyPod) -> Bool {
+    pod.namespace == namespace && subjects.matches(pod.labels)
+  }
+}
+
+/// The pods that one entry of a rule's `from` or `to` selects.
+public struct PodGroup: Hashable, Sendable {
+  private let namespaces: Namespaces
+  private let pods: LabelSelector
+
+  private enum Namespaces: Hashable {
+    case named(String)
+    case selected(LabelSelector)
+  }
+
+  /// Returns nil for an entry without a selector.
+  fileprivate init?(_ json: JSONValue, in namespace: String) {
+    let pods = LabelSelector(lenient: json["podSelector"])
+    let namespaces = LabelSelector(lenient: json["namespaceSelector"])
+    guard pods != nil || namespaces != nil else { return nil }
+    self.namespaces = namespaces.map(Namespaces.selected) ?? .named(namespace)
+    self.pods = pods ?? .everything
+  }
+
+  /// `labels` are those of the pod's namespace, or nil while these are not known.
+  public func contains(_ pod: PolicyPod, namespaceLabels labels: [String: String]?) -> Bool {
+    let isInside =
+      switch namespaces {
+      case .named(let name): name == pod.namespace
+      case .selected(let selector): labels.map(selector.matches) ?? selector.isEverything
+      }
+    return isInside && pods.matches(pod.labels)
+  }
+}
+
+// MARK: - Reading
+
+extension NetworkPolicy.Rule {
+  fileprivate init(peers: [JSONValue], ports: [JSONValue], in namespace: String) {
+    self.peers = peers.isEmpty ? nil : peers.compactMap { NetworkPolicy.Peer($0, in: namespace) }
+    self.ports = ports.isEmpty ? nil : ports.compactMap(NetworkPolicy.Port.init)
+  }
+}
+
+extension NetworkPolicy.Peer {
+  fileprivate init?(_ json: JSONValue, in namespace: String) {
+    if let group = PodGroup(json, in: namespace) {
+      self = .pods(group)
+      return
+    }
+    let block = json["ipBlock"]
+    let texts = (block?["except"]).list
+    let except = texts.compactMap { $0.string.flatMap(IPRange.init) }
+    guard let range = block?["cidr"]?.string.flatMap(IPRange.init), except.count == texts.count,
+      except.allSatisfy({ $0.family == range.family })
+    else { return nil }
+    self = .block(range, except: except)
+  }
+}
+
+extension NetworkPolicy.Port {
+  fileprivate init?(_ json: JSONValue) {
+    guard let transport = IPProtocol(json["protocol"]?.string ?? "TCP") else { return nil }
+    guard let port = json["port"], !port.isNull else {
+      self = .numbered(transport, 0...UInt16.max)
+      return
+    }
+    if let name = port.string {
+      self = .named(transport, name)
+      return
+    }
+    guard let first = port.int64.flatMap(UInt16.init(exactly:)),
+      let last = UInt16(exactly: json["endPort"]?.int64 ?? Int64(first)), first <= last
+    else { return nil }
+    self = .numbered(transport, first...last)
+  }
+}
+
+extension LabelSelector {
+  /// Returns nil for an absent selector. One that cannot be read selects nothing.
+  fileprivate init?(lenient json: JSONValue?) {
+    guard let json, !json.isNull else { return nil }
+    do { try self.init(json: json) } catch { self = .nothing }
+  }
+}
+
+extension JSONValue? {
+  var list: [JSONValue] { self?.array ?? [] }
+
+  var labels: [String: String] {
+    (self?.object?.members ?? []).reduce(into: [:]) { $0[$1.name] = $1.value.string }
+  }
+}

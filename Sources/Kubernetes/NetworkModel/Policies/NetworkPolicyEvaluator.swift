@@ -1,0 +1,76 @@
+public import Base
+
+/// Tells whether policies allow a connection, and which of them decide that.
+///
+/// It reads the policies as Kubernetes documents them, and knows nothing of the kernel's rules.
+public struct NetworkPolicyEvaluator: Sendable {
+  private let policies: [NetworkPolicy]
+  private let namespaces: [String: [String: String]]
+
+  /// One end of a connection.
+  public struct End: Sendable {
+    let address: IPAddress
+    let pod: PolicyPod?
+
+    /// `pod` is the one that has the address, if any has.
+    public init(_ address: IPAddress, of pod: PolicyPod? = nil) {
+      self.address = address
+      self.pod = pod
+    }
+  }
+
+  public enum Verdict: Equatable, Sendable {
+    /// No policy isolates the pod in this direction, or it connects to itself.
+    case open
+    case allowed(by: String)
+    /// These policies of the pod's namespace isolate it, and none of them allows the connection.
+    case denied(by: [String])
+  }
+
+  /// `namespaces` holds the labels of each namespace.
+  public init(_ policies: [NetworkPolicy], namespaces: [String: [String: String]]) {
+    self.policies = policies.sorted { $0.name < $1.name }
+    self.namespaces = namespaces
+  }
+
+  /// Judges a connection as it leaves its client, or as it enters its server.
+  public func verdict(
+    _ direction: NetworkPolicy.Direction, from client: End, to server: End,
+    _ transport: IPProtocol, port: UInt16
+  ) -> Verdict {
+    let (own, other) = direction == .egress ? (client, server) : (server, client)
+    guard let pod = own.pod, client.address != server.address else { return .open }
+    let isolating = policies.filter { $0.selects(pod) && $0.rules(direction) != nil }
+    func allows(_ rule: NetworkPolicy.Rule) -> Bool {
+      rule.peers?.contains { matches($0, other) } != false
+        && rule.ports?.contains { Self.matches($0, server, transport, port) } != false
+    }
+    if let policy = isolating.first(where: { $0.rules(direction)?.contains(where: allows) == true })
+    {
+      return .allowed(by: policy.name)
+    }
+    return isolating.isEmpty ? .open : .denied(by: isolating.map(\.name))
+  }
+
+  private func matches(_ peer: NetworkPolicy.Peer, _ end: End) -> Bool {
+    switch peer {
+    case .pods(let group):
+      end.pod.map { group.contains($0, namespaceLabels: namespaces[$0.namespace]) } ?? false
+    case .block(let range, let except):
+      range.contains(end.address) && !except.contains { $0.contains(end.address) }
+    }
+  }
+
+  private static func matches(
+    _ port: NetworkPolicy.Port, _ server: End, _ transport: IPProtocol, _ number: UInt16
+  ) -> Bool {
+    switch port {
+    case .numbered(let own, let numbers): own == transport && numbers.contains(number)
+    case .named(let own, let name):
+      own == transport
+        && server.pod?.ports.contains {
+          $0.name == name && $0.transport == own && $0.number == number
+        } == true
+    }
+  }
+}

@@ -1,0 +1,21 @@
+public import JSON
+public import Objects
+
+/// The meaning of one key under `/network/policy/` and its value, which is nil if the key is gone.
+public enum PolicyRecord: Hashable, Sendable {
+  case policy(namespace: String, name: String, NetworkPolicy?)
+  case pod(namespace: String, name: String, PolicyPod?)
+  case namespace(String, labels: [String: String]?)
+
+  public init(_ key: PolicyKey, value: JSONObject?) {
+    switch key {
+    case .policy(let namespace, let name):
+      let policy = value?["spec"].map { NetworkPolicy(namespace: namespace, name: name, spec: $0) }
+      self = .policy(namespace: namespace, name: name, policy)
+    case .pod(let namespace, let name):
+      let pod = value.flatMap { PolicyPod(record: $0, namespace: namespace) }
+      self = .pod(namespace: namespace, name: name, pod)
+    case .namespace(let name): self = .namespace(name, labels: value.map { $0["labels"].labels })
+    }
+  }
+}

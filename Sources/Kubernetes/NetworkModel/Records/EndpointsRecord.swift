@@ -1,0 +1,120 @@
+public import Base
+public import JSON
+
+/// All that proxies and name servers need to know of an EndpointSlice.
+public struct EndpointsRecord: Hashable, Sendable {
+  /// Every endpoint of the slice listens on all of these ports.
+  public var ports: [NamedPort]
+  public var endpoints: [Endpoint]
+
+  /// The label by which a slice names its Service.
+  public static let serviceLabel = "kubernetes.io/service-name"
+  /// This annotation of a slice names the group of each endpoint, in order and between commas.
+  public static let groupsAnnotation = "keelson.dev/endpoint-groups"
+
+  public struct Endpoint: Hashable, Sendable {
+    public var address: IPAddress
+    public var state: State
+    public var node: String?
+    public var zone: String?
+    public var hostname: String?
+    /// The pod's value of the label that the Service's `TrafficWeights` name.
+    public var group: String?
+
+    public init(
+      _ address: IPAddress, state: State = .ready, node: String? = nil, zone: String? = nil,
+      hostname: String? = nil
+    ) {
+      self.address = address
+      self.state = state
+      self.node = node
+      self.zone = zone
+      self.hostname = hostname
+    }
+  }
+
+  /// An endpoint that is in neither state gets no traffic and no name, so no record lists it.
+  public enum State: UInt8, Sendable {
+    /// With `publishNotReadyAddresses`, the slice calls every pod ready.
+    case ready = 0
+    /// The endpoint still serves. It has no name, and gets traffic only if no other is ready.
+    case terminating = 1
+  }
+
+  public init(ports: [NamedPort], endpoints: [Endpoint]) {
+    self.ports = ports
+    self.endpoints = endpoints
+  }
+}
+
+// MARK: - From the API's object
+
+extension EndpointsRecord {
+  /// Reads a discovery/v1 EndpointSlice. Missing fields get the API's defaults.
+  public init(_ slice: JSONObject) {
+    let slice = JSONValue.object(slice)
+    ports = slice.list("ports").compactMap(NamedPort.init)
+    let listed = slice["addressType"] == "FQDN" ? [] : slice.list("endpoints")
+    let groups = (slice["metadata"]?["annotations"]?[Self.groupsAnnotation]?.string ?? "")
+      .split(byte: ",", omittingEmptySubsequences: false)
+    endpoints = listed.enumerated().compactMap { index, json in
+      var endpoint = Endpoint(json)
+      if index < groups.count, !groups[index].isEmpty { endpoint?.group = String(groups[index]) }
+      return endpoint
+    }
+  }
+}
+
+extension EndpointsRecord.Endpoint {
+  fileprivate init?(_ json: JSONValue) {
+    let conditions = json["conditions"]
+    let isReady = conditions?["ready"] != false
+    guard isReady || conditions?["serving"] != false && conditions?["terminating"] == true,
+      // The API gives no meaning to further addresses.
+      let address = json["addresses"]?[0]?.address
+    else { return nil }
+    self.init(
+      address, state: isReady ? .ready : .terminating, node: json["nodeName"]?.nonEmptyString,
+      zone: json["zone"]?.nonEmptyString, hostname: json["hostname"]?.nonEmptyString)
+  }
+}
+
+// MARK: - In the store
+
+/// The groups stand behind the fields that every release reads, and only if there are any.
+extension EndpointsRecord: RecordField {
+  init(from reader: inout RecordReader) throws(RecordError) {
+    ports = try reader.read()
+    endpoints = try reader.read()
+    guard reader.hasMore else { return }
+    let groups: [String?] = try reader.read()
+    for (index, group) in zip(endpoints.indices, groups) { endpoints[index].group = group }
+  }
+
+  func write(to writer: inout RecordWriter) {
+    writer.write(ports)
+    writer.write(endpoints)
+    guard endpoints.contains(where: { $0.group != nil }) else { return }
+    writer.write(endpoints.map(\.group))
+  }
+}
+
+extension EndpointsRecord.Endpoint: RecordField {
+  init(from reader: inout RecordReader) throws(RecordError) {
+    address = try reader.read()
+    state = try reader.read()
+    node = try reader.read()
+    zone = try reader.read()
+    hostname = try reader.read()
+  }
+
+  func write(to writer: inout RecordWriter) {
+    writer.write(address)
+    writer.write(state)
+    writer.write(node)
+    writer.write(zone)
+    writer.write(hostname)
+  }
+}
+
+extension EndpointsRecord.State: RecordField {}

@@ -1,0 +1,47 @@
+public import Base
+import JSON
+
+/// A port of a Service or of its endpoints. The two belong together if name and protocol agree.
+public struct NamedPort: Hashable, Sendable {
+  /// The name may be empty if there is only one port.
+  public var name: String
+  public var transport: IPProtocol
+  public var number: UInt16
+  /// Only the port of a Service can have a node port.
+  public var nodePort: UInt16?
+
+  public init(
+    name: String = "", transport: IPProtocol = .tcp, number: UInt16, nodePort: UInt16? = nil
+  ) {
+    self.name = name
+    self.transport = transport
+    self.number = number
+    self.nodePort = nodePort
+  }
+
+  /// Reads a core/v1 ServicePort or a discovery/v1 EndpointPort that has a number.
+  init?(_ json: JSONValue) {
+    guard let number = json["port"]?.portNumber,
+      let transport = IPProtocol(json["protocol"]?.nonEmptyString ?? "TCP")
+    else { return nil }
+    self.init(
+      name: json["name"]?.string ?? "", transport: transport, number: number,
+      nodePort: json["nodePort"]?.portNumber)
+  }
+}
+
+extension NamedPort: RecordField {
+  init(from reader: inout RecordReader) throws(RecordError) {
+    name = try reader.read()
+    transport = try reader.read()
+    number = try reader.read()
+    nodePort = try reader.read()
+  }
+
+  func write(to writer: inout RecordWriter) {
+    writer.write(name)
+    writer.write(transport)
+    writer.write(number)
+    writer.write(nodePort)
+  }
+}

@@ -1,0 +1,69 @@
+public import Base
+public import JSON
+public import Objects
+
+/// A record that was written, or that was removed (the record is then nil).
+public enum NetworkChange: Hashable, Sendable {
+  case service(ServiceName, ServiceRecord?)
+  case endpoints(ServiceName, slice: String, EndpointsRecord?)
+  case node(String, NodeRecord?)
+
+  public init(removing key: NetworkKey) {
+    switch key {
+    case .service(let name): self = .service(name, nil)
+    case .endpoints(let name, let slice): self = .endpoints(name, slice: slice, nil)
+    case .node(let name): self = .node(name, nil)
+    }
+  }
+
+  /// Decodes the value that the store holds at a key.
+  public init(key: NetworkKey, value: Bytes) throws(RecordError) {
+    var reader = try RecordReader(value)
+    switch key {
+    case .service(let name): self = .service(name, try ServiceRecord(from: &reader))
+    case .endpoints(let name, let slice):
+      self = .endpoints(name, slice: slice, try EndpointsRecord(from: &reader))
+    case .node(let name): self = .node(name, try NodeRecord(from: &reader))
+    }
+  }
+
+  /// Makes the record of an API object. Returns nil for an object that has none: one of another
+  /// kind, one without a name, or an EndpointSlice that names no Service.
+  public init?(kind: String, object: JSONObject) {
+    let meta = object["metadata"]
+    guard let name = meta?["name"]?.nonEmptyString else { return nil }
+    let namespace = meta?["namespace"]?.nonEmptyString ?? "default"
+    switch kind {
+    case "Service":
+      self = .service(ServiceName(namespace: namespace, name: name), ServiceRecord(object))
+    case "EndpointSlice":
+      guard let service = meta?["labels"]?[EndpointsRecord.serviceLabel]?.nonEmptyString else {
+        return nil
+      }
+      self = .endpoints(
+        ServiceName(namespace: namespace, name: service), slice: name, EndpointsRecord(object))
+    case "Node": self = .node(name, NodeRecord(object))
+    default: return nil
+    }
+  }
+
+  public var key: NetworkKey {
+    switch self {
+    case .service(let name, _): .service(name)
+    case .endpoints(let name, let slice, _): .endpoints(name, slice: slice)
+    case .node(let name, _): .node(name)
+    }
+  }
+
+  /// The record as the store holds it, or nil for a removal. Equal records give equal bytes.
+  public var value: Bytes? {
+    var writer = RecordWriter()
+    switch self {
+    case .service(_, let record?): record.write(to: &writer)
+    case .endpoints(_, _, let record?): record.write(to: &writer)
+    case .node(_, let record?): record.write(to: &writer)
+    case .service(_, nil), .endpoints(_, _, nil), .node(_, nil): return nil
+    }
+    return writer.bytes
+  }
+}

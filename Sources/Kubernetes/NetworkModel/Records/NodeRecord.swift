@@ -1,0 +1,60 @@
+public import Base
+public import JSON
+
+/// All that proxies need to know of a Node.
+public struct NodeRecord: Hashable, Sendable {
+  /// The addresses at which other nodes reach it: at most one of each family, IPv4 first.
+  public var addresses: [IPAddress]
+  /// The addresses of its pods: at most one range of each family, IPv4 first.
+  public var podRanges: [IPRange]
+  public var zone: String?
+
+  public static let zoneLabel = "topology.kubernetes.io/zone"
+  /// Names the ranges that a node's agent has now, where `spec.podCIDRs` names earlier ones. The
+  /// API allows no change of that field.
+  public static let podRangeAnnotation = "keelson.dev/pod-cidr"
+
+  public init(addresses: [IPAddress] = [], podRanges: [IPRange] = [], zone: String? = nil) {
+    self.addresses = addresses
+    self.podRanges = podRanges
+    self.zone = zone
+  }
+
+  /// Reads a core/v1 Node.
+  public init(_ node: JSONObject) {
+    let listed = node["status"]?.list("addresses") ?? []
+    let ranked = ["InternalIP", "ExternalIP"].flatMap { (type: JSONValue) in
+      listed.filter { $0["type"] == type }.compactMap { $0["address"]?.address }
+    }
+    let spec = node["spec"] ?? .null
+    let moved = node["metadata"]?["annotations"]?[Self.podRangeAnnotation]?.ranges ?? []
+    let given = ([spec["podCIDR"] ?? .null] + spec.list("podCIDRs")).flatMap(\.ranges)
+    addresses = IPFamily.allCases.compactMap { ranked.first(of: $0) }
+    podRanges = IPFamily.allCases.compactMap { (moved.isEmpty ? given : moved).first(of: $0) }
+    zone = node["metadata"]?["labels"]?[Self.zoneLabel]?.nonEmptyString
+  }
+}
+
+/// IPv6 stands behind the fields that every release reads.
+extension NodeRecord: RecordField {
+  init(from reader: inout RecordReader) throws(RecordError) {
+    addresses = try (reader.read() as IPv4Address?).map { [.v4($0)] } ?? []
+    podRanges = try (reader.read() as IPv4Range?).map { [IPRange($0)] } ?? []
+    zone = try reader.read()
+    guard reader.hasMore else { return }
+    if let address = try reader.read() as IPv6Address? { addresses.append(.v6(address)) }
+    guard let range = try reader.read() as IPRange? else { return }
+    guard range.family == .v6 else { throw reader.malformed }
+    podRanges.append(range)
+  }
+
+  func write(to writer: inout RecordWriter) {
+    writer.write(addresses.first(of: .v4)?.ipv4)
+    writer.write(podRanges.first(of: .v4)?.ipv4)
+    writer.write(zone)
+    let (address, range) = (addresses.first(of: .v6)?.ipv6, podRanges.first(of: .v6))
+    guard address != nil || range != nil else { return }
+    writer.write(address)
+    writer.write(range)
+  }
+}

@@ -1,0 +1,163 @@
+public import Base
+public import JSON
+
+/// All that proxies and name servers need to know of a Service.
+public struct ServiceRecord: Hashable, Sendable {
+  /// At most one of each family, IPv4 first. Headless and ExternalName Services have none.
+  public var clusterIPs: [IPAddress]
+  /// The name for which a Service of type ExternalName is an alias.
+  public var externalName: String?
+  public var ports: [NamedPort]
+  /// The `externalIPs`, and the addresses of a load balancer that sends packets on unchanged.
+  /// Those of IPv4 come first.
+  public var externalAddresses: [IPAddress] = []
+  /// The addresses of a load balancer that only clients within `sourceRanges` may use.
+  public var restrictedAddresses: [IPAddress] = []
+  public var sourceRanges: [IPRange] = []
+  /// The port at which each node tells a load balancer whether it has an endpoint of its own.
+  public var healthCheckPort: UInt16?
+  /// The time for which a client stays with its endpoint; nil without session affinity.
+  public var affinitySeconds: UInt32?
+  public var internalPolicy = TrafficPolicy.cluster
+  public var externalPolicy = TrafficPolicy.cluster
+  public var distribution = TrafficDistribution.anywhere
+  /// A label can leave a Service to another proxy. Its names resolve all the same.
+  public var isProxied = true
+  /// The time of creation in seconds since 1970. The older Service keeps a contested address.
+  public var creationSeconds: UInt64 = 0
+  /// Without weights all endpoints are equally likely.
+  public var weights: TrafficWeights?
+
+  public enum TrafficPolicy: UInt8, Sendable {
+    case cluster = 0
+    /// A node uses only the endpoints that run on it.
+    case local = 1
+  }
+
+  /// The endpoints that a node prefers, as long as one of them is ready.
+  public enum TrafficDistribution: UInt8, Sendable {
+    case anywhere = 0
+    case sameZone = 1
+    /// The node's own endpoints come first, then those of its zone.
+    case sameNode = 2
+  }
+
+  public init(clusterIPs: [IPAddress] = [], externalName: String? = nil, ports: [NamedPort] = []) {
+    self.clusterIPs = clusterIPs
+    self.externalName = externalName
+    self.ports = ports
+  }
+
+  /// Tells whether the Service's name resolves to its endpoints.
+  public var isHeadless: Bool { clusterIPs.isEmpty && externalName == nil }
+}
+
+// MARK: - From the API's object
+
+extension ServiceRecord {
+  /// Reads a core/v1 Service. Missing fields get the API's defaults.
+  public init(_ service: JSONObject) {
+    let spec = service["spec"] ?? .null
+    self.init(ports: spec.list("ports").compactMap(NamedPort.init))
+    guard spec["type"] != "ExternalName" else {
+      externalName = spec["externalName"]?.string
+      return
+    }
+    let given = ([spec["clusterIP"] ?? .null] + spec.list("clusterIPs")).compactMap(\.address)
+    clusterIPs = IPFamily.allCases.compactMap { given.first(of: $0) }
+    externalAddresses = spec.list("externalIPs").compactMap(\.address)
+    if spec["type"] == "LoadBalancer" { takeBalancer(of: service) }
+    externalAddresses.sort { $0.family < $1.family }
+    if spec["sessionAffinity"] == "ClientIP" {
+      let seconds = spec["sessionAffinityConfig"]?["clientIP"]?["timeoutSeconds"]?.int64
+      affinitySeconds = UInt32(min(max(seconds ?? 10_800, 1), 86_400))
+    }
+    if spec["internalTrafficPolicy"] == "Local" { internalPolicy = .local }
+    if spec["externalTrafficPolicy"] == "Local" { externalPolicy = .local }
+    switch spec["trafficDistribution"]?.string {
+    case "PreferClose", "PreferSameZone": distribution = .sameZone
+    case "PreferSameNode": distribution = .sameNode
+    default: break
+    }
+    let meta = service["metadata"]
+    isProxied = meta?["labels"]?["service.kubernetes.io/service-proxy-name"]?.string == nil
+    weights = meta?["annotations"]?[TrafficWeights.annotation]?.string.flatMap(TrafficWeights.init)
+    if let time = meta?["creationTimestamp"]?.string.flatMap(WallTime.init(rfc3339:)) {
+      creationSeconds = UInt64(clamping: time.milliseconds / 1000)
+    }
+  }
+
+  private mutating func takeBalancer(of service: JSONObject) {
+    let spec = service["spec"] ?? .null
+    healthCheckPort = spec["healthCheckNodePort"]?.portNumber
+    var sources = spec.list("loadBalancerSourceRanges")
+    let annotation = "service.beta.kubernetes.io/load-balancer-source-ranges"
+    if sources.isEmpty, let text = service["metadata"]?["annotations"]?[annotation], text != "" {
+      sources = [text]
+    }
+    sourceRanges = Set(sources.flatMap(\.ranges)).sorted()
+    let ingress = service["status"]?["loadBalancer"]?.list("ingress") ?? []
+    for entry in ingress where entry["ipMode"] != "Proxy" {
+      guard let address = entry["ip"]?.address else { continue }
+      if sources.isEmpty || sourceRanges.contains(IPRange(all: address.family)) {
+        externalAddresses.append(address)
+      } else {
+        restrictedAddresses.append(address)
+        externalAddresses.removeAll { $0 == address }
+      }
+    }
+  }
+}
+
+// MARK: - In the store
+
+/// IPv6, load balancers and weights stand behind the fields that every release reads. So a proxy
+/// that cannot filter by source never learns of a restricted address.
+extension ServiceRecord: RecordField {
+  init(from reader: inout RecordReader) throws(RecordError) {
+    clusterIPs = try (reader.read() as IPv4Address?).map { [.v4($0)] } ?? []
+    externalName = try reader.read()
+    ports = try reader.read()
+    externalAddresses = try (reader.read() as [IPv4Address]).map(IPAddress.v4)
+    affinitySeconds = try reader.read()
+    internalPolicy = try reader.read()
+    externalPolicy = try reader.read()
+    distribution = try reader.read()
+    isProxied = try reader.read()
+    creationSeconds = try reader.read()
+    guard reader.hasMore else { return }
+    if let address = try reader.read() as IPv6Address? { clusterIPs.append(.v6(address)) }
+    externalAddresses += try (reader.read() as [IPv6Address]).map(IPAddress.v6)
+    restrictedAddresses = try reader.read()
+    sourceRanges = try reader.read()
+    healthCheckPort = try reader.read()
+    if reader.hasMore { weights = try reader.read() }
+  }
+
+  func write(to writer: inout RecordWriter) {
+    writer.write(clusterIPs.first(of: .v4)?.ipv4)
+    writer.write(externalName)
+    writer.write(ports)
+    writer.write(externalAddresses.compactMap(\.ipv4))
+    writer.write(affinitySeconds)
+    writer.write(internalPolicy)
+    writer.write(externalPolicy)
+    writer.write(distribution)
+    writer.write(isProxied)
+    writer.write(creationSeconds)
+    // Most records end here, so an upgrade does not rewrite them.
+    guard
+      (clusterIPs + externalAddresses).first(of: .v6) != nil || !restrictedAddresses.isEmpty
+        || !sourceRanges.isEmpty || healthCheckPort != nil || weights != nil
+    else { return }
+    writer.write(clusterIPs.first(of: .v6)?.ipv6)
+    writer.write(externalAddresses.compactMap(\.ipv6))
+    writer.write(restrictedAddresses)
+    writer.write(sourceRanges)
+    writer.write(healthCheckPort)
+    if weights != nil { writer.write(weights) }
+  }
+}
+
+extension ServiceRecord.TrafficPolicy: RecordField {}
+extension ServiceRecord.TrafficDistribution: RecordField {}

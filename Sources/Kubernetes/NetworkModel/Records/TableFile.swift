@@ -1,0 +1,62 @@
+public import Base
+import JSON
+import Objects
+
+/// The file of `--table`, which stands in for the store: Services, EndpointSlices and Nodes in YAML
+/// or JSON, as separate documents or as a List. The output of `kubectl get -o yaml` is such a file.
+public enum TableFile {
+  /// The reason why a text is no table.
+  public struct Mistake: Error, Hashable, Sendable, CustomStringConvertible {
+    public let description: String
+  }
+
+  /// This leaves room for 10,000 Services with 50,000 endpoints as kubectl prints them.
+  private static let valuesMax = 1 << 23
+
+  /// Returns the records in the file's order. No two have the same key, and none is a removal.
+  public static func records(in text: Bytes) throws(Mistake) -> [NetworkChange] {
+    var records: [NetworkChange] = []
+    var keys: Set<NetworkKey> = []
+    for json in try objects(in: text) {
+      let kind = json["kind"]?.string ?? ""
+      func mistake(_ problem: String) -> Mistake {
+        let name = json["metadata"]?["name"]?.string ?? ""
+        return Mistake(description: "object \(records.count + 1) (\(kind)/\(name)): \(problem)")
+      }
+      guard let object = json.object, let record = NetworkChange(kind: kind, object: object) else {
+        throw mistake(
+          "expected a named Service, Node, or EndpointSlice with the label "
+            + EndpointsRecord.serviceLabel)
+      }
+      if let problem = problem(of: json, readAs: record) { throw mistake(problem) }
+      guard keys.insert(record.key).inserted else { throw mistake("it is in the file twice") }
+      records.append(record)
+    }
+    return records
+  }
+
+  private static func objects(in text: Bytes) throws(Mistake) -> [JSONValue] {
+    do {
+      return try YAMLDocument.documents(in: text, options: YAMLOptions(valuesMax: valuesMax))
+        .map(\.value).filter { !$0.isNull }.flatMap { ($0["items"] ?? $0).array ?? [$0] }
+    } catch {
+      throw Mistake(description: error.description)
+    }
+  }
+
+  /// No API server has checked the object, and a record silently leaves out what it cannot use.
+  private static func problem(of json: JSONValue, readAs record: NetworkChange) -> String? {
+    let spec = json["spec"] ?? .null
+    if case .service(_, let service?) = record, service.isHeadless, spec["clusterIP"] != "None" {
+      return "spec.clusterIP must be an IP address or None"
+    }
+    let ports = spec.list("ports") + json.list("ports").filter { $0["port"]?.isNull == false }
+    if let port = ports.first(where: { NamedPort($0) == nil }) {
+      return "\(port.text()) needs a port from 1 to 65535, by TCP, UDP or SCTP"
+    }
+    guard json["addressType"] != "FQDN" else { return nil }
+    return (spec.list("externalIPs") + json.list("endpoints").flatMap { $0.list("addresses") })
+      .first { $0.address == nil }
+      .map { "\($0.text()) is no IP address" }
+  }
+}

@@ -1,0 +1,135 @@
+public import Base
+public import JSON
+public import Objects
+
+extension ManagedFields {
+  /// Entries of updates beyond this many are merged into one (fieldmanager
+  /// DefaultMaxUpdateManagers).
+  static let updatesMax = 10
+  /// The manager that the oldest updates are merged into.
+  static let ancientChanges = "ancient-changes"
+
+  /// What belongs to nobody (fieldmanager stripMetaManager).
+  static let unowned = [
+    ["apiVersion"], ["kind"], ["metadata"], ["metadata", "name"], ["metadata", "namespace"],
+    ["metadata", "creationTimestamp"], ["metadata", "selfLink"], ["metadata", "uid"],
+    ["metadata", "clusterName"], ["metadata", "generation"], ["metadata", "managedFields"],
+    ["metadata", "resourceVersion"],
+  ].reduce(FieldSet()) { $0.union(FieldSet(path: $1.map(PathElement.field))) }
+
+  static let managedFieldsPath = FieldSet(path: [.field("metadata"), .field("managedFields")])
+  static let statusPath = FieldSet(path: [.field("status")])
+
+  /// Keeps account of a create (`old` is nil) or an update: sets `metadata.managedFields` of the
+  /// new object, which has its defaults already.
+  ///
+  /// What the writer changes becomes its own; what it removes belongs to nobody. `[{}]` clears the
+  /// account, a list that can be read replaces it, anything else keeps the old one. An object
+  /// without an account does not get one by an update. The status is only recorded through its own
+  /// subresource.
+  public static func record(
+    _ manager: FieldManager, from old: JSONObject?, to new: inout JSONObject, of kind: Kind,
+    at now: WallTime
+  ) {
+    var managed = account(of: manager, from: old, to: new)
+    let given = new["metadata"]?["managedFields"]
+    new.edit("metadata") { $0["managedFields"] = nil }
+    if old != nil && managed.isEmpty { return }
+    let isChanged = managed.update(
+      by: manager, from: old ?? MergeShapes.of(kind).zero(of: kind), to: new, of: kind, at: now)
+    // What is as it was keeps its very text.
+    let isKept = !isChanged && given == old?["metadata"]?["managedFields"]
+    new.edit("metadata") { $0["managedFields"] = isKept ? given : managed.json }
+  }
+
+  /// The account that a write begins with.
+  private static func account(
+    of manager: FieldManager, from old: JSONObject?, to new: JSONObject
+  ) -> ManagedFields {
+    let live = old?["metadata"]?["managedFields"]
+    let given = new["metadata"]?["managedFields"]
+    if manager.subresource.isEmpty, given != live {
+      if isReset(given) { return ManagedFields() }
+      do throws(ManagedFieldsError) {
+        let managed = try ManagedFields(given)
+        if !managed.isEmpty { return managed }
+      } catch {
+        // A client that does not understand the account must not destroy it.
+      }
+    }
+    do throws(ManagedFieldsError) {
+      return try ManagedFields(live, isStored: true)
+    } catch {
+      return ManagedFields()
+    }
+  }
+
+  /// Both objects are compared without their accounts. False where they are the same.
+  @discardableResult
+  mutating func update(
+    by manager: FieldManager, from old: JSONObject, to new: JSONObject, of kind: Kind,
+    at now: WallTime
+  ) -> Bool {
+    let comparison = Self.comparison(from: old, to: new, of: kind, manager.subresource)
+    guard !comparison.isEmpty else { return false }
+    let lost = comparison.changed.union(comparison.removed)
+    for place in entries.indices { entries[place].lose(lost) }
+    let taken = comparison.changed.subtracting(Self.unowned)
+    if !taken.isEmpty {
+      let place = place(of: manager) ?? entries.count
+      if place == entries.count {
+        entries.append(Entry(manager: manager, time: nil, fields: FieldSet()))
+      }
+      entries[place].fields = entries[place].fields.union(taken)
+      entries[place].time = now.rfc3339
+    }
+    entries.removeAll(where: \.isEmpty)
+    mergeAncientUpdates()
+    return true
+  }
+
+  /// What a write through a subresource may change: each has fields that it leaves alone.
+  static func comparison(
+    from old: JSONObject, to new: JSONObject, of kind: Kind, _ subresource: String
+  ) -> FieldComparison {
+    let shapes = MergeShapes.of(kind)
+    let comparison = FieldComparison(
+      from: old, to: new, shapes.shape(of: kind), FieldWalk(shapes: shapes)
+    ).removing(Self.managedFieldsPath)
+    switch subresource {
+    case "status": return comparison.removing(SubresourceMetadata.unownedByStatus(of: kind))
+    case "", "scale": return kind.hasStatus ? comparison.removing(Self.statusPath) : comparison
+    default: return comparison
+    }
+  }
+
+  /// The oldest updates beyond the limit become one entry for each version (fieldmanager
+  /// capManagersManager): a version's first stays as it is until there is another to merge it with.
+  private mutating func mergeAncientUpdates() {
+    let updates = entries.filter { $0.manager.operation == .update }
+    var surplus = updates.count - Self.updatesMax
+    guard surplus > 0 else { return }
+    let oldestFirst = updates.map { (entry: $0, seconds: $0.seconds) }.sorted { left, right in
+      left.seconds != right.seconds
+        ? left.seconds < right.seconds : left.entry.manager.isBefore(right.entry.manager)
+    }
+    var groups: [ExactString: [Entry]] = [:]
+    entries.removeAll { $0.manager.operation == .update }
+    for (entry, _) in oldestFirst {
+      let version = ExactString(entry.manager.apiVersion)
+      if surplus > 0 || entry.manager.name == Self.ancientChanges {
+        if groups[version] != nil { surplus -= 1 }
+        groups[version, default: []].append(entry)
+      } else {
+        entries.append(entry)
+      }
+    }
+    entries += groups.sorted { $0.key < $1.key }.map { version, group in
+      guard group.count > 1 else { return group[0] }
+      return Entry(
+        manager: FieldManager(
+          name: Self.ancientChanges, operation: .update, apiVersion: version.string),
+        time: group.last?.time, fields: FieldSet(union: group.map(\.fields)))
+    }
+  }
+}

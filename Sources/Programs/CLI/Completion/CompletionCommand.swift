@@ -1,0 +1,38 @@
+import Base
+import CommandKit
+
+extension Command {
+  static let completion = Command(
+    "completion", summary: "Print the script by which a shell completes commands, flags and names.",
+    operands: .words(CompletionScript.allCases.map(\.rawValue))
+  ) {
+    FlagSet(command: "keelson completion", operands: "bash|zsh|fish")
+  } run: { flags, arguments in
+    runCommand(flags, arguments) { values in
+      guard values.operands.count == 1, let script = CompletionScript(rawValue: values.operands[0])
+      else {
+        complain("expected one shell: bash, zsh or fish")
+        return 2
+      }
+      say(script.text)
+      return 0
+    }
+  }
+
+  /// The scripts call this with the words of the line, of which the last is being typed. It prints
+  /// one candidate in each line, with a tab before its explanation. The exit code 3 leaves the word
+  /// to the shell, as the name of a file.
+  static let complete: Command = Command("__complete", summary: "") {
+    FlagSet(command: "keelson __complete")
+  } run: { _, words in
+    let typed = words.last ?? ""
+    switch WantedWord(after: words.dropLast(), typed: typed, in: Keelson.commands) {
+    case .file: return 3
+    case .among(let candidates):
+      for candidate in candidates where candidate.word.hasPrefix(typed) { say(candidate.line) }
+    case .live(let names):
+      for name in names.read() { say(name) }
+    }
+    return 0
+  }
+}

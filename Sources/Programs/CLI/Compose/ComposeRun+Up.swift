@@ -1,0 +1,102 @@
+import Base
+import CommandKit
+import Docker
+import DockerCore
+import EventLoop
+import JSON
+import Linux
+
+extension ComposeRun {
+  private static let interruptedCode: Int32 = 130
+
+  func up() async throws {
+    var translation = try translation()
+    let decisive = try decisiveServices(of: translation.project).map(\.objectName)
+    if values.boolean("dry-run") {
+      try report(translation.project.manifestFindings)
+      return say(translation.objects.map(\.yaml).joined(separator: "---\n"), terminator: "")
+    }
+    var access = try await writeAccess(to: translation.project.writtenName)
+    access.timeout = try timeout()
+    translation.node = try await access.node(named: values.givenText("node"))
+    try report(await access.obstacles(to: translation))
+    try await access.makeNamespace(for: translation)
+    translation.project = try await access.build(translation.project, buildChoice) {
+      try await values.enableBuilds(for: access.client, loop: loop)
+    }
+    var start = try await ProjectStart(translation, by: access)
+    start.recreates = values.boolean("force-recreate")
+    start.removesOrphans = values.boolean("remove-orphans")
+    start.awaitsHealth = values.boolean("wait")
+    try await start.run()
+    let started = translation.project.services.map(\.objectName)
+    if isAttached { try await attach(to: started, untilExitOf: decisive, by: access) }
+    say(columns(try await access.table(of: started)), terminator: "")
+  }
+
+  private func translation() throws -> Translation {
+    var loader = try loader()
+    var project = try project(from: &loader, withDependencies: !values.boolean("no-deps"))
+    for (name, text) in try values.assignments("scale") {
+      guard let index = project.services.firstIndex(where: { $0.name == name }),
+        let count = UInt16(text)
+      else { throw BadFlag("--scale: expected a service and a number, not \(name)=\(text)") }
+      project.services[index].replicas = Int(count)
+    }
+    try report(loader.warnings + project.findings + project.swarmOnlyFindings)
+    guard !project.services.isEmpty else {
+      throw project.document.refusal("no service is to start: add one, or give its --profile")
+    }
+    var translation = Translation(project)
+    translation.files = try loader.contents(of: project)
+    translation.volumeSize = values.text("volume-size")
+    return translation
+  }
+
+  private var isAttached: Bool { !values.boolean("detach") && !values.boolean("wait") }
+
+  /// Returns the services whose exit ends the whole run.
+  private func decisiveServices(of project: Project) throws(BadFlag) -> [Service] {
+    let name = values.givenText("exit-code-from")
+    guard name != nil || values.boolean("abort-on-container-exit") else { return [] }
+    guard isAttached else { throw BadFlag("-d and --wait do not wait for an exit: leave them out") }
+    guard let name else { return project.services.filter { !project.awaitsCompletion(of: $0) } }
+    guard let service = project.service(named: name), service.replicas > 0 else {
+      throw BadFlag("--exit-code-from: no service \(name) is to start")
+    }
+    return [service]
+  }
+
+  private var buildChoice: ProjectClient.BuildChoice {
+    if values.boolean("no-build") { return .never }
+    return values.boolean("build") ? .all : .missing
+  }
+
+  /// Docker takes a plain number of seconds here.
+  private func timeout() throws(BadFlag) -> Duration {
+    let text = values.text("wait-timeout")
+    guard let limit = Duration(goText: text) ?? Duration(goText: text + "s"), limit > .zero else {
+      throw BadFlag("--wait-timeout: expected seconds, or a duration such as 5m")
+    }
+    return limit
+  }
+
+  /// Follows the logs until all containers have ended. An interrupt, or the exit of a decisive
+  /// service, removes the services and ends the program.
+  private func attach(
+    to services: [String], untilExitOf decisive: [String], by access: ProjectClient
+  ) async throws {
+    let logs = ProjectLogs(of: services, by: access) { say($0) }
+    let following = Task(executorPreference: loop) { try await logs.follow(untilExitOf: decisive) }
+    _ = try SignalSource([.interrupt, .terminate], loop: loop) { _ in
+      // A second signal does not wait for the containers' end.
+      if following.isCancelled { Machine.exit(Self.interruptedCode) }
+      following.cancel()
+    }
+    let code = try await following.value
+    guard following.isCancelled || !decisive.isEmpty else { return }
+    complain("stopping")
+    try await access.down(services)
+    Machine.exit(code.map { Int32(clamping: $0) } ?? Self.interruptedCode)
+  }
+}

@@ -1,0 +1,38 @@
+public import JSON
+import KubeClientCore
+import Objects
+
+/// Holds the nodes that a demonstration uses. They are this host's, since only it has the image.
+public struct DemoNodes: Sendable {
+  let objects: [JSONValue]
+  /// If this is false, the pods are processes and need no image.
+  public let runContainers: Bool
+
+  /// This image has to hold busybox.
+  public static let image = "keelson-demo-busybox:1"
+
+  /// Chooses among the cluster's Nodes. Fails if none of this host takes pods.
+  public init(_ nodes: [JSONValue], isOnThisHost: (_ name: String) -> Bool) throws {
+    objects = nodes.filter { node in
+      let facts = NodeFacts(node.object ?? JSONObject())
+      return isOnThisHost(node.name) && facts.isReady && !facts.isUnschedulable
+        && facts.taints.allSatisfy { $0.effect == .preferNoSchedule }
+    }
+    guard !objects.isEmpty else {
+      throw DemoFailure(
+        "no node of this host is ready, uncordoned and untainted: kubectl get nodes")
+    }
+    runContainers = objects.allSatisfy { node in
+      node["status"]?["nodeInfo"]?["containerRuntimeVersion"]?.string?.hasPrefix("process") == false
+    }
+  }
+
+  /// This affinity keeps a pod on these nodes.
+  var affinity: JSONValue {
+    let terms = objects.map { node -> JSONValue in
+      ["matchFields": [["key": "metadata.name", "operator": "In", "values": [.string(node.name)]]]]
+    }
+    let required: JSONValue = ["nodeSelectorTerms": .array(terms)]
+    return ["nodeAffinity": ["requiredDuringSchedulingIgnoredDuringExecution": required]]
+  }
+}

@@ -1,0 +1,73 @@
+import JSON
+import Objects
+
+/// Describes pods whose one container runs a shell script.
+struct DemoWorkload {
+  /// This names the object that is made of it, and is its pods' label `app`.
+  let name: String
+  var script = DemoWorkload.idling
+  var cpuMillicores: Int64 = 1
+  /// These are further fields of the container.
+  var container = JSONObject()
+  /// These are further fields of the pod's spec.
+  var spec = JSONObject()
+
+  /// This script does nothing, and ends at once when its pod is deleted.
+  static let idling = "trap 'exit 0' TERM; while :; do sleep 3600 & wait $!; done"
+
+  /// Mounts a volume, whose source is given as the pod's spec has it.
+  mutating func mount(_ sourceKind: String, _ source: JSONValue, at path: String) {
+    spec["volumes"] = [["name": "files", sourceKind: source]]
+    container["volumeMounts"] = [["name": "files", "mountPath": .string(path)]]
+  }
+}
+
+extension Stage {
+  var image: String { nodes.runContainers ? DemoNodes.image : "none" }
+
+  func deploy(_ workload: DemoWorkload, replicas: Int64) async throws {
+    let spec: JSONValue = [
+      "replicas": .number(replicas), "selector": ["matchLabels": ["app": .string(workload.name)]],
+      "template": template(of: workload),
+    ]
+    try await create(.deployment, workload.name, ["spec": spec])
+  }
+
+  /// Creates a pod that runs once.
+  func run(_ workload: DemoWorkload) async throws {
+    try await create(.pod, workload.name, template(of: workload, restartPolicy: "Never"))
+  }
+
+  /// Returns kubectl's arguments for `deploy`.
+  func command(toDeploy workload: DemoWorkload, replicas: Int) -> String {
+    "create deployment \(workload.name) --replicas=\(replicas) \(program(of: workload))"
+  }
+
+  /// Returns kubectl's arguments for the image and the script, in which `sleep` stands for idling.
+  func program(of workload: DemoWorkload) -> String {
+    guard workload.script.hasSuffix(DemoWorkload.idling) else {
+      return "--image=\(image) -- sh -c '\(workload.script)'"
+    }
+    let start = workload.script.dropLast(DemoWorkload.idling.count)
+    return "--image=\(image) -- " + (start.isEmpty ? "sleep 3600" : "sh -c '\(start)sleep 3600'")
+  }
+
+  func template(of workload: DemoWorkload, restartPolicy: JSONValue = "Always") -> JSONValue {
+    var container = workload.container
+    container["name"] = "main"
+    container["image"] = .string(image)
+    container["imagePullPolicy"] = "Never"
+    container["command"] = ["sh", "-c", .string(workload.script)]
+    container["resources"] = [
+      "requests": ["cpu": .string("\(workload.cpuMillicores)m"), "memory": "4Mi"]
+    ]
+    var spec = workload.spec
+    spec["containers"] = [.object(container)]
+    spec["restartPolicy"] = restartPolicy
+    spec["affinity"] = nodes.affinity
+    spec["priorityClassName"] = .string(namespace)
+    spec["automountServiceAccountToken"] = false
+    spec["terminationGracePeriodSeconds"] = 1
+    return ["metadata": ["labels": ["app": .string(workload.name)]], "spec": .object(spec)]
+  }
+}

@@ -1,0 +1,50 @@
+import JSON
+import Linux
+import Objects
+
+extension Demonstration {
+  static let configuration = Demonstration(
+    name: "configuration", summary: "A ConfigMap and a Secret reach a pod without a new image."
+  ) { stage in
+    let password = String(Machine.randomWord(), radix: 36)
+    stage.tell(
+      "Settings and passwords are objects of their own.",
+      "create configmap settings --from-literal=COLOR=blue",
+      "create secret generic login --from-literal=PASSWORD=\(password)")
+    try await stage.create(.configMap, "settings", ["data": ["COLOR": "blue"]])
+    try await stage.create(.secret, "login", ["stringData": ["PASSWORD": .string(password)]])
+
+    var reader = DemoWorkload(name: "reader", script: "echo $COLOR $PASSWORD")
+    reader.container["envFrom"] = [
+      ["configMapRef": ["name": "settings"]], ["secretRef": ["name": "login"]],
+    ]
+    stage.tell(
+      "A pod gets both as variables.", "apply -f reader.yaml    # with envFrom: \(reader.script)")
+    try await stage.run(reader)
+    try await stage.expectOutput("blue \(password)", of: reader.name)
+
+    guard stage.nodes.runContainers else {
+      return stage.tell("As files they change under a running pod, but that needs containers.")
+    }
+    var follower = DemoWorkload(name: "follower", script: followingColor)
+    follower.mount("configMap", ["name": "settings"], at: "/settings")
+    follower.container["readinessProbe"] = ["exec": ["command": ["test", "-s", "/first"]]]
+    stage.tell(
+      "Another pod reads the ConfigMap as a file.",
+      "apply -f follower.yaml    # with a volume at /settings")
+    try await stage.run(follower)
+    try await stage.awaitReady(1, of: follower.name)
+
+    stage.tell(
+      "A change reaches that file while the pod runs.",
+      #"patch configmap settings -p '{"data": {"COLOR": "green"}}'"#)
+    try await stage.patch(.configMap, "settings", ["data": ["COLOR": "green"]])
+    try await stage.expectOutput("blue became green", of: follower.name)
+  }
+
+  private static let followingColor = """
+    cat /settings/COLOR >/first
+    while cmp -s /first /settings/COLOR; do sleep 0.1; done
+    echo "$(cat /first) became $(cat /settings/COLOR)"
+    """
+}

@@ -1,0 +1,57 @@
+import JSON
+import KubeClientCore
+import Objects
+
+/// Reads a pod of one container, as a watch has brought it.
+struct SeenPod {
+  private let json: JSONValue
+  private let facts: PodFacts
+
+  init(_ json: JSONValue) {
+    self.json = json
+    facts = PodFacts(json.object ?? JSONObject())
+  }
+
+  var name: String { json.name }
+  var node: String { facts.node }
+  var hasEnded: Bool { facts.hasEnded }
+  var hasSucceeded: Bool { facts.phase == .succeeded }
+  /// A pod that is being deleted does not count as ready.
+  var isReady: Bool { facts.isReady && json["metadata"]?["deletionTimestamp"] == nil }
+  var restartCount: Int64 { container?["restartCount"]?.int64 ?? 0 }
+  var previousExitCode: Int64? { container?["lastState"]?["terminated"]?["exitCode"]?.int64 }
+
+  /// This is the scheduler's message while the pod fits on no node.
+  var refusal: String? { json.condition("PodScheduled", is: "False")?["message"]?.string }
+
+  /// Says in one line where the pod stands, and why.
+  var standing: String {
+    let state = container?["state"]?["waiting"] ?? container?["state"]?["terminated"]
+    var causes = [refusal, state?["reason"]?.string, state?["message"]?.string].compactMap(\.self)
+    if causes.isEmpty, node.isEmpty { causes = ["no scheduler \(facts.scheduler) has taken it"] }
+    return (["pod \(name) is \(facts.phase.rawValue)"] + causes).joined(separator: ": ")
+  }
+
+  func variable(_ name: String) -> String? {
+    let variables = json["spec"]?["containers"]?[0]?["env"]?.array ?? []
+    return variables.first { $0["name"]?.string == name }?["value"]?.string
+  }
+
+  private var container: JSONValue? { json["status"]?["containerStatuses"]?[0] }
+}
+
+extension [SeenPod] {
+  /// Counts the pods of each node, as in `2 on n1, 1 on n2`.
+  var placement: String {
+    Dictionary(grouping: self, by: \.node).sorted { $0.key < $1.key }
+      .map { "\($1.count) on \($0)" }.joined(separator: ", ")
+  }
+}
+
+extension JSONValue {
+  func condition(_ type: String, is status: String) -> JSONValue? {
+    self["status"]?["conditions"]?.array?.first {
+      $0["type"]?.string == type && $0["status"]?.string == status
+    }
+  }
+}

@@ -1,0 +1,172 @@
+import Base
+import Cluster
+import CommandKit
+import ImageStore
+import ImageStoreCore
+import Linux
+import NodeAgent
+import Schemas
+
+extension Command {
+  static let image = Command(
+    CommandTable(
+      program: "keelson image", summary: "Pull, push, build, load, save, list and remove images.",
+      rows: [imagePull, imagePush, imageBuild, imageLoad, imageSave, imageList, imageRemove]),
+    name: "image")
+
+  private static let imagePull = Command("pull", summary: "Fetch images from their registries.") {
+    ImageVerb.flags("pull", operands: "NAME...")
+  } run: { flags, arguments in
+    ImageVerb.run(flags, arguments, operandsMin: 1) { values, images, cluster in
+      let access = try ClusterPlan.read(cluster)?.registryAccess(in: cluster)
+      let settings = try RegistrySettings.read(cluster.registriesFile, cluster: access)
+      for name in try values.operands.map(ImageReference.init) {
+        do {
+          let image = try images.pull(
+            name, settings: settings, secrets: PullSecrets([]), observer: ProgressBars().show)
+          announce("Pulled", image)
+        } catch {
+          throw ImageError.host(action: "pull \(name)", reason: "\(error)")
+        }
+      }
+    }
+  }
+
+  private static let imageBuild = Command(
+    "build", summary: "Make an image of this host's programs and their libraries.", operands: .files
+  ) {
+    var flags = ImageVerb.flags("build", operands: "NAME --from-host PROGRAM...")
+    flags.declare("from-host", .boolean, help: "take the programs from this host (required)")
+    return flags
+  } run: { flags, arguments in
+    ImageVerb.run(flags, arguments, operandsMin: 2) { values, images, _ in
+      guard values.boolean("from-host") else { throw ImageVerb.Misuse() }
+      let name = try ImageReference(values.operands[0])
+      announce("Built", try images.build(name, fromHost: Array(values.operands.dropFirst())))
+    }
+  }
+
+  private static let imageLoad = Command(
+    "load", aliases: ["import"], summary: "Add the images of an OCI or docker-save archive.",
+    operands: .files
+  ) {
+    var flags = ImageVerb.flags("load", operands: "[FILE...]")
+    flags.declare("input", letter: "i", .text, help: "the archive (default standard input)")
+    flags.declare("name", .text, help: "the name to give the archive's one image")
+    return flags
+  } run: { flags, arguments in
+    ImageVerb.run(flags, arguments, operandsMin: 0) { values, images, _ in
+      let files = values.operands + (values.isGiven("input") ? [values.text("input")] : [])
+      if files.isEmpty, StandardStream.input.isTerminal { throw ImageVerb.Misuse() }
+      let name = values.isGiven("name") ? try ImageReference(values.text("name")) : nil
+      for file in files.isEmpty ? ["-"] : files {
+        guard file == "-" || Files.exists(file) else {
+          throw ImageError.host(action: "read \(file)", reason: Errno.notFound.description)
+        }
+        let bars = ProgressBars()
+        for image in try images.load(file == "-" ? nil : file, as: name, observer: bars.show) {
+          announce("Loaded", image)
+        }
+      }
+    }
+  }
+
+  private static let imageSave = Command(
+    "save", aliases: ["export"], summary: "Write images to an archive.", operands: .images
+  ) {
+    var flags = ImageVerb.flags("save", operands: "NAME...")
+    flags.declare("output", letter: "o", .text, help: "the archive (default standard output)")
+    return flags
+  } run: { flags, arguments in
+    ImageVerb.run(flags, arguments, operandsMin: 1) { values, images, _ in
+      let path = ["", "-"].contains(values.text("output")) ? nil : values.text("output")
+      if path == nil, StandardStream.output.isTerminal {
+        throw ImageError.host(action: "write an archive to a terminal", reason: "give -o FILE")
+      }
+      try images.save(values.operands.map(ImageReference.init), to: ArchiveOutput(path).write)
+    }
+  }
+
+  private static let imageList = Command("list", aliases: ["ls"], summary: "Show the images.") {
+    ImageVerb.flags("list", operands: "")
+  } run: { flags, arguments in
+    ImageVerb.run(flags, arguments, operandsMin: 0) { _, images, _ in
+      let rows = try images.catalog().images.flatMap { image in
+        (image.tags.isEmpty ? image.names : image.tags).map { name in
+          [name, image.id.short, String(image.layers.count), mebibytes(UInt64(image.sizeBytes))]
+        }
+      }
+      var table = TableText()
+      let heading = ["NAME", "ID", "LAYERS", "SIZE"]
+      say(table.lines([heading] + rows.sorted { $0[0] < $1[0] }), terminator: "")
+    }
+  }
+
+  private static let imageRemove = Command(
+    "rm", aliases: ["remove"], summary: "Remove images that no pod uses.", operands: .images
+  ) {
+    ImageVerb.flags("rm", operands: "NAME|ID...")
+  } run: { flags, arguments in
+    ImageVerb.run(flags, arguments, operandsMin: 1) { values, images, _ in
+      for name in values.operands {
+        try images.remove(name) { PodDirectory($0).title }
+        say("Removed \(name)")
+      }
+    }
+  }
+
+  private static func announce(_ deed: String, _ image: StoredImage) {
+    say("\(deed) \(image.names[0]) (\(mebibytes(UInt64(image.sizeBytes))), \(image.digest))")
+  }
+}
+
+/// The flags, folders and exit codes that all verbs of `keelson image` share.
+private enum ImageVerb {
+  /// The command line lacks something, and is answered with the usage.
+  struct Misuse: Error {}
+
+  static func flags(_ name: String, operands: String) -> FlagSet {
+    .ofCluster("keelson image " + name, operands: operands)
+  }
+
+  static func run(
+    _ flags: FlagSet, _ arguments: [String], operandsMin: Int,
+    _ body: (FlagValues, ImageDirectory, ClusterDirectory) throws -> Void
+  ) -> Int32 {
+    runCommand(flags, arguments) { values in
+      do {
+        guard values.operands.count >= operandsMin else { throw Misuse() }
+        let cluster = try ClusterDirectory(clusterPath(values))
+        try body(values, ImageDirectory(cluster.images), cluster)
+        return 0
+      } catch is Misuse {
+        complain(flags.usage)
+        return 2
+      } catch {
+        complain("Error: \(error)")
+        return 1
+      }
+    }
+  }
+}
+
+/// A file, or standard output. The file is opened for the first bytes, so that a mistyped name of
+/// an image does not empty it.
+private final class ArchiveOutput {
+  private let path: String?
+  private var file: FileDescriptor?
+
+  init(_ path: String?) {
+    self.path = path
+  }
+
+  func write(_ bytes: Bytes) throws(ImageError) {
+    do throws(Errno) {
+      guard let path else { return try StandardStream.output.write(bytes) }
+      if file == nil { file = try Files.open(path, [.write, .create, .truncate]) }
+      try file?.write(bytes)
+    } catch {
+      throw .host(action: "write \(path ?? "the archive")", reason: error.description)
+    }
+  }
+}

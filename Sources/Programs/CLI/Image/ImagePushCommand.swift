@@ -1,0 +1,31 @@
+import Base
+import Cluster
+import CommandKit
+import Delivery
+import EventLoop
+import ImageStore
+import ImageStoreCore
+
+extension Command {
+  static let imagePush = Command(
+    "push", summary: "Copy an image of this host to the cluster's registry.", operands: .images
+  ) {
+    .ofCluster("keelson image push", operands: "NAME [NAME-IN-THE-REGISTRY]")
+  } run: { flags, arguments in
+    runOnCluster(flags, arguments) { values, plan, folder, loop in
+      let names = try values.operands.map(ImageReference.init)
+      guard names.count <= 2, let source = names.first, let wanted = names.last else {
+        throw BadFlag("name an image and, if you wish, the name that it gets in the registry")
+      }
+      let target = try ClusterRegistry.name(for: wanted)
+      let images = ImageDirectory(folder.images)
+      guard let image = try images.catalog().image(named: source) else {
+        throw ImageError.unknownImage(source.description)
+      }
+      try await RegistryClient(plan: plan, folder: folder, loop: loop)
+        .push(image, of: images, as: target)
+      say("Pushed \(target) (\(mebibytes(UInt64(image.sizeBytes))), \(image.manifest))")
+      return 0
+    }
+  }
+}

@@ -1,0 +1,44 @@
+import Base
+import CommandKit
+import ImageStore
+import ImageStoreCore
+import Linux
+
+/// Draws a bar for each layer that is under way and one for the whole image, where standard error
+/// is a terminal.
+struct ProgressBars: Sendable {
+  private let drawn = Guarded((lineCount: 0, next: Machine.now()))
+  private let isShown = StandardStream.error.isTerminal
+
+  private static let interval = Duration.milliseconds(100)
+  private static let barColumns = 24
+
+  func show(_ layers: [LayerProgress]) {
+    guard isShown else { return }
+    drawn.with { drawn in
+      guard Machine.now() >= drawn.next || layers.allSatisfy(\.isUnpacked) else { return }
+      // A line that wrapped would spoil the count of lines to go back.
+      let columns = StandardStream.error.terminalColumns ?? 80
+      let lines = Self.lines(layers).map { $0.prefix(columns - 1) }
+      let erasure = String(repeating: "\u{1B}[A", count: drawn.lineCount) + "\u{1B}[J"
+      complain(erasure + lines.joined(separator: "\n"))
+      drawn = (lines.count, Machine.now() + Self.interval)
+    }
+  }
+
+  private static func lines(_ layers: [LayerProgress]) -> [String] {
+    let active = layers.filter { $0.receivedBytes > 0 && !$0.isUnpacked }.map { layer in
+      let note = layer.receivedBytes == layer.blob.sizeBytes ? ", unpacking" : ""
+      return "\(layer.blob.digest.short) \(bar(PullProgress([layer])))\(note)"
+    }
+    let count = "\(layers.count(where: \.isUnpacked))/\(layers.count) layers"
+    return active + ["total        \(bar(PullProgress(layers))), \(count)"]
+  }
+
+  private static func bar(_ progress: PullProgress) -> String {
+    let (received, total) = (UInt64(progress.receivedBytes), UInt64(progress.totalBytes))
+    let filled = Int(received) * barColumns / Int(max(total, 1))
+    let cells = (0..<barColumns).map { $0 < filled ? "=" : " " }.joined()
+    return "[\(cells)] \(mebibytes(received)) of \(mebibytes(total))"
+  }
+}

@@ -1,0 +1,90 @@
+import Base
+import Cluster
+import CommandKit
+import Crypto
+import EventLoop
+import HTTP
+import JSON
+import NetworkModel
+import NodeNetworkCore
+import Objects
+import Transport
+
+/// Reaches the ports of nodes' agents, with the certificate that API servers show there.
+struct AgentAccess: Sendable {
+  let values: FlagValues
+  /// This is the folder of the cluster whose store the command speaks to, if that is known.
+  let folder: String?
+  let nodes: [StoredObject]
+  let loop: EventLoop
+
+  /// An agent takes some seconds over a name whose server is silent.
+  private static let timeout = Duration.seconds(10)
+
+  static func declareFlags(_ flags: inout FlagSet) {
+    flags.declare(
+      "kubelet-certificate-authority", .text,
+      help: "PEM certificates of the agents' authority (default this cluster's)")
+    flags.declare("kubelet-client-certificate", .text, help: "PEM certificate for the agents")
+    flags.declare("kubelet-client-key", .text, help: "PEM key of that certificate")
+  }
+
+  func ask(_ probe: NetworkProbe) async throws -> NetworkProbe.Answer {
+    let node = nodes.first { $0.meta.name == probe.node }?.json ?? JSONObject()
+    let port = node["status"]?["daemonEndpoints"]?["kubeletEndpoint"]?["Port"]?.int64
+    guard let address = NodeRecord(node).addresses.first,
+      let port = port.flatMap(UInt16.init(exactly:)),
+      port > 0
+    else { throw failure(of: probe, "its Node names no port") }
+    let settings = ChannelSettings(tls: try tls())
+    let outcome = await withCheckedContinuation { continuation in
+      loop.submit { [loop] in
+        let client = KeptHTTPClient(
+          servers: [Endpoint(host: "\(address)", port: port)], serverName: probe.node, loop: loop,
+          settings: settings, timeout: Self.timeout)
+        client.send("GET", probe.target) { outcome in
+          client.close()
+          continuation.resume(returning: outcome)
+        }
+      }
+    }
+    switch outcome {
+    case .failure(let error): throw failure(of: probe, error.description)
+    case .success(let answer) where answer.body.text.hasPrefix("404 page not found"):
+      throw failure(of: probe, "it is hollow, or of a release without this check")
+    case .success(let answer):
+      guard answer.status == .ok else {
+        throw failure(
+          of: probe,
+          "it answers \(answer.status.rawValue), \(answer.body.text.prefix { $0 != "\n" })")
+      }
+      return NetworkProbe.Answer(try JSONValue(parsing: answer.body))
+    }
+  }
+
+  private func failure(of probe: NetworkProbe, _ reason: String) -> ObjectFailure {
+    ObjectFailure(
+      "error: the agent of \(probe.node) cannot be asked: \(reason)\nSee 'keelson why node/\(probe.node)'."
+    )
+  }
+
+  private func tls() throws -> TLSContext {
+    var files = ["client-certificate", "client-key", "certificate-authority"].map {
+      values.text("kubelet-\($0)")
+    }
+    if files.allSatisfy(\.isEmpty), let folder = try folder.map(ClusterDirectory.init),
+      let plan = try ClusterPlan.read(folder)
+    {
+      let leaf = "agents/kube-apiserver"
+      files = [folder.certificate(leaf), folder.key(leaf), plan.trusted(.agents, in: folder)]
+    }
+    guard !files.contains(where: \.isEmpty) else {
+      throw ObjectFailure(
+        "error: nodes are asked with an API server's certificate. Run this on a control host, or give\n"
+          + "--kubelet-certificate-authority, --kubelet-client-certificate and --kubelet-client-key."
+      )
+    }
+    let credentials = TLSCredentials(certificateFile: files[0], privateKeyFile: files[1])
+    return try TLSContext(.client(credentials, trustedFile: files[2], protocols: ["http/1.1"]))
+  }
+}

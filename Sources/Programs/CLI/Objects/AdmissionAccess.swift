@@ -1,0 +1,60 @@
+import Base
+import Cluster
+import CommandKit
+import Crypto
+import EventLoop
+import Linux
+import ReconcilerRuntime
+import Registry
+import Transport
+
+/// Reaches an API server for the writes of a command that a webhook has to see. Nothing is read or
+/// dialled before there is such a write.
+struct AdmissionAccess: AdmissionClient {
+  let values: FlagValues
+  /// This is the folder of the cluster whose store the command speaks to, if that is known.
+  let folder: String?
+  let loop: EventLoop
+
+  static func declareFlags(_ flags: inout FlagSet) {
+    flags.declare(
+      "master", .repeated,
+      help: "HOST:PORT of API servers, for writes that webhooks must see (default this cluster's)")
+    flags.declare("api-cacert", .text, help: "PEM certificates of those API servers' authority")
+    flags.declare("api-cert", .text, help: "PEM certificate for them, of the group system:masters")
+    flags.declare("api-key", .text, help: "PEM key of that certificate")
+  }
+
+  func ask(_ step: DelegatedStep) async throws -> DelegatedStep.Outcome {
+    guard let api = try values.apiAccess(servers: "master") ?? ownServers() else {
+      throw ObjectFailure(
+        "error: a webhook or a policy of the cluster needs an API server for this write.\n"
+          + "Name one with --master, --api-cacert, --api-cert and --api-key, or use kubectl.")
+    }
+    return await withCheckedContinuation { continuation in
+      loop.submit { [loop] in
+        let client = DelegationClient(servers: api.endpoints, settings: api.settings, loop: loop)
+        client.ask(step) { outcome in
+          client.close()
+          continuation.resume(returning: outcome)
+        }
+      }
+    }
+  }
+
+  private func ownServers() throws -> (endpoints: [Endpoint], settings: ChannelSettings)? {
+    guard let folder = try folder.map(ClusterDirectory.init),
+      let plan = try ClusterPlan.read(folder)
+    else { return nil }
+    let endpoints = plan.apiEndpoints(from: .loopback).map {
+      Endpoint(host: "\($0.address)", port: $0.port)
+    }
+    guard !endpoints.isEmpty else { return nil }
+    let administrator = TLSCredentials(
+      certificateFile: folder.certificate("api/kubernetes-admin"),
+      privateKeyFile: folder.key("api/kubernetes-admin"))
+    let tls = try TLSContext(
+      .client(administrator, trustedFile: plan.trusted(.api, in: folder), protocols: ["http/1.1"]))
+    return (endpoints, ChannelSettings(tls: tls))
+  }
+}

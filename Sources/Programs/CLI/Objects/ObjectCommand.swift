@@ -1,0 +1,130 @@
+import Base
+import CommandKit
+import EtcdAPI
+import EventLoop
+import Linux
+import Objects
+import ReconcilerKit
+import StoreClient
+import StoreClientCore
+import StoreCommands
+
+/// Flags that the commands about objects share, and how such a command runs.
+enum ObjectCommand {
+  static func flags(_ name: String, operands: String) -> FlagSet {
+    var flags = FlagSet(
+      command: "keelson \(name)", operands: operands,
+      environmentPrefixes: ["KEELSON_", "ETCDCTL_"])
+    flags.declare(
+      "namespace", letter: "n", .text, default: "default",
+      help: "the namespace of objects that name none")
+    ClientConfiguration.declareFlags(&flags)
+    return flags
+  }
+
+  /// Files of manifests, as `apply` and `delete` take them.
+  static func declareFiles(_ flags: inout FlagSet) {
+    flags.declare(
+      "filename", letter: "f", .repeated,
+      help: "manifests, YAML or JSON: files, folders, URLs, - for the standard input; a,b for two")
+    flags.declare("recursive", letter: "R", .boolean, help: "folders within folders too")
+    flags.declare(
+      "kustomize", letter: "k", .text,
+      help: "a folder with a kustomization.yaml, built by kubectl or kustomize")
+    flags.declare(
+      "skip-unknown-kinds", .boolean,
+      help: "leave out objects of kinds that Keelson does not keep, and take the rest")
+    AdmissionAccess.declareFlags(&flags)
+  }
+
+  /// Parses the flags, connects and runs `body`; gives kubectl's exit code: 1 for anything wrong.
+  static func run(
+    _ flags: FlagSet, _ arguments: [String],
+    _ body: @escaping @Sendable (FlagValues, ObjectAccess, EventLoop) async throws -> Int32
+  ) -> Int32 {
+    if arguments.contains("--help") || arguments.contains("-h") {
+      say(flags.usage, terminator: "")
+      return 0
+    }
+    do {
+      return try connected(flags, arguments, body)
+    } catch let error as FlagError {
+      complain("error: \(error)\nSee '\(flags.command) --help' for usage.")
+    } catch let failure as ObjectFailure {
+      complain(failure.message)
+    } catch let failure as CommandFailure {
+      complain("error: \(failure.message)")
+      if let hint = failure.hint { complain(hint) }
+    } catch let rejection as Rejection {
+      let reason = rejection.reason.isEmpty ? "" : " (\(rejection.reason))"
+      complain("Error from server\(reason): \(rejection.message)")
+    } catch let error as StoreError where error.isRefusal {
+      complain("error: the store refuses: \(error)")
+    } catch let error as StoreError {
+      complain("error: the store does not answer: \(error)")
+      complain("Is the cluster up? See 'keelson status', or give --endpoints.")
+    } catch {
+      complain("error: \(error)")
+    }
+    return 1
+  }
+
+  /// Parses the flags, and runs `body` with a client of the store that they name.
+  static func connected<Value: Sendable>(
+    _ flags: FlagSet, _ arguments: [String],
+    _ body: @escaping @Sendable (FlagValues, ObjectAccess, EventLoop) async throws -> Value
+  ) throws -> Value {
+    let values = try flags.parse(arguments, environment: settings(of: flags))
+    let path = ClientFile.path(
+      environment: environmentVariables(), isRoot: Machine.userID == 0)
+    let configuration = try ClientConfiguration(values) { () throws(CommandFailure) in
+      try clientFile(path)
+    }
+    let loop = try EventLoop()
+    Signal.pipe.ignore()
+    // Other endpoints may be another cluster's, whose writes this one's webhooks must not judge.
+    let folder = values.text("endpoints").isEmpty ? Files.folder(of: path) : nil
+    let admission = AdmissionAccess(values: values, folder: folder, loop: loop)
+    return try loop.runBlocking {
+      let client = try StoreClient(
+        endpoints: configuration.endpoints, credentials: configuration.credentials,
+        options: configuration.options, loop: loop)
+      let value = try await body(values, ObjectAccess(client: client, admission: admission), loop)
+      await client.close()
+      return value
+    }
+  }
+
+  /// Only what concerns the connection comes from the environment: `KEELSON_NAMESPACE` must not
+  /// move a delete.
+  private static func settings(of flags: FlagSet) -> [String: String] {
+    let environment = environmentVariables()
+    var settings: [String: String] = [:]
+    for flag in ClientConfiguration.environmentFlags {
+      for name in flags.environmentNames(of: flag) { settings[name] = environment[name] }
+    }
+    return settings
+  }
+
+  private static func clientFile(_ path: String) throws(CommandFailure) -> ClientFile? {
+    let document: Bytes
+    do throws(Errno) {
+      document = try Files.read(path)
+    } catch {
+      if error == .notFound { return nil }
+      throw CommandFailure(.badArguments, "open \(path): \(error)")
+    }
+    return try ClientFile(parsing: document, path: path)
+  }
+}
+
+extension StoreError {
+  /// Whether a member has answered, though not as it was wished.
+  fileprivate var isRefusal: Bool {
+    switch self {
+    case .status(let status): status.isDefinite
+    case .compacted, .watchCanceled, .leaseExpired: true
+    case .timedOut, .outcomeUnknown, .malformedResponse, .endpoint, .credentials, .cancelled: false
+    }
+  }
+}

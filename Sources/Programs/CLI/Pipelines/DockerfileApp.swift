@@ -1,0 +1,149 @@
+import Base
+import Cluster
+import CommandKit
+import Delivery
+import DeliveryCore
+import EventLoop
+import HTTP
+import JSON
+import KubeClient
+import KubeClientCore
+import Linux
+import Transport
+
+/// One run of `keelson app new` for a folder with a Dockerfile.
+struct DockerfileApp {
+  private let folder: String
+  private let values: FlagValues
+  private let loop: EventLoop
+  private let client: APIClient
+  private var recipe: BuildRecipe
+  private var application: Application
+
+  /// Checks the folder and the flags, before anything is changed.
+  init(folder: String, values: FlagValues, loop: EventLoop) throws {
+    let candidates = values.givenText("file").map { [$0] } ?? ["Dockerfile", "Containerfile"]
+    guard let dockerfile = candidates.first(where: { Files.exists("\(folder)/\($0)") }) else {
+      throw CommandError("there is no \(folder)/\(candidates[0])", advice: "--file names another")
+    }
+    let folderName = try resolvedFolder(folder).split(byte: "/").suffix(1).joined()
+    let name = values.givenText("name") ?? Application.name(from: folderName)
+    guard !name.isEmpty, name == Application.name(from: name) else {
+      throw BadFlag("--name: expected up to 63 small letters, digits and dashes, such as web-2")
+    }
+    self.folder = folder
+    self.values = values
+    self.loop = loop
+    client = try values.apiClient(loop: loop)
+    recipe = BuildRecipe(repository: name)
+    recipe.dockerfile = dockerfile
+    recipe.target = values.givenText("target")
+    recipe.arguments = try values.assignments("build-arg")
+    application = Application(name: name, namespace: values.chosenNamespace(of: client))
+    application.directoryName = folderName
+    application.variables = try values.assignments("env")
+    application.host = values.givenText("host")
+    application.port = try port()
+    guard application.host == nil || application.port != nil else {
+      throw BadFlag("--host needs --port, since \(dockerfile) exposes none")
+    }
+  }
+
+  func launch() async throws {
+    let steps = Steps()
+    try await checkObjects()
+    if Dockerfile.hasVolume(try Files.read("\(folder)/\(recipe.dockerfile)").text) {
+      complain(
+        "warning: the data in a VOLUME of \(recipe.dockerfile) is lost at every restart: "
+          + "to keep it, add a compose.yaml with `build: .`")
+    }
+    try await values.enableBuilds(for: client, loop: loop)
+    let image = try await client.buildImage(recipe, from: folder, in: application.namespace) {
+      say("  build | \($0)")
+    }
+    steps.done("image", image)
+    for write in application.writes(image: image) { try await client.perform(write) }
+    let isPaused = try await followRollout(of: image) != .succeeded
+    steps.done(isPaused ? "paused" : "running", "\(application.deployment)")
+    steps.done("route", try await route())
+  }
+
+  private func port() throws -> UInt16? {
+    guard let given = values.givenText("port") else {
+      let text = try Files.read("\(folder)/\(recipe.dockerfile)").text
+      return Dockerfile.exposedPort(in: text, recipe: recipe)
+    }
+    guard let port = UInt16(given), port > 0 else { throw BadFlag("--port: expected 1 to 65535") }
+    return port
+  }
+
+  /// Finds out before the long build whether the objects can be written.
+  private func checkObjects() async throws {
+    if !values.isGiven("name"),
+      let other = try await client.get(application.deployment.path)?.annotation(
+        Application.directoryAnnotation),
+      !other.hasBytes(of: application.directoryName ?? "")
+    {
+      throw CommandError(
+        "\(application.deployment) was built from the directory \(other)",
+        advice: "choose another --name, or replace it with --name \(application.name)")
+    }
+    for address in [application.deployment, application.service, application.ingress] {
+      guard let object = try await client.get(address.path), !Application.owns(object) else {
+        continue
+      }
+      throw CommandError(
+        "\(address) exists, and was not made by this command", advice: "choose another --name")
+    }
+    for write in application.writes(image: "unbuilt") {
+      let answer = try await client.send(
+        Bytes(write.method), write.path + "&dryRun=All", contentType: write.contentType,
+        body: Bytes(write.body.text()))
+      _ = try JSONValue(answer: answer.body, status: Int(answer.status.rawValue))
+    }
+  }
+
+  /// Returns once the image serves or waits to be promoted, and prints the steps of a canary.
+  private func followRollout(of image: String) async throws -> StepOutcome {
+    let (deployment, rollout) = (application.deployment, application.rollout)
+    // Without the add-on, the role `edit` gets a refusal here.
+    let isCanary = try await client.send("GET", rollout.path).status.rawValue == 200
+    let paths = [deployment.watchPath] + (isCanary ? [rollout.watchPath] : [])
+    var told: Set<String> = []
+    for try await found in client.snapshots(of: paths, for: values.duration("timeout")) {
+      guard let object = found[0].first else { throw CommandError("\(deployment) was deleted") }
+      let workload = Workload(object, rollout: isCanary ? found[1].first : nil)
+      let outcome = workload.outcome(of: image, in: application.name)
+      switch outcome {
+      case .succeeded: return outcome
+      case .failed(let reason, _): throw CommandError(reason, advice: deployment.whyCommand)
+      case .running(let step):
+        guard isCanary, let step, told.insert(step).inserted else { continue }
+        say("  rollout | \(step)")
+        if RolloutSummary.asksForPromotion(step) { return outcome }
+      }
+    }
+    guard isCanary else {
+      throw CommandError("\(deployment) is not ready", advice: deployment.whyCommand)
+    }
+    throw CommandError(
+      "the rollout has not ended within --timeout, and goes on",
+      advice: "keelson rollout status \(application.name) -n \(application.namespace)")
+  }
+
+  private func route() async throws -> String {
+    guard application.port != nil else { return "none, since no port is exposed; --port names one" }
+    if let host = application.host {
+      let served = try await client.wait(for: application.ingress.watchPath, within: .seconds(10)) {
+        $0.first?.at("status", "loadBalancer", "ingress").elements.isEmpty == false
+      }
+      let advice = ", once nodes serve Ingresses: keelson up --ingress all"
+      return "http://\(host)/" + (served == nil ? advice : "")
+    }
+    let service = try await client.get(application.service.path)
+    let pods = try await client.list(
+      "/api/v1/namespaces/\(application.namespace)/pods?labelSelector=app%3D\(application.name)")
+    let node = pods.compactMap { $0.at("status", "hostIP").string }.min() ?? "NODE"
+    return "http://\(node):\(service?.at("spec", "ports")[0]?["nodePort"]?.text() ?? "")/"
+  }
+}

@@ -1,0 +1,41 @@
+import AddOnBundles
+import Base
+import Cluster
+import CommandKit
+import Delivery
+import EventLoop
+import KubeClient
+import KubeClientCore
+import Linux
+
+extension FlagValues {
+  func chosenNamespace(of client: APIClient) -> String {
+    givenText("namespace") ?? client.context.namespace
+  }
+
+  /// Reads a repeated flag whose values are `NAME=VALUE`.
+  func assignments(_ flag: String) throws(BadFlag) -> [String: String] {
+    var values: [String: String] = [:]
+    for text in repeated(flag) {
+      let name = text.prefix { $0 != "=" }
+      guard !name.isEmpty, name != text else {
+        throw BadFlag("--\(flag): expected NAME=VALUE, not \"\(text)\"")
+      }
+      values[String(name)] = String(text.dropFirst(name.count + 1))
+    }
+    return values
+  }
+
+  /// Enables the add-ons that builds need, if they are missing and the flags name the administrator
+  /// of this host's cluster. Anybody else is told what to ask for.
+  func enableBuilds(for client: APIClient, loop: EventLoop) async throws {
+    do {
+      _ = try await client.toolbox()
+    } catch let missing as BuildFailure {
+      let folder = try ClusterDirectory(clusterPath(self))
+      guard try kubeconfigPath() == folder.kubeconfig else { throw missing }
+      let host = AddOnHost(addOn: .pipelines, plan: try .existing(in: folder), folder: folder)
+      try await AddOnSession(host, timeout: .seconds(120), loop: loop).enable(assigning: [])
+    }
+  }
+}

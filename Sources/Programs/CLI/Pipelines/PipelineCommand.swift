@@ -1,0 +1,105 @@
+import AddOnBundles
+import Base
+import CommandKit
+import Daemons
+import Daemons
+import Delivery
+import DeliveryCore
+import EventLoop
+import KubeClient
+import Linux
+
+extension Command {
+  static let pipeline = Command(
+    CommandTable(
+      program: "keelson pipeline", summary: "Start, follow and approve the releases of a pipeline.",
+      rows: [pipelineRun, pipelineLogs, pipelineApprove, pipelineServe]),
+    name: "pipeline")
+
+  private static let pipelineRun = Command("run", summary: "Start a release, and follow it.") {
+    var flags = releaseFlags("run", operand: "PIPELINE")
+    flags.declare(
+      "revision", .text, help: "a commit, tag or branch (default the pipeline's branch)")
+    flags.declare("no-wait", .boolean, help: "print the release's name, and return")
+    return flags
+  } run: { flags, arguments in
+    withReleases(flags, arguments) { releases, name, values in
+      let release = try await releases.start(name, revision: values.givenText("revision"))
+      say(release.name)
+      return values.boolean("no-wait") ? 0 : try await releases.follow(release)
+    }
+  }
+
+  private static let pipelineLogs = Command(
+    "logs", summary: "Show the stages and logs of a release, or of a pipeline's newest."
+  ) {
+    releaseFlags("logs")
+  } run: { flags, arguments in
+    withReleases(flags, arguments) { releases, name, _ in
+      try await releases.follow(releases.newest(name))
+    }
+  }
+
+  private static let pipelineApprove = Command(
+    "approve", summary: "Let a release deploy, or a pipeline's newest that waits."
+  ) {
+    var flags = releaseFlags("approve")
+    flags.declare("no-wait", .boolean, help: "return before the release is deployed")
+    return flags
+  } run: { flags, arguments in
+    withReleases(flags, arguments) { releases, name, values in
+      let release = try await releases.approve(name)
+      say("\(release.name) is approved")
+      return values.boolean("no-wait") ? 0 : try await releases.follow(release, withLogs: false)
+    }
+  }
+
+  private static let pipelineServe = Command(
+    "serve", summary: "Run the controller and the registry's gateway (started by the add-on)."
+  ) {
+    var flags = FlagSet(command: "keelson pipeline serve")
+    flags.declareAddOnProcess()
+    flags.declare("listen", .text, help: "the gateway's address and port")
+    flags.declare("cert-dir", .text, help: "the folder with ca.crt, serving.crt and serving.key")
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments) { values in
+      runAddOnProcess("pipelines", values) { client, loop, logger in
+        try Machine.raiseOpenFilesLimit()
+        guard let address = SocketAddress(flag: values.text("listen")) else {
+          throw BadFlag("--listen: expected an address and a port, such as 192.0.2.10:5443")
+        }
+        let gateway = try RegistryGateway(
+          certificates: values.text("cert-dir"), secret: AddOn.registrySecret, client: client,
+          loop: loop, logger: logger)
+        try gateway.listen(on: address)
+        APIController(PipelineController(), client: client, logger: logger).start()
+        return gateway
+      }
+    }
+  }
+
+  private static func releaseFlags(_ verb: String, operand: String = "PIPELINE|RELEASE") -> FlagSet
+  {
+    var flags = FlagSet(command: "keelson pipeline \(verb)", operands: operand)
+    flags.declare("namespace", letter: "n", .text, help: "a namespace (default the context's)")
+    flags.declareAPIAccess()
+    return flags
+  }
+
+  private static func withReleases(
+    _ flags: FlagSet, _ arguments: [String],
+    _ body: @escaping @Sendable (Releases, String, FlagValues) async throws -> Int32
+  ) -> Int32 {
+    runCommand(flags, arguments) { values in
+      onLoop { loop in
+        let name = try values.optionalOperand()
+        guard !name.isEmpty else { throw BadFlag("usage: \(flags.command) \(flags.operands)") }
+        let client = try values.apiClient(loop: loop)
+        _ = try await client.toolbox()
+        let releases = Releases(client: client, namespace: values.chosenNamespace(of: client))
+        return try await body(releases, name, values)
+      }
+    }
+  }
+}

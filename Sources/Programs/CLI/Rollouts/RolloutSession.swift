@@ -1,0 +1,106 @@
+import Base
+import CommandKit
+import DeliveryCore
+import EventLoop
+import HTTP
+import JSON
+import KubeClient
+import KubeClientCore
+import Objects
+import Transport
+
+/// The calls of one `keelson rollout` command about one Rollout.
+struct RolloutSession {
+  private let api: APIClient
+  private let address: ObjectAddress
+  /// A status that is older than this generation of the Deployment tells of an earlier rollout.
+  private let generation: Int64
+
+  private static let kinds = ["deployment", "deployments", "deploy", "deployment.apps", "rollout"]
+  private static let answerTimeMax = Duration.seconds(15)
+  private static let silence = CommandError(
+    "the controller does not answer", advice: "keelson addon list rollouts")
+
+  /// The operands are a name, which may follow its kind as with kubectl.
+  init(_ values: FlagValues, loop: EventLoop) async throws {
+    var words = values.operands.flatMap { $0.split(byte: "/").map(String.init) }
+    if words.count == 2, Self.kinds.contains(words[0]) { words.removeFirst() }
+    guard words.count == 1 else { throw BadFlag("name one Rollout or Deployment") }
+    api = try values.apiClient(loop: loop)
+    let given = PercentEncoding.encoded(values.text("namespace"))
+    let namespace = given.isEmpty ? api.context.namespace : given
+    let name = PercentEncoding.encoded(words[0])
+    address = ObjectAddress("keelson.dev/v1", "Rollout", namespace: namespace, name: name)
+    let deployment = ObjectAddress("apps/v1", "Deployment", namespace: namespace, name: name)
+    let metadata = try await api.get(deployment.path)?["metadata"]
+    generation = metadata?["generation"]?.int64 ?? 0
+
+    // The kind outlives the add-on if it has objects. Not every user may read the switch.
+    let isOff = try await api.send("GET", ObjectAddress.steeringSwitch.path).status.rawValue == 404
+    guard !isOff, let found = try await api.get(address.watchPath)?["items"]?.array else {
+      throw CommandError("the add-on is not enabled", advice: "keelson addon enable rollouts")
+    }
+    if found.isEmpty, metadata?["annotations"]?[SteeringOrder.strategyAnnotation]?.string == nil {
+      throw CommandError(
+        "\(namespace)/\(name) is neither a Rollout nor a Deployment with a strategy",
+        advice: "kubectl get rollouts -A lists them; see also keelson help canaries")
+    }
+  }
+
+  /// Prints the present state and, with a limit, each further one until the rollout has ended.
+  func showStatus(for limit: Duration?) async throws -> Int32 {
+    var shown = try await present().summary
+    show(shown)
+    if let limit {
+      let ended = try await api.wait(for: address.watchPath, within: limit) { found in
+        guard let summary = summary(in: found) else { return found.isEmpty }
+        if summary != shown { show(summary) }
+        shown = summary
+        return summary.phase == .healthy || summary.phase == .degraded
+      }
+      guard let ended else {
+        throw CommandError("the rollout has not ended within --timeout", advice: "it goes on")
+      }
+      if ended.isEmpty { throw CommandError("\(address) was deleted", advice: "") }
+    }
+    return shown.phase == .degraded ? 1 : 0
+  }
+
+  /// Hands the request to the controller, and prints the state that follows from it.
+  func send(_ request: RolloutRequest) async throws -> Int32 {
+    let (rollout, summary) = try await present()
+    if let objection = request.objection(to: rollout) {
+      throw CommandError("\(address.name): \(objection)", advice: summary.message)
+    }
+    try await write(request: .string(request.rawValue))
+    do {
+      show(try await present().summary)
+    } catch {
+      // A request that is granted hours later would surprise everybody.
+      try await write(request: .null)
+      throw error
+    }
+    return 0
+  }
+
+  private func write(request: JSONValue) async throws {
+    try await api.patch(address.path + "/status", merging: ["status": ["request": request]])
+  }
+
+  /// Waits until the controller has seen all that was written so far.
+  private func present() async throws -> (rollout: JSONValue, summary: RolloutSummary) {
+    let found = try await api.wait(for: address.watchPath, within: Self.answerTimeMax) {
+      summary(in: $0) != nil
+    }
+    guard let found, let summary = summary(in: found) else { throw Self.silence }
+    return (found[0], summary)
+  }
+
+  private func summary(in found: [JSONValue]) -> RolloutSummary? {
+    found.first.flatMap { RolloutSummary(of: $0, deploymentGeneration: generation) }
+  }
+
+  private func show(_ summary: RolloutSummary) {
+    say("\(summary.phase.rawValue): \(summary.message)")
+  }
+}

@@ -1,0 +1,58 @@
+import Base
+import CommandKit
+import StoreCommands
+import StoreServer
+
+/// The verbs of `keelson store snapshot` that work on a file, and ask no member.
+extension Command {
+  static let snapshotStatus = Command(
+    "status", summary: "Check a backup, and tell its hash, revision, keys and size.",
+    operands: .files
+  ) {
+    var flags = FlagSet(command: "keelson store snapshot status", operands: "FILE")
+    flags.declare(
+      "write-out", letter: "w", .text, default: "simple",
+      help: "Output format: simple, json, fields, table")
+    return flags
+  } run: { flags, arguments in
+    runOnBackup(flags, arguments) { values, backup in
+      let status = try backup.status()
+      let summary = BackupSummary(
+        hash: status.hash, revision: status.revision, keys: status.keys, bytes: status.bytes)
+      say(try summary.text(format: values.text("write-out")), terminator: "")
+    }
+  }
+
+  static let snapshotRestore = Command(
+    "restore", summary: "Make a member's data directory out of a backup of Keelson or etcd.",
+    operands: .files
+  ) {
+    BackupRestore.flags
+  } run: { flags, arguments in
+    runOnBackup(flags, arguments) { values, backup in
+      let outcome = try BackupRestore(values).run(from: backup)
+      let (saved, first) = outcome.revisions
+      say("Restored \(outcome.keys) keys of revision \(saved) into \(outcome.folder).")
+      if first != saved { say("Revisions go on at \(first), so that every client lists anew.") }
+      if let former = outcome.former { say("What was there before is now in \(former).") }
+    }
+  }
+
+  private static func runOnBackup(
+    _ flags: FlagSet, _ arguments: [String], _ body: (FlagValues, BackupFile) throws -> Void
+  ) -> Int32 {
+    runCommand(flags, arguments) { values in
+      do {
+        guard values.operands.count == 1 else {
+          throw CommandFailure(.badArguments, "expected one argument: the backup's file")
+        }
+        try body(values, BackupFile(values.operands[0]))
+        return 0
+      } catch {
+        let failure = error as? CommandFailure ?? CommandFailure(.error, "\(error)")
+        complain(String(failure.text.dropLast()))
+        return failure.code.rawValue
+      }
+    }
+  }
+}

@@ -1,0 +1,84 @@
+import Base
+import CommandKit
+import Docker
+import DockerCore
+
+extension Command {
+  /// Makes a verb with Docker's exit codes: 125 for a wrong flag, and 1 for any other failure.
+  ///
+  /// `usage` is written as `node rm NODE...`, and also says how many operands there may be.
+  static func swarm(
+    _ usage: String, _ summary: String,
+    flags declare: @escaping @Sendable (inout FlagSet) -> Void = { _ in },
+    run body: @escaping @Sendable (SwarmCall) async throws -> Void
+  ) -> Command {
+    let words = usage.split(byte: " ").map(String.init)
+    let (verb, wanted) = (words[1], words.dropFirst(2))
+    let counts =
+      wanted.count { !$0.hasPrefix("[") }...(usage.contains("...") ? Int.max : wanted.count)
+    let aliases = [
+      "ls": ["list"], "rm": words[0] == "stack" ? ["remove", "down"] : ["remove"], "deploy": ["up"],
+    ]
+    return Command(verb, aliases: aliases[verb] ?? [], summary: summary) {
+      var flags = FlagSet(
+        command: "keelson \(words[0]) \(verb)", operands: wanted.joined(separator: " "))
+      declare(&flags)
+      flags.declareAPIAccess()
+      return flags
+    } run: { flags, arguments in
+      let (own, command) =
+        flags.split(dockerArguments: arguments, hasCommand: usage.contains("COMMAND"))
+      let code = runCommand(flags, own) { values in
+        onLoop { loop in
+          guard counts.contains(values.operands.count) else {
+            throw CommandError("wrong number of arguments", advice: "usage: keelson \(usage)")
+          }
+          let swarm = SwarmSession(
+            try values.apiClient(loop: loop), say: { say($0) }, warn: { complain($0) })
+          do {
+            try await body(
+              SwarmCall(values: values, operands: values.operands + command, swarm: swarm))
+            return 0
+          } catch is SwarmCall.Reported {
+            return 1
+          }
+        }
+      }
+      return code == 2 ? 125 : code
+    }
+  }
+}
+
+/// Declares the flags that several of Swarm's verbs have.
+enum SwarmFlags {
+  static func format(_ flags: inout FlagSet) {
+    flags.declare("format", .text, default: "table", help: "table, json, or [table] a Go template")
+  }
+
+  static func list(_ flags: inout FlagSet) {
+    format(&flags)
+    flags.declare("filter", letter: "f", .repeated, help: "KEY=VALUE, as in name=web")
+    flags.declare("quiet", letter: "q", .boolean, help: "print only IDs")
+  }
+
+  static func tasks(_ flags: inout FlagSet) {
+    list(&flags)
+    flags.declare("no-trunc", .boolean, help: "print whole IDs and errors")
+  }
+
+  static func inspect(_ flags: inout FlagSet) {
+    flags.declare("format", letter: "f", .text, help: "json, or a Go template")
+    flags.declare("pretty", .boolean, help: "print YAML")
+  }
+
+  static func wait(_ flags: inout FlagSet, detaches: Bool = false) {
+    flags.declare(
+      "detach", letter: "d", .boolean, default: "\(detaches)", help: "do not wait for the tasks")
+    flags.declare("quiet", letter: "q", .boolean, help: "print no progress")
+    flags.declare("timeout", .duration, default: "30m", help: "the longest wait for one service")
+  }
+
+  static func registry(_ flags: inout FlagSet) {
+    flags.declare("with-registry-auth", .boolean, help: "no effect: nodes read registries.yaml")
+  }
+}

@@ -1,0 +1,66 @@
+import Base
+import CommandKit
+import Docker
+import DockerCore
+import Linux
+
+extension Command {
+  static let swarmNodeVerbs = [nodeList, nodeTasks, nodeInspect, nodeUpdate, nodeRemove]
+
+  private static let nodeList = swarm("node ls", "List the nodes.", flags: SwarmFlags.list) {
+    call in
+    try call.list(await call.swarm.nodes())
+  }
+
+  private static let nodeTasks = swarm(
+    "node ps [NODE...]", "List the tasks on nodes.", flags: SwarmFlags.tasks
+  ) { call in
+    let nodes = try await call.swarm.nodes()
+    let names = try (call.operands.isEmpty ? ["self"] : call.operands).map {
+      try nodes.find($0).name
+    }
+    let tasks = try await call.swarm.tasks(of: call.swarm.services())
+    try call.list(tasks: tasks.filter { names.contains($0.node) })
+  }
+
+  private static let nodeInspect = swarm(
+    "node inspect NODE...", "Show nodes in detail.", flags: SwarmFlags.inspect
+  ) { call in
+    let nodes = try await call.swarm.nodes()
+    try await call.inspect { try nodes.find($0).inspection }
+  }
+
+  private static let nodeUpdate = swarm("node update NODE", "Label, pause or drain a node.") {
+    flags in
+    flags.declare("availability", .text, help: "active, pause or drain")
+    flags.declare("label-add", .repeated, help: "add a label, KEY=VALUE")
+    flags.declare("label-rm", .repeated, help: "remove a label")
+  } run: { call in
+    let wanted = call.values.text("availability")
+    let availability = SwarmNode.Availability(rawValue: wanted.lowercased())
+    guard wanted.isEmpty || availability != nil else {
+      throw SwarmError.invalid(
+        what: "availability", value: wanted, expected: "active, pause or drain")
+    }
+    try await call.swarm.update(
+      call.swarm.nodes().find(call.operands[0]), to: availability,
+      adding: call.values.repeated("label-add"), removing: call.values.repeated("label-rm"))
+    say(call.operands[0])
+  }
+
+  private static let nodeRemove = swarm("node rm NODE...", "Remove nodes that are down.") { flags in
+    flags.declare("force", letter: "f", .boolean, help: "also one that is not down")
+  } run: { call in
+    try await call.forEach(call.operands) { reference in
+      try await call.swarm.remove(
+        call.swarm.nodes().find(reference), isForced: call.values.boolean("force"))
+      say(reference)
+    }
+  }
+}
+
+extension [SwarmNode] {
+  fileprivate func find(_ reference: String) throws -> SwarmNode {
+    try find(reference, onHost: Machine.hostName())
+  }
+}

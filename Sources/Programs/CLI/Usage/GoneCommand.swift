@@ -1,0 +1,66 @@
+import Base
+import CLICore
+import CommandKit
+import KubeClient
+import KubeClientCore
+import Linux
+import Objects
+import PodHistory
+
+extension Command {
+  static let gone = Command(
+    "gone", summary: "Show the last lines, exits, peaks and events of pods that are gone."
+  ) {
+    var flags = FlagSet.ofReport("gone", operands: "[POD | KIND/OWNER]", isNamespaced: true)
+    flags.declare("limit", .text, help: "the most pods to show (default 500, or 5 of one name)")
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments) { values in
+      onLoop { try await showGonePods(values, by: values.apiClient(loop: $0)) }
+    }
+  }
+
+  /// Returns 1 where nothing is kept of a named pod.
+  private static func showGonePods(_ values: FlagValues, by client: APIClient) async throws -> Int32
+  {
+    let query = try GoneQuery(values, namespace: values.reportedNamespace(of: client))
+    guard let answer = try await client.get(query.apiTarget), let list = GoneList(answer) else {
+      throw CommandError(
+        "this API server keeps no pods that are gone", advice: "keelson help upgrades")
+    }
+    let place = query.namespace.isEmpty ? "any namespace" : "the namespace \(query.namespace)"
+    let now = Machine.wallTime()
+    guard !query.name.isEmpty else {
+      let report = Report.listing(list, showsNamespaces: query.namespace.isEmpty, now: now)
+      try values.show(report, ifEmpty: "No such pods have gone from \(place) within a day.")
+      return 0
+    }
+    let emptiness = "No pod \"\(query.name)\" has gone from \(place) within a day."
+    try values.show(.describing(list, now: now), ifEmpty: emptiness)
+    return list.pods.isEmpty ? 1 : 0
+  }
+}
+
+extension GoneQuery {
+  fileprivate init(_ values: FlagValues, namespace: String) throws(BadFlag) {
+    var parameters = ["labelSelector": values.text("selector")]
+    if values.isGiven("limit") { parameters["limit"] = values.text("limit") }
+    var name = try values.optionalOperand()
+    if name.contains(byte: "/") {
+      let words = name.split(byte: "/").map(String.init)
+      guard words.count == 2 else { throw BadFlag("expected KIND/NAME, not \"\(name)\"") }
+      // A custom kind is given by its own name, since its definition may be gone too.
+      let kind = ResourceTable.kubernetes.resource(named: words[0])?.kind.name ?? words[0]
+      name = kind == "Pod" ? words[1] : ""
+      if name.isEmpty { parameters["owner"] = "\(kind)/\(words[1])" }
+    }
+    guard name.isEmpty || !namespace.isEmpty else {
+      throw BadFlag("a pod's name needs its namespace: give -n instead of -A")
+    }
+    do {
+      try self.init(namespace: namespace, name: name) { parameters[$0] }
+    } catch {
+      throw BadFlag(error.message)
+    }
+  }
+}

@@ -1,0 +1,46 @@
+import Base
+import CLICore
+import CommandKit
+import JSON
+import KubeClient
+import KubeClientCore
+
+extension FlagSet {
+  /// Makes the flags that `top` and `gone` share.
+  static func ofReport(_ command: String, operands: String, isNamespaced: Bool) -> FlagSet {
+    var flags = FlagSet(command: "keelson \(command)", operands: operands)
+    if isNamespaced {
+      flags.declare("namespace", letter: "n", .text, help: "a namespace (default the context's)")
+      flags.declare("all-namespaces", letter: "A", .boolean, help: "all namespaces")
+    }
+    flags.declare("selector", letter: "l", .text, help: "only those with these labels: app=web")
+    flags.declare("output", letter: "o", .text, help: "json, instead of text")
+    flags.declareAPIAccess()
+    return flags
+  }
+}
+
+extension FlagValues {
+  /// Returns the namespace that the flags of a report choose; it is empty for all of them.
+  func reportedNamespace(of client: APIClient) -> String {
+    if boolean("all-namespaces") { return "" }
+    return text("namespace").isEmpty ? client.context.namespace : text("namespace")
+  }
+
+  /// Returns the one operand, which is empty where none is given.
+  func optionalOperand() throws(BadFlag) -> String {
+    guard operands.count <= 1 else { throw BadFlag("unexpected argument \"\(operands[1])\"") }
+    return operands.first ?? ""
+  }
+
+  /// Prints the report in the form that `--output` names.
+  func show(_ report: Report, ifEmpty emptiness: String) throws(BadFlag) {
+    switch text("output") {
+    case "json": say(report.json.text(.indented))
+    case "" where report.text.isEmpty: complain(emptiness)
+    case "": say(report.text, terminator: "")
+    case let other: throw BadFlag("--output: expected json, not \"\(other)\"")
+    }
+    report.notes.forEach(complain)
+  }
+}

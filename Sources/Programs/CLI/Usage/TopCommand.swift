@@ -1,0 +1,77 @@
+import Base
+import CLICore
+import CommandKit
+import KubeClient
+
+extension Command {
+  static let top = Command(
+    CommandTable(
+      program: "keelson top",
+      summary: "Show what the pool, nodes and pods request, use and have free.",
+      rows: [topPool, topNodes, topPods]),
+    name: "top")
+
+  private static let topPool = Command("pool", summary: "Show all nodes as one pool.") {
+    .ofReport("top pool", operands: "", isNamespaced: false)
+  } run: { flags, arguments in
+    runTop(flags, arguments) { values, survey in
+      try values.show(.pool(of: try await survey.nodes()), ifEmpty: "No nodes found.")
+    }
+  }
+
+  private static let topNodes = Command(
+    "nodes", aliases: ["node", "no"], summary: "Show each node."
+  ) {
+    var flags = FlagSet.ofReport("top nodes", operands: "[NAME]", isNamespaced: false)
+    flags.declare("sort-by", .text, help: nodeOrders)
+    return flags
+  } run: { flags, arguments in
+    runTop(flags, arguments) { values, survey in
+      let order = try topOrder(values, ofPods: false)
+      let nodes = try await survey.nodes()
+      try values.show(.nodes(order?.sorted(nodes) ?? nodes), ifEmpty: "No nodes found.")
+    }
+  }
+
+  private static let topPods = Command("pods", aliases: ["pod", "po"], summary: "Show each pod.") {
+    var flags = FlagSet.ofReport("top pods", operands: "[NAME]", isNamespaced: true)
+    flags.declare("sort-by", .text, help: podOrders)
+    return flags
+  } run: { flags, arguments in
+    runTop(flags, arguments) { values, survey in
+      let order = try topOrder(values, ofPods: true)
+      let namespace = values.reportedNamespace(of: survey.client)
+      let pods = try await survey.pods(in: namespace)
+      try values.show(
+        .pods(order?.sorted(pods) ?? pods, showsNamespaces: namespace.isEmpty),
+        ifEmpty: namespace.isEmpty ? "No pods found." : "No pods found in \(namespace).")
+    }
+  }
+
+  private static let nodeOrders =
+    "cpu, memory, pods or storage, alone or with .total, .requested or .free"
+  private static let podOrders = "cpu, memory or storage, alone or with .requested or .limit"
+
+  private static func topOrder(_ values: FlagValues, ofPods: Bool) throws(BadFlag) -> TopOrder? {
+    guard values.isGiven("sort-by") else { return nil }
+    guard let order = TopOrder(values.text("sort-by"), ofPods: ofPods) else {
+      throw BadFlag("--sort-by: expected \(ofPods ? podOrders : nodeOrders)")
+    }
+    return order
+  }
+
+  private static func runTop(
+    _ flags: FlagSet, _ arguments: [String],
+    _ body: @escaping @Sendable (FlagValues, TopSurvey) async throws -> Void
+  ) -> Int32 {
+    runCommand(flags, arguments) { values in
+      onLoop { loop in
+        let survey = TopSurvey(
+          client: try values.apiClient(loop: loop), name: try values.optionalOperand(),
+          selector: values.text("selector"))
+        try await body(values, survey)
+        return 0
+      }
+    }
+  }
+}

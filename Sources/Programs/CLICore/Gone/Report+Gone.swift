@@ -1,0 +1,122 @@
+public import Base
+import Objects
+public import PodHistory
+import Schemas
+
+extension Report {
+  /// Has a row for each pod that is gone.
+  public static func listing(_ list: GoneList, showsNamespaces: Bool, now: WallTime) -> Report {
+    let heading = [
+      "NAMESPACE", "NAME", "END", "RESTARTS", "PEAK-CPU", "PEAK-MEMORY", "GONE", "NODE", "OWNER",
+    ]
+    let first = showsNamespaces ? 0 : 1
+    let rows = list.pods.map { Array($0.row(now: now)[first...]) }
+    return Report(list, text: table(Array(heading[first...]), rows))
+  }
+
+  /// Tells all that is kept of each pod. The newest comes last, where a terminal shows it.
+  public static func describing(_ list: GoneList, now: WallTime) -> Report {
+    let texts = list.pods.reversed().map { $0.description(now: now) }
+    return Report(list, text: texts.joined(separator: "\n\n"))
+  }
+
+  private init(_ list: GoneList, text: String) {
+    self.init(text: Self.printable(text), json: list.json)
+    if list.isTruncated {
+      notes.append("These are only the newest \(list.pods.count): --limit shows more.")
+    }
+    if !list.silentNodes.isEmpty {
+      let nodes = list.silentNodes.joined(separator: ", ")
+      notes.append("The pods of these nodes are missing, since they do not answer: \(nodes).")
+    }
+  }
+
+  /// Spells control characters out, so that a pod's output cannot command the reader's terminal.
+  private static func printable(_ text: String) -> String {
+    text.unicodeScalars.reduce(into: "") { printed, scalar in
+      guard scalar.properties.generalCategory == .control, scalar != "\n", scalar != "\t" else {
+        return printed.unicodeScalars.append(scalar)
+      }
+      printed += (scalar.value < 16 ? "\\x0" : "\\x") + String(scalar.value, radix: 16)
+    }
+  }
+}
+
+extension GonePod {
+  fileprivate func row(now: WallTime) -> [String] {
+    let restarts = containers.map { ($0.attempts.last?.number ?? 1) - 1 }.sum
+    let peaks = containers.compactMap(\.peak)
+    let peak = peaks.isEmpty ? nil : peaks.reduce(.zero, +)
+    return [
+      namespace, name, end, "\(restarts)", Measure.cpu.text(peak?.cpu.milliValue),
+      Measure.memory.text(peak?.memoryBytes), span(from: goneAt, to: now), node,
+      owner.isEmpty ? "<none>" : workload,
+    ]
+  }
+
+  /// The cluster's reason says the most, and after it the container that failed first.
+  private var end: String {
+    guard reason.isEmpty else { return reason }
+    let ends = containers.compactMap(\.attempts.last).sorted { $0.finishedAt < $1.finishedAt }
+    if let failed = ends.first(where: { $0.exitCode != 0 }) {
+      return "\(failed.reason):\(failed.exitCode)"
+    }
+    return ends.count == containers.count ? ends.last?.reason ?? "" : "NeverStarted"
+  }
+
+  fileprivate func description(now: WallTime) -> String {
+    let facts = [
+      ["Namespace:", namespace], ["UID:", uid], ["Node:", node],
+      ["Owner:", workload == owner ? owner : "\(owner) of \(workload)"],
+      ["Labels:", labels.map { "\($0)=\($1)" }.sorted().joined(separator: ",")],
+      ["Gone:", "\(goneAt.rfc3339), \(span(from: goneAt, to: now)) ago"],
+      ["Reason:", reason], ["Message:", message],
+    ]
+    var parts = [Report.table(["Name:", name], facts.filter { !$0[1].isEmpty })]
+    parts += containers.map(\.description)
+    if !events.isEmpty {
+      let heading = ["TYPE", "REASON", "AGE", "COUNT", "MESSAGE"]
+      let table = Report.table(heading, events.map { $0.row(now: now) })
+      parts.append("Events:\n" + indented(table, by: "  "))
+    }
+    return parts.joined(separator: "\n")
+  }
+}
+
+extension GonePod.Container {
+  fileprivate var description: String {
+    var text = "Container \(name), image \(image)\n"
+    if let peak {
+      let cpu = Measure.cpu.text(peak.cpu.milliValue)
+      text += "  Peak: \(cpu) CPU, \(Measure.memory.text(peak.memoryBytes)) memory\n"
+    }
+    if attempts.isEmpty { text += "  It never started.\n" }
+    for attempt in attempts {
+      let length = span(from: attempt.startedAt, to: attempt.finishedAt)
+      text += "  Attempt \(attempt.number): \(attempt.reason), exit code \(attempt.exitCode), "
+      text += "at \(attempt.finishedAt.rfc3339) after \(length)\n"
+      text += indented(attempt.message, by: "    Message: ")
+      text += indented(attempt.log, by: "    | ")
+    }
+    return text
+  }
+}
+
+extension GonePod.Event {
+  fileprivate func row(now: WallTime) -> [String] {
+    [
+      isWarning ? "Warning" : "Normal", reason, span(from: lastSeen, to: now), "\(count)",
+      message.split(whereSeparator: \.isNewline).joined(separator: " "),
+    ]
+  }
+}
+
+private func span(from start: WallTime, to end: WallTime) -> String {
+  Age.text(seconds: max(0, end.milliseconds - start.milliseconds) / 1000)
+}
+
+private func indented(_ text: String, by prefix: String) -> String {
+  var lines = text.split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r\n" }
+  if lines.last?.isEmpty == true { lines.removeLast() }
+  return lines.map { "\(prefix)\($0)\n" }.joined()
+}

@@ -1,0 +1,17 @@
+public import JSON
+import Schemas
+
+/// Holds a command's answer, for people and for programs.
+public struct Report: Sendable {
+  /// The text is empty where nothing was found.
+  public let text: String
+  public let json: JSONValue
+  /// These sentences say what the answer lacks. They belong on standard error.
+  public var notes: [String] = []
+
+  /// Lines rows up as kubectl does. A table without rows has no heading either.
+  static func table(_ heading: [String], _ rows: [[String]]) -> String {
+    var table = TableText()
+    return rows.isEmpty ? "" : table.lines([heading] + rows)
+  }
+}

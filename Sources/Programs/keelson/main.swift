@@ -1,0 +1,3 @@
+import CLI
+
+Keelson.main()

@@ -1,0 +1,88 @@
+public import Base
+public import Deflate
+
+/// The ways in which a peer's frames break the protocol.
+public enum SPDYError: Error, Hashable, Sendable {
+  case otherVersion
+  case controlFrameTooLarge
+  case frameTooShort
+  case compression(InflateError)
+}
+
+/// Reads the frames of one side of a connection, however the bytes are cut. Control frames that
+/// `SPDYFrame` lacks are skipped.
+public struct SPDYReader: Sendable {
+  private var inflater = Inflater(HeaderBlock.framing)
+  /// The frame so far, with its head.
+  private var partial = ByteBuffer()
+
+  /// Bounds a control frame, and its fields after decompression.
+  private static let controlBytesMax = 16 << 10
+
+  public init() {}
+
+  /// Takes bytes off the front of `input` until a frame is whole; returns nil when all are taken.
+  /// After an error the connection cannot be read further.
+  public mutating func next(from input: inout Bytes) throws(SPDYError) -> SPDYFrame? {
+    while fill(to: SPDYFrame.headBytes, from: &input) {
+      let (first, second) = try (Self.word(0, of: partial.bytes), Self.word(1, of: partial.bytes))
+      let length = Int(second) & SPDYFrame.payloadBytesMax
+      let isControl = first & SPDYFrame.controlBit != 0
+      if isControl {
+        guard first >> 16 == SPDYFrame.controlMark else { throw .otherVersion }
+        guard length <= Self.controlBytesMax else { throw .controlFrameTooLarge }
+      }
+      guard fill(to: SPDYFrame.headBytes + length, from: &input) else { return nil }
+      let payload = partial.take().dropFirst(SPDYFrame.headBytes)
+      let isLast = second & SPDYFrame.lastFlag != 0
+      guard isControl else { return .data(stream: first, payload, isLast: isLast) }
+      if let type = SPDYFrame.ControlType(rawValue: UInt16(truncatingIfNeeded: first)) {
+        return try control(type, payload, isLast: isLast)
+      }
+    }
+    return nil
+  }
+
+  private mutating func fill(to count: Int, from input: inout Bytes) -> Bool {
+    let part = input.prefix(max(0, count - partial.count))
+    input = input.dropFirst(part.count)
+    partial.write(part)
+    return partial.count >= count
+  }
+
+  private mutating func control(
+    _ type: SPDYFrame.ControlType, _ payload: Bytes, isLast: Bool
+  ) throws(SPDYError) -> SPDYFrame {
+    let number = try Self.word(0, of: payload)
+    let stream = number & ~SPDYFrame.controlBit
+    switch type {
+    case .synStream: return .open(stream: stream, try fields(payload.dropFirst(10)), isLast: isLast)
+    case .synReply, .headers:
+      // Nobody needs these fields, but later blocks refer to their bytes.
+      _ = try fields(payload.dropFirst(4))
+      return type == .synReply
+        ? .accept(stream: stream) : .data(stream: stream, Bytes(), isLast: isLast)
+    case .resetStream: return .reset(stream: stream, status: try Self.word(1, of: payload))
+    case .ping: return .ping(number)
+    }
+  }
+
+  private mutating func fields(_ compressed: Bytes) throws(SPDYError) -> HeaderFields {
+    let block: Bytes
+    do {
+      block = try inflater.inflate(compressed, bytesMax: Self.controlBytesMax)
+    } catch {
+      throw .compression(error)
+    }
+    do {
+      return try HeaderBlock.decode(block)
+    } catch {
+      throw .frameTooShort
+    }
+  }
+
+  private static func word(_ index: Int, of bytes: Bytes) throws(SPDYError) -> UInt32 {
+    guard bytes.count >= 4 * index + 4 else { throw .frameTooShort }
+    return (0..<4).reduce(0) { $0 << 8 | UInt32(bytes[4 * index + $1]) }
+  }
+}

@@ -1,0 +1,50 @@
+public import Base
+import Deflate
+
+/// Encodes the frames of one side of a connection, which must be sent in this order.
+public struct SPDYWriter: Sendable {
+  private var deflater = Deflater(HeaderBlock.framing)
+
+  public init() {}
+
+  /// A frame's data is shorter than 16 MiB.
+  public mutating func encode(_ frame: SPDYFrame) -> Bytes {
+    var payload = ByteBuffer()
+    switch frame {
+    case .open(let stream, let fields, let isLast):
+      payload.write(bigEndian: stream)
+      // No associated stream, no priority, no credential.
+      payload.write([0, 0, 0, 0, 0, 0])
+      payload.write(deflater.deflate(HeaderBlock.encode(fields), isLast: false))
+      return Self.control(.synStream, payload.take(), isLast: isLast)
+    case .accept(let stream):
+      payload.write(bigEndian: stream)
+      payload.write(deflater.deflate(HeaderBlock.encode(HeaderFields()), isLast: false))
+      return Self.control(.synReply, payload.take())
+    case .data(let stream, let bytes, let isLast):
+      return Self.frame(firstWord: stream, bytes, isLast: isLast)
+    case .reset(let stream, let status):
+      payload.write(bigEndian: stream)
+      payload.write(bigEndian: status)
+      return Self.control(.resetStream, payload.take())
+    case .ping(let number):
+      payload.write(bigEndian: number)
+      return Self.control(.ping, payload.take())
+    }
+  }
+
+  private static func control(
+    _ type: SPDYFrame.ControlType, _ payload: Bytes, isLast: Bool = false
+  ) -> Bytes {
+    frame(firstWord: SPDYFrame.controlMark << 16 | UInt32(type.rawValue), payload, isLast: isLast)
+  }
+
+  private static func frame(firstWord: UInt32, _ payload: Bytes, isLast: Bool) -> Bytes {
+    precondition(payload.count <= SPDYFrame.payloadBytesMax, "a length has 24 bits")
+    var frame = ByteBuffer(capacity: SPDYFrame.headBytes + payload.count)
+    frame.write(bigEndian: firstWord)
+    frame.write(bigEndian: (isLast ? SPDYFrame.lastFlag : 0) | UInt32(payload.count))
+    frame.write(payload)
+    return frame.take()
+  }
+}

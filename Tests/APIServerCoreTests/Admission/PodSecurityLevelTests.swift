@@ -1,0 +1,170 @@
+import Base
+import HTTP
+import JSON
+import Testing
+
+@testable import APIServerCore
+
+/// The texts are those of k8s.io/pod-security-admission 0.33.
+@Suite struct `Pod Security` {
+  private static let confined = """
+    securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}},
+    containers: [{name: c, image: a,
+      securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}}]
+    """
+  private static let plain = "containers: [{name: c, image: a}]"
+  private static let onHost = "hostPID: true, \(plain)"
+  private static let pods = "/api/v1/namespaces/v/pods"
+
+  private func yaml(_ text: String) throws -> JSONValue {
+    try YAMLDocument.documents(in: Bytes(text))[0].value
+  }
+
+  private func pod(_ spec: String, name: String = "p") throws -> JSONValue {
+    try yaml(
+      "{apiVersion: v1, kind: Pod, metadata: {name: \(name), namespace: v}, spec: {\(spec)}}")
+  }
+
+  @discardableResult
+  private func label(_ stage: AdmissionStage, _ labels: KeyValuePairs<String, String>)
+    -> APIResponse
+  {
+    let members = labels.map {
+      JSONObject.Member(name: "pod-security.kubernetes.io/\($0)", value: .string($1))
+    }
+    return stage.harness.mergePatch(
+      "/api/v1/namespaces/v", with: ["metadata": ["labels": .object(JSONObject(members))]])
+  }
+
+  private func warnings(_ answer: APIResponse) -> [String] {
+    answer.fields.values(of: "warning").map { String($0.text.dropFirst(7).dropLast()) }
+      .map { $0.replacing("\\\"", with: "\"") }
+  }
+
+  /// Returns the violations for which the pod is refused, or nil where it is taken.
+  private func refusal(_ spec: String, _ level: String, _ version: String = "latest") throws
+    -> String?
+  {
+    let stage = AdmissionStage([])
+    label(stage, ["enforce": level, "enforce-version": version])
+    let answer = stage.harness.send("POST", Self.pods, body: try pod(spec))
+    guard answer.code != 201 else { return nil }
+    let lead = "pods \"p\" is forbidden: violates PodSecurity \"\(level):\(version)\": "
+    return answer.json["message"]?.string?.replacing(lead, with: "")
+  }
+
+  @Test(arguments: AdmissionRoad.allCases)
+  func `refuses a pod on each road`(road: AdmissionRoad) throws {
+    var stage = AdmissionStage([])
+    label(stage, ["enforce": "baseline"])
+    #expect(
+      stage.write(try pod(Self.onHost), on: road)
+        == .refused(
+          code: 403, reason: "Forbidden",
+          message: #"pods "p" is forbidden: violates PodSecurity "baseline:latest": "#
+            + "host namespaces (hostPID=true)"))
+  }
+
+  @Test func `names all that the baseline level forbids`() throws {
+    let spec = """
+      hostIPC: true, volumes: [{name: h, hostPath: {path: /}}],
+      securityContext: {seccompProfile: {type: Unconfined}, seLinuxOptions: {type: spc_t},
+        sysctls: [{name: kernel.msgmax, value: "1"}]},
+      initContainers: [{name: i, image: a, ports: [{containerPort: 1, hostPort: 81}],
+        securityContext: {seLinuxOptions: {user: u}, appArmorProfile: {type: Unconfined}}}],
+      containers: [{name: c, image: a, ports: [{containerPort: 1, hostPort: 80}],
+        securityContext: {privileged: true, capabilities: {add: [SYS_ADMIN, CHOWN, NET_RAW]}}}]
+      """
+    let wanted = [
+      #"forbidden AppArmor profile (container "i" must not set AppArmor profile type to "Unconfined")"#,
+      #"non-default capabilities (container "c" must not include "NET_RAW", "SYS_ADMIN" in "#
+        + "securityContext.capabilities.add)",
+      "host namespaces (hostIPC=true)", #"hostPath volumes (volume "h")"#,
+      #"hostPort (containers "i", "c" use hostPorts 80, 81)"#,
+      #"privileged (container "c" must not set securityContext.privileged=true)"#,
+      #"seLinuxOptions (pod and container "i" set forbidden securityContext.seLinuxOptions: "#
+        + #"type "spc_t"; user may not be set)"#,
+      #"seccompProfile (pod must not set securityContext.seccompProfile.type to "Unconfined")"#,
+      "forbidden sysctls (kernel.msgmax)",
+    ]
+    #expect(try refusal(spec, "baseline") == wanted.joined(separator: ", "))
+    #expect(try refusal(spec, "privileged") == nil)
+    #expect(try refusal(Self.plain, "baseline") == nil)
+  }
+
+  @Test func `names all that the restricted level demands`() throws {
+    let spec = "volumes: [{name: h, hostPath: {path: /}}], securityContext: {runAsUser: 0}, "
+    let wanted = [
+      #"allowPrivilegeEscalation != false (container "c" must set "#
+        + "securityContext.allowPrivilegeEscalation=false)",
+      #"unrestricted capabilities (container "c" must set securityContext.capabilities.drop=["ALL"])"#,
+      #"restricted volume types (volume "h" uses restricted volume type "hostPath")"#,
+      #"runAsNonRoot != true (pod or container "c" must set securityContext.runAsNonRoot=true)"#,
+      "runAsUser=0 (pod must not set runAsUser=0)",
+      #"seccompProfile (pod or container "c" must set securityContext.seccompProfile.type to "#
+        + #""RuntimeDefault" or "Localhost")"#,
+    ]
+    #expect(try refusal(spec + Self.plain, "restricted") == wanted.joined(separator: ", "))
+    #expect(try refusal(Self.confined, "restricted") == nil)
+  }
+
+  @Test func `judges by the version in the label`() throws {
+    let sysctl =
+      "securityContext: {sysctls: [{name: net.ipv4.tcp_rmem, value: '1'}]}, \(Self.plain)"
+    #expect(try refusal(sysctl, "baseline", "v1.31") == "forbidden sysctls (net.ipv4.tcp_rmem)")
+    #expect(try refusal(sysctl, "baseline", "v1.32") == nil)
+    let windows = "os: {name: windows}, securityContext: {runAsNonRoot: true}, \(Self.plain)"
+    #expect(try refusal(windows, "restricted", "v1.24") != nil)
+    #expect(try refusal(windows, "restricted", "v1.25") == nil)
+  }
+
+  @Test func `refuses a label that names no level or version`() {
+    let answer = label(AdmissionStage([]), ["enforce": "strict", "warn-version": "1.30"])
+    #expect(
+      answer.json["message"]?.string
+        == #"Namespace "v" is invalid: [metadata.labels[pod-security.kubernetes.io/enforce]: "#
+        + #"Invalid value: "strict": must be one of privileged, baseline, restricted, "#
+        + #"metadata.labels[pod-security.kubernetes.io/warn-version]: Invalid value: "1.30": "#
+        + #"must be "latest" or "v1.x"]"#)
+  }
+
+  @Test func `warns of the pods that a stricter level finds, and lets them change`() throws {
+    let stage = AdmissionStage(
+      try [pod(Self.onHost, name: "b"), pod(Self.onHost, name: "a"), pod(Self.plain)])
+    #expect(
+      warnings(label(stage, ["enforce": "baseline"])) == [
+        #"existing pods in namespace "v" violate the new PodSecurity enforce level "#
+          + #""baseline:latest""#, "a (and 1 other pod): host namespaces",
+      ])
+    let labelled: JSONValue = ["metadata": ["labels": ["x": "y"]]]
+    #expect(stage.harness.mergePatch(Self.pods + "/a", with: labelled).code == 200)
+    var strategic = HeaderFields()
+    strategic.append("content-type", "application/strategic-merge-patch+json")
+    func patch(_ path: String, _ spec: String) throws -> Int {
+      stage.harness.send(
+        "PATCH", Self.pods + path, fields: strategic, body: try yaml("{spec: {\(spec)}}")
+      ).code
+    }
+    #expect(try patch("/a", "containers: [{name: c, image: b}]") == 403)
+    let debugger = "ephemeralContainers: [{name: e, image: a, securityContext: {privileged: true}}]"
+    #expect(try patch("/p/ephemeralcontainers", debugger) == 403)
+    #expect(
+      try patch("/p/ephemeralcontainers", "ephemeralContainers: [{name: e, image: a}]") == 200)
+  }
+
+  @Test(arguments: ["enforce", "warn"])
+  func `warns of a workload's template, and stores it`(mode: String) throws {
+    let stage = AdmissionStage([])
+    label(stage, [mode: "baseline"])
+    let job = """
+      {metadata: {name: j}, spec: {schedule: "@daily", jobTemplate: {spec: {template: {spec: {
+        restartPolicy: Never, \(Self.onHost)}}}}}}
+      """
+    let answer = stage.harness.send(
+      "POST", "/apis/batch/v1/namespaces/v/cronjobs", body: try yaml(job))
+    #expect(answer.code == 201)
+    #expect(
+      warnings(answer)
+        == [#"would violate PodSecurity "baseline:latest": host namespaces (hostPID=true)"#])
+  }
+}

@@ -1,0 +1,231 @@
+import Base
+import Foundation
+import HTTP
+import JSON
+import Testing
+
+@testable import APIServerCore
+
+/// Holds the reviews that webhooks get to those in section 11 of `Fixtures/registry/extensions.md`.
+@Suite struct `The reviews that webhooks get` {
+  private typealias Story = ExtensionStory
+  private let story: Story
+  private static let deployments = "/apis/apps/v1/namespaces/default/deployments"
+
+  init() throws {
+    story = try Story()
+    story.make(Story.pods, Story.pod)
+    let template: JSONValue = [
+      "metadata": ["labels": ["a": "b"]], "spec": Story.pod["spec"] ?? .null,
+    ]
+    let spec: JSONValue = ["selector": ["matchLabels": ["a": "b"]], "template": template]
+    story.make(Self.deployments, ["metadata": ["name": "d"], "spec": spec])
+    story.validating(Story.webhook(["rules": Story.rules("*/*")]))
+  }
+
+  /// Sends a request, and returns the one review that it leads to.
+  private func review(
+    _ method: String, _ target: String, _ body: JSONValue? = nil,
+    source: SourceLocation = #_sourceLocation
+  ) -> JSONValue {
+    let answer = story.send(method, target, body, fields: method == "PATCH" ? Story.merge : [:])
+    #expect(story.calls.count == 1, "\(answer.body)", sourceLocation: source)
+    return story.calls.first?.request ?? .null
+  }
+
+  /// Expects the members that a row of the table of differences quotes, in the review or else in
+  /// its object. The caller expects what the row says in words.
+  private func expectQuotes(of idea: String, in request: JSONValue?) throws {
+    for quote in try RecordedTable.take(idea, inSection: 11).quotes(0) where quote.hasPrefix("\"") {
+      let text = quote.replacing("…", with: #""apiVersion":"meta.k8s.io/v1""#)
+      for member in try JSONValue(parsing: Bytes("{\(text)}")).object?.members ?? [] {
+        let found = request?[member.name] ?? request?["object"]?[member.name]
+        #expect(found == .some(member.value), "\(idea): \(member.name)")
+      }
+    }
+  }
+
+  /// Leaves out what the recording has trimmed, and what differs from run to run.
+  static func trimmed(_ request: JSONValue) -> JSONValue {
+    var json = Story.merged(request, ["uid": .null, "userInfo": .null]).object ?? JSONObject()
+    for side in ["object", "oldObject"] {
+      guard var object = json[side]?.object, let meta = object["metadata"] else { continue }
+      let version: JSONValue = meta["resourceVersion"] == nil ? .null : "some"
+      object["metadata"] = Story.merged(
+        meta,
+        [
+          "uid": .null, "creationTimestamp": .null, "managedFields": .null,
+          "resourceVersion": version,
+        ])
+      json[side] = .object(object)
+    }
+    return .object(json)
+  }
+
+  /// Returns the review on the line below a title.
+  static func recorded(_ title: String) throws -> JSONValue {
+    let page = try String(decoding: RecordedTable.data("extensions.md"), as: UTF8.self)
+    let lines = page.split(separator: "\n")
+    let place = try #require(lines.firstIndex { $0 == title })
+    return trimmed(try JSONValue(parsing: Bytes(String(lines[place + 1]))))
+  }
+
+  @Test func `are the recorded ones`() throws {
+    story.createMap()
+    let reviews = [
+      "create, dryRun=All": review("POST", Story.maps + "?dryRun=All", Story.map("c2")),
+      "PUT": review("PUT", Story.maps + "/c", Story.map(data: ["k": "w"])),
+      "patch of deployments/d/scale to 0":
+        review("PATCH", Self.deployments + "/d/scale", ["spec": ["replicas": 0]]),
+    ]
+    for (title, request) in reviews { #expect(try Self.trimmed(request) == Self.recorded(title)) }
+    for idea in ["create, dryRun=All", "PUT"] { try expectQuotes(of: idea, in: reviews[idea]) }
+    try expectQuotes(of: "/scale", in: reviews["patch of deployments/d/scale to 0"])
+    for field in ["uid", "resourceVersion"] {
+      let values = ["object", "oldObject"].map { reviews["PUT"]?[$0]?["metadata"]?[field] }
+      #expect(values[0] != nil && values[0] == values[1])
+    }
+    story.send("PUT", Story.maps + "/c", Story.map(data: ["k": "z"]))
+    let deletion = review("DELETE", Story.maps + "/c", ["propagationPolicy": "Background"])
+    #expect(try Self.trimmed(deletion) == Self.recorded("delete"))
+    try expectQuotes(of: "delete", in: deletion)
+  }
+
+  @Test func `are posted with Kubernetes' fields, and show the object as it is then stored`() throws
+  {
+    let made = story.send("POST", Story.maps, ["metadata": ["generateName": "g-"]]).json
+    let (call, request) = try #require(story.calls.first)
+    try expectQuotes(of: "create with generateName", in: request)
+    #expect(call.method == "POST" && call.url == "https://127.0.0.1:9443/allow?timeout=2s")
+    #expect(
+      call.fields == [
+        "content-type": "application/json", "accept": "application/json, */*",
+        "user-agent": "kube-apiserver-admission",
+      ])
+    let user: JSONValue = [
+      "username": "admin", "groups": ["system:masters", "system:authenticated"],
+      "extra": ["authentication.kubernetes.io/credential-id": ["X509SHA256=0a1b"]],
+    ]
+    #expect(request["userInfo"] == user && request["name"] == made["metadata"]?["name"])
+    #expect(
+      request["object"]?["metadata"]
+        == Story.merged(made["metadata"] ?? .null, ["resourceVersion": .null]))
+    #expect(request["options"] == ["kind": "CreateOptions", "apiVersion": "meta.k8s.io/v1"])
+  }
+
+  @Test func `tell of a patch as of an update, also if it changes nothing`() throws {
+    story.createMap()
+    let request = review("PATCH", Story.maps + "/c", [:])
+    #expect(request["operation"] == "UPDATE" && request["options"]?["kind"] == "UpdateOptions")
+    #expect(request["object"] == request["oldObject"])
+    try expectQuotes(of: "any patch", in: request)
+  }
+
+  @Test func `tell of an apply that creates as of a creation`() throws {
+    story.send(
+      "PATCH", Story.maps + "/c?fieldManager=m",
+      Story.merged(Story.map(), ["apiVersion": "v1", "kind": "ConfigMap"]),
+      fields: ["content-type": "application/apply-patch+yaml"])
+    #expect(story.calls.map { $0.request["operation"] } == ["CREATE"])
+    try expectQuotes(of: "server-side apply that creates", in: story.calls.first?.request)
+  }
+
+  @Test(arguments: ["", "?dryRun=All"])
+  func `tell once of each object of a deleted collection, without its name`(query: String) throws {
+    story.make(Story.maps, ["metadata": ["name": "a", "finalizers": ["e.example/hold"]]])
+    story.createMap()
+    #expect(story.send("DELETE", Story.maps + query).code == 200)
+    #expect(story.calls.map { $0.request["oldObject"]?["metadata"]?["name"] } == ["a", "c"])
+    #expect(
+      story.calls.allSatisfy { $0.request["name"] == nil && $0.request["operation"] == "DELETE" })
+    try expectQuotes(of: "deletecollection", in: story.calls.first?.request)
+  }
+
+  @Test func `show a status with the spec that is stored`() throws {
+    let patch: JSONValue = ["spec": ["replicas": 7], "status": ["replicas": 2]]
+    let request = review("PATCH", Self.deployments + "/d/status", patch)
+    try expectQuotes(of: "/status", in: request)
+    #expect(request["kind"]?["kind"] == "Deployment")
+    #expect(
+      request["object"]?["spec"]?["replicas"] == 1 && request["object"]?["status"]?["replicas"] == 2
+    )
+  }
+
+  @Test func `show bindings, evictions and tokens as what is posted`() throws {
+    story.make("/api/v1/namespaces/default/serviceaccounts", ["metadata": ["name": "p"]])
+    let named: JSONValue = ["metadata": ["name": "p"]]
+    let posts: [(String, JSONValue, group: JSONValue, kind: JSONValue)] = [
+      ("pods/p/binding", Story.merged(named, ["target": ["name": "n1"]]), "", "Binding"),
+      ("pods/p/eviction", named, "policy", "Eviction"),
+      ("serviceaccounts/p/token", [:], "authentication.k8s.io", "TokenRequest"),
+    ]
+    for (path, body, group, kind) in posts {
+      let request = review("POST", "/api/v1/namespaces/default/" + path, body)
+      #expect(request["kind"] == ["group": group, "version": "v1", "kind": kind])
+      #expect(request["operation"] == "CREATE" && request["name"] == "p")
+      #expect(request["subResource"]?.string == path.split(separator: "/").last.map(String.init))
+      try expectQuotes(of: path.replacing("/p/", with: "/"), in: request)
+    }
+    #expect(story.calls.first?.request["object"]?["spec"]?["expirationSeconds"] == 3600)
+  }
+
+  @Test func `show a connection by its options`() throws {
+    let request = review("POST", Story.pods + "/p/exec?command=ls&stdout=true")
+    try expectQuotes(of: "pods/exec", in: request)
+    #expect(request["kind"] == ["group": "", "version": "v1", "kind": "PodExecOptions"])
+  }
+
+  @Test func `put a namespace into itself`() throws {
+    let request = review("POST", "/api/v1/namespaces", ["metadata": ["name": "n"]])
+    #expect(request["namespace"] == "n")
+    try expectQuotes(of: "namespace", in: request)
+  }
+
+  @Test func `are in the version that the rules name, and a patch is converted back`() throws {
+    story.mutating(
+      Story.webhook(
+        ["rules": Story.rules("horizontalpodautoscalers", versions: ["v1"])], path: "/v1"),
+      Story.webhook(
+        [
+          "name": "exact.e.example", "matchPolicy": "Exact",
+          "rules": Story.rules("horizontalpodautoscalers", versions: ["v1"]),
+        ], path: "/exact"))
+    story.respond = { path, _ in
+      path == "/v1"
+        ? Story.patching(["op": "add", "path": "/spec/targetCPUUtilizationPercentage", "value": 33])
+        : ["allowed": true]
+    }
+    let spec: JSONValue = [
+      "maxReplicas": 2, "scaleTargetRef": ["kind": "Deployment", "name": "d"],
+    ]
+    let made = story.send(
+      "POST", "/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers",
+      ["metadata": ["name": "h"], "spec": spec]
+    ).json
+    #expect(story.paths == ["/v1", "/allow"])
+    let request = try #require(story.calls.first?.request)
+    try expectQuotes(of: "autoscaling/v2 object, rule for v1, matchPolicy Equivalent", in: request)
+    let versions = ["kind", "resource", "requestKind", "requestResource"].map {
+      request[$0]?["version"]
+    }
+    #expect(
+      versions == ["v1", "v1", "v2", "v2"] && request["object"]?["apiVersion"] == "autoscaling/v1")
+    #expect(
+      made["spec"]?["metrics"]?.array?.first?["resource"]?["target"]?["averageUtilization"] == 33)
+  }
+
+  @Test func `come for events, leases and reviews, and not for reads or for admission's own kinds`()
+  {
+    let event: JSONValue = ["metadata": ["name": "e"], "involvedObject": ["namespace": "default"]]
+    _ = review("POST", "/api/v1/namespaces/default/events", event)
+    _ = review(
+      "POST", "/apis/coordination.k8s.io/v1/namespaces/default/leases", ["metadata": ["name": "l"]])
+    let question: JSONValue = ["spec": ["user": "u", "resourceAttributes": ["verb": "get"]]]
+    _ = review("POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", question)
+    let unseen: [() -> APIResponse] = [
+      { story.send("GET", Story.pods) }, { story.policy([:]) }, { story.binding() },
+      { story.send("DELETE", Story.group + "/validatingwebhookconfigurations/v") },
+    ]
+    for send in unseen { #expect(send().code < 300 && story.calls.isEmpty) }
+  }
+}

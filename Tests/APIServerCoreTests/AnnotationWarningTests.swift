@@ -1,0 +1,26 @@
+import JSON
+import Objects
+import ReconcilerKit
+import Testing
+
+@testable import APIServerCore
+
+@Suite struct `Warnings about annotations for rollouts` {
+  @Test func `name one that is mistyped or misplaced, and no other`() {
+    let rows: [(kind: Kind, name: String, value: String, advice: String?)] = [
+      (.deployment, "rollout-on-change", "true", nil),
+      (.deployment, "rollout-on-change", "yes", #"write "true" or "false""#),
+      (.deployment, "canary-seconds", "10", nil),
+      (.deployment, "canary-seconds", "10s", "write a whole number"),
+      (.statefulSet, "restart-on-change", "true", "it belongs in a Deployment's own metadata"),
+      (.replicaSet, "revert-on-failure", "true", nil),
+    ]
+    for row in rows {
+      let key = "keelson.dev/\(row.name)"
+      var object = JSONObject()
+      object["metadata"] = ["annotations": [key: .string(row.value)]]
+      let expected = row.advice.map { ["metadata.annotations[\(key)]: has no effect; \($0)"] } ?? []
+      #expect(AnnotationWarnings.content(of: .create(row.kind, object)) == expected)
+    }
+  }
+}

@@ -1,0 +1,79 @@
+import Base
+import EtcdAPI
+import JSON
+import Objects
+import ReconcilerKit
+import ReconcilerRuntimeCore
+import Registry
+import Testing
+
+/// Runs a reconciler on the store of an `APIHarness`. It sees only the collections that it names,
+/// and plans only the keys that their changes and its own timers wake.
+final class HarnessReconciler {
+  /// The metrics API answers every question with this.
+  var usage = UsageResponse.Outcome.measured([])
+  private let harness: APIHarness
+  private let reconciler: any Reconciler
+  private var view = ClusterView()
+  private var queue: [WorkKey] = [.everything]
+  private var timers: [(due: Instant, key: WorkKey)] = []
+  private var memories: [WorkKey: any Sendable] = [:]
+  private var random = PRNG(seed: 1)
+
+  init(_ reconciler: any Reconciler, on harness: APIHarness) {
+    self.reconciler = reconciler
+    self.harness = harness
+  }
+
+  /// Plans and writes until nothing is left to do at this time.
+  func settle() throws {
+    queue += timers.filter { $0.due <= harness.now }.map(\.key)
+    timers.removeAll { $0.due <= harness.now }
+    for _ in 0..<1000 {
+      try follow()
+      guard let key = queue.first else { return harness.settle() }
+      queue.removeAll { $0 == key }
+      try plan(key)
+    }
+    Issue.record("\(reconciler.name) never rests")
+  }
+
+  private func follow() throws {
+    let all = ClusterView(
+      try harness.store.keys(under: "/registry/").map { try StoredObject(decoding: $0) })
+    for collection in Set(reconciler.collections + ObjectRegistry.collections).sorted() {
+      for old in view.objects(in: collection) where all[old.key] == nil {
+        _ = view.remove(old.key)
+        queue += reconciler.keys(old: old, new: nil, in: view)
+      }
+      for new in all.objects(in: collection) where view[new.key]?.modRevision != new.modRevision {
+        let old = view.put(new)
+        queue += reconciler.keys(old: old, new: new, in: view)
+      }
+    }
+    view.reached = harness.store.revision
+  }
+
+  private func plan(_ key: WorkKey) throws {
+    var context = PlanContext(now: harness.moment.wall, random: random.fork())
+    context.memory = memories[key]
+    var plan = reconciler.reconcile(key, in: view, context: &context)
+    if let question = plan.asks {
+      context.usage = UsageResponse(to: question, usage, received: context.now)
+      plan = reconciler.reconcile(key, in: view, context: &context)
+    }
+    memories[key] = context.memory
+    if let wait = plan.lookAgain { timers.append((harness.now + wait, key)) }
+    let registry = ObjectRegistry(writer: reconciler.name)
+    for step in plan.steps {
+      // Nobody else writes meanwhile, so the compares would hold.
+      for write in try registry.transaction(for: step, in: view, context: &context).writes {
+        switch write {
+        case .put(let key, let value), .putEvent(let key, let value):
+          harness.store.put(key.bytes, value)
+        case .delete(let key): harness.store.delete(key.bytes)
+        }
+      }
+    }
+  }
+}

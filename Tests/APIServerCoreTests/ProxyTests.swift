@@ -1,0 +1,186 @@
+import Base
+import HTTP
+import JSON
+import Testing
+
+@testable import APIServerCore
+
+@Suite struct `The proxy to pods and Services` {
+  private let story = AccessStory()
+  private let root = "/api/v1/namespaces/w"
+
+  init() {
+    let addresses = [
+      "web": "10.244.0.7", "local": "127.0.0.1", "metadata": "169.254.169.254", "new": "",
+    ]
+    for (name, address) in addresses {
+      let container: JSONValue = ["name": "a", "image": "none", "ports": [["containerPort": 8080]]]
+      var pod: JSONObject = JSONObject()
+      pod["kind"] = "Pod"
+      pod["metadata"] = ["name": .string(name)]
+      pod["spec"] = ["containers": [container]]
+      story.make("\(root)/pods", .object(pod))
+      pod["status"] = ["podIP": .string(address)]
+      #expect(
+        story.harness.send("PUT", "\(root)/pods/\(name)/status", body: .object(pod)).code == 200)
+    }
+    for (name, address): (JSONValue, JSONValue) in [("web", "10.244.0.7"), ("forged", "10.0.0.1")] {
+      let spec: JSONValue = ["clusterIP": "None", "ports": [["name": "http", "port": 80]]]
+      story.make("\(root)/services", ["kind": "Service", "metadata": ["name": name], "spec": spec])
+      let subset: JSONValue = [
+        "addresses": [["ip": address, "targetRef": ["kind": "Pod", "name": "web"]]],
+        "ports": [["name": "http", "port": 9090]],
+      ]
+      story.make(
+        "\(root)/endpoints", ["kind": "Endpoints", "metadata": ["name": name], "subsets": [subset]])
+    }
+  }
+
+  private func proxied(
+    _ path: String, method: String = "GET", fields: HeaderFields = HeaderFields()
+  ) throws -> ProxyRequest {
+    let id = story.harness.begin(method, "\(root)/\(path)", fields: fields)
+    return try #require(story.harness.server.proxied[id])
+  }
+
+  @Test(arguments: [
+    ("pods/web/proxy/", "http://10.244.0.7:8080/"),
+    ("pods/https:web:443/proxy/a%2Fb//c/?q=%2f+", "https://10.244.0.7:443/a%2Fb//c/?q=%2f+"),
+    ("services/web:http/proxy/proxy", "http://10.244.0.7:9090/proxy"),
+    ("services/https:web:80/proxy/?a=/b", "https://10.244.0.7:9090/?a=/b"),
+  ])
+  func `leads to the port, with path and query as they were spelled`(
+    path: String, url: String
+  ) throws {
+    let request = try proxied(path)
+    #expect(request.links.origins[0] + request.target == url)
+  }
+
+  @Test(arguments: ["POST", "PUT", "PATCH", "DELETE", "OPTIONS"])
+  func `passes other methods on, also without a path`(method: String) throws {
+    let request = try proxied("pods/web/proxy?a", method: method)
+    #expect(request.method == method && request.target == "/?a")
+  }
+
+  @Test func `keeps the page's session from the pod`() throws {
+    let request = try proxied(
+      "pods/web/proxy/",
+      fields: ["cookie": "a=1; __Host-keelson-page-6443=c; b=2", "keelson-page-key": "k"])
+    #expect(request.fields["cookie"] == "a=1; b=2" && request.fields["keelson-page-key"] == nil)
+  }
+
+  @Test func `sandboxes what a browser could load on the page's origin`() {
+    story.role("open", [["apiGroups": [""], "resources": ["pods/proxy"], "verbs": ["get"]]])
+    story.bind("open", to: AccessStory.user("system:anonymous"))
+    func isSandboxed(_ user: ClientCertificate?, _ fields: HeaderFields = [:]) -> Bool {
+      let id = story.harness.begin("GET", "\(root)/pods/web/proxy/", user: user, fields: fields)
+      return story.harness.server.addedFields[id]?["content-security-policy"] != nil
+    }
+    #expect(isSandboxed(nil) && isSandboxed(.administrator, ["keelson-page-key": "k"]))
+    #expect(!isSandboxed(.administrator))
+  }
+
+  @Test(arguments: [
+    ("kube-system", "127.0.0.1:9090", true), ("w", "127.0.0.1:9090", false),
+    ("kube-system", "169.254.1.1:80", false), ("kube-system", "localhost:80", false),
+  ])
+  func `leads to a host's process only on an administrator's word`(
+    namespace: String, address: String, leads: Bool
+  ) {
+    story.make("/api/v1/namespaces", ["kind": "Namespace", "metadata": ["name": "kube-system"]])
+    let exception: JSONValue = [
+      "kind": "ConfigMap", "metadata": ["name": "host-service.w.forged"],
+      "data": ["http": .string(address)],
+    ]
+    story.make("/api/v1/namespaces/\(namespace)/configmaps", exception)
+    let id = story.harness.begin("GET", "\(root)/services/forged:80/proxy/")
+    let origin = story.harness.server.proxied[id]?.links.origins[0]
+    #expect(origin == (leads ? "http://\(address)" : nil))
+  }
+
+  @Test func `sends a browser to the root with its slash`() {
+    let answer = story.harness.send("GET", "\(root)/pods/web/proxy?a=b")
+    #expect(answer.code == 301)
+    #expect(answer.fields["location"]?.text == "\(root)/pods/web/proxy/?a=b")
+  }
+
+  @Test(arguments: [
+    ("pods/nobody", #"pods "nobody" not found"#), ("pods/new", "address not allowed"),
+    ("pods/local", "address not allowed"), ("pods/metadata", "address not allowed"),
+    ("pods/web/proxy/a b", "the path holds a space or a control character: percent-encode it"),
+    ("pods/ftp:web:21", #"invalid pod request "ftp:web:21""#),
+    ("pods/web:65536", #"invalid pod request "web:65536""#),
+    ("services/web:81", #"no service port 81 found for service "web""#),
+    ("services/web", #"no endpoints available for service "web""#),
+    ("services/forged:http", #"no endpoints available for service "forged:http""#),
+  ])
+  func `refuses what is no port of a pod`(name: String, message: String) {
+    #expect(story.harness.send("GET", "\(root)/\(name)/proxy/").json["message"]?.string == message)
+  }
+
+  @Test func `is a right of its own`() {
+    story.role("read", [["apiGroups": [""], "resources": ["pods"], "verbs": ["get"]]])
+    story.bind("read", to: AccessStory.user("alice"))
+    #expect(story.code(.alice, "GET", "\(root)/pods/web/proxy/") == 403)
+  }
+
+  @Test func `keeps credentials and the connection's fields from the pod`() throws {
+    let fields: HeaderFields = [
+      "authorization": "Basic c2VjcmV0", "impersonate-user": "kubernetes-admin",
+      "impersonate-group": "system:masters", "connection": "x-hop", "x-hop": "1", "cookie": "a=1",
+      "cookie": "b=2", "accept": "text/plain",
+    ]
+    let passed = try proxied("pods/web/proxy/", fields: fields).fields
+    #expect(passed.map(\.name) == ["accept", "cookie", "x-forwarded-for", "x-forwarded-uri"])
+    #expect(passed["cookie"] == "a=1; b=2")
+  }
+
+  @Test(arguments: [
+    (#"<A x HREF = '/a'><img src=/b alt="/c">"#, #"<A x HREF = '/p/a'><img src=/p/b alt="/c">"#),
+    (#"<a href="http://10.0.0.7:80/a">"#, #"<a href="/p/a">"#),
+    (#"<a href="//other/a"><a href="a"><a href="/p/a"> href="/a""#, nil),
+    (#"<!-- <a href="/a"> --><script>s = '<a href="/a">'</SCRIPT><a href="#, nil),
+    (
+      #"<script src="/a">1 <2</script><a href="/"#, #"<script src="/p/a">1 <2</script><a href="/p/"#
+    ),
+  ])
+  func `rewrites a page's links to the pod, and nothing else`(page: String, changed: String?) {
+    let links = ProxyLinks(prefix: "/p", origins: ["http://10.0.0.7:80"])
+    #expect(Bytes(links.page(Array(page.utf8))).text == changed ?? page)
+  }
+
+  @Test func `only ever adds its prefix to a page, however broken that is`() {
+    let pieces = ["<", ">", "a", " ", "href", "=", "\"", "'", "/", "!--", "-->", "script", "é"]
+    let links = ProxyLinks(prefix: "/#", origins: ["http://10.0.0.7:80"])
+    var random = PRNG(seed: 1)
+    for _ in 0..<2_000 {
+      let page = "<a href=" + (0..<20).map { _ in pieces[random.below(pieces.count)] }.joined()
+      #expect(Bytes(links.page(Array(page.utf8))).text.replacing("/#", with: "") == page)
+    }
+  }
+
+  @Test func `holds a page back for its links, unless it is too long`() throws {
+    let request = try proxied("pods/web/proxy/")
+    let html: HeaderFields = ["content-type": "text/html; charset=utf-8"]
+    var answer = ProxiedResponse(to: request)
+    #expect(answer.head(.notFound, html).isEmpty && answer.body("<a hr").isEmpty)
+    var long = answer
+    #expect(answer.body("ef=/a>").isEmpty)
+    let page = Bytes("<a href=\(root)/pods/web/proxy/a>")
+    #expect(answer.end() == [.whole(APIResponse(.notFound, html, body: page))])
+    let rest = Bytes([UInt8](repeating: 32, count: ProxiedResponse.pageBytesMax))
+    let all = Bytes(joining: ["<a hr", rest])
+    let isPassedOn = long.body(rest) == [.head(.notFound, html), .body(all, isLast: false)]
+    #expect(isPassedOn && long.end() == [.body(Bytes(), isLast: true)])
+  }
+
+  @Test(arguments: ["/login", "http://10.244.0.7:80/login", "http://10.244.0.7/login"])
+  func `leads a redirect through itself`(location: String) throws {
+    var answer = ProxiedResponse(to: try proxied("pods/web:80/proxy/"))
+    let found = StatusCode(rawValue: 302)
+    #expect(
+      answer.head(
+        found, ["location": Bytes(location), "content-length": "0", "connection": "close"])
+        == [.head(found, ["location": Bytes("\(root)/pods/web:80/proxy/login")])])
+  }
+}

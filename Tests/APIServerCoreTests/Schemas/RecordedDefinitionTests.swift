@@ -1,0 +1,93 @@
+import JSON
+import Objects
+import Schemas
+import Testing
+
+@testable import APIServerCore
+
+@Suite struct `A definition is judged` {
+  private static let inputs = SchemaRow.yaml("definition-inputs.yaml")
+  /// The table gives only the first and the last of this row's causes.
+  private static let manyLists = "60 such lists of up to 100000 (each fits alone)"
+  private static let rows =
+    SchemaRow.rows(from: "## 2.", to: "## 3.")
+    + SchemaRow.rows(from: "Refused at the creation of the CRD", to: "| runtime cost of one rule")
+
+  private func answer(to idea: String) throws -> APIResponse {
+    let input = try #require(Self.inputs[idea])
+    let harness = APIHarness()
+    let path = (input["path"]?.string ?? DefinitionInput.path) + (input["query"]?.string ?? "")
+    var answer = harness.send("POST", path, body: DefinitionInput(input).json)
+    for patch in input["then"]?.array ?? [] {
+      #expect(answer.code < 300, "\(answer.body)")
+      let subresource = patch["status"] == nil ? "" : "/status"
+      answer = harness.mergePatch("\(path)/foos.e.example\(subresource)", with: patch)
+    }
+    return answer
+  }
+
+  @Test func `by one input for each recorded row`() {
+    #expect(Self.inputs.object?.members.map(\.name) == Self.rows.map(\.idea))
+  }
+
+  /// The test of `extensions.md` as a whole runs this.
+  func replayRows() throws {
+    for row in Self.rows {
+      let answer = try answer(to: row.idea)
+      if row.idea == Self.manyLists { expectSum(row, in: answer) } else { row.expect(answer) }
+    }
+  }
+
+  private func expectSum(_ row: SchemaRow, in answer: APIResponse) {
+    row.place.noteCompared()
+    #expect(["\(answer.code)", answer.json["reason"]?.string ?? ""] == row.cells.prefix(2))
+    let wanted = row.cells[3].split(separator: "<br>").map(String.init)
+    let causes = SchemaRow.causes(of: answer)
+    #expect(causes.contains { $0.text == wanted.first && $0.field.hasSuffix("[0].rule") })
+    #expect(causes.last?.text == wanted.last)
+    #expect(causes.last?.field == "spec.validation.openAPIV3Schema")
+  }
+
+  @Test func `leniently where an update keeps an expression that was stored`() throws {
+    func errors(_ rules: [String], replacing stored: [String]) -> [String] {
+      func schema(_ rules: [String]) -> JSONObject {
+        let written = JSONValue.array(rules.map { ["rule": .string($0)] })
+        let value: JSONValue = ["type": "object", "x-kubernetes-validations": written]
+        return value.object ?? JSONObject()
+      }
+      return SchemaDefinition.errors(
+        in: schema(rules), at: "s", hasStatus: false, replacing: [schema(stored)]
+      ).map(\.path)
+    }
+    #expect(errors(["true", "isSemver('1')"], replacing: ["isSemver('1')"]) == [])
+    #expect(
+      errors(["isSemver('1')", "isSemver('2')"], replacing: ["isSemver('1')"])
+        == ["s.x-kubernetes-validations[1].rule"])
+  }
+
+  @Test func `strictly where an update takes away what a stored rule reads`() {
+    let harness = APIHarness()
+    func definition(_ field: JSONValue) -> JSONValue {
+      DefinitionInput([
+        "ruled": ["type": "object", "properties": field], "rule": ["rule": "has(self.b)"],
+      ]).json
+    }
+    let made = harness.send(
+      "POST", DefinitionInput.path, body: definition(["b": ["type": "string"]]))
+    let changed = harness.mergePatch(
+      DefinitionInput.path + "/foos.e.example", with: definition(["c": ["type": "string"]]))
+    #expect(made.code == 201 && changed.code == 422)
+  }
+
+  @Test func `and may lose a version once its status has`() throws {
+    let harness = APIHarness()
+    let path = DefinitionInput.path + "/foos.e.example"
+    harness.send("POST", DefinitionInput.path, body: DefinitionInput([:]).json)
+    let both = DefinitionInput(["version": ["storage": false], "second": ["storage": true]]).json
+    #expect(harness.mergePatch(path, with: both).json["status"]?["storedVersions"] == ["v1", "v2"])
+    let migrated: JSONValue = ["status": ["storedVersions": ["v2"]]]
+    #expect(harness.mergePatch(path + "/status", with: migrated).code == 200)
+    let last = DefinitionInput(["version": ["name": "v2"]]).json
+    #expect(harness.mergePatch(path, with: last).json["status"]?["storedVersions"] == ["v2"])
+  }
+}

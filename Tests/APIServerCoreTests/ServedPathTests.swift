@@ -1,0 +1,199 @@
+import Base
+import HTTP
+import JSON
+import Objects
+import Testing
+
+@testable import APIServerCore
+
+/// Paths beside those of kept objects, as a kube-apiserver 1.33 serves them.
+@Suite struct `Older and smaller paths` {
+  // MARK: - Watches by their path
+
+  @Test func `a watch by its path tells what one by its query tells`() {
+    let harness = APIHarness()
+    for name in ["w", "v"] {
+      harness.send(
+        "POST", "/api/v1/namespaces",
+        body: ["kind": "Namespace", "metadata": ["name": .string(name)]])
+    }
+    let all = harness.begin("GET", "/api/v1/watch/configmaps")
+    let space = harness.begin("GET", "/api/v1/watch/namespaces/w/configmaps")
+    let one = harness.begin("GET", "/api/v1/watch/namespaces/w/configmaps/b?resourceVersion=0")
+    let query = harness.begin("GET", "/api/v1/configmaps?watch=True")
+    for (namespace, name) in [("w", "a"), ("w", "b"), ("v", "b")] {
+      harness.send(
+        "POST", "/api/v1/namespaces/\(namespace)/configmaps",
+        body: ["kind": "ConfigMap", "metadata": ["name": .string(name)]])
+    }
+    func names(_ id: RequestID) -> [String] {
+      harness.frames(of: id).map {
+        let meta = $0["object"]?["metadata"]
+        return "\($0["type"]?.string ?? "") \(meta?["namespace"]?.string ?? "")/"
+          + (meta?["name"]?.string ?? "")
+      }
+    }
+    #expect(names(all) == ["ADDED w/a", "ADDED w/b", "ADDED v/b"])
+    #expect(names(query) == names(all))
+    #expect(names(space) == ["ADDED w/a", "ADDED w/b"])
+    #expect(names(one) == ["ADDED w/b"])
+  }
+
+  @Test func `a watch of one by its path takes no selector of another`() {
+    let harness = APIHarness()
+    let path = "/api/v1/watch/namespaces/default"
+    let answer = harness.send("GET", path + "?fieldSelector=metadata.name%3Dother")
+    #expect(answer.code == 400)
+    #expect(
+      answer.json["message"] == "fieldSelector metadata.name doesn't match requested name")
+    #expect(harness.send("POST", path).code == 405)
+    #expect(harness.send("GET", "/api/v1/watch/pods/nowhere").code == 404)
+    #expect(harness.send("GET", "/api/v1/watch/nothings").code == 404)
+  }
+
+  // MARK: - Components
+
+  private func components() -> APIHarness {
+    let harness = APIHarness()
+    harness.store.put("/election/scheduler/0000000000000001", "scheduler-1")
+    return harness
+  }
+
+  @Test func `components are well while they stand for election`() {
+    let harness = components()
+    let list = harness.send("GET", "/api/v1/componentstatuses")
+    #expect(list.json["kind"] == "ComponentStatusList" && list.json["metadata"] == [:])
+    #expect(list.fields["warning"] == #"299 - "v1 ComponentStatus is deprecated in v1.19+""#)
+    #expect(
+      list.json["items"]
+        == [
+          Self.component("scheduler", "True", "ok"),
+          Self.component("controller-manager", "False", "nobody stands for election"),
+          Self.component("etcd-0", "True", "ok"),
+        ])
+    harness.store.put("/election/deployment/0000000000000002", "controller-manager-2")
+    let one = harness.send("GET", "/api/v1/componentstatuses/controller-manager")
+    #expect(one.json["kind"] == "ComponentStatus" && one.json["apiVersion"] == "v1")
+    #expect(one.json["conditions"]?[0]?["status"] == "True")
+    #expect(
+      one.json["metadata"] == ["name": "controller-manager", "creationTimestamp": nil])
+  }
+
+  private static func component(
+    _ name: String, _ status: JSONValue, _ message: JSONValue
+  ) -> JSONValue {
+    [
+      "metadata": ["name": .string(name), "creationTimestamp": nil],
+      "conditions": [["type": "Healthy", "status": status, "message": message]],
+    ]
+  }
+
+  @Test func `components show as a table`() {
+    let table = components().send(
+      "GET", "/api/v1/componentstatuses",
+      fields: ["accept": "application/json;as=Table;v=v1;g=meta.k8s.io"]
+    ).json
+    #expect(
+      table["columnDefinitions"]?.array?.map { $0["name"] } == [
+        "Name", "Status", "Message", "Error",
+      ])
+    #expect(
+      table["rows"]?.array?.map { $0["cells"] }
+        == [
+          ["scheduler", "Healthy", "ok", ""],
+          ["controller-manager", "Unhealthy", "nobody stands for election", ""],
+          ["etcd-0", "Healthy", "ok", ""],
+        ])
+  }
+
+  @Test func `a component that there is not is named by its singular`() {
+    let answer = components().send("GET", "/api/v1/componentstatuses/nope")
+    #expect(answer.code == 404)
+    #expect(answer.json["message"] == "componentstatus \"nope\" not found")
+    #expect(answer.json["details"] == ["name": "nope", "kind": "componentstatus"])
+  }
+
+  @Test func `a store that does not answer is not well`() {
+    let harness = APIHarness()
+    harness.server.holds = { _ in true }
+    let asked = harness.begin("GET", "/api/v1/componentstatuses")
+    harness.server.loseHeldCalls()
+    let items = harness.server.answers[asked]?.json["items"]?.array ?? []
+    #expect(items.count == 3)
+    #expect(items.allSatisfy { $0["conditions"]?[0]?["status"] == "False" })
+  }
+
+  // MARK: - The issuer of tokens
+
+  @Test func `who signs tokens is told, and with which keys`() {
+    var settings = APISettings()
+    settings.tokenKeys = #"{"keys":[]}"#
+    let harness = APIHarness(settings: settings)
+    var request = APIRequest(method: "GET", target: "/.well-known/openid-configuration")
+    request.certificate = .administrator
+    request.authority = "10.0.0.1:6443"
+    let id = harness.server.begin(request)
+    let answer = harness.server.answers[id]
+    #expect(
+      answer?.json == [
+        "issuer": "https://kubernetes.default.svc.cluster.local",
+        "jwks_uri": "https://10.0.0.1:6443/openid/v1/jwks",
+        "response_types_supported": ["id_token"], "subject_types_supported": ["public"],
+        "id_token_signing_alg_values_supported": ["ES256"],
+      ])
+    #expect(answer?.fields["cache-control"] == "public, max-age=3600")
+    let keys = harness.send("GET", "/openid/v1/jwks")
+    #expect(keys.code == 200 && keys.body == #"{"keys":[]}"#)
+    #expect(keys.fields["content-type"] == "application/jwk-set+json")
+    let refused = harness.send(
+      "GET", "/openid/v1/jwks", fields: ["accept": "application/json"])
+    #expect(refused.code == 406)
+    // Nobody signs: nobody is told of.
+    #expect(APIHarness().send("GET", "/openid/v1/jwks").code == 404)
+  }
+
+  // MARK: - Forms and warnings
+
+  private static let review: JSONValue = [
+    "kind": "SelfSubjectAccessReview", "apiVersion": "authorization.k8s.io/v1",
+    "spec": ["resourceAttributes": ["verb": "get", "resource": "pods"]],
+  ]
+
+  @Test func `a review has no table`() {
+    let harness = APIHarness()
+    let path = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
+    let table = "application/json;as=Table;v=v1;g=meta.k8s.io"
+    let refused = harness.send("POST", path, fields: ["accept": Bytes(table)], body: Self.review)
+    #expect(refused.code == 406 && refused.json["reason"] == "NotAcceptable")
+    let plain = harness.send(
+      "POST", path, fields: ["accept": Bytes("\(table),application/json")], body: Self.review)
+    #expect(plain.code == 201 && plain.json["kind"] == "SelfSubjectAccessReview")
+    let partial = harness.send(
+      "POST", path,
+      fields: ["accept": "application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io"],
+      body: Self.review)
+    #expect(partial.code == 201 && partial.json["kind"] == "PartialObjectMetadata")
+  }
+
+  @Test(arguments: ["bindings", "pods/p/binding", "pods/p/eviction"])
+  func `nor has what is never kept, and then nothing is done`(path: String) {
+    let harness = APIHarness(namespace: "w", maps: 0)
+    let refused = harness.send(
+      "POST", "/api/v1/namespaces/w/\(path)",
+      fields: ["accept": "application/json;as=Table;v=v1;g=meta.k8s.io"], body: [:])
+    #expect(refused.code == 406)
+  }
+
+  @Test(arguments: [
+    "/api/v1/endpoints", "/api/v1/namespaces/w/endpoints", "/api/v1/namespaces/w/endpoints/none",
+    "/api/v1/endpoints?watch=true", "/api/v1/watch/endpoints",
+  ])
+  func `a deprecated kind is warned of on reads`(path: String) {
+    let harness = APIHarness()
+    let id = harness.begin("GET", path)
+    let fields = (harness.server.answers[id] ?? harness.server.heads[id])?.fields
+    #expect(
+      fields?["warning"]
+        == "299 - \"v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice\"")
+  }
+}

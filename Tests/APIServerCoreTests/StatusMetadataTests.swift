@@ -1,0 +1,167 @@
+import Base
+import EtcdAPI
+import HTTP
+import JSON
+import Objects
+import Testing
+
+@testable import APIServerCore
+
+/// Labels, annotations, finalizers and owners that come with a status: what kube-apiserver 1.33
+/// keeps of them (pkg/registry, PrepareForUpdate of each status strategy).
+@Suite struct `Metadata with a status` {
+  private static let owner: JSONValue = [
+    "apiVersion": "v1", "kind": "ConfigMap", "name": "o", "uid": "u",
+  ]
+  private static let said: JSONValue = [
+    "labels": ["l": "1"], "annotations": ["a": "1"], "finalizers": ["e.example/f"],
+    "ownerReferences": [owner],
+  ]
+
+  private func harness() -> APIHarness {
+    let harness = APIHarness()
+    harness.send("POST", "/api/v1/namespaces", body: ["metadata": ["name": "v"]])
+    return harness
+  }
+
+  private static let template: JSONValue = [
+    "metadata": ["labels": ["app": "d"]], "spec": ["containers": [["name": "c", "image": "a"]]],
+  ]
+  private static let workload: JSONValue = [
+    "selector": ["matchLabels": ["app": "d"]], "template": template,
+  ]
+
+  private func patch(
+    _ harness: APIHarness, _ type: String, _ path: String, _ body: JSONValue
+  ) -> APIResponse {
+    harness.send(
+      "PATCH", path, fields: ["content-type": Bytes("application/\(type)")], body: body)
+  }
+
+  private static let roads = [
+    "merge-patch+json", "strategic-merge-patch+json", "json-patch+json", "apply-patch+yaml", "PUT",
+  ]
+
+  @Test(arguments: roads)
+  func `a status brings its metadata on every road`(road: String) throws {
+    let harness = harness()
+    let path = "/apis/apps/v1/namespaces/v/daemonsets"
+    let made = harness.send(
+      "POST", path, body: ["metadata": ["name": "d"], "spec": Self.workload])
+    #expect(made.code == 201)
+    let status = "\(path)/d/status"
+    let answer: APIResponse
+    switch road {
+    case "PUT":
+      var object = try #require(made.json.object)
+      object["metadata"] = Self.merged(object["metadata"], Self.said)
+      answer = harness.send("PUT", status, body: .object(object))
+    case "json-patch+json":
+      let operations = (Self.said.object?.members ?? []).map { member -> JSONValue in
+        ["op": "add", "path": .string("/metadata/\(member.name)"), "value": member.value]
+      }
+      answer = patch(harness, road, status, .array(operations))
+    case "apply-patch+yaml":
+      answer = patch(
+        harness, road, status + "?fieldManager=m",
+        [
+          "apiVersion": "apps/v1", "kind": "DaemonSet",
+          "metadata": Self.merged(["name": "d"], Self.said),
+        ])
+    default: answer = patch(harness, road, status, ["metadata": Self.said])
+    }
+    #expect(answer.code == 200)
+    let kept = harness.send("GET", "\(path)/d").json
+    for member in Self.said.object?.members ?? [] {
+      #expect(Self.holds(kept["metadata"]?[member.name], member.value), "\(member.name)")
+    }
+    #expect(kept["metadata"]?["generation"] == 1)
+    // Whose they are is told under the subresource.
+    let fields = kept["metadata"]?["managedFields"]?.array?.last { $0["subresource"] == "status" }
+    #expect(fields?["fieldsV1"]?["f:metadata"]?["f:annotations"]?["f:a"] != nil)
+  }
+
+  private static func merged(_ meta: JSONValue?, _ more: JSONValue) -> JSONValue {
+    var object = meta?.object ?? JSONObject()
+    for member in more.object?.members ?? [] { object[member.name] = member.value }
+    return .object(object)
+  }
+
+  /// Defaults may have come to what was said.
+  private static func holds(_ value: JSONValue?, _ wanted: JSONValue) -> Bool {
+    guard case .object(let members) = wanted else { return value == wanted }
+    return members.members.allSatisfy { value?[$0.name] == $0.value }
+  }
+
+  @Test func `a deployment keeps its labels, and takes the rest`() throws {
+    let harness = harness()
+    let path = "/apis/apps/v1/namespaces/v/deployments"
+    harness.send("POST", path, body: ["metadata": ["name": "d"], "spec": Self.workload])
+    #expect(
+      patch(harness, "merge-patch+json", "\(path)/d/status", ["metadata": Self.said]).code == 200)
+    let meta = harness.send("GET", "\(path)/d").json["metadata"]
+    #expect(meta?["labels"] == nil && meta?["annotations"] == ["a": "1"])
+    #expect(meta?["finalizers"] == ["e.example/f"] && meta?["ownerReferences"] == [Self.owner])
+  }
+
+  @Test func `a pod keeps its owners, and takes the rest`() throws {
+    let harness = harness()
+    let path = "/api/v1/namespaces/v/pods"
+    harness.send(
+      "POST", path,
+      body: ["metadata": ["name": "p"], "spec": ["containers": [["name": "c", "image": "a"]]]])
+    #expect(
+      patch(harness, "merge-patch+json", "\(path)/p/status", ["metadata": Self.said]).code == 200)
+    let meta = harness.send("GET", "\(path)/p").json["metadata"]
+    #expect(meta?["ownerReferences"] == nil && meta?["labels"] == ["l": "1"])
+    #expect(meta?["finalizers"] == ["e.example/f"] && meta?["annotations"] == ["a": "1"])
+  }
+
+  @Test func `some kinds take nothing but the status`() throws {
+    let harness = harness()
+    let path = "/apis/networking.k8s.io/v1/servicecidrs"
+    harness.send(
+      "POST", path, body: ["metadata": ["name": "s"], "spec": ["cidrs": ["10.97.0.0/16"]]])
+    let answer = patch(harness, "merge-patch+json", "\(path)/s/status", ["metadata": Self.said])
+    #expect(answer.code == 200)
+    let meta = harness.send("GET", "\(path)/s").json["metadata"]
+    for field in ["labels", "annotations", "finalizers", "ownerReferences"] {
+      #expect(meta?[field] == nil, "\(field)")
+    }
+  }
+
+  @Test func `who approves a certificate may annotate it`() throws {
+    let harness = harness()
+    let path = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
+    let request = "-----BEGIN CERTIFICATE REQUEST-----\nMAA=\n-----END CERTIFICATE REQUEST-----\n"
+    let made = harness.send(
+      "POST", path,
+      body: [
+        "metadata": ["name": "c"],
+        "spec": [
+          "request": .string(Base64.encode(Bytes(request))), "signerName": "e.example/s",
+          "usages": ["client auth"],
+        ],
+      ])
+    #expect(made.code == 201, "\(made.json)")
+    let answer = patch(
+      harness, "merge-patch+json", "\(path)/c/approval",
+      ["metadata": ["annotations": ["by": "me"]]])
+    #expect(answer.code == 200)
+    #expect(harness.send("GET", "\(path)/c").json["metadata"]?["annotations"] == ["by": "me"])
+  }
+
+  @Test func `an object whose last finalizer goes with its status goes`() throws {
+    let harness = harness()
+    let path = "/apis/apps/v1/namespaces/v/daemonsets"
+    harness.send(
+      "POST", path,
+      body: ["metadata": ["name": "d", "finalizers": ["e.example/f"]], "spec": Self.workload])
+    harness.send("DELETE", "\(path)/d")
+    #expect(harness.send("GET", "\(path)/d").code == 200)
+    let answer = patch(
+      harness, "merge-patch+json", "\(path)/d/status", ["metadata": ["finalizers": nil]])
+    #expect(answer.code == 200)
+    #expect(harness.send("GET", "\(path)/d").code == 404)
+  }
+}

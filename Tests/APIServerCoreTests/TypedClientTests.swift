@@ -1,0 +1,83 @@
+import Base
+import HTTP
+import JSON
+import Objects
+import Testing
+
+@testable import APIServerCore
+
+/// Clients whose types are made from OpenAPI refuse an object that lacks what is required there.
+@Suite struct `Typed clients` {
+  private static let inputs: [RecordedInput] = {
+    do {
+      return try RecordedInput.read("defaults-inputs.json")
+    } catch {
+      preconditionFailure("the recordings cannot be read: \(error)")
+    }
+  }()
+
+  private func missing(_ object: JSONObject) -> [String] {
+    guard let version = object["apiVersion"]?.string, let kind = object["kind"]?.string,
+      let type = Schema.kubernetes.type(apiVersion: version, kind: kind)
+    else { return ["a kind"] }
+    // An empty list comes as null from Go, too.
+    return SchemaCheck.problems(in: object, type: type, requiresFields: true, problemsMax: 9)
+      .filter { JSONValue.object(object).at(RecordedPath($0.path)) == nil }.map(\.path)
+  }
+
+  @Test(arguments: inputs)
+  func `find in every new object what its type requires`(input: RecordedInput) throws {
+    var cluster = RecordedCluster()
+    let answer = try cluster.answer(to: input)
+    #expect(missing(answer.json.object ?? JSONObject()) == [])
+  }
+
+  /// Who writes a status may say little: each condition has its fields all the same.
+  @Test func `find in every status what its type requires`() throws {
+    let cluster = RecordedCluster()
+    let spec: JSONValue = ["containers": [["name": "c", "image": "i"]]]
+    let cases: [(path: String, body: JSONValue, status: JSONValue)] = [
+      (
+        "/api/v1/nodes", ["kind": "Node", "metadata": ["name": "a"]],
+        [
+          "nodeInfo": ["kubeletVersion": "v1"],
+          "conditions": [["type": "Ready", "status": "True"]],
+          "images": [["sizeBytes": 1]],
+        ]
+      ),
+      (
+        "/api/v1/namespaces/v/pods",
+        ["kind": "Pod", "metadata": ["name": "a"], "spec": spec],
+        [
+          "phase": "Running", "conditions": [["type": "Ready", "status": "True"]],
+          "containerStatuses": [["name": "c", "state": ["terminated": ["reason": "Error"]]]],
+        ]
+      ),
+      (
+        "/apis/apps/v1/namespaces/v/daemonsets",
+        [
+          "kind": "DaemonSet", "metadata": ["name": "a"],
+          "spec": [
+            "selector": ["matchLabels": ["a": "b"]],
+            "template": ["metadata": ["labels": ["a": "b"]], "spec": spec],
+          ],
+        ], ["numberReady": 1]
+      ),
+    ]
+    for (path, body, status) in cases {
+      let made = cluster.harness.send("POST", path, body: body)
+      #expect(made.code == 201, "\(made.body)")
+      let changed = cluster.harness.send(
+        "PATCH", "\(path)/a/status", fields: ["content-type": "application/merge-patch+json"],
+        body: ["status": status])
+      #expect(changed.code == 200, "\(changed.body)")
+      #expect(missing(changed.json.object ?? JSONObject()) == [])
+      // The same again changes nothing, although less was said than is kept.
+      let again = cluster.harness.send(
+        "PATCH", "\(path)/a/status", fields: ["content-type": "application/merge-patch+json"],
+        body: ["status": status])
+      #expect(
+        again.json["metadata"]?["resourceVersion"] == changed.json["metadata"]?["resourceVersion"])
+    }
+  }
+}

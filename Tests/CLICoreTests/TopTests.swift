@@ -1,0 +1,60 @@
+import JSON
+import Testing
+
+@testable import CLICore
+
+@Suite struct `The figures of top` {
+  private func node(_ name: JSONValue, cpu: JSONValue, boot: JSONValue = "") -> JSONValue {
+    [
+      "metadata": ["name": name],
+      "status": ["allocatable": ["cpu": cpu, "pods": "10"], "nodeInfo": ["bootID": boot]],
+    ]
+  }
+
+  private func pod(on node: JSONValue, cpu: JSONValue, phase: JSONValue = "Running") -> JSONValue {
+    let container: JSONValue = ["resources": ["requests": ["cpu": cpu]]]
+    return ["spec": ["nodeName": node, "containers": [container]], "status": ["phase": phase]]
+  }
+
+  @Test func `count the pods that are bound and have not ended`() {
+    let pods = [
+      pod(on: "a", cpu: "1"), pod(on: "a", cpu: "250m", phase: "Pending"),
+      pod(on: "a", cpu: "8", phase: "Succeeded"), pod(on: "", cpu: "8", phase: "Pending"),
+    ]
+    let balance = NodeBalance.all(of: [node("a", cpu: "4")], pods: pods)[0]
+    #expect(balance[.cpu] == Balance(total: 4000, requested: 1250, used: nil, free: 2750))
+    #expect(balance[.pods] == Balance(total: 10, requested: 2, used: 1, free: 8))
+  }
+
+  @Test func `let no overfull node take from the room of another`() {
+    let pods = [pod(on: "a", cpu: "9E"), pod(on: "a", cpu: "9E")]
+    let nodes = NodeBalance.all(of: [node("a", cpu: "1"), node("b", cpu: "2")], pods: pods)
+    #expect(
+      Pool(nodes: nodes)[.cpu] == Balance(total: 3000, requested: .max, used: nil, free: 2000))
+  }
+
+  @Test func `count the use of a shared host once`() {
+    var measured = Measurements()
+    for name: JSONValue in ["a", "b", "c"] {
+      measured.add(metrics: ["metadata": ["name": name], "usage": ["cpu": "1", "memory": "1Gi"]])
+    }
+    let nodes = [
+      node("a", cpu: "4", boot: "x"), node("b", cpu: "4", boot: "x"), node("c", cpu: "2"),
+    ]
+    let pool = Pool(nodes: NodeBalance.all(of: nodes, pods: [], measured: measured))
+    #expect(pool[.cpu] == Balance(total: 10_000, requested: 0, used: 2000, free: 10_000))
+    #expect(pool.physical(.cpu) == 6000 && pool.physical(.pods) == 30)
+    #expect(pool.sharedHosts == [["a", "b"]])
+  }
+
+  @Test(arguments: ["", ".", "cpu.", "cpu.free", "pods", "disk", "cpu.used.more"])
+  func `are not sorted by a column that pods lack`(text: String) {
+    #expect(TopOrder(text, ofPods: true) == nil)
+  }
+
+  @Test func `are worded in Kubernetes' units`() {
+    let sizes: [Int64?] = [nil, 0, 1023, 1536, 640 << 20, .max]
+    #expect(sizes.map(Measure.memory.text) == ["-", "0", "1023", "1.5Ki", "640Mi", "8Ei"])
+    #expect([250, 2000, 2500].map(Measure.cpu.text) == ["250m", "2", "2500m"])
+  }
+}

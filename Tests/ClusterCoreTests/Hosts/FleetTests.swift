@@ -1,0 +1,127 @@
+import Base
+import ClusterCore
+import Testing
+
+@Suite struct `An inventory` {
+  private let text = """
+    cluster: {api-address: 10.0.0.100, static-pods: true, tls-san: [a.test, b.test]}
+    ssh: {user: admin, port: 2222}
+    files: {registries.yaml: mirrors.yaml}
+    hosts:
+    - {name: n1, address: 10.0.0.4, ssh: n1.test}
+    - {name: s1, address: 10.0.0.2, roles: store}
+    - {name: c1, address: 10.0.0.1, roles: [store, control-plane]}
+    """
+
+  @Test func `puts a host that can found the cluster first, and the nodes last`() throws {
+    let inventory = try Inventory(Bytes(text))
+    #expect(inventory.entries.map(\.destination) == ["10.0.0.1", "10.0.0.2", "n1.test"])
+    #expect(inventory.entries.map(\.host.roles) == [[.store, .controlPlane], .store, .node])
+    #expect(
+      inventory.clusterFlags == [
+        "--api-address=10.0.0.100", "--static-pods=true", "--tls-san=a.test", "--tls-san=b.test",
+      ])
+    #expect(inventory.ssh.port == 2222 && inventory.files == ["registries.yaml": "mirrors.yaml"])
+  }
+
+  @Test func `is read as an editor of Windows saves it`() throws {
+    let saved = "\u{FEFF}---\r\n" + text.replacing("\n", with: "  # why\r\n") + "\r\n---\r\n"
+    #expect(
+      try Inventory(Bytes(saved)).entries.map(\.host) == Inventory(Bytes(text)).entries.map(\.host))
+  }
+
+  @Test(arguments: [
+    ("roles: store", "role: store", "hosts[1]: unknown field \"role\""),
+    ("roles: store", "roles: master", "hosts[1].roles: expected all"),
+    ("10.0.0.2", "s1.test", "hosts[1].address: expected an IPv4 address"),
+    ("10.0.0.2", "10.0.0.4", "hosts[1]: n1 at 10.0.0.4 has its name or address"),
+    ("name: s1, ", "", "hosts[1].name: is missing"),
+    ("[store, control-plane]", "node", "hosts: one at least"),
+    ("name: s1", "name: 01", "hosts[1].name: put it in quotes"),
+    ("roles: store", "ssh: n1.test", "hosts[1].ssh: is that of n1"),
+    ("10.0.0.2", "10.0.0.100", "hosts[1].address: is cluster.api-address"),
+    ("2222", "99999", "ssh.port"),
+    ("registries.yaml", "../x", "files.../x: expected a path within"),
+    ("static-pods", "name", "cluster.name: is no setting"),
+    ("files:", "ssh:", "line 3: ssh stands twice"),
+  ])
+  func `names what is wrong`(right: String, wrong: String, message: String) {
+    let fault = #expect(throws: Inventory.Fault.self) {
+      try Inventory(Bytes(text.replacing(right, with: wrong)))
+    }
+    #expect(fault?.message.hasPrefix(message) == true)
+  }
+
+  @Test func `is refused or whole, whichever bytes are changed`() {
+    var random = PRNG(seed: 1)
+    var accepted = 0
+    for _ in 0..<2000 {
+      var bytes = Array(text.utf8)
+      bytes[Int(random.next() % UInt64(bytes.count))] = UInt8(truncatingIfNeeded: random.next())
+      guard let inventory = try? Inventory(Bytes(bytes)) else { continue }
+      accepted += 1
+      #expect(inventory.entries[0].host.roles.isSuperset(of: [.store, .controlPlane]))
+      #expect(inventory.entries.allSatisfy { $0.host.objection == nil })
+    }
+    #expect((1..<2000).contains(accepted))
+  }
+}
+
+@Suite struct `A fleet's plan` {
+  private let wanted = host("n1", 4)
+  private var plan = FleetPlan(program: "p", files: ["f": "1"])
+  private var sound = FleetPlan.Finding()
+
+  init() {
+    plan.cluster = "ours"
+    (sound.program, sound.files, sound.hasCluster) = ("p", ["f": "1"], true)
+    sound.report = HostReport(host: wanted, cluster: "ours")
+  }
+
+  private func changes(_ drift: (inout FleetPlan.Finding) -> Void) -> [FleetPlan.Change] {
+    var found = sound
+    drift(&found)
+    return plan.changes(for: wanted, found: found)
+  }
+
+  @Test func `is empty for a sound host, and names each drift`() {
+    #expect(changes { _ in } == [])
+    #expect(changes { $0.files["f"] = "2" } == [.copy(file: "f", isMissing: false)])
+    #expect(changes { $0.report?.stopped = ["a", "b"] } == [.start(drift: "not running a, b")])
+    #expect(changes { $0.report?.unsound = ["c"] } == [.start(drift: "no valid certificate c")])
+    #expect(changes { $0.report?.outdated = ["a"] } == [.upgrade(processes: ["a"])])
+  }
+
+  @Test mutating func `finishes the joining of a server`() {
+    var server = host("c1", 1, .all)
+    server.isServing = false
+    sound.report?.host = server
+    #expect(plan.changes(for: server, found: sound) == [.start(drift: "its joining was cut short")])
+  }
+
+  @Test mutating func `founds a cluster only where there is none`() {
+    let first: [FleetPlan.Change] = [
+      .installProgram(isMissing: true), .copy(file: "f", isMissing: true),
+    ]
+    #expect(changes { $0 = FleetPlan.Finding() } == first + [.join])
+    plan.cluster = nil
+    #expect(changes { $0 = FleetPlan.Finding() } == first + [.found])
+  }
+
+  @Test func `changes nothing on a host that is something else`() {
+    let drifts: [(inout FleetPlan.Finding) -> Void] = [
+      { $0.report?.cluster = "theirs" }, { $0.report?.host = host("n1", 4, .all) },
+      { $0.report = nil },
+    ]
+    for drift in drifts {
+      let planned = changes { found in
+        found.files = [:]
+        drift(&found)
+      }
+      guard case .conflict? = planned.first, planned.count == 1 else {
+        Issue.record("\(planned)")
+        continue
+      }
+    }
+  }
+}

@@ -1,0 +1,142 @@
+import Base
+import ClusterCore
+import JSON
+import Testing
+
+func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
+  var host = Host(name: name, address: IPv4Address(bits: 0x0A00_0000 + last), roles: roles)
+  host.isServing = roles.isServer
+  return host
+}
+
+@Suite struct `A roster` {
+  private let range = IPv4Range(IPv4Address(bits: 0x0AF4_0000), prefixLength: 22)
+
+  private func admit(_ applicant: Host, to roster: HostList) throws(HostList.Refusal) -> Host {
+    try roster.admit(applicant, as: "new", podRange: range, apiAddress: IPv4Address("10.0.0.100"))
+  }
+
+  private func filled(with count: UInt32) throws -> HostList {
+    try (0..<count).reduce(HostList()) {
+      HostList($0.hosts + [try admit(host("h\($1)", $1 + 1), to: $0)])
+    }
+  }
+
+  @Test func `gives each host the lowest pod range that is free, until none is`() throws {
+    let full = try filled(with: 4)
+    #expect(full.hosts.map(\.podRangeIndex) == [0, 1, 2, 3])
+    let refusal = #expect(throws: HostList.Refusal.self) { try admit(host("late", 9), to: full) }
+    #expect(refusal?.message == "the pods' range 10.244.0.0/22 has room for 4 hosts, and is full")
+    let gapped = HostList(full.hosts.filter { $0.name != "h1" })
+    #expect(try admit(host("late", 9), to: gapped).podRangeIndex == 1)
+  }
+
+  @Test func `lets a host be replaced once, by a token for that host`() throws {
+    func replace(in roster: HostList, as uid: String, token name: String?) throws -> Host {
+      try roster.admit(
+        host("h2", 3), as: uid, podRange: range, apiAddress: nil,
+        replacing: name.map { .init(name: $0, uid: "new") }, hasNode: true)
+    }
+    let roster = try filled(with: 4)
+    for name in [nil, "h1"] {
+      #expect(throws: HostList.Refusal.self) { try replace(in: roster, as: "second", token: name) }
+    }
+    let second = try replace(in: roster, as: "second", token: "h2")
+    #expect(second.podRangeIndex == 2 && second.uid == "second")
+    #expect(throws: HostList.Refusal.self) {
+      try replace(in: HostList([second]), as: "third", token: "h2")
+    }
+  }
+
+  @Test func `lets a host repeat an interrupted join`() throws {
+    let roster = try filled(with: 4)
+    #expect(try admit(host("h2", 3), to: roster) == roster["h2"])
+  }
+
+  @Test func `takes nothing from an applicant but its name, address and roles`() throws {
+    var applicant = host("c", 7, .all)
+    (applicant.uid, applicant.podRangeIndex) = ("chosen", 3)
+    let admitted = try admit(applicant, to: HostList())
+    #expect(admitted.uid == "new" && admitted.podRangeIndex == 0 && !admitted.isServing)
+  }
+
+  @Test(arguments: [
+    (host("h0", 9), "the name h0 is that of a host at 10.0.0.1"),
+    (host("h0", 1, .all), "the name h0 is that of a host at 10.0.0.1 with the roles node"),
+    (host("other", 1), "the address 10.0.0.1 is that of h0"),
+    (host("other", 100), "10.0.0.100 is the API's address"),
+    (host("Upper", 9), "lower-case"), (host("a..b", 9), "lower-case"),
+    (host("a/b", 9), "lower-case"),
+    (host(String(repeating: "a", count: 53), 9), "up to 52"), (host("localhost", 9), "reserved"),
+    (host("kubernetes.default", 9), "reserved"),
+    (Host(name: "a", address: IPv4Address(bits: 0x7F00_0101), roles: .node), "cannot reach"),
+  ])
+  func refuses(applicant: Host, reason: String) throws {
+    let roster = try filled(with: 1)
+    let refusal = #expect(throws: HostList.Refusal.self) { try admit(applicant, to: roster) }
+    #expect(refusal?.message.contains(reason) == true)
+  }
+
+  @Test func `keeps the last host that serves in a role`() throws {
+    var joining = host("joining", 4, .all)
+    joining.isServing = false
+    let roster = HostList([host("a", 1, .all), host("b", 2, .store), host("n", 3), joining])
+    for name in ["b", "n", "joining"] { try roster.checkRemoval(of: name) }
+    let refusal = #expect(throws: HostList.Refusal.self) { try roster.checkRemoval(of: "a") }
+    #expect(refusal?.message == "a is the cluster's last host with the role control-plane")
+    #expect(roster.servers.hosts.map(\.name) == ["a", "b"])
+    #expect(HostList(roster.json) == roster)
+  }
+
+  @Test func `has roles that read as they are typed`() {
+    #expect(HostRoles("node, store") == [.store, .node] && HostRoles("all") == .all)
+    #expect(HostRoles("") == nil && HostRoles("master") == nil)
+    #expect("\(HostRoles.all)" == "store,control-plane,node")
+  }
+}
+
+@Suite struct `A join token` {
+  private let text = "000102.030405060708090a0b0c." + String(repeating: "ab", count: 16)
+
+  @Test func `is made of its randomness and the start of the fingerprint`() {
+    let fingerprint = String(repeating: "ab", count: 32)
+    let token = JoinToken(random: Bytes(Array(0..<13)), fingerprint: fingerprint)
+    #expect("\(token)" == text && token.pins(fingerprint: fingerprint))
+    #expect(
+      !token.pins(fingerprint: String(repeating: "ab", count: 15) + "ac" + fingerprint.prefix(32)))
+  }
+
+  @Test func `is read as people paste it, and never with a shorter pin`() {
+    #expect(
+      JoinToken(" " + text.uppercased().replacing(".AB", with: ".\r\nAB") + "\n")?.description
+        == text)
+    for wrong in [
+      "", "..", String(text.dropLast(2)), text + ".00", text.replacing("0a", with: "zz"),
+    ] {
+      #expect(JoinToken(wrong) == nil)
+    }
+  }
+
+  @Test func `admits only its roles, by its secret, until its end`() {
+    let grant = JoinGrant(digest: "d", roles: [.store, .node], end: WallTime(milliseconds: 10))
+    let (before, end) = (WallTime(milliseconds: 9), WallTime(milliseconds: 10))
+    #expect(grant.objection(to: .node, digest: "d", at: before) == nil)
+    #expect(grant.objection(to: .node, digest: "d", at: end) == JoinGrant.unknown)
+    #expect(grant.objection(to: .all, digest: "e", at: before) == JoinGrant.unknown)
+    #expect(grant.objection(to: .all, digest: "d", at: before)?.contains("store,node only") == true)
+    #expect(JoinGrant(grant.json) == grant)
+  }
+}
+
+@Suite struct Versions {
+  @Test(arguments: [
+    ("1.5.9", HostRoles.node, true), ("1.3.0", .node, true), ("1.2.9", .node, false),
+    ("1.6.0", .node, false), ("2.5.0", .node, false), ("1.6.0", .all, true),
+    ("1.4.0", .store, true),
+    ("1.3.0", .all, false), ("1.7.0", .all, false), ("", .node, false),
+  ])
+  func `beside a control plane of 1_5`(version: String, roles: HostRoles, isAllowed: Bool) {
+    #expect(
+      (VersionSkew.objection(to: version, roles: roles, controlPlane: "1.5.2") == nil) == isAllowed)
+  }
+}

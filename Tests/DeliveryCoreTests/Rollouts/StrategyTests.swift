@@ -1,0 +1,71 @@
+import Base
+import JSON
+import KubeClientCore
+import Testing
+
+@testable import DeliveryCore
+
+let errorGate =
+  "{name: errors, successCondition: result < 0.05, provider: {prometheus: {query: q}}}"
+
+@Suite struct `A strategy` {
+  @Test func `reads steps as Argo Rollouts spells them, and ends at 100`() throws {
+    let strategy = try Strategy(
+      """
+      canary:
+        maxSurge: 25%
+        steps:
+        - setWeight: 20
+        - pause: {duration: 10}
+        - pause: {duration: 1h30m}
+        - pause:
+      """)
+    #expect(
+      strategy.steps == [
+        .weight(20), .pause(.seconds(10)), .pause(.seconds(5400)), .pause(nil), .weight(100),
+      ])
+    #expect(strategy.steps.indices.map(strategy.percent) == [20, 20, 20, 20, 100])
+    #expect(try Strategy("blueGreen").percent(at: 0) == 100)
+  }
+
+  @Test(arguments: [
+    ("", ""), ("purple", ""), ("{canary: {}, blueGreen: {}}", ""), ("canary: [", ""),
+    ("canary: {analysys: {}}", ".canary.analysys"),
+    ("canary: {steps: [{setWeight: 101}]}", ".canary.steps[0].setWeight"),
+    ("canary: {steps: [{pause: 5m}]}", ".canary.steps[0].pause"),
+    ("canary: {steps: [{pause: {duration: -1}}]}", ".canary.steps[0].pause.duration"),
+    ("canary: {analysis: {templates: []}}", ".canary.analysis.templates"),
+    ("canary: {analysis: {}}", ".canary.analysis.metrics"),
+    ("blueGreen: {autoPromotionEnabled: 'false'}", ".blueGreen.autoPromotionEnabled"),
+  ])
+  func `names the field that has a mistake`(text: String, path: String) {
+    #expect(#expect(throws: StrategyError.self) { try Strategy(text) }?.path == "strategy" + path)
+  }
+
+  @Test func `is refused or whole, whatever bytes are changed`() {
+    var random = PRNG(seed: 1)
+    let sound = Array("canary: {steps: [{setWeight: 5}], analysis: {metrics: [\(errorGate)]}}".utf8)
+    for _ in 0..<3000 {
+      var bytes = sound
+      bytes[random.below(bytes.count)] = UInt8(random.below(128))
+      guard let strategy = try? Strategy(String(decoding: bytes, as: UTF8.self)) else { continue }
+      #expect(strategy.steps.last == .weight(100))
+    }
+  }
+
+  @Test(arguments: [
+    ("result < 0.05", ["0.01"], true), ("result[0]>=0.95", ["0.95", "1"], true),
+    ("result < 0.05", ["0.01", "0.05"], false), ("result < 0.05", [], false),
+    ("result != 1", ["NaN"], false), ("result < 0.05", ["+Inf"], false),
+  ])
+  func `passes a gate only on numbers within its bound`(
+    text: String, values: [String], passes: Bool
+  ) throws {
+    let condition = try SuccessCondition(StrategyField(value: .string(text), path: ""))
+    let result = JSONValue.array(values.map { ["value": [1, .string($0)]] })
+    let answer: JSONValue = ["data": ["resultType": "vector", "result": result]]
+    let measurement = condition.judge(.success(Bytes(answer.text())))
+    #expect((measurement == .good(values.first ?? "")) == passes)
+    #expect(condition.judge(.failure(APIFailure("no"))) == .bad("the monitor gave no result: no"))
+  }
+}

@@ -1,0 +1,130 @@
+import Base
+import DockerCore
+import JSON
+import Testing
+
+@Suite struct `Loading compose files` {
+  @Test(arguments: [
+    ("$SET/${SET}x", "a/ax"), ("${EMPTY:-b}|${EMPTY-b}|${UNSET-b}", "b||b"),
+    ("${SET:+b}|${EMPTY:+b}|${EMPTY+b}", "b||b"), ("${UNSET:-${EMPTY:-$SET}}", "a"),
+    ("$$SET $1 5$", "$SET $1 5$"), ("${SET:-${UNSET:?unused}}", "a"),
+  ])
+  func `variables are replaced`(written: String, meant: String) throws {
+    let folder = Folder(web: "command: '\(written)'", beside: [".env": "SET=a\nEMPTY="])
+    #expect(try folder.web()["command"]?.string == meant)
+  }
+
+  @Test(arguments: [
+    ("\u{FEFF}export A = b c # why\r\n", "b c"), ("A=b#c", "b#c"), (#"A='$B\n' # why"#, #"$B\n"#),
+    ("B=1\nA=\"$B\\n\\$B\"", "1\n$B"), ("A=\"two\r\nlines\"", "two\nlines"), ("#\nA= # none", ""),
+  ])
+  func `an env_file is read as people save it`(text: String, value: String) throws {
+    let folder = Folder(web: "env_file: web.env", beside: ["web.env": text])
+    #expect(try folder.web()["environment"]?["A"]?.string == value)
+  }
+
+  @Test func `relative paths may be written as on Windows`() throws {
+    let web = try Folder(
+      web: #"env_file: .\env\web"#, #"volumes: ['..\a\b:/a', '/mnt/a\b:/b']"#,
+      beside: ["env/web": "A=b"]
+    ).web()
+    #expect(web["environment"] == ["A": "b"])
+    #expect(web["volumes"]?.array?.map { $0["source"]?.string } == ["/srv/a/b", #"/mnt/a\b"#])
+  }
+
+  @Test func `the shell beats .env, and environment beats env_file`() throws {
+    var folder = Folder(
+      web: "env_file: [.env, {path: none, required: false}]", "environment: [A, B=own]",
+      beside: [".env": "A=file\nB=file\nC=file"])
+    folder.environment["A"] = "shell"
+    #expect(try folder.web()["environment"] == ["A": "shell", "B": "own", "C": "file"])
+  }
+
+  @Test func `an override replaces commands, adds ports and matches mounts by target`() throws {
+    let override = "services: {web: {command: [b], ports: [80, 81], volumes: ['~/b:/data/']}}"
+    let web = try Folder(
+      web: "command: [a]", "ports: [80]", "volumes: ['./a:/data']",
+      beside: ["compose.override.yaml": override]
+    ).web()
+    #expect(web["command"] == ["b"])
+    #expect(web["ports"]?.array?.map { $0["target"]?.int64 } == [80, 81])
+    #expect(web["volumes"] == [["type": "bind", "source": "/home/ada/b", "target": "/data"]])
+  }
+
+  @Test func `plain words keep their spelling`() throws {
+    let web = try Folder(web: "environment: {EULA: Y, UMASK: 022, TAG: 8.0, N: no, ON: 1}").web()
+    #expect(web["environment"] == ["EULA": "Y", "UMASK": "022", "TAG": "8.0", "N": "no", "ON": 1])
+  }
+
+  @Test func `a key beats an anchor that is merged after it`() throws {
+    let folder = Folder("x-all: &all {image: a, user: b}\nservices: {web: {image: c, <<: *all}}")
+    #expect(try folder.web() == ["image": "c", "user": "b"])
+  }
+
+  @Test func `tags remove and replace what an earlier file says`() throws {
+    let override = "services: {web: {ports: !reset [], cap_add: !override [B]}, db: !reset null}"
+    let folder = Folder(
+      "services: {web: {image: a, ports: [80], cap_add: [A]}, db: {image: a}}",
+      beside: ["compose.override.yaml": override])
+    #expect(try folder.project().file["services"] == ["web": ["image": "a", "cap_add": ["B"]]])
+  }
+
+  @Test func `extended and included files keep their folders and lines`() throws {
+    let other = ["lib/base.yaml": "services:\n  base:\n    build: app\n    cpuset: '1'"]
+    let extending = Folder(web: "extends: {file: lib/base.yaml, service: base}", beside: other)
+    for folder in [extending, Folder("include: [lib/base.yaml]", beside: other)] {
+      #expect(try folder.project().services.first?.build?.context == "/srv/shop/lib/app")
+      #expect(folder.findings.map(\.place) == ["lib/base.yaml:4"])
+    }
+  }
+
+  @Test func `profiles and names choose services, after their dependencies`() throws {
+    let folder = Folder(
+      "services: {tool: {image: a, profiles: [debug], links: [db]}, db: {image: a}, web: {image: a}}"
+    )
+    #expect(try folder.project().services.map(\.name) == ["db", "web"])
+    #expect(try folder.project(profiles: ["debug"]).services.map(\.name) == ["db", "tool", "web"])
+    #expect(try folder.project(wanted: ["tool"]).services.map(\.name) == ["db", "tool"])
+  }
+
+  @Test(arguments: [
+    ("enviroment: [A=b]", "did you mean `environment`"), ("ports: ['70000:80']", "1 to 65535"),
+    ("ports: ['1-2:3-5']", "same length"), ("volumes: ['data:/data']", "declare data"),
+    ("depends_on: [db]", "no service db"), ("depends_on: [web]", "wait for each other"),
+    ("extends: web", "extend each other"), ("command: echo 'a", "never closed"),
+    ("user: ${WHO:?ask Ada}", "WHO: ask Ada"), ("env_file: none", "no file none"),
+    ("pid: 'container:a'", "not supported"), ("mem_limit: 99999999999999t", "a size"),
+    ("networks: {default: {ipv4_address: 192.0.2.1}}", "not supported"),
+    (#"volumes: ['C:\a:/a']"#, "no drives"), ("volumes: ['C:/a:/a:ro']", "no drives"),
+    (#"env_file: C:\a"#, "no drives"), ("volumes: ['c:/a:ro']", "declare c"),
+    ("deploy: [a]", "a mapping"), ("healthcheck: [{test: a}]", "a mapping"),
+  ])
+  func `a mistake is named with its line`(key: String, words: String) throws {
+    let finding = try #require(Folder(web: key).findings.first)
+    #expect(finding.isRefusal && finding.place == "compose.yaml:4")
+    #expect(finding.message.contains(words))
+  }
+
+  @Test func `a damaged file is refused, or its config makes the same objects`() throws {
+    let folder = Folder(
+      web: "ports: ['[::1]:80-81:90-91/udp', 7]", "volumes: ['./a:/b:ro', /c]", "user: 'a:1'",
+      "command: sh -c \"echo $$A ${B:-c}\"", "environment: [A=1, HOME]", "tmpfs: /t:size=1m",
+      "healthcheck: {test: [CMD, a], interval: 9s}", "extra_hosts: ['a:::1']", "cpus: 0.5")
+    let original = Array(try #require(folder.files["compose.yaml"]))
+    let alphabet = Array(":-/$[]{}'\"\\=,. \n09é")
+    var random = PRNG(seed: 23)
+    var accepted = 0
+    for _ in 0..<400 {
+      var text = original
+      text[Int(random.next() % UInt64(text.count))] =
+        alphabet[Int(random.next() % UInt64(alphabet.count))]
+      let damaged = Folder(String(text))
+      if damaged.findings.contains(where: \.isRefusal) { continue }
+      let project = try damaged.project()
+      let again = try Folder(project.file.yaml).project()
+      #expect(Translation(again).objects == Translation(project).objects, "\(String(text))")
+      accepted += 1
+    }
+    #expect(accepted > 50)
+  }
+}

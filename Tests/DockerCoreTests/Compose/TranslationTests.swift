@@ -1,0 +1,67 @@
+import DockerCore
+import JSON
+import KubeClientCore
+import Testing
+
+@Suite struct `Objects of a compose project` {
+  private func workload(_ folder: Folder) throws -> JSONValue {
+    let project = try folder.project()
+    return Translation(project).workload(of: project.services[0])
+  }
+
+  private func container(_ folder: Folder) throws -> JSONValue {
+    try workload(folder)["spec"]?["template"]?["spec"]?["containers"]?[0] ?? .null
+  }
+
+  private func inventory(_ objects: [JSONValue]) -> Inventory {
+    var inventory = Inventory(project: "shop")
+    for collection in inventory.collections {
+      inventory.take(objects.filter { $0["kind"]?.string == collection.kind }, of: collection)
+    }
+    return inventory
+  }
+
+  @Test(arguments: [
+    ("restart: unless-stopped", "Deployment"), ("expose: [80]", "Deployment"),
+    ("command: migrate", "Job"), ("restart: no", "Job"), ("restart: on-failure:2", "Job"),
+  ])
+  func `only servers are kept running`(key: String, kind: String) throws {
+    #expect(try workload(Folder(web: key))["kind"]?.string == kind)
+  }
+
+  @Test func `an empty entrypoint makes the command the program`() throws {
+    let container = try container(Folder(web: "entrypoint: ''", #"command: a "b c" d\ e ''"#))
+    #expect(container["command"] == ["a", "b c", "d e", ""])
+  }
+
+  @Test func `a limit reserves nothing`() throws {
+    let resources = try container(Folder(web: "mem_limit: 1.5GB"))["resources"]
+    #expect(resources == ["limits": ["memory": "1536Mi"], "requests": ["memory": "0"]])
+  }
+
+  @Test func `a service that becomes a Job loses its Deployment and its old alias`() throws {
+    let old = Translation(try Folder(web: "expose: [80]", "container_name: front").project())
+    let new = Translation(try Folder(web: "restart: no").project())
+    #expect(inventory(old.objects).stale(for: old, recreating: false) == [])
+    let stale = inventory(old.objects).stale(for: new, recreating: false)
+    #expect(stale.map(\.description) == ["Deployment shop/web", "Service shop/front"])
+  }
+
+  @Test func `a service of another profile is no orphan`() throws {
+    let old = try Folder("services: {a: {image: a}, b: {image: a}}").project()
+    let new = try Folder("services: {a: {image: a, profiles: [debug]}}").project()
+    #expect(Set(inventory(Translation(old).objects).orphans(of: new).map(\.name)) == ["b"])
+  }
+
+  @Test func `a pod of the old version does not meet a goal`() throws {
+    let (old, new) = (Folder(web: "expose: [80]"), Folder(web: "expose: [81]"))
+    let goal = try Goal(.healthy, of: new.project().services[0], workload: workload(new))
+    func progress(_ folder: Folder) throws -> Goal.Progress {
+      let status: JSONValue = ["containerStatuses": [["ready": true, "state": ["running": [:]]]]]
+      let metadata = try workload(folder)["spec"]?["template"]?["metadata"] ?? .null
+      return goal.progress([Container(pod: ["metadata": metadata, "status": status])])
+    }
+    #expect(try progress(old) == .waiting("it has no pod"))
+    #expect(try progress(new) == .reached)
+  }
+}

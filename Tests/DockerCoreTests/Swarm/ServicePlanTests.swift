@@ -1,0 +1,107 @@
+import Base
+import JSON
+import KubeClientCore
+import Testing
+
+@testable import DockerCore
+
+@Suite struct ServicePlanTests {
+  var scene = Scene()
+
+  @Test(arguments: [
+    ("node.role==manager", "kubernetes.io/hostname In n1"),
+    ("node.role==worker", "kubernetes.io/hostname NotIn n1"),
+    ("node.id!=abc2", "kubernetes.io/hostname NotIn n2"),
+    ("node.platform.arch==x86_64", "kubernetes.io/arch In amd64"),
+    ("node.labels.disk.type==SSD", "disk.type In SSD"),
+  ])
+  mutating func `a constraint becomes a node affinity`(constraint: String, expected: String) throws
+  {
+    let pod = try scene.run("--constraint \(constraint)").workload[at: "spec.template.spec"]
+    let required = pod[at: "affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution"]
+    let term = required[at: "nodeSelectorTerms"].elements[0][at: "matchExpressions"].elements[1]
+    let words = [term[at: "key"], term[at: "operator"]] + term[at: "values"].elements
+    #expect(words.map(\.plainText).joined(separator: " ") == expected)
+  }
+
+  @Test(arguments: [
+    ("", "0", "1"), ("--update-order start-first --update-parallelism 2", "2", "0"),
+    ("--update-parallelism 0", "0", "100%"),
+  ])
+  mutating func `order and parallelism bound the update`(
+    flags: String, surge: String, unavailable: String
+  ) throws {
+    let bounds = try scene.run(flags).workload[at: "spec.strategy.rollingUpdate"]
+    #expect(bounds.entries == ["maxSurge": surge, "maxUnavailable": unavailable])
+  }
+
+  @Test(arguments: [
+    ("--constraint node.role=manager", "ATTRIBUTE==VALUE"), ("-p 6443:80", "the nodes themselves"),
+    ("-p 127.0.0.1:80:80", "on all nodes"), ("--mode replicated-job", "kept running"),
+    ("--mode global --mount src=data,dst=/data", "one node"), ("--secret key", "no such secret"),
+    ("--mount dst=/data,sorce=data", "did you mean `source`"), ("--replicas -1", "whole number"),
+    ("--mount src=data,dst=/data --constraint node.labels.disk==ssd", "no node"),
+  ])
+  mutating func `a wish that cannot be met is refused`(flags: String, complaint: String) {
+    let error = #expect(throws: (any Error).self) { try scene.run(flags) }
+    #expect(error.map { "\($0)".contains(complaint) } == true)
+  }
+
+  @Test(arguments: [
+    ("", false), ("--replicas 5", false), ("--label-add a=b", false),
+    ("--publish-add 81:81", false),
+    ("--force", true), ("--env-rm HOME", true), ("--image nginx:2", true),
+  ])
+  mutating func `tasks are replaced only where they change`(flags: String, replaces: Bool) throws {
+    try scene.run("-e HOME -p 80:80")
+    let plan = try scene.run(flags)
+    #expect(plan.isUpdate == replaces)
+  }
+
+  @Test mutating func `Services that are unwanted or get a virtual IP are deleted first`() throws {
+    try scene.run("-p 8080:80")
+    let plan = try scene.run("--publish-rm 80 --expose-add 80")
+    #expect(plan.obsolete.map(\.name) == ["web", "web-mesh"])
+  }
+
+  @Test mutating func `the mesh follows the nodes`() throws {
+    try scene.run("-p published=53,target=53,protocol=udp")
+    #expect(RoutingMesh(scene.state).repairs.isEmpty)
+    scene.state.nodes = Scene.nodes(1)
+    #expect(
+      RoutingMesh(scene.state).repairs.map(\.body) == [["spec": ["externalIPs": ["192.0.2.1"]]]])
+  }
+
+  @Test mutating func `a record of a later version is not guessed at`() throws {
+    let text = try scene.run("").workload.text().replacing(#"version\":1"#, with: #"version\":2"#)
+    #expect(throws: SwarmError.unreadableRecord(workload: "swarm/web")) {
+      try SwarmService(JSONValue(parsing: Bytes(text)))
+    }
+  }
+
+  @Test func `random flags are refused, or give a spec that survives its record`() throws {
+    let parts = [
+      "", "1", "80", "s", "=", ",", ":", ".", "/", "-", "target=", "node.id==", "é", "9999999999",
+    ]
+    var random = PRNG(seed: 23)
+    var acceptedCount = 0
+    for option in ServiceOption.all.flatMap({ repeatElement($0, count: 20) }) {
+      let value = (0...random.below(3)).map { _ in parts[random.below(parts.count)] }.joined()
+      var scene = Scene()
+      guard let first = try? scene.run("--\(option.flag)=\(value)") else { continue }
+      let second = try scene.run("")
+      #expect(second.spec == first.spec && !second.isUpdate, "--\(option.flag)=\(value)")
+      acceptedCount += 1
+    }
+    #expect(acceptedCount > 200)
+  }
+
+  @Test func `all that follows the image is its command`() {
+    var flags = FlagSet(command: "create")
+    ServiceSpec.declareFlags(in: &flags, forUpdate: false)
+    let split = flags.split(
+      dockerArguments: ["-te", "A", "--init", "busybox", "ls", "-tl"], hasCommand: true)
+    #expect(split.own == ["-t", "-e", "A", "--init", "busybox"])
+    #expect(split.command == ["ls", "-tl"])
+  }
+}

@@ -1,0 +1,81 @@
+import Base
+import HTTP
+import Testing
+
+@Suite struct `WebSocket frames` {
+  /// The masked "Hello" of RFC 6455 §5.7, and then three fragments with a ping between them, each
+  /// with another form of length.
+  private static let sample = [
+    "818537fa213d7f9f4d5158", "02810100000060", "898000000000", "00fe00010000000062",
+    "80ff00000000000000010000000063",
+  ].joined()
+
+  private func read(_ bytes: Bytes, inPartsOf size: Int = .max) throws -> [WebSocketMessage] {
+    var reader = WebSocketReader(messageBytesMax: 100)
+    var found: [WebSocketMessage] = []
+    for start in stride(from: 0, to: bytes.count, by: size) {
+      var part = bytes.dropFirst(start).prefix(size)
+      while let next = try reader.next(from: &part) { found.append(next) }
+    }
+    return found
+  }
+
+  private func bytes(_ hex: String) throws -> Bytes { try #require(Hex.decode(hex)) }
+
+  @Test func `follow the handshake of the RFC's example`() throws {
+    let fields: HeaderFields = [
+      "upgrade": "WebSocket", "connection": "keep-alive, Upgrade", "sec-websocket-version": "13",
+      "sec-websocket-key": "dGhlIHNhbXBsZSBub25jZQ==", "sec-websocket-protocol": "chat, superchat",
+    ]
+    let handshake = try #require(WebSocketHandshake(fields))
+    #expect(handshake.subprotocols == ["chat", "superchat"])
+    let hash = try bytes("b37a4f2cc0624f1690f64606cf385945b2bec4ea")
+    let answer = handshake.answer(subprotocol: "chat") {
+      $0 == "dGhlIHNhbXBsZSBub25jZQ==258EAFA5-E914-47DA-95CA-C5AB0DC85B11" ? hash : Bytes()
+    }
+    #expect(answer["sec-websocket-accept"] == "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=")
+    for needed in fields.dropLast() {
+      let others = HeaderFields(fields.filter { $0 != needed })
+      #expect(WebSocketHandshake(others) == nil)
+    }
+  }
+
+  @Test func `are joined to messages however they are cut`() throws {
+    let messages: [WebSocketMessage] = [
+      .init(.text, "Hello"), .init(.ping, ""), .init(.binary, "abc"),
+    ]
+    for size in [1, 5, .max] { #expect(try read(bytes(Self.sample), inPartsOf: size) == messages) }
+  }
+
+  @Test func `are written with the shortest form of length`() {
+    let heads = [125: "827d", 126: "827e007e", 65_535: "827effff", 65_536: "827f0000000000010000"]
+    for (count, head) in heads {
+      let frame = WebSocketMessage(.binary, Bytes([UInt8](repeating: 1, count: count))).encoded
+      #expect(Hex.encode(frame.prefix(frame.count - count)) == head)
+    }
+  }
+
+  @Test func `that break a rule are refused before their payload comes`() {
+    let cases: [String: WebSocketError] = [
+      "8105": .unmasked, "838100000000": .unknownKind, "c18100000000": .unknownKind,
+      "098100000000": .badControlFrame, "89fe007e00000000": .badControlFrame,
+      "808100000000": .badFragment, "028000000000828100000000": .badFragment,
+      "82ffffffffffffffffff00000000": .tooLarge, "0281000000006180e400000000": .tooLarge,
+    ]
+    for (hex, error) in cases { #expect(throws: error) { try read(bytes(hex)) } }
+  }
+
+  @Test func `that are damaged at random never trap, and read the same however they are cut`()
+    throws
+  {
+    let sound = try bytes(Self.sample).array
+    var random = PRNG(seed: 1)
+    for _ in 0..<3_000 {
+      var damaged = sound
+      damaged[random.below(damaged.count)] = UInt8(random.below(256 as Int))
+      let whole = try? read(Bytes(damaged))
+      let cut = try? read(Bytes(damaged), inPartsOf: 1 + random.below(9))
+      #expect(whole == cut)
+    }
+  }
+}

@@ -1,0 +1,53 @@
+import Base
+import Testing
+
+@testable import ImageStoreCore
+
+@Suite struct `The catalog` {
+  private func image(_ number: UInt8, _ tag: String, secret: String? = nil) -> StoredImage {
+    StoredImage(
+      repository: "r.io/a", digest: digest(number + 100), tags: ["r.io/a:" + tag],
+      manifest: digest(50), id: digest(number), layers: [digest(51)], diffIDs: [digest(52)],
+      sizeBytes: 7, isImported: tag == "built", fingerprints: secret.map { [$0] } ?? [])
+  }
+
+  private func catalog(_ images: StoredImage...) -> ImageCatalog {
+    images.reduce(into: ImageCatalog()) { $0.add($1) }
+  }
+
+  @Test func `it is read as it was written, and in no newer format`() throws {
+    let written = catalog(image(1, "built"), image(2, "x", secret: "s"))
+    #expect(try ImageCatalog(written.encoded, file: "f") == written)
+    #expect(
+      complaint { try ImageCatalog(#"{"format":2,"images":[]}"#, file: "f") }.contains("newer"))
+  }
+
+  @Test func `a tag moves on, and an image goes with its last tag unless it is held`() throws {
+    var catalog = catalog(image(1, "x"), image(2, "y"), image(2, "x"))
+    #expect(catalog.images.map(\.tags) == [[], ["r.io/a:x", "r.io/a:y"]])
+    let holders = [digest(2): "/pod"]
+    try catalog.remove("r.io/a:x", holders: holders)
+    #expect(complaint { try catalog.remove("r.io/a:y", holders: holders) }.contains("use by /pod"))
+    try catalog.remove(digest(1).short, holders: holders)
+    try catalog.remove("r.io/a:y", holders: [:])
+    #expect(catalog.images.isEmpty)
+  }
+
+  @Test func `an image is for those who pulled it, until somebody needs no secret`() {
+    var catalog = catalog(image(1, "x", secret: "a"), image(1, "x", secret: "b"))
+    let pods = [["a"], ["c", "b"], ["c"], []]
+    #expect(pods.map(catalog.images[0].admits) == [true, true, false, false])
+    catalog.add(image(1, "x"))
+    catalog.add(image(1, "x", secret: "a"))
+    #expect(pods.map(catalog.images[0].admits) == [true, true, true, true])
+  }
+
+  @Test func `the longest idle goes first, and none that is held, fresh or imported`() {
+    var catalog = catalog(
+      image(1, "held"), image(2, "fresh"), image(3, "old"), image(4, "older"), image(5, "built"),
+      image(6, "built"))
+    let seconds = [digest(2): 119, digest(3): 200, digest(4): 300, digest(5): 250, digest(6): 900]
+    let gone = (0..<4).map { _ in catalog.evict(idleTimes: seconds.mapValues { .seconds($0) })?.id }
+    #expect(gone == [digest(4), digest(5), digest(3), nil])
+  }
+}

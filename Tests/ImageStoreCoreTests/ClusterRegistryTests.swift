@@ -1,0 +1,31 @@
+import Base
+import HTTP
+import Testing
+
+@testable import ImageStoreCore
+
+@Suite struct `The cluster's own registry` {
+  @Test func `is asked directly, and alone sees the node's certificate`() throws {
+    var settings = try RegistrySettings("mirrors: {'*': {endpoint: [mirror.example]}}", file: "f")
+    settings.trustClusterRegistry(trustedFile: "ca", certificateFile: "crt", keyFile: "key")
+    let own = settings.endpoints(of: ClusterRegistry.name)
+    #expect(own.map(\.url.authority) == ["10.96.0.11:5001"])
+    #expect(settings.server(at: own[0].url).trustedFile == "ca")
+    for other in settings.endpoints(of: "other.example") {
+      #expect(settings.server(at: other.url) == RegistrySettings.Server())
+    }
+  }
+
+  @Test(arguments: ["app:1", "team/app:1"])
+  func `keeps a short name as it was typed`(name: String) throws {
+    let full = try ClusterRegistry.name(for: ImageReference(name))
+    #expect(full.description == "registry.keelson-registry.svc/" + name)
+    #expect(try ClusterRegistry.name(for: full) == full)
+  }
+
+  @Test func `gets no push that was meant for another registry`() {
+    #expect(throws: ImageError.self) {
+      try ClusterRegistry.name(for: ImageReference("other.example/app:1"))
+    }
+  }
+}

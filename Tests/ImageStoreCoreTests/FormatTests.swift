@@ -1,0 +1,136 @@
+import Base
+import Testing
+
+@testable import ImageStoreCore
+
+func digest(_ byte: UInt8) -> ContentDigest {
+  ContentDigest(sha256: Bytes([UInt8](repeating: byte, count: 32)))
+}
+
+/// The text of the error that `body` throws; empty where it throws none.
+func complaint<Value>(_ body: () throws -> Value) -> String {
+  if case .failure(let error) = Result(catching: body) { "\(error)" } else { "" }
+}
+
+@Suite struct `Names and manifests` {
+  @Test func `short names are completed as Docker completes them`() throws {
+    let cases = [
+      "nginx": "docker.io/library/nginx:latest", "a/b:1.2_X-y": "docker.io/a/b:1.2_X-y",
+      "index.docker.io/redis:7": "docker.io/library/redis:7",
+      "localhost/a": "localhost/a:latest", "localhost:5000": "docker.io/library/localhost:5000",
+      "host:5000/a__b/c--d": "host:5000/a__b/c--d:latest", "[::1]:50/a": "[::1]:50/a:latest",
+      "Quay.io/a:1@\(digest(0xAB))": "quay.io/a@\(digest(0xAB))",
+    ]
+    for (short, full) in cases { #expect(try ImageReference(short).description == full) }
+  }
+
+  @Test func `what is no name is refused`() {
+    let cases = [
+      "", "Nginx", "a:", "a:-b", "a b", "a//b", "a/../b", "/a", "a..b", "a___b", "é", "a@sha256:12",
+      "a@sha256:" + digest(0xAB).hex.uppercased(), "a@sha512:" + digest(1).hex, "http://a.b/c",
+      "a.b:99999/c", "a.b?x/c", "../a", "a:" + String(repeating: "t", count: 129),
+    ]
+    for text in cases {
+      #expect(complaint { try ImageReference(text) }.hasPrefix("invalid reference"), "\(text)")
+    }
+  }
+
+  static let index = """
+    {"schemaVersion":2,"manifests":[
+    {"digest":"\(digest(1))","size":1,"platform":{"os":"windows","architecture":"amd64"}},
+    {"digest":"\(digest(2))","size":2,"platform":{"os":"linux","architecture":"amd64","variant":"v3"}},
+    {"digest":"\(digest(3))","size":3,"platform":{"os":"linux","architecture":"amd64"}},
+    {"digest":"\(digest(4))","size":4,"platform":{"os":"unknown","architecture":"unknown"}}]}
+    """
+
+  @Test func `an index gives the variant that every processor runs, or says what it has`() throws {
+    let reading = try ImageManifest.read(Bytes(Self.index), for: Platform(architecture: "amd64"))
+    #expect(reading == .index(chosen: Descriptor(digest: digest(3), sizeBytes: 3)))
+    let text = complaint {
+      try ImageManifest.read(Bytes(Self.index), for: Platform(architecture: "arm64"))
+    }
+    #expect(text.hasSuffix("is for windows/amd64, linux/amd64/v3, linux/amd64"))
+  }
+
+  @Test func `an index may hold what is no image for this host`() throws {
+    let own = Platform.host.architecture
+    let fields = [
+      #""mediaType":"application/xml""#, #""artifactType":"application/spdx+json""#,
+      #""platform":{"architecture":"s390x"}"#,
+      #""platform":{"architecture":"\#(own)","variant":"v4"}"#,
+      #""platform":{"architecture":"\#(own)","variant":"v2"}"#,
+    ]
+    let entries = fields.indices.map {
+      #"{"digest":"\#(digest(UInt8($0)))","size":1,\#(fields[$0])}"#
+    }
+    let index = Bytes(#"{"schemaVersion":2,"manifests":[\#(entries.joined(separator: ","))]}"#)
+    let blobs = [3, 4].map { Descriptor(digest: digest($0), sizeBytes: 1) }
+    #expect(try ImageManifest.read(index, for: .host) == .index(chosen: blobs[1]))
+    #expect(try ArchiveIndex.entries(oci: index).map(\.content) == blobs.map { .manifest($0) })
+  }
+
+  @Test func `one field may hold several challenges`() {  // RFC 9110 §11.6.1
+    let all = Challenge.all(in: #"Negotiate, Basic realm="a, b", Bearer realm="c",service = d"#)
+    #expect(all.map(\.scheme) == ["negotiate", "basic", "bearer"])
+    #expect(all.map(\.parameters) == [[:], ["realm": "a, b"], ["realm": "c", "service": "d"]])
+  }
+
+  @Test func `manifests that cannot be run are refused with the reason`() {
+    let cases = [
+      #"{"schemaVersion":1}"#: "only schema 2", "<html>": "no JSON",
+      #"{"schemaVersion":2,"layers":[]}"#: "0 layers",
+      #"{"schemaVersion":2,"config":{"mediaType":"application/vnd.cncf.helm.config.v1+json"}}"#:
+        "no image, but an artifact of type application/vnd.cncf.helm",
+      #"{"schemaVersion":2,"layers":[],"manifests":[]}"#: "at once",
+      #"{"schemaVersion":2,"manifests":[{"digest":"sha256:../x","size":1}]}"#: "digest",
+      #"{"schemaVersion":2,"manifests":[{"digest":"\#(digest(1))","size":-1}]}"#: "size",
+    ]
+    for (text, reason) in cases {
+      #expect(complaint { try ImageManifest.read(Bytes(text), for: .host) }.contains(reason))
+    }
+  }
+
+  @Test func `a root file system of another type than layers is refused`() throws {
+    let blob = Descriptor(digest: digest(1), sizeBytes: 1)
+    func diffIDs(type: String) throws -> [ContentDigest] {
+      try ImageConfiguration(Bytes(#"{"rootfs":{"type":"\#(type)","diff_ids":["\#(digest(2))"]}}"#))
+        .diffIDs(of: ImageManifest(configuration: blob, layers: [blob]), on: .host)
+    }
+    #expect(try diffIDs(type: "layers") == [digest(2)])
+    #expect(complaint { try diffIDs(type: "layers+base") }.contains("of the type layers+base"))
+  }
+
+  @Test func `no reader traps on damaged input`() throws {
+    let readers: [(String, (Bytes) throws -> Void)] = [
+      (Self.index, { _ = try ImageManifest.read($0, for: .host) }),
+      (Self.index, { _ = try ArchiveIndex.entries(oci: $0) }),
+      (#"Bearer realm="https://a/b",scope="c\"d", e=f"#, { _ = Challenge.all(in: $0.name) }),
+      (
+        secretFile(["https://a*b*.io:1/v2/c"]),
+        { _ = PullSecrets([$0]).credentials(for: ["ab.io:1/c"]) }
+      ),
+      ("[::1]:50/a.b/c:d", { _ = try Self.firstFetch($0.name, "") }),
+      (
+        "mirrors: {'*': {endpoint: ['a:1/b']}}\nstall-timeout: 1s",
+        { _ = try Self.firstFetch("a", $0.name) }
+      ),
+    ]
+    var random = PRNG(seed: 1)
+    for (sample, read) in readers {
+      let whole = Array(sample.utf8)
+      try read(Bytes(whole))
+      for _ in 0..<1000 {
+        var bytes = whole
+        for _ in 0...random.below(3) {
+          let byte = random.chance(Ratio(1, in: 2)) ? whole[random.below(whole.count)] : nil
+          bytes[random.below(bytes.count)] = byte ?? UInt8(truncatingIfNeeded: random.next())
+        }
+        #expect(!complaint { try read(Bytes(bytes)) }.utf8.contains { $0 < 0x20 })
+      }
+    }
+  }
+
+  private static func firstFetch(_ name: String, _ settings: String) throws -> RegistryFetch {
+    RegistryFetch(.blob(digest(1)), on: try plan(name, settings).route, authorization: nil)
+  }
+}

@@ -1,0 +1,79 @@
+import Base
+import KVStore
+import Testing
+
+/// That etcd reads these files, and that its own are read, is shown by `Fixtures/store`.
+@Suite struct `Files of bbolt` {
+  private typealias Buckets = [(name: Bytes, entries: [BoltEntry])]
+
+  private func buckets(entries count: Int, _ random: inout PRNG) -> Buckets {
+    let entries = (0..<count).map { number in
+      let length = random.chance(Ratio(1, in: 50)) ? random.below(70_000) : random.below(600)
+      let value = Bytes(Array(repeating: UInt8(truncatingIfNeeded: number), count: length))
+      return BoltEntry(key: Bytes("k\(1_000_000 + number)"), value: value)
+    }
+    return [("empty", []), ("key", entries), ("meta", [BoltEntry(key: "a", value: "")])]
+  }
+
+  private func file(of buckets: Buckets) -> Bytes {
+    var plan = BoltPlan()
+    for bucket in buckets {
+      plan.begin(bucket: bucket.name)
+      for entry in bucket.entries { plan.add(entry) }
+    }
+    var (writer, buffer) = (BoltWriter(plan), ByteBuffer())
+    writer.begin(into: &buffer)
+    for entry in buckets.flatMap(\.entries) { writer.add(entry, into: &buffer) }
+    writer.finish(into: &buffer)
+    #expect(UInt64(buffer.count) == writer.size)
+    return buffer.take()
+  }
+
+  private func read(_ file: Bytes) throws(BoltError) -> Buckets {
+    let reader = try BoltReader(size: UInt64(file.count)) { offset, count in
+      offset < file.count ? file.dropFirst(Int(offset)).prefix(count) : Bytes()
+    }
+    var buckets: Buckets = []
+    for name in reader.bucketNames {
+      var (cursor, entries) = (try reader.entries(of: name), [BoltEntry]())
+      while let entry = try cursor.next() { entries.append(entry) }
+      buckets.append((name, entries))
+    }
+    return buckets
+  }
+
+  /// The most make a tree of three levels.
+  @Test(arguments: [0, 1, 20, 8_000])
+  func `are read back as they were written`(count: Int) throws {
+    var random = PRNG(seed: UInt64(count))
+    let written = buckets(entries: count, &random)
+    let found = try read(file(of: written))
+    #expect(found.map(\.name) == written.map(\.name))
+    #expect(found.map(\.entries) == written.map(\.entries))
+  }
+
+  @Test func `that are cut short, or are none, are refused`() {
+    var random = PRNG(seed: 1)
+    let whole = file(of: buckets(entries: 200, &random))
+    for length in stride(from: 0, to: whole.count, by: 4096) {
+      #expect(throws: BoltError.self) { try read(whole.prefix(length)) }
+    }
+    #expect(throws: BoltError.notBolt) { try read(Bytes(Array(repeating: 7, count: 1 << 16))) }
+  }
+
+  @Test func `that are damaged trap nobody`() {
+    var random = PRNG(seed: 2)
+    let whole = file(of: buckets(entries: 60, &random)).array
+    var refused = 0
+    for _ in 0..<3_000 {
+      var damaged = whole
+      for _ in 0...random.below(6) {
+        // What says where things are stands at the start of a page.
+        let place = 4096 * random.below(whole.count / 4096) + random.below(96)
+        damaged[place] = UInt8(truncatingIfNeeded: random.next())
+      }
+      if (try? read(Bytes(damaged))) == nil { refused += 1 }
+    }
+    #expect(refused > 100)
+  }
+}

@@ -1,0 +1,40 @@
+import Base
+import KubeClientCore
+import Testing
+
+@Suite struct KubeconfigContextTests {
+  private func read(user: String, context: String? = nil) throws -> KubeconfigContext {
+    let text = """
+      current-context: work
+      contexts:
+      - {name: work, context: {cluster: c, user: u, namespace: shop}}
+      - {name: broken, context: {cluster: other, user: u}}
+      clusters:
+      - {name: c, cluster: {server: "https://192.0.2.1:6443/", certificate-authority: ca.crt}}
+      users:
+      - {name: u, user: {\(user)}}
+      """
+    return try KubeconfigContext(context, in: Bytes(text), folder: "/home/ada")
+  }
+
+  @Test func `files lie beside the kubeconfig, and data takes a file's place`() throws {
+    let context = try read(user: "client-certificate: /c, client-key: k, client-key-data: a2V5")
+    #expect(context.authority == .file("/home/ada/ca.crt"))
+    #expect(context.certificate == .file("/c"))
+    #expect(context.key == .text("key"))
+    #expect(context.namespace == "shop")
+    #expect(context.serverName == "192.0.2.1")
+  }
+
+  @Test(arguments: [
+    ("token: t", "nowhere", "it has no context \"nowhere\""),
+    ("token: t", "broken", "it has no cluster \"other\""),
+    ("exec: {command: login}", "work", "\"exec\" is not supported"),
+    ("client-key: k", "work", "client-certificate and client-key belong together"),
+    ("client-key-data: '%'", "work", "client-key-data is not Base64"),
+  ])
+  func `a fault is named`(user: String, context: String, message: String) {
+    let failure = #expect(throws: APIFailure.self) { try read(user: user, context: context) }
+    #expect(failure?.description.hasPrefix(message) == true)
+  }
+}

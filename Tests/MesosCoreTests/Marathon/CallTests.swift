@@ -1,0 +1,67 @@
+import Base
+import HTTP
+import JSON
+import KubeClientCore
+import Testing
+
+@testable import MesosCore
+
+@Suite struct `Marathon's calls` {
+  var rig = Rig()
+
+  private let shop = """
+    {"id": "shop", "groups": [
+      {"id": "front", "dependencies": ["../data"], "apps": [
+        {"id": "api", "cmd": "x"}, {"id": "web", "cmd": "x", "dependencies": ["api"]}]},
+      {"id": "data", "apps": [{"id": "db", "cmd": "x"}, {"id": "queue", "cmd": "x"}]}]}
+    """
+
+  @Test mutating func `apps follow what they and their groups depend on`() throws {
+    let data = ["/shop/data/db", "/shop/data/queue"]
+    let plan = try rig.call("PUT", "/v2/groups?dryRun=true", shop)
+    #expect(plan.steps == [data, ["/shop/front/api"], ["/shop/front/web"]])
+    #expect(rig.writtenApps().isEmpty)
+    try rig.call("PUT", "/v2/groups", shop)
+    #expect(rig.writtenApps() == data)
+  }
+
+  @Test mutating func `a rollback leaves later changes of other apps`() throws {
+    let id = try #require(rig.call("POST", "/v2/groups", shop).json["deploymentId"]?.string)
+    try rig.post(#""id": "/shop/data/cache""#)
+    try rig.call("DELETE", "/v2/deployments/\(id)")
+    #expect(rig.writtenApps() == ["/shop/data/cache"])
+    #expect(try rig.call("GET", "/v2/groups/shop/front").status == .notFound)
+    #expect(try rig.call("GET", "/v2/groups/shop/data").status == .ok)
+  }
+
+  @Test mutating func `an id belongs to one app or group`() throws {
+    try rig.call("POST", "/v2/groups", shop)
+    #expect(try rig.call("POST", "/v2/groups", shop).status == .conflict)
+    #expect(try rig.post(#""id": "/shop/data""#).status == .conflict)
+    #expect(try rig.post(#""id": "/shop/data/db/x""#).status == .conflict)
+    #expect(try rig.post(#""id": "/shop/db-data""#).refusedPaths == ["/id"])
+  }
+
+  @Test mutating func `a damaged deployment stops everything and is named`() throws {
+    try rig.post(#""mem": 1"#)
+    let damaged = FollowedCollection.history.address(of: "by-hand").object(["spec": [:]])
+    rig.cache.apply(.changed(damaged), to: .history)
+    #expect(rig.writtenApps().isEmpty)
+    #expect(try rig.call("GET", "/v2/apps").body.text.contains("by-hand"))
+    rig.cache.apply(.removed(damaged), to: .history)
+    #expect(rig.writtenApps() == ["/a"])
+  }
+
+  @Test(arguments: [
+    ("a", true), ("z", false), ("a==b", true), ("a != b", false), ("z!=b", false),
+    (#"a in (x, b), c==d\ e"#, true), ("a notin (b)", false), ("a, c notin (b)", true),
+  ])
+  func `labels select apps`(selector: String, matches: Bool) throws {
+    #expect(try LabelSelector(selector).matches(["a": "b", "c": "d e"]) == matches)
+  }
+
+  @Test(arguments: ["a=b", "a==", "a in (b", ",", "a b", "a==b c"])
+  func `a broken selector is refused`(selector: String) {
+    #expect(throws: Refusal.self) { try LabelSelector(selector) }
+  }
+}

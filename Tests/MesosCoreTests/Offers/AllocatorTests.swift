@@ -1,0 +1,71 @@
+import Base
+import Testing
+
+@testable import MesosCore
+
+@Suite struct AllocatorTests {
+  private func resources(_ cores: Int, _ gibibytes: Int) -> Resources {
+    Resources(cpuMilli: Int64(cores) * 1000, memoryBytes: Int64(gibibytes) << 30)
+  }
+
+  /// Returns each framework's number of tasks, when each launches one for every offer that fits.
+  private func fill(_ pool: Resources, with demands: [Resources]) -> [Int] {
+    var candidates = demands.indices.map { Allocator.Candidate(id: "\($0)") }
+    var (counts, free) = (demands.map { _ in 0 }, pool)
+    while true {
+      var allocator = Allocator(pool: pool, candidates: candidates)
+      guard let chosen = allocator.allocate(free, on: "n1").flatMap(Int.init) else { return counts }
+      if free.covers(demands[chosen]) {
+        free -= demands[chosen]
+        candidates[chosen].allocated += demands[chosen]
+        counts[chosen] += 1
+      } else {
+        candidates[chosen].refused["n1"] = free
+      }
+    }
+  }
+
+  @Test func `the paper's example ends with three tasks and two`() {
+    #expect(fill(resources(9, 18), with: [resources(1, 4), resources(3, 1)]) == [3, 2])
+  }
+
+  /// These are the paper's Pareto efficiency and envy-freeness, for tasks that cannot be divided.
+  @Test func `no task fits into the rest, and none envies another beyond one task`() {
+    for seed in 0..<UInt64(300) {
+      var random = PRNG(seed: seed)
+      let pool = resources(50 + random.below(200), 50 + random.below(400))
+      let demands = (0..<2 + random.below(4)).map { _ in
+        resources(1 + random.below(8), 1 + random.below(16))
+      }
+      let counts = fill(pool, with: demands)
+      func held(by index: Int, plus more: Int = 0) -> Resources {
+        repeatElement(demands[index], count: max(counts[index] + more, 0)).reduce(.zero, +)
+      }
+      let free = demands.indices.reduce(pool) { $0 - held(by: $1) }
+      #expect(!demands.contains(where: free.covers), "seed \(seed)")
+      for own in demands.indices {
+        let better = held(by: own, plus: 1)
+        #expect(!demands.indices.contains { held(by: $0, plus: -1).covers(better) }, "seed \(seed)")
+      }
+    }
+  }
+
+  @Test func `an open offer counts toward the share`() {
+    var allocator = Allocator(pool: resources(8, 8), candidates: [.init(id: "a"), .init(id: "b")])
+    #expect(["n1", "n2"].map { allocator.allocate(resources(4, 4), on: $0) } == ["a", "b"])
+  }
+
+  @Test func `an idle framework comes last whatever its share`() {
+    var allocator = Allocator(
+      pool: resources(8, 8),
+      candidates: [.init(id: "a", isIdle: true), .init(id: "b", allocated: resources(7, 7))])
+    #expect(allocator.allocate(resources(1, 1), on: "n1") == "b")
+  }
+
+  @Test func `a filter gives way to a larger offer`() {
+    var allocator = Allocator(
+      pool: resources(8, 8), candidates: [.init(id: "a", refused: ["n1": resources(2, 2)])])
+    #expect(allocator.allocate(resources(2, 1), on: "n1") == nil)
+    #expect(allocator.allocate(resources(3, 1), on: "n1") == "a")
+  }
+}

@@ -1,0 +1,89 @@
+import Base
+import JSON
+import KubeClientCore
+
+@testable import MesosCore
+
+/// A master with a node of four cores, all of which its one framework has just been offered.
+struct MasterRig {
+  var master = Master(defaultImage: "busybox", seed: 1)
+  var cache = ObjectCache()
+  private(set) var now = WallTime(milliseconds: 0)
+  private(set) var statuses: [UInt16] = []
+  private var events: [JSONValue] = []
+  private var streamID = ""
+  private var lastCall: CallID = 0
+
+  init(failoverSeconds: JSONValue = 0) {
+    for collection in master.collections { cache.apply(.listed([]), to: collection) }
+    resizeNode(to: 4)
+    settle()
+    call("SUBSCRIBE", ["framework_info": ["name": "f", "failover_timeout": failoverSeconds]])
+    settle()
+  }
+
+  /// This is the body of an ACCEPT that launches one task on the first offer.
+  var acceptance: JSONValue {
+    [
+      "offer_ids": [told("offers").first?["offers"]?[0]?["id"] ?? .null],
+      "operations": [["type": "LAUNCH", "launch": ["task_infos": [sampleTask]]]],
+      "filters": ["refuse_seconds": 1000],
+    ]
+  }
+
+  var states: [String] { told("update").compactMap { $0["status"]?["state"]?.string } }
+
+  func told(_ kind: String) -> [JSONValue] { events.compactMap { $0[kind] } }
+
+  func pods(in namespace: String) -> [ObservedPod] { ClusterObjects(cache).pods(in: namespace) }
+
+  mutating func resizeNode(to cores: Int) {
+    let status: JSONValue = [
+      "allocatable": ["cpu": .string("\(cores)"), "memory": .string("\(cores)Gi"), "pods": "110"],
+      "conditions": [["type": "Ready", "status": "True"]],
+    ]
+    cache.apply(.changed(["metadata": ["name": "n1"], "status": status]), to: .nodes)
+  }
+
+  mutating func setPhase(_ phase: JSONValue) {
+    for pod in cache.objects(of: .pods, in: "mesos") {
+      cache.apply(.changed(JSONMergePatch.apply(["status": ["phase": phase]], to: pod)), to: .pods)
+    }
+    settle()
+  }
+
+  mutating func call(_ type: String, _ body: JSONValue) {
+    let id = told("subscribed").first?["framework_id"] ?? .null
+    let call: JSONValue = ["type": .string(type), "framework_id": id, type.lowercased(): body]
+    lastCall += 1
+    master.receive(Bytes(call.text()), as: lastCall, from: "me", streamID: streamID, now: now)
+  }
+
+  mutating func decide() -> ControllerStep {
+    let step = master.decide(cache, now: now)
+    for effect in master.takeEffects() {
+      switch effect {
+      case .respond(_, let status, _): statuses.append(status)
+      case .beginStream(_, let id): streamID = id
+      case .send(_, let sent): events += sent
+      case .endStream: break
+      }
+    }
+    return step
+  }
+
+  /// Carries out the master's writes until it has none. Every pod is bound at once.
+  mutating func settle(after seconds: Int64 = 0) {
+    now = WallTime(milliseconds: now.milliseconds + seconds * 1000)
+    while let (name, writes) = decide().plans.min(by: { $0.key < $1.key }) {
+      let path = writes[0].path.split(separator: "/").map(String.init)
+      let collection: FollowedCollection = path[4] == "pods" ? .pods : .records
+      if writes[0].method == "DELETE" {
+        cache.apply(.removed(collection.address(of: name, in: path[3]).object()), to: collection)
+      } else {
+        let bound = JSONMergePatch.apply(["spec": ["nodeName": "n1"]], to: writes[0].body)
+        cache.apply(.changed(bound), to: collection)
+      }
+    }
+  }
+}

@@ -1,0 +1,83 @@
+import Base
+import JSON
+import KubeClientCore
+import Testing
+
+@testable import MesosCore
+
+@Suite struct MasterTests {
+  private var rig = MasterRig(failoverSeconds: 60)
+
+  @Test mutating func `the reservation and the answer wait for the task's pod`() {
+    rig.call("ACCEPT", rig.acceptance)
+    let writes = rig.decide().plans.values.joined().map(\.description)
+    #expect(writes == ["POST /api/v1/namespaces/mesos/pods"])
+    #expect(rig.statuses == [])
+    rig.settle()
+    #expect(rig.statuses == [202])
+    #expect(rig.pods(in: "keelson-offers").isEmpty)
+  }
+
+  @Test mutating func `an offer is rescinded before its reservation ends, and is then void`() {
+    rig.settle(after: 28)
+    #expect(rig.decide().wakeTime == WallTime(milliseconds: 29_000))
+    #expect(rig.told("rescind").isEmpty)
+    rig.settle(after: 1)
+    #expect(rig.told("rescind").count == 1)
+    rig.call("ACCEPT", rig.acceptance)
+    rig.settle()
+    #expect(rig.states == ["TASK_LOST"])
+    #expect(rig.pods(in: "mesos").isEmpty)
+  }
+
+  @Test(arguments: [("6", 1), ("7", 2)])
+  mutating func `new room is not offered while offers hold a pod up`(cores: String, offers: Int) {
+    let spec: JSONValue = ["containers": [["resources": ["requests": ["cpu": .string(cores)]]]]]
+    let pod = FollowedCollection.pods.address(of: "large", in: "default").object(["spec": spec])
+    rig.cache.apply(.changed(pod), to: .pods)
+    rig.resizeNode(to: 6)
+    rig.settle()
+    #expect(rig.told("offers").count == offers)
+  }
+
+  @Test mutating func `an update is repeated, and holds the next back, until acknowledged`() {
+    rig.call("ACCEPT", rig.acceptance)
+    rig.settle()
+    rig.setPhase("Succeeded")
+    rig.settle(after: 10)
+    #expect(rig.states == ["TASK_RUNNING", "TASK_RUNNING"])
+    for podsLeft in [1, 0] {
+      rig.call("ACKNOWLEDGE", rig.told("update").last?["status"] ?? .null)
+      rig.settle()
+      #expect(rig.states.last == "TASK_FINISHED")
+      #expect(rig.pods(in: "mesos").count == podsLeft)
+    }
+  }
+
+  @Test mutating func `tasks outlive the stream by the failover timeout`() {
+    rig.call("ACCEPT", rig.acceptance)
+    rig.master.closed(1, now: rig.now)
+    rig.settle()
+    rig.settle(after: 59)
+    #expect(rig.pods(in: "mesos").count == 1)
+    rig.settle(after: 1)
+    #expect(rig.pods(in: "mesos").isEmpty)
+    #expect(rig.cache.objects(of: .records).isEmpty)
+  }
+
+  @Test mutating func `a pod that the API refuses is an error of the task`() throws {
+    rig.call("ACCEPT", rig.acceptance)
+    let subjects = rig.decide().plans.keys
+    rig.master.planEnded(for: try #require(subjects.first), failure: .init("quota", status: 403))
+    rig.settle()
+    #expect(rig.states == ["TASK_ERROR"])
+    #expect(rig.pods(in: "mesos").isEmpty)
+  }
+
+  @Test mutating func `a quiet stream has a heartbeat every 15 seconds`() {
+    let before = rig.told("type").count
+    #expect(rig.decide().wakeTime == WallTime(milliseconds: 15_000))
+    rig.settle(after: 15)
+    #expect(rig.told("type").dropFirst(before) == ["HEARTBEAT"])
+  }
+}

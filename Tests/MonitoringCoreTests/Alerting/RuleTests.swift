@@ -1,0 +1,83 @@
+import Base
+import JSON
+import MonitoringCore
+import Testing
+
+@Suite struct `A rule` {
+  @Test func `fires after its time, and keeps firing through a dip`() throws {
+    let rig = try RulerRig(rules: "{alert: Busy, expr: load > 1, for: 3s, keep_firing_for: 4s}")
+    try rig.pass(3, load: ["a": 2, "b": 2])
+    #expect(try rig.values(of: "ALERTS{alertstate='pending'}") == [1, 1])
+    try rig.pass(2, load: ["a": 2, "b": 0])
+    #expect(try rig.values(of: "ALERTS") == [1])
+    try rig.pass(3, load: ["a": 0])
+    try rig.pass(1, load: ["a": 2])
+    try rig.pass(10, load: ["a": 0])
+    #expect(rig.news == ["4: a firing", "14: a resolved"])
+    #expect(try rig.values(of: "ALERTS") == [])
+  }
+
+  @Test func `sees what the one before has just recorded, and ends its series when removed`() throws
+  {
+    let first = "{record: double, expr: load * 2, labels: {unit: x}}"
+    let rig = try RulerRig(rules: first + ", {record: more, expr: double + 1}")
+    try rig.pass(1, load: ["a": 1])
+    try rig.pass(1, load: ["a": 5])
+    #expect(try rig.values(of: "{unit='x'}") == [10, 11])
+    try rig.apply(rules: first)
+    #expect(try rig.values(of: "{unit='x'}") == [10])
+    try rig.take(.rules([]))
+    #expect(try rig.values(of: "{unit='x'}") == [])
+  }
+
+  @Test(arguments: [
+    ("{alert: A, expr: 'load >'}", "rules[0].expr: 1:7: parse error"),
+    ("{alert: A, expr: 'load[1m]'}", "not a range vector"),
+    ("{alert: A, expr: 1, for: soon}", "rules[0].for: \"soon\" is no duration"),
+    ("{alert: A, expr: 1, annotations: {a: '{{ $x }}'}}", "annotations.a: undefined variable"),
+    ("{alert: A, expr: 1, labels: {a-b: c}}", "no label's name"),
+    ("{record: a-b, expr: 1}", "no metric's name"), ("{expr: 1}", "exactly one of"),
+    ("{record: a, expr: load, labels: {host: same}}", "same labelset"),
+  ])
+  func `that is wrong is told once and stops no other`(rule: String, words: String) throws {
+    let rig = try RulerRig(rules: rule + ", {alert: Busy, expr: load > 1}")
+    try rig.pass(5, load: ["a": 2, "b": 0])
+    #expect(rig.complaints.map { $0.contains(words) } == [true], "\(rig.complaints)")
+    #expect(rig.news == ["1: a firing"])
+    let rules = rig.ruler.rulesPage(type: nil)["groups"]?[0]?["rules"]?.array
+    #expect(rules?.map { $0["health"]?.string } == ["err", "ok"])
+  }
+
+  @Test func `keeps its alerts through edits, and resolves them when it is removed`() throws {
+    let rig = try RulerRig()
+    for rules in ["{alert: Busy, expr: 'load >'}", "{alert: Busy, expr: load > 0}", ""] {
+      try rig.pass(2, load: ["a": 2])
+      try rig.apply(rules: rules)
+    }
+    #expect(rig.news == ["1: a firing", "6: a resolved"])
+  }
+
+  @Test func `survives any template`() throws {
+    let parts = """
+      {{ {{ {{- }} }} -}} }}{{end}} }}{{else}} if with range $labels $value $a $ . .Labels.host := = \
+      , | ( ) ).Value "%5.2f%" "load" 1 -1e300 printf query first index humanizeDuration and /* */ "
+      """.split(separator: " ")
+    var random = PRNG(seed: 1)
+    var accepted = 0
+    for _ in 0..<2000 {
+      let words = (0...random.below(5)).map { (_: Int) in parts[random.below(parts.count)] }
+      let template = "{{ \(words.joined(separator: " ")) }}"
+      let rig = try RulerRig(rules: "{alert: A, expr: 1, annotations: {a: '\(template)'}}")
+      #expect(rig.posts.count + rig.complaints.count == 1, "\(template)")
+      accepted += rig.posts.count
+    }
+    #expect(accepted > 200)
+  }
+
+  @Test func `fires although its template is beyond the limits`() throws {
+    let doubling = "{{ $a := `x` }}" + String(repeating: "{{ $a = print $a $a }}", count: 60)
+    let rig = try RulerRig(rules: "{alert: A, expr: 1, annotations: {a: '\(doubling)'}}")
+    #expect(
+      rig.posts.first?.body["commonAnnotations"]?["a"]?.string?.contains("65536 bytes") == true)
+  }
+}

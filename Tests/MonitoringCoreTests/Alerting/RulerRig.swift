@@ -1,0 +1,107 @@
+import Base
+import JSON
+import MonitoringCore
+import PromQL
+
+/// A shell for a `Ruler`, in memory. It scrapes the metric `load` each second.
+final class RulerRig {
+  private(set) var ruler = Ruler(externalURL: "http://monitor")
+  /// The metric has these values, by the label `host`.
+  var load: [String: Double] = [:]
+  var answer = Webhook.Answer.status(200)
+  private(set) var posts: [(second: Int64, body: JSONValue)] = []
+  private(set) var complaints: [String] = []
+  private(set) var file = Bytes()
+  private var samples: [Labels: [Sample]] = [:]
+  private var objects: [Ruler.Event] = []
+  private var second: Int64 = 0
+  private var alarm: Instant?
+
+  static let receivers = """
+    route: {receiver: team}
+    receivers: [{name: team, webhookConfigs: [{url: "http://team"}]}]
+    """
+
+  init(rules: String = "{alert: Busy, expr: load > 1}", receivers: String = receivers) throws {
+    try apply(rules: rules, receivers: receivers)
+  }
+
+  /// Tells each post in short: its second, and each alert's host and status.
+  var news: [String] {
+    posts.map { second, body in
+      (body["alerts"]?.array ?? body.array ?? []).reduce("\(second):") {
+        "\($0) \($1["labels"]?["host"]?.string ?? "") \($1["status"]?.string ?? "")"
+      }
+    }
+  }
+
+  /// The rules lie in the namespace `shop`, and are evaluated each second.
+  func apply(rules: String, receivers: String = receivers, in namespace: String = "shop") throws {
+    objects = [
+      .configurations([try Self.object(receivers, in: namespace)]),
+      .rules([try Self.object("groups: [{name: a, interval: 1s, rules: [\(rules)]}]")]),
+    ]
+    try objects.forEach(take)
+  }
+
+  static func object(_ spec: String, in namespace: String = "shop") throws -> JSONValue {
+    let value = try YAMLDocument.documents(in: Bytes(spec))[0].value
+    return ["metadata": ["name": "one", "namespace": .string(namespace)], "spec": value]
+  }
+
+  func pass(_ seconds: Int, load: [String: Double]? = nil) throws {
+    self.load = load ?? self.load
+    for _ in 0..<seconds {
+      second += 1
+      for (host, value) in self.load {
+        store(["__name__": "load", "host": host], Sample(time: second * 1000, value: value))
+      }
+      guard let due = alarm, due <= moment.instant else { continue }
+      alarm = nil
+      try take(.tick)
+    }
+  }
+
+  func restart(after seconds: Int64 = 0) throws {
+    second += seconds
+    (ruler, alarm) = (Ruler(externalURL: "http://monitor", restoring: try SavedAlerts(file)), nil)
+    try objects.forEach(take)
+  }
+
+  func values(of query: String) throws -> [Double] {
+    let now = moment.wall.milliseconds
+    return try Query(query).evaluate(in: now...now, step: 1, over: source).map(\.samples[0].value)
+  }
+
+  func take(_ event: Ruler.Event) throws {
+    var (effects, answers) = ([Ruler.Effect](), [Ruler.Event]())
+    ruler.step([event], at: moment, into: &effects)
+    for effect in effects {
+      switch effect {
+      case .evaluate(let evaluation): answers.append(.evaluated(evaluation.run(over: source)))
+      case .append(let new): new.forEach(store)
+      case .complain(let complaint): complaints.append(complaint.message)
+      case .wake(let instant): alarm = min(instant, alarm ?? instant)
+      case .save(let alerts):
+        file = alerts.bytes
+        answers.append(.saved)
+      case .post(let body, let webhook):
+        posts.append((second, try JSONValue(parsing: Bytes(body))))
+        answers.append(.posted(to: webhook, answer))
+      }
+    }
+    try answers.forEach(take)
+  }
+
+  private func store(_ labels: Labels, _ sample: Sample) {
+    samples[labels, default: []].append(sample)
+  }
+
+  private var source: [TimeSeries] { samples.map(TimeSeries.init) }
+
+  private var moment: Moment {
+    Moment(
+      instant: Instant(nanoseconds: second * 1_000_000_000),
+      wall: WallTime(milliseconds: second * 1000))
+  }
+}

@@ -1,0 +1,81 @@
+import Base
+import PromQL
+import Testing
+
+@testable import MonitoringCore
+
+@Suite struct `Pages of metrics` {
+  private let rig = ScrapeRig()
+  private static let page: Bytes = #"""
+    # HELP files Open files,\nand a \\.
+    # TYPE files gauge
+    files{path="C:\\a \"b\"\n} #",empty="",} 1.5e3
+
+      spaced { a = "é" , b="2" }   -7   1800000000500
+    # Any other comment.
+    rule:sum +Inf
+    """#
+
+  @Test func `labels, values, times and comments are read`() throws {
+    #expect(rig.scrape(Self.page).failure == nil)
+    let files: Labels = ["__name__": "files", "job": "web", "path": "C:\\a \"b\"\n} #"]
+    #expect(try rig.series("files")[files]?.map(\.value) == [1500])
+    let spaced: Labels = ["__name__": "spaced", "job": "web", "a": "é", "b": "2"]
+    #expect(try rig.series("spaced")[spaced]?.map(\.time) == [1_800_000_000_500])
+    #expect(try rig.values("rule:sum") == [.infinity])
+    #expect(rig.scraper.metadata == ["files": .init(type: "gauge", help: "Open files,\nand a \\.")])
+  }
+
+  @Test func `a page that was saved on Windows is read`() throws {
+    rig.scrape("\u{FEFF}# TYPE a counter\r\na 1\r\n\r\n")
+    #expect(try rig.values("a") == [1])
+    #expect(rig.scraper.metadata["a"]?.type == "counter")
+  }
+
+  @Test func `OpenMetrics has times in seconds, exemplars and an end`() throws {
+    rig.scrape("a_total 1 1800000000.25 # {trace=\"x\"} 0.5\n# EOF\n", isOpenMetrics: true)
+    #expect(try rig.series("a_total").values.joined().map(\.time) == [1_800_000_000_250])
+    #expect(rig.scrape("a_total 1\n", isOpenMetrics: true).failure == .syntax(.missingEnd, line: 1))
+  }
+
+  @Test(arguments: [
+    ("<html>", SyntaxProblem.metricName), ("1a 1", .metricName), ("a-1", .metricName),
+    ("a", .value), ("a 0x10", .value), ("a snan(2)", .value), ("a 1.2.3", .value),
+    ("a{b} 1", .labelName), ("a{b=c} 1", .labelValue), (#"a{b="c} 1"#, .labelsEnd),
+    (#"a{b="1" c="2"} 1"#, .labelsEnd), (#"a{b="1",b="2"} 1"#, .repeatedLabel),
+    ("a 1 1.5", .timestamp), ("a 1 NaN", .timestamp), ("a 1 2 3", .lineEnd),
+  ])
+  func `a bad line is named, and nothing of its page is stored`(
+    line: String, problem: SyntaxProblem
+  )
+    throws
+  {
+    #expect(rig.scrape(Bytes("good 1\n\n\(line)\n")).failure == .syntax(problem, line: 3))
+    #expect(try rig.values("good") == [])
+  }
+
+  @Test func `decimals are rounded as the standard library rounds them`() {
+    var random = PRNG(seed: 1)
+    for _ in 0..<5000 {
+      let text = "\(random.next() >> (30 + random.below(34))).\(random.below(10_000_000))"
+      #expect(Double(exposed: Array(text.utf8)[...]) == Double(text))
+    }
+  }
+
+  @Test func `a changed page is read alike with and without a cache`() {
+    var random = PRNG(seed: 2)
+    let signs = Array("{}\"\\,=# \n.e0".utf8) + [0, 0xFF]
+    var readCount = 0
+    for _ in 0..<1500 {
+      var page = Self.page.array
+      for _ in 0...random.below(3) {
+        page[random.below(page.count)] = signs[random.below(signs.count)]
+      }
+      if random.chance(Ratio(1, in: 4)) { page.removeLast(random.below(page.count)) }
+      let failure = rig.scrape(Bytes(page)).failure
+      #expect(failure == ScrapeRig().scrape(Bytes(page)).failure)
+      if failure == nil { readCount += 1 }
+    }
+    #expect((100..<1400).contains(readCount))
+  }
+}

@@ -1,0 +1,106 @@
+import Base
+import MonitoringCore
+import PromQL
+import Testing
+
+@Suite struct `A scraper` {
+  @Test func `marks a series as stale once when it, its page or its target goes`() throws {
+    let rig = ScrapeRig()
+    for page: Bytes in ["a 1\nb 1", "b 2", "b 3", "b 4\na 4", "?", "?", "a 7"] { rig.scrape(page) }
+    rig.scraper.end(at: rig.now, into: &rig.store.writer)
+    #expect(try rig.values("a") == [1, nil, 4, nil, 7, nil])
+    #expect(try rig.values("b") == [1, 2, 3, 4, nil])
+    #expect(try rig.values("up") == [1, 1, 1, 1, 0, 0, 1, nil])
+    #expect(try rig.values("scrape_samples_scraped") == [2, 1, 1, 2, 0, 0, 1, nil])
+  }
+
+  @Test func `keeps a series whose labels change their order`() throws {
+    let rig = ScrapeRig()
+    rig.scrape(#"a{x="1",y="2"} 1"#)
+    rig.scrape(#"a{y="2",x="1"} 2"#)
+    #expect(try rig.values("a") == [1, 2])
+  }
+
+  @Test func `renames a label that the target has too, unless it honors labels`() throws {
+    let (plain, honoring) = (ScrapeRig(), ScrapeRig { $0.honorsLabels = true })
+    for rig in [plain, honoring] { rig.scrape(#"a{job="x",exported_job="y"} 1"#) }
+    #expect(
+      try plain.series("a").keys.first
+        == ["__name__": "a", "job": "web", "exported_job": "y", "exported_exported_job": "x"])
+    #expect(
+      try honoring.series("a").keys.first == ["__name__": "a", "job": "x", "exported_job": "y"])
+  }
+
+  @Test func `refuses repeated samples and times far from now`() throws {
+    let rig = ScrapeRig()
+    #expect(rig.scrape("a 1\na 2\nb 1 5\nb 2 1900000000000").refusedCount == 3)
+    #expect(try rig.values("a") + rig.values("b") == [1])
+    #expect(ScrapeRig { $0.honorsTimestamps = false }.scrape("b 1 5").refusedCount == 0)
+  }
+
+  @Test func `counts samples against the limit after relabeling`() throws {
+    var step = try Relabeling(.drop, regex: "go_.*")
+    step.sourceLabels = ["__name__"]
+    let rig = ScrapeRig { ($0.samplesMax, $0.metricRelabelings) = (1, [step]) }
+    #expect(rig.scrape("a 1\ngo_threads 1").failure == nil)
+    #expect(rig.scrape("a 2\ncargo_tons 1").failure == .tooManySamples(limit: 1))
+    #expect(try rig.values("a") == [1, nil])
+  }
+
+  @Test func `is down while the storage has no room for its series`() throws {
+    let rig = ScrapeRig(seriesMax: 1)
+    #expect(rig.scrape("a 1\nb 1").failure == .tooManySeries(limit: 1))
+    #expect(try rig.values("a") + rig.values("up") == [1, 0])
+  }
+
+  @Test func `gives a punctual scrape its planned time, and a late one the true time`() {
+    let rig = ScrapeRig()
+    let schedule = ScrapeSchedule(rig.scraper.target)
+    let planned = schedule.first(after: rig.now)
+    let following = [-1, 1001, 3500, -9500].map { schedule.next(after: planned, now: planned + $0) }
+    #expect(following.map { $0 - planned } == [1000, 1000, 4000, -9000])
+    let times = [-1, 50, 51].map { schedule.sampleTime(planned: planned, now: planned + $0) }
+    #expect(times.map { $0 - planned } == [0, 0, 51])
+  }
+
+  @Test(
+    arguments: [
+      (.replace, "(.*);(.)b", ["x": "1", "y": "Ab", "z": "1"]),
+      (.replace, "1", ["x": "1", "y": "Ab"]),
+      (.keep, "1", nil), (.drop, "1;.*", nil), (.keepEqual, "", nil),
+      (.lowercase, "", ["x": "1", "y": "Ab", "z": "1;ab"]),
+      (.labelDrop, "x", ["y": "Ab"]), (.labelKeep, "x", ["x": "1"]),
+    ] as [(Relabeling.Action, String, Labels?)])
+  func `relabels by whole matches`(action: Relabeling.Action, regex: String, result: Labels?) throws
+  {
+    var step = try Relabeling(action, regex: regex)
+    (step.sourceLabels, step.targetLabel) = (["x", "y"], "z")
+    #expect(try (["x": "1", "y": "Ab"] as Labels).relabeled(by: [step]) == result)
+  }
+
+  @Test(arguments: [Relabeling.Action.uppercase, .labelMap])
+  func `refuses relabelings that double the labels again and again`(action: Relabeling.Action)
+    throws
+  {
+    let steps = try (0..<64).map { number in
+      var step = try Relabeling(action)
+      (step.sourceLabels, step.targetLabel) = (["job", "job"], "job")
+      step.replacement = "${1}_\(number)"
+      return step
+    }
+    let rig = ScrapeRig { $0.metricRelabelings = steps }
+    #expect(rig.scrape("a 1\n").failure == .syntax(.tooLong, line: 1))
+  }
+
+  @Test func `keeps a bounded amount of metadata`() {
+    let rig = ScrapeRig()
+    rig.scrape(Bytes("# HELP a b\n" + String(repeating: "#\n", count: 30_000) + "# HELP c d\na 1"))
+    #expect(Array(rig.scraper.metadata.keys) == ["a"])
+  }
+
+  @Test func `is down early if its labels are very long`() {
+    let (rig, long) = (ScrapeRig(seriesMax: 20), String(repeating: "x", count: 15_000))
+    let failures = (1...3).map { rig.scrape(Bytes("a{b=\"\(long)\($0)\"} 1\n")).failure }
+    #expect(failures == [nil, nil, .tooManySeries(limit: 20)])
+  }
+}

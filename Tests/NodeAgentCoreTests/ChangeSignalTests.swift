@@ -1,0 +1,39 @@
+import Base
+import JSON
+import Testing
+
+@testable import NodeAgentCore
+
+@Suite struct `Signals for changed files` {
+  private func signals(_ annotation: String) -> [ChangeSignal] {
+    let containers: JSONValue = [
+      ["name": "web", "volumeMounts": [["name": "map"], ["name": "data"]]],
+      ["name": "part", "volumeMounts": [["name": "map", "subPath": "a"]]],
+    ]
+    let sidecars: JSONValue = [["name": "logs", "volumeMounts": [["name": "key"]]]]
+    let pod: JSONValue = [
+      "metadata": ["annotations": ["keelson.dev/signal-on-change": .string(annotation)]],
+      "spec": ["containers": containers, "initContainers": sidecars],
+    ]
+    return ChangeSignal.all(of: pod, followed: ["map", "key"])
+  }
+
+  @Test(
+    arguments: [
+      ("", []), ("HUP", ["logs HUP key", "web HUP map"]), ("web=1", ["web 1 map"]),
+      ("web = USR1, HUP", ["logs HUP key", "web USR1 map"]), ("part=HUP", ["part HUP "]),
+    ] as [(String, [String])])
+  func `go to those that are named or see configuration`(text: String, expected: [String]) {
+    #expect(signals(text).map { "\($0.container) \($0.signal) \($0.volumes.joined())" } == expected)
+  }
+
+  @Test func `follow no volume for a name that is no container's, whatever the text`() {
+    var random = PRNG(seed: 1)
+    let pieces = ["=", ",", " ", "web", "HUP", "../", "é"]
+    for _ in 0..<500 {
+      let text = (0..<random.below(9)).map { _ in pieces[random.below(pieces.count)] }.joined()
+      #expect(
+        signals(text).allSatisfy { $0.volumes.isEmpty != ["web", "logs"].contains($0.container) })
+    }
+  }
+}

@@ -1,0 +1,236 @@
+import Base
+import JSON
+import Testing
+
+@testable import NodeAgentCore
+
+/// Answers at chosen times, and what the container counts as then.
+@Suite struct `A container's health` {
+  private let process = ProcessIdentity(pid: 7, startTicks: 99, boot: "b")
+
+  private func time(_ milliseconds: Int64) -> Instant {
+    Instant(nanoseconds: 1_000_000_000_000 + milliseconds * 1_000_000)
+  }
+
+  private func health(
+    _ traits: ContainerTraits = ContainerTraits(), previous: ContainerExit? = nil,
+    ran: Duration = .zero
+  ) -> ContainerHealth {
+    let running = RunningProcess(
+      attempt: 1, process: process, startedAt: WallTime(milliseconds: 5))
+    return ContainerHealth(running, traits: traits, previous: previous, ran: ran, now: time(0))
+  }
+
+  /// Lets time pass; every look is answered by what `sight` tells of the time, in milliseconds.
+  private func look(
+    _ health: inout ContainerHealth, until end: Int64, _ sight: (Int64) -> ProcessSight
+  ) {
+    for millisecond in 0...end {
+      for question in health.ask(now: time(millisecond)) where question == .look {
+        health.answered(.look, .seen(sight(millisecond)), now: time(millisecond))
+      }
+    }
+  }
+
+  /// `false` runs for a few milliseconds once it has the processor: on a busy host, long after the
+  /// record names it.
+  @Test(arguments: [1, 30, 400])
+  func `a program that ends at once is never ready`(begins: Int64) {
+    var health = health()
+    var wasReady = false
+    for end in stride(from: Int64(0), through: 3000, by: 10) {
+      look(&health, until: end) { now in
+        now < begins ? .held : now < begins + 60 ? .busy : .gone
+      }
+      wasReady = wasReady || health.isReady
+    }
+    #expect(!wasReady && !health.isSettling)
+  }
+
+  /// It has the processor for itself too rarely to come to its end.
+  @Test func `a program that only computes is not ready within a second`() {
+    var health = health()
+    look(&health, until: 900) { _ in .busy }
+    #expect(!health.isReady)
+    look(&health, until: 1500) { _ in .busy }
+    #expect(health.isReady)
+  }
+
+  @Test func `a program that waits for something is ready well under a second`() {
+    var health = health()
+    look(&health, until: 200) { $0 < 10 ? .held : $0 < 40 ? .busy : .waiting }
+    #expect(health.isReady && health.isStarted && !health.isSettling)
+  }
+
+  @Test func `after a short run the next one must outlast it`() {
+    let exit = ContainerExit(
+      attempt: 1, code: 1, reason: .error, startedAt: WallTime(milliseconds: 0),
+      finishedAt: WallTime(milliseconds: 1200), ranMilliseconds: 1200)
+    var health = health(previous: exit)
+    look(&health, until: 1300) { _ in .waiting }
+    #expect(!health.isReady)
+    look(&health, until: 1400) { _ in .waiting }
+    #expect(health.isReady)
+  }
+
+  /// An agent that comes back must not take its pods' readiness away.
+  @Test func `what ran before the agent came is ready at the first look`() {
+    var health = health(ran: .seconds(600))
+    look(&health, until: 0) { _ in .waiting }
+    #expect(health.isReady)
+  }
+
+  // MARK: - Probes
+
+  private func probe(_ period: Int, success: Int = 1, failure: Int = 3, delay: Int = 0) -> Probe {
+    var probe = Probe(.tcpSocket(host: "", port: 80))
+    probe.periodSeconds = period
+    probe.successThreshold = success
+    probe.failureThreshold = failure
+    probe.initialDelaySeconds = delay
+    return probe
+  }
+
+  /// Runs for so many seconds; the times at which the question was asked, in seconds.
+  private func run(
+    _ health: inout ContainerHealth, seconds: Range<Int64>, _ question: ContainerCall.Purpose,
+    _ isWell: (Int64) -> Bool
+  ) -> [Int64] {
+    var asked: [Int64] = []
+    for tenth in seconds.lowerBound * 10..<seconds.upperBound * 10 {
+      let now = time(tenth * 100)
+      for due in health.ask(now: now) {
+        if due == question { asked.append(tenth / 10) }
+        health.answered(
+          due, due == .look ? .seen(.waiting) : isWell(tenth / 10) ? .succeeded : .failed("no"),
+          now: now)
+      }
+    }
+    return asked
+  }
+
+  /// core/v1 Probe: `successThreshold` and `failureThreshold` count answers in a row.
+  @Test func `readiness goes after three failures and comes back after two successes`() {
+    var traits = ContainerTraits()
+    traits.readiness = probe(5, success: 2)
+    var health = health(traits)
+    _ = run(&health, seconds: 0..<4) { _ in true }
+    #expect(!health.isReady)
+    _ = run(&health, seconds: 4..<6) { _ in true }
+    #expect(health.isReady)
+    _ = run(&health, seconds: 6..<20) { _ in false }
+    #expect(health.isReady)
+    _ = run(&health, seconds: 20..<22) { _ in false }
+    #expect(!health.isReady && !health.isFailing)
+    _ = run(&health, seconds: 22..<32) { _ in true }
+    #expect(health.isReady)
+  }
+
+  private func run(
+    _ health: inout ContainerHealth, seconds: Range<Int64>, _ isWell: (Int64) -> Bool
+  ) -> [Int64] {
+    run(&health, seconds: seconds, .readiness, isWell)
+  }
+
+  /// What the agent's earlier life has counted is forgotten.
+  @Test func `one success is enough for what ran before the agent came`() {
+    var traits = ContainerTraits()
+    traits.readiness = probe(10, success: 2)
+    traits.postStart = .exec(["true"])
+    traits.startup = probe(10)
+    var health = health(traits, ran: .seconds(600))
+    health.adopt(now: time(0))
+    _ = run(&health, seconds: 0..<1) { _ in false }
+    #expect(!health.isReady && health.isStarted)
+    #expect(run(&health, seconds: 1..<3) { _ in true } == [1])
+    #expect(health.isReady && !health.isFailing)
+  }
+
+  @Test func `what was ready before stays so until the probe has failed as often as it must`() {
+    var traits = ContainerTraits()
+    traits.readiness = probe(5)
+    traits.startup = probe(10, failure: 1, delay: 700)
+    var health = health(traits, ran: .seconds(600))
+    health.adopt(now: time(0))
+    look(&health, until: 0) { _ in .waiting }
+    #expect(!health.isReady)
+    health.inherit(isStarted: true, isReady: true)
+    #expect(health.isReady)
+    #expect(run(&health, seconds: 0..<9) { _ in false } == [0, 5])
+    #expect(health.isReady)
+    _ = run(&health, seconds: 9..<11) { _ in false }
+    #expect(!health.isReady && !health.isFailing)
+  }
+
+  /// Nobody else may claim that its container was ready: it is seen for the first time.
+  @Test func `what has just begun takes nothing over`() {
+    var traits = ContainerTraits()
+    traits.readiness = probe(5)
+    var health = health(traits, ran: .milliseconds(500))
+    health.adopt(now: time(0))
+    health.inherit(isStarted: true, isReady: true)
+    look(&health, until: 1000) { _ in .waiting }
+    #expect(!health.isReady)
+  }
+
+  @Test func `before it is ready for the first time it is asked each second`() {
+    var traits = ContainerTraits()
+    traits.readiness = probe(10, delay: 2)
+    var health = health(traits)
+    #expect(run(&health, seconds: 0..<40, .readiness) { $0 >= 5 } == [2, 3, 4, 5, 15, 25, 35])
+    #expect(health.isReady)
+  }
+
+  @Test func `liveness asks after a period and fails after so many in a row`() {
+    var traits = ContainerTraits()
+    traits.liveness = probe(10)
+    var health = health(traits)
+    #expect(run(&health, seconds: 0..<29, .liveness) { _ in false } == [10, 20])
+    #expect(!health.isFailing)
+    #expect(run(&health, seconds: 29..<60, .liveness) { _ in false } == [30])
+    #expect(health.isFailing)
+  }
+
+  @Test func `no other probe is asked until the startup probe has succeeded`() {
+    var traits = ContainerTraits()
+    traits.startup = probe(2, failure: 30)
+    traits.liveness = probe(1, failure: 1)
+    var health = health(traits)
+    #expect(run(&health, seconds: 0..<9, .liveness) { _ in false } == [])
+    #expect(!health.isStarted && !health.isReady && !health.isFailing)
+    _ = run(&health, seconds: 9..<11, .startup) { _ in true }
+    #expect(health.isStarted && health.isReady)
+    _ = run(&health, seconds: 11..<13, .liveness) { _ in false }
+    #expect(health.isFailing)
+  }
+
+  @Test func `a startup probe gives a container its period as often as it may fail`() {
+    var traits = ContainerTraits()
+    traits.startup = probe(5, failure: 2)
+    var health = health(traits)
+    _ = run(&health, seconds: 0..<10, .startup) { _ in false }
+    #expect(!health.isFailing)
+    _ = run(&health, seconds: 10..<12, .startup) { _ in false }
+    #expect(health.isFailing)
+  }
+
+  @Test func `a postStart that fails ends the container, and one under way holds it back`() {
+    var traits = ContainerTraits()
+    traits.postStart = .exec(["true"])
+    var health = health(traits)
+    var asked = 0
+    for tenth in 0..<20 {
+      let now = time(Int64(tenth) * 100)
+      for question in health.ask(now: now) {
+        if question == .look { health.answered(.look, .seen(.waiting), now: now) }
+        if question == .postStart { asked += 1 }
+      }
+    }
+    #expect(asked == 1 && !health.isReady && !health.isStarted && !health.isFailing)
+    var failed = health
+    failed.answered(.postStart, .failed("code 1"), now: time(2000))
+    #expect(failed.isFailing)
+    health.answered(.postStart, .succeeded, now: time(2000))
+    #expect(health.isReady)
+  }
+}

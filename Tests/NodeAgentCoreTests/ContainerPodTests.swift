@@ -1,0 +1,285 @@
+import Base
+import ImageStoreCore
+import JSON
+import Testing
+
+@testable import NodeAgentCore
+
+/// Pods of containers on a node whose host is hollow. The texts are the kubelet's.
+@Suite struct `A pod of containers` {
+  private func harness() -> NodeHarness {
+    var harness = NodeHarness {
+      $0.agent.isHollow = false
+      $0.agent.runtime = .containers
+    }
+    harness.start()
+    return harness
+  }
+
+  private func put(
+    _ harness: inout NodeHarness, _ container: String = #""image":"web:1""#, spec: String = "",
+    uid: String = "u1"
+  ) {
+    let value = """
+      {"metadata":{"name":"web","namespace":"default","uid":"\(uid)"},"spec":{\(spec)
+      "containers":[{"name":"main",\(container)}]}}
+      """
+    harness.store.put(Bytes("/nodes/n1/desired/pods/\(uid)"), Bytes(value))
+    harness.settle()
+    harness.pass(.milliseconds(1500))
+  }
+
+  private func status(_ harness: NodeHarness) throws -> JSONValue {
+    try #require(try harness.report("u1")?["status"])
+  }
+
+  private func waiting(_ harness: NodeHarness, _ field: String) throws -> String? {
+    try status(harness)["containerStatuses"]?[0]?["state"]?["waiting"]?[field]?.string
+  }
+
+  private func file(_ harness: NodeHarness, _ name: String) -> String? {
+    guard case .files(let files)? = harness.node.host.parts["u1"]?.volumes?.volumes.first?.backing
+    else { return nil }
+    return files[name]?.bytes.text
+  }
+
+  private static let mounting = #""image":"web:1","volumeMounts":[{"name":"v","mountPath":"/v"}]"#
+  private static let settings = #""volumes":[{"name":"v","configMap":{"name":"settings"}}],"#
+
+  @Test func `it is reported once, with the address that the network gave`() throws {
+    var harness = harness()
+    let variable = #"{"name":"IP","valueFrom":{"fieldRef":{"fieldPath":"status.podIP"}}}"#
+    put(&harness, #""image":"web:1","env":[\#(variable)]"#)
+    let address = try #require(harness.node.host.parts["u1"]?.address)
+    #expect(try status(harness)["podIP"]?.string == address)
+    #expect(try status(harness)["hostIP"] == "127.0.0.1")
+    #expect(harness.node.orders("u1")?["main"]?.spec.environment.last?.value == address)
+    #expect(harness.reports("u1") == 1)
+    harness.unwant("u1")
+    harness.pass(.seconds(1))
+    #expect(harness.notices.map(\.reason) == ["Pulled", "Created", "Started", "Killing"])
+    #expect(harness.node.host.parts.isEmpty && harness.node.podUIDs.isEmpty)
+  }
+
+  @Test(arguments: [("none", ""), ("web:1", #""runtimeClassName":"process","#)])
+  func `the image none and the class process choose the host`(image: String, spec: String) throws {
+    var harness = harness()
+    put(&harness, #""image":"\#(image)","command":["x"]"#, spec: spec)
+    #expect(harness.running("u1") == 1 && harness.node.host.parts.isEmpty)
+    #expect(try status(harness)["podIP"] == "127.0.0.1")
+  }
+
+  @Test(arguments: [
+    (#""resourceClaims":[{"name":"gpu"}],"#, "", "spec.resourceClaims"),
+    (#""runtimeClassName":"gvisor","#, "", "spec.runtimeClassName"),
+    (#""os":{"name":"windows"},"#, "", "spec.os.name"),
+    ("", #","ofLaterVersions":1"#, "spec.containers[0].ofLaterVersions"),
+  ])
+  func `a field that is not honoured is named`(spec: String, more: String, field: String) throws {
+    var harness = harness()
+    put(&harness, #""image":"web:1""# + more, spec: spec)
+    #expect(try waiting(harness, "message") == "this node cannot honour " + field)
+    #expect(harness.running("u1") == 0)
+  }
+
+  @Test func `a profile that the host cannot enforce is refused before any start`() throws {
+    var harness = harness()
+    put(&harness, spec: #""securityContext":{"appArmorProfile":{"type":"RuntimeDefault"}},"#)
+    #expect(try waiting(harness, "reason") == "CreateContainerConfigError")
+    #expect(try waiting(harness, "message")?.hasPrefix("Cannot enforce AppArmor") == true)
+    #expect(harness.node.orders("u1")?["main"] == nil)
+  }
+
+  /// Kubernetes' "Define a Command and Arguments for a Container".
+  @Test(arguments: [
+    ("", ["entry", "$(A)"]), (#","command":["c"]"#, ["c"]),
+    (#","args":["$(A)"]"#, ["entry", "pod"]),
+    (#","command":["c"],"args":["$(B)"]"#, ["c", "$(B)"]),
+  ])
+  func `the pod overrides its image`(more: String, arguments: [String]) throws {
+    var reading = PodReading()
+    reading.runtime = .containers
+    let text = """
+      {"metadata":{"name":"web"},"spec":{"containers":[{"name":"main","image":"web:1",
+      "env":[{"name":"A","value":"pod"}]\(more)}]}}
+      """
+    let setup = try #require(try Pod(decoding: Bytes(text), uid: "u1", for: reading).setup)
+    var image = LocalImage(id: "sha256:1")
+    (image.entrypoint, image.command, image.workingFolder) = (["entry"], ["$(A)"], "/app")
+    image.environment = ["PATH=/bin", "A=image", "B=a=b"]
+    let spec = try setup.recipes[0].spec(image: image, in: setup, reading: reading)
+    #expect(spec.arguments == arguments && spec.workingFolder == "/app")
+    #expect(
+      spec.environment.map { "\($0.name)=\($0.value)" }
+        == ["PATH=/bin", "HOSTNAME=web", "A=pod", "B=a=b"])
+  }
+
+  @Test func `a pull that fails says why, backs off and is tried again`() throws {
+    var harness = harness()
+    harness.node.host.settings.failures = .always
+    put(&harness)
+    #expect(try waiting(harness, "reason") == "ErrImagePull")
+    harness.node.host.settings.failures = .never
+    harness.pass(.seconds(8))
+    #expect(try waiting(harness, "reason") == "ImagePullBackOff")
+    #expect(
+      try waiting(harness, "message")
+        == #"Back-off pulling image "web:1": ErrImagePull: the seed says no"#)
+    harness.pass(.seconds(1))
+    #expect(try harness.phase("u1") == "Running")
+  }
+
+  @Test func `its deadline counts while it waits for its image`() throws {
+    var harness = harness()
+    harness.node.host.settings.failures = .always
+    put(&harness, spec: #""activeDeadlineSeconds":5,"#)
+    harness.pass(.seconds(6))
+    #expect(try status(harness)["reason"] == "DeadlineExceeded")
+  }
+
+  @Test func `its deadline does not begin anew with its container or its agent`() throws {
+    var harness = harness()
+    put(&harness, Self.mounting, spec: Self.settings + #""activeDeadlineSeconds":20,"#)
+    harness.pass(.seconds(10))
+    harness.store.put("/registry/configmaps/default/settings", "{}")
+    harness.pass(.seconds(5))
+    #expect(harness.running("u1") == 1)
+    harness.killAgent()
+    harness.start()
+    harness.pass(.seconds(5))
+    #expect(try status(harness)["reason"] == "DeadlineExceeded")
+  }
+
+  @Test func `a volume follows its ConfigMap by a watch that ends with the pod`() throws {
+    var harness = harness()
+    put(&harness, Self.mounting, spec: Self.settings)
+    #expect(try waiting(harness, "message")?.hasSuffix(#"configmap "settings" not found"#) == true)
+    for (data, text) in [(#""data":{"a":"blue"}"#, "blue"), (#""binaryData":{"a":"cmVk"}"#, "red")]
+    {
+      harness.store.put("/registry/configmaps/default/settings", Bytes("{\(data)}"))
+      harness.store.put("/registry/configmaps/default/settings2", #"{"data":{"a":"other"}}"#)
+      harness.settle()
+      #expect(file(harness, "a") == text)
+    }
+    #expect(harness.store.watchCount == 2)
+    harness.unwant("u1")
+    harness.pass(.seconds(1))
+    #expect(harness.store.watchCount == 1)
+  }
+
+  @Test func `a new pod never gets older variables than it was made for`() {
+    var harness = harness()
+    let container = #""image":"web:1","envFrom":[{"configMapRef":{"name":"settings"}}]"#
+    for (uid, colour) in [("u1", "blue"), ("u2", "red")] {
+      harness.store.put(
+        "/registry/configmaps/default/settings", Bytes(#"{"data":{"A":"\#(colour)"}}"#))
+      put(&harness, container, uid: uid)
+      #expect(harness.node.orders(uid)?["main"]?.spec.environment.last?.value == colour)
+    }
+    #expect(harness.node.orders("u1")?["main"]?.attempt == 1)
+  }
+
+  @Test func `a token is renewed after four fifths of its life`() throws {
+    var harness = harness()
+    let source = #"{"serviceAccountToken":{"path":"token","expirationSeconds":600}}"#
+    put(
+      &harness, Self.mounting,
+      spec: #""volumes":[{"name":"v","projected":{"sources":[\#(source)]}}],"#)
+    let first = try #require(file(harness, "token"))
+    harness.pass(.seconds(475))
+    #expect(file(harness, "token") == first)
+    harness.pass(.seconds(10))
+    #expect(try #require(file(harness, "token")) != first)
+  }
+
+  @Test func `a container is started again while the store is away`() {
+    var harness = NodeHarness {
+      $0.agent.isHollow = false
+      $0.agent.runtime = .containers
+      $0.runtime.exits = .always
+    }
+    harness.start()
+    harness.store.put("/registry/configmaps/default/settings", #"{"data":{"a":"blue"}}"#)
+    put(&harness, Self.mounting, spec: Self.settings)
+    let attempt = harness.node.orders("u1")?["main"]?.attempt ?? .max
+    harness.killAgent()
+    harness.isCut = true
+    harness.start()
+    harness.pass(.seconds(120))
+    #expect(harness.node.orders("u1")?["main"]?.attempt ?? 0 > attempt)
+  }
+
+  @Test func `a resize happens in place, waits for room, or restarts as its policy says`() throws {
+    var harness = harness()
+    func resize(cpu: Int, memory: String = "64Mi") throws -> String {
+      put(
+        &harness,
+        """
+        "image":"web:1","resources":{"requests":{"cpu":"\(cpu)","memory":"\(memory)"}},
+        "resizePolicy":[{"resourceName":"memory","restartPolicy":"RestartContainer"}]
+        """)
+      let shown = try status(harness)["containerStatuses"]?[0]
+      let pending = try status(harness)["conditions"]?.array?.first {
+        $0["type"] == "PodResizePending"
+      }
+      return "\(shown?["resources"]?["requests"]?["cpu"]?.string ?? "") cores, "
+        + "\(shown?["restartCount"]?.int64 ?? -1) restarts \(pending?["reason"]?.string ?? "")"
+    }
+    #expect(try resize(cpu: 1) == "1 cores, 0 restarts ")
+    #expect(try resize(cpu: 2) == "2 cores, 0 restarts ")
+    #expect(try resize(cpu: 9) == "2 cores, 0 restarts Infeasible")
+    put(&harness, #""image":"web:1","resources":{"requests":{"cpu":"5"}}"#, uid: "u2")
+    #expect(try resize(cpu: 4) == "2 cores, 0 restarts Deferred")
+    harness.unwant("u2")
+    harness.pass(.seconds(6))
+    #expect(harness.node.orders("u1")?.resources.total.requests.cpuMillicores == 4000)
+    #expect(try resize(cpu: 4, memory: "96Mi") == "4 cores, 1 restarts ")
+  }
+
+  @Test func `an ephemeral container that cannot run leaves the others alone`() throws {
+    var harness = harness()
+    put(&harness)
+    let debuggers = #"{"name":"bad","image":"sh","ofLaterVersions":1},{"name":"good","image":"sh"}"#
+    put(&harness, spec: #""ephemeralContainers":[\#(debuggers)],"#)
+    #expect(harness.node.runtime.running.map(\.container) == ["main", "good"])
+    let shown = try status(harness)["ephemeralContainerStatuses"]
+    #expect(shown?[0]?["state"]?["waiting"]?["reason"] == "CreateContainerConfigError")
+  }
+
+  @Test(arguments: [("kube-root-ca.crt", 1), ("settings", 0)])
+  func `after a reboot it does without the store, unless it has files of its own there`(
+    configMap: String, running: Int
+  ) {
+    var harness = harness()
+    let key = Bytes("/registry/configmaps/default/\(configMap)")
+    harness.store.put(key, Bytes(#"{"data":{"a":"text"}}"#))
+    let parts = #"{"configMap":{"name":"\#(configMap)"}},{"serviceAccountToken":{"path":"t"}}"#
+    put(
+      &harness, Self.mounting,
+      spec: #""volumes":[{"name":"v","projected":{"sources":[\#(parts)]}}],"#)
+    harness.reboot()
+    harness.isCut = true
+    harness.start()
+    harness.pass(.seconds(9))
+    #expect(harness.running("u1") == 0)
+    harness.pass(.seconds(2))
+    #expect(harness.running("u1") == running)
+    harness.isCut = false
+    harness.loseAnswers()
+    harness.pass(.seconds(10))
+    #expect(harness.running("u1") == 1 && file(harness, "a") == "text")
+  }
+
+  /// Kubernetes' "Init Containers": if the pod restarts, all of them must execute again.
+  @Test func `init containers run again after a reboot, not after the agent's death`() {
+    var harness = harness()
+    put(&harness, spec: #""initContainers":[{"name":"first","image":"sh"}],"#)
+    for (isRebooted, attempt) in [(false, 1), (true, 2)] {
+      if isRebooted { harness.reboot() } else { harness.killAgent() }
+      harness.start()
+      harness.pass(.seconds(2))
+      #expect(harness.node.orders("u1")?.containers.map(\.attempt) == [attempt, attempt])
+      #expect(harness.running("u1") == 1)
+    }
+  }
+}

@@ -1,0 +1,125 @@
+import Base
+import JSON
+import Testing
+
+@testable import NodeAgentCore
+
+@Suite struct `Resources of containers` {
+  private func container(_ requests: JSONValue, _ limits: JSONValue = nil) -> JSONValue {
+    ["resources": ["requests": requests, "limits": limits]]
+  }
+
+  private func values(_ requests: JSONValue, _ limits: JSONValue) throws -> CgroupValues {
+    CgroupValues(try ContainerResources(PodReader(container(requests, limits), path: "c")))
+  }
+
+  private func text(_ settings: [CgroupValues.Setting]) -> String {
+    settings.map { "\($0.file)=\($0.text)" }.joined(separator: " ")
+  }
+
+  // Kubernetes: "Pod Quality of Service Classes", "Sidecar Containers", "Pod Overhead".
+  @Test func `a pod has the quality and the peak of its containers`() throws {
+    let amounts: JSONValue = ["cpu": "100m", "memory": "1k"]
+    let (fixed, huge) = (container(nil, amounts), container(["memory": "7Ei"]))
+    let sidecar: JSONValue = ["restartPolicy": "Always", "resources": ["limits": amounts]]
+    let setUp = container(nil, ["cpu": "1", "memory": "500"])
+    let table: [(JSONValue, PodResources.Quality, [Int64?])] = [
+      (
+        ["containers": [container(["cpu": "0"])], "overhead": amounts], .bestEffort,
+        [nil, nil, nil, nil]
+      ),
+      (["containers": [fixed, fixed]], .guaranteed, [200, 2000, 200, 2000]),
+      (["containers": [fixed], "overhead": ["cpu": "5m"]], .guaranteed, [105, 1000, 105, 1000]),
+      (["containers": [fixed], "initContainers": [[:]]], .burstable, [100, 1000, nil, nil]),
+      (["containers": [container(["cpu": "0"], amounts)]], .burstable, [nil, 1000, 100, 1000]),
+      (
+        ["containers": [fixed], "initContainers": [sidecar, setUp]], .guaranteed,
+        [1100, 2000, 1100, 2000]
+      ),
+      (
+        ["containers": [fixed], "initContainers": [setUp, sidecar]], .guaranteed,
+        [1000, 2000, 1000, 2000]
+      ),
+      (
+        ["containers": [[:]], "resources": ["limits": amounts]], .guaranteed,
+        [100, 1000, 100, 1000]
+      ),
+      (["containers": [huge, huge]], .burstable, [nil, .max, nil, nil]),
+    ]
+    for (spec, quality, expected) in table {
+      let pod = try PodResources(PodReader(spec, path: "spec"))
+      let sums = [pod.total.requests, pod.total.limits].flatMap {
+        [$0.cpuMillicores, $0.memoryBytes]
+      }
+      #expect(pod.quality == quality && sums == expected, "\(spec.text()): \(pod)")
+      #expect(try PodResources(FileReader(holding: pod.json)) == pod)
+    }
+  }
+
+  @Test func `claims and huge pages are refused by name`() {
+    let asked: JSONValue = [
+      "resources": ["claims": [["name": "a"]], "limits": ["hugepages-2Mi": "2Mi"]]
+    ]
+    let fields = ["c.resources.claims", "c.resources.limits.hugepages-2Mi"]
+    #expect(throws: PodError.notHonoured(fields: fields)) {
+      try ContainerResources(PodReader(asked, path: "c"))
+    }
+  }
+
+  // KEP-2254 has the conversions: one core is 1024 shares, and a weight of 39.
+  @Test func `amounts become values that the kernel takes`() throws {
+    let table: [(CgroupValues, v1: [String], v2: [String])] = [
+      (try values(nil, nil), ["-1", "2", "-1"], ["max", "1", "max"]),
+      (try values(nil, ["cpu": "1m"]), ["-1", "2", "1000"], ["max", "1", "1000"]),
+      (
+        try values(["cpu": "1"], ["cpu": "2", "memory": "4Ki"]), ["4096", "1024", "200000"],
+        ["4096", "39", "200000"]
+      ),
+      (
+        try values(nil, ["cpu": "8Ei"]), ["-1", "262144", "17592186044415"],
+        ["max", "10000", "17592186044415"]
+      ),
+    ]
+    for (values, v1, v2) in table {
+      #expect(values.settings(.v1, countsSwap: false).map(\.text) == v1)
+      #expect(values.settings(.v2, countsSwap: false).map(\.text) == v2)
+    }
+    let all = text(table[2].0.settings(.v2, countsSwap: true))
+    #expect(all == "memory.max=4096 memory.swap.max=0 cpu.weight=39 cpu.max=200000")
+    #expect(text(table[1].0.limitSettings(.v1)) == "cpu.cfs_quota_us=1000")
+  }
+
+  @Test func `a resize never puts an outer limit below an inner one`() throws {
+    let wanted = try values(nil, ["cpu": "1", "memory": "8192"])
+    let firsts = [4096, 16384, nil].map {
+      wanted.settings(.v1, countsSwap: true, oldMemoryBytes: $0)[0].file
+    }
+    #expect(
+      firsts == ["memory.memsw.limit_in_bytes", "memory.limit_in_bytes", "memory.limit_in_bytes"])
+    for (quota, memory, expected) in [
+      ("200000 100000\n", "4096\n", "memory.max=8192 cpu.max=200000"),
+      ("-1\n", "16384\n", "memory.max=16384"), ("1000\n", "max\n", "cpu.max=100000"),
+    ] {
+      let wide = wanted.widened(to: CgroupValues(quota: quota, memory: memory))
+      #expect(text(wide.limitSettings(.v2)) == expected)
+    }
+  }
+
+  @Test func `the score for the OOM killer follows the quality, as far as the host allows`() {
+    var host = ContainerHost(architecture: "amd64", memoryBytes: 8000)
+    #expect(
+      [0, 2000, .max].map { host.oomScore(.burstable, requestedBytes: $0) } == [999, 750, 3])
+    #expect(host.oomScore(.guaranteed, requestedBytes: 1) == -997)
+    host.capabilities = .usual
+    #expect(host.oomScore(.guaranteed, requestedBytes: 1) == 0)
+  }
+}
+
+extension FileReader {
+  /// Reads a value back from the text of a file.
+  init(holding value: JSONValue) throws {
+    var object = try #require(value.object)
+    object["format"] = "test"
+    try self.init(Bytes(JSONValue.object(object).text()), format: "test")
+  }
+}

@@ -1,0 +1,38 @@
+import Base
+import JSON
+import Testing
+
+@testable import NodeAgentCore
+
+@Suite struct `A hollow container` {
+  private func ending(after time: JSONValue, code: JSONValue = "0") -> [(String, JSONValue)] {
+    [("annotations", ["keelson.dev/hollow-run-time": time, "keelson.dev/hollow-exit-code": code])]
+  }
+
+  @Test func `ends as its pod's annotations say`() throws {
+    let rows: [(time: JSONValue, code: JSONValue, exit: Int64?)] = [
+      ("2s", "0", 0), ("2000ms", "42", 42), ("2s", "256", 0), ("soon", "1", nil), ("-1s", "1", nil),
+      ("2562047h", "1", nil),
+    ]
+    for (time, code, exit) in rows {
+      var harness = NodeHarness()
+      harness.start()
+      harness.want("u", policy: "Never", metadata: ending(after: time, code: code))
+      harness.pass(.milliseconds(1900))
+      #expect(harness.running("u") == 1)
+      harness.pass(.seconds(1))
+      let state = try harness.report("u")?["status"]?["containerStatuses"]?[0]?["state"]
+      #expect(state?["terminated"]?["exitCode"]?.int64 == exit, "\(time) \(code)")
+    }
+  }
+
+  @Test func `follows a change of them while it runs`() throws {
+    var harness = NodeHarness()
+    harness.start()
+    for (time, phase) in [("3s", "Running"), ("1h", "Running"), ("3s", "Succeeded")] {
+      harness.want("u", policy: "Never", metadata: ending(after: .string(time)))
+      harness.pass(.seconds(2))
+      #expect(try harness.phase("u") == phase)
+    }
+  }
+}

@@ -1,0 +1,71 @@
+import Base
+import JSON
+import Objects
+import Testing
+
+@testable import NodeAgentCore
+
+@Suite struct `Pods that a node refuses` {
+  private func demands(_ spec: String) throws -> PodDemands {
+    PodDemands(try JSONValue(parsing: Bytes(spec)))
+  }
+
+  private func admission(_ others: [String] = []) throws -> PodAdmission {
+    let node = #"{"status":{"allocatable":{"cpu":"2","memory":"1Gi","pods":"3"}}}"#
+    let room = try JSONValue(parsing: Bytes(node)).object.map(NodeFacts.init)
+    var admission = PodAdmission(node: "n1", room: room)
+    for other in others { admission.add(try demands(other)) }
+    return admission
+  }
+
+  private static func asks(_ name: String, _ amount: String) -> String {
+    #"{"containers":[{"name":"a","resources":{"requests":{"\#(name)":"\#(amount)"}}}]}"#
+  }
+
+  /// The kubelet's reasons and messages (lifecycle/predicate.go).
+  @Test(arguments: [
+    (
+      asks("cpu", "500"), "OutOfcpu",
+      "Node didn't have enough resource: cpu, requested: 500000, used: 1500, capacity: 2000"
+    ),
+    (
+      asks("memory", "2Gi"), "OutOfmemory",
+      "Node didn't have enough resource: memory, requested: 2147483648, used: 0, "
+        + "capacity: 1073741824"
+    ),
+    (
+      #"{"containers":[{"name":"a","ports":[{"containerPort":80,"hostPort":80}]}]}"#, "NodePorts",
+      "Predicate NodePorts failed: node(s) didn't have free ports for the requested pod ports"
+    ),
+    (
+      #"{"nodeSelector":{"disk":"ssd"}}"#, "NodeAffinity",
+      "Predicate NodeAffinity failed: node(s) didn't match Pod's node affinity/selector"
+    ),
+  ])
+  func `for want of room, ports or labels`(spec: String, reason: String, message: String) throws {
+    let admission = try admission([
+      Self.asks("cpu", "1500m"), #"{"containers":[{"name":"a","ports":[{"hostPort":80}]}]}"#,
+    ])
+    let failure = admission.failure(of: try demands(spec), nodeLabels: ["disk": "hdd"])
+    #expect(failure == PodFailure(reason: reason, message: message))
+  }
+
+  @Test func `for being one too many`() throws {
+    let failure = try admission(["{}", "{}", "{}"]).failure(of: .none, nodeLabels: nil)
+    #expect(failure?.reason == "OutOfpods")
+    #expect(
+      failure?.message
+        == "Node didn't have enough resource: pods, requested: 1, used: 3, capacity: 3")
+    #expect(try admission(["{}", "{}"]).failure(of: .none, nodeLabels: nil) == nil)
+  }
+
+  /// What others place on the node, and what it does not speak of, is not the node's to refuse.
+  @Test func `not for what nobody told the node`() throws {
+    let admission = try admission()
+    #expect(
+      admission.failure(of: try demands(Self.asks("nvidia.com/gpu", "1")), nodeLabels: nil) == nil)
+    let selecting = try demands(#"{"nodeSelector":{"disk":"ssd"}}"#)
+    #expect(admission.failure(of: selecting, nodeLabels: nil) == nil)
+    #expect(admission.failure(of: selecting, nodeLabels: ["disk": "ssd"]) == nil)
+  }
+}

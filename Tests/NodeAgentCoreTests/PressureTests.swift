@@ -1,0 +1,166 @@
+import Base
+import JSON
+import Objects
+import Testing
+
+@testable import NodeAgentCore
+
+/// The rules are those of Kubernetes' "Node-pressure Eviction".
+@Suite struct `A node under pressure` {
+  private var settings: EvictionSettings {
+    var settings = EvictionSettings()
+    settings.hard[.memory] = Threshold("100")
+    settings.soft[.memory] = Threshold("200")
+    settings.softPeriods[.memory] = .seconds(10)
+    settings.minimumReclaim[.memory] = Threshold("20")
+    settings.podGraceSecondsMax = 20
+    settings.transitionPeriod = .seconds(60)
+    return settings
+  }
+
+  private func stocks(_ available: Int64) -> [PressureSignal: AvailableResource] {
+    [.memory: AvailableResource(available: available, capacity: 1000)]
+  }
+
+  @Test func `a threshold is an amount, a share, or the smaller of both`() {
+    let rows: [(String, Int64?)] = [
+      ("1Ki", 1024), ("7.5%", 750), ("5%:100", 100), ("5%:1Gi", 500), ("100%", 0), ("", nil),
+      ("101%", nil), ("-1", nil), ("nan%", nil), ("5%:6%", nil), ("5%:", nil), ("much", nil),
+    ]
+    for (text, amount) in rows { #expect(Threshold(text)?.amount(of: 10_000) == amount, "\(text)") }
+    var random = PRNG(seed: 1)
+    let pieces = ["9", "99.999999999999999", "0", ".", "%", ":", "-", "e", "Ei", "inf", "0x"]
+    for _ in 0..<2_000 {
+      let text = (0..<random.below(6)).map { _ in pieces[random.below(pieces.count)] }.joined()
+      #expect(Threshold(text)?.amount(of: .max) ?? 0 >= 0, "\(text)")
+    }
+  }
+
+  @Test func `soft thresholds wait, and conditions outlast their cause`() {
+    let rows: [(second: Int64, available: Int64, graces: [Int], isPressed: Bool)] = [
+      (0, 200, [], false), (1, 199, [], true), (5, 220, [], true),
+      // The soft period begins anew.
+      (6, 199, [], true), (15, 199, [], true), (16, 199, [20], true),
+      // Both thresholds hold until 20 more are free.
+      (17, 99, [1, 20], true), (18, 119, [1, 20], true), (19, 120, [20], true),
+      (78, 220, [], true), (79, 200, [], false),
+    ]
+    var gauge = PressureGauge(settings)
+    for row in rows {
+      gauge.take(stocks(row.available), now: Instant(nanoseconds: row.second * 1_000_000_000))
+      #expect(gauge.shortages.map(\.disruption.graceSecondsMax) == row.graces, "\(row)")
+      #expect(gauge.pressures.contains(.memory) == row.isPressed, "\(row)")
+    }
+    var uncounted = PressureGauge(settings)
+    uncounted.take(
+      [.memory: AvailableResource(available: 0, capacity: 0)], now: Instant(nanoseconds: 0))
+    #expect(uncounted.pressures.isEmpty)
+  }
+
+  private func spec(priority: Int64 = 0, request: Int64 = 0) -> JSONValue {
+    let resources: JSONValue = ["requests": ["memory": .string("\(request)Mi")]]
+    return [
+      "priority": .number(JSONNumber(priority)),
+      "containers": [["name": "main", "resources": resources]],
+    ]
+  }
+
+  @Test func `pods go by excess, then by priority, then by use`() {
+    let rows: [(uid: String, priority: Int64, request: Int64, use: Int64)] = [
+      ("a", -5, 900, 800), ("b", 9, 0, 700), ("c", 0, 500, 600), ("d", 0, 10, 200),
+      ("e", 2_000_000_000, 0, 999), ("f", 1, 5, 5),
+    ]
+    let pods = rows.map { row in
+      let spec = spec(priority: row.priority, request: row.request)
+      return Shortage.Candidate(
+        uid: row.uid, rank: PodRank(spec), requests: PodDemands(spec).requests,
+        use: PodUse(total: row.use << 20, containers: ["main": row.use << 20]))
+    }
+    func shortage(_ signal: PressureSignal) -> Shortage {
+      Shortage(signal: signal, threshold: 100 << 20, available: 5 << 10, disruption: .immediate)
+    }
+    for (signal, expected) in [(PressureSignal.memory, "dcbaf"), (.processes, "acdfb")] {
+      var gone: [String] = []
+      while let next = shortage(signal).victim(among: pods.filter { !gone.contains($0.uid) }) {
+        gone.append(next.uid)
+      }
+      #expect(gone.joined() == expected)
+    }
+    let cause = "The node was low on resource: memory. Threshold quantity: 100Mi, available: 5Ki. "
+    let use = "Container main was using 200Mi, request is 10Mi, has larger consumption of memory. "
+    #expect(shortage(.memory).failure(of: pods[0]).message == cause)
+    #expect(shortage(.memory).failure(of: pods[3]).message == cause + use)
+  }
+
+  @Test func `only some pods are still admitted`() {
+    let tolerant: JSONValue = ["tolerations": [["operator": "Exists"]]]
+    let rows: [(JSONValue, Set<Pressure>, String?)] = [
+      (spec(), [], nil), (spec(), [.memory], "MemoryPressure"), (spec(request: 1), [.memory], nil),
+      (tolerant, [.memory], nil), (tolerant, [.processes], "PIDPressure"),
+      (spec(request: 1), [.disk, .memory], "MemoryPressure DiskPressure"),
+      (spec(priority: 2_000_000_000), [.disk], nil),
+    ]
+    for (spec, pressures, named) in rows {
+      let refusal = PodRank(spec).refusal(under: pressures, demands: PodDemands(spec))
+      #expect(refusal?.message == named.map { "The node had condition: [\($0)]. " })
+    }
+  }
+
+  @Test func `one pod goes at a time, and a hard shortage hurries it`() throws {
+    var harness = NodeHarness { $0.agent.eviction = settings }
+    harness.start()
+    for uid in ["large", "small"] { harness.want(uid) }
+    func pass(seconds: Int, available: Int64) {
+      let uses = ["large": PodUse(total: 9), "small": PodUse(total: 1)]
+      for _ in 0..<seconds {
+        harness.give(.measured(stocks(available), uses: uses))
+        harness.pass(.seconds(1))
+      }
+    }
+    pass(seconds: 13, available: 150)
+    #expect(try harness.condition("MemoryPressure", of: "node")?["status"] == "True")
+    #expect(try harness.condition("Ready", of: "pods/large")?["status"] == "False")
+    #expect(harness.orderedGrace("large") == nil)
+    harness.killAgent()
+    harness.start()
+    pass(seconds: 1, available: 50)
+    pass(seconds: 9, available: 500)
+    #expect(harness.orderedGrace("large") == 1000 && harness.running("small") == 1)
+    #expect(try harness.report("large")?["status"]?["reason"] == "Evicted")
+    #expect(harness.notices.map(\.reason) == ["Evicted"])
+  }
+
+  @Test func `a hard shortage does not wait for a pod to leave its Services`() {
+    var harness = NodeHarness {
+      $0.agent.eviction = settings
+      $0.agent.eviction.softPeriods = [:]
+      $0.agent.eviction.podGraceSecondsMax = 0
+    }
+    harness.start()
+    harness.want("web")
+    harness.pass(.seconds(2))
+    for (available, grace) in [(150, nil), (50, 1000)] as [(Int64, Int64?)] {
+      harness.give(.measured(stocks(available), uses: ["web": PodUse()]))
+      harness.pass(.seconds(1))
+      #expect(harness.orderedGrace("web") == grace)
+    }
+  }
+
+  @Test func `a pod that has long been ending is hurried, and no other goes meanwhile`() {
+    var harness = NodeHarness(seed: 3) {
+      $0.agent.eviction = settings
+      $0.runtime.stopMillisecondsMax = 1_000_000_000
+    }
+    harness.start()
+    for uid in ["large", "small"] { harness.want(uid, grace: 600) }
+    harness.pass(.seconds(2))
+    harness.want("large", grace: 600, metadata: [("deletionTimestamp", "2026-01-01T00:00:00Z")])
+    harness.pass(.seconds(60))
+    for _ in 0..<2 {
+      #expect(harness.running("large") == 1)
+      harness.give(.measured(stocks(50), uses: ["large": PodUse(total: 9), "small": PodUse()]))
+    }
+    harness.pass(.seconds(5))
+    #expect(["large", "small"].map(harness.running) == [0, 1])
+  }
+}

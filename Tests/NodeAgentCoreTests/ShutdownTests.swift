@@ -1,0 +1,77 @@
+import Base
+import JSON
+import Testing
+
+@testable import NodeAgentCore
+
+/// The order and the words are those of Kubernetes' "Node Shutdowns".
+@Suite struct `A node that shuts down` {
+  private let shutdown = NodeShutdown(id: "1", boot: "b", graceSeconds: 20, criticalGraceSeconds: 7)
+
+  private func announced() -> NodeHarness {
+    var harness = NodeHarness()
+    harness.start()
+    harness.want("web")
+    harness.want("dns", priority: 2_000_001_000)
+    harness.pass(.seconds(2))
+    harness.give(.shutdown(shutdown))
+    harness.pass(.seconds(1))
+    return harness
+  }
+
+  @Test func `ordinary pods leave their Services and end, and then critical ones`() throws {
+    var harness = announced()
+    #expect(try harness.condition("Ready", of: "node")?["message"] == "node is shutting down")
+    #expect(try harness.condition("Ready", of: "pods/web")?["status"] == "False")
+    #expect(try harness.condition("Ready", of: "pods/dns")?["status"] == "True")
+    harness.killAgent()
+    harness.start()
+    harness.want("late")
+    // Its controller may delete a pod that is not ready; proxies may still choose it.
+    harness.want("web", metadata: [("deletionTimestamp", "2026-01-01T00:00:00Z")])
+    #expect(harness.orderedGrace("web") == nil)
+    harness.want("web", isDrained: true)
+    #expect(harness.orderedGrace("web") == 20_000 && harness.node.shutdownProgress == .stopping)
+    harness.pass(.seconds(6))
+    #expect(harness.orderedGrace("dns") == 7_000 && harness.node.shutdownProgress == .reported)
+    for (uid, reason) in [("web", "Terminated"), ("dns", "Terminated"), ("late", "NodeShutdown")] {
+      let status = try harness.report(uid)?["status"]
+      #expect(status?["phase"] == "Failed" && status?["reason"]?.string == reason)
+    }
+  }
+
+  @Test func `without the store pods end too, and are reported after the reboot`() throws {
+    var harness = announced()
+    harness.isCut = true
+    harness.pass(.seconds(11))
+    #expect(harness.node.shutdownProgress == .stopped)
+    harness.reboot()
+    harness.isCut = false
+    harness.start()
+    harness.pass(.seconds(2))
+    #expect(try harness.phase("dns") == "Failed" && harness.node.runtime.running.isEmpty)
+    #expect(try harness.condition("Ready", of: "node")?["status"] == "True")
+  }
+
+  @Test func `calling it off spares the pods that were not yet told`() {
+    var harness = announced()
+    harness.give(.shutdown(nil))
+    harness.want("new")
+    harness.pass(.seconds(60))
+    #expect(["web", "dns", "new"].map(harness.running) == [0, 1, 1])
+  }
+
+  @Test func `its files are read back, and damaged ones do not trap`() throws {
+    let orders = try #require(announced().node.orders("web"))
+    #expect(try DesiredPodState(decoding: orders.encoded) == orders)
+    #expect(try NodeShutdown(decoding: shutdown.encoded) == shutdown)
+    var random = PRNG(seed: 1)
+    for _ in 0..<500 {
+      var text = Array(shutdown.encoded.text)
+      let damage = ["-", "\"", "e9", "999999999999999999"][random.below(4)]
+      text.insert(contentsOf: damage, at: random.below(text.count))
+      guard let read = try? NodeShutdown(decoding: Bytes(String(text))) else { continue }
+      #expect(read.timeMax > .zero && read.timeMax < .seconds(200_000))
+    }
+  }
+}

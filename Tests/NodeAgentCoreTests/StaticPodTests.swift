@@ -1,0 +1,97 @@
+import Base
+import JSON
+import Testing
+
+@testable import NodeAgentCore
+
+@Suite struct `A static pod` {
+  private func pod(_ command: String = "serve", more: String = "") throws(StaticPod.Refusal)
+    -> StaticPod
+  {
+    try read(
+      "{kind: Pod, metadata: {name: web}, spec: {containers: [{name: main, command: [\(command)]}]\(more)}}"
+    )
+  }
+
+  private func read(_ text: String) throws(StaticPod.Refusal) -> StaticPod {
+    try StaticPod(manifest: Bytes(text), node: "n1") { bytes in
+      Hex.digits(bytes.array.reduce(0) { $0 &* 31 &+ UInt64($1) })
+    }
+  }
+
+  @Test func `runs without the store, and stays when the store does not name it`() throws {
+    var harness = NodeHarness()
+    harness.isCut = true
+    harness.start()
+    let web = try pod()
+    harness.give(.staticPods([web]))
+    harness.pass(.seconds(2))
+    #expect(harness.running(web.uid) == 1)
+    harness.isCut = false
+    harness.killAgent()
+    harness.start()
+    harness.pass(.seconds(20))
+    let report = try harness.report(web.uid)
+    #expect(report?["status"]?["containerStatuses"]?[0]?["restartCount"] == 0)
+    #expect(report?["staticPod"]?["metadata"]?["name"] == "web-n1" && harness.running(web.uid) == 1)
+    harness.give(.staticPods([]))
+    harness.pass(.seconds(5))
+    #expect(try harness.report(web.uid) == nil && harness.running(web.uid) == 0)
+  }
+
+  @Test func `is replaced by its next version, and never runs beside it`() throws {
+    var harness = NodeHarness()
+    harness.start()
+    let (first, second) = (try pod("one"), try pod("two"))
+    harness.give(.staticPods([first]))
+    harness.pass(.seconds(2))
+    harness.give(.staticPods([second]))
+    for _ in 0..<500 {
+      #expect(harness.node.orders(first.uid) == nil || harness.node.orders(second.uid) == nil)
+      harness.pass(.milliseconds(10))
+    }
+    #expect(harness.running(first.uid) == 0 && harness.running(second.uid) == 1)
+  }
+
+  @Test func `that a shutdown has ended runs again behind the reboot`() throws {
+    var harness = NodeHarness()
+    harness.start()
+    let web = try pod()
+    harness.give(.staticPods([web]))
+    harness.pass(.seconds(2))
+    harness.give(
+      .shutdown(NodeShutdown(id: "1", boot: "b", graceSeconds: 2, criticalGraceSeconds: 2)))
+    harness.pass(.seconds(10))
+    harness.give(.staticPods([web]))
+    harness.pass(.seconds(2))
+    #expect(try harness.phase(web.uid) == "Failed")
+    harness.reboot()
+    harness.start()
+    harness.give(.staticPods([web]))
+    harness.pass(.seconds(5))
+    #expect(harness.running(web.uid) == 1)
+  }
+
+  @Test func `is the same pod however its file is laid out`() throws {
+    let text =
+      "# why\r\nkind: Pod\r\nmetadata:\r\n  name: web\r\nspec:\r\n  containers:\r\n  - {name: main, command: [serve]}\r\n---\r\n"
+    #expect(try read("\u{FEFF}" + text) == pod())
+  }
+
+  @Test(arguments: [
+    ", serviceAccountName: a", ", volumes: [{name: v, secret: {secretName: s}}]",
+    ", volumes: [{name: v, persistentVolumeClaim: {claimName: c}}]",
+    ", imagePullSecrets: [{name: s}]",
+  ])
+  func `can name no other object`(more: String) {
+    #expect(throws: StaticPod.Refusal.self) { try pod(more: more) }
+  }
+
+  @Test(arguments: [
+    "", "[", "kind: Service", "{kind: Pod, metadata: {name: A}}",
+    "{kind: Pod, metadata: {name: a}}",
+  ])
+  func `is not made of anything else`(text: String) {
+    #expect(throws: StaticPod.Refusal.self) { try read(text) }
+  }
+}

@@ -1,0 +1,112 @@
+import Base
+import HTTP
+import JSON
+import Testing
+
+@testable import NodeAgentCore
+
+@Suite struct `A command's session` {
+  private let request = StreamRequest(
+    container: "main", command: ["sh"], hasInput: true, hasErrors: false, isTerminal: true)
+
+  private func driver(_ subprotocol: String) throws -> SessionDriver {
+    try SessionDriver(.command(request), SessionDriver.webSocket(subprotocol))
+  }
+
+  @Test func `carries input, sizes, output and the exit code over channels`() throws {
+    let driver = try driver("other, v5.channel.k8s.io")
+    let said: [Bytes] = [
+      "\0in", "\u{4}{\"Width\":80,", "\u{4}\"Height\":24}\n", Bytes([255, 0]), "\0late",
+    ]
+    for message in said { driver.say(message) }
+    #expect(
+      try driver.takeSupervisorFrames()
+        == [.open(request), .input("in"), .resize(columns: 80, rows: 24), .inputEnd])
+    driver.say("ping", as: .ping)
+    driver.supervisorSends(.output("out"), .errors("unwanted"))
+    #expect(driver.takeMessages() == ["\u{1}", "ping", "\u{1}out"])
+    driver.supervisorSends(.exited(code: 3))
+    let last = driver.takeMessages()
+    try #require(last.count == 2 && last[0][0] == 3 && last[1] == .normalClosure)
+    let status = try JSONValue(parsing: last[0].dropFirst(1))
+    #expect(status["details"]?["causes"] == [["reason": "ExitCode", "message": "3"]])
+    // The client hangs up first.
+    #expect(driver.takeCommands() == [.disconnect] && driver.ending == nil)
+    driver.say("", as: .close)
+    #expect(driver.takeMessages().isEmpty && driver.ending == .clientLeft)
+  }
+
+  @Test func `speaks base64 to old clients, and says nothing of success`() throws {
+    let driver = try driver("base64.channel.k8s.io")
+    driver.say("0aW4=", as: .text)
+    driver.supervisorSends(.output("out"), .exited(code: 0))
+    #expect(try driver.takeSupervisorFrames() == [.open(request), .input("in")])
+    #expect(driver.takeMessages() == ["1", "1b3V0", .normalClosure])
+  }
+
+  @Test func `cuts a long message into frames that a supervisor takes`() throws {
+    let driver = try driver("v4.channel.k8s.io")
+    driver.say(Bytes([UInt8](repeating: 0, count: SupervisorFrame.payloadBytesMax + 2)))
+    var count = 0
+    for case .input(let bytes) in try driver.takeSupervisorFrames() { count += bytes.count }
+    #expect(count == SupervisorFrame.payloadBytesMax + 1)
+  }
+
+  @Test func `fails where the supervisor goes without an exit code`() throws {
+    for event in [LinkEvent.ended, .closed, .unreachable(reason: "no"), .received("nonsense")] {
+      let driver = try driver("v4.channel.k8s.io")
+      driver.step(.link(LinkID(0), event))
+      let message = try #require(driver.takeMessages().dropFirst().first)
+      #expect(try JSONValue(parsing: message.dropFirst(1))["reason"] == "InternalError")
+    }
+  }
+
+  @Test func `says why where this side ends it early`() throws {
+    let driver = try driver("channel.k8s.io")
+    driver.step(.interrupted(reason: "the agent stops"))
+    let words = try #require(driver.takeMessages().dropFirst().first)
+    #expect(words.text.hasSuffix("the agent stops") && driver.ending == .interrupted)
+  }
+
+  @Test func `begins over SPDY when all streams are open, and loses no early input`() throws {
+    let driver = try SessionDriver(
+      .command(request), SessionDriver.spdy("v5.channel.k8s.io, v3.channel.k8s.io"))
+    #expect(driver.session.answer["x-stream-protocol-version"] == "v3.channel.k8s.io")
+    driver.send(.opening(1, "error"), .opening(3, "stdin"), .data(stream: 3, "in", isLast: true))
+    driver.send(.opening(5, "stdin"), .opening(7, "stdout"), .ping(1))
+    #expect(driver.takeCommands().isEmpty)
+    driver.send(.opening(9, "resize"))
+    #expect(try driver.takeSupervisorFrames() == [.open(request), .input("in"), .inputEnd])
+    driver.supervisorSends(.output("out"), .exited(code: 0))
+    let expected: [SPDYFrame] = [
+      .accept(stream: 1), .accept(stream: 3), .reset(stream: 5, status: 3), .accept(stream: 7),
+      .ping(1), .accept(stream: 9), .data(stream: 7, "out", isLast: false), .end(1), .end(3),
+      .end(7), .end(9),
+    ]
+    #expect(try driver.takeFrames() == expected)
+  }
+
+  @Test func `is refused without a command, a stream or a common protocol`() throws {
+    for text in ["output=1", "command=sh", "command=sh&error=1&tty=1"] {
+      let query = try #require(URLQuery(ArraySlice(text.utf8)))
+      #expect(throws: StreamRefusal.self) { try StreamPurpose.exec(in: "main", query) }
+    }
+    for fields in [SessionDriver.spdy("v5.channel.k8s.io"), SessionDriver.webSocket("chat"), [:]] {
+      #expect(throws: StreamRefusal.self) { try SessionDriver(.command(request), fields) }
+    }
+  }
+
+  @Test func `stays open whatever a client says on its channels`() throws {
+    let driver = try driver("v5.channel.k8s.io")
+    let pieces: [Bytes] = [
+      "{", "}", "\"Width\":", ",\"Height\":", "-1", "99999999", "\0", Bytes([255]),
+    ]
+    var random = PRNG(seed: 1)
+    for _ in 0..<5_000 {
+      let channel = Bytes([UInt8(truncatingIfNeeded: random.below(7 as Int) - 1)])
+      let rest = (0..<random.below(7 as Int)).map { _ in pieces[random.below(pieces.count)] }
+      driver.say(Bytes(joining: [channel] + rest))
+    }
+    #expect(driver.ending == nil && !driver.session.isFinished)
+  }
+}

@@ -1,0 +1,97 @@
+import Base
+import HTTP
+
+@testable import NodeAgentCore
+
+/// Plays the client and the shell of one session, and gathers what each of them is told.
+final class SessionDriver {
+  private(set) var session: StreamSession
+  private(set) var ending: StreamSession.Ending?
+  private var sent: [Bytes] = []
+  private var commands: [LinkID: [LinkCommand]] = [:]
+  private var writer = SPDYWriter()
+  private var reader = SPDYReader()
+
+  static func webSocket(_ offers: String) -> HeaderFields {
+    [
+      "connection": "Upgrade", "upgrade": "websocket", "sec-websocket-version": "13",
+      "sec-websocket-key": "AAAAAAAAAAAAAAAAAAAAAA==", "sec-websocket-protocol": Bytes(offers),
+    ]
+  }
+
+  static func spdy(_ offers: String) -> HeaderFields {
+    ["connection": "Upgrade", "upgrade": "SPDY/3.1", "x-stream-protocol-version": Bytes(offers)]
+  }
+
+  init(_ purpose: StreamPurpose, _ fields: HeaderFields) throws {
+    session = try StreamSession(purpose, fields: fields) { $0 }
+    step(.switched)
+  }
+
+  func step(_ event: StreamSession.Event) {
+    var effects: [StreamSession.Effect] = []
+    session.step(event, into: &effects)
+    for effect in effects {
+      switch effect {
+      case .send(let bytes): sent.append(bytes)
+      case .link(let link, let command): commands[link, default: []].append(command)
+      case .close(let ending): self.ending = ending
+      }
+    }
+  }
+
+  /// Sends a WebSocket message under a mask of zeros.
+  func say(_ payload: Bytes, as kind: WebSocketMessage.Kind = .binary) {
+    var head = WebSocketMessage(kind, payload).encoded.array.dropLast(payload.count)
+    head[1] |= 0x80
+    step(.received(Bytes(Array(head) + [0, 0, 0, 0] + payload.array)))
+  }
+
+  func send(_ frames: SPDYFrame...) {
+    for frame in frames { step(.received(writer.encode(frame))) }
+  }
+
+  func supervisorSends(_ frames: SupervisorFrame...) {
+    step(.link(LinkID(0), .received(Bytes(joining: frames.map(\.encoded)))))
+  }
+
+  /// Returns the payloads of the WebSocket messages since the last call.
+  func takeMessages() -> [Bytes] {
+    defer { sent = [] }
+    return sent.map { $0.dropFirst($0[1] < 126 ? 2 : 4) }
+  }
+
+  func takeFrames() throws -> [SPDYFrame] {
+    defer { sent = [] }
+    return try sent.compactMap { bytes in
+      var input = bytes
+      return try reader.next(from: &input)
+    }
+  }
+
+  func takeCommands(_ link: UInt32 = 0) -> [LinkCommand] {
+    commands.removeValue(forKey: LinkID(link)) ?? []
+  }
+
+  func takeSupervisorFrames() throws -> [SupervisorFrame] {
+    var reader = SupervisorFrameReader()
+    return try takeCommands().flatMap { command -> [SupervisorFrame] in
+      if case .send(let bytes) = command { try reader.read(bytes) } else { [] }
+    }
+  }
+}
+
+extension SPDYFrame {
+  static func end(_ stream: UInt32) -> SPDYFrame { .data(stream: stream, "", isLast: true) }
+
+  static func opening(_ stream: UInt32, _ type: Bytes, pair: Int = 0) -> SPDYFrame {
+    .open(
+      stream: stream, ["streamtype": type, "port": "80", "requestid": Bytes(String(pair))],
+      isLast: false)
+  }
+}
+
+extension Bytes {
+  /// The payload of a WebSocket's last frame where all went well: status 1000.
+  static let normalClosure = Bytes([3, 0xE8])
+}

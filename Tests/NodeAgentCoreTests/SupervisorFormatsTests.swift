@@ -1,0 +1,129 @@
+import Base
+import ImageStoreCore
+import Testing
+
+@testable import NodeAgentCore
+
+@Suite struct `Files and frames between agent and supervisor` {
+  private let process = ProcessIdentity(pid: 7, startTicks: 70, boot: "b")
+
+  /// Orders in which no field of a container has its default.
+  private var orders: DesiredPodState {
+    var image = LocalImage(id: "sha256:1")
+    (image.digestName, image.layers, image.sizeBytes) = ("web@sha256:2", ["/a", "/b"], 3)
+    (image.entrypoint, image.command, image.environment) = (["web"], ["-v"], ["A=b"])
+    (image.workingFolder, image.user, image.stopSignal, image.volumes) = ("/w", "u", "3", ["/v"])
+    var mount = VolumeMount(volume: "data", target: "/data")
+    (mount.subPath, mount.access, mount.propagation) = ("part", .readOnly, .hostToContainer)
+    var oci = OCIContainer(imageName: "web", image: image)
+    (oci.sandboxID, oci.mounts, oci.stopSignal, oci.target) = ("s", [mount], "SIGQUIT", "other")
+    (oci.terminationMessagePath, oci.fallsBackToLogs) = ("/last", true)
+    (oci.console.hasInput, oci.console.closesInputOnce, oci.console.isTerminal) = (true, true, true)
+    (oci.security.isPrivileged, oci.resources.limits.memoryBytes) = (true, 1000)
+    var sandbox = Sandbox(id: "s")
+    (sandbox.network, sandbox.ipc, sandbox.uts, sandbox.processes) = ("/n", "/i", "/u", .shared)
+    sandbox.users = Sandbox.UserNamespace(path: "/users", firstHostID: 1 << 31, count: 65536)
+    sandbox.mounts = [BindMount(source: "/hosts", target: "/etc/hosts", access: .readOnly)]
+    var spec = ContainerSpec(name: "main", arguments: ["web", "-v"])
+    spec.oci = oci
+    var orders = DesiredPodState(
+      generation: 4, containers: [ContainerOrder(spec: spec, attempt: 2)])
+    (orders.sandbox, orders.addresses, orders.resources.quality) = (
+      sandbox, ["10.0.0.2"], .burstable
+    )
+    return orders
+  }
+
+  private var record: ObservedPodState {
+    let running = RunningProcess(attempt: 2, process: process, startedAt: WallTime(milliseconds: 5))
+    var container = ContainerRecord(name: "main", state: .running(running))
+    (container.runtimeID, container.resizeFailure) = ("abc", "in use")
+    container.resources = orders.containers[0].spec.oci?.resources
+    return ObservedPodState(generation: 4, containers: [container])
+  }
+
+  private var note: ExitNote {
+    var end = ProcessEnd(code: 0, signal: 9, wasOutOfMemory: true)
+    end.message = "two\nlines"
+    return ExitNote(process: process, end: end)
+  }
+
+  @Test func `files keep every field`() throws {
+    #expect(try DesiredPodState(decoding: orders.encoded) == orders)
+    #expect(try ObservedPodState(decoding: record.encoded) == record)
+    #expect(try ExitNote(decoding: note.encoded) == note)
+  }
+
+  /// It would run the `arguments` of a container on the host.
+  @Test func `a supervisor of the first release cannot read the orders of a container`() {
+    #expect(!orders.encoded.text.contains("\"arguments\""))
+  }
+
+  private let frames: [(frame: SupervisorFrame, bytes: [UInt8])] = [
+    (
+      .open(
+        StreamRequest(container: "c", command: ["ls", ""], hasErrors: false, isTerminal: true)),
+      [1, 0, 0, 0, 10, 0, 1, 0, 1, 1, 0x63, 2, 0x6C, 0x73, 0]
+    ),
+    (.input("a"), [2, 0, 0, 0, 1, 0x61]), (.inputEnd, [3, 0, 0, 0, 0]),
+    (.resize(columns: 258, rows: 24), [4, 0, 0, 0, 4, 1, 2, 0, 24]),
+    (.output("b"), [5, 0, 0, 0, 1, 0x62]), (.errors("c"), [6, 0, 0, 0, 1, 0x63]),
+    (.exited(code: 137), [7, 0, 0, 0, 4, 0, 0, 0, 137]), (.failed("d"), [8, 0, 0, 0, 1, 0x64]),
+  ]
+
+  @Test func `frames keep their bytes, and are read wherever the stream is cut`() throws {
+    for (frame, bytes) in frames { #expect(frame.encoded.array == bytes) }
+    let stream = Bytes(frames.flatMap(\.bytes))
+    for cut in 0...stream.count {
+      var reader = SupervisorFrameReader()
+      let read = try reader.read(stream.prefix(cut)) + reader.read(stream.dropFirst(cut))
+      #expect(read == frames.map(\.frame))
+    }
+  }
+
+  @Test func `a frame that cannot be one is refused`() {
+    let cases: [([UInt8], SupervisorFrameReader.Failure)] = [
+      ([0, 0, 0, 0, 0], .unknownKind(0)), ([2, 1, 0, 0, 0], .tooLong(bytes: 1 << 24)),
+      ([4, 0, 0, 0, 1, 9], .tooShort(kind: 4)),
+    ]
+    for (bytes, failure) in cases {
+      var reader = SupervisorFrameReader()
+      #expect(throws: failure) { try reader.read(Bytes(bytes)) }
+    }
+  }
+
+  @Test func `damaged input is read or refused, and never traps`() {
+    func read(frames bytes: Bytes) throws {
+      var reader = SupervisorFrameReader()
+      _ = try reader.read(bytes)
+    }
+    let decoders: [(Bytes, (Bytes) throws -> Void)] = [
+      (orders.encoded, { _ = try DesiredPodState(decoding: $0) }),
+      (record.encoded, { _ = try ObservedPodState(decoding: $0) }),
+      (note.encoded, { _ = try ExitNote(decoding: $0) }), (Bytes(frames.flatMap(\.bytes)), read),
+    ]
+    var random = PRNG(seed: 1)
+    for (whole, decode) in decoders {
+      let refusals = (0..<300).count { _ in
+        var bytes = whole.array
+        let place = random.below(bytes.count)
+        let byte = random.below(2) == 0 ? UInt8(ascii: "9") : UInt8(random.below(256))
+        bytes[place...place] = ArraySlice(repeating: byte, count: 1 + 5 * random.below(4))
+        return (try? decode(Bytes(bytes))) == nil
+      }
+      #expect((1..<300).contains(refusals))
+    }
+  }
+
+  @Test func `a killed supervisor comes back at once, unless it was killed just before`() {
+    var delay = SupervisorDelay()
+    var now = Instant(nanoseconds: 0)
+    let waits = [1, 1, 1, 60, 1].map { secondsRun in
+      delay.started(now: now)
+      now = now + .seconds(secondsRun)
+      delay.ended(.killed, now: now)
+      return ((delay.notBefore ?? now) - now).milliseconds
+    }
+    #expect(waits == [0, 1000, 2000, 0, 1000])
+  }
+}

@@ -1,0 +1,82 @@
+import Base
+import JSON
+import Objects
+import Testing
+
+@testable import NodeAgentCore
+
+@Suite struct `The usage of a node` {
+  private static func container(_ name: String, startedAt second: Int64 = 0) -> RunningContainer {
+    let run = RunningProcess(
+      attempt: 1, process: ProcessIdentity(pid: 2, startTicks: 0, boot: ""),
+      startedAt: WallTime(milliseconds: second * 1000))
+    return RunningContainer(pod: "p", name: name, run: run, runtime: .containers)
+  }
+
+  /// Each sample has its second and its containers' seconds of processor time. The node always uses
+  /// two cores.
+  private func usage(_ samples: (Int64, [RunningContainer: Int])...) -> NodeUsage? {
+    var meter = UsageMeter()
+    for (second, containers) in samples {
+      let moment = Moment(
+        instant: Instant(nanoseconds: 0) + .seconds(second),
+        wall: WallTime(milliseconds: second * 1000))
+      meter.add(
+        UsageSample(
+          at: moment, node: .init(cpuTime: .seconds(2 * second), workingSetBytes: 1 << 30),
+          containers: containers.mapValues { .init(cpuTime: .seconds($0), workingSetBytes: 4096) }))
+    }
+    return meter.usage
+  }
+
+  private let main = container("main")
+
+  @Test func `is the mean since the newest sample that is five seconds old`() {
+    #expect(usage((10, [main: 1])) == nil)
+    #expect(usage((10, [main: 1]), (10, [main: 2])) == nil)
+    let usage = usage((10, [main: 1]), (20, [main: 9]), (26, [main: 9]), (28, [main: 11]))
+    #expect(usage?.total.json == ["cpu": "2", "memory": "1Gi"])
+    #expect(usage?.pods["p"]?.total.json == ["cpu": "250m", "memory": "4Ki"])
+    #expect(usage?.pods["p"]?.window.lengthText == "8s")
+  }
+
+  @Test func `counts a new container from its start, and never below zero`() {
+    func cpu(_ now: [RunningContainer: Int]) -> String? {
+      usage((10, [main: 9]), (20, now))?.pods["p"]?.total.cpu.description
+    }
+    #expect(cpu([Self.container("main", startedAt: 16): 2]) == "500m")
+    #expect(cpu([main: 10, Self.container("side", startedAt: 18): 2]) == "1100m")
+    #expect(cpu([main: 10, Self.container("side", startedAt: 20): 0]) == nil)
+    #expect(cpu([main: 3]) == "0")
+    #expect(cpu([:]) == nil)
+  }
+
+  @Test func `is read from a hollow pod's annotation`() {
+    let cases: [String: JSONValue] = [
+      "cpu=250m,memory=64Mi": ["cpu": "250m", "memory": "64Mi"],
+      "memory=1Gi, cpu=2": ["cpu": "2", "memory": "1Gi"],
+      "cpu=-1,memory=much,=,": ["cpu": "0", "memory": "0"],
+    ]
+    for (text, json) in cases { #expect(Usage(annotation: text).json == json, "\(text)") }
+  }
+
+  @Test func `is read back as it was written, and damage never traps`() throws {
+    let usage = try #require(
+      self.usage((10, [main: 1]), (20, [main: 4, Self.container("side"): 1])))
+    #expect(NodeUsage(usage.json) == usage)
+    var random = PRNG(seed: 1)
+    let splinters = ["", "-", "e28", "Ei", "h", "99999999999999999999", "\"", "=", ","]
+    func damaged(_ text: String) -> String {
+      var parts = text.map(String.init)
+      parts[random.below(parts.count)] = splinters[random.below(splinters.count)]
+      return parts.joined()
+    }
+    for _ in 0..<2000 {
+      #expect(Usage(annotation: damaged("cpu=250m,memory=64Mi")).cpuNanocores >= 0)
+      let json = try? JSONValue(parsing: Bytes(damaged(usage.json.text())))
+      guard let read = json.flatMap(NodeUsage.init) else { continue }
+      #expect(read.pods.values.map(\.total).reduce(read.total, +).cpuNanocores >= 0)
+      #expect(NodeUsage(read.json) == read)
+    }
+  }
+}

@@ -1,0 +1,67 @@
+import Base
+import DNS
+import Testing
+
+@testable import NodeNetworkCore
+
+@Suite struct `Search expansion` {
+  static let searches = [
+    "br.svc.cluster.local", "svc.cluster.local", "cluster.local", "lan", "own",
+  ]
+
+  /// Searches as resolv.conf(5) says. Returns the owner of the address, and the questions' number.
+  func search(
+    _ text: String, at server: ServerUnderTest, likeMusl: Bool, in world: [DomainName: Answer]
+  ) -> (owner: DomainName?, questionCount: Int) {
+    let suffixed = Self.searches.map { text + "." + $0 }
+    let steps = name(text).labels.count > 5 ? [text] + suffixed : suffixed + [text]
+    for (index, step) in steps.enumerated() {
+      let answer = server.ask(step) { world[$0.lookup.question.name] ?? absent(.noSuchName) }
+      if let last = answer?.records.last { return (last.type == .a ? last.name : nil, index + 1) }
+      if likeMusl, answer?.code != .noSuchName { return (nil, index + 1) }
+    }
+    return (nil, steps.count)
+  }
+
+  @Test func `a search ends where it ends without the server's help`() {
+    let texts = [
+      "web", "web.br", "web.br.svc", "web.br.svc.cluster.local", "gone", "gone.br",
+      "gone.br.svc.cluster.local", "db-0.app", "db-0.app.br.svc.cluster.local", "www.shop.com",
+      "www.shop.com.br", "www.shop.com.br.svc", "a.b.c.d.e", "a.b.c.d.e.br", "a.b.c.d.e.f",
+    ]
+    var random = PRNG(seed: 5)
+    var savedCount = 0
+    for round in 0..<60 {
+      var world: [DomainName: Answer] = [:]
+      for owner in texts.flatMap({ [$0, $0 + ".lan", $0 + ".own"] }).map(name) {
+        let kinds = [found(owner), found(owner), absent(.noError), Answer(.serverFailure)]
+        if random.chance(Ratio(1, in: 2)) { world[owner] = kinds[random.below(kinds.count)] }
+      }
+      let (plain, helping) = (ServerUnderTest(), ServerUnderTest())
+      helping.resolver = ResolverConfiguration(searches: Self.searches, options: ["ndots:5"])
+      for text in texts {
+        let own = search(text, at: plain, likeMusl: round % 2 == 0, in: world)
+        let helped = search(text, at: helping, likeMusl: round % 2 == 0, in: world)
+        #expect(helped.owner == own.owner, "\(text) in round \(round)")
+        savedCount += own.questionCount - helped.questionCount
+      }
+    }
+    #expect(savedCount > 500)
+  }
+
+  @Test func `only the first step of the client's own search is expanded`() {
+    let table: [(String, ResponseCode)] = [
+      ("search br.svc.cluster.local\noptions ndots:3", .noError),
+      ("search br.svc.cluster.local\noptions ndots:2", .noSuchName),
+      ("search other.svc.cluster.local svc.cluster.local\noptions ndots:5", .noSuchName),
+      ("search svc.cluster.local\noptions ndots:5", .noSuchName),
+      ("search br.svc.cluster.local a..b\noptions ndots:5", .noSuchName), ("", .noSuchName),
+    ]
+    for (text, code) in table {
+      let server = ServerUnderTest()
+      server.resolver = ResolverConfiguration(parsing: text)
+      let answer = server.ask("a.b.c.br.svc.cluster.local") { found($0.lookup.question.name) }
+      #expect(answer?.code == code, "\(text)")
+    }
+  }
+}

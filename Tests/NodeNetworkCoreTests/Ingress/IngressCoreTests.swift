@@ -1,0 +1,98 @@
+import Base
+import EtcdAPI
+import JSON
+import NetworkModel
+import NodeNetworkCore
+import Objects
+import Testing
+
+@Suite struct `The core of a node's ingress` {
+  private var core = IngressCore(node: "n1", entropy: 1)
+  private var now = Instant(nanoseconds: 0)
+  private let web = IngressRoute.Backend(
+    service: ServiceName(namespace: "shop", name: "web"), port: "")
+  private let served = IngressCore.Event.served(faults: [:])
+
+  /// The effects of one step, by their kind.
+  private struct Step {
+    var endpoints: [String]?
+    var followed: Int64?
+    var write: StoreCallID?
+  }
+
+  @discardableResult
+  private mutating func step(_ event: IngressCore.Event, after pause: Duration = .zero) -> Step {
+    now = now + pause
+    var effects: [IngressCore.Effect] = []
+    core.step([event], at: Moment(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
+    var step = Step()
+    for case .serve(let order) in effects {
+      step.endpoints = (order.endpoints[web] ?? [:]).keys.sorted().map(\.address.description)
+    }
+    for case .followed(let revision) in effects { step.followed = revision }
+    for case .store(.call(let call, .txn)) in effects { step.write = call }
+    return step
+  }
+
+  @discardableResult
+  private mutating func list(hasIngress: Bool = true) -> Step {
+    let record = IngressRecord(seniority: 1, routes: [IngressRoute(host: "", .rest, to: web)])
+    let value = KeyValue(
+      key: "/nodes/n1/desired/ingress/shop.web", value: Bytes(JSONValue.object(record.json).text()))
+    let page = RangeResponse(header: ResponseHeader(revision: 1), kvs: hasIngress ? [value] : [])
+    step(.start)
+    return step(.store(.answered(StoreCallID(1), .range(page))))
+  }
+
+  private func batch(
+    _ ready: String..., ending: [String] = [], at revision: Int64
+  ) -> IngressCore.Event {
+    let endpoints = (ready + ending).compactMap { IPAddress($0) }.map {
+      EndpointsRecord.Endpoint($0, state: ending.contains("\($0)") ? .terminating : .ready)
+    }
+    let slice = EndpointsRecord(ports: [NamedPort(number: 80)], endpoints: endpoints)
+    return .batch(NetworkBatch([.endpoints(web.service, slice: "a", slice)], revision: revision))
+  }
+
+  @Test mutating func `leaves an earlier haproxy alone until it knows the endpoints`() {
+    #expect(list().endpoints == nil)
+    #expect(step(batch("10.0.0.1", at: 1)).endpoints == ["10.0.0.1"])
+  }
+
+  @Test mutating func `without an Ingress it writes nothing, and no pod waits for it`() {
+    #expect(step(batch(at: 1)).endpoints == nil)
+    #expect(list(hasIngress: false).endpoints == [])
+    #expect(step(served).write == nil)
+    let change = step(batch("10.0.0.1", at: 2))
+    #expect(change.endpoints == nil && change.followed == 2)
+  }
+
+  @Test mutating func `gathers changes behind an order, and confirms only what that held`() {
+    list()
+    #expect(step(batch("10.0.0.1", at: 1)).followed == nil)
+    #expect(step(batch("10.0.0.2", at: 2)).endpoints == nil)
+    step(batch("10.0.0.3", at: 3))
+    let next = step(served)
+    #expect(next.followed == 1 && next.endpoints == ["10.0.0.3"])
+    #expect(step(served).followed == 3)
+  }
+
+  @Test mutating func `prefers ready endpoints and one family, and never takes loopback`() {
+    list()
+    let mixed = batch("fd00::1", "10.0.0.1", "127.0.0.1", ending: ["10.0.0.2"], at: 1)
+    #expect(step(mixed).endpoints == ["10.0.0.1"])
+    step(served)
+    #expect(step(batch(ending: ["fd00::1"], at: 2)).endpoints == ["fd00::1"])
+  }
+
+  @Test mutating func `tries an order and a report again after a pause`() throws {
+    list()
+    step(batch("10.0.0.1", at: 1))
+    let failed = step(.failed(reason: "the port is taken"))
+    #expect(failed.endpoints == nil && failed.followed == 1)
+    let write = try #require(failed.write)
+    #expect(step(.store(.answered(write, .refused(.permissionDenied)))).write == nil)
+    let later = step(.tick, after: .seconds(1))
+    #expect(later.endpoints == ["10.0.0.1"] && later.write != nil)
+  }
+}

@@ -1,0 +1,115 @@
+import Base
+import NetworkModel
+import Testing
+
+@testable import NodeNetworkCore
+
+/// Nodes on one link with one address, and the reconciler that settles its record.
+private struct Segment {
+  let address = IPAddress(.v4, bits: 0xC000_0207)
+  let names: [String]
+  var record: BalancerRecord
+  var watches: [String: AddressWatch] = [:]
+  /// These nodes' frames are lost, in both directions.
+  var deaf: Set<String> = []
+  /// These nodes do not reach the store, and so their reports and records stay as they are.
+  var storeless: Set<String> = []
+  var reports: [String: BalancerReport] = [:]
+
+  init(_ names: String...) {
+    self.names = names
+    record = BalancerRecord(service: .init(namespace: "a", name: "b"), nodes: names, term: 1)
+    run(ticks: 20)
+  }
+
+  var holders: [String] { names.filter { watches[$0]?.holds == true } }
+
+  mutating func run(ticks: Int) {
+    for _ in 0..<ticks {
+      for name in names { tick(name) }
+      record.settle(address, among: reports)
+    }
+  }
+
+  private mutating func tick(_ name: String) {
+    let hasStore = !storeless.contains(name)
+    if hasStore {
+      var watch = watches[name] ?? AddressWatch(node: name, record: record)
+      watch.record = record
+      watches[name] = record.nodes.contains(name) ? watch : nil
+      reports[name] = BalancerReport(held: watches[name]?.heldSince.map { [address: $0] } ?? [:])
+    }
+    watches[name]?.tick()
+    watches[name]?.decide(hasStore: hasStore)
+    guard let watch = watches[name], !deaf.contains(name) else { return }
+    let stand = Beat.Stand(address: address, term: watch.record.term, holds: watch.holds)
+    for other in names where !deaf.contains(other) { watches[other]?.hear(stand, from: name) }
+  }
+}
+
+@Suite struct `Nodes that watch an address` {
+  private let second = Int(Duration.seconds(1) / Announcer.interval)
+
+  @Test func `move it within a second, even without the store`() {
+    var segment = Segment("a", "b", "c")
+    #expect(segment.holders == ["a"])
+    (segment.deaf, segment.storeless) = (["a"], ["a", "b", "c"])
+    segment.run(ticks: second - 1)
+    #expect(segment.holders == ["b"])
+  }
+
+  @Test func `leave it where it is when the lost node comes back`() {
+    for var segment in [Segment("a", "b"), Segment("a", "b", "c")] {
+      (segment.deaf, segment.storeless) = (["a"], ["a"])
+      segment.run(ticks: 2 * second)
+      (segment.deaf, segment.storeless) = ([], [])
+      segment.run(ticks: 5 * second)
+      #expect(segment.holders == ["b"] && segment.record.term == 2)
+    }
+  }
+
+  @Test func `keep it through an outage of the store`() {
+    for var segment in [Segment("a"), Segment("a", "b"), Segment("a", "b", "c")] {
+      segment.storeless = ["a", "b", "c"]
+      segment.run(ticks: 5 * second)
+      #expect(segment.holders == ["a"])
+    }
+  }
+
+  @Test(arguments: [(["a"], "b"), (["b"], "a"), (["a", "b", "c"], "a")])
+  func `let the store decide if only beats are lost`(deaf: [String], holder: String) {
+    var segment = Segment("a", "b", "c")
+    segment.deaf = Set(deaf)
+    segment.run(ticks: 5 * second)
+    #expect(segment.holders == [holder])
+  }
+
+  @Test func `do not write for ever if two are parted and both have the store`() {
+    var segment = Segment("a", "b")
+    segment.deaf = ["a"]
+    segment.run(ticks: 10 * second)
+    #expect(segment.holders == ["a", "b"] && segment.record.term == 2)
+  }
+
+  @Test func `come to rest with one holder after any faults`() {
+    for seed: UInt64 in 0..<60 {
+      var random = PRNG(seed: seed)
+      var segment = seed < 20 ? Segment("a", "b") : Segment("a", "b", "c", "d")
+      for _ in 0..<12 {
+        let node = segment.names[random.below(segment.names.count)]
+        switch random.below(4) {
+        case 0: segment.deaf.formSymmetricDifference([node])
+        case 1: segment.storeless.formSymmetricDifference([node])
+        case 2: segment.watches[node] = nil
+        default: segment.reports[node] = nil
+        }
+        segment.run(ticks: random.below(12))
+      }
+      (segment.deaf, segment.storeless) = ([], [])
+      segment.run(ticks: 2 * second)
+      let settled = segment.record
+      segment.run(ticks: 2 * second)
+      #expect(segment.holders == [settled.nodes[0]] && segment.record == settled, "seed \(seed)")
+    }
+  }
+}

@@ -1,0 +1,79 @@
+import Base
+import EtcdAPI
+import NodeNetworkCore
+import Testing
+
+@Suite struct `The core of network policies` {
+  private var core = PolicyCore(nameServers: [], entropy: 1)
+  private var now = Instant(nanoseconds: 0)
+  private let addresses = ["10.0.0.1", "fd00::1"].compactMap { IPAddress($0) }
+  private let wall = KeyValue(key: "/network/policy/policies/x/p", value: #"{"spec":{}}"#)
+
+  /// Returns the orders and the admissions, in words.
+  private mutating func step(_ events: PolicyCore.Event..., after seconds: Int = 0) -> [String] {
+    now = now + .seconds(seconds)
+    var effects: [PolicyCore.Effect] = []
+    core.step(events, at: Moment(instant: now, wall: .init(milliseconds: 0)), into: &effects)
+    return effects.flatMap { effect -> [String] in
+      switch effect {
+      case .write(let orders): orders.map { "\($0) \("\($1)".prefix(while: \.isLetter))" }.sorted()
+      case .admit(let uid, let refusal): ["\(refusal == nil ? "admit" : "refuse") \(uid)"]
+      case .store, .wake, .note: []
+      }
+    }
+  }
+
+  private func list(_ values: KeyValue...) -> PolicyCore.Event {
+    let page = RangeResponse(header: ResponseHeader(revision: 5), kvs: values)
+    return .store(.answered(StoreCallID(1), .range(page)))
+  }
+
+  /// Attaches a pod that is named after its namespace.
+  private mutating func attach(_ name: String, at addresses: [IPAddress]) -> [String] {
+    let text = Bytes(#"{"metadata":{"namespace":"\#(name)"}}"#)
+    return step(.described(uid: name, text), .attached(uid: name, addresses))
+  }
+
+  @Test mutating func `leaves the kernel alone while no policy selects a pod of the node`() {
+    #expect(step(.start(tables: []), list(wall)) == [])
+    #expect(attach("y", at: addresses) == ["admit y"])
+  }
+
+  @Test mutating func `admits a pod only when the tables of both families isolate it`() {
+    _ = step(.start(tables: []))
+    #expect(attach("x", at: addresses) == [])
+    #expect(step(list(wall)) == ["IPv4 synchronize", "IPv6 synchronize"])
+    #expect(step(.done([.v4: .current, .v6: .failed("busy")])) == ["IPv6 synchronize"])
+    #expect(step(.done([.v6: .current])) == ["admit x"])
+    #expect(step(.addressed(uid: "x", [])) == ["IPv4 remove", "IPv6 remove"])
+  }
+
+  @Test mutating func `refuses only isolated pods while the kernel refuses the table`() {
+    _ = step(.start(tables: []), list(wall))
+    #expect(attach("x", at: [addresses[0]]) == ["IPv4 synchronize"])
+    _ = step(.done([.v4: .failed("no")]))
+    #expect(step(.done([.v4: .failed("no")])) == ["refuse x"])
+    #expect(attach("y", at: [addresses[0].advanced(by: 1)]) == ["admit y"])
+    #expect(step(.tick, after: 1) == ["IPv4 synchronize"])
+    _ = step(.done([.v4: .current]))
+    #expect(attach("x", at: [addresses[0]]) == ["admit x"])
+    #expect(step(.tick, after: 10) == ["IPv4 check"])
+    #expect(step(.done([.v4: .mayHaveDrifted])) == ["IPv4 synchronize"])
+  }
+
+  @Test mutating func `without the store keeps an earlier table, and starts no new pod behind it`()
+  {
+    _ = step(.addressed(uid: "x", addresses), .start(tables: [.v4]))
+    #expect(attach("x", at: addresses) == ["admit x"])
+    #expect(attach("y", at: [addresses[0].advanced(by: 1)]) == [])
+    #expect(step(.tick, after: 3) == ["refuse y"])
+    #expect(step(list()) == ["IPv4 remove"])
+  }
+
+  @Test mutating func `forgets a policy that a later list lacks`() {
+    _ = step(.start(tables: []), list(wall))
+    _ = attach("x", at: [addresses[0]])
+    _ = step(.done([.v4: .current]), .store(.delivered(StoreWatchID(2), .compacted(oldest: 8))))
+    #expect(step(list()) == ["IPv4 remove"])
+  }
+}

@@ -1,0 +1,148 @@
+import Base
+import JSON
+import Netlink
+import NetworkModel
+import Testing
+
+@testable import NodeNetworkCore
+
+@Suite struct `A table of network policies` {
+  @Test(arguments: IPFamily.allCases)
+  func `agrees with the judge after every change, and leaves nothing behind`(family: IPFamily) {
+    var verdicts: [Bool: Int] = [:]
+    for seed in 1...10 as ClosedRange<UInt64> {
+      var story = Story(family, seed: seed)
+      for _ in 0..<60 {
+        story.change()
+        for _ in 0..<20 { verdicts[story.tryConnection(), default: 0] += 1 }
+      }
+      story.removePolicies()
+      #expect(story.table.isEmpty && story.table.elements.isEmpty)
+      #expect(story.kernel.sets.values.allSatisfy { $0.isEmpty })
+    }
+    #expect(verdicts[true, default: 0] > 500 && verdicts[false, default: 0] > 500)
+  }
+
+  @Test func `keeps long names apart and within the kernel's limit`() {
+    let names = ["a", "b"].map { last in
+      let name = String(repeating: "n", count: 252) + last
+      let policy = NetworkPolicy(namespace: String(name.prefix(63)), name: name, spec: [:])
+      return PolicyRules(policy, family: .v4).subjects.name
+    }
+    #expect(names[0] != names[1] && names[0].count < 256)
+  }
+
+  @Test func `a part that cannot be read allows nothing`() {
+    let rule: JSONValue = [
+      "from": [["ipBlock": ["cidr": "10.0.0.0/8", "except": ["::/9"]]], [:]],
+      "ports": [["port": 90, "endPort": 80], ["port": 70000], ["protocol": "ICMP"]],
+    ]
+    let read = NetworkPolicy(namespace: "x", name: "p", spec: ["ingress": [rule]]).rules(.ingress)
+    #expect(read?.first?.peers == [] && read?.first?.ports == [])
+  }
+}
+
+/// Random changes of policies, namespaces and pods. The pods of even numbers run on this node.
+private struct Story {
+  private(set) var table: PolicyTable
+  private(set) var kernel = ModelKernel()
+  private let seed: UInt64
+  private var random: PRNG
+  private var policies: [Int: NetworkPolicy] = [:]
+  private var namespaces: [String: [String: String]] = [:]
+  private var pods: [Int: PolicyPod] = [:]
+
+  private static let count = 6
+  private static let red: JSONValue = ["matchLabels": ["colour": "red"]]
+  private static let peers: [JSONValue] = [
+    ["podSelector": red], ["podSelector": [:]], ["namespaceSelector": red],
+    ["namespaceSelector": [:], "podSelector": red], ["ipBlock": ["cidr": "10.0.0.2/31"]],
+    ["ipBlock": ["cidr": "0.0.0.0/0", "except": ["10.0.0.0/30"]]],
+    ["ipBlock": ["cidr": "fd00::/64", "except": ["fd00::2/127"]]],
+  ]
+  private static let ports: [JSONValue] = [
+    ["port": 80], ["port": 81, "endPort": 82], ["protocol": "UDP"], ["port": "web"],
+  ]
+
+  init(_ family: IPFamily, seed: UInt64) {
+    (table, self.seed, random) = (PolicyTable(family: family), seed, PRNG(seed: seed))
+    kernel.commit(table.layout.creation)
+  }
+
+  mutating func change() {
+    for _ in 0...random.below(3) as ClosedRange<Int> { changeOne(random.below(Self.count)) }
+    kernel.commit(table.takeChanges())
+  }
+
+  mutating func removePolicies() {
+    for policy in policies.values {
+      table.take(.policy(namespace: policy.namespace, name: policy.name, nil))
+    }
+    kernel.commit(table.takeChanges())
+  }
+
+  /// Compares the kernel with the judge at one end of a connection, and returns the verdict.
+  mutating func tryConnection() -> Bool {
+    let (client, server) = (random.below(Self.count), random.below(Self.count))
+    let (direction, family) = (pick(NetworkPolicy.Direction.allCases), table.family)
+    let packet = ModelKernel.Packet(
+      source: Self.address(client, family),
+      target: IPEndpoint(Self.address(server, family), port: pick([80, 81, 82, 83])),
+      transport: pick([.tcp, .tcp, .udp]))
+    let verdict = NetworkPolicyEvaluator(Array(policies.values), namespaces: namespaces).verdict(
+      direction, from: .init(packet.source, of: pods[client]),
+      to: .init(packet.target.address, of: pods[server]), packet.transport, port: packet.target.port
+    )
+    let isOwn = (direction == .egress ? client : server).isMultiple(of: 2)
+    let isDropped =
+      kernel.run(packet, through: direction == .egress ? "leaving" : "entering") == false
+    let isDenied = if case .denied = verdict { isOwn } else { false }
+    #expect(isDropped == isDenied, "seed \(seed): \(direction) of \(packet)")
+    return isDropped
+  }
+
+  private mutating func changeOne(_ number: Int) {
+    let (namespace, name) = (number < 3 ? "x" : "y", "\(number)")
+    let (labels, isGone) = (["colour": pick(["red", "blue"])], random.chance(Ratio(1, in: 5)))
+    switch pick(["namespace", "policy", "pod", "pod"]) {
+    case "namespace":
+      namespaces[namespace] = isGone ? nil : labels
+      table.take(.namespace(namespace, labels: namespaces[namespace]))
+    case "policy":
+      policies[number] =
+        isGone ? nil : NetworkPolicy(namespace: namespace, name: name, spec: spec())
+      table.take(.policy(namespace: namespace, name: name, policies[number]))
+    case _:
+      let pod = PolicyPod(
+        namespace: namespace, addresses: IPFamily.allCases.map { Self.address(number, $0) },
+        labels: labels, ports: [NamedPort(name: "web", transport: .tcp, number: pick([80, 83]))])
+      pods[number] = isGone ? nil : pod
+      table.take(PolicyRecord(.pod(namespace: namespace, name: name), value: pods[number]?.record))
+      if number.isMultiple(of: 2) {
+        table.put(pods[number], in: namespace, from: .agent(uid: name))
+      }
+    }
+  }
+
+  private mutating func spec() -> JSONValue {
+    let rules = (0..<2).map { _ -> JSONValue in
+      ["from": few(Self.peers), "to": few(Self.peers), "ports": few(Self.ports)]
+    }
+    return [
+      "podSelector": pick([Self.red, [:]]), "policyTypes": few(["Ingress", "Egress"]),
+      "ingress": few(rules), "egress": few(rules),
+    ]
+  }
+
+  private static func address(_ number: Int, _ family: IPFamily) -> IPAddress {
+    IPAddress(family, bits: family == .v4 ? 10 << 24 : 0xFD << 120).advanced(by: UInt128(number))
+  }
+
+  private mutating func pick<Value>(_ values: [Value]) -> Value {
+    values[random.below(values.count)]
+  }
+
+  private mutating func few(_ values: [JSONValue]) -> JSONValue {
+    .array((0..<pick([0, 1, 1, 2])).map { _ in pick(values) })
+  }
+}

@@ -1,0 +1,184 @@
+import Base
+import EtcdAPI
+import NetworkModel
+import NodeNetworkCore
+import Objects
+import Testing
+
+@Suite struct `A proxy's core` {
+  private var core: ProxyCore
+  private var now = Instant(nanoseconds: 0)
+
+  /// The effects of one step, by their kind.
+  private struct Step {
+    var order: KernelOrder?
+    var announced: Int64?
+    var call: (id: StoreCallID, call: StoreCall)?
+    var pause: Duration?
+    var warnings = 0
+    var hasStopped = false
+  }
+
+  private let frontend = Frontend(Self.endpoint("10.96.0.20", 53), .udp)
+  private let done = ProxyCore.Event.written(KernelOutcome())
+  private let refused = ProxyCore.Event.writeFailed(reason: "no memory")
+
+  init() {
+    let network = NodeNetwork(
+      nodeAddress: Self.address("192.0.2.1"),
+      clusterRange: IPRange(Self.address("10.244.0.0"), prefixLength: 16),
+      serviceRange: IPRange(Self.address("10.96.0.0"), prefixLength: 16))
+    core = ProxyCore(
+      .init(node: "n1", networks: [network], mode: .ipvs, syncPeriod: .seconds(10), hasStore: true),
+      entropy: 1)
+  }
+
+  private static func address(_ text: String) -> IPAddress {
+    guard let address = IPAddress(text) else { preconditionFailure(text) }
+    return address
+  }
+
+  private static func endpoint(_ text: String, _ port: UInt16) -> IPEndpoint {
+    IPEndpoint(address(text), port: port)
+  }
+
+  private func pod(_ number: Int) -> IPEndpoint { Self.endpoint("10.244.0.\(number)", 53) }
+
+  private func row(_ pods: Int...) -> VirtualService {
+    VirtualService(.clusterIP, backends: pods.map(pod))
+  }
+
+  private func batch(_ pods: Int..., at revision: Int64, drains: Bool = false) -> ProxyCore.Event {
+    let name = ServiceName(namespace: "default", name: "names")
+    let ports = [NamedPort(transport: .udp, number: 53)]
+    let endpoints = pods.map { EndpointsRecord.Endpoint(pod($0).address) }
+    let changes: [NetworkChange] = [
+      .service(name, ServiceRecord(clusterIPs: [frontend.endpoint.address], ports: ports)),
+      .endpoints(name, slice: "a", EndpointsRecord(ports: ports, endpoints: endpoints)),
+    ]
+    return .batch(NetworkBatch(changes, revision: revision, wantsAcknowledgement: drains))
+  }
+
+  @discardableResult
+  private mutating func step(_ events: ProxyCore.Event..., after pause: Duration = .zero) -> Step {
+    now = now + pause
+    var effects: [ProxyCore.Effect] = []
+    core.step(events, at: Moment(instant: now, wall: WallTime(milliseconds: 0)), into: &effects)
+    return effects.reduce(into: Step()) { step, effect in
+      switch effect {
+      case .write(let order): step.order = order
+      case .announce(let revision): step.announced = revision
+      case .store(.call(let id, let call)): step.call = (id, call)
+      case .store: Issue.record("the core only calls")
+      case .wake(let due): step.pause = due - now
+      case .note: step.warnings += 1
+      case .stopped: step.hasStopped = true
+      }
+    }
+  }
+
+  @discardableResult
+  private mutating func begin() -> Step {
+    step(batch(2, at: 1))
+    return step(done)
+  }
+
+  @Test mutating func `touches neither kernel nor store before it has a whole list`() {
+    let idle = step(.hostAddresses([Self.address("192.0.2.1")]), .tick, after: .seconds(60))
+    #expect(idle.order == nil && idle.call == nil && idle.pause == nil)
+    let first = step(batch(2, at: 7))
+    #expect(first.order?.services == .synchronize([frontend: row(2)]))
+    #expect(first.call == nil && core.obstacle != nil)
+    var outcome = KernelOutcome()
+    outcome.differences = 30
+    let settled = step(.written(outcome))
+    #expect(settled.announced == 7 && settled.call != nil)
+    #expect(core.obstacle == nil && core.report.repairs == 0)
+  }
+
+  @Test mutating func `writes a change at once, and merges those that come meanwhile`() {
+    begin()
+    let grown = step(batch(2, 3, at: 2)).order
+    #expect(grown?.services == .apply([TableChange(frontend, old: row(2), new: row(2, 3))]))
+    #expect(grown?.nodes == nil && grown?.staleFlows == nil)
+    #expect(step(batch(3, at: 3, drains: true), batch(3, 4, at: 4)).order == nil)
+    let merged = step(done).order
+    #expect(merged?.services == .apply([TableChange(frontend, old: row(2, 3), new: row(3, 4))]))
+    #expect(merged?.staleFlows != nil && core.report.acknowledged == 0)
+    let node = NetworkBatch([.node("n2", NodeRecord())], revision: 5)
+    #expect(step(done, .batch(node)).order?.nodes == ["n2": NodeRecord()])
+    #expect(step(done).announced == 5)
+    #expect(core.report.acknowledged == 4)
+  }
+
+  @Test mutating func `acknowledges a drain only once the ingress has followed too`() {
+    begin()
+    step(.ingressFollowed(revision: 1))
+    step(batch(3, at: 2, drains: true))
+    step(done)
+    #expect(core.report.acknowledged < 2)
+    step(.ingressFollowed(revision: 3))
+    #expect(core.report.acknowledged == 2)
+  }
+
+  @Test mutating func `retries with growing pauses, and acknowledges only after a success`() throws
+  {
+    begin()
+    step(batch(3, at: 2, drains: true))
+    #expect(step(refused).order?.services == .synchronize([frontend: row(3)]))
+    #expect(core.report.failure == nil)
+    let short = try #require(step(refused).pause)
+    #expect(step(batch(4, at: 3)).order == nil)
+    #expect(step(.tick, after: short).order?.services == .synchronize([frontend: row(4)]))
+    let again = step(refused)
+    let long = try #require(again.pause)
+    #expect(long > short && again.warnings == 0)
+    #expect(core.obstacle == "no memory" && core.report.acknowledged == 0)
+    step(.tick, after: long)
+    step(done)
+    #expect(core.report.failure == nil && core.report.acknowledged == 3)
+  }
+
+  @Test mutating func `looks for drift behind the changes, and comes back for drains`() {
+    #expect(begin().pause == .seconds(10))
+    step(batch(3, at: 2), after: .seconds(10))
+    #expect(step(done).order?.services == .check([frontend: row(3)]))
+    var outcome = KernelOutcome()
+    outcome.differences = 2
+    outcome.drainDue = now + .seconds(1)
+    #expect(step(.written(outcome)).pause == .seconds(1))
+    #expect(core.report.lastDrift?.differences == 2)
+    #expect(step(.tick, after: .seconds(1)).order?.services == .apply([]))
+    #expect(step(done).pause == .seconds(9))
+  }
+
+  @Test mutating func `finds the stale flows of an earlier proxy, and spares all others`() throws {
+    let stale = try #require(step(batch(2, at: 1)).order?.staleFlows)
+    let nameServer = Self.endpoint("10.96.0.10", 53)
+    let flows: [(String, IPEndpoint, IPEndpoint, Bool)] = [
+      ("to a present endpoint", frontend.endpoint, pod(2), false),
+      ("to a removed endpoint", frontend.endpoint, pod(3), true),
+      ("never translated", frontend.endpoint, frontend.endpoint, true),
+      ("to a deleted Service", Self.endpoint("10.96.0.21", 53), pod(2), true),
+      ("to a deleted node port", Self.endpoint("192.0.2.1", 30_053), pod(2), true),
+      ("to a host port", Self.endpoint("192.0.2.1", 53), pod(2), false),
+      ("to the name server", nameServer, nameServer, false),
+    ]
+    for (name, destination, responder, isStale) in flows {
+      #expect(stale.contains(flowTo: destination, responder: responder) == isStale, "\(name)")
+    }
+  }
+
+  @Test(arguments: [true, false])
+  mutating func `withdraws its report, and ends with or without an answer`(answers: Bool) throws {
+    let grant = try #require(begin().call)
+    let granted = step(.store(.answered(grant.id, .leaseGrant(LeaseGrantResponse(id: 9)))))
+    let write = try #require(granted.call)
+    let farewell = try #require(step(.stop).call)
+    #expect(farewell.call == .leaseRevoke(id: 9))
+    let waiting = step(.store(.answered(write.id, .unknown)))
+    let last =
+      answers ? step(.store(.answered(farewell.id, .leaseRevoke))) : step(.tick, after: .seconds(1))
+    #expect(!waiting.hasStopped && last.hasStopped)
+  }
+}

@@ -1,0 +1,66 @@
+import Base
+import EtcdAPI
+import NetworkModel
+import NodeNetworkCore
+import Testing
+
+@Suite struct `A proxy's reporter` {
+  private var reporter = LeasedReporter(ProxyReport(mode: "ipvs"), at: ProxyReport.key("n1"))
+  private var now = Instant(nanoseconds: 0)
+  private var random = PRNG(seed: 1)
+  private let done = StoreResult.txn(TxnResponse(succeeded: true))
+
+  init() {
+    register(under: 7)
+  }
+
+  private mutating func register(under lease: Int64) {
+    expect(.leaseGrant(ttlSeconds: 10), answer: .leaseGrant(LeaseGrantResponse(id: lease)))
+    expect(write(under: lease), answer: done)
+    expect(nil)
+  }
+
+  private mutating func expect(
+    _ call: StoreCall?, answer: StoreResult? = nil, at place: SourceLocation = #_sourceLocation
+  ) {
+    let made = reporter.callDue(now: now)
+    #expect(made == call, sourceLocation: place)
+    if let answer { reporter.take(answer, now: now, random: &random) }
+  }
+
+  private func write(under lease: Int64) -> StoreCall {
+    let value = reporter.report.encoded
+    let put = PutRequest(key: "/nodes/n1/actual/proxy", value: value, lease: lease)
+    return .txn(TxnRequest(success: [RequestOp(request: .put(put))]))
+  }
+
+  @Test mutating func `only renews while nothing changes, and comes back from a lost lease`() throws
+  {
+    for seconds: Int64 in [10, 10, 0] {
+      now = try #require(reporter.nextDue)
+      expect(.leaseKeepAlive(id: 7), answer: .leaseKeepAlive(ttlSeconds: seconds))
+      if seconds > 0 { expect(nil) }
+    }
+    register(under: 8)
+    #expect(reporter.farewell == .leaseRevoke(id: 8))
+  }
+
+  @Test mutating func `gathers the changes that come during a write`() {
+    reporter.report.acknowledge(20)
+    expect(write(under: 7))
+    for revision: Int64 in [21, 22] { reporter.report.acknowledge(revision) }
+    expect(nil, answer: done)
+    expect(write(under: 7), answer: done)
+    expect(nil)
+  }
+
+  @Test mutating func `overwrites, after a pause, a write whose fate is unknown`() throws {
+    reporter.report.failure = "no memory"
+    expect(write(under: 7), answer: .unknown)
+    reporter.report.failure = nil
+    expect(nil)
+    now = try #require(reporter.nextDue)
+    expect(write(under: 7), answer: .refused(.leaseNotFound))
+    register(under: 8)
+  }
+}

@@ -1,0 +1,47 @@
+import Foundation
+import ReconcilerKit
+import Testing
+
+@testable import Simulator
+
+/// CI runs many seeds of every story, and seeks the planted mistakes, in an optimized build.
+@Suite struct `A controller's story` {
+  static let stories =
+    ProcessInfo.processInfo.environment["KEELSON_WHOLE"] == nil
+    ? [DisruptionStory.name] : WorkloadSimulation.storyNames
+
+  private struct IdleStory: Story {
+    let reconcilers: [any Reconciler] = []
+    let actions = [UserAction.wait(until: "it rains") { _ in false }]
+    let checkers: [any HistoryChecker] = []
+    let milestones = [
+      Milestone("a key is written") { _ in true }, Milestone("it snows") { _ in false },
+    ]
+
+    func differences(in cluster: ControlCluster) -> [String] { ["it is dry"] }
+  }
+
+  @Test(arguments: stories)
+  func `keeps every promise, and replays exactly`(story: String) {
+    let report = WorkloadSimulation.run(story: story, seed: 1)
+    #expect(report.violations == [])
+    #expect(report.counters.faults > 0)
+    #expect(WorkloadSimulation.run(story: story, seed: 1) == report)
+  }
+
+  @Test func `a waiting pod's last reason is no unrest`() {
+    #expect(WorkloadSimulation.run(story: PreemptionStory.name, seed: 10691).violations == [])
+  }
+
+  @Test func `fails for all that did not happen`() {
+    let report = ControlSimulation.run(seed: 1, options: .init()) { _, plan in
+      (plan.faultTime, plan.settlingTime) = (.seconds(1), .seconds(10))
+      return IdleStory()
+    }
+    #expect(
+      report.violations == [
+        "end: the user is stuck at: wait until it rains", "end: it is dry",
+        "end: it never happened that it snows",
+      ])
+  }
+}

@@ -1,0 +1,23 @@
+import Base
+import EtcdAPI
+import Testing
+
+@testable import StoreServerCore
+
+@Suite struct `A member's backup` {
+  @Test func `ends when nobody reads it for thirty seconds`() throws {
+    let cluster = try TestCluster(1)
+    let id = try cluster.awaitLeader()
+    let value = Bytes(Array(repeating: 1, count: 50_000))
+    for number in 0..<40 { _ = try cluster.put(id, Bytes("k\(number)"), value) }
+    let (read, unread) = (
+      cluster.send(id, .snapshot, SnapshotRequest()), cluster.send(id, .snapshot, SnapshotRequest())
+    )
+    cluster.step(id, clients: [.congested(unread)])
+    cluster.pass(.seconds(29))
+    #expect(cluster.answers[read]?.end == .ok)
+    #expect(cluster.answers[unread]?.end == nil)
+    cluster.pass(.seconds(2))
+    #expect(cluster.answers[unread]?.end == .backupNotRead)
+  }
+}

@@ -1,0 +1,157 @@
+import Base
+import EtcdAPI
+import KVStore
+import Protobuf
+import Raft
+import Testing
+
+@testable import StoreServerCore
+
+/// A checkpoint is an old state; what came after it follows behind a start.
+@Suite struct `A member that starts again` {
+  private let all = RangeRequest(key: Bytes([0]), rangeEnd: Bytes([0]), serializable: true)
+
+  private func write(_ cluster: TestCluster, _ count: Int, at id: NodeID) throws {
+    for number in 0..<count { _ = try cluster.put(id, Bytes("k\(number)"), "v") }
+  }
+
+  private func keys(_ cluster: TestCluster, _ origin: RequestOrigin) throws -> Int? {
+    let messages = cluster.answers[origin]?.messages ?? []
+    return try messages.first.map { try RangeResponse(decoding: $0).kvs.count }
+  }
+
+  @Test func `answers a serializable read once it has all it had`() throws {
+    let cluster = try TestCluster()
+    let leader = try cluster.awaitLeader()
+    try write(cluster, 40, at: leader)
+    let killed = try #require(cluster.ids.first { $0 != leader })
+    try cluster.kill(killed)
+    try cluster.start(killed)
+    let origin = cluster.send(killed, .range, all)
+    #expect(try keys(cluster, origin) == nil, "no leader has told it how far the cluster is")
+    cluster.pass(until: { cluster.answers[origin]?.end == .ok }, "an answer")
+    #expect(try keys(cluster, origin) == 40)
+  }
+
+  @Test func `tells a watch from now no old write`() throws {
+    let cluster = try TestCluster()
+    let leader = try cluster.awaitLeader()
+    try write(cluster, 10, at: leader)
+    let killed = try #require(cluster.ids.first { $0 != leader })
+    try cluster.kill(killed)
+    // Written while it is away: old news for a watch that begins later.
+    try write(cluster, 30, at: leader)
+    try cluster.start(killed)
+    let watch = WatchCreateRequest(key: Bytes([0]), rangeEnd: Bytes([0]))
+    let origin = cluster.send(killed, .watch, WatchRequest(requestUnion: .create(watch)))
+    cluster.pass(until: { cluster.answers[origin] != nil }, "the watch is created")
+    let last = try cluster.put(leader, "new", "v")
+    cluster.pass(.milliseconds(300))
+    let responses = try #require(cluster.answers[origin]).decoded(WatchResponse.self)
+    let revisions = responses.flatMap(\.events).compactMap(\.kv?.modRevision)
+    #expect(revisions == [try #require(last.header?.revision)])
+  }
+
+  @Test func `forgets a watch whose client went while it waited`() throws {
+    let cluster = try TestCluster()
+    let leader = try cluster.awaitLeader()
+    let killed = try #require(cluster.ids.first { $0 != leader })
+    try cluster.kill(killed)
+    try cluster.start(killed)
+    let watch = WatchCreateRequest(key: "k")
+    let origin = cluster.send(killed, .watch, WatchRequest(requestUnion: .create(watch)))
+    cluster.step(killed, clients: [.closed(origin)])
+    cluster.pass(.seconds(1))
+    #expect(try cluster.figures(killed).watchers == 0)
+  }
+
+  /// Nobody would ever close what a stream that has ended had asked for.
+  @Test func `forgets a watch whose stream ended while it waited`() throws {
+    let cluster = try TestCluster()
+    let leader = try cluster.awaitLeader()
+    let killed = try #require(cluster.ids.first { $0 != leader })
+    try cluster.kill(killed)
+    try cluster.start(killed)
+    let watch = WatchRequest(requestUnion: .create(WatchCreateRequest(key: "k"))).encoded
+    let origin = cluster.send(killed, .watch, WatchRequest(requestUnion: .create(.init(key: "k"))))
+    for body in [Bytes("no message"), watch] {
+      let item = ClientEvent.request(origin, .watch, nil, body: body)
+      cluster.step(killed, clients: [item])
+    }
+    cluster.pass(.seconds(1))
+    #expect(cluster.answers[origin]?.end != nil)
+    #expect(try cluster.figures(killed).watchers == 0)
+  }
+
+  /// What a leader could not replicate lies behind what is committed, and is nobody's yet.
+  @Test func `answers alone with exactly what it had`() throws {
+    let cluster = try TestCluster()
+    let leader = try cluster.awaitLeader()
+    try write(cluster, 20, at: leader)
+    for other in cluster.ids where other != leader { try cluster.kill(other) }
+    cluster.send(leader, .put, PutRequest(key: "never-acknowledged", value: "v"))
+    cluster.settle()
+    try cluster.kill(leader)
+    try cluster.start(leader)
+    let origin = cluster.send(leader, .range, all)
+    cluster.pass(until: { cluster.answers[origin]?.end != nil }, "an answer without a leader")
+    #expect(try keys(cluster, origin) == 20)
+  }
+
+  /// A leader applies what its followers have on their disks, before its own has it.
+  @Test func `stays silent alone where its log lacks what it had applied`() throws {
+    let cluster = try TestCluster()
+    let leader = try cluster.awaitLeader()
+    cluster.pass(.seconds(1))
+    try cluster.node(leader).isDiskStalled = true
+    // A quorum of the others makes it durable, and the leader answers.
+    _ = try cluster.put(leader, "a", "1")
+    for other in cluster.ids where other != leader { try cluster.kill(other) }
+    try cluster.kill(leader)
+    try cluster.node(leader).isDiskStalled = false
+    try cluster.start(leader)
+    let origin = cluster.send(leader, .range, all)
+    cluster.pass(.seconds(5))
+    #expect(cluster.answers[origin] == nil)
+    for other in cluster.ids where other != leader { try cluster.start(other) }
+    cluster.pass(until: { cluster.answers[origin]?.end != nil }, "an answer with a leader")
+    #expect(try keys(cluster, origin) == 1)
+  }
+
+  @Test func `answers a read that nobody can answer with an error in time`() throws {
+    let cluster = try TestCluster()
+    let leader = try cluster.awaitLeader()
+    try cluster.node(leader).isDiskStalled = true
+    _ = try cluster.put(leader, "a", "1")
+    for other in cluster.ids { try cluster.kill(other) }
+    try cluster.node(leader).isDiskStalled = false
+    try cluster.start(leader)
+    let origin = cluster.send(leader, .range, all)
+    cluster.pass(.seconds(8))
+    #expect(cluster.answers[origin]?.end == .timedOut)
+  }
+}
+
+@Suite struct `The mark of what is applied` {
+  private let older = AppliedMark(EntryID(term: Term(2), index: LogIndex(9)))
+  private let newer = AppliedMark(EntryID(term: Term(3), index: LogIndex(10)))
+
+  @Test func `is the later of two slots`() {
+    #expect(AppliedMark.latest(in: Bytes(older.encoded.array + newer.encoded.array)) == newer)
+    #expect(AppliedMark.latest(in: Bytes(newer.encoded.array + older.encoded.array)) == newer)
+  }
+
+  @Test func `is the other slot where a kill hit one in the middle`() {
+    for cut in 0..<AppliedMark.slotBytes {
+      let torn = newer.encoded.array.prefix(cut) + older.encoded.array.dropFirst(cut)
+      let found = AppliedMark.latest(in: Bytes(older.encoded.array + torn))
+      #expect(found == older || found == newer)
+    }
+  }
+
+  @Test func `is none in a new file, an empty one and a damaged one`() {
+    #expect(AppliedMark.latest(in: Bytes([UInt8](repeating: 0, count: 64))) == nil)
+    #expect(AppliedMark.latest(in: Bytes()) == nil)
+    #expect(AppliedMark.latest(in: Bytes([UInt8](repeating: 0xFF, count: 64))) == nil)
+  }
+}
