@@ -1,7 +1,7 @@
 import Base
 import CommandKit
 import EventLoop
-import Linux
+public import Linux
 
 /// Readers for the flags that long-running components have in common.
 extension FlagValues {
