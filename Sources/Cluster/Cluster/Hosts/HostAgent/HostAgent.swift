@@ -19,7 +19,7 @@ actor HostAgent: LoopActor {
   nonisolated let loop: EventLoop
   private let folder: ClusterDirectory
   private let logger: Logger
-  private let address: LoopBound<MovingAddress>?
+  private let updatePeers: MovingAddress.PeerUpdate?
   /// Within these times of the wall clock the certificates need no look.
   private var certificateRest: Range<WallTime>?
   private var isStoppingHost = false
@@ -44,12 +44,13 @@ actor HostAgent: LoopActor {
   private static let retryDelay = Duration.seconds(2)
 
   init(
-    folder: ClusterDirectory, loop: EventLoop, logger: Logger, address: LoopBound<MovingAddress>?
+    folder: ClusterDirectory, loop: EventLoop, logger: Logger,
+    updatePeers: MovingAddress.PeerUpdate?
   ) {
     self.folder = folder
     self.loop = loop
     self.logger = logger
-    self.address = address
+    self.updatePeers = updatePeers
   }
 
   /// Works until the process ends.
@@ -195,8 +196,9 @@ actor HostAgent: LoopActor {
     }
     if now.servers != known?.servers {
       try Membership.keep(now.servers, in: folder)
-      address?.value.others = now.servers.hosts(with: .controlPlane, beside: own.name).map(
-        \.address)
+      updatePeers?(
+        now.servers.hosts(with: .controlPlane, beside: own.name).map(
+          \.address))
       wake(.processes)
       // The kubeconfig lists them.
       wake(.certificates)

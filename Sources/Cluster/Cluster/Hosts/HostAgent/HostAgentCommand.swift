@@ -32,9 +32,9 @@ extension Command {
       port = try BootstrapPort(
         BootstrapServer(folder: folder, loop: loop, logger: logger), plan: plan, loop: loop)
     }
-    let address = try MovingAddress(plan, folder: folder, loop: loop, logger: logger)
     let keeper = HostAgent(
-      folder: folder, loop: loop, logger: logger, address: address.map { LoopBound($0, on: loop) })
+      folder: folder, loop: loop, logger: logger,
+      updatePeers: try MovingAddress.start(plan, folder: folder, logger: logger))
     Task(executorPreference: loop) { await keeper.run() }
     logger.info("keeper runs", ["roles": plan.roles])
     loop.run()

@@ -47,11 +47,13 @@ struct HeldAddress {
   }
 }
 
-/// Carries an `AddressElection` out: claims go by UDP, sealed by the cluster's key. It is used on
-/// the loop's thread only.
+/// Runs an `AddressElection`. Claims are sent by UDP, sealed with the cluster's key.
+///
+/// It has a thread of its own. The host agent blocks on file locks and disk syncs, and after a
+/// second without claims another host takes the address, which resets every client's connection.
 final class MovingAddress {
   /// The other control hosts.
-  var others: [IPv4Address]
+  private var others: [IPv4Address]
   private let held: HeldAddress
   private let key: SymmetricKey
   private let loop: EventLoop
@@ -73,8 +75,25 @@ final class MovingAddress {
   /// An API server without the store counts as ready for this long, which outlasts an election.
   private static let storePatience = Duration.seconds(8)
 
-  /// Returns nil for a host that never has the address.
-  init?(_ plan: ClusterPlan, folder: ClusterDirectory, loop: EventLoop, logger: Logger) throws {
+  /// Tells the election the addresses of the other control hosts. Any thread may call it.
+  typealias PeerUpdate = @Sendable ([IPv4Address]) -> Void
+
+  /// Starts the election. Returns nil for a host that never has the address.
+  static func start(_ plan: ClusterPlan, folder: ClusterDirectory, logger: Logger) throws
+    -> PeerUpdate?
+  {
+    let loop = try EventLoop()
+    guard let address = try MovingAddress(plan, folder: folder, loop: loop, logger: logger) else {
+      return nil
+    }
+    let bound = LoopBound(address, on: loop)
+    try Thread.start(name: "api-address") { loop.run() }
+    return { others in loop.submit { bound.value.others = others } }
+  }
+
+  private init?(_ plan: ClusterPlan, folder: ClusterDirectory, loop: EventLoop, logger: Logger)
+    throws
+  {
     guard let membership = plan.membership, let held = HeldAddress(membership) else { return nil }
     let own = membership.host.address
     let probe = try ReadinessProbe(plan: plan, folder: folder, loop: loop)
@@ -82,7 +101,7 @@ final class MovingAddress {
     (self.held, self.loop, self.logger) = (held, loop, logger)
     key = try .ofControlHost(in: folder)
     others = plan.others(with: .controlPlane).map(\.address)
-    // A keeper that is started anew must not cost the clients their connections.
+    // A restart of the host agent must not cost the clients their connections.
     isReady = try held.isHere
     election = AddressElection(own: own, holds: isReady, now: Machine.now())
     port = try UDPPort(try DatagramSocket.bind(to: Self.place(own)), loop: loop) { [weak self] in
