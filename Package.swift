@@ -406,6 +406,25 @@ let pureSettings =
 let optimizedLayers = ["Base", "Protocols", "Store"]
 let optimized: SwiftSetting = .unsafeFlags(["-O"], .when(configuration: .debug))
 
+// Optimization is five sixths of a target's compile time, so a release spends it only where users
+// gain from it. These targets parse flags, print, and wait for other processes:
+let unoptimized = [
+  "AddOnBundles", "DockerCore", "Docker", "CommandKit", "Daemons", "ClusterCore", "Cluster",
+  "Manual", "CLICore", "CLI",
+]
+// These spend their time in the targets below them, or in the kernel:
+let optimizedForSize = [
+  "StoreCommands", "KubeClient", "NodeAgent", "DeliveryCore", "Delivery", "MesosCore", "Mesos",
+  "Dashboard", "Simulator",
+]
+
+@MainActor func releaseSetting(of name: String) -> SwiftSetting {
+  let level =
+    unoptimized.contains(name) ? "-Onone" : optimizedForSize.contains(name) ? "-Osize" : "-O"
+  // Line tables are enough for backtraces and profiles.
+  return .unsafeFlags([level, "-Xfrontend", "-gline-tables-only"], .when(configuration: .release))
+}
+
 /// A release has Swift's libraries in it. With `KEELSON_STATIC=1` it has those of the host too.
 let linkage = Context.environment["KEELSON_STATIC"] == "1" ? "-static-executable" : "-static-stdlib"
 
@@ -443,11 +462,12 @@ let targets: [Target] = table.filter { wanted.contains($0.name) }.map { row in
   case .pure:
     return .target(
       name: row.name, dependencies: dependencies, path: path, exclude: row.excluded,
-      swiftSettings: pureSettings + (optimizedLayers.contains(row.layer) ? [optimized] : []))
+      swiftSettings: pureSettings + [releaseSetting(of: row.name)]
+        + (optimizedLayers.contains(row.layer) ? [optimized] : []))
   case .shell:
     return .target(
       name: row.name, dependencies: dependencies, path: path, exclude: row.excluded,
-      swiftSettings: shellSettings + [directMetadata])
+      swiftSettings: shellSettings + [directMetadata, releaseSetting(of: row.name)])
   case .program:
     return .executableTarget(
       name: row.name, dependencies: dependencies, path: path, exclude: row.excluded,
