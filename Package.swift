@@ -467,7 +467,8 @@ let targets: [Target] = table.filter { wanted.contains($0.name) }.map { row in
   case .shell:
     return .target(
       name: row.name, dependencies: dependencies, path: path, exclude: row.excluded,
-      swiftSettings: shellSettings + [directMetadata, releaseSetting(of: row.name)])
+      swiftSettings: shellSettings + [directMetadata, releaseSetting(of: row.name)],
+      plugins: row.name == "CLI" ? ["CommitPlugin"] : [])
   case .program:
     return .executableTarget(
       name: row.name, dependencies: dependencies, path: path, exclude: row.excluded,
@@ -488,4 +489,8 @@ let testTargets: [Target] = tests.keys.sorted().filter(wanted.contains).map { na
     path: "Tests/\(name)", swiftSettings: common)
 }
 
-let package = Package(name: "keelson", targets: targets + testTargets)
+let commitPlugin = Target.plugin(
+  name: "CommitPlugin", capability: .buildTool(), path: "Sources/Programs/CommitPlugin")
+
+let package = Package(
+  name: "keelson", targets: targets + testTargets + (wanted.contains("CLI") ? [commitPlugin] : []))

@@ -1,5 +1,8 @@
-/// Keelson's own version, as `keelson version` and every Node's `kubeletVersion` tell it. What the
-/// store reports on the wire is etcd's.
+/// Keelson's version, as `keelson version` and every Node's `kubeletVersion` report it. The store
+/// reports etcd's version to its clients.
+///
+/// Raise the patch number with every release. A new minor number limits which older hosts can
+/// join: see `VersionSkew`.
 public enum ProductVersion {
-  public static let text = "0.1.0"
+  public static let text = "0.1.1"
 }

@@ -139,4 +139,12 @@ func host(_ name: String, _ last: UInt32, _ roles: HostRoles = .node) -> Host {
     #expect(
       (VersionSkew.objection(to: version, roles: roles, controlPlane: "1.5.2") == nil) == isAllowed)
   }
+
+  @Test(arguments: [HostRoles.node, .controlPlane])
+  func `this version works with the released one`(roles: HostRoles) {
+    #expect(
+      VersionSkew.objection(to: "0.1.0", roles: roles, controlPlane: ProductVersion.text) == nil)
+    #expect(
+      VersionSkew.objection(to: ProductVersion.text, roles: roles, controlPlane: "0.1.0") == nil)
+  }
 }

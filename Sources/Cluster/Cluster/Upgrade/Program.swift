@@ -2,7 +2,7 @@ import Base
 import Linux
 import NodeAgent
 
-/// A `keelson` of any version, which is asked what it is and what it can do.
+/// A `keelson` executable of any version, which is run to find out what it supports.
 struct Program {
   let path: String
 
@@ -10,25 +10,26 @@ struct Program {
     self.path = path
   }
 
-  /// It is `unknown` for a program that does not run.
-  var version: String {
-    answer(to: ["version"]).split(whereSeparator: \.isWhitespace).last.map(String.init) ?? "unknown"
-  }
-
-  /// The newest format of the store's log that it knows. Those that cannot say know the first.
-  var storeFormat: UInt64 {
-    UInt64(answer(to: ["version", "--store-format"]).filter { !$0.isNewline }) ?? 1
-  }
-
-  var takesOver: Bool { answer(to: ["apiserver", "--help"]).contains("--take-over") }
-
-  private func answer(to arguments: [String]) -> String {
-    do {
-      return try ProgramRun(
-        ProcessSpecification(path, arguments), input: Bytes(), patience: .seconds(30)
-      ).output.text
-    } catch {
-      return ""
+  /// The version and the commit. Each is `unknown` if the program does not report it.
+  var build: (version: String, commit: String) {
+    let result = run("version", "--client")
+    func value(after prefix: String, in output: Bytes?) -> String {
+      let values = output?.text.split(byte: "\n").compactMap { $0.removingPrefix(prefix) }
+      return values?.first.map { String($0) } ?? "unknown"
     }
+    return (
+      value(after: "keelson ", in: result?.output), value(after: "commit ", in: result?.errors)
+    )
+  }
+
+  /// The newest format of the store's log that it reads. The first release lacks the flag.
+  var storeFormat: UInt64 {
+    UInt64(run("version", "--store-format")?.output.text.filter { !$0.isNewline } ?? "") ?? 1
+  }
+
+  var takesOver: Bool { run("apiserver", "--help")?.output.text.contains("--take-over") == true }
+
+  private func run(_ arguments: String...) -> ProgramRun? {
+    try? ProgramRun(ProcessSpecification(path, arguments), input: Bytes(), patience: .seconds(30))
   }
 }

@@ -20,7 +20,7 @@ extension Command {
       let changes = try upgrade.outdated()
       let rows = changes.map {
         $0.runsOtherProgram
-          ? [$0.name, Program($0.running.program).version, "another program"]
+          ? [$0.name, Program($0.running.program).build.version, "another program"]
           : [$0.name, ProductVersion.text, "other flags"]
       }
       var table = TableText()

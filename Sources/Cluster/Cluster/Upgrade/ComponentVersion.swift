@@ -1,0 +1,28 @@
+public import CommandKit
+import Linux
+
+/// The version of one running process of a cluster.
+public struct ComponentVersion {
+  public let name: String
+  public let version: String
+  public let commit: String
+
+  /// Lists the processes on this host. Their executable is asked, so this needs no working store.
+  public static func running(in directory: ClusterDirectory) throws -> [ComponentVersion] {
+    guard Files.exists(directory.processesFile) else { return [] }
+    // Another user must not choose the programs that this one runs.
+    guard try Files.status(directory.processesFile).owner == Machine.userID else {
+      throw CommandError("the cluster belongs to another user; run this command as that user")
+    }
+    let processes = try ClusterProcesses(folder: directory)
+    let rows = try ProcessTable(decoding: Files.read(directory.processesFile)).rows
+    let named =
+      try [("supervise", processes.supervisor())]
+      + rows.map { ($0.name, try processes.process($0.name)) }
+    return try named.compactMap { name, process in
+      guard let running = try RunningCommand(process) else { return nil }
+      let build = Program(running.program).build
+      return ComponentVersion(name: name, version: build.version, commit: build.commit)
+    }
+  }
+}

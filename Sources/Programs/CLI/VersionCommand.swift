@@ -1,0 +1,46 @@
+import Base
+import Cluster
+import CommandKit
+import StoreServer
+
+extension Command {
+  static let version = Command(
+    "version", aliases: ["--version"],
+    summary: "Print the version of this program and of the components running on this host."
+  ) {
+    var flags = FlagSet.ofCluster("keelson version")
+    flags.declare("client", .boolean, help: "leave out the running components")
+    flags.declare("short", .boolean, help: "print only the first line")
+    flags.declare(
+      "store-format", .boolean, help: "print the newest format of the store's log instead")
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments) { values in
+      guard !values.boolean("store-format") else {
+        say("\(StoreConfiguration.newestFormat)")
+        return 0
+      }
+      // Scripts and older releases parse standard output, so the details go to standard error.
+      say("keelson \(ProductVersion.text)")
+      if values.boolean("short") { return 0 }
+      if !buildCommit.isEmpty { complain("commit \(buildCommit)") }
+      if !values.boolean("client") { printComponents(in: clusterPath(values)) }
+      return 0
+    }
+  }
+
+  private static func printComponents(in path: String) {
+    do {
+      let rows = try ComponentVersion.running(in: ClusterDirectory(path)).map {
+        [$0.name, $0.version, $0.commit]
+      }
+      guard !rows.isEmpty else { return }
+      complain(
+        "\nRunning in \(path):\n" + columns([["COMPONENT", "VERSION", "COMMIT"]] + rows).dropLast())
+    } catch {
+      complain(
+        "Warning: cannot list the components in \(path): \((error as? CommandError)?.message ?? "\(error)")"
+      )
+    }
+  }
+}
