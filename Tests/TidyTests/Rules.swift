@@ -248,17 +248,27 @@ enum Rules {
     }
   }
 
-  /// Fixtures that no source, test, script or page names: by file name or by a folder above.
+  /// Path prefixes of the fixtures whose readers list a directory or compute the file names.
+  static let enumeratedFixtures = [
+    "Fixtures/kubectl/", "Fixtures/kvstore/etcd-3.4.23-", "Fixtures/member/frame-1-",
+    "Fixtures/package/debian/", "Fixtures/package/systemd/", "Fixtures/workloads/recordings/",
+  ]
+
+  /// Data files that `mentions` names neither in full nor as a string without the extension.
   static func unusedFixtures(_ fixtures: [String], mentions: String) -> [Violation] {
-    // Most names are folders', which many have in common.
-    var known: [Substring: Bool] = [:]
-    func isMentioned(_ name: Substring) -> Bool {
-      if let answer = known[name] { return answer }
-      let answer = mentions.contains(name)
-      known[name] = answer
-      return answer
+    func parts(separatedBy separators: String) -> Set<String> {
+      let bytes = Set(separators.utf8)
+      let parts = mentions.utf8.split(whereSeparator: { bytes.contains($0) })
+      return Set(parts.map { String(decoding: $0, as: UTF8.self) })
     }
-    return fixtures.filter { !$0.split(separator: "/").dropFirst().contains(where: isMentioned) }
-      .map { Violation(path: $0, line: 0, rule: "no source, test or script names this fixture") }
+    let words = parts(separatedBy: "\"`/ \n")
+    let strings = parts(separatedBy: "\"")
+    return fixtures.filter { path in
+      let name = (path as NSString).lastPathComponent
+      if name == "README.md" || name.hasSuffix(".py") { return false }
+      if enumeratedFixtures.contains(where: { path.hasPrefix($0) }) { return false }
+      return !words.contains(name) && !strings.contains(String(name.prefix { $0 != "." }))
+    }
+    .map { Violation(path: $0, line: 0, rule: "no test or script names this fixture") }
   }
 }

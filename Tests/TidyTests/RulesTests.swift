@@ -88,5 +88,7 @@ import Testing
     #expect(Rules.notes(file("// TODO(ana, #12): later")) == [])
     #expect(Rules.unusedFixtures(["Fixtures/a/b.txt"], mentions: "c.txt").count == 1)
     #expect(Rules.unusedFixtures(["Fixtures/a/b.txt"], mentions: "b.txt") == [])
+    #expect(Rules.unusedFixtures(["Fixtures/a/b.txt"], mentions: "Fixtures/a/ab.txt").count == 1)
+    #expect(Rules.unusedFixtures(["Fixtures/a/b.txt"], mentions: #"read("b")"#) == [])
   }
 }

@@ -53,8 +53,9 @@ import Testing
   }
 
   @Test func `every fixture is used`() throws {
-    var mentions = (sources + tests).map(\.lines).flatMap { $0 }.joined(separator: "\n")
-    for page in [".ci/run", "README.md", "Package.swift"] { mentions += try SourceTree.text(page) }
+    let scripts = SourceTree.paths(below: "Tests").filter { $0.hasSuffix(".py") }
+    let texts = try tests.flatMap(\.lines) + scripts.map(SourceTree.text)
+    let mentions = texts.joined(separator: "\n")
     #expect(Rules.unusedFixtures(SourceTree.paths(below: "Fixtures"), mentions: mentions) == [])
   }
 
@@ -65,11 +66,7 @@ import Testing
   }
 
   @Test func `CI runs the README's test command`() throws {
-    let readme = try SourceTree.text("README.md")
-    let commands = readme.split(separator: "\n").filter {
-      $0.hasPrefix("apt-get ") && $0.contains("swift test")
-    }
-    #expect(commands.count == 1)
-    #expect(try SourceTree.text(".ci/run").contains("README.md"))
+    #expect(try SourceTree.text("README.md").contains("\nTests/run\n"))
+    #expect(try SourceTree.text(".ci/run").contains("\nexec Tests/run "))
   }
 }
