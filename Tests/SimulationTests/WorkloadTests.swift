@@ -1,4 +1,3 @@
-import Foundation
 import Planning
 import Testing
 
@@ -6,10 +5,6 @@ import Testing
 
 /// CI runs many seeds of every story, and seeks the planted mistakes, in an optimized build.
 @Suite struct `A controller's story` {
-  static let stories =
-    ProcessInfo.processInfo.environment["KEELSON_WHOLE"] == nil
-    ? [DisruptionStory.name] : WorkloadSimulation.storyNames
-
   private struct IdleStory: Story {
     let reconcilers: [any Reconciler] = []
     let actions = [UserAction.wait(until: "it rains") { _ in false }]
@@ -21,7 +16,7 @@ import Testing
     func differences(in cluster: ControlCluster) -> [String] { ["it is dry"] }
   }
 
-  @Test(arguments: stories)
+  @Test(arguments: WorkloadSimulation.storyNames)
   func `keeps every promise, and replays exactly`(story: String) {
     let report = WorkloadSimulation.run(story: story, seed: 1)
     #expect(report.violations == [])
