@@ -179,8 +179,7 @@ extension Conformance {
       }
     }
 
-    @Test(.enabled(if: Conformance.isWhole, "etcdctl takes a minute for it: .ci/whole"))
-    func `its performance check passes its smallest load`() async throws {
+    @Test func `its performance check passes its smallest load`() async throws {
       try await StoreCluster.serving(3) { cluster in
         let check = try await cluster.etcdctl().run(
           ["check", "perf", "--load=s"], within: .seconds(120))

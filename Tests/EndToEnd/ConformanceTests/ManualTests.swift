@@ -5,7 +5,7 @@ import Testing
 extension Conformance {
   /// The pages of `Sources/Programs/keelson/Manual`, as a user reads them.
   @Suite struct `The manual` {
-    private static let root = Files.folder(of: Files.folder(of: Files.folder(of: #filePath)))
+    private static let root = Repository.root
     private static let folder = "\(root)/Sources/Programs/keelson/Manual"
 
     private static func topics() throws -> [String] {

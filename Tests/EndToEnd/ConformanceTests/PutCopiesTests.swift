@@ -5,8 +5,7 @@ import Testing
 extension Conformance {
   /// What the leader's process copies of one long value, in bytes of that value.
   @Suite struct `A long put` {
-    private static let source =
-      Files.folder(of: Files.folder(of: Files.folder(of: #filePath))) + "/Fixtures/copies/copies.c"
+    private static let source = "\(Repository.fixtures)/copies/copies.c"
 
     @Test func `is copied once out of the socket and three times behind that`() async throws {
       let cluster = try StoreCluster(members: 3)

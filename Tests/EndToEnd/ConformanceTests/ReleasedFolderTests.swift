@@ -6,11 +6,10 @@ extension Conformance {
   /// Folders that released versions wrote, as `Fixtures/released/README.md` tells.
   @Suite struct `A folder of format 1` {
     private static func unpack(into folder: String) async throws {
-      let root = Files.folder(of: Files.folder(of: Files.folder(of: #filePath)))
       try Files.makeFolders(folder, mode: 0o700)
       let tar = try Program.locate("tar", package: "tar").get()
       let outcome = try await tar.run([
-        "-x", "-z", "-f", "\(root)/Fixtures/released/cluster-1.tar.gz", "-C", folder,
+        "-x", "-z", "-f", "\(Repository.fixtures)/released/cluster-1.tar.gz", "-C", folder,
       ])
       guard outcome.status == 0 else {
         throw Overdue(what: "the folder is unpacked", seconds: 0, detail: "\(outcome)")

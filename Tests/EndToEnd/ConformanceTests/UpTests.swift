@@ -252,12 +252,7 @@ extension Conformance {
         // The counters do count.
         #expect(try await cluster.etcdctl(as: "root").run(["get", "no-such-key"]).status == 0)
         #expect(try await cluster.rangesServed() != ranges)
-        // Code of a debug build is several times slower; the promise is for a release.
-        #if DEBUG
-          #expect(share < 0.08)
-        #else
-          #expect(share < 0.03)
-        #endif
+        #expect(share < 0.03)
       }
     }
   }

@@ -5,9 +5,10 @@ import Synchronization
 /// A program that a test needs is not installed: the test fails and says how to get it.
 struct MissingProgram: Error, CustomStringConvertible {
   let name: String
-  let package: String
+  /// The command that provides it.
+  let fix: String
 
-  var description: String { "\(name) is not installed: apt-get install \(package)" }
+  var description: String { "\(name) is not installed: \(fix)" }
 }
 
 /// A condition did not come true in its time.
@@ -37,21 +38,17 @@ struct Program: Sendable {
   static let mount = locate("mount", package: "mount")
   static let unmount = locate("umount", package: "mount")
 
-  /// The program under test, built into the folder of this test bundle.
+  /// The binary under test: the absolute path in `KEELSON`, or the release build.
   static let keelson: Result<Program, MissingProgram> = {
-    let missing = MissingProgram(name: "keelson beside the tests", package: "none; swift build")
-    do {
-      let path = Files.folder(of: try Machine.executablePath()) + "/keelson"
-      return Files.exists(path) ? .success(Program(path: path)) : .failure(missing)
-    } catch {
-      return .failure(missing)
-    }
+    let path = Machine.environmentValue("KEELSON") ?? "\(Repository.root)/.build/release/keelson"
+    let missing = MissingProgram(name: path, fix: "swift build -c release --product keelson")
+    return Files.exists(path) ? .success(Program(path: path)) : .failure(missing)
   }()
 
   static func locate(_ name: String, package: String) -> Result<Program, MissingProgram> {
     let path = (Machine.environmentValue("PATH") ?? "/usr/bin:/bin") + ":/usr/sbin:/sbin"
     guard let file = Process.find(name, path: path) else {
-      return .failure(MissingProgram(name: name, package: package))
+      return .failure(MissingProgram(name: name, fix: "apt-get install \(package)"))
     }
     return .success(Program(path: file))
   }

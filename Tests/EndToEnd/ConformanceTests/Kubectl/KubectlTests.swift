@@ -48,15 +48,9 @@ extension KubectlScript {
   /// Whether it changes what other scripts count on.
   var isLast: Bool { name.hasPrefix("12-") }
 
-  static func fixtures() throws -> String {
-    var root = Files.folder(of: #filePath)
-    for _ in 0..<3 { root = Files.folder(of: root) }
-    return "\(root)/Fixtures"
-  }
-
   /// In the order of their names.
   static func all() throws -> [KubectlScript] {
-    let folder = "\(try fixtures())/kubectl"
+    let folder = "\(Repository.fixtures)/kubectl"
     return try Files.list(folder).filter { $0.hasSuffix(".txt") }.sorted().map { name in
       KubectlScript(name: name, text: try Files.read("\(folder)/\(name)").text)
     }

@@ -1,0 +1,7 @@
+import Linux
+
+/// Paths in the checkout that these tests were compiled from.
+enum Repository {
+  static let root: String = (0..<5).reduce(#filePath) { path, _ in Files.folder(of: path) }
+  static let fixtures = "\(root)/Fixtures"
+}
