@@ -21,7 +21,7 @@ import time
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.append(str(Path(__file__).resolve().parents[1] / "Fixtures/extensions"))
+sys.path.append(str(Path(__file__).resolve().parents[1] / "Tests/EndToEnd/extensions"))
 from peers import Client, Cluster, administrator, until
 from cluster import Connection
 

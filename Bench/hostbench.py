@@ -2,7 +2,7 @@
 
     KEELSON=.build/release/keelson python3 Bench/hostbench.py [ROUNDS]
 
-It needs root, and runs on the machines of Fixtures/hosts. The exit code is 1 if a round misses its goal.
+It needs root, and runs on the machines of Tests/EndToEnd/hosts. The exit code is 1 if a round misses its goal.
 """
 
 import statistics
@@ -10,7 +10,7 @@ import sys
 import time
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "Fixtures/hosts"))
+sys.path.append(str(Path(__file__).resolve().parents[1] / "Tests/EndToEnd/hosts"))
 import machines
 from machines import Machine
 

@@ -20,7 +20,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.append(str(Path(__file__).resolve().parents[1] / "Fixtures/containers"))
+sys.path.append(str(Path(__file__).resolve().parents[1] / "Tests/EndToEnd/containers"))
 import isolation
 import lab
 

@@ -9,7 +9,7 @@ import Benchmark
 // cores; they were not measured by this program.
 //
 // Then each further kind of workload gets a fresh cluster with an API server. For the same
-// measurements of Kubernetes, run Fixtures/workloads/measure.py.
+// measurements of Kubernetes, run Tests/EndToEnd/workloads/measure.py.
 //
 // `--parts planner,scale` measures the scheduler instead, by itself and in a large cluster.
 

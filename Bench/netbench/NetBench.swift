@@ -9,7 +9,7 @@ import Linux
 // Each part runs in network, mount and process namespaces of its own, and foreign tools check what
 // was measured. If this kernel has no IPVS, that part can run under Debian's:
 //
-//     Fixtures/network/second_kernel.py .build/release/netbench --parts ipvs
+//     Tests/EndToEnd/network/second_kernel.py .build/release/netbench --parts ipvs
 
 @main
 enum NetBench {

@@ -13,7 +13,7 @@ import time
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path += [str(HERE.parent / "hosts"), str(HERE.parent / "containers")]
+sys.path += [str(HERE.parents[1] / "Tests/EndToEnd" / name) for name in ("hosts", "containers")]
 import lab
 import machines
 from test_released import Machine

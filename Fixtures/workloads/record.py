@@ -10,7 +10,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "containers"))
+sys.path += [str(Path(__file__).resolve().parents[2] / "Tests/EndToEnd" / name) for name in ("containers", "workloads")]
 import isolation
 import real_kubernetes
 import supplies

@@ -4,7 +4,7 @@ import Testing
 
 @testable import Announcing
 
-/// Fixtures/network/cluster/test_balancers.py lets Linux ask, and judge the answers.
+/// Tests/EndToEnd/network/cluster/test_balancers.py lets Linux ask, and judge the answers.
 @Suite struct `Frames of load balancers` {
   private let station: [UInt8] = [2, 0, 0, 0, 0, 1]
   private let addresses = ["192.0.2.7", "2001:db8::7"].compactMap { IPAddress($0) }

@@ -2,7 +2,7 @@ import Base
 import Bolt
 import Testing
 
-/// That etcd reads these files, and that its own are read, is shown by `Fixtures/store`.
+/// That etcd reads these files, and that its own are read, is shown by `Tests/EndToEnd/store`.
 @Suite struct `Files of bbolt` {
   private typealias Buckets = [(name: Bytes, entries: [BoltEntry])]
 

@@ -6,7 +6,7 @@ import Testing
 
 @testable import ClusterNames
 
-/// The zone's answers themselves are checked with dig, in Fixtures/network/names.
+/// The zone's answers themselves are checked with dig, in Tests/EndToEnd/network/names.
 @Suite struct `The index of names` {
   func change(_ random: inout PRNG) -> NetworkChange {
     func pick<Value>(_ values: Value...) -> Value { values[random.below(values.count)] }

@@ -4,7 +4,7 @@ import Netlink
 import Testing
 
 /// The bytes are those that strace saw between ipvsadm 1.31 and Linux 6.1, without netlink's header
-/// and without statistics. Fixtures/network/ipvs.py lets ipvsadm read back what is written.
+/// and without statistics. Tests/EndToEnd/network/ipvs.py lets ipvsadm read back what is written.
 @Suite struct `IPVS messages` {
   private static let key = IPVSService.Key(endpoint(0x0A60_0007, 80), .tcp)
   private static let pod = endpoint(0x0AF4_0002, 8080)

@@ -4,7 +4,7 @@ import Netlink
 import Testing
 
 /// The bytes are those that strace saw between iproute2 6.1 and Linux 6.18; `v0` had the index 7.
-/// Fixtures/containers/test_network.py lets `ip` read back what the other requests make.
+/// Tests/EndToEnd/containers/test_network.py lets `ip` read back what the other requests make.
 @Suite struct `Netlink messages` {
   private static let sequence: UInt32 = 0x6B2D_BDB7
   private static let pod = IPAddress(.v4, bits: 0x0AF4_0002)

@@ -4,7 +4,7 @@ import Netlink
 import Testing
 
 /// The kernel lists a table in the messages that would make it, so a transaction serves as a dump
-/// here. `Fixtures/network/ruleset.py` holds the bytes against `nft` and the kernel.
+/// here. `Tests/EndToEnd/network/ruleset.py` holds the bytes against `nft` and the kernel.
 @Suite struct `Reading nftables back` {
   private let map = NFTSet("map", key: [.sourceAddress, .transport], value: [.destinationAddress])
   private let elements = (0..<UInt32(3)).map { IPAddress(.v4, bits: UInt128($0)) }.map {

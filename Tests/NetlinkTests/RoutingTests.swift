@@ -4,7 +4,7 @@ import Netlink
 import Testing
 
 /// The bytes are the payloads that went between iproute2 6.1 and Linux 6.18; `vx` had the index 3.
-/// Fixtures/network/cluster/test_routes.py lets `ip` and `bridge` read what other requests make.
+/// Tests/EndToEnd/network/cluster/test_routes.py checks other requests with `ip` and `bridge`.
 @Suite struct `Routes, rules and neighbours` {
   private static let near = IPAddress(.v4, bits: 0xC000_0201)
   private static let far = IPAddress(.v4, bits: 0xC000_0203)

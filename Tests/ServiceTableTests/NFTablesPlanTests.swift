@@ -4,7 +4,7 @@ import Netlink
 import ServiceTable
 import Testing
 
-/// `Fixtures/network/ruleset.py` holds the rules themselves against `nft` and the kernel.
+/// `Tests/EndToEnd/network/ruleset.py` holds the rules themselves against `nft` and the kernel.
 @Suite struct `The plan for nftables` {
   /// A table that objects to a change where the kernel would.
   private struct Table: Equatable {

@@ -7,7 +7,7 @@ import Testing
 @testable import API
 
 /// Replays the table of answers in section 11 of `Fixtures/registry/extensions.md`. The reasons for
-/// which a call fails on the network are played here, and are met by `Fixtures/extensions`.
+/// which a call fails on the network are played here, and are met by `Tests/EndToEnd/extensions`.
 @Suite struct `Recorded answers of webhooks` {
   private typealias Story = ExtensionStory
   private typealias Case = (idea: String, prepare: (Story) -> Void)

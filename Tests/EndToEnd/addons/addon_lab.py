@@ -1,4 +1,4 @@
-"""The lab of Fixtures/containers around `keelson up --nodes 2`, for the tests of this folder.
+"""The lab of Tests/EndToEnd/containers around `keelson up --nodes 2`, for the tests of this folder.
 
     python3 addon_lab.py [test_x[.Class[.test]] ...]
     python3 addon_lab.py --run COMMAND...

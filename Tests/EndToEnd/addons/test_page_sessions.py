@@ -10,7 +10,7 @@ from pathlib import Path
 import lab
 import page_rig
 
-WEB = Path(__file__).resolve().parents[2] / "Sources/AddOns/PageFiles/Web"
+WEB = Path(__file__).resolve().parents[3] / "Sources/AddOns/PageFiles/Web"
 
 
 class Sessions(page_rig.Case):

@@ -1,6 +1,6 @@
 """Sends deep, long, expanding and unusual input to a real API server under a memory limit.
 
-    KEELSON=.build/debug/keelson python3 Fixtures/api-input/input_lab.py [TEST...]
+    KEELSON=.build/release/keelson python3 Tests/EndToEnd/api-input/input_lab.py [TEST...]
 
 KEELSON_SEED selects other inputs, and KEELSON_WHOLE=1 runs all of them. Needs root, etcdctl,
 kubectl (KUBECTL) and PyYAML. The cluster runs in its own network namespace.
@@ -21,11 +21,11 @@ from urllib.parse import quote
 
 import yaml
 
-FIXTURES = Path(__file__).resolve().parents[1]
-sys.path.append(str(FIXTURES / "python-clients"))
+FIXTURES = Path(__file__).resolve().parents[3] / "Fixtures"
+sys.path.append(str(Path(__file__).resolve().parents[1] / "python-clients"))
 from cluster import Cluster, until
 
-KEELSON = os.path.abspath(os.environ.get("KEELSON", ".build/debug/keelson"))
+KEELSON = os.path.abspath(os.environ.get("KEELSON", ".build/release/keelson"))
 SEED = int(os.environ.get("KEELSON_SEED", "1"))
 WHOLE = os.environ.get("KEELSON_WHOLE") == "1"
 MEMORY_MAX = 768 << 20

@@ -3,7 +3,7 @@
     python3 lab.py [test_x[.Class[.test]] ...]    runs these tests, or those of every test_*.py
     python3 lab.py --run COMMAND...               runs a command with kubectl and keelson at hand
 
-It needs root. The program is $KEELSON, or .build/debug/keelson. A run fails also if anything is
+It needs root. The program is $KEELSON, or .build/release/keelson. A run fails also if anything is
 left after `keelson down --purge`. Back-offs begin at 1 s here. A test looks like this:
 
     class Greeting(lab.Case):
@@ -34,8 +34,8 @@ import isolation
 import supplies
 from supplies import need
 
-# Processes show the program under its real path, and .build/debug is a link.
-KEELSON = os.path.realpath(os.environ.get("KEELSON", f"{supplies.BUILD}/debug/keelson"))
+# Processes show the program under its real path, and .build/release is a link.
+KEELSON = os.path.realpath(os.environ.get("KEELSON", f"{supplies.BUILD}/release/keelson"))
 WHOLE = bool(os.environ.get("KEELSON_WHOLE"))
 REGISTRY = "127.0.0.1:5000"
 DEADLINE_SECONDS = int(os.environ.get("LAB_DEADLINE_SECONDS", 60))

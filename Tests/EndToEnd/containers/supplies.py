@@ -13,7 +13,7 @@ import tempfile
 import zipfile
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-BUILD = os.path.normpath(f"{HERE}/../../.build")
+BUILD = os.path.normpath(f"{HERE}/../../../.build")
 
 # The oldest streams by SPDY, the others by WebSocket.
 KUBECTL_WHEELS = {

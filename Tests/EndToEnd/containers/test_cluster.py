@@ -186,7 +186,7 @@ class Runtimes(lab.Case):
 
     def test_a_released_node_folder_keeps_processes(self):
         folder = tempfile.mkdtemp(dir=lab.SCRATCH)
-        shutil.unpack_archive(Path(__file__).parent / "../released/cluster-1.tar.gz", folder)
+        shutil.unpack_archive(Path(__file__).parent / "../../../Fixtures/released/cluster-1.tar.gz", folder)
         shutil.rmtree(f"{folder}/nodes/n1/pods")
         self.assertEqual(self.runtime_of_agent(f"{folder}/nodes/n1"), "process")
 

@@ -17,7 +17,7 @@ import places
 from places import HOST, TCP, UDP, Place
 
 GATEWAY = "169.254.1.1"
-SAMPLES = Path(__file__).parents[1] / "samples"
+SAMPLES = Path(__file__).parents[3] / "Fixtures/samples"
 
 
 def setUpModule():

@@ -3,7 +3,7 @@
     python3 machines.py [test_x[.Class[.test]] ...]    runs these tests, or those of every test_*.py
     python3 machines.py --run N COMMAND...             runs a command beside N empty machines m1, m2, ...
 
-It needs root. The program is $KEELSON, or .build/debug/keelson. The machines share one root file system, on
+It needs root. The program is $KEELSON, or .build/release/keelson. The machines share one root file system, on
 which each writes a layer of its own: with $KEELSON_WHOLE a Debian 12 from debootstrap, else this host's. Each
 has a real folder at /var/lib/keelson. The link has no way out. Under --run, `on m1 LINE` runs a shell's line on
 a machine and `power m1 off|on` switches it; `ssh -F $SSH_CONFIG 10.50.0.1` reaches m1 if the root is Debian's.

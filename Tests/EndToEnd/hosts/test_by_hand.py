@@ -6,7 +6,7 @@ import re
 import lab
 import machines
 
-PAGE = machines.HERE.parents[1] / "Sources/Programs/keelson/Manual/by-hand.md"
+PAGE = machines.HERE.parents[2] / "Sources/Programs/keelson/Manual/by-hand.md"
 
 
 class ByHand(machines.Case):

@@ -79,7 +79,7 @@ class Joined(machines.Case):
         self.first.kubectl("expose", "pod/balanced", "--port=80", "--type=LoadBalancer")
         self.addCleanup(self.first.kubectl, "delete", "service/balanced")
         lab.until(lambda: len(chosen()) == 3 and is_served(), "three hosts that watch the address")
-        # CI has the time for a lost node only on one host: Fixtures/network/cluster/test_balancers.py.
+        # CI has the time for a lost node only on one host: Tests/EndToEnd/network/cluster/test_balancers.py.
         for _ in range(3 * lab.WHOLE):
             victim = next(host for host in self.controls if host.name == chosen()[0])
             victim.run(f"keelson store move-leader {victim.name}-store")

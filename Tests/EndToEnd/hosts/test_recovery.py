@@ -9,7 +9,7 @@ import machines
 from machines import Machine
 
 DIRECTORY = "/var/lib/keelson"
-PACKAGE = machines.HERE.parent / "package"
+PACKAGE = machines.HERE.parents[2] / "Fixtures/package"
 
 
 class Recovery(machines.Case):

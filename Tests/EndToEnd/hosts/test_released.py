@@ -24,7 +24,7 @@ class Machine(machines.Machine):
 class Released(machines.Case):
     def unpack(self, archive, name, number):
         host = self.enterContext(Machine(name, number))
-        content = lzma.decompress((machines.HERE.parent / "released" / archive).read_bytes())
+        content = lzma.decompress((machines.HERE.parents[2] / "Fixtures/released" / archive).read_bytes())
         host.run("tar -x --xattrs --numeric-owner -C /", input=content, text=False)
         return host
 

@@ -1,4 +1,4 @@
-"""The lab of Fixtures/containers with the add-on `marathon`, for the tests of this folder.
+"""The lab of Tests/EndToEnd/containers with the add-on `marathon`, for the tests of this folder.
 
     python3 marathon_lab.py [test_x[.Class[.test]] ...]
     python3 marathon_lab.py --run COMMAND...

@@ -10,7 +10,7 @@ from rig import (DEADLINE_SECONDS, NODE_ADDRESS, TARGET_PORT, TCP, UDP, Proxy, R
                  isolation, need, run, service)
 
 TABLE = "ip keelson-services"
-BY_HAND = Path(__file__).with_name("ruleset.nft").read_text()
+BY_HAND = (Path(__file__).resolve().parents[3] / "Fixtures/network/ruleset.nft").read_text()
 WEB, NAME_SERVER = "10.96.0.20", "10.96.0.10"
 
 

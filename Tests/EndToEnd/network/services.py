@@ -3,7 +3,7 @@
     python3 services.py nftables|ipvs [--ipv6] [Class[.test] ...]
 
 It needs root, and runs in namespaces without a way out, which rig.py describes. The program is
-$KEELSON, or .build/debug/keelson.
+$KEELSON, or .build/release/keelson.
 """
 
 import contextlib

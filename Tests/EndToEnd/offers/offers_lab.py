@@ -1,4 +1,4 @@
-"""The lab of Fixtures/containers around two nodes with the add-on `offers`.
+"""The lab of Tests/EndToEnd/containers around two nodes with the add-on `offers`.
 
     python3 offers_lab.py [test_x[.Class[.test]] ...]
 

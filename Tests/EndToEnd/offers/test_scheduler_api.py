@@ -10,7 +10,7 @@ import lab
 from frameworks import Framework, OffersCase, amounts, await_master, refusing, task, token
 from pod_ledger import pods_in
 
-MANUAL = Path(__file__).resolve().parents[2] / "Sources/Programs/keelson/Manual/offers.md"
+MANUAL = Path(__file__).resolve().parents[3] / "Sources/Programs/keelson/Manual/offers.md"
 
 
 class Tasks(OffersCase):

@@ -2,16 +2,20 @@
 
 import os
 import runpy
+import sys
 from pathlib import Path
 
 import lab
 import supplies
 
+PACKAGE = Path(__file__).resolve().parents[3] / "Fixtures/package"
+sys.path.append(str(PACKAGE))
+
 
 def root(*further):
     """Returns the least Debian with systemd, the packages that Keelson asks for, and `further` ones. The
     folder is not to be changed."""
-    build = runpy.run_path(str(Path(__file__).with_name("build")))
+    build = runpy.run_path(str(PACKAGE / "build"))
     packages = ["systemd-sysv", *build["run_time_packages"](), *further]
     mirror = lab.run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Codename: bookworm").stdout.split()[0]
 

@@ -24,8 +24,8 @@ import isolation
 import lab
 import second_kernel
 
-BUILD = runpy.run_path(str(HERE / "build"))
-MANUAL = HERE.parents[1] / "Sources/Programs/keelson/Manual"
+BUILD = runpy.run_path(str(bootstrap.PACKAGE / "build"))
+MANUAL = HERE.parents[2] / "Sources/Programs/keelson/Manual"
 # dpkg keeps its own books there.
 UNCOMPARED = ("var/lib/dpkg", "var/log", "var/cache")
 ROOT = None  # The folder of debootstrap, which is not to be changed.
@@ -33,7 +33,7 @@ ROOT = None  # The folder of debootstrap, which is not to be changed.
 
 def built(pattern):
     found = list(BUILD["TARGET"].glob(pattern))
-    assert found, f"{BUILD['TARGET']}/{pattern} is missing: run {HERE}/build"
+    assert found, f"{BUILD['TARGET']}/{pattern} is missing: run Fixtures/package/build"
     return found[0]
 
 

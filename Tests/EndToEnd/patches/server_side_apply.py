@@ -21,7 +21,7 @@ import isolation
 import lab
 import real_kubernetes
 
-RECORDING = Path(__file__).with_name("server-side-apply.json.gz")
+RECORDING = Path(__file__).resolve().parents[3] / "Fixtures/patches/server-side-apply.json.gz"
 # Takes the method, path, body and content type. Returns the status code and the response body.
 Client = Callable[[str, str, dict | None, str], tuple[int, str]]
 

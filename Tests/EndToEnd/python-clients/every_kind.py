@@ -20,7 +20,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from cluster import Cluster, until
 
-FIXTURES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..")
+FIXTURES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../Fixtures")
 SPACE = "v"
 LOG = {"namespace": "default", "name": "speaks", "text": "every kind speaks"}
 # Of Kubernetes 1.33's kinds so many have been in the clients since 2022; a library that is asked for

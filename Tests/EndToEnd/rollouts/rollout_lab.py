@@ -1,4 +1,4 @@
-"""The three nodes of Fixtures/network/cluster with the add-on `rollouts`, for this folder's tests.
+"""The three nodes of Tests/EndToEnd/network/cluster with the add-on `rollouts`, for this folder's tests.
 
     python3 rollout_lab.py [test_x[.Class[.test]] ...]
     python3 rollout_lab.py --run COMMAND...

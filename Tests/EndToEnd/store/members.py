@@ -1,6 +1,6 @@
 """Real members of the store on loopback, for the scripts beside this file.
 
-The program is $KEELSON, or .build/debug/keelson. What is asked of the members is asked by etcdctl.
+The program is $KEELSON, or .build/release/keelson. What is asked of the members is asked by etcdctl.
 """
 
 import json
@@ -15,8 +15,8 @@ import threading
 import time
 import unittest
 
-ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..")
-KEELSON = os.path.abspath(os.environ.get("KEELSON", f"{ROOT}/.build/debug/keelson"))
+ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../..")
+KEELSON = os.path.abspath(os.environ.get("KEELSON", f"{ROOT}/.build/release/keelson"))
 ENVIRONMENT = {"PATH": os.environ["PATH"], "ETCDCTL_API": "3"}
 # Below the range that outgoing connections take.
 PORTS = iter(random.sample(range(20000, 32000), 2000))

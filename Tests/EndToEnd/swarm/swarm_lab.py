@@ -1,4 +1,4 @@
-"""The lab of Fixtures/containers around `keelson up --nodes 3`, for the tests of Swarm's verbs.
+"""The lab of Tests/EndToEnd/containers around `keelson up --nodes 3`, for the tests of Swarm's verbs.
 
     python3 swarm_lab.py [test_x[.Class[.test]] ...]
     python3 swarm_lab.py --run COMMAND...

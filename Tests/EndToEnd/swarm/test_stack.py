@@ -37,7 +37,7 @@ def traffic():
 class Stack(swarm_lab.Case):
     def setUp(self):
         self.folder = Path(tempfile.mkdtemp(dir=lab.SCRATCH))
-        shutil.copy(swarm_lab.HERE / "stack.yaml", self.folder)
+        shutil.copy(swarm_lab.HERE.parents[2] / "Fixtures/swarm/stack.yaml", self.folder)
 
     def deploy(self, version, greeting):
         (self.folder / ".env").write_text(f"VERSION={version}\n")

@@ -1,6 +1,6 @@
 """Runs scripts on Keelson with hollow nodes, and fails unless it answers as recorded. It needs root.
 
-    python3 -B replay.py [SCRIPT...]     the program is $KEELSON, or .build/debug/keelson
+    python3 -B replay.py [SCRIPT...]     the program is $KEELSON, or .build/release/keelson
 
 Scripts named *-corners run only if they are named, or with KEELSON_WHOLE.
 """

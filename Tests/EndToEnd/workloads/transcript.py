@@ -1,4 +1,4 @@
-"""Reads, runs and writes the files of recordings/. README.md explains their lines."""
+"""Reads, runs and writes the files of Fixtures/workloads/recordings. The README.md there explains their lines."""
 
 import dataclasses
 import itertools
@@ -51,7 +51,7 @@ class Step:
 
 def paths(names):
     """Returns the recordings with these names, or all of them."""
-    folder = HERE / "recordings"
+    folder = HERE.parents[2] / "Fixtures/workloads/recordings"
     return [folder / f"{name}.txt" for name in names] or sorted(folder.glob("*.txt"))
 
 

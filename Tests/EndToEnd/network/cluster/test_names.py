@@ -1,4 +1,4 @@
-"""Names in a real cluster. Fixtures/network/names tests the name server alone."""
+"""Names in a real cluster. Tests/EndToEnd/network/names tests the name server alone."""
 
 import os
 import signal

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import lab
 
-SAMPLES = Path(__file__).resolve().parents[2] / "samples"
+SAMPLES = Path(__file__).resolve().parents[4] / "Fixtures/samples"
 
 
 def fetch(address):

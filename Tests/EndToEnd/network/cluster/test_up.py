@@ -16,7 +16,7 @@ from places import HOST, Place
 
 NODES = ("n1", "n2", "n3")
 SERVER = "echo hello | tee /tmp/index.html; trap exit TERM; httpd -f -h /tmp & wait"
-RELEASED = three_nodes.HERE.parents[1] / "released/cluster-1.tar.gz"
+RELEASED = three_nodes.HERE.parents[3] / "Fixtures/released/cluster-1.tar.gz"
 
 
 def network_of(pid):

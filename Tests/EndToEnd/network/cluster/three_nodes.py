@@ -1,4 +1,4 @@
-"""The lab of Fixtures/containers around `keelson up --nodes 3`, for the tests of this folder.
+"""The lab of Tests/EndToEnd/containers around `keelson up --nodes 3`, for the tests of this folder.
 
     python3 three_nodes.py [test_x[.Class[.test]] ...]
     python3 three_nodes.py --run COMMAND...

@@ -23,7 +23,7 @@ import lab
 
 SERVER, UPSTREAM = "10.96.0.10", "127.0.0.53"
 POD, NODE, STRANGER = "10.244.0.2", "192.0.2.1", "192.0.2.99"
-TABLE = f"--table={HERE}/table.yaml"
+TABLE = f"--table={HERE.parents[3]}/Fixtures/network/names/table.yaml"
 
 # Each section is a list of texts such as "A 10.96.0.1".
 Response = collections.namedtuple("Response", "status flags answer authority additional text")

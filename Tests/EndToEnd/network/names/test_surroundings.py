@@ -92,7 +92,7 @@ class Surroundings(unittest.TestCase):
             self.assertEqual(dig("-p5300", WEB).answer, ["A 10.96.0.80"])
 
     def test_the_copy_stands_in_for_the_store(self):
-        table, text = self.folder / "table", (HERE / "table.yaml").read_text()
+        table, text = self.folder / "table", (HERE.parents[3] / "Fixtures/network/names/table.yaml").read_text()
         flags = f"--data-dir={self.folder}/copy", f"--forward={UPSTREAM}"
         informed = Server(f"--table={table}", *flags)
         cut_off = Server("--endpoints=http://127.0.0.1:1", *flags, ready_line="serving")
