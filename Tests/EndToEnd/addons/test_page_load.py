@@ -1,7 +1,7 @@
 """The page over 1,000 pods on hollow nodes, and through the loss of its API server.
 
-The times are always printed. They are held to their bounds with KEELSON_WHOLE=1, which needs a
-machine that does nothing else. Without it there are 200 pods.
+The bounds apply with KEELSON_WHOLE=1, which needs an idle machine. Without it there are 200 pods,
+and times may reach three times the bounds, because CI compiles in the background.
 """
 
 import json
@@ -69,8 +69,7 @@ class Crowd(page_rig.BrowserCase):
     def hold(self, what, milliseconds, bound):
         print(f"{PODS} pods: the longest of {len(milliseconds)} {what} took "
               f"{max(milliseconds):.0f} ms ", end="", flush=True)
-        if lab.WHOLE:
-            self.assertLessEqual(max(milliseconds), bound)
+        self.assertLessEqual(max(milliseconds), bound if lab.WHOLE else 3 * bound)
 
     def add_waiting_pod(self, name):
         self.create(lab.pod(name, schedulerName="nobody"))
