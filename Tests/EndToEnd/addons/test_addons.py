@@ -107,6 +107,7 @@ class Bundles(AddOnCase):
         self.cluster.call("DELETE", NAMESPACE)
 
 
+@lab.slow(30)
 class Setbacks(AddOnCase):
     def test_data_outlives_disabling(self):
         self.addon("enable")
@@ -156,6 +157,7 @@ class Processes(AddOnCase):
         self.cluster.call("DELETE", f"{definitions}/{name}")
 
 
+@lab.slow(30)
 class Upgrades(lab.Case):
     flags = ()
 
@@ -169,7 +171,3 @@ class Upgrades(lab.Case):
         lab.run(str(newer), "upgrade", "apply", env=self.cluster.environment)
         self.assertEqual(Path(f"/proc/{self.cluster.pid('addon-monitoring')}/exe").resolve(), newer)
         lab.until(lambda: self.cluster.keelson("addon", check=False).returncode == 0, "its health")
-
-
-if not lab.WHOLE:
-    del Setbacks, Upgrades

@@ -83,15 +83,15 @@ class Demos(DemoCase):
         self.delete(namespace, "namespaces")
 
 
-if lab.WHOLE:
-    class WithoutContainers(DemoCase):
-        flags = ("--runtime", "process")
+@lab.slow(30)
+class WithoutContainers(DemoCase):
+    flags = ("--runtime", "process")
 
-        def test_each_runs_or_says_that_it_needs_containers(self):
-            for name in FINDINGS:
-                with self.subTest(name):
-                    done = self.demo(name)
-                    if name in ("discovery", "storage"):
-                        self.assertIn("needs containers", done.stderr)
-                    else:
-                        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+    def test_each_runs_or_says_that_it_needs_containers(self):
+        for name in FINDINGS:
+            with self.subTest(name):
+                done = self.demo(name)
+                if name in ("discovery", "storage"):
+                    self.assertIn("needs containers", done.stderr)
+                else:
+                    self.assertEqual(done.returncode, 0, done.stdout + done.stderr)

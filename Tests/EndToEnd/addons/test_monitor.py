@@ -147,6 +147,7 @@ class ByHand(MonitorCase):
             self.assertIn(done.returncode, (1, 2))
 
 
+@lab.slow(30)
 class AtLength(MonitorCase):
     def test_a_page_gives_the_series_that_it_gives_in_prometheus(self):
         target, other = self.serve(), "127.0.0.1:19091"
@@ -184,7 +185,3 @@ class AtLength(MonitorCase):
         monitor.wait()
         self.start(self.command())
         self.assertEqual(self.samples()[:len(before)], before)
-
-
-if not lab.WHOLE:
-    del AtLength

@@ -204,6 +204,7 @@ class Monitoring(lab.Case):
         lab.until(lambda: "__name__" in self.kubectl(*ask, check=False).stdout, "ann's right")
 
 
+@lab.slow(30)
 class WithoutRoot(unittest.TestCase):
     def test_a_cluster_of_processes_is_monitored_and_keeps_its_samples(self):
         self.enterContext(lab.another_host())
@@ -224,7 +225,3 @@ class WithoutRoot(unittest.TestCase):
         lab.until(lambda: lab.is_listening("127.0.0.1:9090"), "the monitor")
         restarts = 'changes(process_start_time_seconds{job="apiserver"}[10m]) == 1'
         lab.until(lambda: query(SERVER, restarts), "samples from before and after")
-
-
-if not lab.WHOLE:
-    del WithoutRoot

@@ -1,22 +1,15 @@
-"""The page with the add-on monitoring, and over a store that loses its majority.
-
-These tests take longer than CI has, and exist only with KEELSON_WHOLE=1.
-"""
+"""The page with the add-on monitoring, and over a store that loses its majority."""
 
 import contextlib
 import os
 import signal
-import unittest
 
 import lab
 import page_rig
 from page_rig import MARKUP
 
 
-def load_tests(_loader, tests, _pattern):
-    return tests if lab.WHOLE else unittest.TestSuite()
-
-
+@lab.slow(30)
 class Operations(page_rig.BrowserCase):
     def test_metrics_show_alerts_and_charts(self):
         self.cluster.keelson("addon", "enable", "monitoring")

@@ -247,6 +247,7 @@ class Registry(RegistryCase):
         print(f"{len(pushed)} pushes, {len(removals)} collections", end=" ", file=sys.stderr)
 
 
+@lab.slow(30)
 class Upkeep(RegistryCase):
     flags = ("--nodes", "1")
     own_host = True
@@ -275,7 +276,3 @@ class Upkeep(RegistryCase):
         self.cluster.up()
         lab.until(self.is_serving, "a certificate of the new authority")
         self.run_image("before:1", "n1")
-
-
-if not lab.WHOLE:
-    del Upkeep

@@ -1,6 +1,6 @@
 """Sends deep, long, expanding and unusual input to a real API server under a memory limit.
 
-    KEELSON=.build/release/keelson python3 Tests/EndToEnd/api-input/input_lab.py [TEST...]
+    Tests/EndToEnd/run api-input/
 
 KEELSON_SEED selects other inputs, and KEELSON_WHOLE=1 runs all of them. Needs root, etcdctl,
 kubectl (KUBECTL) and PyYAML. The cluster runs in its own network namespace.
@@ -209,11 +209,11 @@ class Case(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if "KEELSON_ISOLATED" not in os.environ:
-        os.execvpe("unshare", ["unshare", "--net", sys.executable, "-B", *sys.argv],
-                   {**os.environ, "KEELSON_ISOLATED": "1"})
+    import isolation
+    import supplies
+    os.environ.setdefault("KUBECTL", supplies.kubectl("1.37"))
+    isolation.unshare(isolation.CLONE_NEWNET)
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     sys.setrecursionlimit(10_000)
     http.client._MAXHEADERS = 1000  # A response can have hundreds of warnings.
-    names = sys.argv[1:] or ["test_limits", "test_unreadable", "test_generated"]
-    unittest.main(module=None, argv=[sys.argv[0], "-v", *names], warnings="ignore")
+    unittest.main(module=None, argv=[sys.argv[0], "-v", *sys.argv[1:]], warnings="ignore")

@@ -4,6 +4,7 @@ import lab
 from compose_rig import ProjectCase, builds, page
 
 
+@lab.slow(30)
 class Builds(ProjectCase):
     @classmethod
     def setUpClass(cls):

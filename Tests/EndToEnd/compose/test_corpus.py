@@ -116,6 +116,7 @@ def has_run(pod):
     return False
 
 
+@lab.slow(900)
 class Corpus(unittest.TestCase):
     maxDiff = None
 

@@ -47,6 +47,14 @@ SCRATCH = None  # A folder that is removed at the end.
 cluster = None
 
 
+def slow(seconds):
+    """Marks a test or class as slow. The runner divides slow tests into slices by their usual time."""
+    def mark(test):
+        test.slow_seconds = seconds
+        return test
+    return mark
+
+
 def until(holds, what, seconds=DEADLINE_SECONDS):
     """Returns the first true value of `holds()`. `what` is a text, or a function that makes one."""
     start = time.monotonic()

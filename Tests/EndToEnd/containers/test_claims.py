@@ -149,82 +149,82 @@ class Claims(Case):
             self.assertLess(seconds, 5)
 
 
-if lab.WHOLE:
-    class Misfortunes(Case):
-        """The agent finds stand-ins before the real programs, in a folder that begins empty."""
+@lab.slow(30)
+class Misfortunes(Case):
+    """The agent finds stand-ins before the real programs, in a folder that begins empty."""
 
-        flags = ()
+    flags = ()
 
-        @classmethod
-        def setUpClass(cls):
-            cls.programs = Path(tempfile.mkdtemp(dir=lab.SCRATCH))
-            with unittest.mock.patch.dict(os.environ, PATH=f"{cls.programs}:{os.environ['PATH']}"):
-                super().setUpClass()
+    @classmethod
+    def setUpClass(cls):
+        cls.programs = Path(tempfile.mkdtemp(dir=lab.SCRATCH))
+        with unittest.mock.patch.dict(os.environ, PATH=f"{cls.programs}:{os.environ['PATH']}"):
+            super().setUpClass()
 
-        def stand_in(self, program, script):
-            path = self.programs / program
-            path.write_text(f"#!/bin/sh\n{script}\n")
-            path.chmod(0o755)
-            self.addCleanup(path.unlink, missing_ok=True)
-            return path
+    def stand_in(self, program, script):
+        path = self.programs / program
+        path.write_text(f"#!/bin/sh\n{script}\n")
+        path.chmod(0o755)
+        self.addCleanup(path.unlink, missing_ok=True)
+        return path
 
-        def kill_agent_after(self, program, action):
-            """Kills the agent when the program has done its work, before the agent hears of it."""
-            path = self.stand_in(program, f'{shutil.which(program)} "$@" || exit; rm $0; exec sleep 60')
-            action()
-            lab.until(lambda: not path.exists(), f"a run of {program}")
-            os.kill(self.cluster.pid("n1"), signal.SIGKILL)
+    def kill_agent_after(self, program, action):
+        """Kills the agent when the program has done its work, before the agent hears of it."""
+        path = self.stand_in(program, f'{shutil.which(program)} "$@" || exit; rm $0; exec sleep 60')
+        action()
+        lab.until(lambda: not path.exists(), f"a run of {program}")
+        os.kill(self.cluster.pid("n1"), signal.SIGKILL)
 
-        def test_a_copy_that_would_fill_the_disk_waits_for_room(self):
-            volumes = Path(self.cluster.folder, "nodes/n1/volumes")
-            volumes.mkdir(exist_ok=True)
-            lab.run("mount", "-t", "tmpfs", "-o", "size=132m", "tmpfs", str(volumes))
-            self.addCleanup(lab.run, "umount", "--lazy", str(volumes))
-            self.stand_in("resize2fs", f'[ -f "$1" ] && exec {shutil.which("resize2fs")} "$1"')
-            self.create(claim("tight", "64Mi"))
-            self.start("tight", f"yes | head -c {40 * MIB} >most; sync most")
-            self.stop("tight")
-            self.patch("tight", wish("96Mi"), CLAIMS)
-            self.wait_event("tight", "no room for a copy")
-            lab.run("mount", "-o", "remount,size=256m", str(volumes))
-            self.wait_capacity("tight", "96Mi")
-            folder = self.folder("tight")
-            self.assertEqual((folder / "files/data/most").stat().st_size, 40 * MIB)
-            self.delete("tight", CLAIMS)
+    def test_a_copy_that_would_fill_the_disk_waits_for_room(self):
+        volumes = Path(self.cluster.folder, "nodes/n1/volumes")
+        volumes.mkdir(exist_ok=True)
+        lab.run("mount", "-t", "tmpfs", "-o", "size=132m", "tmpfs", str(volumes))
+        self.addCleanup(lab.run, "umount", "--lazy", str(volumes))
+        self.stand_in("resize2fs", f'[ -f "$1" ] && exec {shutil.which("resize2fs")} "$1"')
+        self.create(claim("tight", "64Mi"))
+        self.start("tight", f"yes | head -c {40 * MIB} >most; sync most")
+        self.stop("tight")
+        self.patch("tight", wish("96Mi"), CLAIMS)
+        self.wait_event("tight", "no room for a copy")
+        lab.run("mount", "-o", "remount,size=256m", str(volumes))
+        self.wait_capacity("tight", "96Mi")
+        folder = self.folder("tight")
+        self.assertEqual((folder / "files/data/most").stat().st_size, 40 * MIB)
+        self.delete("tight", CLAIMS)
+        self.wait_removed(folder)
+
+    def test_a_killed_agent_loses_and_leaks_nothing(self):
+        for name in ["mke2fs", "mount"]:
+            self.kill_agent_after(
+                name, lambda: self.create(claim(name), pod(name, "echo precious >note")))
+            self.output(name)
+            self.stop(name)
+            self.kill_agent_after("resize2fs", lambda: self.patch(name, wish("99Mi"), CLAIMS))
+            self.wait_capacity(name, "99Mi")
+            self.assertEqual(self.start(name, "fallocate -l 64M f && cat note"), ["precious"])
+            folder = self.folder(name)
+            self.assertEqual(sorted(os.listdir(folder)), ["files", "image", "size"])
+            self.assertEqual(list(folder.parent.glob(".*")), [])
+            self.stop(name)
+            self.delete(name, CLAIMS)
             self.wait_removed(folder)
 
-        def test_a_killed_agent_loses_and_leaks_nothing(self):
-            for name in ["mke2fs", "mount"]:
-                self.kill_agent_after(
-                    name, lambda: self.create(claim(name), pod(name, "echo precious >note")))
-                self.output(name)
-                self.stop(name)
-                self.kill_agent_after("resize2fs", lambda: self.patch(name, wish("99Mi"), CLAIMS))
-                self.wait_capacity(name, "99Mi")
-                self.assertEqual(self.start(name, "fallocate -l 64M f && cat note"), ["precious"])
-                folder = self.folder(name)
-                self.assertEqual(sorted(os.listdir(folder)), ["files", "image", "size"])
-                self.assertEqual(list(folder.parent.glob(".*")), [])
-                self.stop(name)
-                self.delete(name, CLAIMS)
-                self.wait_removed(folder)
+    def test_data_is_back_after_the_cluster_was_down_and_a_loss_is_told(self):
+        self.create(claim("kept"), claim("lost"))
+        self.start("kept", "echo life >>note; wc -l note")
+        self.start("lost", "true")
+        lost = self.folder("lost")
+        self.cluster.down()
+        lab.until(lambda: not holders(lost.parent), lambda: f"the end of {holders(lost.parent)}")
+        shutil.rmtree(lost)
+        self.cluster.up()
+        self.wait_log("kept", "2 note")
+        self.wait_event("lost", "is gone: restore that folder")
+        self.assertFalse(lost.exists())
 
-        def test_data_is_back_after_the_cluster_was_down_and_a_loss_is_told(self):
-            self.create(claim("kept"), claim("lost"))
-            self.start("kept", "echo life >>note; wc -l note")
-            self.start("lost", "true")
-            lost = self.folder("lost")
-            self.cluster.down()
-            lab.until(lambda: not holders(lost.parent), lambda: f"the end of {holders(lost.parent)}")
-            shutil.rmtree(lost)
-            self.cluster.up()
-            self.wait_log("kept", "2 note")
-            self.wait_event("lost", "is gone: restore that folder")
-            self.assertFalse(lost.exists())
-
-        def test_a_node_that_cannot_mount_gives_a_folder_and_says_so(self):
-            self.stand_in("mount", "echo no loop device >&2; exit 32")
-            self.create(claim("plain"))
-            self.assertEqual(self.start("plain", "touch file; ls"), ["file"])
-            self.wait_event("plain", "whose size is not enforced: mount failed: no loop device")
-            self.assertIn("keelson.dev/size-not-enforced", self.volume("plain")["metadata"]["annotations"])
+    def test_a_node_that_cannot_mount_gives_a_folder_and_says_so(self):
+        self.stand_in("mount", "echo no loop device >&2; exit 32")
+        self.create(claim("plain"))
+        self.assertEqual(self.start("plain", "touch file; ls"), ["file"])
+        self.wait_event("plain", "whose size is not enforced: mount failed: no loop device")
+        self.assertIn("keelson.dev/size-not-enforced", self.volume("plain")["metadata"]["annotations"])

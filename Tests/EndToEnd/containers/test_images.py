@@ -185,34 +185,35 @@ class Images(lab.Case):
         self.assertEqual(self.output(self.job("tools", "tools:1", script, policy="Never")),
                          lab.run("bash", "-c", "echo $BASH_VERSION").stdout + "root\n1777\n")
 
-    if lab.WHOLE:
-        def test_a_slow_pull_is_shared_tells_its_progress_and_holds_up_no_other(self):
-            self.registry.image("slow", marked(size=3 << 20), moods="stall")
-            for name in [self.job(name, "fickle.test/slow") for name in ("first", "second")]:
-                lab.until(lambda: any("0 of 3 MiB" in each["message"] for each in self.events(name)),
-                          lambda: self.describe(name))
-            self.output(self.job("quick", "busybox", "true"))
-            self.assertEqual([each.kind for each in self.registry.requests
-                              if each.repository == "slow"], ["manifests", "blobs", "blobs"])
-            self.registry.moods["slow"].clear()
-            self.registry.hang_up()
-            lab.until(lambda: "slow" in self.cluster.keelson("image", "list").stdout, "the pull")
+    @lab.slow(30)
+    def test_a_slow_pull_is_shared_tells_its_progress_and_holds_up_no_other(self):
+        self.registry.image("slow", marked(size=3 << 20), moods="stall")
+        for name in [self.job(name, "fickle.test/slow") for name in ("first", "second")]:
+            lab.until(lambda: any("0 of 3 MiB" in each["message"] for each in self.events(name)),
+                      lambda: self.describe(name))
+        self.output(self.job("quick", "busybox", "true"))
+        self.assertEqual([each.kind for each in self.registry.requests
+                          if each.repository == "slow"], ["manifests", "blobs", "blobs"])
+        self.registry.moods["slow"].clear()
+        self.registry.hang_up()
+        lab.until(lambda: "slow" in self.cluster.keelson("image", "list").stdout, "the pull")
 
-        def test_garbage_goes_oldest_first_until_there_is_room(self):
-            self.cluster.keelson("image", "build", "a/built", "--from-host", "busybox")
-            names = [f"fickle.test/{name}:latest" for name in ("held", "older", "newer")]
-            for name in "held", "older", "newer":
-                self.registry.image(name, BUSYBOX, marked(size=4 << 20))
-            self.cluster.keelson("image", "pull", *names)
-            self.create(lab.pod("holder", image=names[0]))
-            self.wait("holder")
+    @lab.slow(30)
+    def test_garbage_goes_oldest_first_until_there_is_room(self):
+        self.cluster.keelson("image", "build", "a/built", "--from-host", "busybox")
+        names = [f"fickle.test/{name}:latest" for name in ("held", "older", "newer")]
+        for name in "held", "older", "newer":
+            self.registry.image(name, BUSYBOX, marked(size=4 << 20))
+        self.cluster.keelson("image", "pull", *names)
+        self.create(lab.pod("holder", image=names[0]))
+        self.wait("holder")
 
-            def ids():
-                lines = self.cluster.keelson("image", "list").stdout.splitlines()[1:]
-                return dict(line.split()[:2] for line in lines)
+        def ids():
+            lines = self.cluster.keelson("image", "list").stdout.splitlines()[1:]
+            return dict(line.split()[:2] for line in lines)
 
-            for second, name in enumerate(["docker.io/a/built:latest", *names]):
-                os.utime(next(self.images.glob(f"blobs/{ids()[name]}*")), (second, second))
-            self.resize_disk(shutil.disk_usage(self.images).used * 100 // 90)
-            lab.until(lambda: "to make room" in self.cluster.log("n1"), "a collection", 90)
-            self.assertEqual(list(ids()), ["docker.io/a/built:latest", names[0], names[2]])
+        for second, name in enumerate(["docker.io/a/built:latest", *names]):
+            os.utime(next(self.images.glob(f"blobs/{ids()[name]}*")), (second, second))
+        self.resize_disk(shutil.disk_usage(self.images).used * 100 // 90)
+        lab.until(lambda: "to make room" in self.cluster.log("n1"), "a collection", 90)
+        self.assertEqual(list(ids()), ["docker.io/a/built:latest", names[0], names[2]])

@@ -148,14 +148,14 @@ class OneNode(NodeCase):
         self.assertRegex(self.failure("above", "Evicted"),
                          r"available: 110Mi\. Container main was using \d+.i, request is 4Mi")
 
-    if lab.WHOLE:
-        def test_want_of_process_ids_evicts_the_pod_with_most_first(self):
-            self.start(*(lab.pod(f"with-{count}", "sleep 3600 & " * count + OBEDIENT)
-                         for count in (0, 20, 10)))
-            ids = min(int(read(f"/proc/sys/kernel/{name}")) for name in ("pid_max", "threads-max"))
-            with self.posing("/proc/loadavg", r"/\d+", f"/{ids - 1500}"):
-                self.wait_taints("pid-pressure")
-                self.expect_evictions("with-20", "with-10", "with-0", resource="pids")
+    @lab.slow(30)
+    def test_want_of_process_ids_evicts_the_pod_with_most_first(self):
+        self.start(*(lab.pod(f"with-{count}", "sleep 3600 & " * count + OBEDIENT)
+                     for count in (0, 20, 10)))
+        ids = min(int(read(f"/proc/sys/kernel/{name}")) for name in ("pid_max", "threads-max"))
+        with self.posing("/proc/loadavg", r"/\d+", f"/{ids - 1500}"):
+            self.wait_taints("pid-pressure")
+            self.expect_evictions("with-20", "with-10", "with-0", resource="pids")
 
     def test_a_shutdown_ends_critical_pods_last_and_outlives_the_agent(self):
         def leaver(name, **spec):
@@ -187,23 +187,23 @@ class OneNode(NodeCase):
         path.write_text(json.dumps(json.loads(path.read_text()) | {"boot": "earlier"}))
         self.wait_taints()
 
-    if lab.WHOLE:
-        def test_pods_are_back_after_a_loss_of_power_before_the_store_is(self):
-            token = "/var/run/secrets/kubernetes.io/serviceaccount/token"
-            script = f"echo up >>/host/diary; until [ -s {token} ]; do sleep 0.05; done; {OBEDIENT}"
-            self.start(self.diarist("lasting", script), lab.pod("once", OBEDIENT, restartPolicy="Never"))
-            command = read(f"/proc/{self.cluster.pid('n1')}/cmdline").split("\0")[:-1]
-            self.cut_power()
-            with subprocess.Popen([*command, "--node-lease-duration=2s"],
-                                  stderr=subprocess.DEVNULL) as agent:
-                try:
-                    lab.until(lambda: read(self.diary) == "up\nup\n", "the pod's second start")
-                finally:
-                    agent.terminate()
-            self.cluster.up()
-            self.wait("lasting", lambda pod: lab.ready(pod) and lab.status(pod)["restartCount"] == 1)
-            self.wait_log("lasting", "set")
-            self.wait("once", lab.phase("Failed"))
+    @lab.slow(30)
+    def test_pods_are_back_after_a_loss_of_power_before_the_store_is(self):
+        token = "/var/run/secrets/kubernetes.io/serviceaccount/token"
+        script = f"echo up >>/host/diary; until [ -s {token} ]; do sleep 0.05; done; {OBEDIENT}"
+        self.start(self.diarist("lasting", script), lab.pod("once", OBEDIENT, restartPolicy="Never"))
+        command = read(f"/proc/{self.cluster.pid('n1')}/cmdline").split("\0")[:-1]
+        self.cut_power()
+        with subprocess.Popen([*command, "--node-lease-duration=2s"],
+                              stderr=subprocess.DEVNULL) as agent:
+            try:
+                lab.until(lambda: read(self.diary) == "up\nup\n", "the pod's second start")
+            finally:
+                agent.terminate()
+        self.cluster.up()
+        self.wait("lasting", lambda pod: lab.ready(pod) and lab.status(pod)["restartCount"] == 1)
+        self.wait_log("lasting", "set")
+        self.wait("once", lab.phase("Failed"))
 
     def cut_power(self):
         """Kills the cluster's processes and its pods', and takes the pods' mounts away."""

@@ -116,106 +116,106 @@ class Counts(Case):
         self.wait_ready("first", 1)
 
 
-if lab.WHOLE:
-    class AtLength(Case):
-        def test_undo_brings_the_configuration_back_and_an_apply_leaves_it(self):
-            for colour in "red", "green", "blue":
-                self.apply_painters("undone", colour)
-                self.wait_colours("undone", colour, colour)
-            self.kubectl("rollout", "undo", "deployment/undone", "--to-revision=1")
-            self.wait_colours("undone", "red", "red")
-            pods = self.wait_ready("undone", 2)
-            self.apply_painters("undone", "blue")
-            self.rolled_out("undone")
-            self.assertEqual(self.wait_ready("undone", 2), pods)
+@lab.slow(30)
+class AtLength(Case):
+    def test_undo_brings_the_configuration_back_and_an_apply_leaves_it(self):
+        for colour in "red", "green", "blue":
+            self.apply_painters("undone", colour)
+            self.wait_colours("undone", colour, colour)
+        self.kubectl("rollout", "undo", "deployment/undone", "--to-revision=1")
+        self.wait_colours("undone", "red", "red")
+        pods = self.wait_ready("undone", 2)
+        self.apply_painters("undone", "blue")
+        self.rolled_out("undone")
+        self.assertEqual(self.wait_ready("undone", 2), pods)
 
-        def test_a_secret_of_variables_waits_for_its_quota_under_server_side_apply(self):
-            def apply(colour, replicas):
-                pod = lab.pod("hidden", "echo $colour" + STAY,
-                              main={"envFrom": [{"secretRef": {"name": "hidden"}}]})
-                wishes = {"rollout-on-change": "true", "canary-seconds": "1"}
-                secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "hidden"},
-                          "stringData": {"colour": colour}}
-                for each in secret, workload("Deployment", "hidden", replicas, pod, wishes):
-                    self.kubectl("apply", "--server-side", "-f", "-", input=json.dumps(each))
-            apply("red", 1)
-            self.wait_colours("hidden", "red")
-            self.kubectl("create", "quota", "few", "--hard=secrets=2")
-            self.wait_for(lambda: self.get("few", "resourcequotas")["status"].get("used"),
-                          {"secrets": "2"})
-            apply("blue", 2)
-            self.wait_colours("hidden", "red", "red")
-            lab.until(lambda: "exceeded quota" in json.dumps(self.get("hidden", "deployments")),
-                      "the refusal in the status")
-            self.delete("few", "resourcequotas")
-            self.wait_colours("hidden", "blue", "blue")
+    def test_a_secret_of_variables_waits_for_its_quota_under_server_side_apply(self):
+        def apply(colour, replicas):
+            pod = lab.pod("hidden", "echo $colour" + STAY,
+                          main={"envFrom": [{"secretRef": {"name": "hidden"}}]})
+            wishes = {"rollout-on-change": "true", "canary-seconds": "1"}
+            secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "hidden"},
+                      "stringData": {"colour": colour}}
+            for each in secret, workload("Deployment", "hidden", replicas, pod, wishes):
+                self.kubectl("apply", "--server-side", "-f", "-", input=json.dumps(each))
+        apply("red", 1)
+        self.wait_colours("hidden", "red")
+        self.kubectl("create", "quota", "few", "--hard=secrets=2")
+        self.wait_for(lambda: self.get("few", "resourcequotas")["status"].get("used"),
+                      {"secrets": "2"})
+        apply("blue", 2)
+        self.wait_colours("hidden", "red", "red")
+        lab.until(lambda: "exceeded quota" in json.dumps(self.get("hidden", "deployments")),
+                  "the refusal in the status")
+        self.delete("few", "resourcequotas")
+        self.wait_colours("hidden", "blue", "blue")
 
-        def test_twenty_pods_reload_even_if_their_agent_was_away(self):
-            pod = lab.pod("many", RELOADER, main={"volumeMounts": [MOUNT]}, volumes=volumes("many"),
-                          metadata={"annotations": {"keelson.dev/signal-on-change": "main=HUP"}})
-            self.create(config_map("many", "red"), workload("Deployment", "many", 20, pod))
-            self.addCleanup(self.delete, "many", "deployments")
-            names = self.wait_ready("many", 20)
+    def test_twenty_pods_reload_even_if_their_agent_was_away(self):
+        pod = lab.pod("many", RELOADER, main={"volumeMounts": [MOUNT]}, volumes=volumes("many"),
+                      metadata={"annotations": {"keelson.dev/signal-on-change": "main=HUP"}})
+        self.create(config_map("many", "red"), workload("Deployment", "many", 20, pod))
+        self.addCleanup(self.delete, "many", "deployments")
+        names = self.wait_ready("many", 20)
 
-            def all_say(text):
-                return lambda: all(text in self.logs(name) for name in names)
-            lab.until(all_say("begun"), "all to begin")
-            self.paint("many", "green")
-            lab.until(all_say("got green"), "all to reload", seconds=10)
-            agent = self.cluster.pid("n1")
-            os.kill(agent, signal.SIGSTOP)
-            self.paint("many", "blue")
-            os.kill(agent, signal.SIGKILL)
-            for name in names:
-                self.wait_log(name, "got blue")
+        def all_say(text):
+            return lambda: all(text in self.logs(name) for name in names)
+        lab.until(all_say("begun"), "all to begin")
+        self.paint("many", "green")
+        lab.until(all_say("got green"), "all to reload", seconds=10)
+        agent = self.cluster.pid("n1")
+        os.kill(agent, signal.SIGSTOP)
+        self.paint("many", "blue")
+        os.kill(agent, signal.SIGKILL)
+        for name in names:
+            self.wait_log(name, "got blue")
 
-        def test_scaling_reaches_fifty_or_names_what_ends(self):
-            self.create(workload("Deployment", "fifty", 1))
-            self.addCleanup(self.delete, "fifty", "deployments")
-            self.kubectl("scale", "deployment/fifty", "--replicas=50")
-            self.wait_ready("fifty", 50)
-            memory = self.get("n1", "nodes")["status"]["allocatable"]["memory"]
-            pod = lab.pod("large", main={"resources": {"requests": {"memory": memory}}})
-            self.create(workload("Deployment", "large", 2, pod))
-            self.addCleanup(self.delete, "large", "deployments")
-            lab.until(lambda: "Insufficient memory" in json.dumps(self.listed("large")), "the reason")
+    def test_scaling_reaches_fifty_or_names_what_ends(self):
+        self.create(workload("Deployment", "fifty", 1))
+        self.addCleanup(self.delete, "fifty", "deployments")
+        self.kubectl("scale", "deployment/fifty", "--replicas=50")
+        self.wait_ready("fifty", 50)
+        memory = self.get("n1", "nodes")["status"]["allocatable"]["memory"]
+        pod = lab.pod("large", main={"resources": {"requests": {"memory": memory}}})
+        self.create(workload("Deployment", "large", 2, pod))
+        self.addCleanup(self.delete, "large", "deployments")
+        lab.until(lambda: "Insufficient memory" in json.dumps(self.listed("large")), "the reason")
 
-        def test_a_replica_set_adopts_releases_and_orphans_running_pods(self):
-            def owners(name):
-                return [each["name"] for each in self.get(name)["metadata"].get("ownerReferences", [])]
-            self.create(lab.pod("stray", metadata={"labels": {"app": "set"}}))
-            container = lab.status(self.wait("stray"))["containerID"]
-            self.create(workload("ReplicaSet", "set", 2))
-            self.wait_for(lambda: owners("stray"), ["set"])
-            self.kubectl("label", "--overwrite", "pod/stray", "app=free")
-            self.wait_for(lambda: owners("stray"), [])
-            pods = self.wait_ready("set", 2)
-            self.kubectl("delete", "replicaset/set", "--cascade=orphan")
-            self.assertEqual([owners(name) for name in pods], [[], []])
-            self.assertEqual(lab.status(self.wait("stray"))["containerID"], container)
+    def test_a_replica_set_adopts_releases_and_orphans_running_pods(self):
+        def owners(name):
+            return [each["name"] for each in self.get(name)["metadata"].get("ownerReferences", [])]
+        self.create(lab.pod("stray", metadata={"labels": {"app": "set"}}))
+        container = lab.status(self.wait("stray"))["containerID"]
+        self.create(workload("ReplicaSet", "set", 2))
+        self.wait_for(lambda: owners("stray"), ["set"])
+        self.kubectl("label", "--overwrite", "pod/stray", "app=free")
+        self.wait_for(lambda: owners("stray"), [])
+        pods = self.wait_ready("set", 2)
+        self.kubectl("delete", "replicaset/set", "--cascade=orphan")
+        self.assertEqual([owners(name) for name in pods], [[], []])
+        self.assertEqual(lab.status(self.wait("stray"))["containerID"], container)
 
-        def test_a_deployment_pauses_scales_in_proportion_is_late_and_forgets(self):
-            """The numbers are those of "Proportional scaling" in Kubernetes' documentation."""
-            def sizes():
-                return sorted(each["spec"]["replicas"] for each in self.listed("life", "replicasets"))
+    def test_a_deployment_pauses_scales_in_proportion_is_late_and_forgets(self):
+        """The numbers are those of "Proportional scaling" in Kubernetes' documentation."""
+        def sizes():
+            return sorted(each["spec"]["replicas"] for each in self.listed("life", "replicasets"))
 
-            def progress():
-                conditions = self.get("life", "deployments")["status"]["conditions"]
-                return next(each["reason"] for each in conditions if each["type"] == "Progressing")
-            strategy = {"rollingUpdate": {"maxSurge": 3, "maxUnavailable": 2}}
-            self.create(workload("Deployment", "life", 10, strategy=strategy, revisionHistoryLimit=0))
-            self.addCleanup(self.delete, "life", "deployments")
-            self.rolled_out("life")
-            self.kubectl("rollout", "pause", "deployment/life")
-            self.kubectl("set", "image", "deployment/life", "main=absent")
-            self.wait_for(lambda: self.get("life", "deployments")["status"]["observedGeneration"], 3)
-            self.assertEqual((progress(), sizes()), ("DeploymentPaused", [10]))
-            self.kubectl("rollout", "resume", "deployment/life")
-            self.wait_for(sizes, [5, 8])
-            self.kubectl("scale", "deployment/life", "--replicas=15")
-            self.wait_for(sizes, [7, 11])
-            self.patch("life", {"spec": {"progressDeadlineSeconds": 1}}, "deployments")
-            self.wait_for(progress, "ProgressDeadlineExceeded")
-            self.kubectl("rollout", "undo", "deployment/life")
-            self.wait_for(sizes, [15])
-            self.wait_ready("life", 15)
+        def progress():
+            conditions = self.get("life", "deployments")["status"]["conditions"]
+            return next(each["reason"] for each in conditions if each["type"] == "Progressing")
+        strategy = {"rollingUpdate": {"maxSurge": 3, "maxUnavailable": 2}}
+        self.create(workload("Deployment", "life", 10, strategy=strategy, revisionHistoryLimit=0))
+        self.addCleanup(self.delete, "life", "deployments")
+        self.rolled_out("life")
+        self.kubectl("rollout", "pause", "deployment/life")
+        self.kubectl("set", "image", "deployment/life", "main=absent")
+        self.wait_for(lambda: self.get("life", "deployments")["status"]["observedGeneration"], 3)
+        self.assertEqual((progress(), sizes()), ("DeploymentPaused", [10]))
+        self.kubectl("rollout", "resume", "deployment/life")
+        self.wait_for(sizes, [5, 8])
+        self.kubectl("scale", "deployment/life", "--replicas=15")
+        self.wait_for(sizes, [7, 11])
+        self.patch("life", {"spec": {"progressDeadlineSeconds": 1}}, "deployments")
+        self.wait_for(progress, "ProgressDeadlineExceeded")
+        self.kubectl("rollout", "undo", "deployment/life")
+        self.wait_for(sizes, [15])
+        self.wait_ready("life", 15)

@@ -1,6 +1,6 @@
 """A running cluster gets another program, and its earlier one again, while clients go on.
 
-With $OLD_KEELSON, the program of the release b4999a5, the cluster begins as that release's.
+With $OLD_KEELSON, the binary of the release $OLD_RELEASE, the cluster starts on that release.
 """
 
 import http.client
@@ -18,6 +18,7 @@ import lab
 from test_renewal import Load
 
 OLD = os.environ.get("OLD_KEELSON")
+FIRST_RELEASE = os.environ.get("OLD_RELEASE") == "b4999a5"
 
 
 class InPlace(unittest.TestCase):
@@ -26,7 +27,7 @@ class InPlace(unittest.TestCase):
         self.program = f"{tempfile.mkdtemp(dir=lab.SCRATCH)}/keelson"
         self.install(OLD or lab.KEELSON)
         self.addCleanup(self.cluster.down, "--purge")
-        self.keelson("up", *([] if OLD else ["--runtime=process"]))
+        self.keelson("up", *([] if FIRST_RELEASE else ["--runtime=process"]))
         self.cluster.port = json.loads(self.read("cluster.json"))["apiServers"][0]["port"]
         self.cluster.tls = self.cluster.tls_of("kubernetes-admin")
         self.command = [lab.KUBECTLS[max(lab.KUBECTLS)], f"--kubeconfig={self.cluster.folder}/kubeconfig"]
@@ -82,7 +83,7 @@ class InPlace(unittest.TestCase):
         self.addCleanup(watcher.kill)
         kept = self.connection()
         # The release cuts off whom it has accepted and not yet heard, and idle clients of HTTP/1.1.
-        bare = [] if OLD else [lambda _: self.post(kept), lambda _: self.post(self.connection())]
+        bare = [] if FIRST_RELEASE else [lambda _: self.post(kept), lambda _: self.post(self.connection())]
         start = self.cluster.call("GET", "/api/v1/namespaces/default/configmaps")["metadata"]["resourceVersion"]
         with Load(lambda number: self.kubectl("create", "configmap", f"k{number}"), *bare) as load:
             load.pass_a_round()
@@ -101,7 +102,7 @@ class InPlace(unittest.TestCase):
 
         self.keelson("upgrade", "rollback")
         previous = f"{self.cluster.folder}/previous/keelson"
-        self.assertEqual(self.programs(), {"members": {self.program if OLD else previous}, "others": {previous}})
+        self.assertEqual(self.programs(), {"members": {self.program if FIRST_RELEASE else previous}, "others": {previous}})
         for replicas in 2, 3:
             self.kubectl("scale", "deployment/web", f"--replicas={replicas}")
             self.kubectl("rollout", "status", "deployment/web")

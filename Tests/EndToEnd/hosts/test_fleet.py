@@ -10,6 +10,7 @@ from machines import Machine
 from test_renewal import Load
 
 
+@lab.slow(400)
 class Fleet(machines.Case):
     def setUp(self):
         self.assertTrue(lab.WHOLE, "only the root from debootstrap has an sshd: set KEELSON_WHOLE=1")

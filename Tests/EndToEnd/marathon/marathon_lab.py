@@ -1,11 +1,10 @@
 """The lab of Tests/EndToEnd/containers with the add-on `marathon`, for the tests of this folder.
 
-    python3 marathon_lab.py [test_x[.Class[.test]] ...]
+    Tests/EndToEnd/run marathon/
     python3 marathon_lab.py --run COMMAND...
 """
 
 import contextlib
-import subprocess
 import sys
 from pathlib import Path
 
@@ -13,13 +12,6 @@ HERE = Path(__file__).resolve().parent
 sys.path.append(str(HERE.parent / "containers"))
 
 import lab
-import supplies
-
-
-def install_client(folder):
-    subprocess.run([sys.executable, "-m", "venv", folder], check=True)
-    subprocess.run([f"{folder}/bin/pip", "install", "--quiet", "--disable-pip-version-check",
-                    "--target", f"{folder}/packages", "marathon==0.13.0"], check=True)
 
 
 @contextlib.contextmanager
@@ -30,5 +22,4 @@ def cluster():
 
 
 if __name__ == "__main__":
-    sys.path.insert(0, supplies.cached("marathon-0.13.0", install_client) + "/packages")
     sys.exit(lab.main(sys.argv[1:], str(HERE), cluster))

@@ -57,6 +57,7 @@ def processes():
     return found
 
 
+@lab.slow(700)
 class Survival(lab.Case):
     def wait_until_whole(self):
         def ready():

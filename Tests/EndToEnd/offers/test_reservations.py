@@ -59,20 +59,21 @@ class Reservations(OffersCase):
         print(f"bound after {waited:.1f} s", flush=True)
         self.assertAlmostEqual(waited, 30, delta=2)
 
-    if lab.WHOLE:
-        def test_idle_frameworks_hold_a_pod_up_for_one_offer(self):
-            framework = Framework("idle")
-            offer = framework.take_offer()
-            Framework("idle too")
-            self.assert_held_for_30_seconds(offer)
-            self.assertIn({"offer_id": offer.offer["id"]}, framework.rescinded)
+    @lab.slow(30)
+    def test_idle_frameworks_hold_a_pod_up_for_one_offer(self):
+        framework = Framework("idle")
+        offer = framework.take_offer()
+        Framework("idle too")
+        self.assert_held_for_30_seconds(offer)
+        self.assertIn({"offer_id": offer.offer["id"]}, framework.rescinded)
 
-        def test_an_offer_ends_without_the_master(self):
-            offer = Framework("forsaken").take_offer()
-            # A process that was killed would be started again, and would free the room itself.
-            master = self.cluster.pid("addon-offers")
-            os.kill(master, signal.SIGSTOP)
-            try:
-                self.assert_held_for_30_seconds(offer)
-            finally:
-                os.kill(master, signal.SIGKILL)
+    @lab.slow(30)
+    def test_an_offer_ends_without_the_master(self):
+        offer = Framework("forsaken").take_offer()
+        # A process that was killed would be started again, and would free the room itself.
+        master = self.cluster.pid("addon-offers")
+        os.kill(master, signal.SIGSTOP)
+        try:
+            self.assert_held_for_30_seconds(offer)
+        finally:
+            os.kill(master, signal.SIGKILL)

@@ -58,13 +58,13 @@ class Tasks(OffersCase):
         lab.until(lambda: not pods_in("mesos"), "the end of the tasks")
         self.assertEqual(Framework("lasting", first.id).errors, ["Framework has been removed"])
 
-    if lab.WHOLE:
-        def test_the_example_of_the_manual(self):
-            script = re.search(r"```python\n(.*?)```", MANUAL.read_text(), re.DOTALL)[1]
-            variables = {"MASTER": self.cluster.master, "CA": self.cluster.master_ca,
-                         "TOKEN": token(), "PYTHONPATH": os.pathsep.join(sys.path)}
-            said = lab.run(sys.executable, "-c", script, env=variables).stdout
-            self.assertEqual(said.split(), ["TASK_RUNNING", "TASK_FINISHED"])
+    @lab.slow(30)
+    def test_the_example_of_the_manual(self):
+        script = re.search(r"```python\n(.*?)```", MANUAL.read_text(), re.DOTALL)[1]
+        variables = {"MASTER": self.cluster.master, "CA": self.cluster.master_ca,
+                     "TOKEN": token(), "PYTHONPATH": os.pathsep.join(sys.path)}
+        said = lab.run(sys.executable, "-c", script, env=variables).stdout
+        self.assertEqual(said.split(), ["TASK_RUNNING", "TASK_FINISHED"])
 
 
 class Calls(OffersCase):

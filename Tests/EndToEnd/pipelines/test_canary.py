@@ -46,6 +46,7 @@ class CanaryCase(PipelineCase):
         lab.until(lambda: all(answer(self.url) == "good" for _ in range(50)), "only good answers")
 
 
+@lab.slow(30)
 class AnnotatedDeployment(CanaryCase):
     def test_a_good_push_is_promoted_and_a_bad_one_is_taken_back(self):
         self.annotate("web")
@@ -60,6 +61,7 @@ class AnnotatedDeployment(CanaryCase):
         self.check_bad_push()
 
 
+@lab.slow(30)
 class Rollout(CanaryCase):
     def test_a_good_push_passes_and_a_bad_one_is_taken_back(self):
         spec = self.get("web", "deployments")["spec"]
@@ -74,6 +76,7 @@ class Rollout(CanaryCase):
         self.check_bad_push()
 
 
+@lab.slow(30)
 class App(CanaryCase):
     def new(self, version, **options):
         folder = f"{self.folder}/shop"

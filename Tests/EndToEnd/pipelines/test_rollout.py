@@ -4,6 +4,7 @@ import lab
 from pipeline_rig import PipelineCase
 
 
+@lab.slow(30)
 class Rollout(PipelineCase):
     GROUPS = PipelineCase.GROUPS | {"rollouts": "keelson.dev"}
 

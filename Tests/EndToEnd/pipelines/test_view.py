@@ -5,10 +5,12 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parent.parent / "addons"))
 
+import lab
 from page_rig import MARKUP, BrowserCase
 from pipeline_rig import AUTHOR, PipelineCase
 
 
+@lab.slow(30)
 class View(PipelineCase, BrowserCase):
     def test_stages_come_live_and_a_failure_stays_text(self):
         self.show("pipelines")

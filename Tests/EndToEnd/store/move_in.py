@@ -15,7 +15,6 @@ import urllib.request
 
 from members import Case, Import, free_url, run, until
 
-PROGRAM = os.path.abspath(sys.argv.pop(1))
 MAPS = "/api/v1/namespaces/default/configmaps"
 
 
@@ -75,4 +74,6 @@ class MoveIn(Case):
                            max(int(item["metadata"]["resourceVersion"]) for item in made))
 
 
-unittest.main()
+if __name__ == "__main__":
+    PROGRAM = os.path.abspath(sys.argv.pop(1))
+    unittest.main()

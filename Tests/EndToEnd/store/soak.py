@@ -154,4 +154,5 @@ class Soak(Case):
         self.assertEqual(len({watcher.chain for watcher in watchers}), 1)
 
 
-unittest.main()
+if __name__ == "__main__":
+    unittest.main()

@@ -11,8 +11,6 @@ import unittest
 
 from members import KEELSON, Case, store, until
 
-OLD = os.path.abspath(sys.argv.pop(1))
-
 
 class Upgrade(Case):
     def test_members_change_only_once_the_last_one_is_new(self):
@@ -37,4 +35,6 @@ class Upgrade(Case):
         self.assert_nothing_lost(writer, cluster + [newcomer])
 
 
-unittest.main()
+if __name__ == "__main__":
+    OLD = os.path.abspath(sys.argv.pop(1))
+    unittest.main()

@@ -1,6 +1,6 @@
 """Every seventh case of the policies' truth table, and `net check`, where IPVS carries the Services.
 
-    python3 ../second_kernel.py --own-time python3 policies_on_ipvs.py [policies_on_ipvs.Class[.test] ...]
+    python3 ../second_kernel.py --own-time python3 policies_on_ipvs.py [Class[.test] ...]
 
 Leave KEELSON_WHOLE unset: its 1,000 further pods would take an emulated machine too long.
 """
@@ -27,5 +27,5 @@ class NetCheck(test_net_check.Faults, lab.Case):
 
 
 if __name__ == "__main__":
-    tests = sys.argv[1:] or ["policies_on_ipvs.NetCheck.test_rules", "policies_on_ipvs.Policies"]
+    tests = [f"policies_on_ipvs.{name}" for name in sys.argv[1:] or ["NetCheck.test_rules", "Policies"]]
     sys.exit(lab.main(tests, str(three_nodes.HERE), cluster))

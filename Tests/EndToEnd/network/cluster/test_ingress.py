@@ -56,13 +56,14 @@ class Ingresses(lab.Case):
         lab.until(lambda: not haproxies() and "/ingress" not in self.stored_keys(), "haproxy and its keys to go")
 
     @classmethod
-    def service(cls, name, port, address=OUTSIDE.address, **fields):
+    def service(cls, name, port, address=None, **fields):
         cls.create({"apiVersion": "v1", "kind": "Service", "metadata": {"name": name},
                     "spec": {"ports": [{"name": "web", "port": 80, **fields}]}})
         cls.slice(name, name, port, address)
 
     @classmethod
-    def slice(cls, name, service, port, address=OUTSIDE.address):
+    def slice(cls, name, service, port, address=None):
+        address = address or OUTSIDE.address
         cls.create({"apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice",
                     "metadata": {"name": name, "labels": {"kubernetes.io/service-name": service}},
                     "addressType": "IPv6" if ":" in address else "IPv4",

@@ -199,7 +199,7 @@ class IPv4(Faults, lab.Case):
             self.assertIn(advice, self.check(words).stderr)
 
 
-if lab.WHOLE:
-    class IPv6(Faults, lab.Case):
-        flags = ("--nodes", "3", "--dual-stack")
-        own_host, family = True, V6
+@lab.slow(30)
+class IPv6(Faults, lab.Case):
+    flags = ("--nodes", "3", "--dual-stack")
+    own_host, family = True, V6

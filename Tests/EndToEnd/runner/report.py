@@ -1,0 +1,34 @@
+"""Formats results for the terminal and for CI logs."""
+
+import re
+
+from execution import Result
+
+SUMMARY_LINES = 60
+
+
+def line(result: Result) -> str:
+    return f"{'FAIL' if result.failure else 'ok':4} {result.seconds:6.1f} s  {result.name}"
+
+
+def excerpt(failure: str, count: int) -> list[str]:
+    """Returns `count` lines around the last exception's message, or else the first lines."""
+    lines = [each[:400] for each in failure.splitlines() if each.strip(" ^~")]
+    frames = [index for index, each in enumerate(lines) if re.match(r' +File ".*", line \d+', each)]
+    message = frames[-1] + 2 if frames else 0
+    start = max(0, min(message - count // 3, len(lines) - count))
+    return lines[start:start + count]
+
+
+def summary(results: list[Result], seconds: float) -> str:
+    """Returns every failure in full. If that is long, excerpts follow, because a CI service may
+    show only the end of a log."""
+    failures = [result for result in results if result.failure]
+    lines = []
+    for result in failures:
+        lines += ["", line(result), *result.output.strip().splitlines(), *result.failure.splitlines()]
+    if len(lines) > SUMMARY_LINES:
+        lines += ["", "Summary of the failures:"]
+        for result in failures:
+            lines += [line(result), *excerpt(result.failure, max(1, SUMMARY_LINES // len(failures) - 1))]
+    return "\n".join([*lines, f"{len(results) - len(failures)} passed, {len(failures)} failed in {seconds:.0f} s"])

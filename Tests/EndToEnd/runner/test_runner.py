@@ -1,0 +1,82 @@
+"""Tests of the runner, on suites in a temporary directory."""
+
+import tempfile
+import textwrap
+import unittest
+from pathlib import Path
+
+import discovery
+import execution
+import report
+import selection
+
+
+class Runner(unittest.TestCase):
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
+        (self.root / "area").mkdir()
+
+    def discover(self, body, footer="", file="test_new.py", **settings):
+        header = "import atexit, os, signal, unittest, lab\nclass Case(unittest.TestCase):\n"
+        (self.root / "area" / file).write_text(f"{header}{textwrap.indent(body, '    ')}\n{footer}\n")
+        return discovery.python_tests(self.root, settings)
+
+    def results(self, body, timeout=60, **options):
+        return list(execution.Job(self.discover(body, **options), self.root / "log", timeout).results())
+
+    def test_a_new_file_is_run_and_each_test_is_reported(self):
+        results = self.results("def test_a(self): self.fail()\ndef test_b(self): print('x', end='')")
+        self.assertEqual([(each.name, bool(each.failure)) for each in results],
+                         [("area/test_new.Case.test_a", True), ("area/test_new.Case.test_b", False)])
+
+    def test_failed_subtests_and_skips_are_failures(self):
+        first, second = self.results("def test_a(self):\n  with self.subTest(): self.fail('inner')\n"
+                                     "def test_b(self): self.skipTest('no tool')")
+        self.assertIn("AssertionError: inner", first.failure)
+        self.assertIn("no tool", second.failure)
+
+    def test_a_failed_class_setup_is_reported(self):
+        results = self.results("@classmethod\ndef setUpClass(cls): 1 / 0\ndef test_a(self): pass")
+        self.assertIn("ZeroDivisionError", results[0].failure)
+
+    def test_a_suite_that_exits_early_fails(self):
+        result, = self.results("def test_a(self): os._exit(0)")
+        self.assertIn("no result, starting with test_new.Case.test_a", result.failure)
+
+    def test_a_suite_that_fails_after_its_tests_fails(self):
+        self.assertIn("exit status 3", self.results("def test_a(self): atexit.register(os._exit, 3)")[-1].failure)
+
+    def test_a_script_that_runs_nothing_fails(self):
+        result, = self.results("def test_a(self): pass", file="script.py")
+        self.assertIn("no result", result.failure)
+
+    def test_a_test_that_hangs_times_out_and_does_not_pass(self):
+        results = self.results("def test_a(self): signal.pause()", timeout=3)
+        self.assertIn("timed out", results[-1].failure)
+        self.assertTrue(all(each.failure for each in results))
+
+    def test_tests_that_would_never_run_are_errors(self):
+        with self.assertRaisesRegex(discovery.DiscoveryError, "Case.test_b"):
+            self.discover("def test_a(self): pass\ndef test_b(self): pass", footer="del Case.test_b")
+        with self.assertRaisesRegex(discovery.DiscoveryError, "test_new.py has no test"):
+            self.discover("pass", footer="def test_a(): pass")
+
+    def test_a_filter_or_setting_that_matches_nothing_is_an_error(self):
+        with self.assertRaisesRegex(discovery.DiscoveryError, "typo"):
+            selection.matching(self.discover("def test_a(self): pass"), ["test_a", "typo"])
+        with self.assertRaisesRegex(discovery.DiscoveryError, "typo"):
+            self.discover("def test_a(self): pass", area={"exclusive": ["typo"]})
+
+    def test_slow_tests_are_divided_into_slices(self):
+        tests = self.discover("".join(f"@lab.slow({seconds})\ndef test_{index}(self): pass\n"
+                                      for index, seconds in enumerate([170, 90, 80, 600])) + "def test_a(self): pass")
+        numbers = selection.slices(tests)
+        self.assertEqual([selection.schedule(test, numbers) for test in tests],
+                         ["slice 1", "slice 2", "slice 2", "whole", "regular"])
+
+    def test_the_end_of_the_summary_has_every_assertion_message(self):
+        results = self.results("".join(f"def test_{name}(self): self.fail('{name}' + '\\nlog' * 500)\n" for name in "abc"))
+        lines = report.summary(results, 0).splitlines()
+        self.assertGreater(len(lines), 1500)
+        for name in "abc":
+            self.assertIn(f"AssertionError: {name}", lines[-70:])
