@@ -53,7 +53,7 @@ import Testing
   }
 
   @Test func `every fixture is used`() throws {
-    let scripts = SourceTree.paths(below: "Tests").filter { $0.hasSuffix(".py") }
+    let scripts = SourceTree.paths(below: "Tests").filter { $0.hasSuffix(".py") } + ["Tests/run"]
     let texts = try tests.flatMap(\.lines) + scripts.map(SourceTree.text)
     let mentions = texts.joined(separator: "\n")
     #expect(Rules.unusedFixtures(SourceTree.paths(below: "Fixtures"), mentions: mentions) == [])
