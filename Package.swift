@@ -486,7 +486,8 @@ let targets: [Target] = table.filter { wanted.contains($0.name) }.map { row in
 let testTargets: [Target] = tests.keys.sorted().filter(wanted.contains).map { name in
   .testTarget(
     name: name, dependencies: imports(of: name).map { .target(name: $0) },
-    path: "Tests/\(name)", swiftSettings: common)
+    path: name == "ConformanceTests" ? "Tests/EndToEnd/\(name)" : "Tests/\(name)",
+    swiftSettings: common)
 }
 
 let commitPlugin = Target.plugin(

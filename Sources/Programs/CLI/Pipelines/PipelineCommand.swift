@@ -2,7 +2,6 @@ import AddOnBundles
 import Base
 import CommandKit
 import Daemons
-import Daemons
 import Delivery
 import DeliveryCore
 import EventLoop
