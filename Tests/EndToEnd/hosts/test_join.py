@@ -1,6 +1,7 @@
 """A cluster that `init` and `join` make of three control hosts and further nodes."""
 
 import concurrent.futures
+import fcntl
 import json
 import re
 import shutil
@@ -136,6 +137,27 @@ class Joined(machines.Case):
         after, = trusted()
         self.assertTrue(after.count("BEGIN") == 1 and after != before)
         self.nodes[0].run("keelson certs renew; keelson certs")
+
+    def test_the_address_stays_while_its_host_waits_for_the_certificate_files(self):
+        holder, = [host for host in self.controls if "has the API's address" in host.run("keelson status")]
+        others = [host for host in self.controls if host is not holder]
+
+        def await_same_authorities():
+            lab.until(lambda: len({(host.disk / "pki/agent-ca.crt").read_text() for host in self.hosts}) == 1, "the CAs")
+            for host in self.hosts:
+                host.run("keelson certs renew")
+
+        with open(holder.disk / "run/pki.lock") as lock, machines.Writer(holder) as writer:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            others[0].run("keelson certs rotate-ca agent-ca")
+            # These writes take longer than any host waits for a claim.
+            writer.goes_on(150)
+            rivals = [host.name for host in others if machines.API_ADDRESS in host.run("ip address")]
+        for _ in range(2):
+            await_same_authorities()
+            others[0].run("keelson certs rotate-ca agent-ca")
+        await_same_authorities()
+        self.assertEqual(rivals, [])
 
     def test_kubectl_shows_which_nodes_are_control_hosts(self):
         self.assertEqual(re.findall(r"(\w+) +Ready +control-plane", self.first.kubectl("get", "nodes")), ["c1", "c2", "c3"])
