@@ -70,6 +70,16 @@ class InPlace(unittest.TestCase):
     def connection(self):
         return http.client.HTTPSConnection("127.0.0.1", self.cluster.port, context=self.cluster.tls, timeout=30)
 
+    def test_version_shows_what_runs_and_keeps_its_one_line_of_output(self):
+        running = self.keelson("version").stdout.split()[1]
+        self.install(lab.KEELSON)
+        said = self.keelson("version")
+        self.assertRegex(said.stdout, r"\Akeelson \d+\.\d+\.\d+\n\Z")
+        versions = dict(line.split()[:2] for line in said.stderr.splitlines() if line.startswith("  "))
+        self.assertEqual({versions[name] for name in ("supervise", "s1", "apiserver-1", "n1")}, {running})
+        self.assertNotIn("apiserver-1", self.keelson("version", "--client").stderr)
+        self.assertEqual(self.keelson("version", "--short").stderr, "")
+
     def test_no_request_fails_no_event_is_missed_and_no_pod_notices(self):
         self.kubectl("create", "deployment", "web", "--image=none", "--", "sh", "-c", "echo $$; exec sleep 3600")
         self.kubectl("rollout", "status", "deployment/web")

@@ -15,7 +15,7 @@ public struct ComponentVersion {
       throw CommandError("the cluster belongs to another user; run this command as that user")
     }
     let processes = try ClusterProcesses(folder: directory)
-    let rows = try ProcessTable(decoding: Files.read(directory.processesFile)).rows
+    let rows = try ClusterFiles(folder: directory).table().rows
     let named =
       try [("supervise", processes.supervisor())]
       + rows.map { ($0.name, try processes.process($0.name)) }
