@@ -128,7 +128,7 @@ spec:
 
 A request goes to a ready endpoint of the Service, or to its external name. The server's certificate must name
 `sea.kube-system.svc` and lead to `caBundle`, or without one to a CA of the system. Only `insecureSkipTLSVerify: true`
-turns that check off. In Keelson's sources, `Fixtures/extensions/fish_server.py` is a whole server.
+turns that check off. In Keelson's sources, `Tests/EndToEnd/extensions/fish_server.py` is a whole server.
 
 ## Who asks
 
@@ -1498,23 +1498,30 @@ takes events and returns effects. None of them reads a clock, draws a random num
 these in, and `CoreHost` runs them all in the same way. So they are tested without sleeping, and the simulator runs the
 real members and the real clients under a seeded clock, disk and network.
 
-Folders under `Sources/` are layers; imports go down, never up. `Package.swift` is the table of targets and refuses
-upward and impure edges; `Tests/TidyTests` refuse what it cannot see.
+The directories under `Sources/` are layers, and a target imports only its own layer and those below. `XCore` decides and
+`X` does its I/O; `X*` below stands for both. `Package.swift` and `Tests/TidyTests` enforce these rules.
 
-| layer | targets |
-|---|---|
-| Base | `Base` bytes, containers, time, seams; `IP` addresses and ranges; `Netlink` the kernel's messages; `CLinux`, `Linux` typed system calls |
-| Protocols | `JSON`, `Protobuf`, `Deflate`, `HTTP` (HTTP/1.1, HTTP/2, HPACK, gRPC), `WebSocket`, `SPDY`, `DNS`, `Regex` (RE2's syntax); `Crypto` (TLS, X.509) |
-| Runtime | `EventLoop` epoll loop, disk thread, workers, logs, metrics; `Transport` servers and clients |
-| Store | `Raft`, `WAL`, `EtcdAPI`, `Bolt` the file format of backups, `KVStore`, `Member`, `StoreCalls` the store's client as a value (pure); `StoreServer` and `StoreClient` their shells; `StoreCommands` the command line |
-| ControlPlane | `NetworkRecords` the values under `/network/`; `Balancing` pools and who announces an address; `IngressRecords` an Ingress as a node gets it; `Objects` kinds, schema, quantities, patches; `NetworkPolicies` what a NetworkPolicy allows; `GonePods` what stays of a pod, and for how long; `Steering` another controller's orders to a Deployment; `CEL` Kubernetes' expressions; `CustomSchemas` the schemas of custom kinds; `AdmissionControl` webhooks and policies, compiled; `Definitions` the API's types, as custom kinds change them; `FieldOwnership` managed fields; `Tables` what `get` prints; `Planning` the reconciler's contract: view, intents, plan; `ObjectRules` each kind's defaults and validation; `Registry` intents to transactions; `Reconcilers`; `Informers` local copies of key ranges; `Component` queues, elections, the fence; `API` an API server as a value; `PKI` the times of renewals and rollovers; `Hosts` who may join, the API's address, a fleet's changes (all pure); `ReconcilerRuntime` and `APIServer` their shells |
-| DataPlane | `Node` the cores of agent and pod supervisor, `Images` names, manifests and pulls, `PodStreams` exec, attach and port-forward, `ServiceTable` the proxy's table and plans, `IngressTable` haproxy's routes and files, `PolicyTable` a node's rules for network policies, `NetworkCheck` the walk of `net check`, `Announcing` load balancers' addresses, `ClusterNames` the name server (all pure); `NodeAgent`, `ImageStore`, `ServiceProxy`, `IngressServer`, `NodeBalancer`, `ClusterDNS` and `NetworkSource` their shells |
-| AddOns | `APICalls` calls, watches and controllers of the Kubernetes API; `AddOnBundles` the add-ons, and the plans that enable them; `GoTemplates` the templates of alerts and `--format` (all pure); `APIClient` the shell; `AddOnServer` an add-on's HTTPS port, with its check of tokens |
-| - for seeing | `Series` labels and samples, `SeriesStorage` their files, `Scraping` pages of metrics, `TargetDiscovery` what to scrape, `PromQL`, `QueryAPI` Prometheus' HTTP API, `Alerting` rules and notifications; `UsageReports` the texts of `top` and `gone`; `PageFiles` the page (all pure); `Monitor` and `DashboardServer` their shells; `Demos` the scripts of `demo` |
-| - for delivery | `ImageRegistry` the registry's garbage and its gateway's rules; `BuildJobs` the Jobs that build images; `Pipelines`; `Rollouts` blue-green and canary (all pure); `ImageRegistryServer`, `RegistryGateway` and `ImageBuilding` their shells |
-| - for other orchestrators | `Compose` compose files as objects; `Swarm` the plans and tables of Swarm's verbs; `MarathonAPI` apps and deployments; `Offers` Mesos' master (all pure); `ComposeClient`, `SwarmClient`, `MarathonServer` and `OffersServer` their shells |
-| Simulation | `Simulator` |
-| Programs | `keelson`; `simulate`, the simulator alone |
+```
+Programs      keelson (main)  CLI* (client commands)  Manual  simulate  CommitPlugin
+Simulation    Simulator
+Cluster       Cluster* (up, init, join, certificates, upgrades)
+              Daemons (flags and startup of each component)  CommandKit (shared by all commands)
+AddOns        Monitoring*  PromQL  Dashboard  Delivery* (registry, builds, pipelines, rollouts)
+              Docker* (Compose, Swarm)  Mesos* (Marathon, offers)  AddOnBundles (the catalog)
+DataPlane     NodeAgent* (pods)  ImageStore*  NodeNetwork* (Services, DNS, Ingress, policies)
+ControlPlane  APIServer*  ReconcilerRuntime* (queues, elections)  Reconcilers (and the scheduler)
+              Registry (writes as transactions)  ObjectRules (defaults, validation)
+              ReconcilerKit (views, plans, admission)
+Kubernetes    Objects  Schemas (CRDs, managed fields, tables)  CEL  Informers
+              NetworkModel  PodHistory  KubeClient*
+Store         StoreServer*  StoreClient*  StoreCommands  KVStore  WAL  Raft  EtcdAPI
+Runtime       EventLoop  Transport (HTTP and gRPC servers and clients)
+Protocols     HTTP  JSON (and YAML)  Protobuf  DNS  Deflate  Regex  Crypto  COpenSSL
+Base          Base (bytes, containers, time, IP, flags)  Linux  CLinux  Netlink
+```
+
+A release build does not optimize the targets that only parse flags, print and wait, because that would multiply their compile
+time by six. `Package.swift` lists them: keep code that runs for each request or object elsewhere.
 
 ## The way of a put
 
@@ -1842,8 +1849,13 @@ host.take(.visitor("Ada"))
 
 # Adding a page to this manual
 
-Write `Sources/Programs/Manual/Pages/TOPIC.md`, give it a row in the README's table, and run
+Write `Sources/Programs/Manual/Pages/TOPIC.md`, link it from the README, and run
 `python3 Sources/Programs/Manual/generate.py`. `keelson help TOPIC` then prints it.
+
+# Releasing
+
+Raise the patch number in `Sources/Base/Base/ProductVersion.swift`, and run `.ci/whole`. Raise the minor number only if hosts of
+older versions may be refused: see `keelson help upgrades`.
 
 """#),
   ManualPage(topic: "fairness", title: "Fairness", text: #"""
@@ -1974,7 +1986,7 @@ A pod takes 5 revisions and 3.4 times its bytes. For the 1,000 pods the three me
 the controller-manager 1.06 s (35 MiB), the scheduler 0.43 s (23 MiB) and the 20 agents together 1.23 s (38 MiB).
 Kubernetes' figures were recorded on such a machine with 10 fake nodes and raised client limits, not in the same run.
 
-Then `controlbench` gives each workload below a fresh cluster with an API server. `Fixtures/workloads/measure.py` timed
+Then `controlbench` gives each workload below a fresh cluster with an API server. `Tests/EndToEnd/workloads/measure.py` timed
 Kubernetes right afterwards, on three members of etcd 3.4, with raised client limits and a stand-in for kubelets. Each is
 one run, with work of the lowest priority beside it. The CPU time in brackets is that of all processes but the nodes.
 
@@ -2039,7 +2051,7 @@ nftables and the name server. One run:
 
 A change in the number of endpoints rewrites rules, and is not in that figure. Throughput through a Service is 1.01 times
 the direct one. The name server gives 59,647 answers for a second of CPU. Under an emulated kernel
-(`Fixtures/network/second_kernel.py .build/release/netbench --parts ipvs`) loading IPVS takes 6.7 s, where `ipvsadm -R` takes 117 s.
+(`Tests/EndToEnd/network/second_kernel.py .build/release/netbench --parts ipvs`) loading IPVS takes 6.7 s, where `ipvsadm -R` takes 117 s.
 
 ## Network policies
 
@@ -2085,7 +2097,7 @@ p99 beside them. Selecting ten by a label took 0.70 ms, and 682 ms the first tim
 With 10,000 pods a server takes about 190 MiB, and up to 280 MiB under 1,000 watches and 200 changes a second. One that
 is killed under 10,000 pods is ready again after 0.8 s, and after 1.7 s where another was killed a second before
 (`watchers.py FOLDER --watchers 2 --rate 10 --seconds 4 --kills 2 --pods 10000` on a folder of `keelson up --members 1
---nodes 0 --api-servers 2` with 100 hollow nodes; `Fixtures/python-clients/README.md` tells more).
+--nodes 0 --api-servers 2` with 100 hollow nodes; `Tests/EndToEnd/python-clients/README.md` tells more).
 
 ## Hosts
 
@@ -2107,22 +2119,22 @@ As root, `KEELSON=.build/release/keelson python3 Bench/hostbench.py 20` runs on 
 
 Both still had their samples in logs. Prometheus packs them into far smaller blocks after three hours.
 
-With 1,000 pods the page's longest frame took 57 ms, and a change showed within 81 ms (`KEELSON_WHOLE=1 python3 Fixtures/addons/addon_lab.py
+With 1,000 pods the page's longest frame took 57 ms, and a change showed within 81 ms (`Tests/EndToEnd/run --whole
 test_page_load`, in Chromium without a GPU). While a compiler took both cores, frames took up to 131 ms.
 
 ## Delivery, and other orchestrators
 
-Each script lies in `Fixtures/`, and ran with `KEELSON_WHOLE=1 KEELSON=.build/release/keelson`, on nftables.
+Each row is from the log of `Tests/EndToEnd/run --whole TEST`, on nftables.
 
-| script | measured | result |
+| test | measured | result |
 |---|---|---|
-| `rollouts/rollout_lab.py test_figures` | from the request until a node has switched, over 95 switches in three runs | medians 6 to 9 ms, at most 20 ms; up to 201 ms while other tests took both cores |
+| `rollouts/test_figures` | from the request until a node has switched, over 95 switches in three runs | medians 6 to 9 ms, at most 20 ms; up to 201 ms while other tests took both cores |
 | | failed connections meanwhile | 0 of 30,635 |
 | | a canary's calls of 10,000, at the weights 5 and 25 | 522 and 2,512 |
 | | from a canary's first error to its last | 4.8 s |
-| `microservices/survival.py` | calls that succeed among 200 services, through 200 kills in ten minutes | 99.99 % |
-| `compose/compose_lab.py test_corpus` | valid files of Debian's docker-compose that come up, with busybox as their images | 96 of 116 |
-| `offers/offers_lab.py test_fairness` | dominant shares of two frameworks over 1,019 offers, where 2/3 is fair | 0.66 and 0.66 |
+| `microservices/survival` | calls that succeed among 200 services, through 200 kills in ten minutes | 99.99 % |
+| `compose/test_corpus` | valid files of Debian's docker-compose that come up, with busybox as their images | 96 of 116 |
+| `offers/test_fairness` | dominant shares of two frameworks over 1,019 offers, where 2/3 is fair | 0.66 and 0.66 |
 
 ## Memory and idle time
 
@@ -2532,7 +2544,7 @@ a new process, which takes the sockets over. The old one keeps its WebSockets, a
 an answer, which it gets from the new one. haproxy goes on while the proxy or the store is away.
 
 On two cores, eight kept-alive clients lost none of 10,576 requests over 100 changes of an Ingress:
-`KEELSON_WHOLE=1 python3 Fixtures/network/cluster/three_nodes.py test_ingress`.
+`Tests/EndToEnd/run --whole network/cluster/test_ingress`.
 
 | Event | Cause | Effect |
 |---|---|---|
@@ -3876,8 +3888,8 @@ kubectl create clusterrole page-health --verb=get --non-resource-url=/page/api/s
 The page is plain HTML, CSS and JavaScript modules in `Sources/AddOns/Dashboard/Assets/Web`. After a change, run `generate.py` beside that folder and build.
 
 ```sh
-PAGE_PICTURES=/tmp/pictures python3 Fixtures/addons/addon_lab.py test_page    # each view on a desktop, on a phone and in the dark
-KEELSON_WHOLE=1 python3 Fixtures/addons/addon_lab.py test_page_load           # frames and updates with 1,000 pods
+PAGE_PICTURES=/tmp/pictures Tests/EndToEnd/run addons/test_page.     # each view on a desktop, on a phone and in the dark
+Tests/EndToEnd/run --whole addons/test_page_load                    # frames and updates with 1,000 pods
 ```
 
 ## Limits
@@ -5213,7 +5225,7 @@ next to an `https://` URL, and about the default peer URL.
 - While a `DeleteRange` of very many keys is applied, the member keeps its office, but other requests wait: none may see
   half of a revision. A `Txn`, the end of a lease and the installing of a peer's snapshot run in one go, however large.
 - A `Txn` that reads further ranges after 256 MiB of response is executed, but returns an error that says so.
-- Where etcd's versions differ, the store answers as 3.6 does. `Fixtures/store/differences.py` lists the cases.
+- Where etcd's versions differ, the store answers as 3.6 does. `Tests/EndToEnd/store/differences.py` lists the cases.
 - After a restart, or with a new leader, a lease has what was left of it at the last write; etcd gives it its whole time
   anew.
 
@@ -5442,104 +5454,81 @@ Unlike in Swarm, a stack's config or secret may change under its name: the tasks
   ManualPage(topic: "testing", title: "Testing", text: #"""
 # Testing
 
-The README's last command installs what the tests need and runs them all, one at a time, since some hold processes to
-deadlines. Its last flag shortens the build; leave it out to use a debugger.
+| command | runs |
+|---|---|
+| `Tests/run` | package installation, both builds, the unit tests and the regular end-to-end tests |
+| `.ci/run` | the same, plus lint, simulation and one slice of the slow tests; required before a change lands |
+| `.ci/whole` | every end-to-end test at full size, upgrades from earlier releases, the package, and thousands of seeds; takes hours |
+
+All three need root on Debian 12. End-to-end tests use the release binary, or the one that `KEELSON` names. Containers and
+pod networks run in network namespaces with no outside route. A failed test is never retried.
+
+## Running one test
 
 ```sh
-ONLY_TARGETS=pure swift test                 # what decides by itself, side by side: is a change sound?
-ONLY_TARGETS=Raft,RaftTests swift test       # these targets and what they import
-.ci/run                                      # everything that must hold before a change lands
-.ci/whole                                    # what takes longer
+ONLY_TARGETS=RaftTests swift test                 # builds only this target and its imports
+Tests/run build                                   # the release binary and the Swift tests
+Tests/EndToEnd/run --list                         # every end-to-end test, and when it runs
+Tests/EndToEnd/run containers/test_volumes        # the tests whose names contain this
+Tests/EndToEnd/run --slice HEAD                   # the slow tests that CI runs for this commit; or --slice 3
+Tests/EndToEnd/run --whole hosts/test_join        # at full size, with the strictest time limits
 ```
 
-The first takes two minutes on two cores once it is built, and leaves out whatever starts a process or opens a socket.
-`.ci/run` lints Swift and Python, installs the packages that the tests need (as root), runs the tests, and simulates. `.ci/whole` tries the same with every kubectl there is, a
-hundred kills, the package, thousands of seeds and optimized tests, which takes hours.
+A filter that matches only slow tests runs them. The runner prints the directory of its logs, and repeats failures at the end.
 
-## What Keelson is held against
+## Adding a test
 
-- What Kubernetes 1.33 was recorded to answer: bad input, defaults, tables, custom resources, CEL and admission. Each
-  row is asserted; a count says which are left out and why.
-- kube-apiserver 1.34, on seeded server-side applies by two managers: `python3 Fixtures/patches/server_side_apply.py` replays a
-  recording of 150 sequences. `--peer DIRECTORY --sequences 1000` runs the real server, and `--record` saves its responses.
-- Generated node reports that vary types, depth, length, numbers and Unicode: `python3 Fixtures/workloads/controller_faults.py`.
-- Every kubectl from 1.27 on that is at hand runs the scripts of `Fixtures/kubectl/`. Python's `kubernetes`,
-  `kubernetes_asyncio`, `lightkube`, `pykube` and `kr8s` list and watch every kind, also while API servers are killed.
-- runc, docker-registry, CNI plugins and nft, with images made of Debian packages. These tests need root, and run in
-  namespaces without a way out: `python3 Fixtures/containers/lab.py test_volumes` runs one file of them.
-- The kernel's packets, read back by `nft`, `ipvsadm` and `ip`: `python3 Fixtures/network/services.py nftables`. The same
-  suite runs over IPv6 (`--ipv6`), and on IPVS under Debian's kernel, which `second_kernel.py` emulates. `names/name_rig.py` asks the name server
-  with dig, glibc, musl and Python, and `cluster/three_nodes.py` lives through a user's first hour.
-- Packets between three nodes: `python3 Fixtures/network/cluster/three_nodes.py test_policies`, and likewise `test_net_check`,
-  `test_balancers`, `test_ingress` (with haproxy), `test_store_outage` and `test_dual_stack`. `KEELSON_WHOLE=1` gives them their full size and time limits.
-- Blue-green and canaries under traffic from three nodes: `python3 Fixtures/rollouts/rollout_lab.py`.
-- Kubernetes 1.33's conformance suite, by hand: its `e2e.test` on `keelson up --nodes 2`, with images rebuilt from Debian's
-  programs. 371 of its 419 cases pass. 46 need custom resources, webhooks, policies or aggregation, and were not run with these. One compares a
-  ControllerRevision's bytes with those of 1.33, where Keelson writes those of 1.34, and one expects busybox' shell.
-- A Debian 12 from debootstrap, where `python3 Fixtures/package/trial.py` installs, runs and removes the package and the
-  archive. It also boots that Debian in QEMU, where systemd starts and kills the units.
-- Machines in namespaces on one link: `python3 Fixtures/hosts/machines.py test_join` joins them, switches them off under writes, and rolls
-  their CAs over. With `KEELSON_WHOLE=1` there are six, over a Debian from debootstrap, and `test_fleet` reaches them by sshd.
-- What RE2, CEL for C++ and Kubernetes 1.33 answered to patterns and expressions: `Fixtures/expressions/`, whose scripts record more.
-- Public definitions and their samples, and the kopf operator of PyPI's `dask-kubernetes` while API servers are killed: `Fixtures/extensions/`.
-- Chromium, skopeo and webhooks, on the page and the add-ons: `python3 Fixtures/addons/addon_lab.py`.
-- Debian's docker-compose, and the files of its source package: `python3 Fixtures/compose/compose_lab.py`.
-- PyPI's `marathon` and `mesoshttp`: `python3 Fixtures/marathon/marathon_lab.py` and `Fixtures/offers/offers_lab.py`.
-- 200 services that call each other while their pods are killed: `python3 Fixtures/microservices/survival.py`.
-- Debian's prometheus, over the same samples, and promtool, on the templates of alerts: `keelson help promql`.
-- Requests to three nodes while a stack rolls, and each of Swarm's verbs: `python3 Fixtures/swarm/swarm_lab.py`.
-- git, buildah and skopeo, from a push to an answer: `python3 Fixtures/pipelines/pipeline_lab.py`.
-- Seeded input that varies depth, length, expansion and Unicode, against an API server with 768 MiB of memory:
-  `python3 Fixtures/api-input/input_lab.py`. No process may die, accepted objects must be readable and deletable, and ten
-  times the input may cost 15 times the CPU. `KEELSON_WHOLE=1` measures every field instead of a sample.
-- etcdctl, and folders that released versions wrote (`Fixtures/released/`).
-- etcd, by the scripts of `Fixtures/store/`:
+Unit tests go in `Tests/<Target>Tests`, and recorded data in `Fixtures`. For an end-to-end test, add a `test_*.py` file to a
+directory of `Tests/EndToEnd`; the runner finds it. In `containers`, for example:
 
-  | script | shows |
-  |---|---|
-  | `operations.py` | members are replaced, moved, rescued and encrypted under writes; backups go both ways; etcd is imported |
-  | `safeguards.py` | TLS restrictions hold, leaked connections stop no member, and a rescue removes no running quorum |
-  | `differential.py` | thousands of seeded calls get the same answers as from etcd, but for `differences.py` |
-  | `integrity.py` | bit flips, truncation and deletion of files cause no wrong response and lose no acknowledged write |
-  | `upgrade.py OLD_KEELSON` | members are upgraded one by one from an older program |
-  | `move_in.py KUBE_APISERVER` | a real kube-apiserver moves from etcd to three members |
-  | `soak.py` | memory stays level and watchers agree through half an hour of load and kills |
+```python
+import lab
 
-  The tests run all but `upgrade.py`, `move_in.py` and `soak.py`. `differential.py` and `soak.py` need PyPI's `grpcio` and `protobuf`.
+class Greeting(lab.Case):
+    def test_reaches_the_log(self):
+        self.create(lab.pod("hello", "echo hello", restartPolicy="Never"))
+        self.wait("hello", lab.phase("Succeeded"))
+        self.assertEqual(self.logs("hello"), "hello\n")
+```
+
+- Wait for a condition with `lab.until`; do not sleep. A skipped test counts as failed.
+- Mark a slow test or class with `@lab.slow(SECONDS)`. Slow tests form slices of about three minutes, and the commit hash
+  selects one. A test that is longer than a slice runs only in `.ci/whole`.
+- `Tests/EndToEnd/suites.toml` names the script that sets up each directory's cluster, and the tests that must run alone.
+- Add Debian packages to `Tests/packages`.
+
+## What Keelson is compared with
+
+| area | real programs and recordings |
+|---|---|
+| store | etcd and etcdctl; kube-apiserver as a client; data directories of earlier releases |
+| API | recorded responses of Kubernetes 1.33 and 1.34, RE2 and CEL; kubectl 1.27 and later; five Python clients; a kopf operator |
+| nodes | runc, docker-registry, CNI plugins; systemd on a Debian from debootstrap |
+| network | nft, ipvsadm on Debian's kernel in QEMU, haproxy, dig, glibc and musl |
+| add-ons | Chromium, Prometheus, git, buildah, skopeo, docker-compose, and the Marathon and Mesos clients from PyPI |
+
+Kubernetes 1.33's conformance suite was run manually on `keelson up --nodes 2`, with images rebuilt from Debian's packages:
+371 of 419 cases passed. The 46 for custom resources, webhooks, policies and aggregation have not been run against those
+features. One expects the ControllerRevision bytes of 1.33 instead of 1.34, and one expects the busybox shell.
 
 ## Simulating
 
 ```sh
-keelson simulate --seeds 100                  # the store's members; reconcilers and nodes on them; workloads; a pod's life
+keelson simulate --seeds 100                                         # every scenario
 keelson simulate --story disruption --first 7 --seeds 1 --verbose    # one history, revision by revision
-KEELSON_PLANTED_BUGS=1 swift build -c release --scratch-path .build-simulation --product simulate -debug-info-format none
-.build-simulation/release/simulate --planted all --seeds 1200
+.build-debug/debug/keelson simulate --planted all --seeds 1200       # bugs that the checkers must find; debug builds only
 ```
 
-A history of the store is three real members under seeded faults of disk, network and clock, used through the product's
-own client. Checkers hold it to
-linearizability, whole watches, leases and equal states. In every third seed, and in all of `--scenario members`, members
-lose their disks, get older copies of them or are removed, and their successors join as voters or learners. Every fourth
-seed ends with a restore or a rescue, and in every fifth the members change their keys at each start. In another third of the seeds,
-the files of a running member get bit flips, or are truncated or deleted.
+The simulator runs the product's own code under seeded faults. A seed replays exactly.
 
-A history of the control plane is the real reconcilers, component and agents on such members. Processes are killed behind
-any write, stopped past their lease and resumed, watches fall behind, nodes die, and a seeded user edits, scales and
-deletes meanwhile. Checkers look at every revision: surge, availability, leadership, finalizers, double decisions,
-evictions, one node for a pod. Every history must end in the state that follows from the user's script alone.
+| `--scenario` | faults | checks |
+|---|---|---|
+| `store`, `members` | disk, network and clock faults; damaged files; replaced members; restores; key rotation | linearizability, complete watches, leases, equal state |
+| `control-plane` | processes killed or paused past their lease; slow watches; lost nodes; concurrent edits | surge, availability, leadership, finalizers and evictions at every revision; the final state |
+| `workloads` | the same, for one controller in each seed | that controller's invariants, milestones and final state |
+| `pod-life` | a kill or power loss after each effect of the agent and supervisor; eviction; shutdown | containers keep running, none starts twice, and nothing is left behind |
 
-A history of `--scenario workloads` tells the *story* of one controller on that cluster, under the same faults and
-checkers. The seed picks the story, unless `--story` names it. A story adds the user's actions, the controller's own
-invariants, the end that must be reached, and milestones: a run in which nothing happened fails. To write one, conform
-to `WorkloadStory` and add a row to `WorkloadSimulation`.
-
-A pod's life (`--scenario pod-life`) is lived once in peace, and again for every single effect of agent and supervisor,
-with a kill or a loss of power right behind it. Running containers must stay up, none may begin twice or without its
-sandbox, the pod must become what its user asked for, and nothing of it may be left. In half of the seeds its node
-evicts it or shuts down: it must be reported as unready before a graceful stop, and its end must say why.
-
-The second build has mistakes compiled in that these checkers must find. `--planted store` looks only for those in Raft,
-the log, the key space and the client, which takes five minutes and is left to `.ci/whole`. A controller's mistake is sought in its own story.
+To simulate another controller, conform to `WorkloadStory` and add a row to `WorkloadSimulation`.
 
 """#),
   ManualPage(topic: "top", title: "What is requested, used and free", text: #"""
@@ -5811,6 +5800,10 @@ Earlier releases did not enforce the following. Check whether your cluster depen
 
 A node may be two minor versions older than the control plane, and never newer. Servers may be one apart. `join` refuses all
 else, and so does `upgrade` on a host without a control plane.
+
+`keelson version` prints `keelson VERSION` on standard output. On standard error it adds the commit, if the program was built in a
+git clone, and the version and commit of each component that runs on this host. `--client` leaves out the components, and `--short`
+prints only the first line. `kubectl get nodes` shows the version of every node.
 
 ## Going back
 
