@@ -412,9 +412,11 @@ let unoptimized = [
   "AddOnBundles", "DockerCore", "Docker", "CommandKit", "Daemons", "ClusterCore", "Cluster",
   "Manual", "CLICore", "CLI",
 ]
-// These spend their time in the targets below them, or in the kernel:
+// These spend their time in lower targets or in the kernel. Less inlining compiles a fifth faster:
 let optimizedForSize = [
-  "StoreCommands", "KubeClient", "NodeAgent", "DeliveryCore", "Delivery", "MesosCore", "Mesos",
+  "StoreCommands", "Schemas", "KubeClientCore", "KubeClient", "PodHistory", "ObjectRules",
+  "Registry", "Reconcilers", "APIServerCore", "NodeAgentCore", "NodeAgent", "DeliveryCore",
+  "Delivery", "MesosCore", "Mesos",
   "Dashboard", "Simulator",
 ]
 
