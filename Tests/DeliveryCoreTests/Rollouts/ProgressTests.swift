@@ -5,7 +5,7 @@ import Testing
 @testable import DeliveryCore
 
 @Suite struct `A rollout's progress` {
-  private var progress = Rollouts.Progress(stable: "a")
+  private var progress = DeliveryCore.Progress(stable: "a")
   private var workload: RolloutTarget
   private var now = WallTime(milliseconds: 1_000_000)
 
@@ -33,7 +33,7 @@ import Testing
     pass()
   }
 
-  private mutating func measure(_ outcome: Rollouts.Measurement) {
+  private mutating func measure(_ outcome: DeliveryCore.Measurement) {
     for (name, _) in progress.attempt?.openRuns ?? [] {
       progress.attempt?.take([name: outcome], at: now)
     }
@@ -111,7 +111,7 @@ import Testing
       }
       #expect(weights.values.reduce(0, +) == 100)
       for (hash, weight) in weights { #expect((workload[hash]?.available ?? 0) * 10 >= weight) }
-      #expect(Rollouts.Progress(status: progress.json) == progress)
+      #expect(DeliveryCore.Progress(status: progress.json) == progress)
     }
   }
 }

@@ -1,5 +1,6 @@
 import Base
 import NetworkModel
+import Objects
 import Testing
 
 @testable import NodeNetworkCore

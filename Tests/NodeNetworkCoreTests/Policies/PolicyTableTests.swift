@@ -2,6 +2,7 @@ import Base
 import JSON
 import Netlink
 import NetworkModel
+import Objects
 import Testing
 
 @testable import NodeNetworkCore

@@ -2,6 +2,7 @@ import Base
 import EtcdAPI
 import NetworkModel
 import NodeNetworkCore
+import Objects
 import Testing
 
 @Suite struct `A follower of the network` {

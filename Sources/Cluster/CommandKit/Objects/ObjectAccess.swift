@@ -10,7 +10,7 @@ public import StoreClient
 
 /// The API's objects in the store, for the administrator's commands: the same registry decides what
 /// may be written. An API server is asked only for a write that a webhook has to see.
-public struct ObjectAccess {
+public struct ObjectAccess: Sendable {
   public let client: StoreClient
   public let registry = ObjectRegistry(writer: "keelson")
   /// Sends a write that a webhook has to see to an API server.
