@@ -10,8 +10,6 @@ struct DiskFolder: ~Copyable {
 
   private enum Bounds {
     static let openFiles = 64
-    /// Zeros written by one call.
-    static let zeroBytes = 1 << 20
   }
 
   private final class OpenFile {
@@ -99,7 +97,7 @@ struct DiskFolder: ~Copyable {
     do {
       let descriptor = try Files.open(path.text, in: root, [.read, .write, .create, .truncate])
       // Zeros and not only fallocate: unwritten extents cost a journal entry at each later sync.
-      let zeros = Bytes(Array(repeating: 0, count: min(size, Bounds.zeroBytes)))
+      let zeros = Bytes(Array(repeating: 0, count: min(size, DiskOperation.fillBytesMax)))
       var offset = 0
       while offset < size {
         let part = zeros.prefix(size - offset)

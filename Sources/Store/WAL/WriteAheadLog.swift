@@ -87,6 +87,8 @@ public struct WriteAheadLog: Sendable {
   private var waiting = Deque<Item>()
   /// Where the next batch goes, if it fits.
   public private(set) var end: WALPosition
+  /// The file of `end`, stored so that a flush does not format its name.
+  private var currentFile: FilePath
   private var chain: UInt32
   private let salt: UInt64
   /// Oldest first; batches go to the last one.
@@ -104,6 +106,7 @@ public struct WriteAheadLog: Sendable {
     self.salt = salt
     self.segments = segments
     self.end = end
+    currentFile = WALSegment.file(end.generation, in: configuration.folder)
     self.chain = chain
     self.hardState = hardState
     self.last = last
@@ -194,7 +197,7 @@ public struct WriteAheadLog: Sendable {
       startSegment(into: &buffer, &operations)
       writeOffset = 0
     }
-    let file = WALSegment.file(end.generation, in: configuration.folder)
+    let file = currentFile
     for piece in encode(records, bodyBytes: bodyBytes, behind: &buffer) {
       operations.append(.write(file, offset: writeOffset, piece))
       writeOffset += UInt64(piece.count)
@@ -268,6 +271,7 @@ public struct WriteAheadLog: Sendable {
     segments.append(
       Segment(generation: generation, bytes: configuration.segmentBytes, lastIndex: .zero))
     end = WALPosition(generation: generation, offset: UInt64(WALSegment.sectorBytes))
+    currentFile = file
   }
 
   /// The batch at `end`, behind what `buffer` holds: in one piece, but for long payloads, which are
@@ -404,8 +408,10 @@ public struct WriteAheadLog: Sendable {
     if piece.bytes == 0 {
       operations.append(.create(file, size: bytes))
     } else {
-      let zeros = Bytes([UInt8](repeating: 0, count: bytes))
-      operations.append(.write(file, offset: UInt64(piece.bytes), zeros))
+      let zeros = Bytes([UInt8](repeating: 0, count: min(bytes, DiskOperation.fillBytesMax)))
+      operations = stride(from: 0, to: bytes, by: zeros.count).map {
+        .write(file, offset: UInt64(piece.bytes + $0), zeros.prefix(bytes - $0))
+      }
     }
     operations.append(.sync(file))
     piece.bytes += bytes

@@ -35,6 +35,10 @@ public enum DiskOperation: Equatable, Sendable {
   case syncFolder(FilePath?)
   case rename(FilePath, to: FilePath)
   case remove(FilePath)
+
+  /// The longest write with which to fill a file with zeros. Linux caches a file in folios as large
+  /// as the first write, and ext4 visits all blocks of a folio at each later write and sync.
+  public static let fillBytesMax = 32 << 10
 }
 
 /// The kinds of failure that a caller treats differently.
