@@ -18,6 +18,8 @@ public struct Epoll: ~Copyable {
     public static let hungUp = Readiness(rawValue: 0x010)
     /// The peer will send no more.
     public static let peerClosed = Readiness(rawValue: 0x2000)
+    /// An interest only: each event is reported once, even if the descriptor stays ready.
+    public static let edgeTriggered = Readiness(rawValue: 1 << 31)
   }
 
   private let descriptor: FileDescriptor

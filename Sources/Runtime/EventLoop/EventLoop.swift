@@ -74,7 +74,8 @@ struct LoopWork {
     epoll = try Epoll()
     now = Machine.now()
     unsafe readBuffer = .allocate(byteCount: Bounds.readBytes, alignment: 64)
-    try epoll.add(waker.rawValue, .readable, data: UInt64.max)
+    // Each signal is an edge, so no system call has to reset the 64-bit counter.
+    try epoll.add(waker.rawValue, [.readable, .edgeTriggered], data: UInt64.max)
   }
 
   deinit {
@@ -179,10 +180,7 @@ struct LoopWork {
   }
 
   private func dispatch(_ data: UInt64, _ readiness: Epoll.Readiness) {
-    if data == UInt64.max {
-      waker.take()
-      return
-    }
+    if data == UInt64.max { return }
     let number = Int(truncatingIfNeeded: data & 0xFFFF_FFFF)
     // An earlier source of this turn may have closed this one, and its number may be in use again.
     guard number < registrations.count, let registration = registrations[number],
