@@ -94,7 +94,12 @@ public struct MemberConfiguration: Sendable {
   var ownEntry: Member { initialMembers.filter { $0.id == id }.map(\.entry)[0] }
 
   /// etcd: 5 s for the disk and the network, and two elections; then a request is unanswered.
-  public var requestTimeout: Duration { .seconds(5) + heartbeat * (2 * electionTicks) }
+  public var requestTimeout: Duration { .seconds(5) + electionTimeout + electionTimeout }
+
+  /// The election timeout. Every step needs it, and `Duration`'s own `*` runs slow generic code.
+  var electionTimeout: Duration {
+    Duration(attoseconds: heartbeat.attoseconds * Int128(electionTicks))
+  }
 }
 
 /// Bounds of one member's queues and slices of work.

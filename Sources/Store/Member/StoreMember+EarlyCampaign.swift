@@ -13,7 +13,7 @@ struct EarlyCampaign {
 
 extension StoreMember {
   mutating func beginEarlyCampaign() {
-    let timeout = configuration.heartbeat * configuration.electionTicks
+    let timeout = configuration.electionTimeout
     earlyCampaign = EarlyCampaign(term: raft.term, end: now.instant + timeout)
     campaignEarly()
   }

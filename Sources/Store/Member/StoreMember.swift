@@ -98,7 +98,7 @@ public struct StoreMember: ~Copyable, Core {
     now = moment
     leaseClock.advance(
       to: moment.instant, raft: raft, hasLeases: keySpace.leaseCount > 0,
-      outageMin: max(.seconds(1), configuration.heartbeat * configuration.electionTicks))
+      outageMin: max(.seconds(1), configuration.electionTimeout))
     requestDeadline = moment.instant + configuration.requestTimeout
     swap(&effects, &self.effects)
     let firstEffect = self.effects.count
