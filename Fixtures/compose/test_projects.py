@@ -126,6 +126,23 @@ class Projects(ProjectCase):
         self.compose("up", "-d", "--force-recreate", "db")
         self.assertEqual(self.shell("db", "cat /data/file"), "rows")
 
+    def test_each_replica_keeps_its_own_image_volume(self):
+        def shell(replica, script):
+            return self.kubectl("exec", f"db-{replica}", "--", "sh", "-c", script).stdout.strip()
+
+        self.write("compose.yaml", "services: {db: {image: redis, restart: always}}")
+        self.compose("up", "-d")
+        self.shell("db", "echo first > /data/file")
+        self.compose("up", "-d", "--scale", "db=2")
+        shell(1, "echo second >> /data/file")
+        self.kubectl("exec", "db-1", "--", "redis-cli", "shutdown", check=False)
+        lab.until(lambda: re.search(r"running +1", self.compose("ps", "db").stdout), "the restart")
+        self.assertEqual(shell(1, "cat /data/file"), "second")
+        self.compose("up", "-d", "--scale", "db=2", "--force-recreate")
+        self.assertEqual([shell(replica, "cat /data/file") for replica in (0, 1)], ["first", "second"])
+        self.compose("up", "-d")
+        self.assertEqual(self.shell("db", "cat /data/file"), "first")
+
     def test_a_container_with_its_image_volume_inside_is_replaced_only_by_force(self):
         self.write("compose.yaml", "services: {db: {image: redis, restart: always}}")
         self.kubectl("apply", "-f", "-", input=self.compose("--dry-run", "up").stdout)

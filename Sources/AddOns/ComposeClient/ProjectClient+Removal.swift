@@ -35,7 +35,7 @@ extension ProjectClient {
   /// Returns once the objects are gone. Pods end first, while they still have their names, their
   /// policies and their files.
   func remove(_ addresses: [ObjectAddress]) async throws {
-    let workloads = addresses.filter { ["Deployment", "Job"].contains($0.kind) }
+    let workloads = addresses.filter { Inventory.workloadKinds.contains($0.kind) }
     for address in workloads { try await client.perform(.delete(address)) }
     for address in workloads { try await awaitNone(path("pods", of: [address.name]), of: address) }
     let others = addresses.filter { !workloads.contains($0) }

@@ -49,7 +49,7 @@ public struct ProjectClient: Sendable {
   public func checkOwner(is givenName: String) async throws {
     var inventory = Inventory(project: name)
     for collection in inventory.collections
-    where ["Deployment", "Job", "PersistentVolumeClaim"].contains(collection.kind) {
+    where (Inventory.workloadKinds + ["PersistentVolumeClaim"]).contains(collection.kind) {
       inventory.take(try await visible(collection.collectionPath), of: collection)
     }
     guard let other = inventory.project(otherThan: givenName) else { return }

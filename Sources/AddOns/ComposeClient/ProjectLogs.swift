@@ -60,7 +60,7 @@ public struct ProjectLogs: Sendable {
         }
         guard !awaitsMore, containers.allSatisfy(\.isFinished) else { continue }
         // A Deployment has no pod for a moment while it replaces one.
-        if try await !access.inventory().hasDeployment { break }
+        if try await !access.inventory().hasServer { break }
       }
       return nil
     }

@@ -11,6 +11,8 @@ public struct Mount: Sendable {
   var propagation: String?
   /// A new volume begins with what the image has at the target.
   var copiesImage = false
+  /// The number of replicas whose directories in the volume already have the image's files.
+  var seededReplicas = 0
 
   public enum Source: Hashable, Sendable {
     case volume(Volume)
@@ -33,6 +35,9 @@ public struct Volume: Hashable, Sendable {
   public var isExternal = false
   /// The service of an anonymous volume. `down` deletes the volume with it.
   var owner: String?
+  /// Each replica of the owner mounts its own directory of the claim: `0`, `1` and so on. Other
+  /// services mount `0`.
+  var hasReplicaDirectories = false
   var labels: [String: String] = [:]
 
   public var claimName: String { ObjectName.label(name) }
@@ -41,6 +46,15 @@ public struct Volume: Hashable, Sendable {
     Volume(
       name: "\(service.name)-\(ObjectName.digest(target))", place: service.field.place,
       owner: service.objectName)
+  }
+}
+
+extension Service {
+  /// Whether the pods need stable indexes to find their directories in a volume.
+  var isIndexed: Bool { mounts.contains(where: isIndexed) }
+
+  func isIndexed(_ mount: Mount) -> Bool {
+    replicas > 1 && mount.volume?.owner == objectName && mount.volume?.hasReplicaDirectories == true
   }
 }
 

@@ -13,6 +13,8 @@ public enum Mark {
   static let imageVolumes = "compose.keelson.dev/image-volumes"
   /// The label of an anonymous volume's claim. It names the service; older releases left it empty.
   static let anonymous = "compose.keelson.dev/anonymous"
+  /// The annotation of a claim that has a directory for each replica.
+  static let replicaDirectories = "compose.keelson.dev/replica-directories"
   /// A claim gets this annotation once an image's files were offered to it.
   public static let seeded = "compose.keelson.dev/seeded"
   /// This annotation of a pod is a digest of its secrets and configs.

@@ -7,13 +7,22 @@ struct PodVolumes {
   private(set) var volumes: [JSONValue] = []
   private(set) var mounts: [JSONValue] = []
 
+  static let indexVariable = "KEELSON_REPLICA"
+
   init(_ service: Service) {
     for mount in service.mounts {
+      var (key, subpath) = ("subPath", mount.subpath)
+      let suffix = subpath.map { "/" + $0 } ?? ""
+      if service.isIndexed(mount) {
+        (key, subpath) = ("subPathExpr", "$(\(Self.indexVariable))" + Translation.literal(suffix))
+      } else if mount.volume?.hasReplicaDirectories == true {
+        subpath = "0" + suffix
+      }
       add(
         Self.source(mount.source), named: mount.volume?.claimName ?? Self.name(for: mount.target),
         mount: [
           "mountPath": .string(mount.target), "readOnly": .flag(mount.isReadOnly),
-          "subPath": .text(mount.subpath), "mountPropagation": .text(mount.propagation),
+          key: .text(subpath), "mountPropagation": .text(mount.propagation),
         ])
     }
     for file in service.files {

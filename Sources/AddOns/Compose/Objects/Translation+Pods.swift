@@ -42,11 +42,24 @@ extension Translation {
     let fields: JSONValue = [
       "name": .string(service.objectName), "image": .string(image(of: service)),
       "command": .texts(command.map(Self.literal)), "args": .texts(arguments.map(Self.literal)),
-      "env": .namedValues(service.environment.mapValues(Self.literal)),
+      "env": environment(of: service),
       "ports": containerPorts(of: service), "volumeMounts": .array(mounts),
       "readinessProbe": service.healthCheck.map(probe) ?? .null,
     ]
     return .filled(fields, and: service.settings.container)
+  }
+
+  private func environment(of service: Service) -> JSONValue {
+    let variables = JSONValue.namedValues(service.environment.mapValues(Self.literal))
+    guard service.isIndexed else { return variables }
+    let label =
+      project.isJob(service)
+      ? "batch.kubernetes.io/job-completion-index" : "apps.kubernetes.io/pod-index"
+    let index: JSONValue = [
+      "name": .string(PodVolumes.indexVariable),
+      "valueFrom": ["fieldRef": ["fieldPath": .string("metadata.labels['\(label)']")]],
+    ]
+    return .array(variables.elements + [index])
   }
 
   /// Keeps Kubernetes from expanding `$(NAME)` and from halving `$$`.

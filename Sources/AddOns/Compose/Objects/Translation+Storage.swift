@@ -11,7 +11,8 @@ extension Translation {
     volumes.filter { !$0.isExternal }.map { volume in
       var labels = projectLabels
       labels[Mark.anonymous] = volume.owner
-      let annotations = volume.labels.merging(nameAnnotations(volume.name)) { $1 }
+      var annotations = volume.labels.merging(nameAnnotations(volume.name)) { $1 }
+      if volume.hasReplicaDirectories { annotations[Mark.replicaDirectories] = "true" }
       let fields: JSONValue = [
         "metadata": .filled(["annotations": .dictionary(annotations)]),
         "spec": [
@@ -47,9 +48,19 @@ extension Translation {
       """
     var seeder = service
     seeder.files = []
-    seeder.mounts = mounts.enumerated().map { Mount(source: $1.source, target: "/.seed/\($0)") }
+    seeder.mounts = []
+    var pairs: [String] = []
+    for mount in mounts {
+      guard var volume = mount.volume else { continue }
+      let root = "/.seed/\(seeder.mounts.count)"
+      let replicas = service.isIndexed(mount) ? mount.seededReplicas..<service.replicas : 0..<1
+      let directories = volume.hasReplicaDirectories ? replicas.map { "\(root)/\($0)" } : [root]
+      pairs += directories.flatMap { [Self.literal(mount.target), $0] }
+      // This pod mounts the whole claim.
+      volume.hasReplicaDirectories = false
+      seeder.mounts.append(Mount(source: .volume(volume), target: root))
+    }
     let storage = PodVolumes(seeder)
-    let pairs = zip(mounts, seeder.mounts).flatMap { [Self.literal($0.target), $1.target] }
     let container: JSONValue = [
       "name": "seed", "image": .string(image(of: service)), "imagePullPolicy": "IfNotPresent",
       "command": .texts(["sh", "-c", script, "seed"] + pairs),

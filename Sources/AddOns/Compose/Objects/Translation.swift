@@ -42,31 +42,37 @@ public struct Translation: Sendable {
     [Mark.project: project.name, Mark.service: service.objectName]
   }
 
-  /// Returns the service's Deployment or Job.
+  /// Returns the service's Deployment, StatefulSet or Job.
   public func workload(of service: Service) -> JSONValue {
     let isJob = project.isJob(service)
     let template = podTemplate(of: service)
-    let spec = isJob ? jobSpec(of: service, template) : deploymentSpec(of: service, template)
+    let spec = isJob ? jobSpec(of: service, template) : serverSpec(of: service, template)
     // A Deployment is scaled without replacing its pods, and a Job cannot be changed at all.
     let version = ObjectName.digest((isJob ? spec : template).text())
     let marked: JSONValue = ["labels": [Mark.version: .string(version)]]
     var annotations = nameAnnotations(service.name)
     annotations[Mark.imageVolumes] = service.imageVolumes.map { JSONValue.texts($0).text() }
+    let kind = isJob ? "Job" : service.isIndexed ? "StatefulSet" : "Deployment"
     let workload = object(
-      isJob ? "batch/v1" : "apps/v1", isJob ? "Job" : "Deployment", named: service.objectName,
+      isJob ? "batch/v1" : "apps/v1", kind, named: service.objectName,
       labels: labels(of: service),
       ["metadata": ["annotations": .dictionary(annotations)], "spec": spec])
     return JSONMergePatch.apply(
       ["metadata": marked, "spec": ["template": ["metadata": marked]]], to: workload)
   }
 
-  private func deploymentSpec(of service: Service, _ template: JSONValue) -> JSONValue {
-    [
+  private func serverSpec(of service: Service, _ template: JSONValue) -> JSONValue {
+    let spec: JSONValue = [
       "replicas": .whole(service.replicas),
       "selector": ["matchLabels": .dictionary(labels(of: service))],
       // The old container must let go of its ports and its data first.
       "strategy": ["type": "Recreate"], "template": template,
     ]
+    guard service.isIndexed else { return spec }
+    return spec.merging([
+      "strategy": .null, "serviceName": .string(service.objectName),
+      "podManagementPolicy": "Parallel",
+    ])
   }
 
   private func jobSpec(of service: Service, _ template: JSONValue) -> JSONValue {
@@ -74,11 +80,12 @@ public struct Translation: Sendable {
     let restarts: JSONValue = [
       "spec": ["restartPolicy": service.retries == nil ? "OnFailure" : "Never"]
     ]
-    return [
+    let spec: JSONValue = [
       "parallelism": .whole(service.replicas), "completions": .whole(service.replicas),
       "backoffLimit": .whole(service.retries ?? Int(Int32.max)),
       "template": JSONMergePatch.apply(restarts, to: template),
     ]
+    return service.isIndexed ? spec.merging(["completionMode": "Indexed"]) : spec
   }
 
   var projectLabels: [String: String] { [Mark.project: project.name] }

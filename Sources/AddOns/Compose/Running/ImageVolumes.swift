@@ -12,6 +12,9 @@ public struct ImageVolumes: Sendable {
   private let inventory: Inventory
   private let recreates: Bool
 
+  /// A StatefulSet's name and a hash must fit into one label value.
+  private static let indexedNameBytesMax = 52
+
   public init(_ translation: Translation, in inventory: Inventory, recreates: Bool) {
     self.translation = translation
     self.inventory = inventory
@@ -65,11 +68,19 @@ public struct ImageVolumes: Sendable {
   public mutating func mount(_ inspected: [String: [String]]) throws(Finding) {
     for (index, service) in translation.project.services.enumerated() {
       let recorded = recordedPaths(of: service)
-      guard let paths = inspected[service.image ?? ""] ?? recorded else { continue }
-      let mounted = try mounting(paths, in: service)
-      let added = mounted.mounts.dropLast(service.mounts.count).map(\.target).joined(
-        separator: ", ")
-      if !added.isEmpty, recorded == nil, !recreates, let pod = runningPod(of: service) {
+      let mounted = try mounting(inspected[service.image ?? ""] ?? recorded, in: service)
+      if let message = sharingProblem(of: mounted) {
+        guard keepsRunning(service), inventory.replicas(of: service) > 1 else {
+          throw service.field.refusal(message)
+        }
+        warnings.append(service.field.warning(message))
+        continue
+      }
+      let kept = service.mounts.filter { $0.source != .scratch }.map(\.target)
+      let added = mounted.mounts.map(\.target).filter { !kept.contains($0) }.joined(separator: ", ")
+      if !added.isEmpty, recorded == nil, !recreates, !keepsRunning(mounted),
+        let pod = runningPod(of: service)
+      {
         // An older release started this container, and replacing it would delete the data.
         let message =
           "the data in \(added) is only in the running container: save it with `kubectl cp -n "
@@ -78,27 +89,58 @@ public struct ImageVolumes: Sendable {
         warnings.append(service.field.warning(message))
         continue
       }
-      for path in paths where !mounted.covers(path) {
-        warnings.append(
-          service.field.warning(
-            "with several replicas, the image's volume \(path) is lost when a container restarts: "
-              + "list it under `volumes`"))
-      }
+      if mounted.isIndexed { try checkPodNames(of: service) }
       translation.project.services[index] = mounted
     }
   }
 
-  private func mounting(_ paths: [String], in service: Service) throws(Finding) -> Service {
+  /// Returns a message if the replicas would share a claim, and could corrupt each other's files.
+  private func sharingProblem(of service: Service) -> String? {
+    let shared = service.mounts.first {
+      service.replicas > 1 && $0.volume?.owner == service.objectName && !service.isIndexed($0)
+    }
+    return shared.map {
+      "its volume at \($0.target) was created for one replica: run one, or save the data with "
+        + "`kubectl cp` and delete the project's anonymous volumes with `down`"
+    }
+  }
+
+  private mutating func checkPodNames(of service: Service) throws(Finding) {
+    guard service.objectName.utf8.count <= Self.indexedNameBytesMax else {
+      throw service.field.refusal(
+        "replicas with anonymous volumes need a name of at most \(Self.indexedNameBytesMax) "
+          + "characters: rename the service")
+    }
+    guard let field = service.field["hostname"] else { return }
+    warnings.append(
+      field.warning("replicas with anonymous volumes are named \(service.objectName)-0 and so on"))
+  }
+
+  /// `paths` is nil if the image's volumes are unknown.
+  private func mounting(_ paths: [String]?, in service: Service) throws(Finding) -> Service {
     var mounted = service
     mounted.imageVolumes = paths
+    mounted.mounts.removeAll { $0.source == .scratch }
+    let scratch = service.mounts.filter { $0.source == .scratch }
     for mount in try translation.project.inheritedMounts(of: service)
-    where !mounted.covers(mount.target) {
+    where mount.source != .scratch && !mounted.covers(mount.target) {
       mounted.mounts.insert(mount, at: 0)
     }
-    // Replicas would share one claim, and could corrupt each other's files.
-    for path in paths where service.replicas <= 1 && !mounted.covers(path) {
+    for var mount in scratch where !mounted.mounts.contains(where: { $0.target == mount.target }) {
+      mount.source = .volume(.anonymous(at: mount.target, of: service))
+      mounted.mounts.append(mount)
+    }
+    for path in paths ?? [] where !mounted.covers(path) {
       let volume = Volume.anonymous(at: path, of: service)
       mounted.mounts.insert(Mount(source: .volume(volume), target: path, copiesImage: true), at: 0)
+    }
+    for (index, mount) in mounted.mounts.enumerated() {
+      guard var volume = mount.volume, volume.owner != nil else { continue }
+      // A claim from an older release, or from a manifest, has its data at the root.
+      let claim = inventory.objects[inventory.claim(of: volume)]
+      volume.hasReplicaDirectories =
+        claim.map { $0.annotation(Mark.replicaDirectories) != nil } ?? true
+      mounted.mounts[index].source = .volume(volume)
     }
     return mounted
   }

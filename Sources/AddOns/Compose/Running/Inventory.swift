@@ -8,10 +8,12 @@ public struct Inventory: Sendable {
 
   /// Objects are deleted in the order of these kinds.
   private static let kinds = [
-    ("apps/v1", "Deployment"), ("batch/v1", "Job"), ("v1", "Pod"), ("v1", "Service"),
+    ("apps/v1", "Deployment"), ("apps/v1", "StatefulSet"), ("batch/v1", "Job"),
+    ("v1", "Pod"), ("v1", "Service"),
     ("networking.k8s.io/v1", "NetworkPolicy"), ("v1", "ConfigMap"), ("v1", "Secret"),
     ("v1", claimKind),
   ]
+  public static let workloadKinds = ["Deployment", "StatefulSet", "Job"]
   static let claimKind = "PersistentVolumeClaim"
 
   public init(project: String) {
@@ -32,7 +34,8 @@ public struct Inventory: Sendable {
     }
   }
 
-  public var hasDeployment: Bool { !owned { address, _ in address.kind == "Deployment" }.isEmpty }
+  /// Whether the project has a Deployment or a StatefulSet.
+  public var hasServer: Bool { !owned { address, _ in address.apiVersion == "apps/v1" }.isEmpty }
 
   public func has(_ object: JSONValue) -> Bool {
     ObjectAddress(of: object).map(objects.keys.contains) ?? false
@@ -71,11 +74,12 @@ public struct Inventory: Sendable {
       guard let service = found.label(Mark.service) else { return address.kind == "Pod" }
       guard services.contains(service) else { return false }
       guard let new = wanted[address] else { return true }
-      guard ["Deployment", "Job"].contains(address.kind) else { return false }
+      guard Self.workloadKinds.contains(address.kind) else { return false }
       let own = containers[service] ?? []
       if recreating || own.contains(where: \.isStuck) { return true }
-      guard address.kind == "Job" else { return false }
-      return own.allSatisfy(\.isFinished) || new.label(Mark.version) != found.label(Mark.version)
+      if address.kind == "Job", own.allSatisfy(\.isFinished) { return true }
+      // The rolling update of a StatefulSet would wait forever for an unhealthy pod.
+      return address.kind != "Deployment" && new.label(Mark.version) != found.label(Mark.version)
     }
   }
 
@@ -87,11 +91,20 @@ public struct Inventory: Sendable {
 
   /// Returns the service's mounts whose volumes have yet to be offered the image's files.
   public func unseededMounts(of service: Service) -> [Mount] {
-    let mounts = service.mounts.filter { mount in
-      guard mount.copiesImage, let volume = mount.volume else { return false }
-      return objects[claim(of: volume)]?["metadata"]?["annotations"]?[Mark.seeded]?.string == nil
+    let mounts = service.mounts.compactMap { mount -> Mount? in
+      guard mount.copiesImage, let volume = mount.volume else { return nil }
+      if objects[claim(of: volume)]?.annotation(Mark.seeded) == nil { return mount }
+      var scaled = mount
+      scaled.seededReplicas = max(1, replicas(of: service))
+      return service.isIndexed(mount) && scaled.seededReplicas < service.replicas ? scaled : nil
     }
     return service.replicas == 0 ? [] : mounts.distinct(by: \.volume)
+  }
+
+  /// Returns the replica count of the service's existing workload, or 0.
+  func replicas(of service: Service) -> Int {
+    let spec = workload(of: service).flatMap { objects[$0]?["spec"] } ?? [:]
+    return Int(spec["replicas"]?.int64 ?? spec["completions"]?.int64 ?? 0)
   }
 
   public func claim(of volume: Volume) -> ObjectAddress {

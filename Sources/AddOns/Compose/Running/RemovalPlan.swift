@@ -20,7 +20,7 @@ public struct RemovalPlan: Sendable {
   ) {
     let services = withOrphans ? nil : declared?.services
     let orphans = inventory.owned { address, found in
-      ["Deployment", "Job"].contains(address.kind) && !found.isNamed(in: services)
+      Inventory.workloadKinds.contains(address.kind) && !found.isNamed(in: services)
     }
     notes = orphans.map {
       "kept \($0): the files do not declare it for the active profiles; --remove-orphans removes it"
