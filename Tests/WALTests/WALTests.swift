@@ -117,6 +117,20 @@ struct DrivenLog {
     #expect(recovery.hardState == state)
   }
 
+  @Test func `fills a spare completely with short writes`() throws {
+    var driven = try DrivenLog(.init(segmentBytes: 200 << 10, spareStepBytes: 80 << 10))
+    try driven.write([entry(1, bytes: 120 << 10)])
+    var end: UInt64 = 80 << 10
+    while let operations = driven.log.prepareSpare() {
+      for case .write(_, let offset, let zeros) in operations {
+        #expect(offset == end && zeros.count <= DiskOperation.fillBytesMax)
+        end += UInt64(zeros.count)
+      }
+      driven.log.sparePrepared()
+    }
+    #expect(end == 200 << 10)
+  }
+
   @Test func `prepares a spare before the segment is full`() throws {
     var driven = try DrivenLog()
     let early = driven.log.prepareSpare()
