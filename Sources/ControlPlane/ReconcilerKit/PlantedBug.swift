@@ -1,46 +1,45 @@
-#if PLANTED_BUGS
-  /// Mistakes that the simulation's checkers must find; they exist only in builds with
-  /// `-DPLANTED_BUGS`, and each is chosen at run time.
-  public enum PlantedBug: String, CaseIterable, Sendable {
-    /// No Txn compares the component's election key.
-    case noFence = "no-fence"
-    /// The fence looks at the component's own key alone, not at older candidates'.
-    case fenceWithoutRange = "fence-without-range"
-    /// A key is planned again before the informers have seen its own last commit.
-    case planBeforeOwnCommit = "plan-before-own-commit"
-    /// A new leader plans without reading how far the store is.
-    case staleAfterWinning = "stale-after-winning"
-    /// Two new pods are written in one Txn.
-    case twoPodsInOneTxn = "two-pods-in-one-txn"
-    /// An informer drops an event now and then.
-    case lostWatchEvent = "lost-watch-event"
-    /// An object with finalizers is removed at once.
-    case droppedFinalizer = "dropped-finalizer"
-    /// Pods of a node that is only slow are replaced at once.
-    case slowNodeReplaced = "slow-node-replaced"
-    /// A ReplicationController counts only its pods that are ready.
-    case unreadyReplicasUncounted = "unready-replicas-uncounted"
-    /// A StatefulSet starts a pod before its predecessor is ready.
-    case ordinalOutOfTurn = "ordinal-out-of-turn"
-    /// A DaemonSet replaces pods without regard to `maxUnavailable`.
-    case daemonsReplacedAtOnce = "daemons-replaced-at-once"
-    /// A Job does not count pending pods against its parallelism.
-    case pendingPodsUncounted = "pending-pods-uncounted"
-    /// A CronJob that forbids concurrency starts a Job beside a running one.
-    case concurrentRun = "concurrent-run"
-    /// A finished Job is removed before its time to live has passed.
-    case expiredEarly = "expired-early"
-    /// An autoscaler scales down without waiting for its stabilization window.
-    case noStabilization = "no-stabilization"
-    /// A disruption budget counts pods that are being evicted as healthy.
-    case evictedPodsHealthy = "evicted-pods-healthy"
-    /// A certificate is issued for a request that nobody has approved.
-    case signedUnapproved = "signed-unapproved"
-    /// A volume is bound to a claim although another claim has it.
-    case volumeBoundTwice = "volume-bound-twice"
-    /// The scheduler preempts pods that their disruption budget does not let go.
-    case budgetPreempted = "budget-preempted"
-    /// The scheduler preempts pods of the same priority.
-    case equalsPreempted = "equals-preempted"
-  }
-#endif
+public import Base
+
+/// Bugs in the control plane that the simulator must find.
+public enum PlantedBug: String, PlantableBug {
+  /// No Txn compares the component's election key.
+  case noFence = "no-fence"
+  /// The fence looks at the component's own key alone, not at older candidates'.
+  case fenceWithoutRange = "fence-without-range"
+  /// A key is planned again before the informers have seen its own last commit.
+  case planBeforeOwnCommit = "plan-before-own-commit"
+  /// A new leader plans without reading how far the store is.
+  case staleAfterWinning = "stale-after-winning"
+  /// Two new pods are written in one Txn.
+  case twoPodsInOneTxn = "two-pods-in-one-txn"
+  /// An informer drops an event now and then.
+  case lostWatchEvent = "lost-watch-event"
+  /// An object with finalizers is removed at once.
+  case droppedFinalizer = "dropped-finalizer"
+  /// Pods of a node that is only slow are replaced at once.
+  case slowNodeReplaced = "slow-node-replaced"
+  /// A ReplicationController counts only its pods that are ready.
+  case unreadyReplicasUncounted = "unready-replicas-uncounted"
+  /// A StatefulSet starts a pod before its predecessor is ready.
+  case ordinalOutOfTurn = "ordinal-out-of-turn"
+  /// A DaemonSet replaces pods without regard to `maxUnavailable`.
+  case daemonsReplacedAtOnce = "daemons-replaced-at-once"
+  /// A Job does not count pending pods against its parallelism.
+  case pendingPodsUncounted = "pending-pods-uncounted"
+  /// A CronJob that forbids concurrency starts a Job beside a running one.
+  case concurrentRun = "concurrent-run"
+  /// A finished Job is removed before its time to live has passed.
+  case expiredEarly = "expired-early"
+  /// An autoscaler scales down without waiting for its stabilization window.
+  case noStabilization = "no-stabilization"
+  /// A disruption budget counts pods that are being evicted as healthy.
+  case evictedPodsHealthy = "evicted-pods-healthy"
+  /// A certificate is issued for a request that nobody has approved.
+  case signedUnapproved = "signed-unapproved"
+  /// A volume is bound to a claim although another claim has it.
+  case volumeBoundTwice = "volume-bound-twice"
+  /// The scheduler preempts pods that their disruption budget does not let go.
+  case budgetPreempted = "budget-preempted"
+  /// The scheduler preempts pods of the same priority.
+  case equalsPreempted = "equals-preempted"
+}

@@ -84,9 +84,7 @@ public struct PlanContext: Sendable {
   public var index: (any ViewIndex)?
   /// The registry shows this to webhooks and policies.
   public var admission = AdmissionContext()
-  #if PLANTED_BUGS
-    public var plantedBug: PlantedBug?
-  #endif
+  public var plantedBug: PlantedBug?
 
   public init(now: WallTime, random: PRNG) {
     self.now = now

@@ -66,9 +66,7 @@ extension ControlComponent {
       context.usage = recollection.answer
       context.errandOutcome = recollection.errandOutcome
     }
-    #if PLANTED_BUGS
-      context.plantedBug = configuration.plantedBug
-    #endif
+    context.plantedBug = configuration.plantedBug
     view.reached = hosted[index].informers.map { informers[$0].revision }.min() ?? 0
     // The index is moved, so that the plan changes it in place.
     context.index = hosted[index].viewIndex.take()
@@ -167,15 +165,13 @@ extension ControlComponent {
       informerOfCollection[.objects(kind)].map { informers[$0].isListed } ?? false
     }
     var transaction = try registry.transaction(for: step, in: view, context: &run.context)
-    #if PLANTED_BUGS
-      if configuration.plantedBug == .twoPodsInOneTxn, run.order == .independent,
-        let next = run.steps.popFirst()
-      {
-        let other = try registry.transaction(for: next, in: view, context: &run.context)
-        transaction.compares += other.compares
-        transaction.writes += other.writes
-      }
-    #endif
+    if configuration.plantedBug.is(.twoPodsInOneTxn), run.order == .independent,
+      let next = run.steps.popFirst()
+    {
+      let other = try registry.transaction(for: next, in: view, context: &run.context)
+      transaction.compares += other.compares
+      transaction.writes += other.writes
+    }
     try checkReadable(step, transaction)
     return transaction
   }
@@ -235,10 +231,8 @@ extension ControlComponent {
 
   private func compares(of fence: Fence, _ name: String) -> [Compare] {
     let compares = ElectionKeys.fence(name, lease: fence.lease, created: fence.created)
-    #if PLANTED_BUGS
-      if configuration.plantedBug == .noFence { return [] }
-      if configuration.plantedBug == .fenceWithoutRange { return [compares[0]] }
-    #endif
+    if configuration.plantedBug.is(.noFence) { return [] }
+    if configuration.plantedBug.is(.fenceWithoutRange) { return [compares[0]] }
     return compares
   }
 
@@ -302,9 +296,7 @@ extension ControlComponent {
 
   /// The key is planned again only when the informers have seen these writes.
   private func noteWrites(_ commit: Commit, _ response: TxnResponse, in run: inout PlanRun) {
-    #if PLANTED_BUGS
-      if configuration.plantedBug == .planBeforeOwnCommit { return }
-    #endif
+    if configuration.plantedBug.is(.planBeforeOwnCommit) { return }
     let revision = response.header?.revision ?? 0
     for (place, informer) in commit.written.enumerated() {
       guard let informer, informers[informer].revision < revision else { continue }

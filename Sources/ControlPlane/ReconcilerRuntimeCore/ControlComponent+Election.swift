@@ -131,10 +131,8 @@ extension ControlComponent {
   }
 
   private func isOldest(_ created: Int64, of name: String) -> Bool {
-    #if PLANTED_BUGS
-      // Without the range compare, to stand was taken for to lead.
-      if configuration.plantedBug == .fenceWithoutRange { return true }
-    #endif
+    // Without the range compare, to stand was taken for to lead.
+    if configuration.plantedBug.is(.fenceWithoutRange) { return true }
     return view.objects(in: .candidates).allSatisfy { other in
       guard case .candidate(name, _) = other.key else { return true }
       return other.createRevision >= created
@@ -146,12 +144,10 @@ extension ControlComponent {
   /// Tells how far the store was after the election was won: what an earlier leader wrote is at or
   /// below it.
   private mutating func readFreshness(_ index: Int, created: Int64) {
-    #if PLANTED_BUGS
-      if configuration.plantedBug == .staleAfterWinning {
-        hosted[index].candidacy = .catchingUp(created, until: 0)
-        return beginIfFresh(index)
-      }
-    #endif
+    if configuration.plantedBug.is(.staleAfterWinning) {
+      hosted[index].candidacy = .catchingUp(created, until: 0)
+      return beginIfFresh(index)
+    }
     hosted[index].candidacy = .reading(created, again: nil)
     var request = RangeRequest(prefix: ElectionKeys.prefix(hosted[index].name))
     request.countOnly = true

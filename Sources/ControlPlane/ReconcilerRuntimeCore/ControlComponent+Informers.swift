@@ -67,13 +67,11 @@ extension ControlComponent {
     let isStandby = isStandby
     var hasReplacedUnreadable = false
     for change in changes {
-      #if PLANTED_BUGS
-        if configuration.plantedBug == .lostWatchEvent,
-          collections[index] != .candidates, random.chance(Ratio(1, in: 20))
-        {
-          continue
-        }
-      #endif
+      if configuration.plantedBug.is(.lostWatchEvent),
+        collections[index] != .candidates, random.chance(Ratio(1, in: 20))
+      {
+        continue
+      }
       guard let key = StoreKey(change.key),
         key.reportingNode == nil || ReportValidation.isValid(key: change.key)
       else {

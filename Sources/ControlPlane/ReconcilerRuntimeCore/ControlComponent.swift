@@ -38,9 +38,7 @@ public struct ControlComponent: Core, Sendable {
     public var crashContext: CrashContext?
     /// The crashes of earlier processes, oldest first.
     public var crashes: [CrashRecord] = []
-    #if PLANTED_BUGS
-      public var plantedBug: PlantedBug?
-    #endif
+    public var plantedBug: PlantedBug?
 
     public init(identity: String, reconcilers: [any Reconciler], entropy: UInt64) {
       self.identity = identity
@@ -162,9 +160,7 @@ public struct ControlComponent: Core, Sendable {
         informers: sorted.indices.filter { read.contains(sorted[$0]) },
         informerCount: sorted.count)
     }
-    #if PLANTED_BUGS
-      for index in hosted.indices { hosted[index].registry.plantedBug = configuration.plantedBug }
-    #endif
+    for index in hosted.indices { hosted[index].registry.plantedBug = configuration.plantedBug }
   }
 
   // MARK: - Steps

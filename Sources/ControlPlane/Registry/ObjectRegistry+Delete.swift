@@ -40,9 +40,7 @@ extension ObjectRegistry {
     if key.kind == .namespace {
       isHeld = isHeld || !(object["spec"]?["finalizers"]?.array ?? []).isEmpty
     }
-    #if PLANTED_BUGS
-      if plantedBug == .droppedFinalizer { isHeld = graceLeft > 0 }
-    #endif
+    if plantedBug.is(.droppedFinalizer) { isHeld = graceLeft > 0 }
     let isIdle = isHeld && object == old.json
     if !isIdle || context.admission.admitsIdleWrites {
       try admitDeletion(of: old, options, in: view, context.admission, &transaction.notes)

@@ -21,9 +21,7 @@ public struct ObjectRegistry: Sendable {
   /// Webhooks and policies are read too. The simulator has none, and so leaves their collections
   /// out.
   public var hasAdmissionRules = false
-  #if PLANTED_BUGS
-    public var plantedBug: PlantedBug?
-  #endif
+  public var plantedBug: PlantedBug?
 
   public init(writer: String) {
     self.writer = writer
@@ -53,7 +51,9 @@ public struct ObjectRegistry: Sendable {
   public func transaction(
     for step: Step, in view: ClusterView, context: inout PlanContext
   ) throws(Rejection) -> ObjectTransaction {
-    precondition(mayMergeSteps || Self.isLegal(step), "a step writes one object of a collection")
+    precondition(
+      plantedBug.is(.twoPodsInOneTxn) || Self.isLegal(step),
+      "a step writes one object of a collection")
     var transaction = step.admitted ?? ObjectTransaction()
     defer { context.admission.notes.add(transaction.notes) }
     for intent in step.intents where step.admitted == nil || intent.objectKind == nil {
@@ -109,14 +109,6 @@ public struct ObjectRegistry: Sendable {
       transaction.expect(old.key, modRevision: old.modRevision)
       transaction.writes.append(.delete(key: old.key))
     }
-  }
-
-  private var mayMergeSteps: Bool {
-    #if PLANTED_BUGS
-      plantedBug == .twoPodsInOneTxn
-    #else
-      false
-    #endif
   }
 
   /// No API collection twice, no key twice.

@@ -76,9 +76,7 @@ final class SimulatedClient {
     var configuration = ClientCore.Configuration(
       endpointCount: setting.hosts.count, first: setting.first,
       requestTimeout: setting.requestTimeout)
-    #if PLANTED_BUGS
-      configuration.plantedBug = world.clientBug
-    #endif
+    configuration.plantedBug = world.clientBug
     core = ClientCore(configuration)
     number = world.clients.count
     world.clients.append(self)

@@ -1,12 +1,9 @@
 import Base
-
-#if PLANTED_BUGS
-  import KVStore
-  import StoreServerCore
-  import Raft
-  import StoreClientCore
-  import WAL
-#endif
+import KVStore
+import StoreServerCore
+import Raft
+import StoreClientCore
+import WAL
 
 /// Real members under simulated clocks, disks, networks and clients: one seed, one run, always the
 /// same.
@@ -81,24 +78,22 @@ public enum Simulation {
     public let revision: Int64
   }
 
-  #if PLANTED_BUGS
-    /// The names of the mistakes that checkers must find.
-    public static let plantedBugs =
-      RaftPlantedBug.allCases.map(\.rawValue) + StorePlantedBug.allCases.map(\.rawValue)
-      + KeySpacePlantedBug.allCases.map(\.rawValue) + ClientPlantedBug.allCases.map(\.rawValue)
+  /// The names of the mistakes that checkers must find.
+  public static let plantedBugs =
+    RaftPlantedBug.allCases.map(\.rawValue) + StorePlantedBug.allCases.map(\.rawValue)
+    + KeySpacePlantedBug.allCases.map(\.rawValue) + ClientPlantedBug.allCases.map(\.rawValue)
 
-    /// Runs one seed with one of `plantedBugs`.
-    public static func run(seed: UInt64, planted name: String) -> Report {
-      let world = world(seed: seed, replacesMembers: seed % 3 == 0)
-      world.clientBug = ClientPlantedBug(rawValue: name)
-      for host in world.hosts {
-        host.configuration.raftBug = RaftPlantedBug(rawValue: name)
-        host.configuration.wal.plantedBug = StorePlantedBug(rawValue: name)
-        host.configuration.keySpace.plantedBug = KeySpacePlantedBug(rawValue: name)
-      }
-      return run(world, seed)
+  /// Runs one seed with one of `plantedBugs`.
+  public static func run(seed: UInt64, planted name: String) -> Report {
+    let world = world(seed: seed, replacesMembers: seed % 3 == 0)
+    world.clientBug = ClientPlantedBug(rawValue: name)
+    for host in world.hosts {
+      host.configuration.raftBug = RaftPlantedBug(rawValue: name)
+      host.configuration.wal.plantedBug = StorePlantedBug(rawValue: name)
+      host.configuration.keySpace.plantedBug = KeySpacePlantedBug(rawValue: name)
     }
-  #endif
+    return run(world, seed)
+  }
 
   /// Runs one seed, always in the same way. Without a sabotage, every third seed replaces members.
   public static func run(seed: UInt64, sabotage: Sabotage? = nil) -> Report {

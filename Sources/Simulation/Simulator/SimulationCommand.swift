@@ -28,11 +28,9 @@ public struct SimulationCommand: Sendable {
     flags.declare("story", .text, help: "only this story of the scenario workloads: \(stories)")
     flags.declare("undisturbed", .boolean, default: "false", help: "without any fault")
     flags.declare("verbose", .boolean, default: "false", help: "tell every revision and note")
-    #if PLANTED_BUGS
-      flags.declare(
-        "planted", .text,
-        help: "look for this bug, or those of: store, control-plane, all; until a seed finds it")
-    #endif
+    flags.declare(
+      "planted", .text,
+      help: "look for this bug, or those of: store, control-plane, all; until a seed finds it")
     return flags
   }
 
@@ -51,10 +49,8 @@ public struct SimulationCommand: Sendable {
       complain("--story: one of \(Self.stories), in the scenario workloads")
       return 2
     }
-    #if PLANTED_BUGS
-      let planted = values.text("planted")
-      if !planted.isEmpty { return findPlanted(planted, range) }
-    #endif
+    let planted = values.text("planted")
+    if !planted.isEmpty { return findPlanted(planted, range) }
     var options = ControlSimulation.Options()
     options.isUndisturbed = values.boolean("undisturbed")
     if values.boolean("verbose") { options.log = { say($0) } }
@@ -114,48 +110,52 @@ public struct SimulationCommand: Sendable {
     return true
   }
 
-  #if PLANTED_BUGS
-    /// Exit codes: 0 where each bug is found, 1 where one is not, 2 for a name that none bears.
-    private func findPlanted(_ name: String, _ range: SeedRange) -> Int32 {
-      let ofControlPlane = ControlSimulation.plantedBugs + WorkloadSimulation.plantedBugs
-      let known = Simulation.plantedBugs + ofControlPlane
-      let groups = ["all": known, "store": Simulation.plantedBugs, "control-plane": ofControlPlane]
-      let bugs = groups[name] ?? known.filter { $0 == name }
-      guard !bugs.isEmpty else {
-        complain("--planted: all, store, control-plane, or one of \(known.joined(separator: ", "))")
-        return 2
-      }
-      var missed = 0
-      for bug in bugs {
-        let clock = ContinuousClock()
-        let began = clock.now
-        let found = range.seeds.lazy.compactMap { seed in
-          violation(of: bug, seed: seed).map { (seed: seed, violation: $0) }
-        }.first
-        let milliseconds = (clock.now - began).milliseconds
-        guard let found else {
-          say("\(bug): NOT found in \(range.count) seeds, \(milliseconds) ms")
-          missed += 1
-          continue
-        }
-        say("\(bug): seed \(found.seed), \(milliseconds) ms: \(found.violation)")
-      }
-      return missed == 0 ? 0 : 1
+  /// Exit codes: 0 where each bug is found, 1 where one is not, 2 for an unknown bug.
+  private func findPlanted(_ name: String, _ range: SeedRange) -> Int32 {
+    guard buildHasPlantedBugs else {
+      complain(
+        "--planted: this build has no planted bugs; "
+          + "use a debug build, or build with KEELSON_PLANTED_BUGS=1")
+      return 2
     }
+    let ofControlPlane = ControlSimulation.plantedBugs + WorkloadSimulation.plantedBugs
+    let known = Simulation.plantedBugs + ofControlPlane
+    let groups = ["all": known, "store": Simulation.plantedBugs, "control-plane": ofControlPlane]
+    let bugs = groups[name] ?? known.filter { $0 == name }
+    guard !bugs.isEmpty else {
+      complain("--planted: all, store, control-plane, or one of \(known.joined(separator: ", "))")
+      return 2
+    }
+    var missed = 0
+    for bug in bugs {
+      let clock = ContinuousClock()
+      let began = clock.now
+      let found = range.seeds.lazy.compactMap { seed in
+        violation(of: bug, seed: seed).map { (seed: seed, violation: $0) }
+      }.first
+      let milliseconds = (clock.now - began).milliseconds
+      guard let found else {
+        say("\(bug): NOT found in \(range.count) seeds, \(milliseconds) ms")
+        missed += 1
+        continue
+      }
+      say("\(bug): seed \(found.seed), \(milliseconds) ms: \(found.violation)")
+    }
+    return missed == 0 ? 0 : 1
+  }
 
-    /// Returns the first violation in a run with this bug; nil where the checkers find none.
-    private func violation(of bug: String, seed: UInt64) -> String? {
-      if Simulation.plantedBugs.contains(bug) {
-        return Simulation.run(seed: seed, planted: bug).violations.first
-      }
-      var options = ControlSimulation.Options()
-      options.plant(bug)
-      if let story = WorkloadSimulation.story(finding: bug) {
-        return WorkloadSimulation.run(story: story, seed: seed, options: options).violations.first
-      }
-      return ControlSimulation.run(seed: seed, options: options).violations.first
+  /// Returns the first violation in a run with this bug; nil where the checkers find none.
+  private func violation(of bug: String, seed: UInt64) -> String? {
+    if Simulation.plantedBugs.contains(bug) {
+      return Simulation.run(seed: seed, planted: bug).violations.first
     }
-  #endif
+    var options = ControlSimulation.Options()
+    options.plant(bug)
+    if let story = WorkloadSimulation.story(finding: bug) {
+      return WorkloadSimulation.run(story: story, seed: seed, options: options).violations.first
+    }
+    return ControlSimulation.run(seed: seed, options: options).violations.first
+  }
 }
 
 private enum Scenario: String {

@@ -48,10 +48,8 @@ final class World {
   var connections: [ClientConnection] = []
   /// Those of users, watchers, processes, nodes and observers; one for each of their lives.
   var clients: [SimulatedClient] = []
-  #if PLANTED_BUGS
-    /// What every client does wrong.
-    var clientBug: ClientPlantedBug?
-  #endif
+  /// What every client does wrong.
+  var clientBug: ClientPlantedBug?
   var users: [StoreUser]
   var watchers: [Watcher]
   var history = History()

@@ -7,9 +7,7 @@ public struct KeySpaceConfiguration: Hashable, Sendable {
   /// A segment of the revision log is sealed at this length. 1 MiB: written in one go, and checked
   /// or rewritten within 2 ms; a checkpoint's manifest holds a copy of the one that grows.
   public var segmentBytes: Int
-  #if PLANTED_BUGS
-    public var plantedBug: KeySpacePlantedBug?
-  #endif
+  public var plantedBug: KeySpacePlantedBug?
 
   public init(segmentBytes: Int = 1 << 20) {
     self.segmentBytes = segmentBytes

@@ -1,16 +1,15 @@
-#if PLANTED_BUGS
-  /// Mistakes of the key space that the simulation's checkers must find. They exist only in builds
-  /// with `-DPLANTED_BUGS`, and each is chosen at run time.
-  public enum KeySpacePlantedBug: String, CaseIterable, Sendable {
-    /// A compaction drops a value that was still current at its revision.
-    case currentValueCompacted = "current-value-compacted"
-    /// A checkpoint does not list the holes of its segments.
-    case holesForgotten = "holes-forgotten"
-    /// Behind a start, keys do not hang on their leases.
-    case leasedKeysForgotten = "leased-keys-forgotten"
-    /// A renewal is answered, and changes nothing.
-    case renewalIgnored = "renewal-ignored"
-    /// A watcher that catches up loses the revision behind each of its turns.
-    case lateWatcherSkips = "late-watcher-skips"
-  }
-#endif
+public import Base
+
+/// Bugs in the key space that the simulator must find.
+public enum KeySpacePlantedBug: String, PlantableBug {
+  /// A compaction drops a value that was still current at its revision.
+  case currentValueCompacted = "current-value-compacted"
+  /// A checkpoint does not list the holes of its segments.
+  case holesForgotten = "holes-forgotten"
+  /// Behind a start, keys do not hang on their leases.
+  case leasedKeysForgotten = "leased-keys-forgotten"
+  /// A renewal is answered, and changes nothing.
+  case renewalIgnored = "renewal-ignored"
+  /// A watcher that catches up loses the revision behind each of its turns.
+  case lateWatcherSkips = "late-watcher-skips"
+}

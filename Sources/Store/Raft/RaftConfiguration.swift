@@ -20,9 +20,7 @@ public struct RaftConfiguration: Sendable {
   public var logTailBytesMax: Int
   /// While a leader knows of a follower that lacks compacted entries, so many bytes of them stay.
   public var logLackedBytesMax: Int
-  #if PLANTED_BUGS
-    public var plantedBug: RaftPlantedBug?
-  #endif
+  public var plantedBug: RaftPlantedBug?
 
   public init(
     id: NodeID, electionTicks: Int = 10, heartbeatTicks: Int = 1, seed: UInt64,

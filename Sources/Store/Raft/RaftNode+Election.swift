@@ -48,9 +48,7 @@ extension RaftNode {
     else { return }
     campaign.ownVote = nil
     state = .candidate(campaign)
-    #if PLANTED_BUGS
-      if settings.plantedBug == .electedAlone { return becomeLeader(into: &effects) }
-    #endif
+    if settings.plantedBug.is(.electedAlone) { return becomeLeader(into: &effects) }
     count(vote: true, of: id, into: &effects)
   }
 
@@ -136,9 +134,7 @@ extension RaftNode {
   }
 
   private func mayLead(withLast last: EntryID) -> Bool {
-    #if PLANTED_BUGS
-      if settings.plantedBug == .staleLogElected { return true }
-    #endif
+    if settings.plantedBug.is(.staleLogElected) { return true }
     return last.isAtLeastAsUpToDate(as: log.last)
   }
 

@@ -3,13 +3,11 @@ import Base
 extension RaftNode {
   /// A linearizable read begins: at the leader by a round of its own, elsewhere by asking it.
   mutating func read(_ context: ReadContext, into effects: inout [RaftEffect]) {
-    #if PLANTED_BUGS
-      if settings.plantedBug == .readWithoutQuorum && isLeaderSettled
-        || settings.plantedBug == .readAtFollower && role == .follower && leader != nil
-      {
-        return effects.append(.readReady(context, commitIndex))
-      }
-    #endif
+    if settings.plantedBug.is(.readWithoutQuorum) && isLeaderSettled
+      || settings.plantedBug.is(.readAtFollower) && role == .follower && leader != nil
+    {
+      return effects.append(.readReady(context, commitIndex))
+    }
     switch state {
     case .follower(var following):
       guard let leader = following.leader else {
@@ -59,9 +57,7 @@ extension RaftNode {
   /// Begins a round for the reads that wait, if this leader knows what is committed (thesis §6.4,
   /// step 1: an entry of its own term).
   mutating func beginReadRound(into effects: inout [RaftEffect]) {
-    #if PLANTED_BUGS
-      let isLeaderSettled = isLeaderSettled || settings.plantedBug == .readBeforeSettled
-    #endif
+    let isLeaderSettled = isLeaderSettled || settings.plantedBug.is(.readBeforeSettled)
     guard isLeaderSettled, leadership.rounds.begin(at: commitIndex) else { return }
     broadcastHeartbeat(into: &effects)
     confirmReads(into: &effects)

@@ -141,9 +141,7 @@ extension RaftNode {
   mutating func advanceCommit(into effects: inout [RaftEffect]) {
     let leading = leadership
     let index = Quorum.committedIndex(of: log.configuration) { voter in
-      #if PLANTED_BUGS
-        if settings.plantedBug == .committedAlone { return log.durable }
-      #endif
+      if settings.plantedBug.is(.committedAlone) { return log.durable }
       if voter == id { return log.durable }
       return leading.position(of: voter).map { leading.progress[$0].match } ?? .zero
     }
@@ -202,15 +200,13 @@ extension RaftNode {
       sendWhenStored(.appendAccepted(match: commitIndex), to: leader, into: &effects)
       return
     }
-    #if PLANTED_BUGS
-      var (previous, entries) = (previous, entries)
-      if settings.plantedBug == .previousTermUnchecked, let term = log.term(at: previous.index) {
-        previous = EntryID(term: term, index: previous.index)
-      }
-      if settings.plantedBug == .conflictKept {
-        entries = entries.map { $0.index <= log.last.index ? log[$0.index] : $0 }
-      }
-    #endif
+    var (previous, entries) = (previous, entries)
+    if settings.plantedBug.is(.previousTermUnchecked), let term = log.term(at: previous.index) {
+      previous = EntryID(term: term, index: previous.index)
+    }
+    if settings.plantedBug.is(.conflictKept) {
+      entries = entries.map { $0.index <= log.last.index ? log[$0.index] : $0 }
+    }
     guard log.holds(previous) else {
       let hint = log.conflictHint(index: previous.index, term: previous.term)
       send(.appendRejected(rejected: previous.index, hint: hint), to: leader, into: &effects)
@@ -224,11 +220,9 @@ extension RaftNode {
       store(fresh, into: &effects)
     }
     let match = LogIndex(previous.index.value + UInt64(entries.count))
-    #if PLANTED_BUGS
-      if settings.plantedBug == .acceptedBeforeDurable {
-        send(.appendAccepted(match: match), to: leader, into: &effects)
-      }
-    #endif
+    if settings.plantedBug.is(.acceptedBeforeDurable) {
+      send(.appendAccepted(match: match), to: leader, into: &effects)
+    }
     sendWhenStored(.appendAccepted(match: match), to: leader, into: &effects)
     self.commit(through: min(commit, match), into: &effects)
   }

@@ -209,9 +209,7 @@ public struct RaftNode: Sendable {
 
   /// Asks for entries, which the log already holds, and a changed hard state to be made durable.
   mutating func store(_ entries: [Entry], into effects: inout [RaftEffect]) {
-    #if PLANTED_BUGS
-      if settings.plantedBug == .termForgotten { isHardStateDirty = false }
-    #endif
+    if settings.plantedBug.is(.termForgotten) { isHardStateDirty = false }
     storesBegun = storesBegun.next
     if isHardStateDirty { hardStateStore = storesBegun }
     effects.append(

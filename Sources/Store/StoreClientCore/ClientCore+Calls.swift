@@ -102,9 +102,7 @@ extension ClientCore {
   }
 
   private func verdict(_ rule: RetryRule, on failure: CallFailure) -> RetryRule.Verdict {
-    #if PLANTED_BUGS
-      if configuration.plantedBug == .lostWriteRepeated, case .lost = failure { return .again }
-    #endif
+    if configuration.plantedBug.is(.lostWriteRepeated), case .lost = failure { return .again }
     return rule.verdict(on: failure)
   }
 

@@ -20,9 +20,7 @@ extension ClientCore {
     if refuses(.delivered(id, .failure(.cancelled))) { return }
     precondition(watches[id] == nil, "a watch's number is used once")
     var cursor = WatchCursor(request)
-    #if PLANTED_BUGS
-      cursor.repeatsLastEvent = configuration.plantedBug == .lastEventRepeated
-    #endif
+    cursor.plantedBug = configuration.plantedBug
     watches[id] = OpenWatch(
       cursor: cursor, delay: RetryDelay(endpoints: configuration.endpointCount))
     attempt(id, behind: Stream(owner: .watch(id), attempt: 0))

@@ -18,9 +18,7 @@ public struct ClientCore: Core {
     public var first: Int
     /// For a call, all attempts together.
     public var requestTimeout: Duration
-    #if PLANTED_BUGS
-      public var plantedBug: ClientPlantedBug?
-    #endif
+    public var plantedBug: ClientPlantedBug?
 
     public init(endpointCount: Int, first: Int = 0, requestTimeout: Duration = .seconds(5)) {
       precondition(endpointCount > 0 && first >= 0, "a client needs an endpoint")

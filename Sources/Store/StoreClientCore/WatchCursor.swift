@@ -1,3 +1,4 @@
+import Base
 import EtcdAPI
 
 /// What a watch has delivered, so that a new stream can go on exactly behind it.
@@ -13,9 +14,7 @@ struct WatchCursor: Hashable, Sendable {
 
   /// What to ask a member for next: the start revision moves with what was delivered.
   private(set) var request: WatchCreateRequest
-  #if PLANTED_BUGS
-    var repeatsLastEvent = false
-  #endif
+  var plantedBug: ClientPlantedBug?
 
   init(_ request: WatchCreateRequest) {
     self.request = request
@@ -31,9 +30,7 @@ struct WatchCursor: Hashable, Sendable {
     }
     if let last = response.events.last?.kv?.modRevision {
       request.startRevision = max(request.startRevision, last + 1)
-      #if PLANTED_BUGS
-        if repeatsLastEvent { request.startRevision = last }
-      #endif
+      if plantedBug.is(.lastEventRepeated) { request.startRevision = last }
     } else {
       // Progress: everything up to the header's revision was delivered.
       request.startRevision = max(request.startRevision, revision + 1)

@@ -2,10 +2,7 @@ public import Base
 import EtcdAPI
 public import KVStore
 public import WAL
-
-#if PLANTED_BUGS
-  public import Raft
-#endif
+public import Raft
 
 /// What a member is started with. Everything but `limits` and the URLs must stay the same over its
 /// restarts.
@@ -61,9 +58,7 @@ public struct MemberConfiguration: Sendable {
   public var wal: WriteAheadLog.Configuration
   /// Members may differ, and a start brings all of the directory under the current key.
   public var encryption = Encryption()
-  #if PLANTED_BUGS
-    public var raftBug: RaftPlantedBug?
-  #endif
+  public var raftBug: RaftPlantedBug?
 
   public init(
     id: NodeID, clusterID: UInt64, initialMembers: [InitialMember], clientURLs: [String] = [],

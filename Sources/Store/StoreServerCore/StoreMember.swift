@@ -250,9 +250,7 @@ public struct StoreMember: ~Copyable, Core {
         roleChanged(change)
       case .readReady(let context, let index):
         catchUp.told(index)
-        #if PLANTED_BUGS
-          let index = configuration.wal.plantedBug == .readBeforeApplied ? .zero : index
-        #endif
+        let index = configuration.wal.plantedBug.is(.readBeforeApplied) ? .zero : index
         if context != CatchUp.context { reads.confirmed(context, at: index) }
       case .readFailed(CatchUp.context):
         catchUp.isAsked = false
@@ -277,9 +275,7 @@ public struct StoreMember: ~Copyable, Core {
       counters.lastLeader = change.leader
     }
     clock = nil
-    #if PLANTED_BUGS
-      if configuration.wal.plantedBug == .writeProposedAgain { returnLost(before: change.term) }
-    #endif
+    if configuration.wal.plantedBug.is(.writeProposedAgain) { returnLost(before: change.term) }
     // What others forwarded was meant for one term of office.
     refuseForeignWrites()
   }

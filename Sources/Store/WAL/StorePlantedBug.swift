@@ -1,22 +1,21 @@
-#if PLANTED_BUGS
-  /// Mistakes of a member that the simulation's checkers must find; they exist only in builds with
-  /// `-DPLANTED_BUGS`, and each is chosen at run time.
-  public enum StorePlantedBug: String, CaseIterable, Sendable {
-    /// A member answers behind a start before it has all that it had.
-    case answersBehind = "answers-behind"
-    /// What a start reads of the log counts as durable, though its sync may have failed.
-    case trustedTail = "trusted-tail"
-    /// A batch of the log is written, and not synced.
-    case logUnsynced = "log-unsynced"
-    /// The name of a new segment of the log is not synced.
-    case logNameUnsynced = "log-name-unsynced"
-    /// Segments of the log go although the checkpoint does not cover them.
-    case logReleasedEarly = "log-released-early"
-    /// A checkpoint's segments are written, and not synced.
-    case segmentUnsynced = "segment-unsynced"
-    /// A read is answered before the entries that it has to see are applied.
-    case readBeforeApplied = "read-before-applied"
-    /// Writes without an answer go to a new leader, although the old one may have replicated them.
-    case writeProposedAgain = "write-proposed-again"
-  }
-#endif
+public import Base
+
+/// Bugs in a store member that the simulator must find.
+public enum StorePlantedBug: String, PlantableBug {
+  /// A member answers behind a start before it has all that it had.
+  case answersBehind = "answers-behind"
+  /// What a start reads of the log counts as durable, though its sync may have failed.
+  case trustedTail = "trusted-tail"
+  /// A batch of the log is written, and not synced.
+  case logUnsynced = "log-unsynced"
+  /// The name of a new segment of the log is not synced.
+  case logNameUnsynced = "log-name-unsynced"
+  /// Segments of the log go although the checkpoint does not cover them.
+  case logReleasedEarly = "log-released-early"
+  /// A checkpoint's segments are written, and not synced.
+  case segmentUnsynced = "segment-unsynced"
+  /// A read is answered before the entries that it has to see are applied.
+  case readBeforeApplied = "read-before-applied"
+  /// Writes without an answer go to a new leader, although the old one may have replicated them.
+  case writeProposedAgain = "write-proposed-again"
+}

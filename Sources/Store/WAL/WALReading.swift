@@ -260,9 +260,7 @@ struct WALReading {
     }
   }
 
-  #if PLANTED_BUGS
-    mutating func trustTail() { doubtful = nil }
-  #endif
+  mutating func trustTail() { doubtful = nil }
 
   /// Makes what was read durable, blots out what lies behind the end, and removes what must not be
   /// met again: a spare may hold batches of the very generation that comes next.

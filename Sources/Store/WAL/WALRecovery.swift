@@ -31,9 +31,7 @@ extension WriteAheadLog {
     let entries = reading.replay.finish()
     if reading.replay.needsReset { log.reset(to: checkpoint) }
     let operations = try log.flush()
-    #if PLANTED_BUGS
-      if configuration.plantedBug == .trustedTail { reading.trustTail() }
-    #endif
+    if configuration.plantedBug.is(.trustedTail) { reading.trustTail() }
     do throws(DiskError) {
       try disk.perform(reading.repairs())
       if let operations { try disk.perform(operations) }

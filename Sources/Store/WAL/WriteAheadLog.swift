@@ -21,9 +21,7 @@ public struct WriteAheadLog: Sendable {
     public var sparesMax: Int
     /// A new spare is filled by so many bytes at a time.
     public var spareStepBytes: Int
-    #if PLANTED_BUGS
-      public var plantedBug: StorePlantedBug?
-    #endif
+    public var plantedBug: StorePlantedBug?
 
     public init(
       folder: FilePath = "wal", segmentBytes: Int = 16 << 20, batchBytesMax: Int = 4 << 20,
@@ -201,10 +199,8 @@ public struct WriteAheadLog: Sendable {
     }
     operations.append(.sync(file))
     if isRoll { operations.append(.syncFolder(configuration.folder)) }
-    #if PLANTED_BUGS
-      if configuration.plantedBug == .logUnsynced { operations.removeAll { $0 == .sync(file) } }
-      if configuration.plantedBug == .logNameUnsynced, isRoll { operations.removeLast() }
-    #endif
+    if configuration.plantedBug.is(.logUnsynced) { operations.removeAll { $0 == .sync(file) } }
+    if configuration.plantedBug.is(.logNameUnsynced), isRoll { operations.removeLast() }
     flushedBytes += UInt64(batchBytes)
     let batchEnd = WALPosition(
       generation: end.generation, offset: end.offset + UInt64(batchBytes))
@@ -367,9 +363,7 @@ public struct WriteAheadLog: Sendable {
   /// `index`. They become spares. Safe to lose: recovery needs none of them.
   public mutating func release(through index: LogIndex) -> [DiskOperation] {
     var operations: [DiskOperation] = []
-    #if PLANTED_BUGS
-      let index = configuration.plantedBug == .logReleasedEarly ? last.index : index
-    #endif
+    let index = configuration.plantedBug.is(.logReleasedEarly) ? last.index : index
     while segments.count > 1, segments[0].lastIndex <= index {
       let segment = segments.removeFirst()
       let file = WALSegment.file(segment.generation, in: configuration.folder)

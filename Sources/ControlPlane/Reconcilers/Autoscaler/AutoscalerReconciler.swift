@@ -96,11 +96,9 @@ public struct AutoscalerReconciler: Reconciler {
   private func history(
     of target: ScaleTarget, in memory: Memory, _ context: PlanContext
   ) -> ScalingHistory {
-    #if PLANTED_BUGS
-      if context.plantedBug == .noStabilization {
-        return ScalingHistory(replicas: 0, at: context.now)
-      }
-    #endif
+    if context.plantedBug.is(.noStabilization) {
+      return ScalingHistory(replicas: 0, at: context.now)
+    }
     if let kept = memory.history, kept.target == target.object.meta.uid { return kept.past }
     return ScalingHistory(replicas: target.replicas, at: context.now)
   }

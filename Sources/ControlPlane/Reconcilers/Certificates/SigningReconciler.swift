@@ -44,9 +44,7 @@ public struct SigningReconciler: Reconciler {
   }
 
   private static func isApproved(_ request: SigningRequest, _ context: PlanContext) -> Bool {
-    #if PLANTED_BUGS
-      if context.plantedBug == .signedUnapproved { return true }
-    #endif
+    if context.plantedBug.is(.signedUnapproved) { return true }
     return request[.approved] != nil
   }
 

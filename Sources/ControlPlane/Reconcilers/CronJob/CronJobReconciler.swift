@@ -78,9 +78,7 @@ public struct CronJobReconciler: WorkloadController {
     var steps: [Step] = []
     switch cronJob.json["spec"]?["concurrencyPolicy"]?.string {
     case "Forbid" where !history.active.isEmpty:
-      #if PLANTED_BUGS
-        if context.plantedBug == .concurrentRun { break }
-      #endif
+      if context.plantedBug.is(.concurrentRun) { break }
       let message =
         "Not starting job because prior execution is running and concurrency policy is Forbid"
       let note = EventNote(regarding: cronJob, reason: "JobAlreadyActive", message: message)

@@ -32,9 +32,7 @@ struct DaemonSetReconciler: SetController {
     for set: RevisedSet, in view: ClusterView, context: inout PlanContext
   ) -> SetDecision {
     var rollout = DaemonRollout(set, in: view, random: context.random.fork())
-    #if PLANTED_BUGS
-      if context.plantedBug == .daemonsReplacedAtOnce { rollout.strategy = .replace(downMax: .max) }
-    #endif
+    if context.plantedBug.is(.daemonsReplacedAtOnce) { rollout.strategy = .replace(downMax: .max) }
     return rollout.decide()
   }
 

@@ -116,9 +116,7 @@ public struct DisruptionReconciler: Reconciler {
   ) {
     let disrupted = budget.status["disruptedPods"]
     let healthy = pods.count { pod in
-      #if PLANTED_BUGS
-        if context.plantedBug == .evictedPodsHealthy { return pod.pod?.isReady == true }
-      #endif
+      if context.plantedBug.is(.evictedPodsHealthy) { return pod.pod?.isReady == true }
       return DisruptionBudget.isHealthy(pod) && disrupted?[pod.meta.name]?.string == nil
     }
     budget.status["observedGeneration"] = .number(budget.stored.meta.generation)

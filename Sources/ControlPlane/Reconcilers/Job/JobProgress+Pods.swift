@@ -70,11 +70,9 @@ extension JobProgress {
   ) -> (steps: [Step], retryTime: WallTime?) {
     var holders = pods
     holders.removeAll { $0.outcome != nil }
-    #if PLANTED_BUGS
-      if context.plantedBug == .pendingPodsUncounted {
-        holders.removeAll { $0.object.pod?.phase == .pending }
-      }
-    #endif
+    if context.plantedBug.is(.pendingPodsUncounted) {
+      holders.removeAll { $0.object.pod?.phase == .pending }
+    }
     let count = min(wanted - holders.count, PodControl.burst)
     guard count > 0 else { return ([], nil) }
     if spec.backoffLimitPerIndex == nil, let time = backoff.retryTime, time > now {

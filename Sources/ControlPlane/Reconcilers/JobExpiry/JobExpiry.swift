@@ -20,9 +20,7 @@ public struct JobExpiry: WorkloadController {
       !job.meta.isBeingDeleted, let expiry = JobEnd(job)?.time?.adding(seconds: seconds)
     else { return .nothing }
     let deletion = Plan([Step([.delete(job, DeleteOptions(propagation: .foreground))])])
-    #if PLANTED_BUGS
-      if context.plantedBug == .expiredEarly { return deletion }
-    #endif
+    if context.plantedBug.is(.expiredEarly) { return deletion }
     return expiry <= context.now ? deletion : Plan(lookAgain: context.wait(until: expiry))
   }
 }

@@ -97,9 +97,7 @@ public struct NodeLifecycle: Reconciler {
       return Plan([step])
     }
     var eviction = PodEviction(node: node, session: session, now: context.now)
-    #if PLANTED_BUGS
-      eviction.ignoresTolerations = context.plantedBug == .slowNodeReplaced
-    #endif
+    eviction.plantedBug = context.plantedBug
     var plan = eviction.plan(for: view.pods(onNode: key.name), in: view)
     if let wait = session.lookAgain { plan.lookAgain = min(plan.lookAgain ?? wait, wait) }
     return plan

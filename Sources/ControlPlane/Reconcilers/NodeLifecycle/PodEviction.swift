@@ -10,9 +10,7 @@ struct PodEviction {
   let node: StoredObject
   private let session: NodeSession
   let now: WallTime
-  #if PLANTED_BUGS
-    var ignoresTolerations = false
-  #endif
+  var plantedBug: PlantedBug?
 
   init(node: StoredObject, session: NodeSession, now: WallTime) {
     self.node = node
@@ -60,9 +58,7 @@ struct PodEviction {
 
   /// When the pod has to leave; nil: never.
   private func due(_ pod: StoredObject, _ demands: PodDemands, _ taints: [Taint]) -> WallTime? {
-    #if PLANTED_BUGS
-      if ignoresTolerations, !taints.isEmpty { return now }
-    #endif
+    if plantedBug.is(.slowNodeReplaced), !taints.isEmpty { return now }
     var earliest: WallTime?
     for taint in taints {
       // Only the first toleration that matches counts (core/v1/helper GetMatchingTolerations).

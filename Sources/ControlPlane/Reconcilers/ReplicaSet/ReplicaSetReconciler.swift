@@ -43,11 +43,9 @@ public struct ReplicaSetReconciler: WorkloadController {
     let control = PodControl(of: set)
     let surplus = pods.count - Int(spec.replicas)
     var missing = -surplus
-    #if PLANTED_BUGS
-      if context.plantedBug == .unreadyReplicasUncounted, kind == .replicationController {
-        missing += counts.active - counts.ready
-      }
-    #endif
+    if context.plantedBug.is(.unreadyReplicasUncounted), kind == .replicationController {
+      missing += counts.active - counts.ready
+    }
     var pause: Duration?
     if missing > 0 {
       let all = ControllerRefManager.controlled(.pod, by: set, in: view)

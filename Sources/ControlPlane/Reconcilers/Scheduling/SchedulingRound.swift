@@ -121,13 +121,9 @@ struct SchedulingRound {
   private mutating func makeRoom(
     _ applicant: PodSignature, _ filters: NodeFilters, _ profile: SchedulerProfile
   ) -> Placement {
-    #if PLANTED_BUGS
-      var preemption = Preemption(for: applicant, filters)
-      if context.plantedBug == .equalsPreempted { preemption.priorityLimit += 1 }
-      if context.plantedBug == .budgetPreempted { preemption.mayBreakBudgets = true }
-    #else
-      let preemption = Preemption(for: applicant, filters)
-    #endif
+    var preemption = Preemption(for: applicant, filters)
+    if context.plantedBug.is(.equalsPreempted) { preemption.priorityLimit += 1 }
+    if context.plantedBug.is(.budgetPreempted) { preemption.mayBreakBudgets = true }
     let outranks = snapshot.hasPod(below: preemption.priorityLimit)
     guard profile.preempts, outranks || applicant.nominatedNode != nil, !snapshot.nodes.isEmpty
     else { return .nowhere(SchedulingVerdict(filters, snapshot)) }

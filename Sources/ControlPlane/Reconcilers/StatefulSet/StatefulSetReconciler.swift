@@ -36,9 +36,7 @@ struct StatefulSetReconciler: SetController {
   ) -> SetDecision {
     let members = StatefulMembers(set)
     var rollout = StatefulRollout(members, in: view)
-    #if PLANTED_BUGS
-      if context.plantedBug == .ordinalOutOfTurn { rollout.isOrdered = false }
-    #endif
+    if context.plantedBug.is(.ordinalOutOfTurn) { rollout.isOrdered = false }
     return rollout.decide()
   }
 

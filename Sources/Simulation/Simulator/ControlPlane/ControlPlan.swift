@@ -1,9 +1,6 @@
 import Base
 import JSON
-
-#if PLANTED_BUGS
-  import ReconcilerKit
-#endif
+import ReconcilerKit
 
 /// How rough one control plane history is: who runs, what befalls them, how long.
 struct ControlPlan {
@@ -33,9 +30,7 @@ struct ControlPlan {
   var hasExits: Bool
   /// Two quotas count the pods of one namespace; they never limit them.
   let hasQuotas: Bool
-  #if PLANTED_BUGS
-    var plantedBug: PlantedBug?
-  #endif
+  var plantedBug: PlantedBug?
 
   init(random: inout PRNG, isUndisturbed: Bool, hasQuotas: Bool) {
     self.hasQuotas = hasQuotas

@@ -1,9 +1,6 @@
 import Base
 import ReconcilerKit
-
-#if PLANTED_BUGS
-  import Registry
-#endif
+import Registry
 
 /// Real components, reconcilers and agents on real store members under seeded faults: one seed, one
 /// run, always the same.
@@ -44,23 +41,19 @@ public enum ControlSimulation {
     public var isUndisturbed = false
     /// Hears what happens, in words.
     public var log: ((String) -> Void)?
-    #if PLANTED_BUGS
-      private(set) var plantedBug: PlantedBug?
+    private(set) var plantedBug: PlantedBug?
 
-      /// One of `plantedBugs`.
-      public mutating func plant(_ name: String) {
-        plantedBug = PlantedBug(rawValue: name)
-      }
-    #endif
+    /// One of `plantedBugs`.
+    public mutating func plant(_ name: String) {
+      plantedBug = PlantedBug(rawValue: name)
+    }
 
     public init() {}
   }
 
-  #if PLANTED_BUGS
-    /// The names of the mistakes that checkers must find.
-    public static let plantedBugs = PlantedBug.allCases.map(\.rawValue)
-      .filter { !WorkloadSimulation.plantedBugs.contains($0) }
-  #endif
+  /// The names of the mistakes that checkers must find.
+  public static let plantedBugs = PlantedBug.allCases.map(\.rawValue)
+    .filter { !WorkloadSimulation.plantedBugs.contains($0) }
 
   /// Runs one seed to its end. Deterministic.
   public static func run(seed: UInt64, options: Options = Options()) -> Report {
@@ -74,9 +67,7 @@ public enum ControlSimulation {
     var random = PRNG(seed: seed ^ 0x5EED_C0DE)
     var plan = ControlPlan(
       random: &random, isUndisturbed: options.isUndisturbed, hasQuotas: seed % 8 == 3)
-    #if PLANTED_BUGS
-      plan.plantedBug = options.plantedBug
-    #endif
+    plan.plantedBug = options.plantedBug
     let store = FaultPlan(controlPlane: &random, isUndisturbed: options.isUndisturbed)
     let world = World(plan: store, random: random.fork(), sabotage: nil)
     let story = tell(&random, &plan)

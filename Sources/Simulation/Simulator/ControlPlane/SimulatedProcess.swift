@@ -55,9 +55,7 @@ final class SimulatedProcess {
       identity: "\(identity)-\(life)", reconcilers: reconcilers,
       entropy: cluster.world.random.next())
     configuration.leaseSeconds = cluster.plan.leaseSeconds
-    #if PLANTED_BUGS
-      configuration.plantedBug = cluster.plan.plantedBug
-    #endif
+    configuration.plantedBug = cluster.plan.plantedBug
     let life = life
     caller = SimulatedClient(world: cluster.world, random: cluster.world.random.fork()) {
       [unowned self, unowned cluster] event in

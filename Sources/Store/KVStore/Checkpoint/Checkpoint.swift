@@ -225,9 +225,7 @@ extension KeySpace {
     manifest.roster = roster
     manifest.segments = log.identities
     manifest.holes = log.segments.dropLast().map(\.holes)
-    #if PLANTED_BUGS
-      if configuration.plantedBug == .holesForgotten { manifest.holes = [] }
-    #endif
+    if configuration.plantedBug.is(.holesForgotten) { manifest.holes = [] }
     let tail = log.segments[log.tail].memory
     manifest.tail = tail.bytes(0..<tail.count)
     return Checkpoint(segments: log.identities, manifest: manifest.encode())

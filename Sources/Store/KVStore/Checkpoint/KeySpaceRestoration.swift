@@ -91,9 +91,7 @@ public struct KeySpaceRestoration: ~Copyable {
     }
     space.log.adopt(tail: tail, nextOrdinal: manifest.nextOrdinal)
     try index(tail)
-    #if PLANTED_BUGS
-      if space.configuration.plantedBug == .leasedKeysForgotten { hasLeasedRecords = false }
-    #endif
+    if space.configuration.plantedBug.is(.leasedKeysForgotten) { hasLeasedRecords = false }
     if hasLeasedRecords, let record = space.attachLeases() {
       throw .inconsistentRecord(offset: record.offset)
     }

@@ -48,11 +48,9 @@ extension KeySpace {
     if let lease {
       if let permissions { try checkKeys(of: lease, .write, permissions) }
       lessor.renew(request.id, expiry: expiry(after: lease.grantedSeconds))
-      #if PLANTED_BUGS
-        if configuration.plantedBug == .renewalIgnored {
-          lessor.renew(lease.id, expiry: lease.expiry)
-        }
-      #endif
+      if configuration.plantedBug.is(.renewalIgnored) {
+        lessor.renew(lease.id, expiry: lease.expiry)
+      }
     }
     writer.writeHeader(revision)
     writer.write(request.id, field: 2)

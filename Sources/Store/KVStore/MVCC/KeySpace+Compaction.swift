@@ -125,14 +125,12 @@ extension KeySpace {
       let record = segment.record(sifting.slot)
       let replaced = segment.superseded[sifting.slot]
       left -= record.length
-      #if PLANTED_BUGS
-        if configuration.plantedBug == .currentValueCompacted, record.main < target,
-          replaced > target
-        {
-          sifting.slot += 1
-          continue
-        }
-      #endif
+      if configuration.plantedBug.is(.currentValueCompacted), record.main < target,
+        replaced > target
+      {
+        sifting.slot += 1
+        continue
+      }
       if record.isKept(superseded: replaced, at: target) {
         sifting.kept.append(sifting.slot)
         sifting.keptBytes += record.length

@@ -34,9 +34,7 @@ extension KeySpace {
     let end = readLate(watcher, &pass, &events, &seen)
     guard damagedSegment == nil else { return }
     hub.watchers[slot].next = end + 1
-    #if PLANTED_BUGS
-      if configuration.plantedBug == .lateWatcherSkips { hub.watchers[slot].next += 1 }
-    #endif
+    if configuration.plantedBug.is(.lateWatcherSkips) { hub.watchers[slot].next += 1 }
     if !events.isEmpty {
       writer.events(watcher, events, of: pass.encoded, revision: end, into: &output)
       hub.watchers[slot].lastSent = now

@@ -10,11 +10,9 @@ extension MemberConfiguration {
   func writing(_ bytes: Bytes, as id: SegmentID, to draft: FilePath? = nil) -> [[DiskOperation]] {
     let stored = encryption.seal(bytes, for: CheckpointManifest.file(id))
     let file = draft ?? CheckpointManifest.file(id)
-    #if PLANTED_BUGS
-      if wal.plantedBug == .segmentUnsynced {
-        return [[.create(file, size: 0), .write(file, offset: 0, stored)]]
-      }
-    #endif
+    if wal.plantedBug.is(.segmentUnsynced) {
+      return [[.create(file, size: 0), .write(file, offset: 0, stored)]]
+    }
     // Each write is longer by the encryption's overhead, so that those bytes need no further sync.
     let step = limits.checkpointWriteBytes + stored.count - bytes.count
     return stride(from: 0, to: stored.count, by: step).map { offset in

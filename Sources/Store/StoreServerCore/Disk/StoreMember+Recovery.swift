@@ -44,9 +44,7 @@ extension StoreMember {
       id: configuration.id, electionTicks: configuration.electionTicks, seed: seed)
     settings.logTailBytesMax = configuration.logTailBytesMax
     settings.logLackedBytesMax = configuration.logLackedBytesMax
-    #if PLANTED_BUGS
-      settings.plantedBug = configuration.raftBug
-    #endif
+    settings.plantedBug = configuration.raftBug
     return settings
   }
 
@@ -64,9 +62,7 @@ extension StoreMember {
       stored: stored.checkpoint, files: Set(stored.checkpoint.segments))
     applied = stored.checkpoint.snapshot.last
     catchUp = CatchUp(ownIndex: past.whole)
-    #if PLANTED_BUGS
-      if configuration.wal.plantedBug == .answersBehind { catchUp.end() }
-    #endif
+    if configuration.wal.plantedBug.is(.answersBehind) { catchUp.end() }
     membership = Membership(
       configuration: stored.checkpoint.snapshot.configuration, known: configuration.firstRoster)
     introduction = Introduction(

@@ -61,11 +61,9 @@ struct ClaimBinding {
   }
 
   private var candidates: [PersistentVolume] {
-    #if PLANTED_BUGS
-      if context.plantedBug == .volumeBoundTwice {
-        return view.objects(.persistentVolume).compactMap(PersistentVolume.init)
-      }
-    #endif
+    if context.plantedBug.is(.volumeBoundTwice) {
+      return view.objects(.persistentVolume).compactMap(PersistentVolume.init)
+    }
     return PersistentVolume.free(in: view)
   }
 

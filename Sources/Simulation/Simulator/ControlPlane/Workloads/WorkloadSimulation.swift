@@ -30,15 +30,13 @@ public enum WorkloadSimulation {
     storyNames[Int(seed % UInt64(stories.count))]
   }
 
-  #if PLANTED_BUGS
-    /// The names of the mistakes that the stories must find.
-    public static var plantedBugs: [String] { stories.flatMap { $0.plantedBugs.map(\.rawValue) } }
+  /// The names of the mistakes that the stories must find.
+  public static var plantedBugs: [String] { stories.flatMap { $0.plantedBugs.map(\.rawValue) } }
 
-    /// Names the story that must find a mistake; nil for a mistake of another scenario.
-    public static func story(finding bug: String) -> String? {
-      stories.first { $0.plantedBugs.contains { $0.rawValue == bug } }?.name
-    }
-  #endif
+  /// Names the story that must find a mistake; nil for a mistake of another scenario.
+  public static func story(finding bug: String) -> String? {
+    stories.first { $0.plantedBugs.contains { $0.rawValue == bug } }?.name
+  }
 
   /// Runs one seed of a story, which is one of `storyNames`, to its end. Deterministic.
   public static func run(

@@ -1,9 +1,6 @@
 import Base
 import JSON
-
-#if PLANTED_BUGS
-  import ReconcilerKit
-#endif
+import ReconcilerKit
 
 /// A story about one controller, for the scenario `workloads`. It is a row of
 /// `WorkloadSimulation.stories`.
@@ -13,10 +10,8 @@ import JSON
 protocol WorkloadStory: Story {
   /// Names it for `--story`.
   static var name: String { get }
-  #if PLANTED_BUGS
-    /// The mistakes that this story must find.
-    static var plantedBugs: [PlantedBug] { get }
-  #endif
+  /// The mistakes that this story must find.
+  static var plantedBugs: [PlantedBug] { get }
 
   /// Draws the story. The plan names the nodes; a story that takes long extends its times.
   init(random: inout PRNG, plan: inout ControlPlan)

@@ -9,9 +9,7 @@ import Reconcilers
 /// idle until it is back at the minimum.
 struct AutoscalerStory: WorkloadStory {
   static let name = "autoscaler"
-  #if PLANTED_BUGS
-    static let plantedBugs = [PlantedBug.noStabilization]
-  #endif
+  static let plantedBugs = [PlantedBug.noStabilization]
 
   private static let key = ObjectKey(.horizontalPodAutoscaler, namespace: "default", name: "web")
   private let workload: UserWorkload

@@ -10,9 +10,7 @@ import Registry
 /// regain the right to renew their own.
 struct CertificateStory: WorkloadStory {
   static let name = "certificates"
-  #if PLANTED_BUGS
-    static let plantedBugs = [PlantedBug.signedUnapproved]
-  #endif
+  static let plantedBugs = [PlantedBug.signedUnapproved]
 
   let reconcilers: [any Reconciler]
   let checkers: [any HistoryChecker] = [CertificateChecker()]

@@ -8,9 +8,7 @@ import Reconcilers
 /// together with one more change, and both are reverted.
 struct ConfigurationStory: WorkloadStory {
   static let name = "configuration"
-  #if PLANTED_BUGS
-    static let plantedBugs: [PlantedBug] = []
-  #endif
+  static let plantedBugs: [PlantedBug] = []
   private static let web = ObjectKey(.deployment, namespace: "default", name: "web")
   private static let paint = ObjectKey(.configMap, namespace: "default", name: "paint")
 

@@ -9,9 +9,7 @@ import Registry
 /// while others are deleted, replaced and lost.
 struct DisruptionStory: WorkloadStory {
   static let name = "disruption"
-  #if PLANTED_BUGS
-    static let plantedBugs = [PlantedBug.evictedPodsHealthy]
-  #endif
+  static let plantedBugs = [PlantedBug.evictedPodsHealthy]
 
   let reconcilers: [any Reconciler] = [
     DisruptionReconciler(), DeploymentReconciler(kinds: []), ReplicaSetReconciler(),

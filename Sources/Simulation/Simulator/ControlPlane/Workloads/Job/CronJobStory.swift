@@ -8,9 +8,7 @@ import Reconcilers
 /// that, and are waited for or replaced. Those of the other are brief, and few are kept.
 struct CronJobStory: WorkloadStory {
   static let name = "cronjob"
-  #if PLANTED_BUGS
-    static let plantedBugs = [PlantedBug.concurrentRun]
-  #endif
+  static let plantedBugs = [PlantedBug.concurrentRun]
 
   let reconcilers: [any Reconciler] = [CronJobReconciler(), JobReconciler()]
   let checkers: [any HistoryChecker] = [CronStartChecker(), JobCountChecker()]

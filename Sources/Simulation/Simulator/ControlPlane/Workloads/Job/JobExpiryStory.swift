@@ -8,9 +8,7 @@ import Reconcilers
 /// the moment at which it runs out.
 struct JobExpiryStory: WorkloadStory {
   static let name = "job-expiry"
-  #if PLANTED_BUGS
-    static let plantedBugs = [PlantedBug.expiredEarly]
-  #endif
+  static let plantedBugs = [PlantedBug.expiredEarly]
 
   let reconcilers: [any Reconciler] = [JobExpiry(), JobReconciler()]
   let checkers: [any HistoryChecker] = [JobExpiryChecker(), JobCountChecker()]

@@ -8,9 +8,7 @@ import Reconcilers
 /// resizes them. A third Job fails, or is deleted while it runs.
 struct JobStory: WorkloadStory {
   static let name = "job"
-  #if PLANTED_BUGS
-    static let plantedBugs = [PlantedBug.pendingPodsUncounted]
-  #endif
+  static let plantedBugs = [PlantedBug.pendingPodsUncounted]
 
   let reconcilers: [any Reconciler] = [JobReconciler()]
   let checkers: [any HistoryChecker] = [JobParallelismChecker(), JobCountChecker()]

@@ -8,9 +8,7 @@ import Reconcilers
 /// and then more urgent pods than there is room for. Meanwhile schedulers take turns.
 struct PreemptionStory: WorkloadStory {
   static let name = "preemption"
-  #if PLANTED_BUGS
-    static let plantedBugs = [PlantedBug.budgetPreempted, .equalsPreempted]
-  #endif
+  static let plantedBugs = [PlantedBug.budgetPreempted, .equalsPreempted]
 
   let reconcilers: [any Reconciler] = [ReplicaSetReconciler(), DisruptionReconciler()]
   let checkers: [any HistoryChecker]

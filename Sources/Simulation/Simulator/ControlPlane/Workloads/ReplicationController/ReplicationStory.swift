@@ -7,9 +7,7 @@ import Reconcilers
 /// A ReplicationController is scaled, robbed of pods, and deleted and made anew.
 struct ReplicationStory: WorkloadStory {
   static let name = "replicationcontroller"
-  #if PLANTED_BUGS
-    static let plantedBugs: [PlantedBug] = [.unreadyReplicasUncounted]
-  #endif
+  static let plantedBugs: [PlantedBug] = [.unreadyReplicasUncounted]
   private static let key = ObjectKey(.replicationController, namespace: "default", name: "web")
 
   let reconcilers: [any Reconciler] = [ReplicaSetReconciler.replicationControllers]

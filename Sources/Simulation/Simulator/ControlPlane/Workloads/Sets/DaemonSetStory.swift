@@ -9,9 +9,7 @@ import Reconcilers
 struct DaemonSetStory: SetStory {
   static let name = "daemonset"
   static let key = ObjectKey(.daemonSet, namespace: "default", name: "agent")
-  #if PLANTED_BUGS
-    static let plantedBugs: [PlantedBug] = [.daemonsReplacedAtOnce]
-  #endif
+  static let plantedBugs: [PlantedBug] = [.daemonsReplacedAtOnce]
 
   let actions: [UserAction]
   let checkers: [any HistoryChecker]

@@ -8,9 +8,7 @@ import Reconcilers
 struct StatefulSetStory: SetStory {
   static let name = "statefulset"
   static let key = ObjectKey(.statefulSet, namespace: "default", name: "db")
-  #if PLANTED_BUGS
-    static let plantedBugs: [PlantedBug] = [.ordinalOutOfTurn]
-  #endif
+  static let plantedBugs: [PlantedBug] = [.ordinalOutOfTurn]
 
   let actions: [UserAction]
   let checkers: [any HistoryChecker]

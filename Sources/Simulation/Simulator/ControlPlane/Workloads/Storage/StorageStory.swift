@@ -8,9 +8,7 @@ import Reconcilers
 /// stays and grows, one is deleted while in use, and ephemeral ones come and go with their pods.
 struct StorageStory: WorkloadStory {
   static let name = "storage"
-  #if PLANTED_BUGS
-    static let plantedBugs: [PlantedBug] = [.volumeBoundTwice]
-  #endif
+  static let plantedBugs: [PlantedBug] = [.volumeBoundTwice]
 
   let reconcilers: [any Reconciler] = [
     VolumeBinder(), LocalProvisioner(), LocalClassReconciler(), EphemeralClaims(),
