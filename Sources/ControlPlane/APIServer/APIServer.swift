@@ -23,7 +23,7 @@ public final class APIServer {
   private let metrics: APIServerMetrics
   private let host: CoreHost<APICore>
   private let usage: AgentUsage
-  private let agents: PooledHTTPClient?
+  private let agents: HTTPClient?
   private let outside: OutsideCaller
   private let frontProxy: FrontProxy
   private let auditLog: AuditLog?
@@ -70,7 +70,7 @@ public final class APIServer {
     self.host = host
     metrics.requests.customResource = { host.core.resource(for: $0) }
     let toAgents = configuration.agents.map { ChannelSettings(tls: $0, workers: workers) }
-    agents = toAgents.map { PooledHTTPClient(loop: loop, settings: $0) }
+    agents = toAgents.map { HTTPClient(loop: loop, settings: $0) }
     usage = AgentUsage(settings: toAgents, loop: loop, logger: logger) {
       host.take(.answered($0, .usage($1)))
     }

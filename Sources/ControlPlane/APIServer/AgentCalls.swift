@@ -9,7 +9,7 @@ import Transport
 /// on the loop's thread only.
 final class AgentCalls {
   private let requests: [AgentRequest]
-  private let client: PooledHTTPClient
+  private let client: HTTPClient
   private let completion: ([OutsideCall.Outcome]) -> Void
   private let deadline = Machine.now() + .seconds(15)
   private var outcomes: [OutsideCall.Outcome]
@@ -22,7 +22,7 @@ final class AgentCalls {
   /// Calls `completion` once, with an outcome for each request in their order. `client` is nil for
   /// an API server that has no certificate for agents.
   static func make(
-    _ requests: [AgentRequest], by client: PooledHTTPClient?,
+    _ requests: [AgentRequest], by client: HTTPClient?,
     completion: @escaping ([OutsideCall.Outcome]) -> Void
   ) {
     guard let client else {
@@ -32,7 +32,7 @@ final class AgentCalls {
   }
 
   private init(
-    _ requests: [AgentRequest], client: PooledHTTPClient,
+    _ requests: [AgentRequest], client: HTTPClient,
     completion: @escaping ([OutsideCall.Outcome]) -> Void
   ) {
     self.requests = requests
@@ -52,9 +52,9 @@ final class AgentCalls {
   private func send(at index: Int) {
     let agent = requests[index]
     guard SocketHost(agent.address) != nil, let port = UInt16(exactly: agent.port) else { return }
-    let server = PooledHTTPClient.Server(
+    let server = HTTPClient.Server(
       Endpoint(host: agent.address, port: port), named: agent.node)
-    let request = PooledHTTPClient.Request(Bytes(agent.method), agent.target)
+    let request = HTTPClient.Request(Bytes(agent.method), agent.target)
     openCount += 1
     client.send(request, to: server, timeout: Self.timeout) { [self] outcome in
       outcomes[index] =

@@ -15,7 +15,7 @@ final class AgentUsage {
   private let loop: EventLoop
   private let logger: Logger
   /// A connection for each node that was lately asked: a handshake costs far more than an answer.
-  private var links: [String: (agent: AgentRequest, client: KeptHTTPClient)] = [:]
+  private var links: [String: (agent: AgentRequest, client: HTTPClient)] = [:]
 
   /// A kept connection that stays silent so long is followed by one new one.
   private static let timeout = Duration.seconds(5)
@@ -53,12 +53,12 @@ final class AgentUsage {
     }
     if links[node]?.agent != agent {
       hangUp(node)
-      let client = KeptHTTPClient(
-        servers: [Endpoint(host: agent.address, port: port)], serverName: node, loop: loop,
-        settings: settings, timeout: Self.timeout)
-      links[node] = (agent, client)
+      links[node] = (agent, HTTPClient(loop: loop, settings: settings))
     }
-    links[node]?.client.send(Bytes(agent.method), agent.target) { [weak self] outcome in
+    let server = HTTPClient.Server(Endpoint(host: agent.address, port: port), named: node)
+    let request = HTTPClient.Request(Bytes(agent.method), agent.target)
+    links[node]?.client.enqueue(request, toAnyOf: [server], timeout: Self.timeout) {
+      [weak self] outcome in
       switch outcome {
       case .success(let response): self?.received(response, from: node)
       case .failure(let error):

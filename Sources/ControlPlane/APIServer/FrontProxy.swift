@@ -12,9 +12,9 @@ final class FrontProxy {
   private let workers: WorkerPool
   private let loop: EventLoop
   /// The oldest comes first. The client keeps the connections of the checks.
-  private var sides: [(trust: Trust, settings: ChannelSettings, client: PooledHTTPClient)] = []
+  private var clients: [(trust: Trust, client: HTTPClient)] = []
 
-  private static let sideCountMax = 64
+  private static let clientCountMax = 64
 
   private struct Trust: Hashable {
     let authorities: Bytes
@@ -35,16 +35,14 @@ final class FrontProxy {
   /// Begins a call whose answer is read as it arrives, however long it lasts.
   func stream(
     _ asked: ExtensionCall, handler: @escaping (HTTPStreamEvent) -> Void
-  ) throws(Obstacle) -> HTTPStream {
+  ) throws(Obstacle) -> HTTPConnection {
     let call = asked.call
     var fields = call.fields
     fields.append("host", Bytes(call.host))
-    let target = HTTPStream.Target(
-      endpoint: try Self.endpoint(of: call), serverName: call.host, path: Bytes(call.target),
-      fields: fields)
-    return HTTPStream(
-      Bytes(call.method), target, body: call.body, settings: try side(for: asked).settings,
-      loop: loop, headTimeout: call.timeout, handler: handler)
+    let server = HTTPClient.Server(try Self.endpoint(of: call), named: call.host)
+    return try client(for: asked).stream(
+      .init(Bytes(call.method), call.target, fields: fields, body: call.body), to: server,
+      headTimeout: call.timeout, handler: handler)
   }
 
   /// Makes at least one call, side by side. `completion` gets the outcomes in their order.
@@ -56,11 +54,10 @@ final class FrontProxy {
     }
     for (index, asked) in calls.enumerated() {
       let call = asked.call
-      var request = PooledHTTPClient.Request(Bytes(call.method), call.target)
-      request.fields = call.fields
+      let request = HTTPClient.Request(Bytes(call.method), call.target, fields: call.fields)
       do throws(Obstacle) {
-        let server = PooledHTTPClient.Server(try Self.endpoint(of: call), named: call.host)
-        try side(for: asked).client.send(request, to: server, timeout: call.timeout) { outcome in
+        let server = HTTPClient.Server(try Self.endpoint(of: call), named: call.host)
+        try client(for: asked).send(request, to: server, timeout: call.timeout) { outcome in
           switch outcome {
           case .success(let answer):
             take(.answered(APIResponse(answer.status, answer.fields, body: answer.body)), at: index)
@@ -75,8 +72,8 @@ final class FrontProxy {
   }
 
   func close() {
-    for side in sides { side.client.close() }
-    sides = []
+    for side in clients { side.client.close() }
+    clients = []
   }
 
   private static func endpoint(of call: OutsideCall) throws(Obstacle) -> Endpoint {
@@ -86,13 +83,9 @@ final class FrontProxy {
     return Endpoint(host: call.address ?? call.host, port: port)
   }
 
-  private func side(
-    for asked: ExtensionCall
-  ) throws(Obstacle) -> (settings: ChannelSettings, client: PooledHTTPClient) {
+  private func client(for asked: ExtensionCall) throws(Obstacle) -> HTTPClient {
     let trust = Trust(authorities: asked.call.authorities, verifiesServer: asked.verifiesServer)
-    if let known = sides.first(where: { $0.trust == trust }) {
-      return (known.settings, known.client)
-    }
+    if let known = clients.first(where: { $0.trust == trust }) { return known.client }
     guard let credentials else {
       throw Obstacle(text: "this API server has no --proxy-client-cert-file")
     }
@@ -104,9 +97,9 @@ final class FrontProxy {
     } catch {
       throw Obstacle(text: "caBundle or --proxy-client-cert-file cannot be used: \(error)")
     }
-    if sides.count == Self.sideCountMax { sides.removeFirst().client.close() }
-    let client = PooledHTTPClient(loop: loop, settings: settings)
-    sides.append((trust, settings, client))
-    return (settings, client)
+    if clients.count == Self.clientCountMax { clients.removeFirst().client.close() }
+    let client = HTTPClient(loop: loop, settings: settings)
+    clients.append((trust, client))
+    return client
   }
 }

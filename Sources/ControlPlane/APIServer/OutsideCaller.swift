@@ -12,7 +12,7 @@ final class OutsideCaller {
   private let loop: EventLoop
   /// Each set of authorities has a client of its own, so that a connection that one of them has
   /// verified never serves a call that trusts another. The one that was used last comes last.
-  private var clients: [(authorities: Bytes, client: PooledHTTPClient)] = []
+  private var clients: [(authorities: Bytes, client: HTTPClient)] = []
 
   private static let clientCountMax = 64
   /// No call waits longer. A call's own time-out ends the dialling and the handshake.
@@ -51,9 +51,9 @@ final class OutsideCaller {
     guard let client = client(trusting: call.authorities) else {
       return fail("unable to load root certificates: unable to parse bytes as PEM block")
     }
-    var request = PooledHTTPClient.Request(Bytes(call.method), call.target)
+    var request = HTTPClient.Request(Bytes(call.method), call.target)
     (request.fields, request.body) = (call.fields, call.body)
-    let server = PooledHTTPClient.Server(
+    let server = HTTPClient.Server(
       Endpoint(host: call.address ?? call.host, port: port), named: call.host)
     client.send(request, to: server, timeout: min(call.timeout, Self.timeoutMax)) { outcome in
       switch outcome {
@@ -65,7 +65,7 @@ final class OutsideCaller {
   }
 
   /// Returns nil if the authorities are no certificates in PEM.
-  private func client(trusting authorities: Bytes) -> PooledHTTPClient? {
+  private func client(trusting authorities: Bytes) -> HTTPClient? {
     if let index = clients.lastIndex(where: { $0.authorities == authorities }) {
       clients.append(clients.remove(at: index))
       return clients.last?.client
@@ -76,7 +76,7 @@ final class OutsideCaller {
     do { settings.tls = try TLSContext(tls) } catch { return nil }
     (settings.connectTimeout, settings.handshakeTimeout) = (Self.timeoutMax, Self.timeoutMax)
     if clients.count == Self.clientCountMax { clients.removeFirst().client.close() }
-    let client = PooledHTTPClient(loop: loop, settings: settings)
+    let client = HTTPClient(loop: loop, settings: settings)
     clients.append((authorities, client))
     return client
   }

@@ -21,7 +21,7 @@ final class Upstreams {
   private var streams: [RequestID: Place] = [:]
 
   private struct Place {
-    let stream: HTTPStream
+    let stream: HTTPConnection
     var answer: any RelayedResponse
     let wantsUpgrade: Bool
     /// This is nil for other servers, whose failures are not the cluster's and are not logged.
@@ -56,12 +56,10 @@ final class Upstreams {
     guard let address = Self.address(request.address, request.port) else {
       return refuse(id, "no address of node \"\(request.node)\" to reach its agent")
     }
-    let target = HTTPStream.Target(
-      address: address, serverName: request.node, path: Bytes(request.target),
-      fields: request.fields)
-    let stream = HTTPStream(
-      Bytes(request.method), target, settings: ChannelSettings(tls: agentTLS, workers: workers),
-      loop: loop, headTimeout: Bounds.agentHead
+    let client = HTTPClient(loop: loop, settings: ChannelSettings(tls: agentTLS, workers: workers))
+    let stream = client.stream(
+      .init(Bytes(request.method), request.target, fields: request.fields),
+      to: .init(address, named: request.node), headTimeout: Bounds.agentHead
     ) { [weak self] in self?.received($0, for: id) }
     streams[id] = Place(
       stream: stream, answer: AgentResponse(to: request), wantsUpgrade: !request.fields.isEmpty,
@@ -80,12 +78,10 @@ final class Upstreams {
     } catch {
       return refuse(id, error.description)
     }
-    let target = HTTPStream.Target(
-      address: address, serverName: pod.address, path: Bytes(request.target),
-      fields: request.fields)
-    let stream = HTTPStream(
-      Bytes(request.method), target, body: request.body,
-      settings: ChannelSettings(tls: tls, workers: workers), loop: loop, headTimeout: Bounds.podHead
+    let client = HTTPClient(loop: loop, settings: ChannelSettings(tls: tls, workers: workers))
+    let stream = client.stream(
+      .init(Bytes(request.method), request.target, fields: request.fields, body: request.body),
+      to: .init(address, named: pod.address), headTimeout: Bounds.podHead
     ) { [weak self] in self?.received($0, for: id) }
     streams[id] = Place(
       stream: stream, answer: ProxiedResponse(to: request),
@@ -115,9 +111,9 @@ final class Upstreams {
     return made
   }
 
-  private static func address(_ host: String, _ port: Int) -> SocketAddress? {
+  private static func address(_ host: String, _ port: Int) -> Endpoint? {
     guard let host = SocketHost(host), let port = UInt16(exactly: port) else { return nil }
-    return SocketAddress(host, port: port)
+    return Endpoint(host: host.description, port: port)
   }
 
   private func refuse(_ id: RequestID, _ reason: String) {

@@ -10,7 +10,7 @@ public import Transport
 public final class DelegationClient {
   /// The first is the one in use.
   private var servers: [Endpoint]
-  private let client: PooledHTTPClient
+  private let client: HTTPClient
 
   /// An API server ends a request after a minute itself, however many webhooks it asks.
   private static let timeout = Duration.seconds(65)
@@ -19,13 +19,13 @@ public final class DelegationClient {
   public init(servers: [Endpoint], settings: ChannelSettings, loop: EventLoop) {
     precondition(!servers.isEmpty, "a client needs a server")
     self.servers = servers
-    client = PooledHTTPClient(loop: loop, settings: settings)
+    client = HTTPClient(loop: loop, settings: settings)
   }
 
   /// `completion` runs once, never within this call. A server that fails passes the step on to the
   /// next one, which is safe because none of them writes.
   public func ask(_ step: DelegatedStep, completion: @escaping (DelegatedStep.Outcome) -> Void) {
-    var request = PooledHTTPClient.Request("POST", DelegatedStep.path)
+    var request = HTTPClient.Request("POST", DelegatedStep.path)
     request.fields = ["content-type": "application/json", "user-agent": "keelson"]
     request.body = step.body
     send(request, to: servers[...], completion: completion)
@@ -34,7 +34,7 @@ public final class DelegationClient {
   public func close() { client.close() }
 
   private func send(
-    _ request: PooledHTTPClient.Request, to untried: ArraySlice<Endpoint>,
+    _ request: HTTPClient.Request, to untried: ArraySlice<Endpoint>,
     completion: @escaping (DelegatedStep.Outcome) -> Void
   ) {
     guard let server = untried.first else { preconditionFailure("a server is left") }

@@ -9,7 +9,8 @@ public import Transport
 /// Asks the API servers' `metrics.k8s.io` how much pods use. It dials nobody before the first
 /// question. Every verb is for the loop's thread.
 public final class UsageClient {
-  private var idle: [KeptHTTPClient]
+  private let servers: [HTTPClient.Server]
+  private var idle: [HTTPClient]
   /// Bounded by the component, which asks one question at a time for each key.
   private var waiting = Deque<(UsageRequest, (UsageResponse.Outcome) -> Void)>()
 
@@ -19,9 +20,8 @@ public final class UsageClient {
 
   /// There is at least one server. `settings` hold their authority and the client's certificate.
   public init(servers: [Endpoint], settings: ChannelSettings, loop: EventLoop) {
-    idle = (0..<Self.connectionsMax).map { _ in
-      KeptHTTPClient(servers: servers, loop: loop, settings: settings, timeout: Self.timeout)
-    }
+    self.servers = servers.map { .init($0) }
+    idle = (0..<Self.connectionsMax).map { _ in HTTPClient(loop: loop, settings: settings) }
   }
 
   /// `completion` runs once, never within this call.
@@ -36,7 +36,8 @@ public final class UsageClient {
     let target =
       "/apis/metrics.k8s.io/v1beta1/namespaces/\(question.namespace)/pods"
       + "?labelSelector=\(PercentEncoding.encoded(question.selector.description))"
-    client.send("GET", target, fields: ["accept": "application/json"]) { [self] result in
+    let request = HTTPClient.Request("GET", target, fields: ["accept": "application/json"])
+    client.enqueue(request, toAnyOf: servers, timeout: Self.timeout) { [self] result in
       idle.append(client)
       sendNext()
       switch result {

@@ -12,11 +12,9 @@ extension APIClient {
   /// Tells the lines of an answer as they come, such as those of a log that is followed.
   public func lines(of path: String) -> AsyncThrowingStream<String, any Error> {
     let (lines, output) = AsyncThrowingStream.makeStream(of: String.self)
-    let stream = LoopBound(on: loop) { [route, loop] in
+    let stream = LoopBound(on: loop) { [route] in
       var (status, line) = (0, ByteBuffer())
-      return HTTPStream(
-        "GET", route.target(path), settings: route.settings, loop: loop, headTimeout: .seconds(30)
-      ) { event in
+      return route.stream(path, headTimeout: .seconds(30)) { event in
         switch event {
         case .head(let code, _): status = Int(code.rawValue)
         case .body(var bytes):
@@ -47,7 +45,7 @@ extension APIClient {
     try await withCheckedThrowingContinuation { continuation in
       loop.submit {
         InputSession(parts, ending: continuation)
-          .start("\(pod)/attach?container=\(container)&stdin=true", route: route, loop: loop)
+          .start("\(pod)/attach?container=\(container)&stdin=true", route: route)
       }
     }
   }

@@ -13,7 +13,6 @@ public import Transport
 public struct APIClient: Sendable {
   let route: APIRoute
   let loop: EventLoop
-  private let pool: LoopBound<PooledHTTPClient>
 
   /// Reads the kubeconfig's context of that name, or else its current one. Nothing is dialled yet.
   public init(kubeconfig path: String, context name: String? = nil, loop: EventLoop)
@@ -21,12 +20,12 @@ public struct APIClient: Sendable {
   {
     do {
       let text = try Files.read(path)
-      route = try APIRoute(KubeconfigContext(name, in: text, folder: Files.folder(of: path)))
+      route = try APIRoute(
+        KubeconfigContext(name, in: text, folder: Files.folder(of: path)), loop: loop)
     } catch {
       throw APIFailure("the kubeconfig \(path) cannot be used: \(error)")
     }
     self.loop = loop
-    pool = LoopBound(on: loop) { [route] in PooledHTTPClient(loop: loop, settings: route.settings) }
   }
 
   /// The context names the server and the user's namespace.
@@ -37,14 +36,11 @@ public struct APIClient: Sendable {
     _ method: Bytes, _ path: String, contentType: String? = nil, body: Bytes = Bytes(),
     timeout: Duration = .seconds(30)
   ) async throws(APIFailure) -> HTTPResponse {
-    let target = route.target(path, contentType: contentType)
+    let fields = route.fields(contentType: contentType)
+    let request = HTTPClient.Request(method, path, fields: fields, body: body)
     let outcome = await withCheckedContinuation { continuation in
       loop.submit {
-        var request = PooledHTTPClient.Request(method, path)
-        request.fields = target.fields
-        request.body = body
-        let server = PooledHTTPClient.Server(target.endpoint, named: target.serverName)
-        pool.value.send(request, to: server, timeout: timeout) {
+        route.http.send(request, to: route.server, timeout: timeout) {
           continuation.resume(returning: $0)
         }
       }

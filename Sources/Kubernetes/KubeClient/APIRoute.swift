@@ -9,12 +9,13 @@ import Transport
 /// A kubeconfig's context, made ready for dialling.
 final class APIRoute: Sendable {
   let context: KubeconfigContext
-  let settings: ChannelSettings
+  let http: HTTPClient
+  let server: HTTPClient.Server
   /// OpenSSL reads credentials from files. Those within the kubeconfig lie in this one, which is in
   /// memory alone.
   private let embedded: FileDescriptor
 
-  init(_ context: KubeconfigContext) throws {
+  init(_ context: KubeconfigContext, loop: EventLoop) throws {
     var texts = ByteBuffer()
     for case .text(let text) in [context.certificate, context.key] {
       texts.write(text)
@@ -24,21 +25,28 @@ final class APIRoute: Sendable {
     let tls = Self.tls(of: context, embeddedIn: "/proc/self/fd/\(embedded.rawValue)")
     // Looking a name up blocks, and must not hold up the loop.
     let workers = SocketHost(context.server.host) == nil ? try WorkerPool(threads: 1) : nil
-    settings = ChannelSettings(tls: try TLSContext(tls), workers: workers)
+    let settings = ChannelSettings(tls: try TLSContext(tls), workers: workers)
+    http = HTTPClient(loop: loop, settings: settings)
+    let endpoint = Endpoint(host: context.server.host, port: context.server.port ?? 443)
+    server = HTTPClient.Server(endpoint, named: context.serverName)
     self.context = context
     self.embedded = embedded
   }
 
-  func target(_ path: String, contentType: String? = nil, fields more: HeaderFields = [:])
-    -> HTTPStream.Target
-  {
+  func stream(
+    _ path: String, fields more: HeaderFields = [:], headTimeout: Duration,
+    handler: @escaping (HTTPStreamEvent) -> Void
+  ) -> HTTPConnection {
+    let request = HTTPClient.Request("GET", path, fields: fields(adding: more))
+    return http.stream(request, to: server, headTimeout: headTimeout, handler: handler)
+  }
+
+  func fields(contentType: String? = nil, adding more: HeaderFields = [:]) -> HeaderFields {
     var fields: HeaderFields = ["accept": "application/json, */*", "user-agent": "keelson"]
     for field in more { fields.append(field) }
     if let token = context.token { fields.append("authorization", Bytes("Bearer \(token)")) }
     if let contentType { fields.append("content-type", Bytes(contentType)) }
-    return HTTPStream.Target(
-      endpoint: Endpoint(host: context.server.host, port: context.server.port ?? 443),
-      serverName: context.serverName, path: Bytes(path), fields: fields)
+    return fields
   }
 
   func failure(_ error: HTTPClientError) -> APIFailure {

@@ -12,7 +12,7 @@ final class CollectionWatch {
   private let loop: EventLoop
   private let output: AsyncStream<CollectionChange>.Continuation
   private var random = PRNG(seed: Machine.randomWord())
-  private var stream: HTTPStream?
+  private var stream: HTTPConnection?
   /// This ends a request that takes too long, or the pause before the next one.
   private var timer: LoopTimer?
   private var deadline: LoopTimer?
@@ -42,9 +42,7 @@ final class CollectionWatch {
   private func request() {
     let longest = Duration.seconds(CollectionFollower.watchSeconds) + Self.patience
     timer = loop.schedule(after: longest) { [self] in take(.failed(.timedOut)) }
-    stream = HTTPStream(
-      "GET", route.target(follower.target), settings: route.settings, loop: loop,
-      headTimeout: Self.patience, handler: take)
+    stream = route.stream(follower.target, headTimeout: Self.patience, handler: take)
   }
 
   private func take(_ event: HTTPStreamEvent) {

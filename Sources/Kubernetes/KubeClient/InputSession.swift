@@ -9,7 +9,7 @@ import Transport
 final class InputSession: ChannelDelegate {
   private var parts: ArraySlice<APIClient.InputPart>
   private var continuation: CheckedContinuation<Void, any Error>?
-  private var stream: HTTPStream?
+  private var stream: HTTPConnection?
   private var lastBytes: [UInt8] = []
 
   /// In `v5.channel.k8s.io` a message's first byte names its stream, and 255 closes one.
@@ -24,17 +24,14 @@ final class InputSession: ChannelDelegate {
     self.continuation = continuation
   }
 
-  func start(_ path: String, route: APIRoute, loop: EventLoop) {
+  func start(_ path: String, route: APIRoute) {
     let upgrade: HeaderFields = [
       "connection": "Upgrade", "upgrade": "websocket", "sec-websocket-version": "13",
       "sec-websocket-key": Bytes(Base64.encode(SecureRandom.bytes(16))),
       "sec-websocket-protocol": "v5.channel.k8s.io",
     ]
     var (status, refusal) = (0, ByteBuffer())
-    stream = HTTPStream(
-      "GET", route.target(path, fields: upgrade), settings: route.settings, loop: loop,
-      headTimeout: .seconds(30)
-    ) { [self] event in
+    stream = route.stream(path, fields: upgrade, headTimeout: .seconds(30)) { [self] event in
       switch event {
       case .head(.switchingProtocols, _): stream.take()?.handOver(to: self)
       case .head(let code, _): status = Int(code.rawValue)

@@ -50,7 +50,7 @@ private final class MuteCrowd {
   private let server: APIServer
   private let client: StoreClient
   private let tls: TLSContext
-  private var streams: [HTTPStream] = []
+  private var streams: [HTTPConnection] = []
   private var heads = 0
   /// What the client that reads has got.
   private(set) var read = 0
@@ -91,13 +91,11 @@ private final class MuteCrowd {
   }
 
   private func watch(_ handler: @escaping (HTTPStreamEvent) -> Void) {
-    let target = HTTPStream.Target(
-      address: server.address, serverName: "localhost",
-      path: "/api/v1/namespaces/default/configmaps?watch=true")
+    let endpoint = Endpoint(host: "\(server.address.host)", port: server.address.port)
     streams.append(
-      HTTPStream(
-        "GET", target, settings: ChannelSettings(tls: tls), loop: loop,
-        headTimeout: .seconds(20), handler: handler))
+      HTTPClient(loop: loop, settings: ChannelSettings(tls: tls)).stream(
+        .init("GET", "/api/v1/namespaces/default/configmaps?watch=true"),
+        to: .init(endpoint, named: "localhost"), headTimeout: .seconds(20), handler: handler))
   }
 
   /// How many watches the server has, as its metrics say.

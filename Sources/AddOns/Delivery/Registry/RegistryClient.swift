@@ -11,7 +11,7 @@ import Transport
 
 /// Calls the cluster's registry from one of the cluster's hosts.
 public struct RegistryClient: Sendable {
-  private let http: AsyncHTTPClient
+  private let http: HTTPClient
   private let authorization: Bytes
 
   private static let origin = "https://\(ClusterRegistry.address)"
@@ -21,7 +21,7 @@ public struct RegistryClient: Sendable {
 
   /// `tls` names the cluster's CA and the caller's certificate.
   public init(tls: TLSSettings, password: String, loop: EventLoop) throws(CryptoError) {
-    http = AsyncHTTPClient(loop: loop, settings: ChannelSettings(tls: try TLSContext(tls)))
+    http = HTTPClient(loop: loop, settings: ChannelSettings(tls: try TLSContext(tls)))
     authorization = Bytes("Basic " + Base64.encode(Bytes("\(ServerRole.user):\(password)")))
   }
 

@@ -95,13 +95,13 @@ final class WebhookPoster {
     }
     var channel = ChannelSettings(workers: dialers)
     channel.tls = tls?.context
-    var request = PooledHTTPClient.Request("POST", target.url.target)
+    var request = HTTPClient.Request("POST", target.url.target)
     request.body = Bytes(body)
     request.fields = ["content-type": "application/json", "user-agent": "keelson-monitor"]
     if let value = target.authorization { request.fields.append("authorization", Bytes(value)) }
     let endpoint = Endpoint(host: address.host.description, port: address.port)
-    let server = PooledHTTPClient.Server(endpoint, named: target.tls.serverName ?? target.url.host)
-    let connection = PooledHTTPClient(loop: loop, settings: channel)
+    let server = HTTPClient.Server(endpoint, named: target.tls.serverName ?? target.url.host)
+    let connection = HTTPClient(loop: loop, settings: channel)
     connection.send(request, to: server, timeout: Self.timeout) { [self] outcome in
       loop.submitLocally { withExtendedLifetime(tls) { connection.close() } }
       switch outcome {

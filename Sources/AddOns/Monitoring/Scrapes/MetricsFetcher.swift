@@ -74,7 +74,7 @@ final class MetricsFetcher {
     }
   }
 
-  private static func page(from answer: PooledHTTPClient.Outcome) -> Outcome {
+  private static func page(from answer: HTTPClient.Outcome) -> Outcome {
     Result { () throws(ScrapeFailure) in
       let response = try answer.mapError { ScrapeFailure.noPage(reason: "\($0)") }.get()
       return try ScrapeResponse(

@@ -8,17 +8,17 @@ import Transport
 
 /// The request for one target's page, and the connection that is kept between its scrapes.
 final class TargetConnection {
-  private let client: PooledHTTPClient
-  private let server: PooledHTTPClient.Server
-  private var request: PooledHTTPClient.Request
+  private let client: HTTPClient
+  private let server: HTTPClient.Server
+  private var request: HTTPClient.Request
   private let timeout: Duration
 
   init(to url: URL, _ settings: ScrapeSettings, over channel: ChannelSettings, loop: EventLoop) {
-    client = PooledHTTPClient(loop: loop, settings: channel)
+    client = HTTPClient(loop: loop, settings: channel)
     let endpoint = Endpoint(host: url.host, port: url.effectivePort ?? 80)
-    server = PooledHTTPClient.Server(endpoint, named: settings.tls.serverName ?? url.host)
+    server = HTTPClient.Server(endpoint, named: settings.tls.serverName ?? url.host)
     timeout = settings.effectiveTimeout
-    request = PooledHTTPClient.Request("GET", url.target)
+    request = HTTPClient.Request("GET", url.target)
     request.fields = [
       "accept": ScrapeResponse.acceptedTypes, "user-agent": "keelson-monitor",
       "x-prometheus-scrape-timeout-seconds": Bytes(String(timeout / .seconds(1))),
@@ -26,7 +26,7 @@ final class TargetConnection {
     if let value = settings.authorization { request.fields.append("authorization", Bytes(value)) }
   }
 
-  func fetch(completion: @escaping (PooledHTTPClient.Outcome) -> Void) {
+  func fetch(completion: @escaping (HTTPClient.Outcome) -> Void) {
     client.send(request, to: server, timeout: timeout, completion: completion)
   }
 

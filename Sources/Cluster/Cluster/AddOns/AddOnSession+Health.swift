@@ -77,7 +77,7 @@ extension AddOnSession {
   private func trouble(at url: String) async -> String? {
     do {
       let tls = try TLSContext(.client(trustedFile: host.path + "/ca.crt", protocols: ["http/1.1"]))
-      let client = AsyncHTTPClient(loop: loop, settings: ChannelSettings(tls: tls))
+      let client = HTTPClient(loop: loop, settings: ChannelSettings(tls: tls))
       let answer = try await client.send("GET", URL(url), timeout: .seconds(3))
       return answer.status == .ok ? nil : "\(url) answers \(answer.status.rawValue)"
     } catch {

@@ -23,13 +23,13 @@ enum Readiness: Hashable {
 
 /// Asks the processes of a cluster on this host whether they are ready.
 struct ReadinessProbe: Sendable {
-  private let http: AsyncHTTPClient
+  private let http: HTTPClient
 
   private static let timeout = Duration.seconds(2)
 
   /// Makes a probe for plain HTTP.
   init(loop: EventLoop) {
-    http = AsyncHTTPClient(loop: loop, settings: ChannelSettings())
+    http = HTTPClient(loop: loop, settings: ChannelSettings())
   }
 
   /// Makes a probe for the API servers, which asks as their administrator.
@@ -40,7 +40,7 @@ struct ReadinessProbe: Sendable {
     let tls = try TLSContext(
       .client(
         administrator, trustedFile: plan.trusted(.api, in: folder), protocols: ["http/1.1"]))
-    http = AsyncHTTPClient(loop: loop, settings: ChannelSettings(tls: tls))
+    http = HTTPClient(loop: loop, settings: ChannelSettings(tls: tls))
   }
 
   /// `check` is the path of a single check, such as `/etcd`.

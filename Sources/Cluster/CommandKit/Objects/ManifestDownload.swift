@@ -15,7 +15,7 @@ struct ManifestDownload {
 
   func text(of address: String) async throws -> Bytes {
     let tls = try TLSContext(.client(trustedFile: nil, protocols: ["http/1.1"]))
-    let client = AsyncHTTPClient(
+    let client = HTTPClient(
       loop: loop, settings: ChannelSettings(tls: tls), bodyBytesMax: 64 << 20)
     var url = try parsed(address)
     var attempts = 1
@@ -38,7 +38,7 @@ struct ManifestDownload {
   }
 
   private func answer(
-    of client: AsyncHTTPClient, _ url: URL, _ address: String
+    of client: HTTPClient, _ url: URL, _ address: String
   ) async throws -> HTTPResponse {
     do throws(HTTPClientError) {
       return try await client.send(

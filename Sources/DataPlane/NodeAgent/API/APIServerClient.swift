@@ -11,7 +11,8 @@ final class APIServerClient {
   private let loop: EventLoop
   private let logger: Logger
   /// Each has a connection of its own, so that no token waits for the store to write an Event.
-  private let clients: (tokens: KeptHTTPClient, events: KeptHTTPClient)?
+  private let clients: (tokens: HTTPClient, events: HTTPClient)?
+  private let servers: [HTTPClient.Server]
   private let recorder: CoreHost<EventRecorder>
   private var areEventsFailing = false
 
@@ -20,11 +21,9 @@ final class APIServerClient {
   init(_ configuration: AgentConfiguration, loop: EventLoop, logger: Logger) {
     self.loop = loop
     self.logger = logger
+    servers = configuration.apiServers?.endpoints.map { .init($0) } ?? []
     clients = configuration.apiServers.map { servers in
-      func client() -> KeptHTTPClient {
-        KeptHTTPClient(
-          servers: servers.endpoints, loop: loop, settings: servers.settings, timeout: Self.timeout)
-      }
+      func client() -> HTTPClient { HTTPClient(loop: loop, settings: servers.settings) }
       return (client(), client())
     }
     recorder = CoreHost(EventRecorder(node: configuration.node), on: loop)
@@ -39,7 +38,7 @@ final class APIServerClient {
       let failure = request.failure("the agent knows no API server; start it with --api-servers")
       return loop.submitLocally { completion(.failure(failure)) }
     }
-    clients.tokens.send(request.call) { outcome in
+    send(request.call, by: clients.tokens) { outcome in
       switch outcome {
       case .success(let response):
         completion(request.outcome(status: Int(response.status.rawValue), body: response.body))
@@ -63,11 +62,11 @@ final class APIServerClient {
   private func perform(_ effect: EventRecorder.Effect) {
     switch effect {
     case .wake(let due): recorder.wake(at: due)
-    case .send(let call): clients?.events.send(call) { [weak self] in self?.eventAnswered($0) }
+    case .send(let call): send(call, by: clients?.events) { [weak self] in self?.eventAnswered($0) }
     }
   }
 
-  private func eventAnswered(_ outcome: KeptHTTPClient.Outcome) {
+  private func eventAnswered(_ outcome: HTTPClient.Outcome) {
     var status: Int?
     var trouble: String?
     switch outcome {
@@ -82,13 +81,14 @@ final class APIServerClient {
     areEventsFailing = trouble != nil
     recorder.take(.answered(status: status))
   }
-}
 
-extension KeptHTTPClient {
-  fileprivate func send(_ call: APICall, completion: @escaping (Outcome) -> Void) {
+  private func send(
+    _ call: APICall, by client: HTTPClient?, completion: @escaping (HTTPClient.Outcome) -> Void
+  ) {
     let fields: HeaderFields = [
       "accept": "application/json", "content-type": call.contentType, "user-agent": "kubelet",
     ]
-    send(call.method, call.path, fields: fields, body: call.body, completion: completion)
+    let request = HTTPClient.Request(call.method, call.path, fields: fields, body: call.body)
+    client?.enqueue(request, toAnyOf: servers, timeout: Self.timeout, completion: completion)
   }
 }

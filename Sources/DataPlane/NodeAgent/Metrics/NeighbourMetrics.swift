@@ -8,7 +8,7 @@ import Transport
 /// On one host of several they serve only the loopback, because they ask for no credentials. A
 /// monitor on another host reads them through the agent, which does.
 struct NeighbourMetrics {
-  private let client: PooledHTTPClient
+  private let client: HTTPClient
 
   /// The raw values are the subcommands.
   enum Component: String {
@@ -27,12 +27,12 @@ struct NeighbourMetrics {
   }
 
   init(loop: EventLoop) {
-    client = PooledHTTPClient(loop: loop, settings: ChannelSettings())
+    client = HTTPClient(loop: loop, settings: ChannelSettings())
   }
 
   func relay(_ component: Component, to stream: HTTPStreamID, of server: HTTPServer) {
     let endpoint = Endpoint(host: "127.0.0.1", port: component.port)
-    let neighbour = PooledHTTPClient.Server(endpoint, named: endpoint.host)
+    let neighbour = HTTPClient.Server(endpoint, named: endpoint.host)
     client.send(.init("GET", "/metrics"), to: neighbour, timeout: .seconds(5)) { outcome in
       switch outcome {
       case .success(let page): server.respond(page.status, text: page.body.text, on: stream)

@@ -39,10 +39,10 @@ struct AgentAccess: Sendable {
     let settings = ChannelSettings(tls: try tls())
     let outcome = await withCheckedContinuation { continuation in
       loop.submit { [loop] in
-        let client = KeptHTTPClient(
-          servers: [Endpoint(host: "\(address)", port: port)], serverName: probe.node, loop: loop,
-          settings: settings, timeout: Self.timeout)
-        client.send("GET", probe.target) { outcome in
+        let client = HTTPClient(loop: loop, settings: settings)
+        let agent = HTTPClient.Server(Endpoint(host: "\(address)", port: port), named: probe.node)
+        client.enqueue(.init("GET", probe.target), toAnyOf: [agent], timeout: Self.timeout) {
+          outcome in
           client.close()
           continuation.resume(returning: outcome)
         }

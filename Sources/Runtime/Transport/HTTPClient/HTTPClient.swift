@@ -3,136 +3,211 @@ public import EventLoop
 public import HTTP
 internal import Linux
 
-/// A whole response.
-public struct HTTPResponse: Hashable, Sendable {
-  public let status: StatusCode
-  public let fields: HeaderFields
-  public let body: Bytes
-}
+/// An HTTP/1.1 client. It returns responses of any status and does not follow redirects.
+///
+/// The async methods may be called on any thread, and the others only on the loop's. Callbacks run
+/// on the loop, never within the call that passes them.
+public struct HTTPClient: Sendable {
+  public typealias Outcome = Result<HTTPResponse, HTTPClientError>
 
-/// Why a request got no response.
-public enum HTTPClientError: Error, Hashable, Sendable {
-  case unreachable(DialError)
-  /// Neither `http` nor `https`, or `https` without a TLS context.
-  case unsupportedScheme(String)
-  /// The response is no HTTP/1.1.
-  case broken(HTTP1Error)
-  /// The connection ended before the response was whole.
-  case cutShort(ChannelCloseReason)
-  case bodyTooLarge(bytesMax: Int)
-  case timedOut
-}
-
-/// Plain requests: one over HTTP/1.1 and one connection each, for probes and the odd question.
-public final class HTTPClient {
   private let loop: EventLoop
   private let settings: ChannelSettings
   private let bodyBytesMax: Int
+  private let shared: LoopBound<State>
+  private var state: State { shared.value }
 
-  /// `settings` hold the TLS context for `https`; its protocols should name `http/1.1` or none.
+  private static let idleCountMax = 64
+  private static let idleTimeout = Duration.seconds(60)
+
+  public struct Server: Hashable, Sendable {
+    let endpoint: Endpoint
+    let name: String
+
+    /// The certificate must be valid for `name`, which defaults to the endpoint's host.
+    public init(_ endpoint: Endpoint, named name: String? = nil) {
+      self.endpoint = endpoint
+      self.name = name ?? endpoint.host
+    }
+
+    init(_ url: URL) { self.init(Endpoint(host: url.host, port: url.effectivePort ?? 80)) }
+  }
+
+  public struct Request: Sendable {
+    public var method: Bytes
+    /// The path and the query.
+    public var target: String
+    /// The client adds `content-length`, and `host` if it is missing.
+    public var fields: HeaderFields
+    public var body: Bytes
+
+    public init(
+      _ method: Bytes, _ target: String, fields: HeaderFields = [:], body: Bytes = Bytes()
+    ) {
+      (self.method, self.target, self.fields, self.body) = (method, target, fields, body)
+    }
+
+    func withDefaultHost(_ host: String) -> Request {
+      guard fields["host"] == nil else { return self }
+      let fields = HeaderFields([HeaderField("host", Bytes(host))] + fields)
+      return Request(method, target, fields: fields, body: body)
+    }
+  }
+
+  private final class State {
+    /// The pool, with the most recently used connection last.
+    var idle: [(connection: HTTPConnection, timer: LoopTimer)] = []
+    var isClosed = false
+    /// The requests of `enqueue`. The first is in flight.
+    var queue = Deque<
+      (request: Request, servers: [Server], timeout: Duration, completion: (Outcome) -> Void)
+    >()
+    var queueConnection: HTTPConnection?
+    var failoverCount = 0
+  }
+
+  /// A TLS context in `settings` should offer the protocol `http/1.1`, or none.
   public init(loop: EventLoop, settings: ChannelSettings, bodyBytesMax: Int = 16 << 20) {
     self.loop = loop
     self.settings = settings
     self.bodyBytesMax = bodyBytesMax
+    shared = LoopBound(on: loop) { State() }
   }
 
-  /// Sends a request; `completion` runs once on the loop, never within this call.
-  ///
-  /// - Parameters:
-  ///   - method: in upper case.
-  ///   - url: `http://` or `https://`.
-  ///   - fields: beside `content-length` and `connection`, which are added; so is `host` where it
-  ///     is not among them.
-  ///   - body: empty for none.
-  ///   - timeout: from now to the whole response.
-  ///   - completion: gets the response, of any status; redirects are not followed.
+  /// Closes the pool, and drops the requests of `enqueue` without completing them.
+  public func close() {
+    state.isClosed = true
+    while !state.idle.isEmpty { removeIdle(at: 0).cancel() }
+    state.queue.removeAll()
+    state.queueConnection?.cancel()
+  }
+
+  // MARK: - One connection for each request
+
+  /// Sends a request once. The scheme selects TLS, and `timeout` covers the complete response.
   public func send(
-    _ method: Bytes = "GET", _ url: URL, fields: HeaderFields = HeaderFields(),
-    body: Bytes = Bytes(), timeout: Duration,
-    completion: @escaping (Result<HTTPResponse, HTTPClientError>) -> Void
+    _ method: Bytes = "GET", _ url: URL, fields: HeaderFields = [:], body: Bytes = Bytes(),
+    timeout: Duration, completion: @escaping (Outcome) -> Void
   ) {
-    loop.preconditionOnLoop()
-    var channel = settings
+    var settings = settings
     switch url.scheme {
-    case "http": channel.tls = nil
-    case "https" where channel.tls != nil: break
-    default:
-      let error = HTTPClientError.unsupportedScheme(url.scheme)
-      return loop.submitLocally { completion(.failure(error)) }
+    case "http": settings.tls = nil
+    case "https" where settings.tls != nil: break
+    default: return loop.submitLocally { completion(.failure(.unsupportedScheme(url.scheme))) }
     }
-    let response = WholeResponse(bodyBytesMax: bodyBytesMax, loop: loop, completion: completion)
-    response.timer = loop.schedule(after: timeout) { response.finish(.failure(.timedOut)) }
-    response.stream = HTTPStream(
-      method, HTTPStream.Target(url, fields: fields), body: body, settings: channel, loop: loop,
-      headTimeout: timeout, handler: response.take)
-  }
-}
-
-/// Gathers the parts of one response.
-private final class WholeResponse {
-  var stream: HTTPStream?
-  var timer: LoopTimer?
-  private let bodyBytesMax: Int
-  private let loop: EventLoop
-  private let completion: (Result<HTTPResponse, HTTPClientError>) -> Void
-  private var head: (status: StatusCode, fields: HeaderFields)?
-  private var body = ByteBuffer()
-
-  init(
-    bodyBytesMax: Int, loop: EventLoop,
-    completion: @escaping (Result<HTTPResponse, HTTPClientError>) -> Void
-  ) {
-    self.bodyBytesMax = bodyBytesMax
-    self.loop = loop
-    self.completion = completion
+    let request = Request(method, url.target, fields: fields, body: body)
+    HTTPConnection(to: Server(url), keepsAlive: false, loop: loop, settings: settings).fetch(
+      request.withDefaultHost(url.authority), timeout: timeout, bodyBytesMax: bodyBytesMax,
+      completion: completion)
   }
 
-  func take(_ event: HTTPStreamEvent) {
-    switch event {
-    case .head(let status, let fields): head = (status, fields)
-    case .body(let bytes) where body.count + bytes.count > bodyBytesMax:
-      finish(.failure(.bodyTooLarge(bytesMax: bodyBytesMax)))
-    case .body(let bytes): body.write(bytes)
-    case .end:
-      guard let head else { preconditionFailure("a response begins with its head") }
-      finish(.success(HTTPResponse(status: head.status, fields: head.fields, body: body.take())))
-    case .failed(let error): finish(.failure(error))
-    }
-  }
-
-  /// Neither the timer nor the stream calls again afterwards.
-  func finish(_ outcome: Result<HTTPResponse, HTTPClientError>) {
-    if let timer = timer.take() { loop.cancel(timer) }
-    stream.take()?.cancel()
-    completion(outcome)
-  }
-}
-
-/// The async face of `HTTPClient`, for tasks on any thread.
-public struct AsyncHTTPClient: Sendable {
-  private let loop: EventLoop
-  private let client: LoopBound<HTTPClient>
-
-  public init(loop: EventLoop, settings: ChannelSettings, bodyBytesMax: Int = 16 << 20) {
-    self.loop = loop
-    client = LoopBound(on: loop) {
-      HTTPClient(loop: loop, settings: settings, bodyBytesMax: bodyBytesMax)
-    }
-  }
-
-  /// Sends a request, see `HTTPClient.send`; a cancelled task still waits for the time-out at most.
+  /// The async form. Cancelling the task does not cancel the request.
   public func send(
-    _ method: Bytes = "GET", _ url: URL, fields: HeaderFields = HeaderFields(),
-    body: Bytes = Bytes(), timeout: Duration
+    _ method: Bytes = "GET", _ url: URL, fields: HeaderFields = [:], body: Bytes = Bytes(),
+    timeout: Duration
   ) async throws(HTTPClientError) -> HTTPResponse {
-    let outcome: Result<HTTPResponse, HTTPClientError> = await withCheckedContinuation {
-      continuation in
+    try await withCheckedContinuation { (continuation: CheckedContinuation<Outcome, Never>) in
       loop.submit {
-        client.value.send(method, url, fields: fields, body: body, timeout: timeout) {
+        send(method, url, fields: fields, body: body, timeout: timeout) {
           continuation.resume(returning: $0)
         }
       }
+    }.get()
+  }
+
+  /// Sends a request once and delivers the response as it arrives. The body has no size or time
+  /// limit: the connection stays open until the last event or `cancel`.
+  public func stream(
+    _ request: Request, to server: Server, headTimeout: Duration,
+    handler: @escaping (HTTPStreamEvent) -> Void
+  ) -> HTTPConnection {
+    let connection = HTTPConnection(to: server, keepsAlive: false, loop: loop, settings: settings)
+    connection.stream(request, headTimeout: headTimeout, handler: handler)
+    return connection
+  }
+
+  // MARK: - Pooled connections
+
+  /// Sends a request over an idle or a new connection. `timeout` covers the complete response.
+  ///
+  /// A server may close an idle connection at any time. If a reused connection ends before the
+  /// first byte of the response, the request is therefore sent once more, whatever its method.
+  public func send(
+    _ request: Request, to server: Server, timeout: Duration,
+    completion: @escaping (Outcome) -> Void
+  ) {
+    let request = request.withDefaultHost(
+      "\(Endpoint(host: server.name, port: server.endpoint.port))")
+    let deadline = Machine.now() + timeout
+    func attempt(over reused: HTTPConnection?) {
+      let connection = reused ?? connect(to: server)
+      let remaining = max(deadline - Machine.now(), .zero)
+      connection.fetch(request, timeout: remaining, bodyBytesMax: bodyBytesMax) { outcome in
+        if reused != nil, !connection.hasReceivedBytes, case .failure(.cutShort) = outcome {
+          return attempt(over: nil)
+        }
+        addIdle(connection)
+        completion(outcome)
+      }
     }
-    return try outcome.get()
+    let index = state.idle.lastIndex { $0.connection.server == server && $0.connection.isUsable }
+    attempt(over: index.map(removeIdle))
+  }
+
+  private func connect(to server: Server) -> HTTPConnection {
+    HTTPConnection(to: server, keepsAlive: true, loop: loop, settings: settings)
+  }
+
+  private func addIdle(_ connection: HTTPConnection) {
+    guard connection.isUsable, !state.isClosed else { return connection.cancel() }
+    if state.idle.count == Self.idleCountMax { removeIdle(at: 0).cancel() }
+    let timer = loop.schedule(after: Self.idleTimeout) {
+      state.idle.removeAll { $0.connection === connection }
+      connection.cancel()
+    }
+    state.idle.append((connection, timer))
+  }
+
+  private func removeIdle(at index: Int) -> HTTPConnection {
+    let entry = state.idle.remove(at: index)
+    loop.cancel(entry.timer)
+    return entry.connection
+  }
+
+  // MARK: - Ordered requests with failover
+
+  /// Sends requests in order, over one persistent connection to any of several equivalent servers.
+  ///
+  /// After a failure or a 503 the request goes to the next server, so it must be safe to repeat.
+  /// Each attempt has `timeout`. If all fail, the queued requests fail too, so all should name the
+  /// same servers. The caller bounds the queue.
+  public func enqueue(
+    _ request: Request, toAnyOf servers: [Server], timeout: Duration,
+    completion: @escaping (Outcome) -> Void
+  ) {
+    precondition(!servers.isEmpty, "a request needs a server")
+    state.queue.append((request, servers, timeout, completion))
+    if state.queue.count == 1 { sendFirstQueued() }
+  }
+
+  private func sendFirstQueued(failures: Int = 0) {
+    guard let (request, servers, timeout, completion) = state.queue.first else { return }
+    let server = servers[state.failoverCount % servers.count]
+    if state.queueConnection?.server != server { state.queueConnection?.cancel() }
+    let isReused = state.queueConnection?.isUsable == true
+    if !isReused { state.queueConnection = connect(to: server) }
+    state.queueConnection?.fetch(request, timeout: timeout, bodyBytesMax: bodyBytesMax) { outcome in
+      if case .success(let response) = outcome, response.status != .serviceUnavailable {
+        _ = state.queue.popFirst()
+        sendFirstQueued()
+        return completion(outcome)
+      }
+      state.queueConnection?.cancel()
+      state.failoverCount += 1
+      // The server may just have closed the idle connection, so it gets another attempt.
+      let failures = isReused ? failures : failures + 1
+      if failures < servers.count { return sendFirstQueued(failures: failures) }
+      var failed = exchange(&state.queue, with: Deque())
+      while let queued = failed.popFirst() { queued.completion(outcome) }
+    }
   }
 }

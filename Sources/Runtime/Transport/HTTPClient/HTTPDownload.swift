@@ -4,14 +4,14 @@ internal import EventLoop
 public import HTTP
 public import Linux
 
-/// One GET over HTTP/1.1 whose body is read part by part, so that it may have any size.
+/// A blocking reader of `HTTPClient.stream`, for a GET whose body may have any size.
 ///
 /// Every call blocks, and all belong on one thread. The socket is read only while a call waits, so
 /// a slow reader slows the server down.
 public final class HTTPDownload {
   private let loop: EventLoop
   private let inbox = Inbox()
-  private let stream: HTTPStream
+  private let stream: HTTPConnection
   private let patience: Duration
 
   /// Keeps what one turn of the loop has read until it is asked for.
@@ -25,9 +25,9 @@ public final class HTTPDownload {
   {
     loop = try EventLoop()
     self.patience = patience
-    stream = HTTPStream(
-      "GET", HTTPStream.Target(url, fields: fields), settings: ChannelSettings(tls: tls),
-      loop: loop, headTimeout: patience
+    let request = HTTPClient.Request("GET", url.target, fields: fields)
+    stream = HTTPClient(loop: loop, settings: ChannelSettings(tls: tls)).stream(
+      request.withDefaultHost(url.authority), to: .init(url), headTimeout: patience
     ) { [inbox] in inbox.events.append($0) }
   }
 
@@ -38,7 +38,7 @@ public final class HTTPDownload {
     loop.run()
   }
 
-  /// Sends the request and waits for the answer's head. Call it once, before `read`.
+  /// Sends the request and waits for the response's head. Call it once, before `read`.
   public func head() throws(HTTPClientError) -> (status: StatusCode, fields: HeaderFields) {
     guard case .head(let status, let fields) = try next() else {
       preconditionFailure("a response begins with its head")

@@ -160,7 +160,7 @@ struct BootstrapClient {
     settings.connectTimeout = .seconds(3)
     let response: HTTPResponse
     do {
-      response = try await AsyncHTTPClient(loop: loop, settings: settings).send(
+      response = try await HTTPClient(loop: loop, settings: settings).send(
         "POST", URL("https://" + place + call.path), body: Bytes(body.text()), timeout: Self.timeout
       )
     } catch {

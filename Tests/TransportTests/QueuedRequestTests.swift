@@ -7,23 +7,22 @@ import Transport
 
 @Suite struct `Requests over a kept connection` {
   private let loop: EventLoop
+  private let client: HTTPClient
 
   init() throws {
     loop = try EventLoop()
-  }
-
-  private func client(_ servers: [SocketAddress], timeout: Duration) -> KeptHTTPClient {
-    KeptHTTPClient(
-      servers: servers.map { Endpoint(host: "127.0.0.1", port: $0.port) }, loop: loop,
-      settings: ChannelSettings(), timeout: timeout)
+    client = HTTPClient(loop: loop, settings: ChannelSettings())
   }
 
   private func echoes(
-    of bodies: [Bytes], by client: KeptHTTPClient
+    of bodies: [Bytes], from addresses: [SocketAddress], timeout: Duration = .seconds(10)
   ) -> [Result<Bytes, HTTPClientError>] {
     var outcomes: [Result<Bytes, HTTPClientError>] = []
+    let servers = addresses.map { HTTPClient.Server(Endpoint(host: "127.0.0.1", port: $0.port)) }
     for body in bodies {
-      client.send("POST", "/echo", body: body) { outcomes.append($0.map(\.body)) }
+      client.enqueue(.init("POST", "/echo", body: body), toAnyOf: servers, timeout: timeout) {
+        outcomes.append($0.map(\.body))
+      }
     }
     #expect(loop.run(atMost: .seconds(30)) { outcomes.count == bodies.count })
     return outcomes
@@ -31,11 +30,12 @@ import Transport
 
   @Test func `are answered in order from one port, until the client closes`() throws {
     let server = try EchoServer(loop: loop)
-    let client = client([server.address], timeout: .seconds(10))
-    #expect(echoes(of: ["a"], by: client) == [.success("a")])
+    #expect(echoes(of: ["a"], from: [server.address]) == [.success("a")])
     let first = try #require(server.lastPeer?.address)
     #expect(
-      echoes(of: ["b", "", "c"], by: client) == [.success("b"), .success(""), .success("c")])
+      echoes(of: ["b", "", "c"], from: [server.address]) == [
+        .success("b"), .success(""), .success("c"),
+      ])
     #expect(server.lastPeer?.address == first)
     client.close()
     #expect(loop.run(atMost: .seconds(5)) { server.server.connectionCount == 0 })
@@ -44,11 +44,15 @@ import Transport
   @Test func `pass over a silent server, and all fail where there is no other`() throws {
     let silent = try Socket.listen(on: SocketAddress(.loopbackV4, port: 0))
     let server = try EchoServer(loop: loop)
-    let both = client([try silent.localAddress(), server.address], timeout: .seconds(1))
-    #expect(echoes(of: ["a", "b"], by: both) == [.success("a"), .success("b")])
-    both.close()
-    let alone = client([try silent.localAddress()], timeout: .milliseconds(20))
-    #expect(echoes(of: ["a", "b"], by: alone) == [.failure(.timedOut), .failure(.timedOut)])
+    let both = [try silent.localAddress(), server.address]
+    #expect(
+      echoes(of: ["a", "b"], from: both, timeout: .seconds(1)) == [.success("a"), .success("b")])
+    client.close()
+    let alone = [try silent.localAddress()]
+    #expect(
+      echoes(of: ["a", "b"], from: alone, timeout: .milliseconds(20)) == [
+        .failure(.timedOut), .failure(.timedOut),
+      ])
     withExtendedLifetime(silent) {}
   }
 }

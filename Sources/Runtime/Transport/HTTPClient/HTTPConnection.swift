@@ -1,0 +1,186 @@
+public import Base
+internal import Crypto
+internal import EventLoop
+internal import HTTP
+
+/// A connection of an `HTTPClient`, with at most one request in flight. Use it on the loop only.
+public final class HTTPConnection {
+  let server: HTTPClient.Server
+  private(set) var isUsable = true
+  /// Whether any part of the response to the last request has arrived.
+  private(set) var hasReceivedBytes = false
+  private let keepsAlive: Bool
+  private let loop: EventLoop
+  private var handler: ((HTTPStreamEvent) -> Void)?
+  private var unsent = ByteBuffer()
+  private var parser = HTTP1Parser(role: .client)
+  private var head: HTTP1ResponseHead?
+  private var dialer: Dialer?
+  private var channel: Channel?
+  private var timer: LoopTimer?
+  private var isPaused = false
+  /// The owner of the channel after the server has switched protocols.
+  private var successor: (any ChannelDelegate)?
+
+  init(to server: HTTPClient.Server, keepsAlive: Bool, loop: EventLoop, settings: ChannelSettings) {
+    loop.preconditionOnLoop()
+    self.server = server
+    self.keepsAlive = keepsAlive
+    self.loop = loop
+    dialer = Dialer(server.endpoint, serverName: server.name, loop: loop, settings: settings) {
+      self
+    } completion: { [self] outcome in
+      dialer = nil
+      if case .failure(let error) = outcome { finish(.failed(.unreachable(error))) }
+    }
+  }
+
+  /// Sends a request and collects the complete response.
+  func fetch(
+    _ request: HTTPClient.Request, timeout: Duration, bodyBytesMax: Int,
+    completion: @escaping (HTTPClient.Outcome) -> Void
+  ) {
+    var body = ByteBuffer()
+    send(request, timeout: timeout) { [self] event in
+      switch event {
+      case .head: break
+      case .body(let bytes) where body.count + bytes.count > bodyBytesMax:
+        finish(.failed(.bodyTooLarge(bytesMax: bodyBytesMax)))
+      case .body(let bytes): body.write(bytes)
+      case .end:
+        guard let head else { preconditionFailure("a response begins with its head") }
+        completion(.success(.init(status: head.status, fields: head.fields, body: body.take())))
+      case .failed(let error): completion(.failure(error))
+      }
+    }
+  }
+
+  func stream(
+    _ request: HTTPClient.Request, headTimeout: Duration,
+    handler: @escaping (HTTPStreamEvent) -> Void
+  ) {
+    send(request, timeout: headTimeout) { [self] event in
+      cancelTimer()
+      handler(event)
+    }
+  }
+
+  /// Stops reading until `resume`. Bytes that were read in this turn are still delivered.
+  public func pause() {
+    isPaused = true
+    channel?.pauseReading()
+  }
+
+  public func resume() {
+    isPaused = false
+    channel?.resumeReading()
+  }
+
+  /// Gives the connection to `delegate`, which receives `opened` within this call. It is for the
+  /// handler of a head with status 101, which then gets no further event.
+  public func handOver(to delegate: any ChannelDelegate) {
+    guard let channel else { preconditionFailure("a head comes over a connection") }
+    self.channel = nil
+    successor = delegate
+    // The new protocol's first bytes may have come in one read with the head.
+    handler = { [unowned channel] event in
+      if case .body(let bytes) = event { delegate.received(bytes, on: channel) }
+    }
+    delegate.opened(channel)
+  }
+
+  /// Closes the connection without a further event.
+  public func cancel() {
+    loop.preconditionOnLoop()
+    isUsable = false
+    handler = nil
+    cancelTimer()
+    let (dialer, channel) = (dialer.take(), channel.take())
+    dialer?.cancel()
+    channel?.abort()
+  }
+
+  private func send(
+    _ request: HTTPClient.Request, timeout: Duration, handler: @escaping (HTTPStreamEvent) -> Void
+  ) {
+    self.handler = handler
+    hasReceivedBytes = false
+    parser.nextResponseHasNoBody = request.method == "HEAD"
+    var fields = request.withDefaultHost(server.endpoint.description).fields
+    if !keepsAlive, fields["connection"] == nil { fields.append("connection", "close") }
+    // Methods that define a body state its length even if it is empty (RFC 9110 §8.6).
+    if !request.body.isEmpty || ["POST", "PUT", "PATCH"].contains(request.method) {
+      fields.append("content-length", Bytes(String(request.body.count)))
+    }
+    HTTP1Writer.writeRequest(
+      method: request.method, target: Bytes(request.target), fields, into: &unsent)
+    unsent.write(request.body)
+    timer = loop.schedule(after: timeout) { [self] in finish(.failed(.timedOut)) }
+    channel?.write(&unsent)
+  }
+
+  private func handle(_ events: [HTTP1Event]) {
+    for (index, event) in events.enumerated() {
+      switch event {
+      case .response(let head):
+        self.head = head
+        handler?(.head(head.status, head.fields))
+      case .body(let bytes): handler?(.body(bytes))
+      case .end:
+        finish(.end, staysOpen: keepsAlive && head?.keepAlive == true && index == events.count - 1)
+      case .failed(.truncated): finish(.failed(.cutShort(.peer)))
+      case .failed(let error): finish(.failed(.broken(error)))
+      case .request: preconditionFailure("a client's parser reads responses")
+      }
+    }
+  }
+
+  private func finish(_ last: HTTPStreamEvent, staysOpen: Bool = false) {
+    let handler = handler.take()
+    if staysOpen { cancelTimer() } else { cancel() }
+    handler?(last)
+  }
+
+  private func cancelTimer() {
+    if let timer = timer.take() { loop.cancel(timer) }
+  }
+}
+
+extension HTTPConnection: ChannelDelegate {
+  public func opened(_ channel: Channel) {
+    guard handler != nil else { return channel.abort() }
+    self.channel = channel
+    if isPaused { channel.pauseReading() }
+    channel.write(&unsent)
+  }
+
+  public func received(_ bytes: Bytes, on channel: Channel) {
+    // Unsolicited bytes must not become the response to the next request.
+    guard handler != nil else { return cancel() }
+    hasReceivedBytes = true
+    var events: [HTTP1Event] = []
+    parser.receive(bytes, into: &events)
+    handle(events)
+  }
+
+  public func peerClosed(_ channel: Channel) {
+    if let successor { return successor.peerClosed(channel) }
+    isUsable = false
+    // A body without a length ends here.
+    var events: [HTTP1Event] = []
+    parser.receiveEnd(into: &events)
+    handle(events)
+    finish(.failed(.cutShort(.peer)))
+  }
+
+  public func congestionChanged(_ channel: Channel) { successor?.congestionChanged(channel) }
+
+  public func closed(_ channel: Channel, because reason: ChannelCloseReason) {
+    // Simple servers end a response without a length by closing without close_notify. Go accepts
+    // that.
+    if keepsAlive, case .tls(.truncated) = reason { return peerClosed(channel) }
+    self.channel = nil
+    finish(.failed(.cutShort(reason)))
+    successor?.closed(channel, because: reason)
+  }
+}

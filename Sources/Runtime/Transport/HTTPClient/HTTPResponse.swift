@@ -1,0 +1,32 @@
+public import Base
+public import HTTP
+
+/// A complete response.
+public struct HTTPResponse: Hashable, Sendable {
+  public let status: StatusCode
+  public let fields: HeaderFields
+  public let body: Bytes
+}
+
+/// Why a request got no response.
+public enum HTTPClientError: Error, Hashable, Sendable {
+  case unreachable(DialError)
+  /// Neither `http` nor `https`, or `https` without a TLS context.
+  case unsupportedScheme(String)
+  /// The response is not HTTP/1.1.
+  case broken(HTTP1Error)
+  /// The connection ended before the response was complete.
+  case cutShort(ChannelCloseReason)
+  case bodyTooLarge(bytesMax: Int)
+  case timedOut
+}
+
+/// A part of a response that is read as it arrives.
+public enum HTTPStreamEvent: Sendable {
+  case head(StatusCode, HeaderFields)
+  case body(Bytes)
+  /// The response is complete. This is the last event.
+  case end
+  /// The response is missing or incomplete. This is the last event.
+  case failed(HTTPClientError)
+}
