@@ -229,11 +229,7 @@ struct Measurement {
   }
 
   private static func parsed(_ line: Bytes) -> JSONValue {
-    do {
-      return try JSONValue(parsing: line)
-    } catch {
-      // Then nothing is reached, and the phase says so.
-      return .null
-    }
+    // The phase then reports that it reached nothing.
+    (try? JSONValue(parsing: line)) ?? .null
   }
 }

@@ -79,7 +79,6 @@ enum Rules {
     let target = file.target ?? ""
     let isPure = table.first { $0.name == target }?.isPure ?? false
     var banned = [
-      ("try?", "match the error instead of dropping it"),
       ("fatalError(", "precondition for our mistakes, throw for the world's"),
       ("Thread.sleep", "wait on the condition"), ("usleep(", "wait on the condition"),
     ]
@@ -120,7 +119,7 @@ enum Rules {
     }
   }
 
-  /// Whether the text is more than the end of a longer name, as `try?` is in `entry?`.
+  /// Whether the text is more than the end of a longer name, as `print(` is in `fingerprint(`.
   private static func isCall(_ text: String, in line: String) -> Bool {
     text.first?.isLetter == false
       || line.components(separatedBy: text).dropLast().contains { $0.last?.isLetter != true }

@@ -45,10 +45,11 @@ import Testing
   }
 
   @Test func `a banned call, but not in prose`() {
-    #expect(Rules.bannedCalls(file("let a = try? f()"), table: table).count == 1)
-    #expect(Rules.bannedCalls(file("// why not try? here\nlet a = \"try?\""), table: table) == [])
-    #expect(Rules.bannedCalls(file("entry?.id"), table: table) == [])
-    #expect(Rules.bannedCalls(file("entry?.add(try? f())"), table: table).count == 1)
+    #expect(Rules.bannedCalls(file("let a = try? f()"), table: table) == [])
+    #expect(Rules.bannedCalls(file("let a = usleep(1)"), table: table).count == 1)
+    #expect(Rules.bannedCalls(file("// not usleep(1)\nlet a = \"usleep(\""), table: table) == [])
+    #expect(Rules.bannedCalls(file("fingerprint(a)"), table: table) == [])
+    #expect(Rules.bannedCalls(file("fingerprint(print(a))"), table: table).count == 1)
     #expect(Rules.bannedCalls(file("Task { }"), table: table).count == 1)
     #expect(
       Rules.bannedCalls(file("Task { }", at: "Sources/Base/Linux/A.swift"), table: table) == [])

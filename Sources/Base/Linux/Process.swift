@@ -188,13 +188,8 @@ public struct Process: Sendable, Hashable {
     if command.contains(byte: "/") { return Files.exists(command) ? command : nil }
     for folder in path.split(byte: ":") {
       let candidate = folder + "/" + command
-      do {
-        let status = try Files.status(candidate)
-        if status.kind == .file && status.mode & 0o111 != 0 { return candidate }
-      } catch {
-        // Not in this folder.
-        continue
-      }
+      guard let status = try? Files.status(candidate) else { continue }
+      if status.kind == .file && status.mode & 0o111 != 0 { return candidate }
     }
     return nil
   }

@@ -68,11 +68,7 @@ public struct TokenKeys: Sendable {
   func answer(_ token: TokenOperation) -> ShellResponse {
     switch token {
     case .verify(let token):
-      do throws(TokenError) {
-        return .verified(claims: try verifier.claims(of: token))
-      } catch {
-        return .verified(claims: nil)
-      }
+      return .verified(claims: try? verifier.claims(of: token))
     case .sign(let claims):
       guard let signer else { return .failed("this API server has no key to sign tokens with") }
       do throws(CryptoError) {

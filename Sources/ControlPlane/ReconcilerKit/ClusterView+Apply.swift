@@ -43,6 +43,6 @@ extension ClusterView {
 
   private static func decoded(_ value: Bytes) -> JSONObject? {
     if value.isEmpty { return JSONObject() }
-    do { return try JSONValue(parsing: value).object } catch { return nil }
+    return try? JSONValue(parsing: value).object
   }
 }

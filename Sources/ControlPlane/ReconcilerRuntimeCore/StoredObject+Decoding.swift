@@ -73,11 +73,7 @@ extension StoredObject {
     case .heartbeat, .candidate, .record: return JSONObject()
     case .grant:
       // One that an administrator made may hold anything, and is a grant all the same.
-      do throws(JSONError) {
-        return try JSONValue(parsing: kv.value).object ?? JSONObject()
-      } catch {
-        return JSONObject()
-      }
+      return (try? JSONValue(parsing: kv.value).object) ?? JSONObject()
     // The registry writes an object without members as no bytes.
     case .desiredPod, .actualPod, .actualNode, .actualProxy, .actualBalancer, .desiredIngress,
       .actualIngress, .desiredVolume, .actualVolume, .allocation, .drain, .policy, .balancer:

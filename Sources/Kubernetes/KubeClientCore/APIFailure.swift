@@ -18,10 +18,6 @@ public struct APIFailure: Error, Hashable, Sendable, CustomStringConvertible {
   /// Takes the message from the body's `Status`. A body that is none is quoted.
   public init(status: Int, body: Bytes) {
     let quoted = "the API server answers \(status): \(body.prefix(200).text)"
-    do {
-      self.init(try JSONValue(parsing: body)["message"]?.string ?? quoted, status: status)
-    } catch {
-      self.init(quoted, status: status)
-    }
+    self.init((try? JSONValue(parsing: body))?["message"]?.string ?? quoted, status: status)
   }
 }

@@ -67,12 +67,7 @@ public struct KubeconfigContext: Hashable, Sendable {
 
   private static func server(_ text: String) throws(APIFailure) -> URL {
     let refusal = APIFailure("the server \"\(text)\" is not of the form https://HOST:PORT")
-    let url: URL
-    do {
-      url = try URL(text)
-    } catch {
-      throw refusal
-    }
+    guard let url = try? URL(text) else { throw refusal }
     guard url.scheme == "https", url.target == "/" else { throw refusal }
     return url
   }

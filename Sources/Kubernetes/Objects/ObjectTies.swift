@@ -54,10 +54,6 @@ public struct ObjectTies: Hashable, Sendable {
 
   private static func value(_ text: Bytes?) -> JSONValue? {
     guard let text else { return nil }
-    do throws(JSONError) {
-      return try JSONValue(parsing: text)
-    } catch {
-      return nil
-    }
+    return try? JSONValue(parsing: text)
   }
 }

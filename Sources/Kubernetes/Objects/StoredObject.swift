@@ -77,9 +77,7 @@ public final class StoredObject: Sendable {
   public var json: JSONObject {
     if let tree = content.tree { return tree }
     guard let value else { preconditionFailure("neither tree nor text") }
-    do throws(JSONError) {
-      if let object = try JSONValue(parsing: value).object { return object }
-    } catch {}
+    if let object = try? JSONValue(parsing: value).object { return object }
     preconditionFailure("an object's text was read before")
   }
 

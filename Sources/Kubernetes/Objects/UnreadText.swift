@@ -38,11 +38,7 @@ final class UnreadText: Sendable {
 
   private func read() -> JSONObject {
     let value = subtrees.with { subtrees -> JSONValue? in
-      do throws(JSONError) {
-        return try JSONValue(parsing: text, sharing: &subtrees)
-      } catch {
-        return nil
-      }
+      try? JSONValue(parsing: text, sharing: &subtrees)
     }
     guard let object = value?.object else { preconditionFailure("the text has an outline") }
     return object

@@ -16,7 +16,8 @@ public struct GoneList: Hashable, Sendable {
   /// more, so that who may see a pod never depends on an agent.
   public init(joining answers: [(node: String, body: Bytes?)], to query: GoneQuery) {
     for (node, body) in answers {
-      guard let list = body.flatMap(JSONValue.init(ifValid:)).flatMap({ GoneList($0) }) else {
+      guard let list = body.flatMap({ try? JSONValue(parsing: $0) }).flatMap({ GoneList($0) })
+      else {
         silentNodes.append(node)
         continue
       }

@@ -23,7 +23,8 @@ extension GonePod {
   }
 
   private init?(line: Bytes) {
-    guard let json = JSONValue(ifValid: line), json["format"] == Self.format, let pod = json["pod"]
+    guard let json = try? JSONValue(parsing: line), json["format"] == Self.format,
+      let pod = json["pod"]
     else { return nil }
     self.init(pod)
   }

@@ -96,12 +96,4 @@ extension JSONValue {
   subscript(list name: String) -> [JSONValue] { self[name]?.array ?? [] }
   subscript(time name: String) -> WallTime? { WallTime(rfc3339: self[text: name]) }
 
-  /// Returns nil for bytes that are no JSON, such as a file that a loss of power has torn.
-  init?(ifValid bytes: Bytes) {
-    do throws(JSONError) {
-      try self.init(parsing: bytes)
-    } catch {
-      return nil
-    }
-  }
 }

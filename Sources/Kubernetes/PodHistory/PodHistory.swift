@@ -47,7 +47,7 @@ public struct PodHistory: Hashable, Sendable {
 
   /// A file that is damaged or of another format gives an empty history.
   public init(file: Bytes) {
-    guard let json = JSONValue(ifValid: file), json["format"] == Self.format else { return }
+    guard let json = try? JSONValue(parsing: file), json["format"] == Self.format else { return }
     events = json[list: "events"].compactMap { GonePod.Event($0) }
     for peak in json["peaks"]?.object?.members ?? [] { peaks[peak.name] = Usage(peak.value) }
   }

@@ -20,10 +20,7 @@ enum Simulate {
   }
 
   private static func write(_ line: String, to stream: StandardStream) {
-    do {
-      try stream.write(Bytes(line + "\n"))
-    } catch {
-      // Nobody listens: the exit code still tells.
-    }
+    // If nobody reads this, the exit code still reports the result.
+    try? stream.write(Bytes(line + "\n"))
   }
 }

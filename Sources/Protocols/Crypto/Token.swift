@@ -78,7 +78,7 @@ public struct TokenVerifier: Sendable {
   }
 
   private static func object(_ bytes: Bytes) -> JSONObject? {
-    do { return try JSONValue(parsing: bytes).object } catch { return nil }
+    try? JSONValue(parsing: bytes).object
   }
 
   /// The keys for who checks tokens elsewhere: a JWK Set (RFC 7517 section 5).

@@ -43,7 +43,7 @@ public struct WebKey: Sendable {
   }
 
   private static func json(_ text: Bytes) -> JSONValue? {
-    do { return try JSONValue(parsing: text) } catch { return nil }
+    try? JSONValue(parsing: text)
   }
 
   private init?(_ text: Bytes) {

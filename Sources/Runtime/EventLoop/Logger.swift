@@ -129,11 +129,7 @@ public struct Logger: Sendable {
   }
 
   private static let writeToStandardError: @Sendable (String) -> Void = { line in
-    do {
-      try StandardStream.error.write(Bytes(line + "\n"))
-    } catch {
-      // Nobody is left to tell.
-      return
-    }
+    // There is nowhere to report a failure.
+    try? StandardStream.error.write(Bytes(line + "\n"))
   }
 }

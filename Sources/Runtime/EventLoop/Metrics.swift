@@ -147,25 +147,13 @@ public final class MetricsRegistry: Sendable {
       "process_cpu_seconds_total", help: "Total user and system CPU time spent in seconds."
     ) { Double(Machine.processCPUTime().nanoseconds) / 1e9 }
     computedGauge("process_resident_memory_bytes", help: "Resident memory size in bytes.") {
-      do {
-        return Double(try ProcessStatus.read(pid: Machine.processID)?.residentBytes ?? 0)
-      } catch {
-        return .nan
-      }
+      (try? Double(ProcessStatus.read(pid: Machine.processID)?.residentBytes ?? 0)) ?? .nan
     }
     computedGauge("process_open_fds", help: "Number of open file descriptors.") {
-      do {
-        return Double(try Files.list("/proc/self/fd").count)
-      } catch {
-        return .nan
-      }
+      (try? Double(Files.list("/proc/self/fd").count)) ?? .nan
     }
     computedGauge("process_max_fds", help: "Maximum number of open file descriptors.") {
-      do {
-        return Double(try Machine.openFilesLimit().soft)
-      } catch {
-        return .nan
-      }
+      (try? Double(Machine.openFilesLimit().soft)) ?? .nan
     }
     let start = Double(Machine.wallTime().milliseconds) / 1000
     computedGauge(

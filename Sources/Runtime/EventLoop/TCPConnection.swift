@@ -378,12 +378,7 @@ public final class TCPConnection: EventSource {
   }
 
   private func mayStillClose() -> Bool {
-    let progress: ReaderWatch.Progress
-    do {
-      progress = try self.progress()
-    } catch {
-      return false
-    }
+    guard let progress = try? self.progress() else { return false }
     let now = loop.now
     let isDelivered = progress.inFlightCount == 0 && progress.waitingCount == 0
     guard case .lingering = state, isDelivered else {

@@ -91,13 +91,9 @@ public final class TCPListener: EventSource {
 
   /// Reads the limit each time, since prlimit(1) can change it.
   private func descriptorsMax() -> Int32 {
-    do {
-      let limit = try Machine.openFilesLimit().soft
-      let reserved = min(limit / 2, max(limit / 8, Bounds.reservedMin))
-      return Int32(clamping: limit - reserved / 4 * priority.rawValue)
-    } catch {
-      return .max
-    }
+    guard let limit = try? Machine.openFilesLimit().soft else { return .max }
+    let reserved = min(limit / 2, max(limit / 8, Bounds.reservedMin))
+    return Int32(clamping: limit - reserved / 4 * priority.rawValue)
   }
 
   private func pauseAccepting() {

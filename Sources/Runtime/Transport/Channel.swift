@@ -165,11 +165,7 @@ public class Channel {
 
   /// How far the peer's host has taken the output; nil where there is no connection to ask about.
   public var progress: ReaderWatch.Progress? {
-    do {
-      return try connection?.progress()
-    } catch {
-      return nil
-    }
+    try? connection?.progress()
   }
 
   public func setKeepAlive(idleSeconds: Int32, intervalSeconds: Int32, probes: Int32) throws(Errno)

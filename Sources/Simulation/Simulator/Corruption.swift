@@ -48,13 +48,10 @@ final class Corruption {
 
   private func isIntact(_ file: StoredFile) -> Bool {
     let disk = victim.disk
-    do {
-      return try file.isIntact(size: disk.size(file.path)) {
+    return
+      (try? file.isIntact(size: disk.size(file.path)) {
         try disk.read(file.path, offset: $0, count: $1)
-      }
-    } catch {
-      return false
-    }
+      }) ?? false
   }
 
   /// Rewrites the files of the stopped member. Sometimes the process crashes meanwhile.

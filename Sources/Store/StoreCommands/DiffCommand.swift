@@ -49,11 +49,7 @@ struct PodSide: Hashable, Sendable {
   init(_ kv: KeyValue, under prefix: Bytes) {
     uid = kv.key.dropFirst(prefix.count).text
     modRevision = kv.modRevision
-    do throws(JSONError) {
-      document = try JSONValue(parsing: kv.value)
-    } catch {
-      document = nil
-    }
+    document = try? JSONValue(parsing: kv.value)
   }
 
   var name: String? {

@@ -115,12 +115,9 @@ struct ResponsePrinter: Hashable, Sendable {
   private func shownValue(_ value: Bytes) -> Bytes {
     guard style.isTerminal, !style.isHex, !value.isEmpty else { return shown(value) }
     guard value[0] == UInt8(ascii: "{") || value[0] == UInt8(ascii: "[") else { return value }
-    do throws(JSONError) {
-      let document = try JSONValue(parsing: value, options: JSONOptions(bytesMax: 4 << 20))
-      return Bytes(document.text(.indented))
-    } catch {
-      return value
-    }
+    guard let document = try? JSONValue(parsing: value, options: JSONOptions(bytesMax: 4 << 20))
+    else { return value }
+    return Bytes(document.text(.indented))
   }
 }
 

@@ -41,11 +41,8 @@ private final class BackupDraft {
 
   deinit {
     guard !isKept else { return }
-    do {
-      try Files.remove(path + ".part")
-    } catch {
-      // The failure that came before is the one to tell.
-    }
+    // The earlier failure is the one to report.
+    try? Files.remove(path + ".part")
   }
 
   func fill(from backup: StoreBackup) async throws(CommandFailure) {

@@ -192,11 +192,6 @@ struct CommandSession: Sendable {
 extension FlagSet {
   /// Whether `argument` (`--hex`) alone is a whole flag: parsing it with nothing behind it works.
   fileprivate func isBoolean(_ argument: String) -> Bool {
-    do throws(FlagError) {
-      _ = try parse([argument])
-      return true
-    } catch {
-      return false
-    }
+    (try? parse([argument])) != nil
   }
 }

@@ -54,7 +54,7 @@ final class AppliedMarkFile {
   }
 
   private static func contents(of file: String) -> Bytes {
-    do { return try isOwn(file) ? try Files.read(file) : Bytes() } catch { return Bytes() }
+    (try? isOwn(file) ? Files.read(file) : Bytes()) ?? Bytes()
   }
 
   /// Everybody may make files in that memory: another user's must not tell what is committed.

@@ -132,11 +132,7 @@ final class ClientPort: HTTPServerDelegate {
 
   private static func isForLearners(_ method: Method, _ message: Bytes) -> Bool {
     guard method == .range else { return [.status, .memberList, .snapshot].contains(method) }
-    do throws(ProtobufError) {
-      return try RangeRequest(decoding: message).serializable
-    } catch {
-      return false
-    }
+    return (try? RangeRequest(decoding: message).serializable) ?? false
   }
 
   func callHalfClosed(on stream: HTTPStreamID, tag: UInt32) {

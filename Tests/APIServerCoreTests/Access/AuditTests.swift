@@ -22,7 +22,7 @@ import Testing
   }
 
   private func events(_ server: APIHarnessServer) -> [JSONValue] {
-    server.auditEvents.compactMap { JSONValue(ifValid: $0.line()) }
+    server.auditEvents.compactMap { try? JSONValue(parsing: $0.line()) }
   }
 
   @Test func `tells who did what, under the id that the client is given`() throws {

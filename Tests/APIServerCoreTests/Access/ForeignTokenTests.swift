@@ -117,7 +117,7 @@ extension TokenStory {
     harness.check = { [unowned self] token, keys in
       checks += 1
       let parts = token.split(separator: ".").map(String.init)
-      let isGood = keys.contains { JSONValue(ifValid: $0)?["n"]?.string == parts[2] }
+      let isGood = keys.contains { (try? JSONValue(parsing: $0))?["n"]?.string == parts[2] }
       return isGood ? Base64.decodeURL(parts[1]) : nil
     }
   }

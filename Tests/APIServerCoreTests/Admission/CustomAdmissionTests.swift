@@ -125,7 +125,7 @@ import Testing
     let named: JSONValue = ["group": "e.example", "version": "v1", "kind": "Hk"]
     for intent in intents {
       let step = DelegatedStep(Step([intent]), of: ObjectRegistry(writer: "w"), manager: nil)
-      let answer = story.send("POST", DelegatedStep.path, JSONValue(ifValid: step.body))
+      let answer = story.send("POST", DelegatedStep.path, try? JSONValue(parsing: step.body))
       #expect(answer.json["writes"]?.array?.count == 1, "\(answer.body)")
       #expect(story.calls.map { $0.request["kind"] } == [named])
     }

@@ -34,7 +34,7 @@ final class ExtensionStory {
   }
 
   private func answer(_ call: OutsideCall) -> OutsideCall.Outcome {
-    let review = JSONValue(ifValid: call.body)
+    let review = try? JSONValue(parsing: call.body)
     let request = review?["request"] ?? .null
     calls.append((call, request))
     if let outcome { return outcome(request) }
@@ -67,7 +67,7 @@ final class ExtensionStory {
 
   /// These are the annotations of the last request in the audit log.
   var annotations: JSONValue {
-    server.auditEvents.last.flatMap { JSONValue(ifValid: $0.line()) }?["annotations"] ?? .null
+    server.auditEvents.last.flatMap { try? JSONValue(parsing: $0.line()) }?["annotations"] ?? .null
   }
 
   // MARK: - Requests

@@ -133,7 +133,8 @@ import Testing
     story.outcome = { _ in Story.answered(["response": response]) }
     #expect(story.createMap().json["data"]?["a"] == "b")
     #expect(
-      JSONValue(ifValid: story.calls[0].call.body)?["apiVersion"] == "admission.k8s.io/v1beta1")
+      (try? JSONValue(parsing: story.calls[0].call.body))?["apiVersion"]
+        == "admission.k8s.io/v1beta1")
   }
 
   // MARK: - Attempts

@@ -54,12 +54,7 @@ public struct Inventory: Sendable {
   public static func references(
     of manifest: ContentDigest, in text: Bytes
   ) throws(RegistryError) -> [ContentDigest] {
-    let document: JSONValue
-    do {
-      document = try JSONValue(parsing: text)
-    } catch {
-      throw .unreadableManifest(manifest)
-    }
+    guard let document = try? JSONValue(parsing: text) else { throw .unreadableManifest(manifest) }
     let descriptors =
       ["manifests", "layers"].flatMap { document[$0]?.array ?? [] }
       + ["config", "subject"].compactMap { document[$0] }.filter { !$0.isNull }

@@ -34,13 +34,9 @@ extension JSONValue {
   /// This is the object's `SwarmMark.record`, or null if that cannot be read.
   var record: JSONValue {
     get {
-      do {
-        let text = self[at: "metadata.annotations"][key: SwarmMark.record].plainText
-        let record = try JSONValue(parsing: Bytes(text))
-        return record[at: "version"] == 1 ? record : .null
-      } catch {
-        return .null
-      }
+      let text = self[at: "metadata.annotations"][key: SwarmMark.record].plainText
+      let record = (try? JSONValue(parsing: Bytes(text))) ?? .null
+      return record[at: "version"] == 1 ? record : .null
     }
     set {
       var record = newValue

@@ -127,7 +127,7 @@ public struct ScrapeTLS: Hashable, Sendable {
 extension URL {
   /// Returns nil unless the text is a URL of `http` or `https`.
   public init?(scraping text: String) {
-    do { try self.init(text) } catch { return nil }
+    try? self.init(text)
     guard ["http", "https"].contains(scheme) else { return nil }
   }
 }

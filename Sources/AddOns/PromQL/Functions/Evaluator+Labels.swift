@@ -5,10 +5,7 @@ import Regex
 extension Evaluator {
   func replaceLabel(_ arguments: [Expression], at steps: Steps) throws -> [TimeSeries] {
     let (template, name, text) = (arguments[2].string, arguments[3].string, arguments[4].string)
-    let pattern: CapturingPattern
-    do {
-      pattern = try CapturingPattern("^(?:\(text))$")
-    } catch {
+    guard let pattern = try? CapturingPattern("^(?:\(text))$") else {
       throw EvaluationError.invalidPattern(text)
     }
     let references = template.count { $0 == "$" }

@@ -41,12 +41,8 @@ extension NetlinkSocket {
 
   /// Finds the route that a packet would take; nil where there is no way.
   public mutating func route(to address: IPAddress) -> NetworkRoute? {
-    do {
-      return try answer(to: NetworkRoute.find(to: address), NetworkRoute.init)
-    } catch {
-      // Each kind of dead end has an error of its own.
-      return nil
-    }
+    // Each kind of unreachable destination has its own error.
+    try? answer(to: NetworkRoute.find(to: address), NetworkRoute.init)
   }
 
   /// Returns the address under which the host sends to the outside; nil where it has no way out.

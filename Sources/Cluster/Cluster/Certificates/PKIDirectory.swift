@@ -30,12 +30,8 @@ struct PKIDirectory {
     guard let certificate = try bytes(cluster.certificate(name)),
       let key = try bytes(cluster.key(name))
     else { return nil }
-    do {
-      let leaf = try Certificate(pem: certificate)
-      return try leaf.belongs(to: PrivateKey(pem: key)) ? leaf : nil
-    } catch {
-      return nil
-    }
+    guard let leaf = try? Certificate(pem: certificate) else { return nil }
+    return try? leaf.belongs(to: PrivateKey(pem: key)) ? leaf : nil
   }
 
   func write(_ certificates: [Certificate], as name: String) throws {

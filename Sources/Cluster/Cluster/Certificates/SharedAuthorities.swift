@@ -56,7 +56,8 @@ struct SharedAuthorities: Hashable, Sendable {
   /// Returns a host's copy; nil where it has none.
   static func kept(in folder: ClusterDirectory) throws -> SharedAuthorities? {
     guard Files.exists(folder.authoritiesFile) else { return nil }
-    return SharedAuthorities(JSONValue(ifValid: try Files.read(folder.authoritiesFile)))
+    let stored = try Files.read(folder.authoritiesFile)
+    return SharedAuthorities(try? JSONValue(parsing: stored))
   }
 
   /// Makes this the host's copy, unless that is newer, and has the files agree with the copy.
@@ -100,7 +101,9 @@ struct SharedAuthorities: Hashable, Sendable {
   }
 
   private func keys(openedBy key: SymmetricKey) throws -> JSONValue {
-    guard let keys = key.open(sealedKeys, context: Self.context).flatMap(JSONValue.init(ifValid:))
+    guard
+      let keys = key.open(sealedKeys, context: Self.context).flatMap({ try? JSONValue(parsing: $0) }
+      )
     else {
       throw CommandError(
         "pki/cluster.key does not open the CAs' keys", advice: "copy it from another control host")

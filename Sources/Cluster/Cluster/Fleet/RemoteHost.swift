@@ -64,7 +64,7 @@ struct RemoteHost {
     for (index, file) in files.enumerated() { finding.files[file] = digest("file-\(index)") }
     finding.hasCluster = facts["keelson-report"] != nil
     finding.report = facts["keelson-report"].flatMap {
-      HostReport(JSONValue(ifValid: Bytes(String($0))))
+      HostReport(try? JSONValue(parsing: Bytes(String($0))))
     }
     return finding
   }

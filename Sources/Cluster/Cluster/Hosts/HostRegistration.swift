@@ -85,7 +85,8 @@ extension HostHistory {
   /// Reads this host's history, and adds the store's records.
   init(in folder: ClusterDirectory, adding records: ClusterRecords) throws {
     let path = folder.hostHistoryFile
-    self.init(JSONValue(ifValid: Files.exists(path) ? try Files.read(path) : Bytes()))
+    let stored = Files.exists(path) ? try Files.read(path) : Bytes()
+    self.init(try? JSONValue(parsing: stored))
     record(records.roster, removed: records.removed)
   }
 

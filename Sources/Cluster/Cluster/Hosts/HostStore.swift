@@ -27,7 +27,7 @@ struct ClusterRecords: Sendable {
 
   /// Takes a key's new value, or nil where it was deleted.
   fileprivate mutating func take(_ key: Bytes, _ value: Bytes?) {
-    let json = value.flatMap(JSONValue.init(ifValid:))
+    let json = value.flatMap { try? JSONValue(parsing: $0) }
     if key == Self.authoritiesKey { authorities = SharedAuthorities(json) }
     if key.hasPrefix(Self.removedPrefix) {
       let uid = key.dropFirst(Self.removedPrefix.count).text
@@ -175,7 +175,7 @@ struct HostStore {
 
   func authorities() async throws -> (SharedAuthorities, revision: Int64) {
     guard let entry = try await client.get(ClusterRecords.authoritiesKey),
-      let authorities = SharedAuthorities(JSONValue(ifValid: entry.value))
+      let authorities = SharedAuthorities(try? JSONValue(parsing: entry.value))
     else {
       throw CommandError(
         "the store has no CAs", advice: "keelson up on the first host gives it its own")
@@ -209,7 +209,7 @@ struct HostStore {
   func grants() async throws -> [String: JoinGrant] {
     let prefix = Bytes(Self.tokensPrefix)
     return try await client.range(RangeRequest(prefix: prefix)).kvs.reduce(into: [:]) {
-      $0[$1.key.dropFirst(prefix.count).text] = JoinGrant(JSONValue(ifValid: $1.value))
+      $0[$1.key.dropFirst(prefix.count).text] = JoinGrant(try? JSONValue(parsing: $1.value))
     }
   }
 

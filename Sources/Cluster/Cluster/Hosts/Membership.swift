@@ -82,7 +82,8 @@ struct Membership: Hashable, Sendable {
   /// that file the plan's older list counts.
   mutating func readServers(in folder: ClusterDirectory) throws {
     guard Files.exists(folder.serversFile) else { return }
-    servers = HostList(JSONValue(ifValid: try Files.read(folder.serversFile))) ?? servers
+    let stored = try Files.read(folder.serversFile)
+    servers = HostList(try? JSONValue(parsing: stored)) ?? servers
   }
 
   static func keep(_ servers: HostList, in folder: ClusterDirectory) throws {

@@ -181,10 +181,6 @@ struct ClusterPlanning {
 extension Socket {
   /// Tells whether a server could listen there now.
   static func isFree(_ port: UInt16, at host: SocketHost) -> Bool {
-    do throws(Errno) {
-      return try listen(on: SocketAddress(host, port: port)).rawValue >= 0
-    } catch {
-      return false
-    }
+    (try? listen(on: SocketAddress(host, port: port)).rawValue >= 0) ?? false
   }
 }

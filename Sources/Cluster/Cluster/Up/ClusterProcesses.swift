@@ -45,12 +45,8 @@ struct ClusterProcesses {
   func podSupervisors(of node: String) throws -> [ProcessStatus] {
     var found: [ProcessStatus] = []
     for pod in try NodeDirectory(folder.node(node)).pods() {
-      do throws(PodDirectoryError) {
-        guard try pod.isSupervised() else { continue }
-      } catch {
-        // Gone between the list and the look.
-        continue
-      }
+      // The pod may have been removed since it was listed.
+      guard (try? pod.isSupervised()) == true else { continue }
       if let holder = try pod.lockHolder() { found.append(holder) }
     }
     return found

@@ -192,11 +192,7 @@ struct ClusterStatus {
   }
 
   private static func elections(_ client: StoreClient, on host: Host?) async -> Elections? {
-    do throws(StoreError) {
-      return try await Elections.read(client, on: host)
-    } catch {
-      return nil
-    }
+    try? await Elections.read(client, on: host)
   }
 
   // MARK: - Nodes
@@ -219,11 +215,7 @@ struct ClusterStatus {
     let prefix = NodeKeys(node: node).prefix
     // Behind `/nodes/n1/` comes `/nodes/n10`: the slash's successor ends the range.
     let end = Bytes(prefix.array.dropLast() + [UInt8(ascii: "/") + 1])
-    do throws(StoreError) {
-      return try await client.range(RangeRequest(key: prefix, rangeEnd: end)).kvs
-    } catch {
-      return nil
-    }
+    return try? await client.range(RangeRequest(key: prefix, rangeEnd: end)).kvs
   }
 
   static func pods(_ entries: [KeyValue], _ keys: NodeKeys) -> [Pod] {
@@ -254,12 +246,8 @@ struct ClusterStatus {
 
   private static func object(_ entry: KeyValue?) -> JSONValue {
     guard let entry else { return .null }
-    do {
-      return try JSONValue(parsing: entry.value)
-    } catch {
-      // What is no JSON shows as a pod without a name.
-      return .null
-    }
+    // Invalid JSON is shown as a pod without a name.
+    return (try? JSONValue(parsing: entry.value)) ?? .null
   }
 
   // MARK: - Text

@@ -27,11 +27,8 @@ struct StoreAlarms {
 
   /// Adds the alarms of any member that responds.
   mutating func add(from client: StoreClient) async {
-    do throws(StoreError) {
-      add(from: [try await client.status()])
-    } catch {
-      // Callers report an unreachable store themselves.
-    }
+    // Callers report an unreachable store themselves.
+    if let status = try? await client.status() { add(from: [status]) }
   }
 
   /// Adds the alarms in status responses. Unlike the alarm list, these need no quorum.

@@ -283,12 +283,7 @@ final class Supervise {
 
   /// Takes the mark of whoever has ended the process in order to have it started anew.
   private func wasDismissed(_ name: String) -> Bool {
-    do {
-      try Files.remove(folder.dismissal(of: name))
-      return true
-    } catch {
-      return false
-    }
+    (try? Files.remove(folder.dismissal(of: name))) != nil
   }
 
   private func openLog(_ name: String) throws(Errno) -> FileDescriptor {

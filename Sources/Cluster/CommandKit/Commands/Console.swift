@@ -22,11 +22,8 @@ public func exit(afterLosingOutput error: Errno, quietly code: Int32) -> Never {
 
 /// Says on standard error what went wrong.
 public func complain(_ message: String) {
-  do {
-    try StandardStream.error.write(Bytes(message + "\n"))
-  } catch {
-    // Nobody listens: the exit code still tells.
-  }
+  // If nobody reads this, the exit code still reports the failure.
+  try? StandardStream.error.write(Bytes(message + "\n"))
 }
 
 /// The environment as a dictionary, for flags' defaults.

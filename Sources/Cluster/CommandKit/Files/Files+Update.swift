@@ -1,5 +1,4 @@
 public import Base
-public import JSON
 public import Linux
 
 extension Files {
@@ -11,17 +10,6 @@ extension Files {
       try replace(path, with: bytes, mode: mode)
     } catch {
       throw CommandError("\(path): \(error)")
-    }
-  }
-}
-
-extension JSONValue {
-  /// Parses JSON for a reader who treats all faults of its input alike.
-  public init?(ifValid bytes: Bytes) {
-    do {
-      self = try JSONValue(parsing: bytes)
-    } catch {
-      return nil
     }
   }
 }

@@ -27,10 +27,7 @@ extension FlagValues {
 
   private static func endpoint(_ text: String, flag: String) throws(BadFlag) -> Endpoint {
     let refusal = BadFlag("--\(flag): expected hosts and ports, such as 192.0.2.10:6443")
-    let url: URL
-    do {
-      url = try URL(text.hasPrefix("https://") ? text : "https://" + text)
-    } catch {
+    guard let url = try? URL(text.hasPrefix("https://") ? text : "https://" + text) else {
       throw refusal
     }
     guard url.target == "/", let port = url.effectivePort else { throw refusal }

@@ -118,7 +118,7 @@ public struct AccessFlags {
       settings.authorities = pem
     }
     if let keys = try file("oidc-jwks-file") {
-      guard JSONValue(ifValid: keys)?["keys"]?.array != nil else {
+      guard (try? JSONValue(parsing: keys))?["keys"]?.array != nil else {
         throw BadFlag("--oidc-jwks-file: expected a JWK Set: {\"keys\": [...]}")
       }
       settings.keyFile = values.text("oidc-jwks-file")
@@ -142,12 +142,7 @@ public struct AccessFlags {
   }
 
   private static func isIssuer(_ text: String) -> Bool {
-    do throws(URLError) {
-      let url = try URL(text)
-      return url.scheme == "https" && !text.contains("?") && !text.contains("#")
-    } catch {
-      return false
-    }
+    (try? URL(text))?.scheme == "https" && !text.contains("?") && !text.contains("#")
   }
 
   // MARK: - Values

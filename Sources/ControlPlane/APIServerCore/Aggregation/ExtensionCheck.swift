@@ -61,7 +61,7 @@ struct ExtensionCheck: Sendable {
 
   private static func document(_ outcome: OutsideCall.Outcome) -> JSONValue? {
     guard case .answered(let response) = outcome, response.status == .ok else { return nil }
-    return JSONValue(ifValid: response.body)
+    return try? JSONValue(untrusted: response.body)
   }
 }
 

@@ -64,7 +64,7 @@ enum ExtensionDiscovery {
 
   private static func merged(_ text: Bytes, at parts: [String], _ apis: [ExtensionAPI]) -> JSONValue
   {
-    var own = JSONValue(ifValid: text)?.object ?? JSONObject()
+    var own = (try? JSONValue(untrusted: text))?.object ?? JSONObject()
     if parts[0] == "openapi" {
       own.edit("paths") { paths in
         for api in apis {

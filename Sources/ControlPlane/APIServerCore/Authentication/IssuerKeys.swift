@@ -59,7 +59,7 @@ struct IssuerKeys: Sendable {
 
   /// One of `signers` has signed the token. Some of them may have gone since that was asked.
   mutating func put(_ token: String, claims text: Bytes, signedByOneOf signers: [Bytes]) {
-    guard signers.allSatisfy(keys.contains), let json = JSONValue(ifValid: text),
+    guard signers.allSatisfy(keys.contains), let json = try? JSONValue(untrusted: text),
       claims.updateValue(json, forKey: token) == nil
     else { return }
     tokens.append(token)
@@ -156,8 +156,7 @@ struct IssuerKeys: Sendable {
 
   private mutating func get(_ text: String) throws(Failure) -> ShellRequest {
     let failure = Failure(text: "\(GoText.quoted(text)) is no https URL")
-    let url: URL
-    do throws(URLError) { url = try URL(text) } catch { throw failure }
+    guard let url = try? URL(text) else { throw failure }
     guard url.scheme == "https" else { throw failure }
     asked.append(url)
     var call = OutsideCall(host: url.host, port: Int(url.port ?? 443), target: url.target)
@@ -175,7 +174,7 @@ struct IssuerKeys: Sendable {
       guard response.status == .ok else {
         throw Failure(text: "it answers with the status \(response.status.rawValue)")
       }
-      guard let json = JSONValue(ifValid: response.body) else {
+      guard let json = try? JSONValue(untrusted: response.body) else {
         throw Failure(text: "what it gives is no JSON")
       }
       return json

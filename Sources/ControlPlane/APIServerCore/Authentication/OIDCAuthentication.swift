@@ -22,14 +22,14 @@ enum OIDCAuthentication {
     let parts = token.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
     func json(_ index: Int) -> JSONValue? {
       Base64.decodeURL(String(decoding: parts[index], as: UTF8.self)).flatMap(
-        JSONValue.init(ifValid:))
+        { try? JSONValue(untrusted: $0) })
     }
     guard parts.count == 3, json(1)?["iss"]?.string == issuer.settings.issuer else { return nil }
     guard let header = json(0), issuer.settings.algorithms.contains(header["alg"]?.string ?? "")
     else { return .refused(reason: "oidc: the token's algorithm is not allowed") }
     let keyID = header["kid"]?.string ?? ""
     let keys = issuer.keys.filter {
-      keyID.isEmpty || JSONValue(ifValid: $0)?["kid"]?.string == keyID
+      keyID.isEmpty || (try? JSONValue(untrusted: $0))?["kid"]?.string == keyID
     }
     let question = ShellRequest.check(token: token, keys: keys)
     if !keys.isEmpty, exchange.answer(to: question) == nil { return .verdict(.ask(question)) }

@@ -35,8 +35,7 @@ struct ServiceAccountClaims: Hashable, Sendable {
 
   /// Nil for claims that are not of a service account's token.
   init?(_ bytes: Bytes) {
-    let json: JSONValue
-    do throws(JSONError) { json = try JSONValue(parsing: bytes) } catch { return nil }
+    guard let json = try? JSONValue(parsing: bytes) else { return nil }
     guard let issuer = json["iss"]?.string, let subject = json["sub"]?.string,
       let expires = json["exp"]?.int64, let own = json["kubernetes.io"],
       let namespace = own["namespace"]?.string, !namespace.isEmpty,

@@ -128,11 +128,7 @@ struct NodeAuthorizer {
 
   private func selectedNode(_ selector: String?) -> String? {
     guard let selector else { return nil }
-    do throws(APIStatus) {
-      return try FieldSelector(parsing: selector, of: .pod).required("spec.nodeName", of: .pod)
-    } catch {
-      return nil
-    }
+    return try? FieldSelector(parsing: selector, of: .pod).required("spec.nodeName", of: .pod)
   }
 
   // MARK: - What the node's pods use

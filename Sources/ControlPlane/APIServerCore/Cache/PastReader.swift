@@ -71,12 +71,8 @@ struct PastReader: Sendable {
     if let known = view[key], known.modRevision == value.modRevision {
       return PastChange.Side(known, selectable)
     }
-    do throws(UndecodableObject) {
-      let object = try StoredObject(
-        decoding: value, keepsText: true, asText: ObjectCache.kindsAsText, sharing: &subtrees)
-      return PastChange.Side(object, selectable)
-    } catch {
-      return nil
-    }
+    let object = try? StoredObject(
+      decoding: value, keepsText: true, asText: ObjectCache.kindsAsText, sharing: &subtrees)
+    return object.map { PastChange.Side($0, selectable) }
   }
 }

@@ -95,8 +95,7 @@ extension OutsideCall {
 
   private static func url(_ text: String) throws(UnreachableWebhook) -> URL {
     let refusal = UnreachableWebhook(text: "\(GoText.quoted(text)) is no https://host[/path]")
-    let url: URL
-    do { url = try URL(text) } catch { throw refusal }
+    guard let url = try? URL(text) else { throw refusal }
     guard url.scheme == "https" else { throw refusal }
     return url
   }

@@ -56,7 +56,7 @@ public struct DashboardCredentials: Hashable, Sendable {
 
   /// Fails for a text that `encoded` of this version has not written.
   public init?(decoding text: Bytes) {
-    guard let json = JSONValue(ifValid: text), json["version"] == Self.version,
+    guard let json = try? JSONValue(untrusted: text), json["version"] == Self.version,
       let milliseconds = json["expiry"]?.int64, let pairs = json["fields"]?.array
     else { return nil }
     expiry = WallTime(milliseconds: milliseconds)

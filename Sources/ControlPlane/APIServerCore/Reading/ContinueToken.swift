@@ -20,12 +20,9 @@ struct ContinueToken: Hashable, Sendable {
   /// Nil for what is no token of ours.
   init?(_ text: String) {
     guard let bytes = Self.decoded(text) else { return nil }
-    let json: JSONValue
-    do throws(JSONError) {
-      json = try JSONValue(parsing: bytes, options: JSONOptions(limitsCombiningMarks: true))
-    } catch {
-      return nil
-    }
+    guard
+      let json = try? JSONValue(parsing: bytes, options: JSONOptions(limitsCombiningMarks: true))
+    else { return nil }
     guard json["v"]?.string == Self.version, let revision = json["rv"]?.int64,
       let last = json["after"]?.string, revision == -1 || revision > 0,
       Self.isPlace(last)

@@ -33,13 +33,9 @@ struct ObjectState: Sendable {
   /// Decodes where that was not done; nil for a value that is no object.
   var object: StoredObject? {
     if let decoded { return decoded }
-    do throws(UndecodableObject) {
-      return try StoredObject(
-        decoding: KeyValue(
-          key: StoreKey.object(key).bytes, modRevision: revision, value: value))
-    } catch {
-      return nil
-    }
+    return try? StoredObject(
+      decoding: KeyValue(
+        key: StoreKey.object(key).bytes, modRevision: revision, value: value))
   }
 
   /// The object as answers show it: with its resourceVersion, in the version that was asked for.

@@ -70,11 +70,7 @@ extension Representation {
   /// An object's protobuf form with its envelope; nil for an object that has none.
   static func protobuf(_ json: Bytes) -> Bytes? {
     guard let object = JSONValue(written: json).object else { return nil }
-    do throws(ProtobufObjectError) {
-      return try ProtobufObject.encode(object)
-    } catch {
-      return nil
-    }
+    return try? ProtobufObject.encode(object)
   }
 
   /// Compact JSON of a whole object or its metadata.

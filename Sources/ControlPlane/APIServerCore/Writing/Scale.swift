@@ -90,10 +90,6 @@ enum Scale {
   private static func selector(_ selector: JSONValue?, _ kind: Kind) -> String? {
     guard let selector, !selector.isNull else { return nil }
     let json: JSONValue = kind == .replicationController ? ["matchLabels": selector] : selector
-    do throws(LabelSelectorError) {
-      return try LabelSelector(json: json).description
-    } catch {
-      return nil
-    }
+    return try? LabelSelector(json: json).description
   }
 }

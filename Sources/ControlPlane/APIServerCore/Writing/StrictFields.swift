@@ -148,13 +148,9 @@ struct StrictFields {
     }
     place = min(place + 1, text.count)
     var duplicates: [String] = []
-    do throws(JSONError) {
-      let value = try JSONValue(parsing: Bytes(Array(text[start..<place])), duplicates: &duplicates)
-      return value.string ?? ""
-    } catch {
-      // Not in a text that was parsed before.
-      return ""
-    }
+    // The text was parsed before, so this cannot fail.
+    let value = try? JSONValue(parsing: Bytes(Array(text[start..<place])), duplicates: &duplicates)
+    return value?.string ?? ""
   }
 }
 

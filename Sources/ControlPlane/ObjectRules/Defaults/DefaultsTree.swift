@@ -30,7 +30,7 @@ struct DefaultsTree: Sendable {
   private init() {}
 
   private static func value(_ text: Substring) -> JSONValue? {
-    do { return try JSONValue(parsing: Bytes(String(text))) } catch { return nil }
+    try? JSONValue(parsing: Bytes(String(text)))
   }
 
   private mutating func insert(

@@ -30,8 +30,7 @@ extension Validator {
     } else {
       required("selector")
     }
-    let selector: LabelSelector
-    do { selector = try LabelSelector(json: spec["selector"]) } catch { return }
+    guard let selector = try? LabelSelector(json: spec["selector"]) else { return }
     let meta = spec["template"]?["metadata"]?.object ?? JSONObject()
     within("template") { $0.templateLabels(meta, selectedBy: selector) }
   }

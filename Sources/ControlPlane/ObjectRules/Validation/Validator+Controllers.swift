@@ -30,8 +30,7 @@ extension Validator {
 
   /// A selector that cannot be read is reported by itself.
   private mutating func templateMatches(_ spec: JSONObject) {
-    let selector: LabelSelector
-    do { selector = try LabelSelector(json: spec["selector"]) } catch { return }
+    guard let selector = try? LabelSelector(json: spec["selector"]) else { return }
     let meta = spec["template"]?["metadata"]?.object ?? JSONObject()
     within("template") { $0.templateLabels(meta, selectedBy: selector) }
   }

@@ -94,11 +94,7 @@ extension LabelSelector {
   /// An absent selector takes everything. So does one that cannot be read, which only an older
   /// release can have stored: a guard must not be passed because it is damaged.
   init(admitting json: JSONValue?) {
-    do {
-      self = json?.object == nil ? .everything : try LabelSelector(json: json)
-    } catch {
-      self = .everything
-    }
+    self = json?.object == nil ? .everything : (try? LabelSelector(json: json)) ?? .everything
   }
 }
 

@@ -51,7 +51,7 @@ public struct RoleAggregation: Reconciler {
   private static func selectors(of role: StoredObject) -> [LabelSelector] {
     let rule = role.json["aggregationRule"]
     return (rule?["clusterRoleSelectors"]?.array ?? []).compactMap { json in
-      do throws(LabelSelectorError) { return try LabelSelector(json: json) } catch { return nil }
+      try? LabelSelector(json: json)
     }
   }
 }

@@ -53,7 +53,7 @@ public struct DisruptionReconciler: Reconciler {
 
   private func replicas(of workload: StoredObject?, in view: ClusterView) -> Int64? {
     guard let workload else { return nil }
-    do { return try WorkloadScale(of: workload, in: view).replicas } catch { return nil }
+    return try? WorkloadScale(of: workload, in: view).replicas
   }
 
   // MARK: - Planning

@@ -88,13 +88,8 @@ struct UnschedulableNote {
   }
 
   private var writtenAt: WallTime? {
-    do {
-      let json = try JSONValue(parsing: Bytes(kept))
-      return json["time"]?.string.flatMap(WallTime.init(rfc3339:))
-    } catch {
-      // Somebody else wrote it, or nobody did: it is to be written now.
-      return nil
-    }
+    // A missing or foreign note is rewritten now.
+    try? JSONValue(parsing: Bytes(kept))["time"]?.string.flatMap(WallTime.init(rfc3339:))
   }
 
   private var keepVerdicts: Step {

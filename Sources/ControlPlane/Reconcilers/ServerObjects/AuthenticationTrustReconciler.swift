@@ -70,10 +70,7 @@ public struct AuthenticationTrustReconciler: Reconciler {
 
   /// The field holds a list as a text of JSON. Anything else in it is replaced.
   private static func add(words: [String], to field: inout JSONValue?) {
-    var said: [String]?
-    do throws(JSONError) {
-      said = try JSONValue(parsing: Bytes(field?.string ?? "")).array?.compactMap(\.string)
-    } catch {}
+    let said = try? JSONValue(parsing: Bytes(field?.string ?? "")).array?.compactMap(\.string)
     let missing = words.filter { said?.contains($0) != true }
     guard said == nil || !missing.isEmpty else { return }
     field = .string(JSONValue.strings((said ?? []) + missing).text())

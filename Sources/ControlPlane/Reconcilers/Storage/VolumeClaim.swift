@@ -73,7 +73,7 @@ struct VolumeClaim {
 
   private var selector: LabelSelector {
     guard spec["selector"]?.object != nil else { return .everything }
-    do { return try LabelSelector(json: spec["selector"]) } catch { return .nothing }
+    return (try? LabelSelector(json: spec["selector"])) ?? .nothing
   }
 
   // MARK: - Ephemeral volumes

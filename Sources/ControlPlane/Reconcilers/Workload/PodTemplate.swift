@@ -45,11 +45,7 @@ extension LabelSelector {
     if workload.objectKey?.kind == .replicationController {
       self.init(matchLabels: texts(of: spec["selector"]))
     } else {
-      do throws(LabelSelectorError) {
-        try self.init(json: spec["selector"])
-      } catch {
-        return nil
-      }
+      try? self.init(json: spec["selector"])
     }
     guard !isEverything, matches(PodTemplate(template).labels) else { return nil }
   }

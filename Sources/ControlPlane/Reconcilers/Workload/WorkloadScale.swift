@@ -37,11 +37,7 @@ struct WorkloadScale {
     }
     replicas = min(max(wanted.int64 ?? 0, 0), Int64(Int32.max))
     selector = paths.selector?.value(in: json)?.string.flatMap { text in
-      do throws(LabelSelectorError) {
-        return text.isEmpty ? nil : try LabelSelector(parsing: text)
-      } catch {
-        return nil
-      }
+      text.isEmpty ? nil : try? LabelSelector(parsing: text)
     }
   }
 }

@@ -16,10 +16,7 @@ extension DelegatedStep {
     public init(code: Int, body: Bytes) {
       let unreadable = Outcome.rejected(
         .failed("the API server answers a step with status \(code) and nothing that can be read"))
-      let json: JSONValue
-      do {
-        json = try JSONValue(parsing: body)
-      } catch {
+      guard let json = try? JSONValue(parsing: body) else {
         self = unreadable
         return
       }

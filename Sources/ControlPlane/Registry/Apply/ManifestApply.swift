@@ -163,11 +163,8 @@ public struct ManifestApply: Sendable {
   ) -> ObjectTransaction {
     context.admission.isExempt = true
     defer { context.admission.isExempt = false }
-    do {
-      return try registry.transaction(for: Step([intent]), in: view, context: &context)
-    } catch {
-      return ObjectTransaction()
-    }
+    return (try? registry.transaction(for: Step([intent]), in: view, context: &context))
+      ?? ObjectTransaction()
   }
 
   /// What kubectl itself warns of.

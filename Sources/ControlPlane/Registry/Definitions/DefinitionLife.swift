@@ -39,12 +39,10 @@ public enum DefinitionLife {
       case .updateStatus? = step.intents.first
     else { return nil }
     context.manager = FieldManager(name: manager, operation: .update, apiVersion: "")
-    do throws(Rejection) {
-      let transaction = try registry.transaction(for: step, in: view, context: &context)
-      return transaction.writes.isEmpty ? nil : transaction
-    } catch {
+    guard let transaction = try? registry.transaction(for: step, in: view, context: &context) else {
       return nil
     }
+    return transaction.writes.isEmpty ? nil : transaction
   }
 
   // MARK: - Names

@@ -17,11 +17,7 @@ public struct DisruptionBudget: Sendable {
     self.stored = stored
     spec = stored.json["spec"] ?? [:]
     status = stored.json["status"]?.object ?? JSONObject()
-    do throws(LabelSelectorError) {
-      selector = try LabelSelector(json: spec["selector"])
-    } catch {
-      selector = .nothing
-    }
+    selector = (try? LabelSelector(json: spec["selector"])) ?? .nothing
   }
 
   /// Finds the budgets that select any of these pods, which are of one namespace.

@@ -51,7 +51,7 @@ public enum VoluntaryEviction {
 
   /// Returns how many evictions the budget allows now, one after the other.
   public static func allowance(of budget: DisruptionBudget, in view: ClusterView) -> Int64 {
-    do { try checkStatus(of: budget) } catch { return 0 }
+    guard (try? checkStatus(of: budget)) != nil else { return 0 }
     let healthy = Int64(budget.pods(in: view).count(where: DisruptionBudget.isHealthy))
     return max(0, min(budget.count("disruptionsAllowed"), healthy - budget.count("desiredHealthy")))
   }

@@ -19,11 +19,8 @@ extension Character {
 extension URL {
   /// Nil unless the text is a URL with the scheme `http` or `https`.
   init?(web text: String, relativeTo base: URL? = nil) {
-    do {
-      self = try base?.following(text) ?? URL(text)
-    } catch {
-      return nil
-    }
+    guard let url = try? base?.following(text) ?? URL(text) else { return nil }
+    self = url
     guard scheme == "http" || scheme == "https" else { return nil }
   }
 }
@@ -40,11 +37,7 @@ extension JSONValue {
 
   /// Parses bytes that need not be JSON; those that are not give `null`.
   init(lenient bytes: Bytes) {
-    do {
-      try self.init(parsing: bytes)
-    } catch {
-      self = .null
-    }
+    self = (try? JSONValue(parsing: bytes)) ?? .null
   }
 
   init(texts: [some CustomStringConvertible]) {

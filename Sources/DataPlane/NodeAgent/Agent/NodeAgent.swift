@@ -238,12 +238,8 @@ public final class NodeAgent {
   // MARK: - Files of the agent's own
 
   private func savedLease() -> Int64? {
-    do {
-      return Int64(try Files.read(configuration.leasePath).text, radix: 16)
-    } catch {
-      // No earlier life, or it left nothing: a new lease is granted.
-      return nil
-    }
+    // Without a saved lease, a new one is granted.
+    try? Int64(Files.read(configuration.leasePath).text, radix: 16)
   }
 
   private func save(lease: Int64) {

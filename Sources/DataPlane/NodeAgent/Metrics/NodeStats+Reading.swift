@@ -30,14 +30,10 @@ extension NodeStats {
 extension VolumeStats {
   /// Asks the file system at the path, which may block. Returns nil if it gives no answer.
   static func read(at path: String) -> VolumeStats? {
-    do {
-      let space = try Files.space(path)
-      return VolumeStats(
-        bytes: (Int64(clamping: space.totalBytes), Int64(clamping: space.availableBytes)),
-        inodes: (Int64(clamping: space.totalInodes), Int64(clamping: space.freeInodes)))
-    } catch {
-      return nil
-    }
+    guard let space = try? Files.space(path) else { return nil }
+    return VolumeStats(
+      bytes: (Int64(clamping: space.totalBytes), Int64(clamping: space.availableBytes)),
+      inodes: (Int64(clamping: space.totalInodes), Int64(clamping: space.freeInodes)))
   }
 }
 

@@ -82,8 +82,7 @@ struct NetworkInspector: Sendable {
     guard Files.exists(IPVSListing.path) else { return missing }
     let text = try Files.read(IPVSListing.path)
     let key = IPVSService.Key(frontend.endpoint, frontend.transport)
-    let destinations: [IPVSDestination]
-    do { destinations = try IPVSListing.destinations(in: text)[key] ?? [] } catch {
+    guard let destinations = try? IPVSListing.destinations(in: text)[key] ?? [] else {
       throw .badMessage
     }
     return missing.filter { endpoint in

@@ -161,10 +161,6 @@ extension Files {
   /// The text of a file of /proc or /sys. It is empty where the kernel lacks the feature, or where
   /// the process or group that it tells of has just gone.
   static func kernelText(_ path: String) -> String {
-    do {
-      return try read(path).text
-    } catch {
-      return ""
-    }
+    (try? read(path).text) ?? ""
   }
 }

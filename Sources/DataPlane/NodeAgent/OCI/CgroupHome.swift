@@ -64,12 +64,8 @@ struct CgroupHome: Sendable {
   /// cannot, and else as `make` does.
   func tryOut() -> [CgroupHierarchy.Undelegated]? {
     defer { removeIfEmpty() }
-    do throws(Errno) {
-      return try withHome { folder throws(Errno) in
-        _ = try Files.open(folder + "/cgroup.procs", .write)
-      }
-    } catch {
-      return nil
+    return try? withHome { folder throws(Errno) in
+      _ = try Files.open(folder + "/cgroup.procs", .write)
     }
   }
 

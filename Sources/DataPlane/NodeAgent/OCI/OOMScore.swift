@@ -9,11 +9,8 @@ public enum OOMScore {
   /// Protects the calling process and its children, unless it runs in a pod.
   public static func protectDaemon() {
     if Files.kernelText("/proc/self/cgroup").contains(bytes: ":\(CgroupHome.path)/") { return }
-    do {
-      try set(daemon, of: Machine.processID)
-    } catch {
-      // /proc is missing or read-only, which must not keep a daemon from starting.
-    }
+    // A missing or read-only /proc must not keep a daemon from starting.
+    try? set(daemon, of: Machine.processID)
   }
 
   /// The score of a process, or 0 if it has exited.

@@ -103,12 +103,8 @@ final class NetworkProber {
     guard [301, 302, 303, 307, 308].contains(response.status.rawValue),
       let location = response.fields["location"]?.text
     else { return nil }
-    do throws(URLError) {
-      let target = try url.following(location)
-      return target.host == url.host ? target : nil
-    } catch {
-      return nil
-    }
+    guard let target = try? url.following(location) else { return nil }
+    return target.host == url.host ? target : nil
   }
 
   // MARK: - Connections

@@ -7,12 +7,8 @@ extension ProcessSight {
 
   /// Looks at a process in /proc. With its container's `group`, it can be found `resting`.
   init(of process: ProcessIdentity, boot: String, group: Cgroup? = nil) {
-    do throws(Errno) {
-      self = try Self.read(process, boot: boot, group: group)
-    } catch {
-      // Nothing can be said of it: it stays as it is until the next look.
-      self = .held
-    }
+    // An unreadable process is left unchanged until the next check.
+    self = (try? Self.read(process, boot: boot, group: group)) ?? .held
   }
 
   private static func read(

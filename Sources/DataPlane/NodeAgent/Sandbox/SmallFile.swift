@@ -17,11 +17,7 @@ enum SmallFile {
     at path: String, as decode: (Bytes) throws(PodFileError) -> Record
   ) throws(HostFailure) -> Record? {
     guard let bytes = try read(at: path) else { return nil }
-    do {
-      return try decode(bytes)
-    } catch {
-      return nil
-    }
+    return try? decode(bytes)
   }
 
   static func write(_ bytes: Bytes, at path: String) throws(HostFailure) {

@@ -40,12 +40,8 @@ struct AttemptDirectory {
   }
 
   var lastNote: ExitNote? {
-    do {
-      return try ExitNote(decoding: Files.read(notePath))
-    } catch {
-      // Nobody has noted an end since the host was started.
-      return nil
-    }
+    // There is no note if nothing has exited since the host started.
+    try? ExitNote(decoding: Files.read(notePath))
   }
 }
 

@@ -36,12 +36,7 @@ public enum ContainerRemains {
   }
 
   private static func recordedProcesses(of pod: PodDirectory) -> [String: ProcessIdentity] {
-    do throws(PodDirectoryError) {
-      return try pod.record()?.containers.reduce(into: [:]) { $0[$1.name] = $1.running?.process }
-        ?? [:]
-    } catch {
-      // A broken record must not keep the pod for ever: control groups name its processes too.
-      return [:]
-    }
+    // A broken record must not keep the pod for ever: control groups name its processes too.
+    (try? pod.record()?.containers.reduce(into: [:]) { $0[$1.name] = $1.running?.process }) ?? [:]
   }
 }

@@ -36,11 +36,7 @@ extension ProcessIdentity {
 
   /// What a file names; nil where there is none or it is torn.
   public static func read(_ path: String) -> ProcessIdentity? {
-    do {
-      return ProcessIdentity(line: try Files.read(path))
-    } catch {
-      // Never started, or stopped in order.
-      return nil
-    }
+    // The file is missing before the first start and after a clean stop.
+    try? ProcessIdentity(line: Files.read(path))
   }
 }

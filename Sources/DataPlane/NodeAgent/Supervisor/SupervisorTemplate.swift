@@ -16,11 +16,8 @@ public enum SupervisorTemplate {
   /// returns that pod's folder, and `runc` holds the present copy.
   public static func serve(podsFolder: String, runc: RuncCopy) throws(Errno) -> PodDirectory? {
     let program = try Machine.executablePath()
-    do {
-      try StartRehearsal.run()
-    } catch {
-      // A real start will meet the same failure, and report it for its pod.
-    }
+    // If this fails, a real start fails too and reports it for its pod.
+    try? StartRehearsal.run()
     while true {
       let uid = try StandardStream.input.read(messageBytesMax).text
       guard Pod.isValidUID(uid), try !hasAgentEnded() else { return nil }

@@ -9,15 +9,12 @@ struct DiskUse {
   init(of folders: [String]) {
     var counted: Set<UInt64> = []
     for folder in folders {
-      do throws(Errno) {
-        try DirectoryWalk.visit(folder) { entry in
-          let status = entry.status
-          guard status.linkCount == 1 || counted.insert(status.inode).inserted else { return }
-          bytes += Int64(clamping: status.allocatedBytes)
-          inodes += 1
-        }
-      } catch {
-        // The folder is not there yet, or is being rearranged. The next measurement finds the rest.
+      // The directory may be missing or changing. The next measurement finds the rest.
+      try? DirectoryWalk.visit(folder) { entry in
+        let status = entry.status
+        guard status.linkCount == 1 || counted.insert(status.inode).inserted else { return }
+        bytes += Int64(clamping: status.allocatedBytes)
+        inodes += 1
       }
     }
   }

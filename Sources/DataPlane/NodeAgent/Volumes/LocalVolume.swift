@@ -200,7 +200,7 @@ struct LocalVolume {
   /// A pod that has ended does not count, since its successor may come before it is cleared away.
   private func isInUse() throws(HostFailure) -> Bool {
     try node.pods().filter { VolumeDirectories($0).hostPaths.contains(data) }.contains { pod in
-      do { return try pod.orders()?.isReleased != true } catch { return true }
+      (try? pod.orders()?.isReleased != true) ?? true
     }
   }
 

@@ -85,14 +85,10 @@ struct VolumeDirectories: Sendable {
 
   /// The paths of the host that the pod has as volumes.
   var hostPaths: [String] {
-    do {
-      return try Files.list(path).compactMap { name in
-        try unless(.invalid) { () throws(Errno) in try Files.linkTarget("\(path)/\(name)") }
-      }
-    } catch {
-      // The pod has no volumes yet, or they are being removed.
-      return []
-    }
+    // The pod may have no volumes yet, or they are being removed.
+    (try? Files.list(path).compactMap { name in
+      try unless(.invalid) { () throws(Errno) in try Files.linkTarget("\(path)/\(name)") }
+    }) ?? []
   }
 
   /// Kills the containers that mount a path of the host, and removes their subPath mounts. SIGTERM

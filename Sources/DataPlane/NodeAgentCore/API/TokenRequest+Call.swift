@@ -18,10 +18,7 @@ extension TokenRequest {
 
   /// Reads the API server's answer to `call`.
   public func outcome(status: Int, body: Bytes) -> Result<AccountToken, HostFailure> {
-    let answer: JSONValue
-    do {
-      answer = try JSONValue(parsing: body)
-    } catch {
+    guard let answer = try? JSONValue(parsing: body) else {
       return .failure(failure("the API server answered \(status) without JSON"))
     }
     guard let text = answer["status"]?["token"]?.string, !text.isEmpty,

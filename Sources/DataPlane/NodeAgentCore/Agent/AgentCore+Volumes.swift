@@ -29,9 +29,7 @@ extension AgentCore {
   }
 
   private static func order(in value: Bytes) -> VolumeOrder? {
-    do { return try JSONValue(parsing: value).object.flatMap(VolumeOrder.init) } catch {
-      return nil
-    }
+    try? JSONValue(parsing: value).object.flatMap(VolumeOrder.init)
   }
 
   mutating func take(_ outcome: VolumeOutcome, ofVolume name: String, _ turn: inout Turn) {

@@ -13,13 +13,8 @@ struct HollowEnding: Hashable, Sendable {
 
   /// Returns nil where the pod names no valid run time: its containers run until they are stopped.
   init?(pod value: Bytes) {
-    let pod: JSONValue
-    do throws(JSONError) {
-      pod = try JSONValue(parsing: value)
-    } catch {
-      // The agent refuses such a pod, and says why.
-      return nil
-    }
+    // The agent rejects a pod that is invalid JSON, and reports why.
+    guard let pod = try? JSONValue(parsing: value) else { return nil }
     let annotations = pod["metadata"]?["annotations"]
     guard let text = annotations?["keelson.dev/hollow-run-time"]?.string,
       let runTime = Duration(goText: text), Self.runTimes.contains(runTime)

@@ -20,12 +20,8 @@ extension HollowNode {
   }
 
   private static func usage(of pod: DesiredPodFile) -> Usage {
-    do throws(JSONError) {
-      let annotations = try JSONValue(parsing: pod.value)["metadata"]?["annotations"]
-      return Usage(annotation: annotations?[usageAnnotation]?.string ?? "")
-    } catch {
-      return .zero
-    }
+    guard let json = try? JSONValue(parsing: pod.value) else { return .zero }
+    return Usage(annotation: json["metadata"]?["annotations"]?[usageAnnotation]?.string ?? "")
   }
 }
 

@@ -106,13 +106,9 @@ public struct CNIChain: Hashable, Sendable {
 
   /// Reads the error that a failed plugin printed; nil where it printed something else.
   public static func complaint(in output: Bytes) -> String? {
-    do {
-      let error = try JSONValue(parsing: output)
-      let parts = ["msg", "details"].compactMap { error[$0]?.string }.filter { !$0.isEmpty }
-      return parts.isEmpty ? nil : parts.joined(separator: "; ")
-    } catch {
-      return nil
-    }
+    guard let error = try? JSONValue(parsing: output) else { return nil }
+    let parts = ["msg", "details"].compactMap { error[$0]?.string }.filter { !$0.isEmpty }
+    return parts.isEmpty ? nil : parts.joined(separator: "; ")
   }
 
   var json: JSONValue {

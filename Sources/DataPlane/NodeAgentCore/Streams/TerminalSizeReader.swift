@@ -14,16 +14,14 @@ struct TerminalSizeReader: Sendable {
       .split(separator: Self.objectEnd, omittingEmptySubsequences: false)
     unfinished = Array(objects.removeLast())
     guard let text = objects.last else { return nil }
-    do {
-      let size = try JSONValue(parsing: Bytes(Array(text) + [Self.objectEnd]))
-      // Go reads names in either case, and clients rely on it.
-      guard let width = (size["Width"] ?? size["width"])?.int64,
-        let height = (size["Height"] ?? size["height"])?.int64
-      else { return nil }
-      return (UInt16(clamping: width), UInt16(clamping: height))
-    } catch {
-      // A wrong size is not worth the session.
+    // An invalid size must not end the session.
+    guard let size = try? JSONValue(parsing: Bytes(Array(text) + [Self.objectEnd])) else {
       return nil
     }
+    // Go reads names in either case, and clients rely on it.
+    guard let width = (size["Width"] ?? size["width"])?.int64,
+      let height = (size["Height"] ?? size["height"])?.int64
+    else { return nil }
+    return (UInt16(clamping: width), UInt16(clamping: height))
   }
 }

@@ -26,11 +26,9 @@ extension DNSSettings {
 
   /// A file that cannot be read counts as none, as it does for the C library.
   private static func resolver(at path: String) -> ResolverConfiguration? {
-    do {
-      let bytes = try Files.open(path, [.read, .nonblocking]).read(resolverBytesMax)
-      return bytes.count < resolverBytesMax ? ResolverConfiguration(parsing: bytes.text) : nil
-    } catch {
+    guard let bytes = try? Files.open(path, [.read, .nonblocking]).read(resolverBytesMax) else {
       return nil
     }
+    return bytes.count < resolverBytesMax ? ResolverConfiguration(parsing: bytes.text) : nil
   }
 }

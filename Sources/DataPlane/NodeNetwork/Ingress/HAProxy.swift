@@ -117,13 +117,10 @@ struct HAProxy: Sendable {
     let signature = signature
     let own = try ProcessStatus.all().filter { process in
       guard process.command == "haproxy" else { return false }
-      do throws(Errno) {
-        let words = try Files.read("/proc/\(process.pid)/cmdline").text.split(byte: "\0")
-        return words.dropFirst().map(String.init).starts(with: signature)
-      } catch {
-        // It has ended meanwhile.
-        return false
-      }
+      // The process may have exited meanwhile.
+      guard let words = try? Files.read("/proc/\(process.pid)/cmdline").text.split(byte: "\0")
+      else { return false }
+      return words.dropFirst().map(String.init).starts(with: signature)
     }
     return own.sorted { $0.startTicks < $1.startTicks }.map(\.pid)
   }

@@ -24,11 +24,8 @@ final class FramePort: EventSource {
   }
 
   func send(_ frame: Frame) {
-    do {
-      try socket.send(frame.bytes)
-    } catch {
-      // Any frame may be lost. If the link stays down, the other nodes notice the silence.
-    }
+    // Any frame may be lost. If the link stays down, the other nodes notice the silence.
+    try? socket.send(frame.bytes)
   }
 
   func close() { loop.deregister(socket.rawValue) }

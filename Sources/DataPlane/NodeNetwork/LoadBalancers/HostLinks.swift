@@ -40,11 +40,8 @@ final class HostLinks: EventSource {
   func close() { loop.deregister(notifications.rawValue) }
 
   func ready(_ readiness: Epoll.Readiness) {
-    do {
-      _ = try notifications.takePending()
-    } catch {
-      // Everything is read anew, whatever the notifications said.
-    }
+    // Everything is read anew, whatever the notifications said.
+    _ = try? notifications.takePending()
     onChange()
   }
 }

@@ -78,11 +78,7 @@ struct IngressExchange: Sendable {
     revision = feed.informer.revision
     for change in changes {
       let name = change.key[feed.informer.prefix.count..<change.key.count].text
-      do {
-        records[name] = try change.value.map { IngressRecord(try JSONValue(parsing: $0.value)) }
-      } catch {
-        records[name] = nil
-      }
+      records[name] = try? change.value.map { IngressRecord(try JSONValue(parsing: $0.value)) }
     }
   }
 }

@@ -146,7 +146,7 @@ public struct PolicyCore: Core, Sendable {
   private static func read(_ pod: OwnPod) -> PolicyPod? {
     guard let text = pod.text, !pod.addresses.isEmpty else { return nil }
     // The agent runs nothing of a text that is no JSON.
-    do { return PolicyPod(try JSONValue(parsing: text), at: pod.addresses) } catch { return nil }
+    return try? PolicyPod(JSONValue(parsing: text), at: pod.addresses)
   }
 
   private var hasPolicies: Bool { writers.contains(where: \.table.hasPolicies) }

@@ -40,8 +40,7 @@ struct PolicyFollower: Sendable {
   /// A value that is no JSON counts as removed, so that all nodes agree whenever they started.
   private mutating func record(at bytes: Bytes, _ value: Bytes?) -> PolicyRecord? {
     guard let key = PolicyKey(bytes) else { return nil }
-    var json: JSONObject?
-    do { if let value { json = try JSONValue(parsing: value).object } } catch { json = nil }
+    let json = value.flatMap { try? JSONValue(parsing: $0).object }
     if json == nil { known.remove(key) } else { known.insert(key) }
     return PolicyRecord(key, value: json)
   }

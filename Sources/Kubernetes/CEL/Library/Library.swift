@@ -56,12 +56,7 @@ public struct Library: Sendable {
       .opaque(try read(arguments.text(0)))
     }
     addUnestimatedPass(test, [.string], .bool) { arguments in
-      do {
-        _ = try read(arguments.text(0))
-        return .bool(true)
-      } catch {
-        return .bool(false)
-      }
+      .bool((try? read(arguments.text(0))) != nil)
     }
   }
 

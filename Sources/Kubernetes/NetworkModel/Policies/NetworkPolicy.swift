@@ -143,7 +143,7 @@ extension LabelSelector {
   /// Returns nil for an absent selector. One that cannot be read selects nothing.
   fileprivate init?(lenient json: JSONValue?) {
     guard let json, !json.isNull else { return nil }
-    do { try self.init(json: json) } catch { self = .nothing }
+    self = (try? Self(json: json)) ?? .nothing
   }
 }
 

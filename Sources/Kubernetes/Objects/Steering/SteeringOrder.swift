@@ -31,8 +31,7 @@ public struct SteeringOrder: Hashable, Sendable {
 
   /// Reads the annotation's value. Returns nil for a text that is no order of this version.
   public init?(_ text: String) {
-    let json: JSONValue
-    do { json = try JSONValue(parsing: Bytes(text)) } catch { return nil }
+    guard let json = try? JSONValue(parsing: Bytes(text)) else { return nil }
     guard json["version"] == 1, let sizes = json["percents"]?.object else { return nil }
     self.init(
       percents: [:], message: json["message"]?.string ?? "", rejected: json["rejected"]?.string)

@@ -158,11 +158,7 @@ enum AutoscalerVersions {
   /// Nil where there is none, or it is no JSON.
   private static func note(_ name: String, of object: JSONObject) -> JSONValue? {
     guard let text = object["metadata"]?["annotations"]?[name]?.string else { return nil }
-    do throws(JSONError) {
-      return try JSONValue(parsing: Bytes(text), options: JSONOptions(limitsCombiningMarks: true))
-    } catch {
-      return nil
-    }
+    return try? JSONValue(parsing: Bytes(text), options: JSONOptions(limitsCombiningMarks: true))
   }
 
   private static func dropNotes(_ object: inout JSONObject) {

@@ -48,11 +48,7 @@ public final class DefinedVersion: Sendable {
 
   /// Drops what the schema does not know. An object with unreadable metadata stays as it is.
   func pruned(_ object: JSONObject) -> JSONObject {
-    do throws(UndecodableMetadata) {
-      return try schema.pruned(object).object
-    } catch {
-      return object
-    }
+    (try? schema.pruned(object).object) ?? object
   }
 
   /// Prunes an object, and gives it its defaults.

@@ -29,11 +29,7 @@ public enum LastApplied {
   /// Nil where nobody applied the object, or left no JSON.
   public static func manifest(of current: JSONObject) -> JSONObject? {
     guard let text = current["metadata"]?["annotations"]?[annotation]?.string else { return nil }
-    do throws(JSONError) {
-      return try JSONValue(parsing: Bytes(text), options: JSONOptions(limitsCombiningMarks: true))
-        .object
-    } catch {
-      return nil
-    }
+    return try? JSONValue(parsing: Bytes(text), options: JSONOptions(limitsCombiningMarks: true))
+      .object
   }
 }

@@ -58,12 +58,8 @@ extension ManagedFields {
       var bare = live
       bare?.edit("metadata") { $0["managedFields"] = nil }
       self.live = bare
-      var managed = ManagedFields()
-      do throws(ManagedFieldsError) {
-        managed = try ManagedFields(live?["metadata"]?["managedFields"])
-      } catch {
-        // An account that cannot be read is none.
-      }
+      // Unreadable managed fields count as empty.
+      var managed = (try? ManagedFields(live?["metadata"]?["managedFields"])) ?? ManagedFields()
       if managed.isEmpty, let bare {
         let manager = FieldManager(
           name: ManagedFields.beforeFirstApply, operation: .update,

@@ -50,18 +50,10 @@ extension ManagedFields {
     let given = new["metadata"]?["managedFields"]
     if manager.subresource.isEmpty, given != live {
       if isReset(given) { return ManagedFields() }
-      do throws(ManagedFieldsError) {
-        let managed = try ManagedFields(given)
-        if !managed.isEmpty { return managed }
-      } catch {
-        // A client that does not understand the account must not destroy it.
-      }
+      // A client that does not understand managed fields must not destroy them.
+      if let managed = try? ManagedFields(given), !managed.isEmpty { return managed }
     }
-    do throws(ManagedFieldsError) {
-      return try ManagedFields(live, isStored: true)
-    } catch {
-      return ManagedFields()
-    }
+    return (try? ManagedFields(live, isStored: true)) ?? ManagedFields()
   }
 
   /// Both objects are compared without their accounts. False where they are the same.

@@ -6,12 +6,7 @@ extension ManagedFields {
   /// manifest no longer has would stay for ever (kubectl's csaupgrade). The same object where
   /// nobody applied it so.
   public static func upgraded(_ live: JSONObject, to manager: FieldManager) -> JSONObject {
-    var managed = ManagedFields()
-    do throws(ManagedFieldsError) {
-      managed = try ManagedFields(live["metadata"]?["managedFields"])
-    } catch {
-      return live
-    }
+    guard var managed = try? ManagedFields(live["metadata"]?["managedFields"]) else { return live }
     // `kubectl apply` without --server-side writes the last-applied annotation together with the
     // manifest's fields: the manager that owns the annotation owns these, too.
     let copy = FieldSet(

@@ -34,11 +34,7 @@ public struct ManagedFields: Hashable, Sendable {
         switch storage {
         case .fields(let fields): return fields
         case .text(let text):
-          do throws(FieldSetError) {
-            return try FieldSet(text)
-          } catch {
-            return FieldSet()
-          }
+          return (try? FieldSet(text)) ?? FieldSet()
         }
       }
       set { storage = .fields(newValue) }

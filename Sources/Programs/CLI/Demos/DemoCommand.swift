@@ -71,11 +71,8 @@ private struct DemoRun: Sendable {
         advice: "as root: apt-get install runc nftables && keelson up --runtime containers")
     }
     return Stage(for: demonstration, on: nodes, client: client) { line in
-      do {
-        try StandardStream.output.write(Bytes(line + "\n"))
-      } catch {
-        // The reader is gone, as behind `| head`. The demo goes on, so that it cleans up.
-      }
+      // If the reader has exited, as with `| head`, the demo continues so that it cleans up.
+      try? StandardStream.output.write(Bytes(line + "\n"))
     }
   }
 

@@ -132,14 +132,7 @@ struct StoreImport {
           sink.yield(.endOfInput)
         }
       }
-      do {
-        while true {
-          try await Task.sleep(for: tick)
-          sink.yield(.tick)
-        }
-      } catch {
-        // The import has ended.
-      }
+      while (try? await Task.sleep(for: tick)) != nil { sink.yield(.tick) }
     }
   }
 

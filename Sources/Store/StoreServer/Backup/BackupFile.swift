@@ -65,12 +65,8 @@ public final class BackupFile {
   func reader() throws(RestoreError) -> BoltReader {
     do throws(BoltError) {
       return try BoltReader(size: imageBytes) { [self] offset, count in
-        do throws(Errno) {
-          return try file.read(count, at: offset)
-        } catch {
-          // The reader names the page that it did not get.
-          return Bytes()
-        }
+        // After a failure, the reader reports the missing page.
+        (try? file.read(count, at: offset)) ?? Bytes()
       }
     } catch {
       throw .backup(path, .file(error))

@@ -139,8 +139,7 @@ public struct BackupRestore {
   private func checkPresentData(
     _ encryption: Encryption, revision: Int64, skipped: Int64
   ) throws(RestoreError) {
-    let stored: Bytes
-    do { stored = try Files.read("\(folder)/\(CheckpointSummary.file.text)") } catch { return }
+    guard let stored = try? Files.read("\(folder)/\(CheckpointSummary.file.text)") else { return }
     let present = CheckpointSummary(stored, encryption: encryption)
     if present.isEncrypted, !values.isGiven("encryption-key-file") { throw .keyFileNeeded(folder) }
     // Half of the bump is left for the revisions that came after the checkpoint.

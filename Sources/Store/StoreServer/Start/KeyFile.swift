@@ -58,11 +58,7 @@ package enum KeyFile {
 
   /// Editors of Windows write marks of the byte order, and UTF-16.
   private static func text(of content: Bytes) -> String {
-    do {
-      return String(try YAMLEncoding.utf8(content).text.drop { $0 == "\u{FEFF}" })
-    } catch {
-      return content.text
-    }
+    (try? String(YAMLEncoding.utf8(content).text.drop { $0 == "\u{FEFF}" })) ?? content.text
   }
 }
 

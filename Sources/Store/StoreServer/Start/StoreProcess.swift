@@ -133,11 +133,8 @@ public enum StoreProcess {
   }
 
   @Sendable private static func writeToLog(_ lines: Bytes) {
-    do {
-      try StandardStream.error.write(lines)
-    } catch {
-      // Nobody is left to tell.
-    }
+    // There is nowhere to report a failure.
+    try? StandardStream.error.write(lines)
   }
 
   private static func drain(_ log: QueuedLog, on loop: EventLoop) {
@@ -333,12 +330,8 @@ public enum StoreProcess {
   }
 
   private static func mapping(of file: FilePath, in folder: String) -> FileMapping? {
-    do {
-      return try FileMapping("\(folder)/\(file.text)")
-    } catch {
-      // The member reads the file instead, and says why if that fails too.
-      return nil
-    }
+    // On failure the member reads the file instead, and reports any error of that.
+    try? FileMapping("\(folder)/\(file.text)")
   }
 
   private static func keep(_ affiliation: Affiliation, in folder: String) throws(StartError) {

@@ -148,12 +148,8 @@ struct StateLoader {
   /// Returns a segment's content, or nil if its file is missing, unreadable or damaged.
   func readSegment(_ id: SegmentID) -> Bytes? {
     let file = CheckpointManifest.file(id)
-    do throws(MemberError) {
-      let bytes = try configuration.encryption.open(read(file), of: file)
-      return id.matches(bytes) ? bytes : nil
-    } catch {
-      return nil
-    }
+    guard let bytes = try? configuration.encryption.open(read(file), of: file) else { return nil }
+    return id.matches(bytes) ? bytes : nil
   }
 
   func removeStrays(_ segments: [SegmentID]) throws(MemberError) {

@@ -94,12 +94,7 @@ public struct CheckpointRepair {
   }
 
   private mutating func receive(_ bytes: Bytes, from peer: NodeID) throws(MemberError) {
-    let frame: PeerFrame
-    do throws(PeerFrameError) {
-      frame = try PeerFrame(decoding: bytes)
-    } catch {
-      return
-    }
+    guard let frame = try? PeerFrame(decoding: bytes) else { return }
     if case .fetch(_, let file, let offset) = frame { return serve(file, from: offset, to: peer) }
     guard peer == source else { return }
     if case .gone = frame {

@@ -41,23 +41,16 @@ public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible
   /// Returns the peer URLs of a member of a roster.
   public static func all(of member: Member) -> [MemberURL] {
     member.peerURLs.compactMap { text in
-      do {
-        return try MemberURL(parsing: text)
-      } catch {
-        // The roster takes no such URL, so a peer has made it up.
-        return nil
-      }
+      // The roster accepts only valid URLs, but a peer may send others.
+      try? MemberURL(parsing: text)
     }
   }
 
   /// Whether these may be a member's peer URLs: one at least, each as it would be written here.
   static func areValid(_ texts: [String]) -> Bool {
-    do {
-      return try (1...16).contains(texts.count)
-        && texts.allSatisfy { try MemberURL(parsing: $0).text == $0 && $0.utf8.count <= 300 }
-    } catch {
-      return false
-    }
+    (try? (1...16).contains(texts.count)
+      && texts.allSatisfy { try MemberURL(parsing: $0).text == $0 && $0.utf8.count <= 300 })
+      ?? false
   }
 
   public var description: String { text }

@@ -55,12 +55,7 @@ extension StoreMember {
     guard command.kind == .memberChange else {
       return command.kind.format == 1 || isUnderstood(command.kind) ? command : nil
     }
-    var change: MemberChange
-    do throws(ProtobufError) {
-      change = try MemberChange(decoding: command.body)
-    } catch {
-      return nil
-    }
+    guard var change = try? MemberChange(decoding: command.body) else { return nil }
     // A member was started with an older program since the origin looked.
     guard isUnderstood(change) else { return nil }
     let (vetting, asked) = (vetting, change)

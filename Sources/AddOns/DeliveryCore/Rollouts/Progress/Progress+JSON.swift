@@ -24,8 +24,7 @@ extension Progress {
 extension Attempt {
   /// Returns nil for an attempt that somebody has damaged. It then begins anew.
   fileprivate init?(_ json: JSONValue) {
-    let strategy: Strategy
-    do { strategy = try Strategy(json["strategy"]?.string ?? "") } catch { return nil }
+    guard let strategy = try? Strategy(json["strategy"]?.string ?? "") else { return nil }
     guard let candidate = json["candidateRS"]?.string, let start = json["startTime"]?.time,
       let index = json["stepIndex"]?.int, strategy.steps.indices.contains(index),
       let weight = json["weight"]?.int, (0...100).contains(weight)

@@ -156,12 +156,8 @@ final class MovingAddress {
     let sealed = key.seal(
       Bytes("\(claim.holder) \(claim.isReady ? "ready" : "unready")"), context: Self.context)
     for other in others {
-      do {
-        try port?.send(sealed, to: Self.place(other))
-      } catch {
-        // That host is out of reach, which it will find out by itself.
-        continue
-      }
+      // An unreachable host detects that itself.
+      _ = try? port?.send(sealed, to: Self.place(other))
     }
   }
 

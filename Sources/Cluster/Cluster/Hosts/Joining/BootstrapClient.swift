@@ -170,7 +170,7 @@ struct BootstrapClient {
           "is that a control host of keelson init, and is its port open? keelson status there tells"
       )
     }
-    let answer = JSONValue(ifValid: response.body)
+    let answer = try? JSONValue(parsing: response.body)
     guard response.status == .ok, let answer else {
       throw CommandError(
         "\(host): \(answer?["error"]?.string ?? "status \(response.status.rawValue)")")

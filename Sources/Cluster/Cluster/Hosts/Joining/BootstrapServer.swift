@@ -43,7 +43,7 @@ struct BootstrapServer: Sendable {
   func answer(_ request: HTTPRequest) async -> (StatusCode, JSONValue) {
     guard request.method == "POST", request.path.hasPrefix("/v1/"),
       let call = BootstrapCall(rawValue: request.path.dropFirst(4).text),
-      let body = JSONValue(ifValid: request.body)
+      let body = try? JSONValue(parsing: request.body)
     else { return (.notFound, ["error": "this port is for keelson join"]) }
     do {
       return (.ok, try await answer(call, body, from: request.peer.identity))

@@ -16,10 +16,7 @@ public enum WebhookResponse: Hashable, Sendable {
 
   /// Reads the body that a webhook has answered to the review with this uid.
   public init(_ body: Bytes, to call: WebhookCall, uid: String) {
-    let review: JSONValue
-    do {
-      review = try JSONValue(parsing: body)
-    } catch {
+    guard let review = try? JSONValue(parsing: body) else {
       self = .unanswered(Self.noReview("string"))
       return
     }

@@ -50,7 +50,7 @@ struct BudgetLedger {
   }
 
   private func budget(of pod: StoredObject) -> DisruptionBudget? {
-    do { return try VoluntaryEviction.budgetToSpend(on: pod, in: view) } catch { return nil }
+    try? VoluntaryEviction.budgetToSpend(on: pod, in: view)
   }
 
   private mutating func allowance(of budget: DisruptionBudget) -> Int64 {

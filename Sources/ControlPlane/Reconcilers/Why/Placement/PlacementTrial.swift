@@ -58,7 +58,7 @@ struct PlacementTrial {
   /// Claims that stand in the way of every node are explained before any node is tried.
   private static func volumes(of pod: StoredObject, in view: ClusterView) -> VolumeFilter? {
     var ledger = VolumeLedger(view)
-    do { return try ledger.filter(for: pod) } catch { return nil }
+    return try? ledger.filter(for: pod)
   }
 
   var fits: Bool { nodes.contains(where: filters.admits) }

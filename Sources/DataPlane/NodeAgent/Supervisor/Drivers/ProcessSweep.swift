@@ -43,13 +43,9 @@ struct ProcessSweep {
   private func groupMembers() -> Set<Int32> {
     var members: Set<Int32> = []
     for file in groupFiles {
-      do {
-        let text = try Files.read(file).text
-        members.formUnion(text.split(byte: "\n").compactMap { Int32($0) })
-      } catch {
-        // The group was never made, or is gone with its last member.
-        continue
-      }
+      // The group may not exist yet, or may have been removed.
+      guard let text = try? Files.read(file).text else { continue }
+      members.formUnion(text.split(byte: "\n").compactMap { Int32($0) })
     }
     return members
   }

@@ -83,10 +83,7 @@ struct DisruptionStory: WorkloadStory {
 
   private static func eviction(of pod: StoredObject, _ turn: UserAction.Turn) -> UserAction.Decision
   {
-    do throws(VoluntaryEviction.Refusal) {
-      return .write(try VoluntaryEviction.step(evicting: pod, in: turn.view, at: turn.cluster.now))
-    } catch {
-      return .wait
-    }
+    (try? .write(VoluntaryEviction.step(evicting: pod, in: turn.view, at: turn.cluster.now)))
+      ?? .wait
   }
 }
