@@ -47,7 +47,7 @@ struct HistoryCount {
       // Events of a pod are named after it, with a dot and a number behind.
       name = parts[3].lastIndex(of: ".").map { String(parts[3][..<$0]) }
     case ("nodes", _): name = parts.last.flatMap { uids[$0] }
-    case _: name = nil
+    default: name = nil
     }
     if let name { add(entry, to: name) }
   }

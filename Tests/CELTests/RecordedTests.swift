@@ -27,7 +27,7 @@ func evaluate(_ expression: CEL.Expression, _ values: [String: Value] = [:]) thr
     case .double(let number): return ["double", .string(Hex.digits(number.bitPattern))]
     case .bytes(let bytes): return ["bytes", .string(Hex.encode(bytes))]
     case .int, .uint: return ["number", .string(value.plainText)]
-    case _: return [.string(value.typeName), .string(value.plainText)]
+    default: return [.string(value.typeName), .string(value.plainText)]
     }
   }
 

@@ -55,7 +55,7 @@ import Testing
     case 4: return .leaseKeepAlive(ttlSeconds: Int64(random.below(12)) - 1)
     case 5: return .refused(.noSpace)
     case 6: return .unknown
-    case _: return .leaseRevoke
+    default: return .leaseRevoke
     }
   }
 
@@ -89,7 +89,7 @@ import Testing
         purpose: purposes[random.below(4)], action: .sleep(seconds: 0), address: "", timeout: .zero)
       return .called(call, outcomes[random.below(4)])
     case 4: return .observed(uid: uid, record, isSupervised: random.chance(Ratio(1, in: 2)))
-    case _: return .supervisorEnded(uid: uid, .failed("no"))
+    default: return .supervisorEnded(uid: uid, .failed("no"))
     }
   }
 
@@ -134,11 +134,11 @@ import Testing
           switch random.below(6) {
           case 0: .compacted(oldest: 5)
           case 1: .ended(.permissionDenied)
-          case _: .events(revision: 9, events)
+          default: .events(revision: 9, events)
           }
         core.step([.store(.delivered(watch, delivery))], at: moment(now), into: &effects)
       case 3: core.step([.runtime(podEvent(&random))], at: moment(now), into: &effects)
-      case _: core.step([.tick], at: moment(now), into: &effects)
+      default: core.step([.tick], at: moment(now), into: &effects)
       }
     }
     #expect(core.podUIDs.allSatisfy(Pod.isValidUID))

@@ -339,7 +339,7 @@ import Testing
       case 8: harness.store.expire(harness.store.keys["/nodes/n1/heartbeat"]?.lease ?? 0)
       case 9: harness.store.compact()
       case 10: harness.loseAnswers()
-      case _: harness.pass(.milliseconds(random.below(2000)))
+      default: harness.pass(.milliseconds(random.below(2000)))
       }
       let names = harness.node.runtime.running.map(\.uid)
       try #require(Set(names).count == names.count, "twice at once, step \(step)")

@@ -108,7 +108,7 @@ import Testing
         } else {
           truth.remove(heartbeat)
         }
-      case _: report(node)
+      default: report(node)
       }
     }
 

@@ -117,7 +117,7 @@ import Testing
         } else {
           story.put(.heartbeat("n1"), Self.strange(&random))
         }
-      case _:
+      default:
         story.put(
           .desiredPod(node: "n1", uid: "uid-p\(round % 4)"),
           Self.mutate(Self.placed(round % 4), &random))

@@ -69,7 +69,7 @@ public struct DashboardServer: DashboardService {
     case ("GET", _), ("HEAD", _):
       guard let file = DashboardAsset(path: path) else { throw APIStatus.noSuchPath }
       return APIResponse(.ok, ["content-type": file.contentType], body: file.content)
-    case _: throw APIStatus.noSuchPath
+    default: throw APIStatus.noSuchPath
     }
   }
 

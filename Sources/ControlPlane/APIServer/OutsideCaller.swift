@@ -105,7 +105,7 @@ final class OutsideCaller {
     case 2, 7, 18...21: "certificate signed by unknown authority"
     case 9, 10: "certificate has expired or is not yet valid"
     case 62, 64: "certificate is not valid for \(host)"
-    case _: nil
+    default: nil
     }
   }
 }

@@ -184,7 +184,7 @@ public struct ClusterView: Sendable {
     switch change {
     case .heartbeat(let node), .actualNode(let node): name = node
     case .object(let key) where key.kind == .node: name = key.name
-    case _: return
+    default: return
     }
     if isSilent(name) { silentNodes.insert(name) } else { silentNodes.remove(name) }
   }

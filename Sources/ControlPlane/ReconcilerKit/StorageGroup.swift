@@ -25,7 +25,7 @@ public enum StorageGroup: Hashable, Sendable {
     case .persistentVolume:
       guard let claim = object.json["spec"]?["claimRef"]?.object else { return [.freeVolumes] }
       return ObjectKey(claim: claim).map { [.volumes(naming: $0)] } ?? []
-    case _: return []
+    default: return []
     }
   }
 }

@@ -129,7 +129,7 @@ extension ObjectRegistry {
     switch writer {
     case "keelson": (name, groups) = ("kubernetes-admin", ["system:masters"])
     case "default-scheduler": name = "system:kube-scheduler"
-    case _:
+    default:
       name = "system:serviceaccount:kube-system:\(writer)"
       groups = ["system:serviceaccounts", "system:serviceaccounts:kube-system"]
     }

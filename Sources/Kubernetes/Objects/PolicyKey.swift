@@ -22,7 +22,7 @@ public enum PolicyKey: Hashable, Sendable {
     case ("policies", 3): self = .policy(namespace: parts[1], name: parts[2])
     case ("pods", 3): self = .pod(namespace: parts[1], name: parts[2])
     case ("namespaces", 2): self = .namespace(parts[1])
-    case _: return nil
+    default: return nil
     }
   }
 

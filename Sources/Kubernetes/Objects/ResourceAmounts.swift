@@ -32,7 +32,7 @@ public struct ResourceAmounts: Hashable, Sendable {
       case "memory": memoryBytes = quantity.value
       case "ephemeral-storage": ephemeralStorageBytes = quantity.value
       case "pods": break
-      case _: byName[member.name] = quantity.value
+      default: byName[member.name] = quantity.value
       }
     }
   }

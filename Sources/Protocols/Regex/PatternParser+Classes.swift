@@ -107,7 +107,7 @@ extension PatternParser {
       value = take("}") ? number : nil
     case "x": value = digits(radix: 16, count: 2...2)
     case "8"..."9", "a"..."z", "A"..."Z": break
-    case _: value = letter.isASCII ? letter.value : nil
+    default: value = letter.isASCII ? letter.value : nil
     }
     guard let value, value <= 0x10_FFFF else { throw failure(.escape, from: start) }
     return value

@@ -194,7 +194,7 @@ struct PatternParser {
       case "U": flags.isLazy = isOn
       case "-" where isOn: isOn = false
       case ":" where isComplete, ")" where isComplete: return scalar == ":"
-      case _: throw failure(.perlSyntax, from: start)
+      default: throw failure(.perlSyntax, from: start)
       }
       isComplete = scalar != "-"
     }

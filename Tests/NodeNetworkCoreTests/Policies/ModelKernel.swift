@@ -52,7 +52,7 @@ struct ModelKernel {
       case .return: return nil
       case .goto(let next): return run(packet, through: next)
       case .jump(let next): if let verdict = run(packet, through: next) { return verdict }
-      case _: Issue.record("\(rule) has no verdict")
+      default: Issue.record("\(rule) has no verdict")
       }
     }
     return nil
@@ -65,7 +65,7 @@ struct ModelKernel {
     case .destinationPort(let port): packet.target.port == port
     case .destinationPorts(let ports): ports.contains(packet.target.port)
     case .found(let fields, let set): sets[set.name]?.contains(packet.element(fields)) == true
-    case _: false
+    default: false
     }
   }
 }

@@ -112,7 +112,7 @@ private struct Story {
       policies[number] =
         isGone ? nil : NetworkPolicy(namespace: namespace, name: name, spec: spec())
       table.take(.policy(namespace: namespace, name: name, policies[number]))
-    case _:
+    default:
       let pod = PolicyPod(
         namespace: namespace, addresses: IPFamily.allCases.map { Self.address(number, $0) },
         labels: labels, ports: [NamedPort(name: "web", transport: .tcp, number: pick([80, 83]))])

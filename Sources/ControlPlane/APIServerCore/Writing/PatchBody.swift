@@ -104,7 +104,7 @@ enum PatchBody: Hashable, Sendable {
             "Request entity too large: the JSON patch copies or moves too much data "
               + "at operation \(index)"
           )
-        case _: throw Self.unfit
+        default: throw Self.unfit
         }
       }
     case .merge(let patch, _): return .object(JSONMergePatch.apply(patch, to: object))

@@ -26,7 +26,7 @@ enum QuotaUsage {
     case .pod: addPod(object, to: &sums)
     case .service: addService(object, to: &sums)
     case .persistentVolumeClaim: addClaim(object, to: &sums)
-    case _: break
+    default: break
     }
     return sums
   }
@@ -98,7 +98,7 @@ enum QuotaUsage {
       return name == "persistentvolumeclaims" || name == "requests.storage"
         || name.hasSuffix(".storageclass.storage.k8s.io/persistentvolumeclaims")
         || name.hasSuffix(".storageclass.storage.k8s.io/requests.storage")
-    case _: return kind.group.isEmpty && namedKinds.contains(kind.plural) && name == kind.plural
+    default: return kind.group.isEmpty && namedKinds.contains(kind.plural) && name == kind.plural
     }
   }
 }

@@ -36,7 +36,7 @@ public struct AdmissionRules: Sendable {
     case .validatingAdmissionPolicy:
       policies[key.name] = json.map { Policy($0) }
       bind()
-    case _:
+    default:
       bindings[key.name] = json.map(PolicyBinding.init)
       bind()
     }

@@ -69,7 +69,7 @@ public struct Dispatcher: Reconciler {
     case .node: view.pods(onNode: key.name).filter { $0.pod?.claims.isEmpty == false }
     case .runtimeClass:
       view.objects(.pod).filter { $0.json["spec"]?["runtimeClassName"]?.string == key.name }
-    case _: []
+    default: []
     }
   }
 

@@ -47,7 +47,7 @@ public struct IngressReconciler: Reconciler {
           || min(before.revision, after.revision) < record.createRevision
       }
       return concerned.flatMap { Self.key(ofRecord: $0.name) } + [.key(object.key)]
-    case _: return []
+    default: return []
     }
   }
 

@@ -30,7 +30,7 @@ public struct LoadBalancerReconciler: Reconciler {
     case .key(.balancer(let address)): return Announcers.plan(address, in: view)
     case .key(.allocation(.cloudBalancer, let uid)):
       return CloudBalancer(uid: uid, settings: settings, view: view).plan(&context)
-    case _: return .nothing
+    default: return .nothing
     }
   }
 
@@ -58,7 +58,7 @@ public struct LoadBalancerReconciler: Reconciler {
       case .record(.endpoints(let name, _)): Self.keys(ofEndpoints: name, view)
       case .balancer: [changed.key] + Self.services(concernedBy: changed, isGone: new == nil, view)
       case .allocation(.cloudBalancer, _): [changed.key]
-      case _: []
+      default: []
       }
     return keys.map(WorkKey.key)
   }

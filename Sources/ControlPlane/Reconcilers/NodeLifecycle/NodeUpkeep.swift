@@ -193,7 +193,7 @@ struct NodeUpkeep {
       ("KubeletHasInsufficientPID", "kubelet has insufficient PID available")
     case ("PIDPressure", false):
       ("KubeletHasSufficientPID", "kubelet has sufficient PID available")
-    case _: nil
+    default: nil
     }
   }
 

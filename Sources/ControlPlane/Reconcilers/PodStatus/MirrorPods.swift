@@ -36,7 +36,7 @@ public struct MirrorPods: Reconciler {
       return [.key(.actualPod(node: node, uid: uid))] + Self.reports(view.entries(ofNode: node))
     case .object(let key) where key.kind == .node && old == nil:
       return Self.reports(view.entries(ofNode: key.name))
-    case _: return []
+    default: return []
     }
   }
 

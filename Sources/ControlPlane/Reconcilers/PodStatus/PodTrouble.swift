@@ -61,7 +61,7 @@ struct PodTrouble {
         message: String(message.dropFirst(Self.rejection.count)))
     case "Failed" where reason == "DeadlineExceeded":
       return EventNote(regarding: pod, reason: reason, message: message)
-    case _: return nil
+    default: return nil
     }
   }
 

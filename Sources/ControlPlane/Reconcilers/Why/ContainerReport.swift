@@ -56,7 +56,7 @@ struct ContainerReport {
       let limit = spec?["resources"]?["limits"]?["memory"]?.string
       return "was killed " + (limit.map { "at its memory limit of \($0)" } ?? "for lack of memory")
     case "StartError": return "could not be started (\(clause(of: exit["message"]?.string ?? "")))"
-    case _: return "ended with exit code \(exit["exitCode"]?.int64 ?? 0)"
+    default: return "ended with exit code \(exit["exitCode"]?.int64 ?? 0)"
     }
   }
 
@@ -65,7 +65,7 @@ struct ContainerReport {
     case "OOMKilled": "give it more memory"
     case "StartError": "correct its command"
     case _ where exit?["exitCode"]?.int64 == 0: "work that is meant to end belongs in a Job"
-    case _: "see 'kubectl logs\(pod.namespaceFlag) \(pod.meta.name) -c \(name)'"
+    default: "see 'kubectl logs\(pod.namespaceFlag) \(pod.meta.name) -c \(name)'"
     }
   }
 
@@ -83,7 +83,7 @@ struct ContainerReport {
         remedy: "load it with 'keelson image load', or allow the pull")
     case "CreateContainerConfigError", "CreateContainerError", "RunContainerError":
       return Explanation("\(title) cannot be made", waitingMessage ?? "its node gives no reason")
-    case _:
+    default:
       guard isLooping, let ending else { return nil }
       return Explanation(
         "\(title) keeps ending", "after \(counted(restarts, "restart")) it \(ending)",

@@ -53,7 +53,7 @@ public struct Evidence: Sendable {
     case .deployment?: kind == .pod || kind == .replicaSet
     case .replicaSet?, .statefulSet?, .daemonSet?, .replicationController?, .job?: kind == .pod
     case .service?: kind == .pod || kind == .endpointSlice
-    case _: true
+    default: true
     }
   }
 }

@@ -10,7 +10,7 @@ extension Inquiry {
     switch claim.phase {
     case "Bound": return Explanation("\(title) is bound to \(volume)")
     case "Lost": return Explanation("\(title) is lost", "\(volume) is gone, or is another's")
-    case _: return obstacle(to: claim, asksPods: asksPods).causing("\(title) is Pending")
+    default: return obstacle(to: claim, asksPods: asksPods).causing("\(title) is Pending")
     }
   }
 

@@ -87,7 +87,7 @@ extension Inquiry {
     case DefinitionLife.finalizer:
       others = object.definedKind(in: view.types).map { Array(view.objects($0)) } ?? []
     case CloudBalancer.finalizer: return BalancedService(object).flatMap(statedTrouble)
-    case _: return nil
+    default: return nil
     }
     guard let other = others.first(where: { !passed.contains($0.key) }) else { return nil }
     if other.meta.isBeingDeleted { return explainDeletion(of: other, passed: passed) }

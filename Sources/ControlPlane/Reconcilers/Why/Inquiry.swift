@@ -68,7 +68,7 @@ public struct Inquiry {
     case .networkPolicy?: return explain(policy: object)
     case .node?: return trouble(ofNode: object.meta.name) ?? Explanation("\(object.title) is ready")
     case .namespace?: return Explanation("\(object.title) is active")
-    case _:
+    default:
       return Explanation(
         "\(object.title) exists, and is not being deleted; for more about this kind, ask "
           + "'kubectl describe'")

@@ -129,7 +129,7 @@ extension DelegatedStep {
         return .updateSubresource(from: old, to: object, .ephemeralContainers)
       case ("bind", .pod) where json["value"]?.string?.isEmpty == false:
         return .bind(pod: old, node: json["value"]?.string ?? "")
-      case _: throw malformed("\(GoText.quoted(verb)) is not for \(key.kind.plural)")
+      default: throw malformed("\(GoText.quoted(verb)) is not for \(key.kind.plural)")
       }
     }
 

@@ -98,7 +98,7 @@ extension AgentCore {
     else { return plant(lease, &turn) }
     switch found.lease {
     case lease, 0: replace(found, under: lease, &turn)
-    case _:
+    default:
       turn.note("another agent has this node's heartbeat; waiting for its lease to end")
       // Often enough to keep our own lease and to be there soon.
       session.heartbeat = .apart(until: turn.now + .seconds(1))

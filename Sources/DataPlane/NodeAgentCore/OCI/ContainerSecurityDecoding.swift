@@ -120,7 +120,7 @@ extension PodReader {
         throw .invalid(field: path + ".localhostProfile", expected: "a name without '..'")
       }
       return .localhost(name)
-    case _:
+    default:
       throw .invalid(field: path + ".type", expected: "RuntimeDefault, Localhost or Unconfined")
     }
   }

@@ -160,7 +160,7 @@ struct FieldSource {
     case "status.hostIPs": return reading.addresses.host.joined(separator: ",")
     case "status.podIP": return reading.addresses.pod.first ?? ""
     case "status.podIPs": return reading.addresses.pod.joined(separator: ",")
-    case _:
+    default:
       for list in ["labels", "annotations"] {
         guard path.hasPrefix("metadata.\(list)['"), path.hasSuffix("']") else { continue }
         let key = path.dropFirst("metadata.\(list)['".count).dropLast(2)
@@ -209,7 +209,7 @@ struct FieldSource {
       return Self.quotient(bytes, divisor.value)
     case let name where name.hasPrefix("hugepages-"):
       return Self.quotient(amounts.amount(of: name), divisor.value)
-    case _: return nil
+    default: return nil
     }
   }
 

@@ -126,7 +126,7 @@ extension Pod {
         UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "."),
         UInt8(ascii: "_"):
         true
-      case _: false
+      default: false
       }
     }
     return isPlain && !text.isEmpty && text.utf8.count <= 128 && !text.hasPrefix(bytes: ".")

@@ -49,7 +49,7 @@ enum ProcessFields {
           fields.append("\(path)[\(index)]")
         }
       case "securityContext": fields += security(member.value, path)
-      case _: if !isUsual(member) { fields.append(path) }
+      default: if !isUsual(member) { fields.append(path) }
       }
     }
     for list in ["initContainers", "containers"] {
@@ -78,7 +78,7 @@ enum ProcessFields {
         where !["postStart", "preStop"].contains(hook.name) && !isUsual(hook) {
           fields.append("\(path).\(hook.name)")
         }
-      case _: if !isUsual(member) { fields.append(path) }
+      default: if !isUsual(member) { fields.append(path) }
       }
     }
     return fields

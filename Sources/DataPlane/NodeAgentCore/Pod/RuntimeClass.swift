@@ -17,7 +17,7 @@ public enum RuntimeClass: String, Sendable {
     case "":
       let images = (spec?["containers"]?.array ?? []).map { $0["image"]?.string ?? "none" }
       return images.contains("none") ? .process : nil
-    case _: throw .notHonoured(fields: ["spec.runtimeClassName"])
+    default: throw .notHonoured(fields: ["spec.runtimeClassName"])
     }
   }
 

@@ -36,7 +36,7 @@ extension FieldSource {
     case "\u{7}"..."\r": "\\" + ["a", "b", "t", "n", "v", "f", "r"][Int(scalar.value) - 7]
     case ..<"\u{10}": "\\x0" + String(scalar.value, radix: 16)
     case ..<" ", "\u{7F}": "\\x" + String(scalar.value, radix: 16)
-    case _: String(scalar)
+    default: String(scalar)
     }
   }
 }

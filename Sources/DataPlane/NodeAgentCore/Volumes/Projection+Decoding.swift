@@ -36,7 +36,7 @@ private struct ProjectionDecoder {
       try source.readers("items").map { item throws(PodError) in
         .downward(try place(item), item: item.value, field: item.path)
       }
-    case _: throw .notHonoured(fields: [source.path])
+    default: throw .notHonoured(fields: [source.path])
     }
   }
 

@@ -23,7 +23,7 @@ enum VolumeSource: Hashable, Sendable {
     case "configMap", "secret", "downwardAPI", "projected":
       let spec = PodReader(pod["spec"], path: "spec")
       self = .projected(try Projection.all(of: source, kind: kind, spec: spec, pod: name))
-    case _: throw .notHonoured(fields: [source.path])
+    default: throw .notHonoured(fields: [source.path])
     }
     // In a user namespace the host's files would all belong to nobody.
     if case .fixed(.host) = self, pod["spec"]?["hostUsers"]?.bool == false {
@@ -41,7 +41,7 @@ enum VolumeSource: Hashable, Sendable {
       let podLimit = try PodResources(PodReader(pod["spec"], path: "spec")).total.limits.memoryBytes
       let ownLimit = try StorageLimits.limit("sizeLimit", of: source)?.value
       return .memory(bytesMax: [podLimit, ownLimit].compactMap(\.self).min())
-    case _: throw .notHonoured(fields: [source.path + ".medium"])
+    default: throw .notHonoured(fields: [source.path + ".medium"])
     }
   }
 

@@ -89,7 +89,7 @@ extension NetworkProbe {
       case "forwarding": IPFamily(rawValue: second).map(Question.forwarding)
       case "listeners": IPProtocol(second).map(Question.listeners)
       case "connect": IPEndpoint(text: second).map(Question.connect)
-      case _: nil
+      default: nil
       }
     guard let question else { return nil }
     let pod = query["pod"].map { NamespacedName(namespace: query["namespace"] ?? "", name: $0) }

@@ -78,7 +78,7 @@ public struct WalkEnds: Sendable {
     return switch parts[0] {
     case "po", "pod", "pods": .pod(name)
     case "svc", "service", "services": .service(name)
-    case _: nil
+    default: nil
     }
   }
 }

@@ -15,7 +15,7 @@ extension Checker {
       return self.field(field, of: check(operand), .presence, at: offset)
     case ("_||_", nil, _), ("_&&_", nil, _):
       return Term(.logic(decidedBy: name == "_||_", arguments.map { check($0, is: .bool) }), .bool)
-    case _: break
+    default: break
     }
     let outer = allowsMixedElements
     allowsMixedElements = outer || name == "format"
@@ -56,7 +56,7 @@ extension Checker {
     case "_?_:_": Term(.condition(operands[0], operands[1], operands[2]), result)
     case "or", "orValue":
       Term(.fallback(operands[0], operands[1], unwraps: name == "orValue"), result)
-    case _: Term(.call(fitting.map(\.overload), operands), result)
+    default: Term(.call(fitting.map(\.overload), operands), result)
     }
   }
 

@@ -67,7 +67,7 @@ extension Checker {
     case .optional(let wrapped) where isOptional: [wrapped]
     case .list(let item) where !isOptional: count == 1 ? [item] : [.int, item]
     case .map(let key, let value) where !isOptional: count == 1 ? [key] : [key, value]
-    case _: nil
+    default: nil
     }
   }
 }

@@ -97,7 +97,7 @@ struct Checker {
     case .object(_, let fields):
       guard let known = fields[name] else { return fault("undefined field '\(name)'", at: offset) }
       type = known
-    case _: return fault("type '\(holder)' does not support field selection", at: offset)
+    default: return fault("type '\(holder)' does not support field selection", at: offset)
     }
     return Term(
       .field(operand, Value(name), use),

@@ -133,7 +133,7 @@ struct CostEstimate {
       case _ where isOptional: range
       case .list: loop.variableCount == 1 ? range?.item : SizeBound()
       case .map: range?.key
-      case _: nil
+      default: nil
       }
     locals += [first, range?.item].prefix(loop.variableCount)
     defer { locals.removeLast(loop.variableCount) }

@@ -17,7 +17,7 @@ extension Evaluation {
       }
     case (_, .map(let map)):
       return try run(loop, rounds: map.entries.count, from: outer) { map.entries[$0] }
-    case _: throw .noOverload
+    default: throw .noOverload
     }
   }
 

@@ -71,7 +71,7 @@ extension Value {
       case .uint: (UInt64(exactly: number).map(Value.uint), "unsigned integer")
       case .timestamp: (Timestamp(nanoseconds: number).map(Value.timestamp), "timestamp")
       case .duration: (Int64(exactly: number).map(Value.duration), "integer")
-      case _: (Int64(exactly: number).map(Value.int), "integer")
+      default: (Int64(exactly: number).map(Value.int), "integer")
       }
     guard let value else { throw .failed("\(kind) overflow") }
     self = value

@@ -75,7 +75,7 @@ extension Value {
       }
       found = (0..<Int128(list.items.count)).contains(index) ? list.items[Int(index)] : nil
       if found == nil, !isOptional { throw .failed("index out of bounds: \(index)") }
-    case _: found = nil
+    default: found = nil
     }
     if isOptional { return .optional(found) }
     guard let found else { throw .failed("no such key: \(key.plainText)") }

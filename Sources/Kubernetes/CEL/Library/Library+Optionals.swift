@@ -22,7 +22,7 @@ extension Value {
     case .null, .bool(false), .int(0), .uint(0), .double(0), .duration(0): true
     case .string, .bytes, .list, .map: extent == 0
     case .timestamp(let time): Timestamp(nanoseconds: time.nanoseconds - 1) == nil
-    case _: false
+    default: false
     }
   }
 }

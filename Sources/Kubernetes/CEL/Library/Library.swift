@@ -141,7 +141,7 @@ struct Arguments {
   func int(_ index: Int) -> Int64 {
     switch values[index] {
     case .int(let number), .duration(let number): number
-    case _: mismatch(index)
+    default: mismatch(index)
     }
   }
 
@@ -155,14 +155,14 @@ struct Arguments {
     case .int(let number), .duration(let number): Int128(number)
     case .uint(let number): Int128(number)
     case .timestamp(let time): time.nanoseconds
-    case _: mismatch(index)
+    default: mismatch(index)
     }
   }
 
   func bytes(_ index: Int) -> Bytes {
     switch values[index] {
     case .string(let bytes), .bytes(let bytes): bytes
-    case _: mismatch(index)
+    default: mismatch(index)
     }
   }
 

@@ -39,7 +39,7 @@ struct TextFormat {
       case (_, .bool(let flag)): return flag ? "1" : "0"
       case (_, .string(let bytes)), (_, .bytes(let bytes)):
         return verb == "X" ? Hex.encode(bytes).uppercased() : Hex.encode(bytes)
-      case _:
+      default:
         return String(
           value.wholeNumber ?? 0, radix: verb == "b" ? 2 : verb == "o" ? 8 : 16,
           uppercase: verb == "X")

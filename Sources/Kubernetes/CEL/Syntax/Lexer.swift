@@ -85,7 +85,7 @@ struct Lexer {
         scalars[start] == "`"
           ? "unsupported syntax: \(stray)" : "Syntax error: token recognition error at: \(stray)",
         at: start)
-    case _: return .name(word)
+    default: return .name(word)
     }
   }
 

@@ -43,7 +43,7 @@ final class Syntax {
     case .name(let name): name
     case .field(let operand, let field, isOptional: false):
       operand.dottedName.map { $0 + "." + field }
-    case _: nil
+    default: nil
     }
   }
 }

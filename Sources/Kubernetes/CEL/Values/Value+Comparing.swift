@@ -12,7 +12,7 @@ extension Value {
     case (.map(let left), .map(let right)):
       left.entries.count == right.entries.count
         && left.entries.allSatisfy { right[$0.key]?.equals($0.value) == true }
-    case _: order(beside: other) == 0
+    default: order(beside: other) == 0
     }
   }
 
@@ -31,7 +31,7 @@ extension Value {
     // Beside a double, a whole number counts as the nearest double.
     case (.double(let left), _): return other.approximation.flatMap { order(left, $0) }
     case (_, .double(let right)): return approximation.flatMap { order($0, right) }
-    case _:
+    default:
       guard let left = wholeNumber, let right = other.wholeNumber else { return nil }
       return order(left, right)
     }
@@ -43,7 +43,7 @@ extension Value {
     case .int(let number): Int128(number)
     case .uint(let number): Int128(number)
     case .double(let number): Int128(exactly: number)
-    case _: nil
+    default: nil
     }
   }
 
@@ -52,7 +52,7 @@ extension Value {
     case .int(let number): Double(number)
     case .uint(let number): Double(number)
     case .double(let number): number
-    case _: nil
+    default: nil
     }
   }
 }

@@ -31,7 +31,7 @@ extension Value {
     case .bytes(let bytes): "b" + Self.quoted(bytes)
     case .duration: "duration(\"\(plainText)\")"
     case .timestamp: "timestamp(\"\(plainText)\")"
-    case _: plainText
+    default: plainText
     }
   }
 

@@ -67,7 +67,7 @@ public indirect enum Value: Sendable {
     case .list: "list"
     case .map: "map"
     case .optional: "optional_type"
-    case _: plainType.description
+    default: plainType.description
     }
   }
 
@@ -78,7 +78,7 @@ public indirect enum Value: Sendable {
     case .list(let list): list.extent
     case .map(let map): map.extent
     case .optional(let value): value?.extent ?? 1
-    case _: 1
+    default: 1
     }
   }
 
@@ -88,7 +88,7 @@ public indirect enum Value: Sendable {
     case .list(let list): list.depth
     case .map(let map): map.depth
     case .optional(let value): 1 + (value?.depth ?? 0)
-    case _: 0
+    default: 0
     }
   }
 
@@ -97,7 +97,7 @@ public indirect enum Value: Sendable {
     switch self {
     case .string(let bytes), .bytes(let bytes): Double(1 + bytes.count / 100)
     case .list, .map, .optional: 1 + extent
-    case _: 1
+    default: 1
     }
   }
 }
@@ -152,7 +152,7 @@ public struct ValueMap: Sendable {
       switch value {
       case .bool(let flag): self = .bool(flag)
       case .string(let text): self = .string(text)
-      case _:
+      default:
         guard let number = value.wholeNumber else { return nil }
         self = .number(number)
       }

@@ -46,14 +46,14 @@ public indirect enum ValueType: Hashable, Sendable, CustomStringConvertible {
     case (.object(let left, _), .object(let right, _)): return left == right ? self : nil
     case (.null, _) where other.mayBeNull: return other
     case (_, .null) where mayBeNull: return self
-    case _: return self == other ? self : nil
+    default: return self == other ? self : nil
     }
   }
 
   private var mayBeNull: Bool {
     switch self {
     case .object, .opaque, .optional, .duration, .timestamp: true
-    case _: false
+    default: false
     }
   }
 
@@ -71,7 +71,7 @@ public indirect enum ValueType: Hashable, Sendable, CustomStringConvertible {
     case (.map(let key, let value), .map(let givenKey, let givenValue)):
       return key.accepts(givenKey, &bindings) && value.accepts(givenValue, &bindings)
     case (.map, .dyn): return accepts(.map(.dyn, .dyn), &bindings)
-    case _: return self == .dyn || argument == .dyn || self == argument
+    default: return self == .dyn || argument == .dyn || self == argument
     }
   }
 
@@ -81,7 +81,7 @@ public indirect enum ValueType: Hashable, Sendable, CustomStringConvertible {
     case .list(let item): .list(item.substituting(bindings))
     case .optional(let wrapped): .optional(wrapped.substituting(bindings))
     case .map(let key, let value): .map(key.substituting(bindings), value.substituting(bindings))
-    case _: self
+    default: self
     }
   }
 
@@ -93,7 +93,7 @@ public indirect enum ValueType: Hashable, Sendable, CustomStringConvertible {
       if case .list(let list) = value { list.items.first.map(item.admits) ?? true } else { false }
     case .map, .object: value.plainType == .map(.dyn, .dyn)
     case .optional: value.plainType == .optional(.dyn)
-    case _: value.plainType == self
+    default: value.plainType == self
     }
   }
 
@@ -106,7 +106,7 @@ public indirect enum ValueType: Hashable, Sendable, CustomStringConvertible {
     case .map(let key, let value):
       let first = 1 + key.size(upTo: limit - 1)
       return first + value.size(upTo: limit - first)
-    case _: return 1
+    default: return 1
     }
   }
 }

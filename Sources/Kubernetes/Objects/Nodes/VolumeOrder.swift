@@ -21,7 +21,7 @@ public enum VolumeOrder: Hashable, Sendable {
     case "make" where bytes > 0: self = .make(bytes: bytes)
     case "keep" where bytes > 0: self = .keep(bytes: bytes)
     case "delete": self = json["ifEmpty"] == true ? .deleteIfEmpty : .delete
-    case _: return nil
+    default: return nil
     }
   }
 

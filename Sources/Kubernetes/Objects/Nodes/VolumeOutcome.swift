@@ -21,7 +21,7 @@ public enum VolumeOutcome: Hashable, Sendable {
     case ("awaitsRestart", _): self = .awaitsRestart
     case ("deleted", _): self = .deleted
     case ("failed", _): self = .failed(reason ?? "")
-    case _: return nil
+    default: return nil
     }
   }
 

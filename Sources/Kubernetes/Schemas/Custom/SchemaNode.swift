@@ -74,7 +74,7 @@ final class SchemaNode: Sendable {
       switch source["x-kubernetes-list-type"]?.string {
       case "set": .set
       case "map": .map(keys: source.texts("x-kubernetes-list-map-keys"))
-      case _: .atomic
+      default: .atomic
       }
     limits = Limits(source)
     let hasRules = !source.list("x-kubernetes-validations").isEmpty

@@ -80,7 +80,7 @@ extension SchedulerProfile {
     // These bound the time that kube-scheduler spends, and not where a pod goes.
     case "DefaultPreemption": try allow("minCandidateNodesPercentage", "minCandidateNodesAbsolute")
     case "VolumeBinding": try allow("bindTimeoutSeconds")
-    case _: try allow()
+    default: try allow()
     }
   }
 
@@ -101,7 +101,7 @@ extension SchedulerProfile {
     switch try strategy["type"].choice(of: types) {
     case "LeastAllocated": scores.strategy = .leastAllocated
     case "MostAllocated": scores.strategy = .mostAllocated
-    case _: scores.strategy = .ratio(try shape(strategy["requestedToCapacityRatio"]["shape"]))
+    default: scores.strategy = .ratio(try shape(strategy["requestedToCapacityRatio"]["shape"]))
     }
     return scores
   }

@@ -34,7 +34,7 @@ struct ClusterChanges {
       if formerNodes[key.name] == nil { formerNodes[key.name] = .some(before) }
     case .namespace: if old?.meta.labels != new?.meta.labels { concernsNamespaces = true }
     case .podDisruptionBudget: concernsBudgets = true
-    case _: concernsStorage = true
+    default: concernsStorage = true
     }
   }
 

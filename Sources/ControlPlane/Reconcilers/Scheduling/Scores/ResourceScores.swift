@@ -58,7 +58,7 @@ struct ResourceScores: Hashable {
     switch name {
     case "cpu": taken = saturatingSum(node.scoredCPUMilli, pod.scoredCPUMilli)
     case "memory": taken = saturatingSum(node.scoredMemoryBytes, pod.scoredMemoryBytes)
-    case _:
+    default:
       let asked = pod.requests.amount(ofAny: name)
       guard asked > 0 || name == "ephemeral-storage" else { return nil }
       taken = saturatingSum(node.requested.amount(ofAny: name), asked)
@@ -89,7 +89,7 @@ extension ResourceAmounts {
     case "cpu": cpuMilli
     case "memory": memoryBytes
     case "ephemeral-storage": ephemeralStorageBytes
-    case _: amount(of: name)
+    default: amount(of: name)
     }
   }
 }

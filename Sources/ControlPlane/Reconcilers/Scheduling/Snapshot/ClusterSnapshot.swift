@@ -94,7 +94,7 @@ struct ClusterSnapshot {
     case .pod: replace(AssignedPod(bound: old), by: AssignedPod(bound: new))
     case .node: replaceNode(named: key.name, by: new.flatMap(NodeState.init), in: view)
     case .namespace: namespaceLabels[key.name] = new?.meta.labels
-    case _: break
+    default: break
     }
   }
 

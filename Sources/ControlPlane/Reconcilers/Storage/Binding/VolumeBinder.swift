@@ -35,7 +35,7 @@ public struct VolumeBinder: Reconciler {
     // Events expire, and a claim that still waits must still say why.
     case .event where new == nil:
       return VolumeClaim(old?.subject(in: view)).map { [.object($0.key)] } ?? []
-    case _: return []
+    default: return []
     }
   }
 

@@ -38,7 +38,7 @@ struct VolumeRelease {
           + "no deletable volume plugin matched")
     case "Recycle":
       .warning(volume.object, "VolumeFailedRecycle", "No recycler plugin found for the volume!")
-    case _: nil
+    default: nil
     }
   }
 

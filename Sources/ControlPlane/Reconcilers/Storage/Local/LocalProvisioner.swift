@@ -39,7 +39,7 @@ public struct LocalProvisioner: Reconciler {
       case .node where new?.node?.isReady != true: concerned += view.entries(ofNode: key.name)
       // Events expire, and a failure that lasts must still be told.
       case .event where new == nil: concerned = old?.subject(in: view).map { [$0] } ?? []
-      case _: break
+      default: break
       }
     }
     return concerned.compactMap(VolumePlace.init(of:)).map { .key($0.orderKey) }

@@ -87,7 +87,7 @@ public struct LeasedReporter<Report: LeasedReport>: Sendable {
       lease?.renewalDue = now + Self.renewalInterval
     case (.write(let report), .txn): lease?.written = report
     case (_, .leaseKeepAlive), (_, .refused(.leaseNotFound)): lease = nil
-    case _:
+    default:
       failures += 1
       pausedUntil = now + Backoff.ofCalls.delay(afterFailures: failures, random: &random)
       return

@@ -59,7 +59,7 @@ struct RuleShape {
     case "duration": Self(.duration, bytesMin: 3)
     case "date": Self(.timestamp, bytesMin: 12)
     case "date-time": Self(.timestamp, bytesMin: 21)
-    case _: Self(.string, count: textBytesMax(schema), bytesMin: 2)
+    default: Self(.string, count: textBytesMax(schema), bytesMin: 2)
     }
   }
 
