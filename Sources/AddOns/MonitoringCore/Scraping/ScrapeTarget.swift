@@ -127,7 +127,8 @@ public struct ScrapeTLS: Hashable, Sendable {
 extension URL {
   /// Returns nil unless the text is a URL of `http` or `https`.
   public init?(scraping text: String) {
-    try? self.init(text)
+    guard let url = try? Self(text) else { return nil }
+    self = url
     guard ["http", "https"].contains(scheme) else { return nil }
   }
 }

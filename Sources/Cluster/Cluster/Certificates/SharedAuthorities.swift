@@ -101,9 +101,8 @@ struct SharedAuthorities: Hashable, Sendable {
   }
 
   private func keys(openedBy key: SymmetricKey) throws -> JSONValue {
-    guard
-      let keys = key.open(sealedKeys, context: Self.context).flatMap({ try? JSONValue(parsing: $0) }
-      )
+    guard let text = key.open(sealedKeys, context: Self.context),
+      let keys = try? JSONValue(parsing: text)
     else {
       throw CommandError(
         "pki/cluster.key does not open the CAs' keys", advice: "copy it from another control host")

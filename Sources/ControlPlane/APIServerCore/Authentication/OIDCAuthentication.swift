@@ -21,8 +21,8 @@ enum OIDCAuthentication {
     guard token.utf8.count <= tokenBytesMax else { return nil }
     let parts = token.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
     func json(_ index: Int) -> JSONValue? {
-      Base64.decodeURL(String(decoding: parts[index], as: UTF8.self)).flatMap(
-        { try? JSONValue(untrusted: $0) })
+      Base64.decodeURL(String(decoding: parts[index], as: UTF8.self))
+        .flatMap { try? JSONValue(untrusted: $0) }
     }
     guard parts.count == 3, json(1)?["iss"]?.string == issuer.settings.issuer else { return nil }
     guard let header = json(0), issuer.settings.algorithms.contains(header["alg"]?.string ?? "")

@@ -45,7 +45,8 @@ extension LabelSelector {
     if workload.objectKey?.kind == .replicationController {
       self.init(matchLabels: texts(of: spec["selector"]))
     } else {
-      try? self.init(json: spec["selector"])
+      guard let selector = try? Self(json: spec["selector"]) else { return nil }
+      self = selector
     }
     guard !isEverything, matches(PodTemplate(template).labels) else { return nil }
   }

@@ -83,7 +83,7 @@ struct LostLeaderDemo {
       CommandError(
         "member \(member.name) does not come back", advice: "see \(folder.log(of: member.name))")
     } _: {
-      try? await client.status().leader != 0 ? true : nil
+      ((try? await client.status().leader) ?? 0) != 0 ? true : nil
     }
     await client.close()
     steps.done("member \(member.name)", "is back, started again by the supervisor")
