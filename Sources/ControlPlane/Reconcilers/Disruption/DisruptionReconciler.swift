@@ -53,7 +53,7 @@ public struct DisruptionReconciler: Reconciler {
 
   private func replicas(of workload: StoredObject?, in view: ClusterView) -> Int64? {
     guard let workload else { return nil }
-    do { return try WorkloadScale(of: workload, in: view).replicas } catch { return nil }
+    return try? WorkloadScale(of: workload, in: view).replicas
   }
 
   // MARK: - Planning
@@ -116,9 +116,7 @@ public struct DisruptionReconciler: Reconciler {
   ) {
     let disrupted = budget.status["disruptedPods"]
     let healthy = pods.count { pod in
-      #if PLANTED_BUGS
-        if context.plantedBug == .evictedPodsHealthy { return pod.pod?.isReady == true }
-      #endif
+      if context.plantedBug.is(.evictedPodsHealthy) { return pod.pod?.isReady == true }
       return DisruptionBudget.isHealthy(pod) && disrupted?[pod.meta.name]?.string == nil
     }
     budget.status["observedGeneration"] = .number(budget.stored.meta.generation)

@@ -45,11 +45,8 @@ extension LabelSelector {
     if workload.objectKey?.kind == .replicationController {
       self.init(matchLabels: texts(of: spec["selector"]))
     } else {
-      do throws(LabelSelectorError) {
-        try self.init(json: spec["selector"])
-      } catch {
-        return nil
-      }
+      guard let selector = try? Self(json: spec["selector"]) else { return nil }
+      self = selector
     }
     guard !isEverything, matches(PodTemplate(template).labels) else { return nil }
   }

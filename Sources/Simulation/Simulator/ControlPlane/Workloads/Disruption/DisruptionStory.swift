@@ -9,9 +9,7 @@ import Registry
 /// while others are deleted, replaced and lost.
 struct DisruptionStory: WorkloadStory {
   static let name = "disruption"
-  #if PLANTED_BUGS
-    static let plantedBugs = [PlantedBug.evictedPodsHealthy]
-  #endif
+  static let plantedBugs = [PlantedBug.evictedPodsHealthy]
 
   let reconcilers: [any Reconciler] = [
     DisruptionReconciler(), DeploymentReconciler(kinds: []), ReplicaSetReconciler(),
@@ -85,10 +83,7 @@ struct DisruptionStory: WorkloadStory {
 
   private static func eviction(of pod: StoredObject, _ turn: UserAction.Turn) -> UserAction.Decision
   {
-    do throws(VoluntaryEviction.Refusal) {
-      return .write(try VoluntaryEviction.step(evicting: pod, in: turn.view, at: turn.cluster.now))
-    } catch {
-      return .wait
-    }
+    (try? .write(VoluntaryEviction.step(evicting: pod, in: turn.view, at: turn.cluster.now)))
+      ?? .wait
   }
 }
