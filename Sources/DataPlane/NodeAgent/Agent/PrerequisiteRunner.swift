@@ -7,8 +7,8 @@ import NodeAgentCore
 import Objects
 import Transport
 
-/// Carries out the core's `PrerequisiteCommand`s: by worker threads on the host, by the image service and
-/// by the API server. On the loop's thread only.
+/// Carries out the core's `PrerequisiteCommand`s: by worker threads on the host, by the image
+/// service and by the API server. On the loop's thread only.
 final class PrerequisiteRunner {
   let images: ImageService
   let apiServer: APIServerClient

@@ -2,8 +2,8 @@ public import Base
 import ImageStoreCore
 import Objects
 
-/// Carries out `PrerequisiteCommand`s in memory: the twin of a host with its registry and its API server.
-/// Everything follows from the seed and the commands.
+/// Carries out `PrerequisiteCommand`s in memory: the twin of a host with its registry and its API
+/// server. Everything follows from the seed and the commands.
 public struct HollowHost: Sendable {
   public struct Settings: Hashable, Sendable {
     /// The longest that an answer takes; each draws up to it. With 0 it comes at once.

@@ -7,8 +7,8 @@ import JSON
 import Linux
 import Transport
 
-/// Serves a `BootstrapServer` over HTTPS. A client needs no certificate, and one that has ended counts
-/// too.
+/// Serves a `BootstrapServer` over HTTPS. A client needs no certificate, and one that has ended
+/// counts too.
 final class BootstrapPort: HTTPServerDelegate {
   private let registrar: BootstrapServer
   private let loop: EventLoop
