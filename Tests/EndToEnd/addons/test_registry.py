@@ -201,6 +201,8 @@ class Registry(RegistryCase):
         pinned = repository.push(b"pinned")
         repository.push(b"forgotten")
         repository.delete(repository.push(b"deleted", b"reused", b"amd64", tag="old"))
+        # A collection first records all finished uploads, which would otherwise reset the ages later.
+        self.collect()
         self.age()
         Repository(self.cluster, self.name, PULL_PORT, certificate="n2").verify(pinned)
         unfinished = repository.push_blobs(b"reused", b"uploaded")
@@ -257,8 +259,13 @@ class Upkeep(RegistryCase):
         image = self.repository.push(b"untagged")
         self.age()
         orphan = self.blob_file(self.repository.push_blob(b"orphan")["digest"])
-        self.age(orphan)
-        lab.until(lambda: not orphan.exists(), "a collection")
+
+        def is_collected():
+            # The registry records the upload after its response, which resets the age.
+            with contextlib.suppress(FileNotFoundError):
+                self.age(orphan)
+            return not orphan.exists()
+        lab.until(is_collected, "a collection")
         self.repository.verify(image)
 
     def test_images_outlive_a_restart_and_reach_a_new_node(self):
