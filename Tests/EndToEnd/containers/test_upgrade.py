@@ -25,18 +25,18 @@ class InPlace(unittest.TestCase):
     def setUp(self):
         self.cluster = lab.Cluster()
         self.program = f"{tempfile.mkdtemp(dir=lab.SCRATCH)}/keelson"
-        self.install(OLD or lab.KEELSON)
+        self.install(OLD or lab.KEELSON, padding=1)
         self.addCleanup(self.cluster.down, "--purge")
         self.keelson("up", *([] if FIRST_RELEASE else ["--runtime=process"]))
         self.cluster.port = json.loads(self.read("cluster.json"))["apiServers"][0]["port"]
         self.cluster.tls = self.cluster.tls_of("kubernetes-admin")
         self.command = [lab.KUBECTLS[max(lab.KUBECTLS)], f"--kubeconfig={self.cluster.folder}/kubeconfig"]
 
-    def install(self, source):
+    def install(self, source, padding=2):
         """Replaces the program's file, as a package does."""
         with open(shutil.copy(source, self.program + ".new"), "ab") as file:
             # Bytes behind its end make another version of the same program.
-            file.write(uuid.uuid4().bytes)
+            file.write(uuid.uuid4().bytes * padding)
         os.rename(file.name, self.program)
 
     def keelson(self, *words, **options):
@@ -136,7 +136,8 @@ class InPlace(unittest.TestCase):
         self.assertEqual(self.kubectl("logs", "job/once"), "hello\n")
 
     def test_an_upgrade_waits_while_a_member_is_lost(self):
-        self.install(lab.KEELSON)
+        # Binaries of equal size are compared byte by byte, which is too slow for every test.
+        self.install(lab.KEELSON, padding=1)
         self.assertIn("nothing to go back to", self.keelson("upgrade", "rollback", check=False).stderr)
         member = self.cluster.pid("s3")
         os.kill(member, signal.SIGSTOP)
