@@ -71,7 +71,7 @@ class Job:
         """Runs the process and yields its output. A pipe would stay open if a daemon inherited it."""
         with open(self.log, "ab") as writer, open(self.log, errors="replace") as reader:
             process = subprocess.Popen(
-                [*self.suite.under, *self.suite.command(), *arguments], cwd=PROJECT, process_group=0,
+                [*self.suite.under, *self.suite.command(), *arguments], cwd=PROJECT, start_new_session=True,
                 env=os.environ | self.suite.environment, stdin=subprocess.DEVNULL, stdout=writer, stderr=writer)
             partial, status = "", None
             while status is None:
