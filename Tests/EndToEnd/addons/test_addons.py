@@ -107,7 +107,7 @@ class Bundles(AddOnCase):
         self.cluster.call("DELETE", NAMESPACE)
 
 
-@lab.slow(30)
+@lab.slow(20)
 class Setbacks(AddOnCase):
     def test_data_outlives_disabling(self):
         self.addon("enable")
@@ -157,7 +157,7 @@ class Processes(AddOnCase):
         self.cluster.call("DELETE", f"{definitions}/{name}")
 
 
-@lab.slow(30)
+@lab.slow(15)
 class Upgrades(lab.Case):
     flags = ()
 

@@ -83,7 +83,7 @@ class Demos(DemoCase):
         self.delete(namespace, "namespaces")
 
 
-@lab.slow(30)
+@lab.slow(15)
 class WithoutContainers(DemoCase):
     flags = ("--runtime", "process")
 

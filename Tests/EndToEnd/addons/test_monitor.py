@@ -147,7 +147,7 @@ class ByHand(MonitorCase):
             self.assertIn(done.returncode, (1, 2))
 
 
-@lab.slow(30)
+@lab.slow(20)
 class AtLength(MonitorCase):
     def test_a_page_gives_the_series_that_it_gives_in_prometheus(self):
         target, other = self.serve(), "127.0.0.1:19091"

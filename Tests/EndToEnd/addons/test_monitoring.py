@@ -204,7 +204,7 @@ class Monitoring(lab.Case):
         lab.until(lambda: "__name__" in self.kubectl(*ask, check=False).stdout, "ann's right")
 
 
-@lab.slow(30)
+@lab.slow(10)
 class WithoutRoot(unittest.TestCase):
     def test_a_cluster_of_processes_is_monitored_and_keeps_its_samples(self):
         self.enterContext(lab.another_host())

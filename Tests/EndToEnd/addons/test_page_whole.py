@@ -9,7 +9,7 @@ import page_rig
 from page_rig import MARKUP
 
 
-@lab.slow(30)
+@lab.slow(40)
 class Operations(page_rig.BrowserCase):
     def test_metrics_show_alerts_and_charts(self):
         self.cluster.keelson("addon", "enable", "monitoring")

@@ -249,7 +249,7 @@ class Registry(RegistryCase):
         print(f"{len(pushed)} pushes, {len(removals)} collections", end=" ", file=sys.stderr)
 
 
-@lab.slow(30)
+@lab.slow(20)
 class Upkeep(RegistryCase):
     flags = ("--nodes", "1")
     own_host = True

@@ -149,7 +149,7 @@ class Claims(Case):
             self.assertLess(seconds, 5)
 
 
-@lab.slow(30)
+@lab.slow(15)
 class Misfortunes(Case):
     """The agent finds stand-ins before the real programs, in a folder that begins empty."""
 

@@ -185,7 +185,7 @@ class Images(lab.Case):
         self.assertEqual(self.output(self.job("tools", "tools:1", script, policy="Never")),
                          lab.run("bash", "-c", "echo $BASH_VERSION").stdout + "root\n1777\n")
 
-    @lab.slow(30)
+    @lab.slow(15)
     def test_a_slow_pull_is_shared_tells_its_progress_and_holds_up_no_other(self):
         self.registry.image("slow", marked(size=3 << 20), moods="stall")
         for name in [self.job(name, "fickle.test/slow") for name in ("first", "second")]:
@@ -198,7 +198,7 @@ class Images(lab.Case):
         self.registry.hang_up()
         lab.until(lambda: "slow" in self.cluster.keelson("image", "list").stdout, "the pull")
 
-    @lab.slow(30)
+    @lab.slow(50)
     def test_garbage_goes_oldest_first_until_there_is_room(self):
         self.cluster.keelson("image", "build", "a/built", "--from-host", "busybox")
         names = [f"fickle.test/{name}:latest" for name in ("held", "older", "newer")]

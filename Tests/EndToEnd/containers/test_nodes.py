@@ -148,7 +148,7 @@ class OneNode(NodeCase):
         self.assertRegex(self.failure("above", "Evicted"),
                          r"available: 110Mi\. Container main was using \d+.i, request is 4Mi")
 
-    @lab.slow(30)
+    @lab.slow(10)
     def test_want_of_process_ids_evicts_the_pod_with_most_first(self):
         self.start(*(lab.pod(f"with-{count}", "sleep 3600 & " * count + OBEDIENT)
                      for count in (0, 20, 10)))
@@ -187,7 +187,7 @@ class OneNode(NodeCase):
         path.write_text(json.dumps(json.loads(path.read_text()) | {"boot": "earlier"}))
         self.wait_taints()
 
-    @lab.slow(30)
+    @lab.slow(10)
     def test_pods_are_back_after_a_loss_of_power_before_the_store_is(self):
         token = "/var/run/secrets/kubernetes.io/serviceaccount/token"
         script = f"echo up >>/host/diary; until [ -s {token} ]; do sleep 0.05; done; {OBEDIENT}"

@@ -7,7 +7,7 @@ import machines
 from machines import Machine
 
 
-@lab.slow(30)
+@lab.slow(25)
 class Registry(machines.Case):
     def test_hosts_that_join_later_push_and_pull(self):
         first, second, node = (self.enterContext(Machine(name, number))

@@ -18,7 +18,7 @@ def advertise_router():
                       ("ff02::1", 0, 0, socket.if_nametoindex("switch")))
 
 
-@lab.slow(30)
+@lab.slow(20)
 class DualStack(machines.Case):
     def test_pods_of_two_hosts_meet_over_ipv6_and_the_hosts_keep_their_router(self):
         first, second = hosts = [self.enterContext(Machine(f"m{number}", number)) for number in (1, 2)]

@@ -9,7 +9,7 @@ from machines import Machine
 TARGETS = "/api/v1/namespaces/keelson-monitoring/services/prometheus:9090/proxy/api/v1/targets"
 
 
-@lab.slow(30)
+@lab.slow(20)
 class Monitored(machines.Case):
     def test_the_components_of_hosts_that_join_later_are_scraped(self):
         first, second, node = [self.enterContext(Machine(name, number))

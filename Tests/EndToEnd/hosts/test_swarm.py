@@ -14,7 +14,7 @@ services:
 """
 
 
-@lab.slow(30)
+@lab.slow(50)
 class Swarm(machines.Case):
     def await_greeting(self, host):
         command = ["curl", "--silent", "--max-time", "2", f"http://{host.address}:8080/"]

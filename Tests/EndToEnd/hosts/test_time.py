@@ -8,7 +8,7 @@ from machines import Machine
 from test_renewal import Load
 
 
-@lab.slow(30)
+@lab.slow(150)
 class ShortTerms(machines.Case):
     def test_no_request_fails_while_leaves_and_authorities_end(self):
         first, second, third, node = hosts = [

@@ -5,7 +5,7 @@ import marathon_rig
 from marathon_rig import CHECK, IMAGE, SERVE, page, web
 
 
-@lab.slow(30)
+@lab.slow(15)
 class Apps(marathon_rig.Case):
     def test_an_unhealthy_task_is_told_of_and_started_again(self):
         next_event = self.listen("health_status_changed_event")
@@ -55,7 +55,7 @@ class Apps(marathon_rig.Case):
         self.assertEqual(self.kubectl("get", "deployments,services", "-oname").stdout, "")
 
 
-@lab.slow(30)
+@lab.slow(15)
 class AtLength(marathon_rig.Case):
     def test_constraints_choose_nodes_and_a_host_port_opens_one(self):
         mapping = {"containerPort": 80, "hostPort": 8088}

@@ -11,7 +11,7 @@ import requests
 from marathon_rig import IMAGE, sick, web
 
 
-@lab.slow(30)
+@lab.slow(10)
 class Process(marathon_rig.Case):
     def test_rbac_decides(self):
         viewer = self.token_of("viewer")
@@ -44,7 +44,7 @@ class Process(marathon_rig.Case):
         self.assertEqual(self.request("POST", "/v2/apps", web("mine")).status_code, 409)
 
 
-@lab.slow(30)
+@lab.slow(45)
 class AtLength(marathon_rig.Case):
     def test_it_is_certified_for_a_further_address(self):
         self.addCleanup(self.cluster.keelson, "addon", "enable", "marathon", "--set=address=")
@@ -73,7 +73,7 @@ class AtLength(marathon_rig.Case):
         self.assertRaises(requests.RequestException, list, stream.iter_content(1 << 20))
 
 
-@lab.slow(30)
+@lab.slow(10)
 class Removal(marathon_rig.Case):
     def enable(self):
         self.cluster.keelson("addon", "enable", "marathon", f"--set=image={IMAGE}")

@@ -59,7 +59,7 @@ class Reservations(OffersCase):
         print(f"bound after {waited:.1f} s", flush=True)
         self.assertAlmostEqual(waited, 30, delta=2)
 
-    @lab.slow(30)
+    @lab.slow(35)
     def test_idle_frameworks_hold_a_pod_up_for_one_offer(self):
         framework = Framework("idle")
         offer = framework.take_offer()
@@ -67,7 +67,7 @@ class Reservations(OffersCase):
         self.assert_held_for_30_seconds(offer)
         self.assertIn({"offer_id": offer.offer["id"]}, framework.rescinded)
 
-    @lab.slow(30)
+    @lab.slow(40)
     def test_an_offer_ends_without_the_master(self):
         offer = Framework("forsaken").take_offer()
         # A process that was killed would be started again, and would free the room itself.

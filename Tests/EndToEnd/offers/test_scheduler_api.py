@@ -58,7 +58,7 @@ class Tasks(OffersCase):
         lab.until(lambda: not pods_in("mesos"), "the end of the tasks")
         self.assertEqual(Framework("lasting", first.id).errors, ["Framework has been removed"])
 
-    @lab.slow(30)
+    @lab.slow(10)
     def test_the_example_of_the_manual(self):
         script = re.search(r"```python\n(.*?)```", MANUAL.read_text(), re.DOTALL)[1]
         variables = {"MASTER": self.cluster.master, "CA": self.cluster.master_ca,

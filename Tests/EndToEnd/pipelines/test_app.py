@@ -21,7 +21,7 @@ class AppCase(lab.Case):
             "app", "new", str(folder), "-n", self.namespace, *flags, **options)
 
 
-@lab.slow(30)
+@lab.slow(25)
 class App(AppCase):
     def test_a_folder_answers_at_the_printed_address(self):
         long_name = "ü " * 60
@@ -64,7 +64,7 @@ class Gateway(lab.Case):
         self.assertEqual(self.status(for_api, "POST", own), 401)
 
 
-@lab.slow(30)
+@lab.slow(85)
 class MoreApps(AppCase):
     def test_a_relative_mount_lies_in_the_working_folder(self):
         dockerfile = DOCKERFILE.replace("busybox", "busybox AS base") + (

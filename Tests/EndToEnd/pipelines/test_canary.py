@@ -46,7 +46,7 @@ class CanaryCase(PipelineCase):
         lab.until(lambda: all(answer(self.url) == "good" for _ in range(50)), "only good answers")
 
 
-@lab.slow(30)
+@lab.slow(45)
 class AnnotatedDeployment(CanaryCase):
     def test_a_good_push_is_promoted_and_a_bad_one_is_taken_back(self):
         self.annotate("web")
@@ -61,7 +61,7 @@ class AnnotatedDeployment(CanaryCase):
         self.check_bad_push()
 
 
-@lab.slow(30)
+@lab.slow(35)
 class Rollout(CanaryCase):
     def test_a_good_push_passes_and_a_bad_one_is_taken_back(self):
         spec = self.get("web", "deployments")["spec"]

@@ -11,7 +11,7 @@ from pipeline_rig import DOCKERFILE, PipelineCase, answer, enable
 UNWATCHED = {"pollSeconds": 0}
 
 
-@lab.slow(30)
+@lab.slow(25)
 class Approval(PipelineCase):
     def test_only_the_approved_release_is_deployed(self):
         smoke = {"name": "smoke", "image": "busybox", "servePort": 8080,
@@ -30,7 +30,7 @@ class Approval(PipelineCase):
         self.assertIn("does not wait", self.pipeline("approve", "web-1", check=False).stderr)
 
 
-@lab.slow(30)
+@lab.slow(35)
 class Hooks(PipelineCase):
     def test_a_push_need_not_wait_for_the_next_look(self):
         self.push("one")
@@ -50,7 +50,7 @@ class Hooks(PipelineCase):
         self.wait_answer("three")
 
 
-@lab.slow(30)
+@lab.slow(35)
 class Interruptions(PipelineCase):
     def test_kills_and_disabling_lose_and_repeat_nothing(self):
         self.push("one")
@@ -78,7 +78,7 @@ class Interruptions(PipelineCase):
         return sum("startTime" in stage for stage in self.status("web-1").get("stages", []))
 
 
-@lab.slow(30)
+@lab.slow(35)
 class Failures(PipelineCase):
     def fails_with(self, text, *flags):
         done = self.pipeline("run", "web", *flags, check=False)
@@ -106,7 +106,7 @@ class Failures(PipelineCase):
         self.fails_with("quota")
 
 
-@lab.slow(30)
+@lab.slow(25)
 class Watching(PipelineCase):
     def wait_message(self, text):
         lab.until(lambda: text in self.status("web", "pipelines").get("message", ""),

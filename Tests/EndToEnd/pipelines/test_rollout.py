@@ -4,7 +4,7 @@ import lab
 from pipeline_rig import PipelineCase
 
 
-@lab.slow(30)
+@lab.slow(35)
 class Rollout(PipelineCase):
     GROUPS = PipelineCase.GROUPS | {"rollouts": "keelson.dev"}
 

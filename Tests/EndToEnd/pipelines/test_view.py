@@ -10,7 +10,7 @@ from page_rig import MARKUP, BrowserCase
 from pipeline_rig import AUTHOR, PipelineCase
 
 
-@lab.slow(30)
+@lab.slow(25)
 class View(PipelineCase, BrowserCase):
     def test_stages_come_live_and_a_failure_stays_text(self):
         self.show("pipelines")

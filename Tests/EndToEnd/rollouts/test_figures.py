@@ -10,7 +10,7 @@ import shop
 CALLS = 10_000
 
 
-@lab.slow(30)
+@lab.slow(175)
 class Figures(shop.Case):
     def switch(self, version, calls):
         """Returns for each node how long after the request its last call to the old version began.

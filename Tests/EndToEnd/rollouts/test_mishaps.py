@@ -10,7 +10,7 @@ import shop
 HALF = {"canary": {"steps": [{"setWeight": 50}, {"pause": {}}], "scaleDownDelaySeconds": 0}}
 
 
-@lab.slow(30)
+@lab.slow(55)
 class Mishaps(shop.Case):
     def start_canary(self, **options):
         self.start(HALF, **options)

@@ -5,7 +5,7 @@ import swarm_lab
 from test_verbs import SERVER
 
 
-@lab.slow(30)
+@lab.slow(25)
 class Updates(swarm_lab.Case):
     def setUp(self):
         self.keelson("service create --name web --replicas 2 --stop-grace-period 1s -p 8001:80"

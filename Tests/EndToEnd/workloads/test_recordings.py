@@ -16,6 +16,6 @@ class Recordings(unittest.TestCase):
     def test_common_cases(self):
         self.replay(corners=False)
 
-    @lab.slow(60)
+    @lab.slow(20)
     def test_corner_cases(self):
         self.replay(corners=True)

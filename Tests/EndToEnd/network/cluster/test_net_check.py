@@ -199,7 +199,7 @@ class IPv4(Faults, lab.Case):
             self.assertIn(advice, self.check(words).stderr)
 
 
-@lab.slow(30)
+@lab.slow(20)
 class IPv6(Faults, lab.Case):
     flags = ("--nodes", "3", "--dual-stack")
     own_host, family = True, V6

@@ -200,7 +200,7 @@ class DualStackBridge(TruthTable, lab.Case):
         cls.addClassCleanup(cls.nodes["n1"].ip, "link delete cni0")
 
 
-@lab.slow(30)
+@lab.slow(15)
 class DualStackHostRoutes(TruthTable, lab.Case):
     flags = ("--nodes", "3", "--dual-stack")
     own_host, families = True, (V4, V6)
