@@ -116,7 +116,7 @@ def has_run(pod):
     return False
 
 
-@lab.slow(900)
+@lab.slow(250)
 class Corpus(unittest.TestCase):
     maxDiff = None
 
