@@ -26,7 +26,7 @@ import Testing
     (.seconds(2), "2s"), (.seconds(60), "1m0s"), (.milliseconds(5_445_300), "1h30m45.3s"),
   ])
   func `durations drop what is zero behind the point`(duration: Duration, text: String) {
-    #expect(GoText.duration(duration) == text)
+    #expect(duration.goText == text)
   }
 
   // Recorded: `endpoint status`; 82854982 is go-humanize's own example.

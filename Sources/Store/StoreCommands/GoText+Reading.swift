@@ -86,37 +86,6 @@ extension GoText {
     return "strconv.ParseInt: parsing \(quoted(text)): \(reason)"
   }
 
-  /// time.Duration's String: `1.5ms`, `5.000814943s`, `1m0s`.
-  static func duration(_ duration: Duration) -> String {
-    let (seconds, attoseconds) = duration.components
-    let nanoseconds = seconds * 1_000_000_000 + attoseconds / 1_000_000_000
-    if nanoseconds == 0 { return "0s" }
-    let sign = nanoseconds < 0 ? "-" : ""
-    let size = nanoseconds.magnitude
-    switch size {
-    case ..<1_000: return "\(sign)\(size)ns"
-    case ..<1_000_000: return sign + decimal(size, unit: 1_000) + "µs"
-    case ..<1_000_000_000: return sign + decimal(size, unit: 1_000_000) + "ms"
-    default:
-      let total = size / 1_000_000_000
-      let (hours, minutes) = (total / 3600, total / 60 % 60)
-      var text = sign
-      if hours > 0 { text += "\(hours)h" }
-      if total >= 60 { text += "\(minutes)m" }
-      return text + decimal(size % 60_000_000_000, unit: 1_000_000_000) + "s"
-    }
-  }
-
-  /// `size / unit` without trailing zeros.
-  private static func decimal(_ size: UInt64, unit: UInt64) -> String {
-    let fraction = size % unit
-    if fraction == 0 { return "\(size / unit)" }
-    var digits = String(fraction)
-    digits = String(repeating: "0", count: String(unit).count - 1 - digits.count) + digits
-    while digits.hasSuffix("0") { digits.removeLast() }
-    return "\(size / unit).\(digits)"
-  }
-
   /// go-humanize's Bytes: decimal units, one decimal below 10.
   static func humanized(_ bytes: Int64) -> String {
     let units = ["B", "kB", "MB", "GB", "TB", "PB", "EB"]

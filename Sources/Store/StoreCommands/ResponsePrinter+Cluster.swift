@@ -160,7 +160,7 @@ extension ResponsePrinter {
       for one in health {
         field("Endpoint", GoText.quoted(one.endpoint), into: &out)
         field("Health", one.error == nil, into: &out)
-        field("Took", GoText.duration(one.took), into: &out)
+        field("Took", one.took.goText, into: &out)
         field("Error", one.error ?? "", into: &out)
         out.writeLine("")
       }
@@ -168,7 +168,7 @@ extension ResponsePrinter {
       var table = TextTable(["endpoint", "health", "took", "error"])
       for one in health {
         table.add([
-          one.endpoint, "\(one.error == nil)", GoText.duration(one.took), one.error ?? "",
+          one.endpoint, "\(one.error == nil)", one.took.goText, one.error ?? "",
         ])
       }
       out.write(table.text)
@@ -182,7 +182,7 @@ extension ResponsePrinter {
     if let error = health.error {
       errors.writeLine("\(health.endpoint) is unhealthy: failed to commit proposal: \(error)")
     } else {
-      let took = GoText.duration(health.took)
+      let took = health.took.goText
       out.writeLine(
         "\(health.endpoint) is healthy: successfully committed proposal: took = \(took)")
     }
@@ -194,7 +194,7 @@ extension EndpointHealth {
     var object = GoObject()
     object.add("endpoint", .string(endpoint))
     object.add("health", .bool(error == nil))
-    object.add("took", .string(GoText.duration(took)))
+    object.add("took", .string(took.goText))
     object.add("error", nonempty: error ?? "")
     return object.value
   }

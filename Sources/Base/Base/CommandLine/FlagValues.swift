@@ -65,7 +65,7 @@ public struct FlagValues: Sendable {
 
   /// Zero where neither given nor defaulted.
   public func duration(_ name: String) -> Duration {
-    FlagValue.duration(only(name, .duration)) ?? .zero
+    Duration(goText: only(name, .duration)) ?? .zero
   }
 
   public func repeated(_ name: String) -> [String] {
@@ -106,7 +106,7 @@ enum FlagValue {
       case .text, .repeated: true
       case .boolean: boolean(text) != nil
       case .integer: Int64(text) != nil
-      case .duration: duration(text) != nil
+      case .duration: Duration(goText: text) != nil
       }
     return isValid ? nil : expectation(of: kind)
   }
@@ -137,73 +137,5 @@ enum FlagValue {
     case "0", "f", "F", "FALSE", "false", "False": false
     default: nil
     }
-  }
-
-  /// Go's time.ParseDuration: decimal numbers with units, such as `1h30m`, `1.5s` or `-2ms`.
-  static func duration(_ text: String) -> Duration? {
-    var rest = Substring(text)
-    var sign: Int64 = 1
-    if let first = rest.first, first == "-" || first == "+" {
-      sign = first == "-" ? -1 : 1
-      rest = rest.dropFirst()
-    }
-    if rest == "0" { return .zero }
-    guard !rest.isEmpty else { return nil }
-    var total: Int64 = 0
-    while !rest.isEmpty {
-      guard let part = leadingPart(of: &rest) else { return nil }
-      let (sum, overflow) = total.addingReportingOverflow(part)
-      if overflow { return nil }
-      total = sum
-    }
-    return .nanoseconds(sign * total)
-  }
-
-  /// Takes one `<number><unit>` off the front: nanoseconds.
-  private static func leadingPart(of rest: inout Substring) -> Int64? {
-    let whole = rest.prefix { $0.isASCII && $0.isNumber }
-    rest = rest.dropFirst(whole.count)
-    var fraction = Substring()
-    if rest.first == "." {
-      rest = rest.dropFirst()
-      fraction = rest.prefix { $0.isASCII && $0.isNumber }
-      rest = rest.dropFirst(fraction.count)
-    }
-    guard !whole.isEmpty || !fraction.isEmpty else { return nil }
-    let unit = rest.prefix { !($0.isASCII && $0.isNumber) && $0 != "." }
-    rest = rest.dropFirst(unit.count)
-    guard let scale = nanoseconds(of: unit) else { return nil }
-    guard let value = Int64(whole.isEmpty ? "0" : whole) else { return nil }
-    let (product, overflow) = value.multipliedReportingOverflow(by: scale)
-    if overflow { return nil }
-    var extra: Int64 = 0
-    var place = scale
-    for digit in fraction {
-      place /= 10
-      extra += Int64(digit.wholeNumberValue ?? 0) * place
-    }
-    let (sum, sumOverflow) = product.addingReportingOverflow(extra)
-    return sumOverflow ? nil : sum
-  }
-
-  private static func nanoseconds(of unit: Substring) -> Int64? {
-    switch unit {
-    case "ns": 1
-    case "us", "\u{B5}s", "\u{3BC}s": 1_000
-    case "ms": 1_000_000
-    case "s": 1_000_000_000
-    case "m": 60_000_000_000
-    case "h": 3_600_000_000_000
-    default: nil
-    }
-  }
-}
-
-extension Duration {
-  /// Go's time.ParseDuration, as flags of that kind are read; nil where `goText` is no duration or
-  /// lasts more than 292 years.
-  public init?(goText: String) {
-    guard let duration = FlagValue.duration(goText) else { return nil }
-    self = duration
   }
 }

@@ -129,7 +129,7 @@ extension CronSchedule {
     let every = "@every "
     guard text.hasPrefix(every) else { throw Problem(text: "unrecognized descriptor: \(text)") }
     let duration = String(text.dropFirst(every.count))
-    guard let nanoseconds = GoDuration.nanoseconds(duration) else {
+    guard let nanoseconds = Duration(goText: duration)?.nanoseconds else {
       throw Problem(text: "failed to parse duration \(text): time: \(durationComplaint(duration))")
     }
     return .every(max(1, nanoseconds / 1_000_000_000))
@@ -144,7 +144,7 @@ extension CronSchedule {
       rest = rest.drop(while: isNumeric)
       let unit = String(rest.prefix { !isNumeric($0) })
       if unit.isEmpty { return "missing unit in \(whole)" }
-      if GoDuration.nanoseconds("1" + unit) == nil {
+      if Duration(goText: "1" + unit) == nil {
         return "unknown unit \(GoText.quoted(unit)) in \(whole)"
       }
       rest = rest.dropFirst(unit.count)

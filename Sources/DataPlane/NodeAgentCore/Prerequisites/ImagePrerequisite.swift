@@ -68,7 +68,7 @@ struct ImagePrerequisite: Sendable {
     case .present(let image):
       arrive(image, "Container image \"\(name)\" already present on machine", &turn)
     case .pulled(let image):
-      let took = GoDuration.text(nanoseconds: (turn.now - asked.since).milliseconds * 1_000_000)
+      let took = Duration.milliseconds((turn.now - asked.since).milliseconds).goText
       let size = "Image size: \(image.sizeBytes) bytes."
       arrive(image, "Successfully pulled image \"\(name)\" in \(took). \(size)", &turn)
     case .absent:

@@ -104,7 +104,7 @@ struct ContainerReading {
 
   /// The kubelet's words (kuberuntime doBackOff).
   private static func backOff(_ delay: Duration, of container: String, in pod: Pod) -> String {
-    let text = GoDuration.text(nanoseconds: delay.milliseconds * 1_000_000)
+    let text = Duration.milliseconds(delay.milliseconds).goText
     return "back-off \(text) restarting failed container=\(container) "
       + "pod=\(pod.name)_\(pod.namespace)(\(pod.uid))"
   }

@@ -50,33 +50,9 @@ extension Library {
 }
 
 extension Value {
-  private static let nanosecondsByUnit: [Substring: Int128] = [
-    "ns": 1, "us": 1000, "µs": 1000, "μs": 1000, "ms": 1_000_000, "s": 1_000_000_000,
-    "m": 60_000_000_000, "h": 3_600_000_000_000,
-  ]
-
-  /// Reads a duration as Go writes it, such as `-1h30.5m`.
+  /// Parses a Go duration such as `-1h30.5m`.
   public init?(goDuration text: String) {
-    var rest = text.dropFirst(text.first == "-" || text.first == "+" ? 1 : 0)
-    func take(while holds: (Character) -> Bool) -> Substring {
-      let taken = rest.prefix(while: holds)
-      rest = rest[taken.endIndex...]
-      return taken
-    }
-    func isDigit(_ character: Character) -> Bool { character.isASCII && character.isNumber }
-    var total: Int128 = 0
-    if rest == "0" { rest = "0s" }
-    repeat {
-      let (whole, point) = (take(while: isDigit), take { $0 == "." })
-      let fraction = take(while: isDigit).prefix(18)
-      guard point.count <= 1, !(whole + fraction).isEmpty, let count = UInt64("0" + whole),
-        let part = Int128("0" + fraction),
-        let unit = Self.nanosecondsByUnit[take { $0 != "." && !isDigit($0) }]
-      else { return nil }
-      total += Int128(count) * unit + part * unit / fraction.reduce(1) { scale, _ in scale * 10 }
-      guard total <= 1 << 63 else { return nil }
-    } while !rest.isEmpty
-    guard let nanoseconds = Int64(exactly: text.first == "-" ? -total : total) else { return nil }
-    self = .duration(nanoseconds: nanoseconds)
+    guard let duration = Duration(goText: text) else { return nil }
+    self = .duration(nanoseconds: duration.nanoseconds)
   }
 }

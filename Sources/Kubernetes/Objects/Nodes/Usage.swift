@@ -51,13 +51,13 @@ public struct UsageWindow: Hashable, Sendable {
   /// Reads the members `timestamp` and `window` of an object.
   init?(of json: JSONValue) {
     guard let end = json["timestamp"]?.string.flatMap(WallTime.init(rfc3339:)),
-      let nanoseconds = json["window"]?.string.flatMap(GoDuration.nanoseconds), nanoseconds >= 0
+      let length = json["window"]?.string.flatMap(Duration.init(goText:)), length >= .zero
     else { return nil }
-    self.init(end: end, length: .nanoseconds(nanoseconds))
+    self.init(end: end, length: length)
   }
 
   /// The length as Go prints it: `10.5s`.
-  public var lengthText: String { GoDuration.text(nanoseconds: length.nanoseconds) }
+  public var lengthText: String { length.goText }
 }
 
 /// The usage of the containers that run in one pod.

@@ -11,7 +11,7 @@ enum SpecialForms {
     case .quantity: return try .string(text(bytes, field: 1))
     case .intOrString: return try intOrString(bytes)
     case .time, .microTime: return try time(bytes, isMicro: form == .microTime)
-    case .duration: return try .string(GoDuration.text(nanoseconds: number(bytes, field: 1)))
+    case .duration: return try .string(Duration.nanoseconds(number(bytes, field: 1)).goText)
     case .any, .anyObject:
       var reader = ProtobufReader(bytes)
       var raw = Bytes()
@@ -169,7 +169,7 @@ enum SpecialForms {
       buffer.write(
         varint: form == .microTime ? UInt64(nanoseconds(of: text)) : 0, field: 2)
     case .duration:
-      guard let text = value.string, let nanoseconds = GoDuration.nanoseconds(text) else {
+      guard let text = value.string, let nanoseconds = Duration(goText: text)?.nanoseconds else {
         return nil
       }
       buffer.write(varint: UInt64(bitPattern: nanoseconds), field: 1)
