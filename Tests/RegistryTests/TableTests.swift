@@ -328,13 +328,12 @@ private func state(_ state: JSONValue, restarts: Int64 = 0, ready: Bool = false)
   }
 
   @Test func `columns line up as kubectl's do`() {
-    var table = TableText()
+    var table = TextTable.kubectl
     #expect(
-      table.lines([["NAME", "READY", "AGE"], ["a", "1/1", "3s"]])
+      table.append([["NAME", "READY", "AGE"], ["a", "1/1", "3s"]])
         == "NAME   READY   AGE\na      1/1     3s\n")
     // Rows that come later keep to the columns.
-    #expect(table.lines([["b", "0/1", "4s"]]) == "b      0/1     4s\n")
-    var narrow = TableText()
-    #expect(narrow.lines([["A", "B"]]) == "A     B\n")
+    #expect(table.append([["b", "0/1", "4s"]]) == "b      0/1     4s\n")
+    #expect(TextTable.kubectl.text([["A", "B"]]) == "A     B\n")
   }
 }

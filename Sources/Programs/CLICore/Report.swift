@@ -1,5 +1,5 @@
+import Base
 public import JSON
-import Schemas
 
 /// Holds a command's answer, for people and for programs.
 public struct Report: Sendable {
@@ -11,7 +11,6 @@ public struct Report: Sendable {
 
   /// Lines rows up as kubectl does. A table without rows has no heading either.
   static func table(_ heading: [String], _ rows: [[String]]) -> String {
-    var table = TableText()
-    return rows.isEmpty ? "" : table.lines([heading] + rows)
+    rows.isEmpty ? "" : TextTable.kubectl.text([heading] + rows)
   }
 }

@@ -28,9 +28,7 @@ public struct BackupSummary: Sendable {
       return
         "\"Hash\" : \(hash)\n\"Revision\" : \(revision)\n\"Keys\" : \(keys)\n\"Size\" : \(bytes)\n"
     case .table:
-      var table = TextTable(["hash", "revision", "total keys", "total size"])
-      table.add(cells)
-      return table.text
+      return TextTable.bordered(["hash", "revision", "total keys", "total size"], [cells])
     case .protobuf: throw OutputFormat.protobuf.unsupported
     }
   }

@@ -128,14 +128,7 @@ struct NodeDiff: Hashable, Sendable {
         row.difference.isEmpty ? "none" : row.difference,
       ])
     }
-    let widths = (0..<5).map { column in lines.map { $0[column].count }.max() ?? 0 }
-    return lines.map { line in
-      let cells = zip(line, widths).enumerated().map { place, cell in
-        // No spaces at a line's end.
-        place == 4 ? cell.0 : cell.0 + String(repeating: " ", count: cell.1 - cell.0.count + 2)
-      }
-      return cells.joined() + "\n"
-    }.joined()
+    return TextTable.plain.text(lines)
   }
 
   func json(node: String) -> JSONValue {

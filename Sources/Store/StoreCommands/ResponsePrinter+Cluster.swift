@@ -46,9 +46,8 @@ extension ResponsePrinter {
     case .json: out.writeLine(goJSON: response.goJSON)
     case .fields: renderFields(response, into: &out)
     case .table:
-      var table = TextTable(["ID", "Status", "Name", "Peer Addrs", "Client Addrs", "Is Learner"])
-      for member in response.members { table.add(cells(member)) }
-      out.write(table.text)
+      let headings = ["ID", "Status", "Name", "Peer Addrs", "Client Addrs", "Is Learner"]
+      out.write(TextTable.bordered(headings, response.members.map(cells)))
     case .protobuf: out.write(response.encoded)
     }
   }
@@ -87,12 +86,11 @@ extension ResponsePrinter {
           answers.map { ["Endpoint": .string($0.endpoint), "Status": $0.response.goJSON] }))
     case .fields: for answer in answers { renderFields(answer, into: &out) }
     case .table:
-      var table = TextTable([
+      let headings = [
         "endpoint", "ID", "version", "db size", "is leader", "is learner", "raft term",
         "raft index", "raft applied index", "errors",
-      ])
-      for answer in answers { table.add(cells(answer)) }
-      out.write(table.text)
+      ]
+      out.write(TextTable.bordered(headings, answers.map(cells)))
     case .protobuf: throw style.format.unsupported
     }
   }
@@ -142,9 +140,8 @@ extension ResponsePrinter {
         out.writeLine("")
       }
     case .table:
-      var table = TextTable(["endpoint", "hash"])
-      for answer in answers { table.add([answer.endpoint, "\(answer.response.hash)"]) }
-      out.write(table.text)
+      let rows = answers.map { [$0.endpoint, "\($0.response.hash)"] }
+      out.write(TextTable.bordered(["endpoint", "hash"], rows))
     case .protobuf: throw style.format.unsupported
     }
   }
@@ -165,13 +162,8 @@ extension ResponsePrinter {
         out.writeLine("")
       }
     case .table:
-      var table = TextTable(["endpoint", "health", "took", "error"])
-      for one in health {
-        table.add([
-          one.endpoint, "\(one.error == nil)", one.took.goText, one.error ?? "",
-        ])
-      }
-      out.write(table.text)
+      let rows = health.map { [$0.endpoint, "\($0.error == nil)", $0.took.goText, $0.error ?? ""] }
+      out.write(TextTable.bordered(["endpoint", "health", "took", "error"], rows))
     case .protobuf: throw style.format.unsupported
     }
   }

@@ -2,7 +2,6 @@ import AddOnBundles
 import Base
 public import CommandKit
 import EventLoop
-import Schemas
 
 extension Command {
   public static let addOn = Command(
@@ -30,9 +29,8 @@ extension Command {
         if let record, record.state == .enabled { trouble = try await session.trouble(of: record) }
         listing.add(addOn, record: record, trouble: trouble)
       }
-      var (overview, settings) = (TableText(), TableText())
-      say(overview.lines(listing.overview), terminator: "")
-      if !named.isEmpty { say("\n" + settings.lines(listing.settings), terminator: "") }
+      say(TextTable.kubectl.text(listing.overview), terminator: "")
+      if !named.isEmpty { say("\n" + TextTable.kubectl.text(listing.settings), terminator: "") }
       if !listing.notes.isEmpty { say("\n" + listing.notes.joined(separator: "\n")) }
       return listing.isHealthy ? 0 : 1
     }

@@ -2,7 +2,6 @@ import Base
 import ClusterCore
 import CommandKit
 import Crypto
-import Schemas
 
 /// The table of `keelson certs`: which certificate ends when, and what happens to it next.
 struct CertificateTable {
@@ -38,10 +37,7 @@ struct CertificateTable {
     }
   }
 
-  var text: String {
-    var table = TableText()
-    return table.lines(rows)
-  }
+  var text: String { TextTable.kubectl.text(rows) }
 
   private mutating func add(
     _ succession: Succession, of door: TrustDomain, under terms: CertificateTerms

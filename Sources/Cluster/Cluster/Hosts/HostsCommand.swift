@@ -4,7 +4,6 @@ public import CommandKit
 import EventLoop
 import JSON
 import Linux
-import Schemas
 
 extension Command {
   public static let hosts = Command(
@@ -31,8 +30,7 @@ extension Command {
           host.roles.contains(.node) ? pods?.description ?? "-" : "-",
         ]
       }
-      var table = TableText()
-      say(table.lines([["NAME", "ADDRESS", "ROLES", "PODS"]] + rows), terminator: "")
+      say(TextTable.kubectl.text([["NAME", "ADDRESS", "ROLES", "PODS"]] + rows), terminator: "")
       return 0
     }
   }

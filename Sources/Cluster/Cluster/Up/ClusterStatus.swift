@@ -315,7 +315,7 @@ struct ClusterStatus {
     }
     rows += addOns.map { Self.row($0, $1, $1 == nil ? "not running" : "runs") }
     let footer = (network?.footer ?? "") + alarms.text + (unreadableKeys ?? "")
-    return columns(rows + (network?.rows ?? [])) + footer
+    return TextTable.indented.text(rows + (network?.rows ?? [])) + footer
   }
 
   static func row(_ name: String, _ process: ProcessStatus?, _ state: String) -> [String] {

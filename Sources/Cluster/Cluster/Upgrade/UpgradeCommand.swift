@@ -1,6 +1,5 @@
 import Base
 public import CommandKit
-import Schemas
 
 extension Command {
   public static let upgrade = Command(
@@ -23,8 +22,7 @@ extension Command {
           ? [$0.name, Program($0.running.program).version, "another program"]
           : [$0.name, ProductVersion.text, "other flags"]
       }
-      var table = TableText()
-      if !rows.isEmpty { say(table.lines([["PROCESS", "VERSION", "RUNS"]] + rows)) }
+      if !rows.isEmpty { say(TextTable.kubectl.text([["PROCESS", "VERSION", "RUNS"]] + rows)) }
       try await upgrade.check(changes)
       say(
         rows.isEmpty ? upToDate : "keelson upgrade apply replaces these by \(ProductVersion.text).")

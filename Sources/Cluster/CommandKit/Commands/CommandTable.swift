@@ -83,10 +83,6 @@ public struct CommandTable: Sendable {
   }
 
   private static func list(_ title: String, _ entries: [(name: String, text: String)]) -> String {
-    let width = (entries.map(\.name.count).max() ?? 0) + 2
-    return entries.reduce("\(title):\n") { text, entry in
-      let gap = String(repeating: " ", count: width - entry.name.count)
-      return text + "  \(entry.name)\(gap)\(entry.text)\n"
-    }
+    "\(title):\n" + TextTable.indented.text(entries.map { [$0.name, $0.text] })
   }
 }

@@ -34,24 +34,3 @@ public func mebibytes(_ bytes: UInt64) -> String {
   let tenths = (bytes * 10 + (1 << 19)) >> 20
   return "\(tenths / 10).\(tenths % 10) MiB"
 }
-
-/// Rows of texts in columns that line up, two spaces apart.
-public func columns(_ rows: [[String]]) -> String {
-  var widths: [Int] = []
-  for row in rows {
-    for (index, cell) in row.enumerated() {
-      if index == widths.count { widths.append(0) }
-      widths[index] = max(widths[index], cell.count)
-    }
-  }
-  return rows.map { row in
-    var line = ""
-    for (index, cell) in row.enumerated() {
-      line += cell
-      if index + 1 < row.count {
-        line += String(repeating: " ", count: widths[index] - cell.count + 2)
-      }
-    }
-    return "  " + line + "\n"
-  }.joined()
-}

@@ -1,4 +1,4 @@
-import Schemas
+import Base
 
 /// A chain of causes from what was wanted of an object to what blocks it.
 public struct Explanation: Hashable, Sendable {
@@ -35,8 +35,7 @@ public struct Explanation: Hashable, Sendable {
 
   /// The numbers behind the sentence, as lines; empty where there are none.
   public var details: String {
-    var layout = TableText()
-    let parts = [layout.lines(table), notes.map { $0 + "\n" }.joined()]
+    let parts = [TextTable.kubectl.text(table), notes.map { $0 + "\n" }.joined()]
     return parts.filter { !$0.isEmpty }.joined(separator: "\n")
   }
 }

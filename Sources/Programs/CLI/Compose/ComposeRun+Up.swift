@@ -31,7 +31,7 @@ extension ComposeRun {
     try await start.run()
     let started = translation.project.services.map(\.objectName)
     if isAttached { try await attach(to: started, untilExitOf: decisive, by: access) }
-    say(columns(try await access.table(of: started)), terminator: "")
+    say(TextTable.indented.text(try await access.table(of: started)), terminator: "")
   }
 
   private func translation() throws -> Translation {

@@ -28,7 +28,9 @@ struct ComposeRun: Sendable {
 
   func list() async throws {
     let table = try await access().table(of: services)
-    guard values.boolean("quiet") else { return say(columns(table), terminator: "") }
+    guard values.boolean("quiet") else {
+      return say(TextTable.indented.text(table), terminator: "")
+    }
     for row in table.dropFirst() { say(row[0]) }
   }
 

@@ -18,7 +18,8 @@ extension Command {
     runCommand(flags, arguments) { values in
       guard !values.operands.isEmpty else {
         say("keelson demo NAME shows one of these on this host's cluster:\n")
-        say(columns(Demonstration.all.map { [$0.name, $0.summary] }), terminator: "")
+        say(
+          TextTable.indented.text(Demonstration.all.map { [$0.name, $0.summary] }), terminator: "")
         return 0
       }
       return onLoop { try await DemoRun(values: values, loop: $0).run() }

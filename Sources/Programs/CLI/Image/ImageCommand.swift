@@ -5,7 +5,6 @@ import ImageStore
 import ImageStoreCore
 import Linux
 import NodeAgent
-import Schemas
 
 extension Command {
   static let image = Command(
@@ -96,9 +95,8 @@ extension Command {
           [name, image.id.short, String(image.layers.count), mebibytes(UInt64(image.sizeBytes))]
         }
       }
-      var table = TableText()
       let heading = ["NAME", "ID", "LAYERS", "SIZE"]
-      say(table.lines([heading] + rows.sorted { $0[0] < $1[0] }), terminator: "")
+      say(TextTable.kubectl.text([heading] + rows.sorted { $0[0] < $1[0] }), terminator: "")
     }
   }
 

@@ -47,7 +47,7 @@ struct ObjectListing {
   private let form: Form
   private let named: ResourceArgument
   private let selector: LabelSelector?
-  private var table = TableText()
+  private var table = TextTable.kubectl
 
   init(access: ObjectAccess, values: FlagValues) async throws {
     self.access = access
@@ -149,11 +149,11 @@ struct ObjectListing {
         continue
       }
       if place > 0 { say("") }
-      table = TableText()
+      table = TextTable.kubectl
       var rows = values.boolean("no-headers") ? [] : [header(group.kind)]
       let isMixed = groups.count > 1
       rows += group.objects.map { row($0, group.kind, isMixed: isMixed) }
-      say(table.lines(rows), terminator: "")
+      say(table.append(rows), terminator: "")
     }
   }
 
@@ -243,7 +243,7 @@ struct ObjectListing {
         case .json, .yaml: showDocument(document(object))
         case .name: say(name(of: object, kind))
         case .table, .wide:
-          say(table.lines([row(object, kind, isMixed: false)]), terminator: "")
+          say(table.append([row(object, kind, isMixed: false)]), terminator: "")
         }
       }
     }

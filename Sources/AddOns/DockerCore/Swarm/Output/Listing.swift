@@ -49,7 +49,9 @@ public struct Listing: Sendable {
     if cells.isEmpty { cells = columns.map { "{{.\($0.key)}}" }.joined(separator: "\t") }
     var titles = ["Labels": "LABELS"]
     for (field, title) in columns { titles[field] = title }
-    return Self.aligned(try Self.lines(of: [.dictionary(titles)] + objects, format: cells))
+    let lines = try Self.lines(of: [.dictionary(titles)] + objects, format: cells)
+    return TextTable.docker.lines(
+      lines.map { $0.split(byte: "\t", omittingEmptySubsequences: false).map(String.init) })
   }
 
   /// Returns a line for each object. The format is `json` or a Go template.
@@ -60,21 +62,6 @@ public struct Listing: Sendable {
       return try objects.map { try template.expand($0) }
     } catch {
       throw SwarmError.invalid(what: "format", value: format, expected: "a Go template (\(error))")
-    }
-  }
-
-  /// Docker's columns are at least 10 characters wide, and 3 apart.
-  private static func aligned(_ lines: [String]) -> [String] {
-    let table = lines.map { $0.split(byte: "\t", omittingEmptySubsequences: false) }
-    var widths: [Int: Int] = [:]
-    for (column, cell) in table.flatMap({ $0.enumerated() }) {
-      widths[column] = max(widths[column] ?? 10, cell.count + 3)
-    }
-    return table.map { row in
-      let padded = row.dropLast().enumerated().map { column, cell in
-        String(cell) + String(repeating: " ", count: widths[column, default: 0] - cell.count)
-      }
-      return padded.joined() + (row.last ?? "")
     }
   }
 }

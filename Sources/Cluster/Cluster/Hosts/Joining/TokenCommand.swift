@@ -4,7 +4,6 @@ public import CommandKit
 import Crypto
 import EventLoop
 import Linux
-import Schemas
 
 extension Command {
   public static let token = Command(
@@ -45,8 +44,7 @@ extension Command {
       let grants = try await Tokens(plan: plan, folder: folder, loop: loop).store().grants()
       let rows = grants.filter { $1.end > Machine.wallTime() }.sorted { $0.key < $1.key }
         .map { [$0, "\($1.roles)", $1.end.rfc3339] }
-      var table = TableText()
-      say(table.lines([["ID", "ROLES", "ENDS"]] + rows), terminator: "")
+      say(TextTable.kubectl.text([["ID", "ROLES", "ENDS"]] + rows), terminator: "")
       return 0
     }
   }

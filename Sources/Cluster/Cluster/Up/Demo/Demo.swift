@@ -52,7 +52,7 @@ struct Demo {
     times += try await LostLeaderDemo(plan: plan, folder: folder, loop: loop, steps: steps).run()
     await client.close()
     steps.heading("What took how long:")
-    say(columns(times.rows), terminator: "")
+    say(TextTable.indented.text(times.rows), terminator: "")
   }
 
   /// What was shown, and how long it took.
@@ -154,7 +154,7 @@ struct Demo {
     var rows = [table.columns.map { $0.name.uppercased() }]
     rows += try await pods(access).map { table.cells(of: $0, now: now) }
     // Up to the node.
-    say(columns(rows.map { Array($0.prefix(5)) + [$0[6]] }), terminator: "")
+    say(TextTable.indented.text(rows.map { Array($0.prefix(5)) + [$0[6]] }), terminator: "")
   }
 
   // MARK: - A deleted pod
