@@ -61,7 +61,7 @@ import Testing
     ),
   ])
   func `is refused with the field that is wrong`(body: String, path: String, words: String) {
-    let problem = #expect(throws: SchedulerConfiguration.Problem.self) { try read(body) }
-    #expect(problem?.path == path && problem?.text.contains(words) == true)
+    let problem = #expect(throws: JSONFieldError.self) { try read(body) }
+    #expect(problem?.path == path && problem?.reason.contains(words) == true)
   }
 }

@@ -12,7 +12,7 @@ import Testing
     "kind": "ConfigMap", "metadata": ["name": "a"], "data": ["k": "u"],
   ]
 
-  private static func policy(_ text: String) throws(AuditPolicy.Invalid) -> AuditPolicy {
+  private static func policy(_ text: String) throws(JSONFieldError) -> AuditPolicy {
     try AuditPolicy(parsing: Bytes("apiVersion: audit.k8s.io/v1\nkind: Policy\n" + text))
   }
 
@@ -163,8 +163,8 @@ import Testing
     ),
   ])
   func `takes no wrong policy`(text: String, message: String) {
-    let error = #expect(throws: AuditPolicy.Invalid.self) { try Self.policy(text) }
-    #expect(error?.text.hasPrefix(message) == true, "\(String(describing: error))")
+    let error = #expect(throws: JSONFieldError.self) { try Self.policy(text) }
+    #expect(error?.description.hasPrefix(message) == true, "\(String(describing: error))")
   }
 
   @Test func `keeps its newest files, and touches no others`() {

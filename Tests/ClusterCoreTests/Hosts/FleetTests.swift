@@ -1,3 +1,4 @@
+import JSON
 import Base
 import ClusterCore
 import Testing
@@ -46,10 +47,10 @@ import Testing
     ("files:", "ssh:", "line 3: ssh stands twice"),
   ])
   func `names what is wrong`(right: String, wrong: String, message: String) {
-    let fault = #expect(throws: Inventory.Fault.self) {
+    let fault = #expect(throws: JSONFieldError.self) {
       try Inventory(Bytes(text.replacing(right, with: wrong)))
     }
-    #expect(fault?.message.hasPrefix(message) == true)
+    #expect(fault?.description.hasPrefix(message) == true)
   }
 
   @Test func `is refused or whole, whichever bytes are changed`() {

@@ -39,7 +39,7 @@ let errorGate =
     ("blueGreen: {autoPromotionEnabled: 'false'}", ".blueGreen.autoPromotionEnabled"),
   ])
   func `names the field that has a mistake`(text: String, path: String) {
-    #expect(#expect(throws: StrategyError.self) { try Strategy(text) }?.path == "strategy" + path)
+    #expect(#expect(throws: JSONFieldError.self) { try Strategy(text) }?.path == "strategy" + path)
   }
 
   @Test func `is refused or whole, whatever bytes are changed`() {
@@ -61,7 +61,7 @@ let errorGate =
   func `passes a gate only on numbers within its bound`(
     text: String, values: [String], passes: Bool
   ) throws {
-    let condition = try SuccessCondition(StrategyField(value: .string(text), path: ""))
+    let condition = try SuccessCondition(JSONField(.string(text), path: ""))
     let result = JSONValue.array(values.map { ["value": [1, .string($0)]] })
     let answer: JSONValue = ["data": ["resultType": "vector", "result": result]]
     let measurement = condition.judge(.success(Bytes(answer.text())))

@@ -12,7 +12,7 @@ let sampleTask: JSONValue = [
 
 @Suite struct ProtocolTests {
   private func spec(_ change: JSONValue) throws(CallError) -> TaskSpec {
-    try TaskSpec(MessageField(value: JSONMergePatch.apply(change, to: sampleTask), path: "task"))
+    try TaskSpec(MessageField(JSONMergePatch.apply(change, to: sampleTask), path: "task"))
   }
 
   @Test func `records are ASCII behind their length`() {

@@ -35,7 +35,7 @@ import Testing
   @Test func `those of Ceph are read, and their templates give the same texts`() throws {
     let path = ProcessInfo.processInfo.environment["KEELSON_RULES"] ?? "/etc/prometheus/ceph"
     let folder = try installed(path, by: "ceph-prometheus-alerts")
-    var (rules, mistakes) = ([Rule](), [Mistake]())
+    var (rules, mistakes) = ([Rule](), [JSONFieldError]())
     for file in try FileManager.default.contentsOfDirectory(
       at: folder, includingPropertiesForKeys: nil)
     {

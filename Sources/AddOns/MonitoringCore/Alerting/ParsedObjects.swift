@@ -8,7 +8,9 @@ struct ParsedObjects<Value> {
   var values: [Value] { entries.valuesByKey.map(\.value) }
 
   /// Takes the whole collection as it is now.
-  mutating func update(_ objects: [JSONValue], by parse: (JSONValue, inout [Mistake]) -> Value)
+  mutating func update(
+    _ objects: [JSONValue], by parse: (JSONValue, inout [JSONFieldError]) -> Value
+  )
     -> (changed: [Value], complaints: [Complaint])
   {
     let before = entries
@@ -22,7 +24,7 @@ struct ParsedObjects<Value> {
         entries[origin.description] = known
         continue
       }
-      var mistakes: [Mistake] = []
+      var mistakes: [JSONFieldError] = []
       let value = parse(object, &mistakes)
       entries[origin.description] = (origin, object["spec"], value)
       changed.append(value)

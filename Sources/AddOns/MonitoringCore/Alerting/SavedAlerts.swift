@@ -19,11 +19,11 @@ public struct SavedAlerts: Sendable {
     self.outboxes = outboxes
   }
 
-  /// Throws a `JSONError` or a `Mistake` if the file is damaged, or is of another version.
+  /// Throws a `JSONError` or a `JSONFieldError` if the file is damaged, or is of another version.
   public init(_ bytes: Bytes) throws {
-    let file = Field(path: "", value: try JSONValue(parsing: bytes, options: .init(bytesMax: .max)))
+    let file = JSONField(try JSONValue(parsing: bytes, options: .init(bytesMax: .max)))
     guard file["version"].value == Self.version else {
-      throw file["version"].mistake("only version \(Self.version.text()) can be read")
+      throw file["version"].error("only version \(Self.version.text()) can be read")
     }
     groups = try file["groups"].members { group in
       GroupState(rules: try group.members { RuleState(alerts: try $0.elements.map(Alert.init)) })
@@ -54,12 +54,12 @@ public struct SavedAlerts: Sendable {
 }
 
 extension Alert {
-  fileprivate init(saved field: Field) throws(Mistake) {
+  fileprivate init(saved field: JSONField) throws(JSONFieldError) {
     self.init(
       labels: field["labels"].labels, annotations: field["annotations"].labels,
       value: Double(field["value"].text) ?? .nan, generatorURL: field["generatorURL"].text,
       activeSince: try field["activeSince"].time(),
-      firingSince: field["firingSince"].isSet ? try field["firingSince"].time() : nil)
+      firingSince: field["firingSince"].isPresent ? try field["firingSince"].time() : nil)
   }
 
   fileprivate var saved: JSONValue {
@@ -73,7 +73,7 @@ extension Alert {
 }
 
 extension Outbox {
-  fileprivate init(saved field: Field) throws(Mistake) {
+  fileprivate init(saved field: JSONField) throws(JSONFieldError) {
     var groups: [Labels: Group] = [:]
     for saved in field["groups"].elements {
       var group = Group(toldAt: try saved["toldAt"].time())
@@ -96,13 +96,13 @@ extension Outbox {
   }
 }
 
-extension Field {
-  fileprivate func time() throws(Mistake) -> Int64 {
-    guard let time = WallTime(rfc3339: text) else { throw mistake("is no time") }
+extension JSONField {
+  fileprivate func time() throws(JSONFieldError) -> Int64 {
+    guard let time = WallTime(rfc3339: text) else { throw error("is no time") }
     return time.milliseconds
   }
 
-  fileprivate func members<Value>(_ read: (Field) throws -> Value) rethrows -> [String: Value] {
+  fileprivate func members<Value>(_ read: (JSONField) throws -> Value) rethrows -> [String: Value] {
     try names.reduce(into: [:]) { $0[$1] = try read(self[$1]) }
   }
 }

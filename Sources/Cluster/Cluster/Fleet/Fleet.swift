@@ -1,3 +1,4 @@
+import JSON
 import Base
 import ClusterCore
 import CommandKit
@@ -31,8 +32,8 @@ struct Fleet {
     do {
       inventory = try Inventory(try read(path))
       _ = try ClusterOptions(try FlagSet.ofInit.parse(inventory.clusterFlags))
-    } catch let fault as Inventory.Fault {
-      throw BadFlag("\(path): \(fault.message)")
+    } catch let fault as JSONFieldError {
+      throw BadFlag("\(path): \(fault.description)")
     } catch let error as FlagError {
       throw BadFlag("\(path): cluster: \(error)")
     }

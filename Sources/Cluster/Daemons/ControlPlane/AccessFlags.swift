@@ -73,10 +73,10 @@ public struct AccessFlags {
       throw BadFlag("--audit-policy-file and --audit-log-path: give both, or nothing is logged")
     }
     guard let text = try file("audit-policy-file") else { return nil }
-    do throws(AuditPolicy.Invalid) {
+    do throws(JSONFieldError) {
       return try AuditPolicy(parsing: text)
     } catch {
-      throw BadFlag("--audit-policy-file: \(path): \(error.text)")
+      throw BadFlag("--audit-policy-file: \(path): \(error)")
     }
   }
 

@@ -34,7 +34,7 @@ extension SchedulerConfiguration {
       try self.init(document.value)
     } catch {
       let line = document.positions.position(of: error.path).line
-      throw BadFlag("\(path):\(line): \(error.path): \(error.text)")
+      throw BadFlag("\(path):\(line): \(error.path): \(error.reason)")
     }
   }
 }

@@ -1,5 +1,5 @@
 public import Base
-import JSON
+public import JSON
 import Registry
 
 /// An audit policy says how much of which requests is logged (audit.k8s.io/v1 Policy).
@@ -27,11 +27,6 @@ public struct AuditPolicy: Hashable, Sendable {
     var level = Level.nothing
     var omittedStages: [Stage] = []
     var omitsManagedFields = false
-  }
-
-  /// The text says where the policy is wrong, and what is expected there.
-  public struct Invalid: Error, Hashable, Sendable {
-    public let text: String
   }
 
   /// An empty list matches everything.
@@ -89,116 +84,79 @@ public struct AuditPolicy: Hashable, Sendable {
   // MARK: - Reading
 
   /// Reads YAML or JSON. An unknown field is an error, since a misspelt one would widen its rule.
-  public init(parsing text: Bytes) throws(Invalid) {
+  public init(parsing text: Bytes) throws(JSONFieldError) {
     let documents: [YAMLDocument]
     do throws(YAMLError) {
       documents = try YAMLDocument.documents(in: text)
     } catch {
-      throw Invalid(text: "\(error)")
+      throw JSONFieldError(reason: "\(error)")
     }
     guard documents.count == 1, let value = documents.first?.value,
       value["apiVersion"] == "audit.k8s.io/v1", value["kind"] == "Policy"
-    else { throw Invalid(text: "expected one object of audit.k8s.io/v1 with the kind Policy") }
-    let policy = try Part(
-      value, at: "",
-      fields: ["apiVersion", "kind", "metadata", "rules", "omitStages", "omitManagedFields"])
-    let shared = try policy.terms(.nothing, beside: Terms())
-    for (index, value) in try policy.list("rules").enumerated() {
-      rules.append(try Self.rule(value, at: "rules[\(index)].", shared))
+    else {
+      throw JSONFieldError(reason: "expected one object of audit.k8s.io/v1 with the kind Policy")
     }
-    guard !rules.isEmpty else { throw Invalid(text: "rules: expected at least one rule") }
+    let policy = JSONField(value)
+    try policy.allow(["apiVersion", "kind", "metadata", "rules", "omitStages", "omitManagedFields"])
+    let shared = try policy.terms(.nothing, inheriting: Terms())
+    for field in try policy["rules"].list() { rules.append(try Self.rule(field, shared)) }
+    guard !rules.isEmpty else { throw policy["rules"].expected("at least one rule") }
   }
 
-  private static func rule(
-    _ value: JSONValue, at path: String, _ shared: Terms
-  ) throws(Invalid) -> Rule {
-    let part = try Part(
-      value, at: path,
-      fields: [
-        "level", "users", "userGroups", "verbs", "resources", "namespaces", "nonResourceURLs",
-        "omitStages", "omitManagedFields",
-      ])
-    let level: Level = try part.choice(value["level"]?.string ?? "", of: "level")
-    var resources: [Resources] = []
-    for (index, value) in try part.list("resources").enumerated() {
-      let entry = try Part(
-        value, at: "\(path)resources[\(index)].", fields: ["group", "resources", "resourceNames"])
-      let (plurals, names) = (try entry.texts("resources"), try entry.texts("resourceNames"))
-      guard names.isEmpty || !plurals.isEmpty else {
-        throw entry.invalid("resourceNames", "expected resources beside them")
-      }
-      resources.append(
-        Resources(group: value["group"]?.string ?? "", plurals: plurals, names: names))
-    }
-    let rule = Rule(
-      terms: try part.terms(level, beside: shared), users: try part.texts("users"),
-      groups: try part.texts("userGroups"), verbs: try part.texts("verbs"),
-      namespaces: try part.texts("namespaces"), paths: try part.texts("nonResourceURLs"),
-      resources: resources)
-    guard rule.paths.isEmpty || (resources.isEmpty && rule.namespaces.isEmpty) else {
-      throw part.invalid("nonResourceURLs", "a rule has these or resources, and not both")
+  private static func rule(_ field: JSONField, _ shared: Terms) throws(JSONFieldError) -> Rule {
+    try field.allow([
+      "level", "users", "userGroups", "verbs", "resources", "namespaces", "nonResourceURLs",
+      "omitStages", "omitManagedFields",
+    ])
+    let level: Level = try field["level"].enumCase(named: field["level"].value.string ?? "")
+    let urls = field["nonResourceURLs"]
+    let rule = try Rule(
+      terms: field.terms(level, inheriting: shared), users: field["users"].strings(),
+      groups: field["userGroups"].strings(), verbs: field["verbs"].strings(),
+      namespaces: field["namespaces"].strings(), paths: urls.strings(),
+      resources: field["resources"].list().map(resources))
+    guard rule.paths.isEmpty || (rule.resources.isEmpty && rule.namespaces.isEmpty) else {
+      throw urls.error("a rule has these or resources, and not both")
     }
     guard
       rule.paths.allSatisfy({
         $0 == "*" || ($0.hasPrefix(bytes: "/") && !$0.dropLast().contains("*"))
       })
-    else { throw part.invalid("nonResourceURLs", "expected paths that have * at their end only") }
+    else { throw urls.expected("paths that have * at their end only") }
     return rule
   }
 
-  /// A part is one object of the policy's file, and knows where it stands.
-  private struct Part {
-    private let object: JSONObject
-    private let path: String
-
-    init(_ value: JSONValue, at path: String, fields: [String]) throws(Invalid) {
-      guard let object = value.object else {
-        throw Invalid(text: "\(path.dropLast()): expected an object")
-      }
-      (self.object, self.path) = (object, path)
-      if let unknown = object.members.first(where: { !fields.contains($0.name) }) {
-        throw invalid(unknown.name, "unknown field; there are \(fields.joined(separator: ", "))")
-      }
+  private static func resources(_ field: JSONField) throws(JSONFieldError) -> Resources {
+    guard field.isPresent else { throw field.expected("a mapping") }
+    try field.allow(["group", "resources", "resourceNames"])
+    let (plurals, names) = try (field["resources"].strings(), field["resourceNames"].strings())
+    guard names.isEmpty || !plurals.isEmpty else {
+      throw field["resourceNames"].expected("resources beside them")
     }
+    return Resources(group: field["group"].value.string ?? "", plurals: plurals, names: names)
+  }
+}
 
-    func invalid(_ field: String, _ text: String) -> Invalid {
-      Invalid(text: "\(path)\(field): \(text)")
-    }
+extension JSONField {
+  fileprivate func enumCase<Choice: CaseIterable & RawRepresentable<String>>(
+    named name: String
+  ) throws(Failure) -> Choice {
+    if let choice = Choice(rawValue: name) { return choice }
+    let names = Choice.allCases.map(\.rawValue).joined(separator: ", ")
+    throw error("\(GoText.quoted(name)) is none of \(names)")
+  }
 
-    func list(_ field: String) throws(Invalid) -> [JSONValue] {
-      guard let value = object[field], !value.isNull else { return [] }
-      guard let list = value.array else { throw invalid(field, "expected a list") }
-      return list
+  fileprivate func terms(
+    _ level: AuditPolicy.Level, inheriting shared: AuditPolicy.Terms
+  ) throws(Failure) -> AuditPolicy.Terms {
+    var terms = shared
+    terms.level = level
+    for name in try self["omitStages"].strings() {
+      terms.omittedStages.append(try self["omitStages"].enumCase(named: name))
     }
-
-    func texts(_ field: String) throws(Invalid) -> [String] {
-      let values = try list(field)
-      let texts = values.compactMap(\.string)
-      guard texts.count == values.count else { throw invalid(field, "expected a list of strings") }
-      return texts
+    if let omits = try self["omitManagedFields"].ifPresent?.bool() {
+      terms.omitsManagedFields = omits
     }
-
-    func choice<Choice: CaseIterable & RawRepresentable<String>>(
-      _ text: String, of field: String
-    ) throws(Invalid) -> Choice {
-      if let choice = Choice(rawValue: text) { return choice }
-      let names = Choice.allCases.map(\.rawValue).joined(separator: ", ")
-      throw invalid(field, "\(GoText.quoted(text)) is none of \(names)")
-    }
-
-    func terms(_ level: Level, beside shared: Terms) throws(Invalid) -> Terms {
-      var terms = shared
-      terms.level = level
-      for text in try texts("omitStages") {
-        terms.omittedStages.append(try choice(text, of: "omitStages"))
-      }
-      if let given = object["omitManagedFields"], !given.isNull {
-        guard let omits = given.bool else {
-          throw invalid("omitManagedFields", "expected true or false")
-        }
-        terms.omitsManagedFields = omits
-      }
-      return terms
-    }
+    return terms
   }
 }

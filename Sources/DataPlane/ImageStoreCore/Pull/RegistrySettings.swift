@@ -33,12 +33,19 @@ public struct RegistrySettings: Sendable {
 
   /// Refuses a key that is not honoured, since a slip here sends pulls to the wrong place.
   public init(_ text: Bytes, file: String) throws(ImageError) {
-    let root = try Setting(text, file: file)
+    do {
+      try read(Setting(YAMLDocument.documents(in: text).first?.value))
+    } catch {
+      throw .settings(file: file, reason: "\(error)")
+    }
+  }
+
+  private mutating func read(_ root: Setting) throws(SettingError) {
     try root.allow("mirrors", "configs", "disable-default-registry-endpoint", "stall-timeout")
-    isMirrorsOnly = try root["disable-default-registry-endpoint"].flag()
-    if let text = try root["stall-timeout"].text() {
+    isMirrorsOnly = try root["disable-default-registry-endpoint"].ifPresent?.bool() ?? false
+    if let text = try root["stall-timeout"].ifPresent?.string() {
       guard let time = Duration(goText: text), time > .zero, time <= .seconds(3600) else {
-        throw root["stall-timeout"].failure("must be a time such as 30s, at most 1h")
+        throw root["stall-timeout"].expected("a time such as 30s, at most 1h")
       }
       stallTimeout = time
     }
@@ -79,76 +86,50 @@ public struct RegistrySettings: Sendable {
     return (listed + fallbacks).map { RegistryEndpoint(url: $0, isMirror: $0.authority != host) }
   }
 
-  private static func urls(_ mirror: Setting) throws(ImageError) -> [URL] {
+  private static func urls(_ mirror: Setting) throws(SettingError) -> [URL] {
     try mirror.allow("endpoint")
-    let list = mirror["endpoint"]
-    return try (list.read("a list", \.array) ?? []).map { value throws(ImageError) in
-      let text = value.string ?? ""
+    let endpoints = mirror["endpoint"]
+    return try endpoints.list().map { endpoint throws(SettingError) in
+      let text = endpoint.value.string ?? ""
       guard let url = URL(web: text.contains("://") ? text : "https://" + text) else {
-        throw list.failure("must hold URLs such as https://host:5000")
+        throw SettingError(path: endpoints.path, "must hold URLs such as https://host:5000")
       }
       return url
     }
   }
 
-  private static func server(_ setting: Setting) throws(ImageError) -> Server {
+  private static func server(_ setting: Setting) throws(SettingError) -> Server {
     let (auth, tls) = (setting["auth"], setting["tls"])
     try setting.allow("auth", "tls")
     try auth.allow("username", "password", "auth")
     try tls.allow("ca_file", "cert_file", "key_file", "insecure_skip_verify")
     let server = try Server(
-      credential: auth.read("username and password as texts, or auth", RegistryCredential.init),
-      trustedFile: tls["ca_file"].text(), certificateFile: tls["cert_file"].text(),
-      keyFile: tls["key_file"].text(), skipsVerification: tls["insecure_skip_verify"].flag())
+      credential: auth.ifPresent?.read(
+        "username and password as texts, or auth", RegistryCredential.init),
+      trustedFile: tls["ca_file"].ifPresent?.string(),
+      certificateFile: tls["cert_file"].ifPresent?.string(),
+      keyFile: tls["key_file"].ifPresent?.string(),
+      skipsVerification: tls["insecure_skip_verify"].ifPresent?.bool() ?? false)
     guard (server.certificateFile == nil) == (server.keyFile == nil) else {
-      throw tls.failure("needs cert_file and key_file together")
+      throw SettingError(path: tls.path, "needs cert_file and key_file together")
     }
     return server
   }
 }
 
-/// A value of the file that knows its place, for messages. An absent one is `null`.
-private struct Setting {
-  private let file: String
-  private var path: [String] = []
-  private var value: JSONValue
+private typealias Setting = JSONReader<SettingError>
 
-  init(_ text: Bytes, file: String) throws(ImageError) {
-    self.file = file
-    do {
-      value = try YAMLDocument.documents(in: text).first?.value ?? .null
-    } catch {
-      throw .settings(file: file, reason: error.description)
-    }
-  }
+private struct SettingError: JSONReaderError, CustomStringConvertible {
+  let description: String
 
-  subscript(key: String) -> Setting {
-    var member = self
-    member.path.append(key)
-    member.value = value[key] ?? .null
-    return member
-  }
+  init(path: String, _ reason: String) { description = "\(path.isEmpty ? "it" : path) \(reason)" }
+  init(path: String, expected: String) { self.init(path: path, "must be \(expected)") }
+}
 
-  func failure(_ reason: String) -> ImageError {
-    .settings(file: file, reason: "\(path.isEmpty ? "it" : path.joined(separator: ".")) \(reason)")
-  }
-
-  func read<Value>(_ kind: String, _ convert: (JSONValue) -> Value?) throws(ImageError) -> Value? {
-    if value.isNull { return nil }
-    guard let converted = convert(value) else { throw failure("must be \(kind)") }
-    return converted
-  }
-
-  func text() throws(ImageError) -> String? { try read("a text", \.string) }
-
-  func flag() throws(ImageError) -> Bool { try read("true or false", \.bool) ?? false }
-
-  func keys() throws(ImageError) -> [String] {
-    try read("a mapping", \.object)?.members.map(\.name) ?? []
-  }
-
-  func allow(_ known: String...) throws(ImageError) {
+extension Setting {
+  fileprivate func allow(_ known: String...) throws(Failure) {
     guard let key = try keys().first(where: { !known.contains($0) }) else { return }
-    throw self[key].failure("is not supported; known here: \(known.joined(separator: ", "))")
+    let choices = known.joined(separator: ", ")
+    throw SettingError(path: self[key].path, "is not supported; known here: \(choices)")
   }
 }

@@ -120,10 +120,9 @@ public struct CNIChain: Hashable, Sendable {
   }
 
   init(file: FileReader) throws(PodFileError) {
-    searchPath = try file.text("path")
-    plugins = try file.list("plugins").map { value throws(PodFileError) in
-      guard let plugin = Plugin(value) else { throw .invalid(field: "plugins") }
-      return plugin
+    searchPath = try file["path"].string()
+    plugins = try file["plugins"].required().list().map { plugin throws(PodFileError) in
+      try plugin.read("a plugin") { Plugin($0) }
     }
   }
 }

@@ -68,8 +68,8 @@ public struct NodeRouting: Hashable, Sendable {
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
     let file = try FileReader(bytes, format: Self.format)
-    guard let range = IPRange(try file.text("range")) else { throw .invalid(field: "range") }
-    guard let tag = UInt32(exactly: try file.number("tag")) else { throw .invalid(field: "tag") }
+    guard let range = IPRange(try file["range"].string()) else { throw .invalid(field: "range") }
+    let tag: UInt32 = try file["tag"].integer()
     (self.range, self.tag) = (range, tag)
   }
 }

@@ -34,9 +34,10 @@ public struct PodAttachment: Hashable, Sendable {
   public init(decoding bytes: Bytes) throws(PodFileError) {
     let file = try FileReader(bytes, format: Self.format)
     pod = PodName(
-      namespace: try file.text("namespace"), name: try file.text("name"), uid: try file.text("uid"))
-    sandboxID = try file.text("sandbox")
-    ports = try file.readers("ports").map(PortMapping.init(file:))
-    chain = try file.reader("chain").map(CNIChain.init(file:))
+      namespace: try file["namespace"].string(), name: try file["name"].string(),
+      uid: try file["uid"].string())
+    sandboxID = try file["sandbox"].string()
+    ports = try file["ports"].required().list().map(PortMapping.init(file:))
+    chain = try file.optional("chain").map(CNIChain.init(file:))
   }
 }

@@ -27,14 +27,14 @@ public struct PortMapping: Hashable, Sendable {
 extension PortMapping {
   /// Reads the host ports of containers and sidecars: the ones that the scheduler has reserved.
   static func all(in spec: PodReader) throws(PodError) -> [PortMapping] {
-    var containers = try spec.readers("containers")
-    for container in try spec.readers("initContainers")
-    where try container.text("restartPolicy") == "Always" {
+    var containers = try spec["containers"].list()
+    for container in try spec["initContainers"].list()
+    where try container["restartPolicy"].text() == "Always" {
       containers.append(container)
     }
     var mappings: [PortMapping] = []
     for container in containers {
-      for port in try container.readers("ports") where try port.count("hostPort") ?? 0 > 0 {
+      for port in try container["ports"].list() where try port["hostPort"].count() ?? 0 > 0 {
         mappings.append(try PortMapping(port))
       }
     }
@@ -43,14 +43,14 @@ extension PortMapping {
 
   private init(_ port: PodReader) throws(PodError) {
     func number(_ name: String) throws(PodError) -> UInt16 {
-      guard let number = UInt16(exactly: try port.count(name) ?? 0), number > 0 else {
-        throw .invalid(field: "\(port.path).\(name)", expected: "a port from 1 to 65535")
+      guard let number = UInt16(exactly: try port[name].count() ?? 0), number > 0 else {
+        throw port[name].expected("a port from 1 to 65535")
       }
       return number
     }
-    guard let transport = Transport(rawValue: try port.text("protocol")?.lowercased() ?? "tcp")
-    else { throw .invalid(field: port.path + ".protocol", expected: "TCP, UDP or SCTP") }
-    let address = try port.text("hostIP") ?? ""
+    guard let transport = Transport(rawValue: try port["protocol"].text()?.lowercased() ?? "tcp")
+    else { throw port["protocol"].expected("TCP, UDP or SCTP") }
+    let address = try port["hostIP"].text() ?? ""
     self.init(
       transport: transport, hostAddress: address == "0.0.0.0" ? "" : address,
       hostPort: try number("hostPort"), podPort: try number("containerPort"))
@@ -68,11 +68,8 @@ extension PortMapping {
   }
 
   init(file: FileReader) throws(PodFileError) {
-    guard let hostPort = UInt16(exactly: try file.number("hostPort")),
-      let podPort = UInt16(exactly: try file.number("containerPort"))
-    else { throw .invalid(field: "ports") }
     self.init(
-      transport: try file.word("protocol"), hostAddress: try file.text("hostIP"),
-      hostPort: hostPort, podPort: podPort)
+      transport: try file["protocol"].word(), hostAddress: try file["hostIP"].string(),
+      hostPort: try file["hostPort"].integer(), podPort: try file["containerPort"].integer())
   }
 }

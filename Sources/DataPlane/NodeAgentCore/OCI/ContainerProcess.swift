@@ -69,15 +69,15 @@ extension ContainerProcess {
   public init(decoding bytes: Bytes) throws(PodFileError) {
     let file = try FileReader(bytes, format: Self.format)
     user = ContainerUser(
-      id: try file.accountID("user"), group: try file.accountID("group"),
-      groups: try file.accountIDs("groups"))
-    environment = try file.texts("environment")
-    folder = try file.text("folder")
-    capabilities = Capabilities(rawValue: UInt64(try file.number("capabilities", from: 0)))
-    forbidsNewPrivileges = try file.flag("noNewPrivileges")
-    oomScore = Int(try file.number("oomScore"))
-    appArmorProfile = file.has("appArmor") ? try file.text("appArmor") : nil
-    hasSeccompFilter = try file.flag("seccomp")
-    hasOwnUsers = try file.flag("ownUsers")
+      id: try file["user"].integer(), group: try file["group"].integer(),
+      groups: try file["groups"].accountIDs())
+    environment = try file["environment"].required().strings()
+    folder = try file["folder"].string()
+    capabilities = Capabilities(rawValue: try file["capabilities"].integer())
+    forbidsNewPrivileges = try file["noNewPrivileges"].bool()
+    oomScore = try file["oomScore"].integer()
+    appArmorProfile = try file.optional("appArmor")?.string()
+    hasSeccompFilter = try file["seccomp"].bool()
+    hasOwnUsers = try file["ownUsers"].bool()
   }
 }

@@ -37,7 +37,7 @@ extension ContainerResources {
 
   init(_ file: FileReader) throws(PodFileError) {
     func amount(_ name: String) throws(PodFileError) -> Int64? {
-      file.has(name) ? try file.number(name, from: 0) : nil
+      try file.optional(name)?.integer(in: 0...Int64.max)
     }
     requests = ResourceLimits(
       cpuMillicores: try amount("cpuRequest"), memoryBytes: try amount("memoryRequest"))
@@ -50,8 +50,8 @@ extension PodResources {
   var json: JSONValue { ["quality": .string(quality.rawValue), "total": total.json] }
 
   init(_ file: FileReader) throws(PodFileError) {
-    guard let sums = file.reader("total") else { throw .invalid(field: "total") }
-    quality = try file.word("quality")
+    guard let sums = file.optional("total") else { throw .invalid(field: "total") }
+    quality = try file["quality"].word()
     total = try ContainerResources(sums)
   }
 }

@@ -5,15 +5,15 @@ extension ContainerResources {
   /// Reads the `resources` of a container, or of a pod's spec. Claims and huge pages are refused.
   /// `ephemeral-storage` is watched with the volumes, and extended resources are only counted.
   init(_ container: PodReader) throws(PodError) {
-    let resources = container.reader("resources")
-    let (asked, most) = (resources.reader("requests"), resources.reader("limits"))
+    let resources = container["resources"]
+    let (asked, most) = (resources["requests"], resources["limits"])
     let refused =
       resources.fields(besides: ["requests", "limits"]) + asked.hugePages + most.hugePages
     guard refused.isEmpty else { throw .notHonoured(fields: refused) }
     limits = try most.amounts()
     requests = try asked.amounts()
-    if asked.member("cpu") == nil { requests.cpuMillicores = limits.cpuMillicores }
-    if asked.member("memory") == nil { requests.memoryBytes = limits.memoryBytes }
+    if !asked["cpu"].isPresent { requests.cpuMillicores = limits.cpuMillicores }
+    if !asked["memory"].isPresent { requests.memoryBytes = limits.memoryBytes }
   }
 
   fileprivate var isEmpty: Bool { self == ContainerResources() }
@@ -29,7 +29,7 @@ extension PodResources {
   init(_ spec: PodReader) throws(PodError) {
     let containers = try StartingOrder(spec)
     let own = try ContainerResources(spec)
-    let overhead = try spec.reader("overhead").amounts()
+    let overhead = try spec["overhead"].amounts()
     let deciding = own.isEmpty ? containers.all.map(\.resources) : [own]
     if !deciding.allSatisfy(\.isEmpty) {
       quality = deciding.allSatisfy(\.isGuaranteed) ? .guaranteed : .burstable
@@ -52,10 +52,10 @@ private struct StartingOrder {
   private(set) var all: [(resources: ContainerResources, stays: Bool)] = []
 
   init(_ spec: PodReader) throws(PodError) {
-    for reader in try spec.readers("initContainers") {
-      all.append((try ContainerResources(reader), try reader.text("restartPolicy") == "Always"))
+    for reader in try spec["initContainers"].list() {
+      all.append((try ContainerResources(reader), try reader["restartPolicy"].text() == "Always"))
     }
-    for reader in try spec.readers("containers") {
+    for reader in try spec["containers"].list() {
       all.append((try ContainerResources(reader), true))
     }
   }
@@ -83,13 +83,13 @@ extension PodReader {
   /// Reads a core/v1 ResourceList, in which zero counts as absent.
   fileprivate func amounts() throws(PodError) -> ResourceLimits {
     ResourceLimits(
-      cpuMillicores: isZero("cpu") ? nil : try quantity("cpu")?.milliValue,
-      memoryBytes: isZero("memory") ? nil : try quantity("memory")?.value)
+      cpuMillicores: isZero("cpu") ? nil : try self["cpu"].quantity()?.milliValue,
+      memoryBytes: isZero("memory") ? nil : try self["memory"].quantity()?.value)
   }
 
   fileprivate var hugePages: [String] {
     memberNames.filter { $0.hasPrefix("hugepages-") && !isZero($0) }.map { "\(path).\($0)" }
   }
 
-  private func isZero(_ name: String) -> Bool { Quantity(json: member(name))?.isZero == true }
+  private func isZero(_ name: String) -> Bool { Quantity(json: self[name].value)?.isZero == true }
 }

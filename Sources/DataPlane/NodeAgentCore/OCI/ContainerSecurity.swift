@@ -60,19 +60,19 @@ extension ContainerSecurity {
   }
 
   init(_ file: FileReader) throws(PodFileError) {
-    isPrivileged = try file.flag("privileged")
-    user = file.has("user") ? try file.accountID("user") : nil
-    group = file.has("group") ? try file.accountID("group") : nil
-    otherGroups = try file.accountIDs("otherGroups")
-    mergesImageGroups = try file.flag("mergesImageGroups")
-    refusesRoot = try file.flag("refusesRoot")
-    capabilities = Capabilities(rawValue: UInt64(try file.number("capabilities", from: 0)))
-    forbidsNewPrivileges = try file.flag("noNewPrivileges")
-    isRootReadOnly = try file.flag("readOnlyRoot")
-    masksKernelFiles = try file.flag("masked")
+    isPrivileged = try file["privileged"].bool()
+    user = try file.optional("user")?.integer()
+    group = try file.optional("group")?.integer()
+    otherGroups = try file["otherGroups"].accountIDs()
+    mergesImageGroups = try file["mergesImageGroups"].bool()
+    refusesRoot = try file["refusesRoot"].bool()
+    capabilities = Capabilities(rawValue: try file["capabilities"].integer())
+    forbidsNewPrivileges = try file["noNewPrivileges"].bool()
+    isRootReadOnly = try file["readOnlyRoot"].bool()
+    masksKernelFiles = try file["masked"].bool()
     seccomp = try Profile("seccomp", in: file)
     appArmor = try Profile("appArmor", in: file)
-    hasSELinuxOptions = try file.flag("seLinux")
+    hasSELinuxOptions = try file["seLinux"].bool()
   }
 }
 
@@ -88,27 +88,10 @@ extension ContainerSecurity.Profile {
   }
 
   fileprivate init(_ name: String, in file: FileReader) throws(PodFileError) {
-    let text = try file.text(name)
+    let text = try file[name].string()
     let local = String(decoding: text.utf8.dropFirst(Self.localPrefix.count), as: UTF8.self)
     let forms: [Self] = [.unconfined, .runtimeDefault, .localhost(local)]
     guard let form = forms.first(where: { $0.text == text }) else { throw .invalid(field: name) }
     self = form
-  }
-}
-
-extension FileReader {
-  /// The number of a user or a group.
-  func accountID(_ name: String) throws(PodFileError) -> UInt32 {
-    guard let id = UInt32(exactly: try number(name)) else { throw .invalid(field: name) }
-    return id
-  }
-
-  func accountIDs(_ name: String) throws(PodFileError) -> [UInt32] {
-    try list(name).map { element throws(PodFileError) in
-      guard let id = element.int64.flatMap(UInt32.init(exactly:)) else {
-        throw .invalid(field: name)
-      }
-      return id
-    }
   }
 }

@@ -21,22 +21,22 @@ extension ContainerSecurity {
   /// Reads core/v1 SecurityContext and PodSecurityContext, and refuses fields that it does not
   /// know.
   init(_ container: PodReader, pod spec: PodReader) throws(PodError) {
-    let (own, pod) = (container.reader("securityContext"), spec.reader("securityContext"))
+    let (own, pod) = (container["securityContext"], spec["securityContext"])
     let unknown = pod.fields(besides: Self.podFields) + own.fields(besides: Self.containerFields)
     guard unknown.isEmpty else { throw .notHonoured(fields: unknown) }
-    func context(of name: String) -> PodReader { own.member(name) == nil ? pod : own }
-    func nearest(_ name: String) -> PodReader { context(of: name).reader(name) }
+    func context(of name: String) -> PodReader { own[name].isPresent ? own : pod }
+    func nearest(_ name: String) -> PodReader { context(of: name)[name] }
 
     user = try nearest("runAsUser").accountID()
     group = try nearest("runAsGroup").accountID()
-    for reader in try [pod.reader("fsGroup")] + pod.readers("supplementalGroups") {
+    for reader in try [pod["fsGroup"]] + pod["supplementalGroups"].list() {
       if let id = try reader.accountID() { otherGroups.append(id) }
     }
     mergesImageGroups = try pod.chooses("supplementalGroupsPolicy", "Merge", over: "Strict")
-    refusesRoot = try context(of: "runAsNonRoot").flag("runAsNonRoot") ?? false
-    forbidsNewPrivileges = try own.flag("allowPrivilegeEscalation") == false
-    isRootReadOnly = try own.flag("readOnlyRootFilesystem") ?? false
-    isPrivileged = try own.flag("privileged") ?? false
+    refusesRoot = try context(of: "runAsNonRoot")["runAsNonRoot"].ifPresent?.bool() ?? false
+    forbidsNewPrivileges = try own["allowPrivilegeEscalation"].ifPresent?.bool() == false
+    isRootReadOnly = try own["readOnlyRootFilesystem"].ifPresent?.bool() ?? false
+    isPrivileged = try own["privileged"].ifPresent?.bool() ?? false
     if isPrivileged {
       // It overrides all that follows, except for an AppArmor profile that is given by name.
       if case .localhost(let name) = try nearest("appArmorProfile").profile() {
@@ -46,7 +46,7 @@ extension ContainerSecurity {
       masksKernelFiles = false
       return
     }
-    capabilities = try own.reader("capabilities").capabilities()
+    capabilities = try own["capabilities"].capabilities()
     masksKernelFiles = try own.chooses("procMount", "Default", over: "Unmasked")
     seccomp = try nearest("seccompProfile").profile()
     appArmor = try nearest("appArmorProfile").profile()
@@ -76,9 +76,9 @@ extension PodReader {
   fileprivate func chooses(
     _ name: String, _ usual: String, over other: String
   ) throws(PodError) -> Bool {
-    let word = try text(name) ?? usual
+    let word = try self[name].text() ?? usual
     guard word == usual || word == other else {
-      throw .invalid(field: "\(path).\(name)", expected: "\(usual) or \(other)")
+      throw self[name].expected("\(usual) or \(other)")
     }
     return word == usual
   }
@@ -94,7 +94,7 @@ extension PodReader {
     _ list: String
   ) throws(PodError) -> (hasAll: Bool, named: Capabilities) {
     var found = (hasAll: false, named: Capabilities())
-    for (index, name) in try texts(list).enumerated() {
+    for (index, name) in try self[list].texts().enumerated() {
       if name.uppercased() == "ALL" {
         found.hasAll = true
       } else if let capability = Capabilities(name: name) {
@@ -110,18 +110,18 @@ extension PodReader {
 
   fileprivate func profile() throws(PodError) -> ContainerSecurity.Profile {
     if value.isNull { return .unconfined }
-    switch try required("type") {
+    switch try self["type"].requiredText() {
     case "Unconfined": return .unconfined
     case "RuntimeDefault": return .runtimeDefault
     case "Localhost":
-      let name = try required("localhostProfile")
+      let name = try self["localhostProfile"].requiredText()
       let parts = name.utf8.split(separator: UInt8(ascii: "/"))
       guard !parts.contains(where: { $0.elementsEqual("..".utf8) }) else {
-        throw .invalid(field: path + ".localhostProfile", expected: "a name without '..'")
+        throw self["localhostProfile"].expected("a name without '..'")
       }
       return .localhost(name)
     case _:
-      throw .invalid(field: path + ".type", expected: "RuntimeDefault, Localhost or Unconfined")
+      throw self["type"].expected("RuntimeDefault, Localhost or Unconfined")
     }
   }
 }

@@ -23,7 +23,7 @@ enum ContainerFields {
   static func check(container: PodReader) throws(PodError) {
     try check(container, known: ofContainer)
     try check(
-      PodReader(container.member("lifecycle"), path: container.path + ".lifecycle"),
+      container["lifecycle"],
       known: ["postStart", "preStop", "stopSignal"])
   }
 

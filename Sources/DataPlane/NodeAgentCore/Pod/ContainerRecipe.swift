@@ -19,10 +19,10 @@ struct ContainerRecipe: Sendable {
 
   init(_ reader: PodReader) throws(PodError) {
     self.reader = reader
-    name = try reader.required("name")
-    imageName = try reader.text("image") ?? ""
+    name = try reader["name"].requiredText()
+    imageName = try reader["image"].text() ?? ""
     pullPolicy =
-      try reader.text("imagePullPolicy").flatMap(ImageRequest.Policy.init) ?? .ifNotPresent
+      try reader["imagePullPolicy"].text().flatMap(ImageRequest.Policy.init) ?? .ifNotPresent
     resources = try ContainerResources(reader)
   }
 
@@ -71,7 +71,7 @@ struct ContainerRecipe: Sendable {
     // The image overrules these, as under containerd: some servers listen at their HOSTNAME.
     defaults += image.environment.compactMap(EnvironmentVariable.init(assignment:))
 
-    let folders = [try reader.text("workingDir") ?? "", image.workingFolder]
+    let folders = [try reader["workingDir"].text() ?? "", image.workingFolder]
     let folder = folders.first { !$0.isEmpty } ?? "/"
     var spec = ContainerSpec(
       name: name, arguments: try arguments(image: image, variables: &own),
@@ -86,14 +86,14 @@ struct ContainerRecipe: Sendable {
     image: LocalImage, variables: inout VariableExpansion
   ) throws(PodError) -> [String] {
     let command = try variables.expand(
-      all: reader.texts("command"), field: reader.path + ".command")
-    let given = try variables.expand(all: reader.texts("args"), field: reader.path + ".args")
+      all: reader["command"].texts(), field: reader.path + ".command")
+    let given = try variables.expand(all: reader["args"].texts(), field: reader.path + ".args")
     // A Dockerfile clears an inherited entrypoint by `ENTRYPOINT [""]`.
     let entrypoint = image.entrypoint == [""] ? [] : image.entrypoint
     let arguments =
       command.isEmpty ? entrypoint + (given.isEmpty ? image.command : given) : command + given
     guard !arguments.isEmpty else {
-      throw .invalid(field: reader.path + ".command", expected: "one, as the image names none")
+      throw reader["command"].expected("one, as the image names none")
     }
     return arguments
   }
@@ -107,9 +107,9 @@ struct ContainerRecipe: Sendable {
     oci.console.closesInputOnce = reader.value["stdinOnce"]?.bool == true
     oci.console.isTerminal = reader.value["tty"]?.bool == true
     oci.stopSignal = reader.value["lifecycle"]?["stopSignal"]?.string ?? image.stopSignal
-    oci.terminationMessagePath = try reader.text("terminationMessagePath") ?? ""
-    oci.fallsBackToLogs = try reader.text("terminationMessagePolicy") == "FallbackToLogsOnError"
-    oci.target = try reader.text("targetContainerName") ?? ""
+    oci.terminationMessagePath = try reader["terminationMessagePath"].text() ?? ""
+    oci.fallsBackToLogs = try reader["terminationMessagePolicy"].text() == "FallbackToLogsOnError"
+    oci.target = try reader["targetContainerName"].text() ?? ""
     return oci
   }
 }

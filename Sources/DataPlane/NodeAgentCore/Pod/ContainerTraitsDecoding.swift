@@ -5,7 +5,7 @@ import Objects
 extension ContainerTraits {
   /// Reads what a core/v1 Container says beside its command. Nobody asks hollow containers.
   init(_ reader: PodReader, for reading: PodReading, containerCount: Int = 1) throws(PodError) {
-    image = try reader.text("image") ?? ""
+    image = try reader["image"].text() ?? ""
     if reading.isHollow { return }
     var commands: [String: [String]] = [:]
     do throws(PodError) {
@@ -21,7 +21,7 @@ extension ContainerTraits {
     } catch  where reading.runtime == .containers {
       livenessError = error.message(of: .containers)
     }
-    let lifecycle = PodReader(reader.member("lifecycle"), path: reader.path + ".lifecycle")
+    let lifecycle = reader["lifecycle"]
     postStart = try lifecycle.action("postStart", of: reader)
     preStop = try lifecycle.action("preStop", of: reader)
   }
@@ -31,21 +31,20 @@ extension PodReader {
   /// Zero, or nothing, is the default, as the API server has it.
   fileprivate func probe(_ name: String, _ commands: [String: [String]]) throws(PodError) -> Probe?
   {
-    guard let member = member(name) else { return nil }
-    let reader = PodReader(member, path: "\(path).\(name)")
+    guard let reader = self[name].ifPresent else { return nil }
     guard let action = try action(name, of: self) else {
       throw .notHonoured(fields: [reader.path])
     }
     var probe = Probe(commands[name].map(ContainerAction.exec) ?? action)
     func set(_ field: WritableKeyPath<Probe, Int>, _ name: String) throws(PodError) {
-      if let count = try reader.count(name), count > 0 { probe[keyPath: field] = count }
+      if let count = try reader[name].count(), count > 0 { probe[keyPath: field] = count }
     }
     try set(\.initialDelaySeconds, "initialDelaySeconds")
     try set(\.periodSeconds, "periodSeconds")
     try set(\.timeoutSeconds, "timeoutSeconds")
     try set(\.successThreshold, "successThreshold")
     try set(\.failureThreshold, "failureThreshold")
-    probe.graceSeconds = try reader.count("terminationGracePeriodSeconds")
+    probe.graceSeconds = try reader["terminationGracePeriodSeconds"].count()
     return probe
   }
 
@@ -53,20 +52,21 @@ extension PodReader {
   /// substituted, as in the kubelet's ExpandContainerCommandOnlyStatic.
   func probeCommands(containerCount: Int) throws(PodError) -> [String: [String]] {
     let names = ["startupProbe", "readinessProbe", "livenessProbe"].filter {
-      reader($0).member("exec") != nil
+      self[$0]["exec"].isPresent
     }
     if names.isEmpty { return [:] }
     var variables: [EnvironmentVariable] = []
-    for variable in try readers("env") {
+    for variable in try self["env"].list() {
       variables.append(
-        EnvironmentVariable(try variable.required("name"), try variable.text("value") ?? ""))
+        EnvironmentVariable(try variable["name"].requiredText(), try variable["value"].text() ?? "")
+      )
     }
     var expansion = VariableExpansion(variables, containerCount: containerCount)
     var commands: [String: [String]] = [:]
     for name in names {
-      let exec = reader(name).reader("exec")
+      let exec = self[name]["exec"]
       commands[name] = try expansion.expand(
-        all: exec.texts("command"), field: exec.path + ".command")
+        all: exec["command"].texts(), field: exec.path + ".command")
     }
     return commands
   }
@@ -75,36 +75,34 @@ extension PodReader {
   fileprivate func action(
     _ name: String, of container: PodReader
   ) throws(PodError) -> ContainerAction? {
-    guard let member = member(name) else { return nil }
-    let reader = PodReader(member, path: "\(path).\(name)")
-    func place(_ name: String) -> PodReader? {
-      reader.member(name).map { PodReader($0, path: "\(reader.path).\(name)") }
-    }
-    if let exec = place("exec") {
-      let command = try exec.texts("command")
+    guard let reader = self[name].ifPresent else { return nil }
+    if let exec = reader["exec"].ifPresent {
+      let command = try exec["command"].texts()
       guard command.first?.isEmpty == false else { throw .missing(field: exec.path + ".command") }
       return .exec(command)
     }
-    if let get = place("httpGet") { return .httpGet(try get.httpGet(of: container)) }
-    if let socket = place("tcpSocket") {
-      return .tcpSocket(host: try socket.text("host") ?? "", port: try socket.port(of: container))
+    if let get = reader["httpGet"].ifPresent { return .httpGet(try get.httpGet(of: container)) }
+    if let socket = reader["tcpSocket"].ifPresent {
+      return .tcpSocket(host: try socket["host"].text() ?? "", port: try socket.port(of: container))
     }
-    if let call = place("grpc") {
-      return .grpc(port: try call.port(of: container), service: try call.text("service") ?? "")
+    if let call = reader["grpc"].ifPresent {
+      return .grpc(port: try call.port(of: container), service: try call["service"].text() ?? "")
     }
-    if let sleep = place("sleep") { return .sleep(seconds: try sleep.count("seconds") ?? 0) }
+    if let sleep = reader["sleep"].ifPresent {
+      return .sleep(seconds: try sleep["seconds"].count() ?? 0)
+    }
     throw .notHonoured(fields: [reader.path])
   }
 
   private func httpGet(of container: PodReader) throws(PodError) -> ContainerAction.HTTPGet {
     var get = ContainerAction.HTTPGet(port: try port(of: container))
-    get.isSecure = try text("scheme") == "HTTPS"
-    get.host = try text("host") ?? ""
-    let path = Self.escaped(try text("path") ?? "")
+    get.isSecure = try self["scheme"].text() == "HTTPS"
+    get.host = try self["host"].text() ?? ""
+    let path = Self.escaped(try self["path"].text() ?? "")
     get.path = path.hasPrefix(bytes: "/") ? path : "/" + path
-    for header in try readers("httpHeaders") {
+    for header in try self["httpHeaders"].list() {
       get.headers.append(
-        EnvironmentVariable(try header.required("name"), try header.text("value") ?? ""))
+        EnvironmentVariable(try header["name"].requiredText(), try header["value"].text() ?? ""))
     }
     return get
   }
@@ -119,15 +117,14 @@ extension PodReader {
 
   /// A number, or the name of one of the container's ports.
   private func port(of container: PodReader) throws(PodError) -> Int {
-    let wanted = member("port")
+    let wanted = self["port"].ifPresent?.value
     var number = wanted?.int64 ?? wanted?.string.flatMap { Int64($0) }
     if number == nil, let name = wanted?.string {
       let ports = container.value["ports"]?.array ?? []
       number = ports.first { $0["name"]?.string == name }?["containerPort"]?.int64
     }
     guard let number, (1...65_535).contains(number) else {
-      throw .invalid(
-        field: path + ".port", expected: "1...65535, or a name that the container's ports have")
+      throw self["port"].expected("1...65535, or a name that the container's ports have")
     }
     return Int(number)
   }

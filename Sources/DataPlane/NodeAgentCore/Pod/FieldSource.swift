@@ -34,15 +34,14 @@ struct FieldSource {
       try environment.define(variable.name, variable.value, field: "spec.enableServiceLinks")
     }
     try addBulk(of: container, to: &environment)
-    for element in try container.readers("env") {
-      let name = try element.required("name")
-      guard let reference = element.member("valueFrom") else {
-        let text = try element.text("value") ?? ""
+    for element in try container["env"].list() {
+      let name = try element["name"].requiredText()
+      guard let source = element["valueFrom"].ifPresent else {
+        let text = try element["value"].text() ?? ""
         let value = try environment.expand(text, field: element.path)
         try environment.define(name, value, field: element.path)
         continue
       }
-      let source = PodReader(reference, path: element.path + ".valueFrom")
       if let value = try value(of: source, for: container) {
         try environment.define(name, value, field: element.path)
       }
@@ -54,21 +53,18 @@ struct FieldSource {
   private func value(
     of source: PodReader, for container: PodReader
   ) throws(PodError) -> String? {
-    if let field = source.member("fieldRef") {
-      let reader = PodReader(field, path: source.path + ".fieldRef")
-      let path = try reader.required("fieldPath")
+    if let reader = source["fieldRef"].ifPresent {
+      let path = try reader["fieldPath"].requiredText()
       guard let value = self.field(path) else {
-        throw .invalid(field: reader.path + ".fieldPath", expected: "a field that pods may ask for")
+        throw reader["fieldPath"].expected("a field that pods may ask for")
       }
       return value
     }
-    if let resource = source.member("resourceFieldRef") {
-      let reader = PodReader(resource, path: source.path + ".resourceFieldRef")
+    if let reader = source["resourceFieldRef"].ifPresent {
       if let amount = try amount(reader, for: container) { return amount }
     }
     for (name, kind) in [("configMapKeyRef", Kind.configMap), ("secretKeyRef", .secret)] {
-      guard let reference = source.member(name) else { continue }
-      let reader = PodReader(reference, path: "\(source.path).\(name)")
+      guard let reader = source[name].ifPresent else { continue }
       return try entry(reader, of: kind)
     }
     if reading.isHollow || reading.isAdopted { return nil }
@@ -88,7 +84,7 @@ struct FieldSource {
   /// there, or was not read yet, or because nothing is executed.
   private func values(_ reader: PodReader, of kind: Kind) throws(PodError) -> [String: Bytes]? {
     guard let sources = reading.sources, !reading.isHollow else { return nil }
-    let name = try reader.required("name")
+    let name = try reader["name"].requiredText()
     if let key = PodSources.key(kind, name, in: namespace), let values = sources[key] {
       return values
     }
@@ -98,8 +94,8 @@ struct FieldSource {
 
   private func entry(_ reader: PodReader, of kind: Kind) throws(PodError) -> String? {
     guard let values = try values(reader, of: kind) else { return nil }
-    let entry = try reader.required("key")
-    let name = try reader.required("name")
+    let entry = try reader["key"].requiredText()
+    let name = try reader["name"].requiredText()
     let place = "key \(entry) in \(kind == .secret ? "Secret" : "ConfigMap") \(namespace)/\(name)"
     guard let value = values[entry] else {
       if reader.value["optional"]?.bool == true { return nil }
@@ -115,11 +111,10 @@ struct FieldSource {
   private func addBulk(of container: PodReader, to environment: inout VariableExpansion)
     throws(PodError)
   {
-    for source in try container.readers("envFrom") {
-      let prefix = try source.text("prefix") ?? ""
+    for source in try container["envFrom"].list() {
+      let prefix = try source["prefix"].text() ?? ""
       for (name, kind) in [("configMapRef", Kind.configMap), ("secretRef", .secret)] {
-        guard let reference = source.member(name) else { continue }
-        let reader = PodReader(reference, path: "\(source.path).\(name)")
+        guard let reader = source[name].ifPresent else { continue }
         guard let values = try values(reader, of: kind) else { continue }
         for (entry, bytes) in values.sorted(by: { $0.key < $1.key }) {
           let name = prefix + entry
@@ -177,20 +172,20 @@ struct FieldSource {
   func amount(
     _ reader: PodReader, for container: PodReader
   ) throws(PodError) -> String? {
-    let path = try reader.required("resource")
-    let name = try reader.text("containerName") ?? ""
+    let path = try reader["resource"].requiredText()
+    let name = try reader["containerName"].text() ?? ""
     let spec = pod["spec"]
     let all = (spec?["containers"]?.array ?? []) + (spec?["initContainers"]?.array ?? [])
     let asked = name.isEmpty ? container.value : all.first { $0["name"]?.string == name }
     guard let asked else {
-      throw .invalid(field: reader.path + ".containerName", expected: "a container of the pod")
+      throw reader["containerName"].expected("a container of the pod")
     }
     // The API server writes "0" where nobody named one.
-    let given = Quantity(json: reader.member("divisor")) ?? Quantity(1)
+    let given = Quantity(json: reader["divisor"].value) ?? Quantity(1)
     let divisor = given > .zero ? given : Quantity(1)
     let parts = path.split(byte: ".", maxSplits: 1).map(String.init)
     guard parts.count == 2, ["limits", "requests"].contains(parts[0]) else {
-      throw .invalid(field: reader.path + ".resource", expected: "limits.cpu or the like")
+      throw reader["resource"].expected("limits.cpu or the like")
     }
     let amounts = ResourceAmounts(asked["resources"]?[parts[0]])
     let isLimit = parts[0] == "limits"

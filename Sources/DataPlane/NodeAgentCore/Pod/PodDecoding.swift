@@ -69,34 +69,35 @@ extension Pod {
   ) throws(PodError) {
     let metadata = PodReader(value["metadata"], path: "metadata")
     let spec = PodReader(value["spec"], path: "spec")
-    let uid = try metadata.text("uid") ?? key
+    let uid = try metadata["uid"].text() ?? key
     guard uid == key else { throw .uidMismatch(key: key, object: uid) }
     var containers = ContainerList(source: FieldSource(pod: value, uid: uid, reading: reading))
     let initial = try containers.take(
-      try spec.readers("initContainers", atMost: Self.containersMax).filter { reader in
+      try spec["initContainers"].list(atMost: Self.containersMax).filter { reader in
         let name = reader.value["name"]?.string ?? ""
         return !reading.wasSkipped(initContainer: name, of: spec.value)
       }, areInitial: true)
     let main = try containers.take(
-      try spec.readers("containers", atMost: Self.containersMax), areInitial: false)
+      try spec["containers"].list(atMost: Self.containersMax), areInitial: false)
     guard !main.isEmpty else { throw .missing(field: "spec.containers") }
-    guard let policy = RestartPolicy(rawValue: try spec.text("restartPolicy") ?? "Always") else {
+    guard let policy = RestartPolicy(rawValue: try spec["restartPolicy"].text() ?? "Always") else {
       throw .invalid(field: "spec.restartPolicy", expected: "Always, OnFailure or Never")
     }
-    let ownGrace = try spec.count("terminationGracePeriodSeconds") ?? Self.graceSecondsDefault
-    let grace = try metadata.count("deletionGracePeriodSeconds") ?? ownGrace
+    let ownGrace = try spec["terminationGracePeriodSeconds"].count() ?? Self.graceSecondsDefault
+    let grace = try metadata["deletionGracePeriodSeconds"].count() ?? ownGrace
     self.init(
-      name: try metadata.required("name"), namespace: try metadata.text("namespace") ?? "default",
+      name: try metadata["name"].requiredText(),
+      namespace: try metadata["namespace"].text() ?? "default",
       uid: uid, containers: main, restartPolicy: policy, gracePeriodSeconds: grace,
-      isDeleted: try metadata.text("deletionTimestamp") != nil)
-    drainSeconds = try PodReader(value, path: "").count("drainSeconds") ?? 0
+      isDeleted: try metadata["deletionTimestamp"].text() != nil)
+    drainSeconds = try PodReader(value)["drainSeconds"].count() ?? 0
     isDrained = value["drained"] == true
     initContainers = initial
-    ephemeralContainers = try containers.takeEphemeral(try spec.readers("ephemeralContainers"))
+    ephemeralContainers = try containers.takeEphemeral(try spec["ephemeralContainers"].list())
     traits = containers.traits
     oomOverride = Self.oomOverride(spec, runtime: reading.runtime)
     activeDeadlineSeconds = try reading.skippable(isStarted: reading.isAdopted, otherwise: nil) {
-      () throws(PodError) in try spec.count("activeDeadlineSeconds")
+      () throws(PodError) in try spec["activeDeadlineSeconds"].count()
     }
     if reading.runtime == .containers {
       setup = try PodSetup(
@@ -184,7 +185,7 @@ private struct ContainerList {
         () throws(PodError) in
         try ContainerTraits(reader, for: source.reading, containerCount: source.containerCount)
       }
-      let policy = try reader.text("restartPolicy")
+      let policy = try reader["restartPolicy"].text()
       own.isSidecar = areInitial && policy == "Always"
       own.isContained = !isProcess
       let isEndless = (source.pod["spec"]?["restartPolicy"] ?? "Always") == "Always"
@@ -212,16 +213,16 @@ private struct ContainerList {
     _ own: ContainerTraits, named name: String, by reader: PodReader
   ) throws(PodError) {
     guard traits.updateValue(own, forKey: name) == nil else {
-      throw .invalid(field: reader.path + ".name", expected: "names that differ")
+      throw reader["name"].expected("names that differ")
     }
   }
 }
 
 extension ContainerSpec {
   fileprivate init(namedBy reader: PodReader) throws(PodError) {
-    let name = try reader.required("name")
+    let name = try reader["name"].requiredText()
     guard Self.isLabel(name) else {
-      throw .invalid(field: reader.path + ".name", expected: "an RFC 1123 label")
+      throw reader["name"].expected("an RFC 1123 label")
     }
     self.init(name: name, arguments: [])
   }
@@ -231,24 +232,23 @@ extension ContainerSpec {
     let name = try Self(namedBy: reader).name
     let isHollow = source.reading.isHollow
     var environment = try source.environment(of: reader)
-    var arguments = try reader.texts("command") + reader.texts("args")
+    var arguments = try reader["command"].texts() + reader["args"].texts()
     if isHollow, arguments.first?.isEmpty ?? true { arguments = [name] }
     guard let first = arguments.first, !first.isEmpty else {
       throw .missing(field: reader.path + ".command")
     }
-    let workingFolder = try reader.text("workingDir")
+    let workingFolder = try reader["workingDir"].text()
     if let workingFolder, !workingFolder.hasPrefix(bytes: "/") {
-      throw .invalid(field: reader.path + ".workingDir", expected: "an absolute path")
+      throw reader["workingDir"].expected("an absolute path")
     }
-    let limits = PodReader(
-      reader.value["resources"]?["limits"], path: reader.path + ".resources.limits")
+    let limits = reader["resources"]["limits"]
     arguments = try environment.expand(all: arguments, field: reader.path + ".command")
     self.init(
       name: name, arguments: arguments, environment: environment.variables,
       workingFolder: workingFolder,
       limits: ResourceLimits(
-        cpuMillicores: try limits.quantity("cpu")?.milliValue,
-        memoryBytes: try limits.quantity("memory")?.value))
+        cpuMillicores: try limits["cpu"].quantity()?.milliValue,
+        memoryBytes: try limits["memory"].quantity()?.value))
   }
 
   private static func isLabel(_ text: String) -> Bool {

@@ -26,10 +26,10 @@ final class PodSetup: Sendable {
     resources = try PodResources(spec)
     var recipes: [ContainerRecipe] = []
     for list in Self.containerLists {
-      for container in try spec.readers(list) { recipes.append(try ContainerRecipe(container)) }
+      for container in try spec[list].list() { recipes.append(try ContainerRecipe(container)) }
     }
     self.recipes = recipes
-    pullSecrets = try spec.readers("imagePullSecrets").compactMap {
+    pullSecrets = try spec["imagePullSecrets"].list().compactMap {
       PodSources.key(.secret, $0.value["name"]?.string ?? "", in: name.namespace)
     }
     sources = PodSources.keys(of: spec.value, in: name.namespace) + volumes.sources + pullSecrets

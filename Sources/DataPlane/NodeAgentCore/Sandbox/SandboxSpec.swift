@@ -38,26 +38,26 @@ public struct SandboxSpec: Hashable, Sendable {
     _ spec: PodReader, pod: PodName, clusterDomain: String = NetworkSettings().clusterDomain
   ) throws(PodError) {
     self.pod = pod
-    usesHostNetwork = spec.member("hostNetwork") == true
-    usesHostIPC = spec.member("hostIPC") == true
-    usesHostUsers = spec.member("hostUsers") != false
+    usesHostNetwork = spec["hostNetwork"].value == true
+    usesHostIPC = spec["hostIPC"].value == true
+    usesHostUsers = spec["hostUsers"].value != false
     processes =
-      spec.member("hostPID") == true
-      ? .host : spec.member("shareProcessNamespace") == true ? .shared : .separate
+      spec["hostPID"].value == true
+      ? .host : spec["shareProcessNamespace"].value == true ? .shared : .separate
     guard usesHostUsers || !(usesHostNetwork || usesHostIPC || processes == .host) else {
       throw .notHonoured(fields: [spec.path + ".hostUsers"])
     }
-    aliases = try spec.readers("hostAliases").map { alias throws(PodError) in
-      HostAlias(address: try alias.required("ip"), names: try alias.texts("hostnames"))
+    aliases = try spec["hostAliases"].list().map { alias throws(PodError) in
+      HostAlias(address: try alias["ip"].requiredText(), names: try alias["hostnames"].texts())
     }
-    guard let policy = DNSPolicy(rawValue: try spec.text("dnsPolicy") ?? "ClusterFirst") else {
+    guard let policy = DNSPolicy(rawValue: try spec["dnsPolicy"].text() ?? "ClusterFirst") else {
       throw .notHonoured(fields: [spec.path + ".dnsPolicy"])
     }
     dnsPolicy = policy
     dns = try ResolverConfiguration(
-      PodReader(spec.member("dnsConfig"), path: spec.path + ".dnsConfig"))
-    let security = PodReader(spec.member("securityContext"), path: spec.path + ".securityContext")
-    sysctls = try security.readers("sysctls").map(Sysctl.init)
+      spec["dnsConfig"])
+    let security = spec["securityContext"]
+    sysctls = try security["sysctls"].list().map(Sysctl.init)
     guard !usesHostNetwork else { return }
     ports = try PortMapping.all(in: spec)
     try readNames(spec, clusterDomain: clusterDomain)
@@ -67,22 +67,21 @@ public struct SandboxSpec: Hashable, Sendable {
   public var sysctlsInForce: [Sysctl] { (usesHostNetwork ? [] : Sysctl.defaults) + sysctls }
 
   private mutating func readNames(_ spec: PodReader, clusterDomain: String) throws(PodError) {
-    if let override = try spec.text("hostnameOverride"), !override.isEmpty {
+    if let override = try spec["hostnameOverride"].text(), !override.isEmpty {
       (hostname, ownNames) = (override, [override])
       return
     }
-    let stated = try spec.text("hostname") ?? ""
+    let stated = try spec["hostname"].text() ?? ""
     hostname = String((stated.isEmpty ? pod.name : stated).prefix(Self.labelLengthMax))
     while hostname.last == "-" || hostname.last == "." { hostname.removeLast() }
     ownNames = [hostname]
-    guard let subdomain = try spec.text("subdomain"), !subdomain.isEmpty else { return }
+    guard let subdomain = try spec["subdomain"].text(), !subdomain.isEmpty else { return }
     let qualified = "\(hostname).\(subdomain).\(pod.namespace).svc.\(clusterDomain)"
     ownNames = [qualified, hostname]
-    guard spec.member("setHostnameAsFQDN") == true else { return }
+    guard spec["setHostnameAsFQDN"].value == true else { return }
     guard qualified.utf8.count <= Self.hostnameBytesMax else {
-      throw .invalid(
-        field: spec.path + ".setHostnameAsFQDN",
-        expected: "a name of at most \(Self.hostnameBytesMax) characters, not \(qualified)")
+      throw spec["setHostnameAsFQDN"].expected(
+        "a name of at most \(Self.hostnameBytesMax) characters, not \(qualified)")
     }
     hostname = qualified
   }

@@ -1,3 +1,5 @@
+import JSON
+
 /// A setting of the kernel that a pod wants within its own namespaces.
 public struct Sysctl: Hashable, Sendable {
   /// The name with dots between its parts. A slash stands for a dot within a part.
@@ -75,12 +77,12 @@ public struct Sysctl: Hashable, Sendable {
 
 extension Sysctl {
   init(_ reader: PodReader) throws(PodError) {
-    let name = try reader.required("name")
+    let name = try reader["name"].requiredText()
     // Two separators in a row could become `..` in the path.
     let parts = name.split(omittingEmptySubsequences: false, whereSeparator: Self.isSeparator)
     guard name.allSatisfy(\.isASCII), !parts.contains("") else {
-      throw .invalid(field: reader.path + ".name", expected: "a name such as net.core.somaxconn")
+      throw reader["name"].expected("a name such as net.core.somaxconn")
     }
-    self.init(name: Self.dotted(name), value: try reader.text("value") ?? "")
+    self.init(name: Self.dotted(name), value: try reader["value"].text() ?? "")
   }
 }

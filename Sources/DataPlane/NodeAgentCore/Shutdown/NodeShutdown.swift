@@ -68,8 +68,8 @@ public struct NodeShutdown: Hashable, Sendable {
   public init(decoding bytes: Bytes) throws(PodFileError) {
     let file = try FileReader(bytes, format: Self.format)
     self.init(
-      id: try file.text("id"), boot: try file.text("boot"),
-      graceSeconds: try file.graceSeconds("graceSeconds"),
-      criticalGraceSeconds: try file.graceSeconds("criticalGraceSeconds"))
+      id: try file["id"].string(), boot: try file["boot"].string(),
+      graceSeconds: try file["graceSeconds"].graceSeconds(),
+      criticalGraceSeconds: try file["criticalGraceSeconds"].graceSeconds())
   }
 }

@@ -16,18 +16,20 @@ extension OCIContainer {
   }
 
   init(_ reader: FileReader) throws(PodFileError) {
-    self.init(imageName: try reader.text("imageName"), image: try LocalImage(reader.part("image")))
-    sandboxID = try reader.text("sandbox")
-    security = try ContainerSecurity(reader.part("security"))
-    for mount in try reader.readers("mounts") { mounts.append(try VolumeMount(mount)) }
-    resources = try ContainerResources(reader.part("resources"))
-    console.hasInput = try reader.flag("input")
-    console.closesInputOnce = try reader.flag("inputOnce")
-    console.isTerminal = try reader.flag("terminal")
-    stopSignal = try reader.text("stopSignal")
-    terminationMessagePath = try reader.text("terminationMessagePath")
-    fallsBackToLogs = try reader.flag("fallsBackToLogs")
-    target = try reader.text("target")
+    self.init(
+      imageName: try reader["imageName"].string(), image: try LocalImage(reader["image"].required())
+    )
+    sandboxID = try reader["sandbox"].string()
+    security = try ContainerSecurity(reader["security"].required())
+    for mount in try reader["mounts"].required().list() { mounts.append(try VolumeMount(mount)) }
+    resources = try ContainerResources(reader["resources"].required())
+    console.hasInput = try reader["input"].bool()
+    console.closesInputOnce = try reader["inputOnce"].bool()
+    console.isTerminal = try reader["terminal"].bool()
+    stopSignal = try reader["stopSignal"].string()
+    terminationMessagePath = try reader["terminationMessagePath"].string()
+    fallsBackToLogs = try reader["fallsBackToLogs"].bool()
+    target = try reader["target"].string()
   }
 }
 
@@ -44,17 +46,17 @@ extension LocalImage {
   }
 
   fileprivate init(_ reader: FileReader) throws(PodFileError) {
-    self.init(id: try reader.text("id"))
-    digestName = try reader.text("digestName")
-    layers = try reader.texts("layers")
-    sizeBytes = try reader.number("sizeBytes")
-    entrypoint = try reader.texts("entrypoint")
-    command = try reader.texts("command")
-    environment = try reader.texts("environment")
-    workingFolder = try reader.text("workingFolder")
-    user = try reader.text("user")
-    stopSignal = try reader.text("stopSignal")
-    volumes = try reader.texts("volumes")
+    self.init(id: try reader["id"].string())
+    digestName = try reader["digestName"].string()
+    layers = try reader["layers"].required().strings()
+    sizeBytes = try reader["sizeBytes"].integer()
+    entrypoint = try reader["entrypoint"].required().strings()
+    command = try reader["command"].required().strings()
+    environment = try reader["environment"].required().strings()
+    workingFolder = try reader["workingFolder"].string()
+    user = try reader["user"].string()
+    stopSignal = try reader["stopSignal"].string()
+    volumes = try reader["volumes"].required().strings()
   }
 }
 
@@ -67,10 +69,10 @@ extension VolumeMount {
   }
 
   fileprivate init(_ reader: FileReader) throws(PodFileError) {
-    self.init(volume: try reader.text("volume"), target: try reader.text("target"))
-    subPath = try reader.text("subPath")
-    access = try reader.word("access")
-    propagation = try reader.word("propagation")
+    self.init(volume: try reader["volume"].string(), target: try reader["target"].string())
+    subPath = try reader["subPath"].string()
+    access = try reader["access"].word()
+    propagation = try reader["propagation"].word()
   }
 }
 
@@ -93,17 +95,17 @@ extension Sandbox {
   }
 
   init(_ reader: FileReader) throws(PodFileError) {
-    self.init(id: try reader.text("id"))
-    if reader.has("network") { network = try reader.text("network") }
-    if reader.has("ipc") { ipc = try reader.text("ipc") }
-    if reader.has("uts") { uts = try reader.text("uts") }
-    if let part = reader.reader("users") {
+    self.init(id: try reader["id"].string())
+    if let field = reader.optional("network") { network = try field.string() }
+    if let field = reader.optional("ipc") { ipc = try field.string() }
+    if let field = reader.optional("uts") { uts = try field.string() }
+    if let part = reader.optional("users") {
       users = UserNamespace(
-        path: try part.text("path"), firstHostID: try part.exactly(UInt32.self, "firstHostID"),
-        count: try part.exactly(UInt32.self, "count"))
+        path: try part["path"].string(), firstHostID: try part["firstHostID"].integer(),
+        count: try part["count"].integer())
     }
-    processes = try reader.word("processes")
-    for mount in try reader.readers("mounts") { mounts.append(try BindMount(mount)) }
+    processes = try reader["processes"].word()
+    for mount in try reader["mounts"].required().list() { mounts.append(try BindMount(mount)) }
   }
 }
 
@@ -117,8 +119,8 @@ extension BindMount {
 
   fileprivate init(_ reader: FileReader) throws(PodFileError) {
     self.init(
-      source: try reader.text("source"), target: try reader.text("target"),
-      access: try reader.word("access"))
-    propagation = try reader.word("propagation")
+      source: try reader["source"].string(), target: try reader["target"].string(),
+      access: try reader["access"].word())
+    propagation = try reader["propagation"].word()
   }
 }

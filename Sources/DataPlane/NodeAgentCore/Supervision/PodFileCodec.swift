@@ -39,10 +39,11 @@ public struct DesiredPodFile: Hashable, Sendable {
 
   public init(decoding bytes: Bytes) throws(PodFileError) {
     let file = try FileReader(bytes, format: Self.format)
-    guard let value = Base64.decode(try file.text("value")) else {
+    guard let value = Base64.decode(try file["value"].string()) else {
       throw .invalid(field: "value")
     }
-    self.init(revision: try file.number("revision"), isGone: try file.flag("gone"), value: value)
+    self.init(
+      revision: try file["revision"].integer(), isGone: try file["gone"].bool(), value: value)
   }
 }
 
@@ -74,24 +75,27 @@ extension DesiredPodState {
   public init(decoding bytes: Bytes) throws(PodFileError) {
     let file = try FileReader(bytes, format: Self.format)
     var containers: [ContainerOrder] = []
-    for element in try file.readers("containers") { containers.append(try ContainerOrder(element)) }
+    for element in try file["containers"].required().list() {
+      containers.append(try ContainerOrder(element))
+    }
     self.init(
-      generation: try file.count("generation"), containers: containers,
-      isReleased: try file.flag("released"))
-    if let reader = file.reader("sandbox") { sandbox = try Sandbox(reader) }
-    if file.has("admittedAt") { admittedAt = try file.time("admittedAt") }
-    if file.has("addresses") { addresses = try file.texts("addresses") }
-    if let reader = file.reader("resources") { resources = try PodResources(reader) }
-    if file.has("oomOverride") {
-      oomOverride = try file.word("oomOverride") as PodResources.Quality
+      generation: try file["generation"].counter(), containers: containers,
+      isReleased: try file["released"].bool())
+    if let reader = file.optional("sandbox") { sandbox = try Sandbox(reader) }
+    if let field = file.optional("admittedAt") { admittedAt = try field.time() }
+    if let field = file.optional("addresses") { addresses = try field.required().strings() }
+    if let reader = file.optional("resources") { resources = try PodResources(reader) }
+    if let field = file.optional("oomOverride") {
+      oomOverride = try field.word() as PodResources.Quality
     }
-    if let reader = file.reader("failure") {
+    if let reader = file.optional("failure") {
       failure = PodFailure(
-        reason: try reader.text("reason"), message: try reader.text("message"))
+        reason: try reader["reason"].string(), message: try reader["message"].string())
     }
-    if let reader = file.reader("disruption") {
+    if let reader = file.optional("disruption") {
       failure?.disruption = DisruptionTerms(
-        graceSecondsMax: try reader.graceSeconds("graceSeconds"), drains: try reader.flag("drains"))
+        graceSecondsMax: try reader["graceSeconds"].graceSeconds(),
+        drains: try reader["drains"].bool())
     }
   }
 }
@@ -123,29 +127,31 @@ extension ContainerOrder {
   }
 
   fileprivate init(_ reader: FileReader) throws(PodFileError) {
-    let arguments = try reader.texts(reader.has("oci") ? "command" : "arguments")
+    let arguments = try reader[reader["oci"].isPresent ? "command" : "arguments"].required()
+      .strings()
     guard !arguments.isEmpty else { throw .invalid(field: "arguments") }
     var environment: [EnvironmentVariable] = []
-    for element in try reader.readers("environment") {
-      environment.append(EnvironmentVariable(try element.text("name"), try element.text("value")))
+    for element in try reader["environment"].required().list() {
+      environment.append(
+        EnvironmentVariable(try element["name"].string(), try element["value"].string()))
     }
     var stop: Stop?
-    if let element = reader.reader("stop") {
+    if let element = reader.optional("stop") {
       stop = Stop(
-        graceMilliseconds: try element.count("graceMilliseconds"),
-        generation: try element.count("generation"),
-        isOfFailure: element.has("failure") ? try element.flag("failure") : false)
+        graceMilliseconds: try element["graceMilliseconds"].counter(),
+        generation: try element["generation"].counter(),
+        isOfFailure: try element.optional("failure")?.bool() ?? false)
     }
     var spec = ContainerSpec(
-      name: try reader.text("name"), arguments: arguments, environment: environment,
-      workingFolder: reader.has("workingFolder") ? try reader.text("workingFolder") : nil,
+      name: try reader["name"].string(), arguments: arguments, environment: environment,
+      workingFolder: try reader.optional("workingFolder")?.string(),
       limits: ResourceLimits(
-        cpuMillicores: reader.has("cpuMillicores") ? try reader.number("cpuMillicores") : nil,
-        memoryBytes: reader.has("memoryBytes") ? try reader.number("memoryBytes") : nil))
-    if let oci = reader.reader("oci") { spec.oci = try OCIContainer(oci) }
+        cpuMillicores: try reader.optional("cpuMillicores")?.integer(),
+        memoryBytes: try reader.optional("memoryBytes")?.integer()))
+    if let oci = reader.optional("oci") { spec.oci = try OCIContainer(oci) }
     self.init(
-      spec: spec, attempt: Int(try reader.count("attempt", from: 1)),
-      streak: Int(try reader.count("streak")), stop: stop)
+      spec: spec, attempt: Int(try reader["attempt"].counter(from: 1)),
+      streak: Int(try reader["streak"].counter()), stop: stop)
   }
 }
 
@@ -164,12 +170,12 @@ extension ObservedPodState {
   public init(decoding bytes: Bytes) throws(PodFileError) {
     let file = try FileReader(bytes, format: Self.format)
     var containers: [ContainerRecord] = []
-    for element in try file.readers("containers") {
+    for element in try file["containers"].required().list() {
       containers.append(try ContainerRecord(element))
     }
-    let firstStart = file.has("firstStart") ? try file.time("firstStart") : nil
+    let firstStart = try file.optional("firstStart")?.time()
     self.init(
-      generation: try file.count("generation"), firstStart: firstStart, containers: containers)
+      generation: try file["generation"].counter(), firstStart: firstStart, containers: containers)
   }
 }
 
@@ -196,23 +202,23 @@ extension ContainerRecord {
 
   fileprivate init(_ reader: FileReader) throws(PodFileError) {
     let state: State
-    if let running = reader.reader("running") {
+    if let running = reader.optional("running") {
       state = .running(
         RunningProcess(
-          attempt: Int(try running.count("attempt", from: 1)),
+          attempt: Int(try running["attempt"].counter(from: 1)),
           process: try ProcessIdentity(running),
-          startedAt: try running.time("startedAt")))
-    } else if let exited = reader.reader("exited") {
+          startedAt: try running["startedAt"].time()))
+    } else if let exited = reader.optional("exited") {
       state = .exited(try ContainerExit(exited))
     } else {
       throw .invalid(field: "running")
     }
     var previous: ContainerExit?
-    if let exit = reader.reader("previous") { previous = try ContainerExit(exit) }
-    self.init(name: try reader.text("name"), state: state, previous: previous)
-    if reader.has("runtimeID") { runtimeID = try reader.text("runtimeID") }
-    if let part = reader.reader("resources") { resources = try ContainerResources(part) }
-    if reader.has("resizeFailure") { resizeFailure = try reader.text("resizeFailure") }
+    if let exit = reader.optional("previous") { previous = try ContainerExit(exit) }
+    self.init(name: try reader["name"].string(), state: state, previous: previous)
+    if let field = reader.optional("runtimeID") { runtimeID = try field.string() }
+    if let part = reader.optional("resources") { resources = try ContainerResources(part) }
+    if let field = reader.optional("resizeFailure") { resizeFailure = try field.string() }
   }
 }
 
@@ -225,8 +231,8 @@ extension ProcessIdentity {
 
   init(_ reader: FileReader) throws(PodFileError) {
     self.init(
-      pid: try reader.exactly(Int32.self, "pid"),
-      startTicks: try reader.exactly(UInt64.self, "startTicks"), boot: try reader.text("boot"))
+      pid: try reader["pid"].integer(),
+      startTicks: try reader["startTicks"].integer(), boot: try reader["boot"].string())
     guard pid > 1 else { throw .invalid(field: "pid") }
   }
 }
@@ -247,17 +253,12 @@ extension ContainerExit {
   }
 
   fileprivate init(_ reader: FileReader) throws(PodFileError) {
-    guard let reason = Reason(rawValue: try reader.text("reason")) else {
-      throw .invalid(field: "reason")
-    }
-    guard let code = Int32(exactly: try reader.number("code")),
-      let signal = Int32(exactly: try reader.number("signal"))
-    else { throw .invalid(field: "code") }
     self.init(
-      attempt: Int(try reader.count("attempt", from: 1)), code: code, signal: signal,
-      reason: reason, message: try reader.text("message"), startedAt: try reader.time("startedAt"),
-      finishedAt: try reader.time("finishedAt"),
-      ranMilliseconds: try reader.number("ranMilliseconds", from: 0))
-    if let part = reader.reader("consumption") { consumption = try Consumption(part) }
+      attempt: Int(try reader["attempt"].counter(from: 1)), code: try reader["code"].integer(),
+      signal: try reader["signal"].integer(), reason: try reader["reason"].word(),
+      message: try reader["message"].string(), startedAt: try reader["startedAt"].time(),
+      finishedAt: try reader["finishedAt"].time(),
+      ranMilliseconds: try reader["ranMilliseconds"].integer(in: 0...Int64.max))
+    if let part = reader.optional("consumption") { consumption = try Consumption(part) }
   }
 }

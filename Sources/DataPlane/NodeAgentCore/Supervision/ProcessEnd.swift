@@ -54,9 +54,9 @@ public struct ExitNote: Hashable, Sendable {
     let file = try FileReader(bytes, format: Self.format)
     process = try ProcessIdentity(file)
     end = ProcessEnd(
-      code: Int32(try file.exactly(UInt8.self, "code")),
-      signal: Int32(try file.exactly(UInt8.self, "signal")),
-      wasOutOfMemory: try file.flag("outOfMemory"))
-    end.message = try file.text("message")
+      code: Int32(try file["code"].integer() as UInt8),
+      signal: Int32(try file["signal"].integer() as UInt8),
+      wasOutOfMemory: try file["outOfMemory"].bool())
+    end.message = try file["message"].string()
   }
 }

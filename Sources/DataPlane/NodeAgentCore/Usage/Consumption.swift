@@ -24,7 +24,7 @@ public struct Consumption: Hashable, Sendable {
   }
 
   init(_ reader: FileReader) throws(PodFileError) {
-    cpuMicroseconds = try reader.number("cpuMicroseconds", from: 0)
-    peakMemoryBytes = try reader.number("peakMemoryBytes", from: 0)
+    cpuMicroseconds = try reader["cpuMicroseconds"].integer(in: 0...Int64.max)
+    peakMemoryBytes = try reader["peakMemoryBytes"].integer(in: 0...Int64.max)
   }
 }

@@ -3,22 +3,22 @@ import JSON
 extension FieldSource {
   /// The text of a file of the downward API (core/v1 DownwardAPIVolumeFile).
   func text(ofFile item: PodReader) throws(PodError) -> String {
-    if item.member("resourceFieldRef") != nil {
-      let resource = item.reader("resourceFieldRef")
+    if item["resourceFieldRef"].isPresent {
+      let resource = item["resourceFieldRef"]
       // A volume belongs to no container, so it must name one.
-      _ = try resource.required("containerName")
+      _ = try resource["containerName"].requiredText()
       guard let amount = try amount(resource, for: item) else {
         throw .notHonoured(fields: [resource.path + ".resource"])
       }
       return amount
     }
-    let reference = item.reader("fieldRef")
-    switch try reference.required("fieldPath") {
+    let reference = item["fieldRef"]
+    switch try reference["fieldPath"].requiredText() {
     case "metadata.labels": return Self.lines(pod["metadata"]?["labels"])
     case "metadata.annotations": return Self.lines(pod["metadata"]?["annotations"])
     case let path:
       if let value = field(path) { return value }
-      throw .invalid(field: reference.path + ".fieldPath", expected: "a field of the metadata")
+      throw reference["fieldPath"].expected("a field of the metadata")
     }
   }
 

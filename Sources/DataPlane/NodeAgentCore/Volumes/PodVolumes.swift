@@ -37,13 +37,13 @@ struct PodVolumes: Hashable, Sendable {
     }
 
     init(_ reader: PodReader, of pod: JSONValue, name podName: PodName) throws(PodError) {
-      name = try reader.required("name")
+      name = try reader["name"].requiredText()
       // It becomes the name of a folder, as a uid does.
       guard Pod.isValidUID(name) else {
-        throw .invalid(field: reader.path + ".name", expected: "an RFC 1123 label")
+        throw reader["name"].expected("an RFC 1123 label")
       }
       source = try VolumeSource(reader, of: pod, name: podName)
-      let isEphemeral = reader.member("ephemeral") != nil
+      let isEphemeral = reader["ephemeral"].isPresent
       let named = reader.value["persistentVolumeClaim"]?["claimName"]?.string
       claim = isEphemeral ? "\(podName.name)-\(name)" : named
       switch source {
@@ -65,7 +65,7 @@ struct PodVolumes: Hashable, Sendable {
   /// Reads a desired value.
   init(_ pod: JSONValue, name: PodName) throws(PodError) {
     let spec = PodReader(pod["spec"], path: "spec")
-    let all = try spec.readers("volumes", atMost: Self.countMax).map { reader throws(PodError) in
+    let all = try spec["volumes"].list(atMost: Self.countMax).map { reader throws(PodError) in
       try Volume(reader, of: pod, name: name)
     }
     guard Set(all.map(\.name)).count == all.count else {
@@ -73,7 +73,7 @@ struct PodVolumes: Hashable, Sendable {
     }
     let mounted = Self.mountedNames(spec.value)
     volumes = all.filter { mounted.contains($0.name) }
-    group = try spec.reader("securityContext").count("fsGroup").map { UInt32($0) }
+    group = try spec["securityContext"]["fsGroup"].count().map { UInt32($0) }
     signals = ChangeSignal.all(
       of: pod, followed: Set(volumes.filter(\.isConfiguration).map(\.name)))
     for projection in volumes.flatMap(\.source.projections) {
@@ -154,15 +154,15 @@ struct PodVolumes: Hashable, Sendable {
   func mounts(
     of container: PodReader, environment: inout VariableExpansion
   ) throws(PodError) -> [VolumeMount] {
-    guard try container.readers("volumeDevices").isEmpty else {
+    guard try container["volumeDevices"].list().isEmpty else {
       throw .notHonoured(fields: [container.path + ".volumeDevices"])
     }
-    return try container.readers("volumeMounts", atMost: Self.countMax).map {
+    return try container["volumeMounts"].list(atMost: Self.countMax).map {
       reader throws(PodError) in
       var mount = try VolumeMount(reader, environment: environment)
       try environment.count(bytes: mount.subPath.utf8.count, field: reader.path)
       guard let volume = volumes.first(where: { $0.name == mount.volume }) else {
-        throw .invalid(field: reader.path + ".name", expected: "a volume of the pod")
+        throw reader["name"].expected("a volume of the pod")
       }
       if volume.isReadOnly, mount.access == .writable { mount.access = .readOnly }
       return mount

@@ -10,8 +10,8 @@ extension Projection {
       spec: spec, pod: pod, mode: try source.mode("defaultMode") ?? 0o644)
     guard kind == "projected" else { return try decoder.read(source, kind: kind) }
     var all: [Projection] = []
-    for part in try source.readers("sources") {
-      for kind in part.memberNames { all += try decoder.read(part.reader(kind), kind: kind) }
+    for part in try source["sources"].list() {
+      for kind in part.memberNames { all += try decoder.read(part[kind], kind: kind) }
     }
     return all
   }
@@ -33,7 +33,7 @@ private struct ProjectionDecoder {
     case "secret": [try entries(source, of: .secret)]
     case "serviceAccountToken": [try token(source)]
     case "downwardAPI":
-      try source.readers("items").map { item throws(PodError) in
+      try source["items"].list().map { item throws(PodError) in
         .downward(try place(item), item: item.value, field: item.path)
       }
     case _: throw .notHonoured(fields: [source.path])
@@ -41,29 +41,30 @@ private struct ProjectionDecoder {
   }
 
   private func entries(_ source: PodReader, of kind: Kind) throws(PodError) -> Projection {
-    let member = source.member("secretName") == nil ? "name" : "secretName"
-    guard let key = PodSources.key(kind, try source.required(member), in: pod.namespace) else {
-      throw .invalid(field: "\(source.path).\(member)", expected: "the name of a \(kind.name)")
+    let member = source["secretName"].isPresent ? "secretName" : "name"
+    guard let key = PodSources.key(kind, try source[member].requiredText(), in: pod.namespace)
+    else {
+      throw source[member].expected("the name of a \(kind.name)")
     }
-    let items = try source.readers("items").map { item throws(PodError) in
-      Projection.Item(key: try item.required("key"), place: try place(item))
+    let items = try source["items"].list().map { item throws(PodError) in
+      Projection.Item(key: try item["key"].requiredText(), place: try place(item))
     }
     let isOptional = source.value["optional"]?.bool == true
     return .entries(.init(source: key, isOptional: isOptional, items: items, mode: mode))
   }
 
   private func token(_ source: PodReader) throws(PodError) -> Projection {
-    let life = source.member("expirationSeconds") ?? 3600
+    let life = source["expirationSeconds"].ifPresent?.value ?? 3600
     guard let seconds = life.int64, Self.tokenSeconds.contains(seconds) else {
-      throw .invalid(field: source.path + ".expirationSeconds", expected: "600 to 2^32")
+      throw source["expirationSeconds"].expected("600 to 2^32")
     }
     let request = TokenRequest(
-      pod: pod, account: try spec.text("serviceAccountName") ?? "default",
-      audience: try source.text("audience") ?? "", lifeSeconds: seconds)
+      pod: pod, account: try spec["serviceAccountName"].text() ?? "default",
+      audience: try source["audience"].text() ?? "", lifeSeconds: seconds)
     var place = try place(source)
     // Where it is known who will read the token, nobody else may (KEP-2451).
     let user = try onlyUser()
-    if user != nil || spec.reader("securityContext").member("fsGroup") != nil {
+    if user != nil || spec["securityContext"]["fsGroup"].isPresent {
       place.mode = 0o600
       place.owner = UInt32(user ?? 0)
     }
@@ -72,17 +73,17 @@ private struct ProjectionDecoder {
 
   /// The `runAsUser` that all containers have in common, if there is one.
   private func onlyUser() throws(PodError) -> Int? {
-    let ofPod = try spec.reader("securityContext").count("runAsUser")
-    let containers = try spec.readers("initContainers") + spec.readers("containers")
+    let ofPod = try spec["securityContext"]["runAsUser"].count()
+    let containers = try spec["initContainers"].list() + spec["containers"].list()
     let users = try containers.map { container throws(PodError) in
-      try container.reader("securityContext").count("runAsUser") ?? ofPod
+      try container["securityContext"]["runAsUser"].count() ?? ofPod
     }
     return Set(users).count == 1 ? users[0] : nil
   }
 
   private func place(_ item: PodReader) throws(PodError) -> Projection.Place {
-    guard let path = VolumePath.projected(try item.required("path")) else {
-      throw .invalid(field: item.path + ".path", expected: "a relative path without '..'")
+    guard let path = VolumePath.projected(try item["path"].requiredText()) else {
+      throw item["path"].expected("a relative path without '..'")
     }
     return Projection.Place(path: path, mode: try item.mode("mode") ?? mode)
   }
@@ -90,9 +91,9 @@ private struct ProjectionDecoder {
 
 extension PodReader {
   fileprivate func mode(_ name: String) throws(PodError) -> UInt32? {
-    guard let mode = try count(name) else { return nil }
+    guard let mode = try self[name].count() else { return nil }
     guard mode <= 0o777 else {
-      throw .invalid(field: "\(path).\(name)", expected: "a mode of 0 to 0777 (octal)")
+      throw self[name].expected("a mode of 0 to 0777 (octal)")
     }
     return UInt32(mode)
   }

@@ -27,19 +27,20 @@ public struct StorageLimits: Hashable, Sendable {
   public init() {}
 
   init(_ spec: PodReader) throws(PodError) {
-    for volume in try spec.readers("volumes") where volume.member("emptyDir") != nil {
-      let source = volume.reader("emptyDir")
-      guard try (source.text("medium") ?? "").isEmpty else { continue }
+    for volume in try spec["volumes"].list() where volume["emptyDir"].isPresent {
+      let source = volume["emptyDir"]
+      guard try (source["medium"].text() ?? "").isEmpty else { continue }
       volumes.append(
-        Share(name: try volume.required("name"), limit: try Self.limit("sizeLimit", of: source)))
+        Share(
+          name: try volume["name"].requiredText(), limit: try Self.limit("sizeLimit", of: source)))
     }
     // The pod's limit is the most that containers which run at the same time have together.
     var lasting = Quantity.zero
     for list in ["initContainers", "containers", "ephemeralContainers"] {
-      for container in try spec.readers(list) {
-        let limits = container.reader("resources").reader("limits")
+      for container in try spec[list].list() {
+        let limits = container["resources"]["limits"]
         let limit = try Self.limit("ephemeral-storage", of: limits)
-        containers.append(Share(name: try container.required("name"), limit: limit))
+        containers.append(Share(name: try container["name"].requiredText(), limit: limit))
         guard let limit else { continue }
         let together = limit.adding(lasting) ?? Quantity(.max)
         total = max(total ?? .zero, together)
@@ -51,8 +52,8 @@ public struct StorageLimits: Hashable, Sendable {
 
   /// A limit of zero is none.
   static func limit(_ name: String, of reader: PodReader) throws(PodError) -> Quantity? {
-    if Quantity(json: reader.member(name))?.isZero == true { return nil }
-    return try reader.quantity(name)
+    if Quantity(json: reader[name].value)?.isZero == true { return nil }
+    return try reader[name].quantity()
   }
 
   public var isEmpty: Bool { total == nil && volumes.allSatisfy { $0.limit == nil } }

@@ -9,11 +9,12 @@ extension VolumeMount {
   }
 
   init(_ reader: PodReader, environment: VariableExpansion) throws(PodError) {
-    let target = "/" + VolumePath.parts(try reader.required("mountPath")).joined(separator: "/")
-    self.init(volume: try reader.required("name"), target: target)
+    let target =
+      "/" + VolumePath.parts(try reader["mountPath"].requiredText()).joined(separator: "/")
+    self.init(volume: try reader["name"].requiredText(), target: target)
     subPath = try Self.subPath(of: reader, environment: environment)
-    propagation = try reader.word("mountPropagation") ?? .isolated
-    let recursion: Recursion = try reader.word("recursiveReadOnly") ?? .disabled
+    propagation = try reader["mountPropagation"].word() ?? .isolated
+    let recursion: Recursion = try reader["recursiveReadOnly"].word() ?? .disabled
     if reader.value["readOnly"]?.bool == true {
       access = recursion == .disabled ? .readOnly : .recursivelyReadOnly
     }
@@ -22,8 +23,8 @@ extension VolumeMount {
   private static func subPath(
     of reader: PodReader, environment: VariableExpansion
   ) throws(PodError) -> String {
-    var (field, path) = ("subPath", try reader.text("subPath") ?? "")
-    if let expression = try reader.text("subPathExpr"), !expression.isEmpty {
+    var (field, path) = ("subPath", try reader["subPath"].text() ?? "")
+    if let expression = try reader["subPathExpr"].text(), !expression.isEmpty {
       // An empty variable would give the container the folder above the one that was meant.
       var missing: Set<String> = []
       field = "subPathExpr"
@@ -35,11 +36,10 @@ extension VolumeMount {
       }
     }
     guard path.utf8.count <= VolumePath.bytesMax else {
-      throw .invalid(
-        field: "\(reader.path).\(field)", expected: "at most \(VolumePath.bytesMax) bytes")
+      throw reader[field].expected("at most \(VolumePath.bytesMax) bytes")
     }
     guard let inner = VolumePath.inner(path) else {
-      throw .invalid(field: "\(reader.path).\(field)", expected: "a relative path without '..'")
+      throw reader[field].expected("a relative path without '..'")
     }
     return inner
   }

@@ -12,14 +12,14 @@ enum VolumeSource: Hashable, Sendable {
   init(_ volume: PodReader, of pod: JSONValue, name: PodName) throws(PodError) {
     // Kubernetes takes a volume without a source for an emptyDir.
     let kind = volume.memberNames.first { $0 != "name" } ?? "emptyDir"
-    let source = volume.reader(kind)
+    let source = volume[kind]
     switch kind {
     case "emptyDir": self = .fixed(try Self.emptyFolder(source, of: pod))
     case "hostPath": self = .fixed(.host(try HostPath(source)))
     case "persistentVolumeClaim":
-      try self.init(claim: source.required("claimName"), source, of: pod)
+      try self.init(claim: source["claimName"].requiredText(), source, of: pod)
     case "ephemeral":
-      try self.init(claim: "\(name.name)-\(volume.required("name"))", source, of: pod)
+      try self.init(claim: "\(name.name)-\(volume["name"].requiredText())", source, of: pod)
     case "configMap", "secret", "downwardAPI", "projected":
       let spec = PodReader(pod["spec"], path: "spec")
       self = .projected(try Projection.all(of: source, kind: kind, spec: spec, pod: name))
@@ -34,7 +34,7 @@ enum VolumeSource: Hashable, Sendable {
   private static func emptyFolder(
     _ source: PodReader, of pod: JSONValue
   ) throws(PodError) -> VolumeContents.Backing {
-    switch try source.text("medium") ?? "" {
+    switch try source["medium"].text() ?? "" {
     case "": return .disk
     case "Memory":
       // Its files count as the pod's memory, so a program must not be shown more room than that.
@@ -47,22 +47,23 @@ enum VolumeSource: Hashable, Sendable {
 
   private init(claim name: String, _ source: PodReader, of pod: JSONValue) throws(PodError) {
     let claim = PodReader(pod["claims"]?[name], path: "claims.\(name)")
-    guard let volume = try claim.text("volume") else {
-      self = .pending(try claim.text("problem") ?? "persistentvolumeclaim \"\(name)\" is not bound")
+    guard let volume = try claim["volume"].text() else {
+      self = .pending(
+        try claim["problem"].text() ?? "persistentvolumeclaim \"\(name)\" is not bound")
       return
     }
-    let spec = PodReader(claim.member("spec"), path: "PersistentVolume \(volume): spec")
+    let spec = PodReader(claim["spec"].value, path: "PersistentVolume \(volume): spec")
     let others = spec.memberNames.filter { $0 != "hostPath" && $0 != "local" }
     guard others.isEmpty else { throw .notHonoured(fields: others.map { "\(spec.path).\($0)" }) }
-    guard spec.member("local") != nil else {
-      self = .fixed(.host(try HostPath(spec.reader("hostPath"))))
+    guard spec["local"].isPresent else {
+      self = .fixed(.host(try HostPath(spec["hostPath"])))
       return
     }
-    var local = try HostPath(spec.reader("local"))
+    var local = try HostPath(spec["local"])
     local.kind = .folder
     if source.value["readOnly"]?.bool != true {
-      let context = PodReader(pod["spec"], path: "spec").reader("securityContext")
-      local.groupChange = try context.word("fsGroupChangePolicy") ?? .always
+      let context = PodReader(pod["spec"], path: "spec")["securityContext"]
+      local.groupChange = try context["fsGroupChangePolicy"].word() ?? .always
     }
     self = .fixed(.host(local))
   }
@@ -74,10 +75,10 @@ enum VolumeSource: Hashable, Sendable {
 
 extension HostPath {
   fileprivate init(_ source: PodReader) throws(PodError) {
-    let path = try source.required("path")
+    let path = try source["path"].requiredText()
     guard VolumePath.isAbsolute(path) else {
-      throw .invalid(field: source.path + ".path", expected: "an absolute path")
+      throw source["path"].expected("an absolute path")
     }
-    self.init(path, try source.word("type") ?? .unchecked)
+    self.init(path, try source["type"].word() ?? .unchecked)
   }
 }

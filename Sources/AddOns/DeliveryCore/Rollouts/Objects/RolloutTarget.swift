@@ -4,7 +4,7 @@ import Objects
 
 /// All that a rollout needs to know of a Deployment and its ReplicaSets.
 struct RolloutTarget {
-  var strategy: Result<Strategy, StrategyError>
+  var strategy: Result<Strategy, JSONFieldError>
   var replicas: Int64
   /// The lowest revision comes first.
   var sets: [ReplicaSet]

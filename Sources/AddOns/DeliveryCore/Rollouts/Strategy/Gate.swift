@@ -19,41 +19,41 @@ struct Gate: Hashable {
   }
 
   /// Reads the gates of an analysis, which may have these other fields.
-  static func all(in analysis: StrategyField, beside others: [String] = [])
-    throws(StrategyError) -> [Gate]
+  static func all(in analysis: JSONField, beside others: [String] = [])
+    throws(JSONFieldError) -> [Gate]
   {
-    if analysis["templates"].isGiven {
-      throw analysis["templates"].mistake("write the template's list `metrics` in its place")
+    if analysis["templates"].isPresent {
+      throw analysis["templates"].error("write the template's list `metrics` in its place")
     }
     try analysis.allow(["metrics"] + others)
-    let gates = try analysis["metrics"].elements().map(Gate.init)
-    guard !gates.isEmpty else { throw analysis["metrics"].mistake("expected at least one gate") }
+    let gates = try analysis["metrics"].entries().map(Gate.init)
+    guard !gates.isEmpty else { throw analysis["metrics"].expected("at least one gate") }
     return gates
   }
 
-  private init(_ field: StrategyField) throws(StrategyError) {
+  private init(_ field: JSONField) throws(JSONFieldError) {
     let (provider, shared) = (field["provider"], ["name", "provider", "initialDelay"])
-    if try provider.choice(among: ["prometheus", "job"]) == "job" {
+    if try provider.onlyKey(among: ["prometheus", "job"]) == "job" {
       try field.allow(shared)
       try provider["job"].allow(["spec"])
       let spec = provider["job"]["spec"]
-      guard spec["template"].isGiven else { throw spec.mistake("expected the spec of a Job") }
+      guard spec["template"].isPresent else { throw spec.expected("the spec of a Job") }
       check = .job(spec.value)
     } else {
       try field.allow(shared + ["successCondition", "interval", "count", "failureLimit"])
       try provider["prometheus"].allow(["query"])
       let query = provider["prometheus"]["query"]
       guard try !Placeholders().fill(query.text()).contains("{{") else {
-        throw query.mistake("the placeholders are {{canary}}, {{stable}} and {{namespace}}")
+        throw query.error("the placeholders are {{canary}}, {{stable}} and {{namespace}}")
       }
       check = try .query(query.text(), SuccessCondition(field["successCondition"]))
     }
     name = try field["name"].text()
     initialDelay = try field["initialDelay"].duration() ?? .zero
     interval = try field["interval"].duration() ?? .seconds(5)
-    guard interval >= .seconds(1) else { throw field["interval"].mistake("expected at least 1s") }
-    count = try field["count"].number(in: 1...100_000, or: 1)
-    failureLimit = try field["failureLimit"].number(in: 0...100_000, or: 0)
+    guard interval >= .seconds(1) else { throw field["interval"].expected("at least 1s") }
+    count = try field["count"].ifPresent?.integer(in: 1...100_000) ?? 1
+    failureLimit = try field["failureLimit"].ifPresent?.integer(in: 0...100_000) ?? 0
   }
 }
 

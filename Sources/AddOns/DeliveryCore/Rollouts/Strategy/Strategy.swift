@@ -34,18 +34,18 @@ struct Strategy: Hashable {
     "canary": ["canary": ["steps": [["setWeight": 10], ["pause": [:]]]]],
   ]
 
-  init(_ text: String) throws(StrategyError) {
+  init(_ text: String) throws(JSONFieldError) {
     self.text = text
     let value: JSONValue
     do {
       let options = YAMLOptions(valuesMax: 10_000)
       value = try YAMLDocument.documents(in: Bytes(text), options: options).first?.value ?? .null
     } catch {
-      throw StrategyError(path: "strategy", advice: error.description)
+      throw JSONFieldError(path: "strategy", reason: error.description)
     }
-    let root = StrategyField(value: Self.shorthands[value] ?? value, path: "strategy")
-    guard root.value.string == nil else { throw root.mistake("expected blueGreen or canary") }
-    let kind = try root.choice(among: ["blueGreen", "canary"])
+    let root = JSONField(Self.shorthands[value] ?? value, path: "strategy")
+    guard root.value.string == nil else { throw root.expected("blueGreen or canary") }
+    let kind = try root.onlyKey(among: ["blueGreen", "canary"])
     if kind == "canary" { try readCanary(root[kind]) } else { try readBlueGreen(root[kind]) }
     if steps.last != .weight(100) { steps.append(.weight(100)) }
     standby = try root[kind]["scaleDownDelaySeconds"].duration() ?? standby
@@ -58,23 +58,23 @@ struct Strategy: Hashable {
     }
   }
 
-  private mutating func readCanary(_ field: StrategyField) throws(StrategyError) {
+  private mutating func readCanary(_ field: JSONField) throws(JSONFieldError) {
     // Every Service of the pods is weighted, and the stable version keeps all its pods.
     try field.allow(
       ["steps", "analysis", "canaryService", "scaleDownDelaySeconds"],
       ignoring: ["stableService", "trafficRouting", "maxSurge", "maxUnavailable"])
-    if field["canaryService"].isGiven { previewService = try field["canaryService"].text() }
-    steps = try field["steps"].elements().map(Self.step)
+    previewService = try field["canaryService"].ifPresent?.text()
+    steps = try field["steps"].entries().map(Self.step)
     let analysis = field["analysis"]
-    guard analysis.isGiven else { return }
+    guard analysis.isPresent else { return }
     background = try Gate.all(in: analysis, beside: ["startingStep"])
-    backgroundStart = try analysis["startingStep"].number(in: 0...steps.count, or: 0)
+    backgroundStart = try analysis["startingStep"].ifPresent?.integer(in: 0...steps.count) ?? 0
     steps.append(.verdict)
   }
 
-  private static func step(_ field: StrategyField) throws(StrategyError) -> Step {
-    switch try field.choice(among: ["setWeight", "pause", "analysis"]) {
-    case "setWeight": return .weight(try field["setWeight"].number(in: 0...100))
+  private static func step(_ field: JSONField) throws(JSONFieldError) -> Step {
+    switch try field.onlyKey(among: ["setWeight", "pause", "analysis"]) {
+    case "setWeight": return .weight(try field["setWeight"].integer(in: 0...100))
     case "pause":
       try field["pause"].allow(["duration"])
       return .pause(try field["pause"]["duration"].duration())
@@ -82,21 +82,21 @@ struct Strategy: Hashable {
     }
   }
 
-  private mutating func readBlueGreen(_ field: StrategyField) throws(StrategyError) {
+  private mutating func readBlueGreen(_ field: JSONField) throws(JSONFieldError) {
     try field.allow(
       [
         "previewService", "autoPromotionEnabled", "autoPromotionSeconds", "prePromotionAnalysis",
         "postPromotionAnalysis", "scaleDownDelaySeconds",
       ], ignoring: ["activeService", "maxUnavailable"])
     percentMin = 100
-    if field["previewService"].isGiven { previewService = try field["previewService"].text() }
+    previewService = try field["previewService"].ifPresent?.text()
     let (before, after) = (field["prePromotionAnalysis"], field["postPromotionAnalysis"])
-    if before.isGiven { steps.append(.analysis(try Gate.all(in: before))) }
-    if try !field["autoPromotionEnabled"].truth(or: true) {
+    if before.isPresent { steps.append(.analysis(try Gate.all(in: before))) }
+    if try field["autoPromotionEnabled"].ifPresent?.bool() == false {
       steps.append(.pause(nil))
     } else if let time = try field["autoPromotionSeconds"].duration() {
       steps.append(.pause(time))
     }
-    if after.isGiven { steps += [.weight(100), .analysis(try Gate.all(in: after))] }
+    if after.isPresent { steps += [.weight(100), .analysis(try Gate.all(in: after))] }
   }
 }

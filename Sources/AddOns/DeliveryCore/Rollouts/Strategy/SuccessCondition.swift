@@ -16,14 +16,14 @@ struct SuccessCondition: Hashable {
     case unequal = "!="
   }
 
-  init(_ field: StrategyField) throws(StrategyError) {
+  init(_ field: JSONField) throws(JSONFieldError) {
     let text = (field.value.string ?? "").filter { !$0.isWhitespace }
     let subject = text.hasPrefix("result[0]") ? "result[0]" : "result"
     let rest = text.dropFirst(subject.count)
     let sign = rest.prefix { "<>=!".contains($0) }
     guard text.hasPrefix(subject), let comparison = Comparison(rawValue: String(sign)),
       let bound = Double(rest.dropFirst(sign.count)), bound.isFinite
-    else { throw field.mistake("expected one comparison with a number, such as result < 0.05") }
+    else { throw field.expected("one comparison with a number, such as result < 0.05") }
     self.comparison = comparison
     self.bound = bound
   }

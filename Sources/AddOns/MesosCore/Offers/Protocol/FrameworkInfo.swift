@@ -1,3 +1,5 @@
+import JSON
+
 /// The facts of a framework that outlive its connection and the add-on's process.
 struct FrameworkInfo: Equatable {
   let name: String
@@ -11,7 +13,7 @@ struct FrameworkInfo: Equatable {
 
 extension FrameworkInfo {
   init(_ info: MessageField, user: String) throws(CallError) {
-    let roles = try info["roles"].elements() + [info["role"]]
+    let roles = try info["roles"].repeated() + [info["role"]]
     self.init(
       name: try info["name"].name(), user: user,
       role: try roles.first(where: \.isSet)?.name() ?? "*",

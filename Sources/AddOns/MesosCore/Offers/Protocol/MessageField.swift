@@ -1,14 +1,13 @@
 import JSON
 
-/// A part of a Mesos message in JSON. It knows its path, so that an error can say where it lies.
-struct MessageField {
-  let value: JSONValue
-  var path = ""
+/// A reader for a part of a Mesos message in JSON.
+typealias MessageField = JSONReader<CallError>
 
-  subscript(name: String) -> MessageField {
-    MessageField(value: value[name] ?? .null, path: path.isEmpty ? name : "\(path).\(name)")
-  }
+extension CallError: JSONReaderError {
+  init(path: String, expected: String) { self.init("\(path) must be \(expected)") }
+}
 
+extension MessageField {
   /// Many clients send the empty value of a field that they do not use.
   var isSet: Bool { !Self.emptyValues.contains(value) }
 
@@ -16,14 +15,9 @@ struct MessageField {
 
   func error(_ complaint: String) -> CallError { CallError("\(path) \(complaint)") }
 
-  func text() throws(CallError) -> String {
-    guard let text = value.string else { throw error("must be a string") }
-    return text
-  }
-
   func name() throws(CallError) -> String {
     guard let text = value.string, (1...OfferLimits.nameBytesMax).contains(text.utf8.count) else {
-      throw error("must be a string of 1 to \(OfferLimits.nameBytesMax) bytes")
+      throw expected("a string of 1 to \(OfferLimits.nameBytesMax) bytes")
     }
     return text
   }
@@ -34,7 +28,7 @@ struct MessageField {
   /// Protobuf's JSON allows a number to be written as a string.
   func number() throws(CallError) -> Double {
     guard let number = Double(value.string ?? value.text()), number.isFinite, number >= 0 else {
-      throw error("must be a number that is not negative")
+      throw expected("a number that is not negative")
     }
     return number
   }
@@ -45,12 +39,8 @@ struct MessageField {
     return Int64(min(try number(), Double(OfferLimits.secondsMax)).rounded(.up))
   }
 
-  /// A list that is absent is empty.
-  func elements() throws(CallError) -> [MessageField] {
-    guard isSet else { return [] }
-    guard let list = value.array else { throw error("must be a list") }
-    return list.enumerated().map { MessageField(value: $1, path: "\(path)[\($0)]") }
-  }
+  /// Reads a repeated field, which is empty if it is not set.
+  func repeated() throws(CallError) -> [Self] { isSet ? try list() : [] }
 }
 
 extension JSONValue {

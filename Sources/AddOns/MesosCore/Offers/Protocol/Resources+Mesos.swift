@@ -10,7 +10,7 @@ extension Resources: CustomStringConvertible {
 
   init(list: MessageField) throws(CallError) {
     self.init()
-    for entry in try list.elements() {
+    for entry in try list.repeated() {
       let name = try entry["name"].name()
       guard let scalar = Self.scalars.first(where: { $0.name == name }) else {
         if entry["scalar"]["value"].value.int64 == 0 { continue }

@@ -25,7 +25,7 @@ enum SchedulerCall {
   init(parsing body: Bytes, from user: String) throws(CallError) {
     let call: MessageField
     do {
-      call = MessageField(value: try JSONValue(parsing: body))
+      call = MessageField(try JSONValue(parsing: body))
     } catch {
       throw CallError("the body is not JSON: \(error)")
     }
@@ -49,15 +49,15 @@ extension SchedulerCall.Action {
     switch type {
     case "ACCEPT", "DECLINE":
       self = .accept(
-        offers: try body["offer_ids"].elements().map { id throws(CallError) in try id.id() },
+        offers: try body["offer_ids"].repeated().map { id throws(CallError) in try id.id() },
         tasks: try Self.tasks(of: body["operations"]),
         refuseSeconds: try body["filters"]["refuse_seconds"].seconds(default: 5))
     case "REVIVE": self = .revive
     case "SUPPRESS": self = .suppress
     case "KILL": self = .kill(try TaskReference(body))
     case "ACKNOWLEDGE":
-      self = .acknowledge(task: try body["task_id"].id(), uuid: try body["uuid"].text())
-    case "RECONCILE": self = .reconcile(try body["tasks"].elements().map(TaskReference.init))
+      self = .acknowledge(task: try body["task_id"].id(), uuid: try body["uuid"].string())
+    case "RECONCILE": self = .reconcile(try body["tasks"].repeated().map(TaskReference.init))
     case "REQUEST": self = .request
     default: throw CallError("the call \(type) is not supported; see keelson help offers")
     }
@@ -65,11 +65,11 @@ extension SchedulerCall.Action {
 
   private static func tasks(of operations: MessageField) throws(CallError) -> [TaskInfo] {
     var tasks: [TaskInfo] = []
-    for operation in try operations.elements() {
+    for operation in try operations.repeated() {
       guard operation["type"].value == "LAUNCH" else {
         throw operation["type"].error("must be LAUNCH; no other operation is supported")
       }
-      tasks += try operation["launch"]["task_infos"].elements().map(TaskInfo.init)
+      tasks += try operation["launch"]["task_infos"].repeated().map(TaskInfo.init)
     }
     return tasks
   }

@@ -1,3 +1,5 @@
+import JSON
+
 /// A task as a call names it. Frameworks expect the agent back, even for a task that is unknown.
 struct TaskReference {
   let id: String

@@ -27,11 +27,11 @@ struct TaskSpec {
 
     let docker = task["container"]["docker"]
     let images = [docker["image"], task["container"]["mesos"]["image"]["docker"]["name"]]
-    image = try images.first(where: \.isSet)?.text()
+    image = try images.first(where: \.isSet)?.string()
     alwaysPulls = docker["force_pull_image"].isSet
     (command, arguments) = try Self.commandLine(task["command"], isDocker: docker.isSet)
-    environment = try task["command"]["environment"]["variables"].elements().map {
-      variable throws(CallError) in (try variable["name"].name(), try variable["value"].text())
+    environment = try task["command"]["environment"]["variables"].repeated().map {
+      variable throws(CallError) in (try variable["name"].name(), try variable["value"].string())
     }
     let grace = task["kill_policy"]["grace_period"]["nanoseconds"]
     let seconds = grace.isSet ? try grace.number() / 1e9 : 3
@@ -54,12 +54,13 @@ struct TaskSpec {
     -> ([String], [String])
   {
     let program = command["value"]
-    guard command["shell"].value == false else { return (["sh", "-c", try program.text()], []) }
-    let words = try command["arguments"].elements().map { word throws(CallError) in try word.text()
+    guard command["shell"].value == false else { return (["sh", "-c", try program.string()], []) }
+    let words = try command["arguments"].repeated().map { word throws(CallError) in
+      try word.string()
     }
     guard program.isSet else { return ([], words) }
     // Docker hands everything to the entry point. Mesos' own containers take the words as argv.
     return isDocker
-      ? ([], [try program.text()] + words) : ([try program.text()], Array(words.dropFirst()))
+      ? ([], [try program.string()] + words) : ([try program.string()], Array(words.dropFirst()))
   }
 }

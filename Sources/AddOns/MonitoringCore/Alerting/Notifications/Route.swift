@@ -20,18 +20,21 @@ struct Route: Sendable {
 
   /// Throws if it is unclear which alerts the route takes, or where they go. Lesser mistakes, and
   /// those of the routes below it, are added to `mistakes`.
-  init(_ field: Field, below parent: Route?, receivers: Set<String>, mistakes: inout [Mistake])
-    throws(Mistake)
+  init(
+    _ field: JSONField, below parent: Route?, receivers: Set<String>,
+    mistakes: inout [JSONFieldError]
+  )
+    throws(JSONFieldError)
   {
     receiver = field["receiver"].value.string ?? parent?.receiver ?? ""
     guard receivers.contains(receiver) else {
-      throw field["receiver"].mistake("\(GoText.quoted(receiver)) is not among spec.receivers")
+      throw field["receiver"].error("\(GoText.quoted(receiver)) is not among spec.receivers")
     }
     repeatMilliseconds =
       field["repeatInterval"].milliseconds(atLeast: 1000, mistakes: &mistakes)
       ?? parent?.repeatMilliseconds
     let inherited = parent?.groupBy ?? [Self.allLabels]
-    groupBy = field["groupBy"].isSet ? field["groupBy"].elements.map(\.text) : inherited
+    groupBy = field["groupBy"].isPresent ? field["groupBy"].elements.map(\.text) : inherited
     matchers = try Self.matchers(of: field)
     mistakes += field.ignored(beside: Self.matcherFields + Self.otherFields)
     continues = field["continue"].value == true
@@ -61,13 +64,13 @@ struct Route: Sendable {
   }
 
   /// Reads `matchers`, and the maps `match` and `match_re` that Alertmanager's own files have.
-  private static func matchers(of route: Field) throws(Mistake) -> [LabelMatcher] {
+  private static func matchers(of route: JSONField) throws(JSONFieldError) -> [LabelMatcher] {
     // A route that overlooked a condition would take the alerts of the routes behind it.
-    for name in route.names where name.lowercased().hasPrefix("match") && route[name].isSet {
+    for name in route.names where name.lowercased().hasPrefix("match") && route[name].isPresent {
       let value = route[name].value
       let hasItsShape = name == "matchers" ? value.array != nil : value.object != nil
       guard matcherFields.contains(name), hasItsShape else {
-        throw route[name].mistake("write matchers: [{name: ..., value: ...}]")
+        throw route[name].error("write matchers: [{name: ..., value: ...}]")
       }
     }
     var matchers = try route["matchers"].elements.map(matcher)
@@ -79,13 +82,13 @@ struct Route: Sendable {
     return matchers
   }
 
-  private static func matcher(_ field: Field) throws(Mistake) -> LabelMatcher {
-    guard field["name"].isSet else {
-      throw field.mistake("write a matcher as {name: ..., value: ...}")
+  private static func matcher(_ field: JSONField) throws(JSONFieldError) -> LabelMatcher {
+    guard field["name"].isPresent else {
+      throw field.error("write a matcher as {name: ..., value: ...}")
     }
     let sign = field["matchType"].value.string ?? (field["regex"].value == true ? "=~" : "=")
     guard let relation = LabelMatcher.Relation(rawValue: sign) else {
-      throw field["matchType"].mistake("must be one of =, !=, =~ and !~")
+      throw field["matchType"].error("must be one of =, !=, =~ and !~")
     }
     return try field["value"].parsed { try LabelMatcher(field["name"].text, relation, $0) }
   }

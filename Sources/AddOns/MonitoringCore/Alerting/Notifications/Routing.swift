@@ -8,9 +8,9 @@ struct Routing: Sendable {
   private var root: Route?
 
   /// Reads what works, and adds the rest to `mistakes`.
-  init(_ object: JSONValue, mistakes: inout [Mistake]) {
+  init(_ object: JSONValue, mistakes: inout [JSONFieldError]) {
     origin = Origin(object)
-    let spec = Field(path: "spec", value: object["spec"] ?? .null)
+    let spec = JSONField(object["spec"], path: "spec")
     mistakes += spec.ignored(beside: ["route", "receivers"])
     for receiver in spec["receivers"].elements { add(receiver, mistakes: &mistakes) }
     do {
@@ -33,7 +33,7 @@ struct Routing: Sendable {
     }
   }
 
-  private mutating func add(_ receiver: Field, mistakes: inout [Mistake]) {
+  private mutating func add(_ receiver: JSONField, mistakes: inout [JSONFieldError]) {
     let name = receiver["name"].text
     var webhooks: [Webhook] = []
     mistakes += receiver.ignored(beside: ["name", "webhookConfigs"])
@@ -46,7 +46,7 @@ struct Routing: Sendable {
       }
     }
     if receivers.updateValue(webhooks, forKey: name) != nil {
-      let mistake = receiver["name"].mistake("each receiver needs a name of its own")
+      let mistake = receiver["name"].error("each receiver needs a name of its own")
       mistakes.append(mistake.causing("The earlier one is not called"))
     }
   }

@@ -23,10 +23,12 @@ public struct Webhook: Sendable {
     case failure(reason: String)
   }
 
-  init(_ field: Field, origin: Origin, receiver name: String, index: Int) throws(Mistake) {
+  init(_ field: JSONField, origin: Origin, receiver name: String, index: Int) throws(JSONFieldError)
+  {
     let url = field["url"].text
-    guard field["urlSecret"].isSet || url.hasPrefix("http://") || url.hasPrefix("https://") else {
-      throw field["url"].mistake("must begin with http:// or https://, unless there is a urlSecret")
+    guard field["urlSecret"].isPresent || url.hasPrefix("http://") || url.hasPrefix("https://")
+    else {
+      throw field["url"].error("must begin with http:// or https://, unless there is a urlSecret")
     }
     let options = [
       "authorization", "basicAuth", "bearerTokenSecret", "tlsConfig", "followRedirects",

@@ -1,3 +1,4 @@
+import JSON
 import Base
 import PromQL
 
@@ -13,7 +14,7 @@ struct Rule: Sendable {
   let annotations: Labels
   /// The key finds the rule's alerts again after an edit. It is unique within the group.
   var key: String
-  let compiled: Result<Compiled, Mistake>
+  let compiled: Result<Compiled, JSONFieldError>
 
   struct Compiled {
     let query: Query
@@ -30,19 +31,21 @@ struct Rule: Sendable {
     "record", "alert", "expr", "for", "keep_firing_for", "labels", "annotations",
   ]
 
-  init(_ rule: Field, in group: Field) {
+  init(_ rule: JSONField, in group: JSONField) {
     isAlerting = rule["record"].text.isEmpty
     name = rule[isAlerting ? "alert" : "record"].text
     expression = rule["expr"].text
     labels = group["labels"].labels.overridden(by: rule["labels"].labels)
     annotations = rule["annotations"].labels
     key = name + labels.selectorText
-    compiled = Result { () throws(Mistake) in try Self.compile(rule, in: group) }
+    compiled = Result { () throws(JSONFieldError) in try Self.compile(rule, in: group) }
   }
 
-  private static func compile(_ rule: Field, in group: Field) throws(Mistake) -> Compiled {
+  private static func compile(_ rule: JSONField, in group: JSONField) throws(JSONFieldError)
+    -> Compiled
+  {
     guard rule["record"].text.isEmpty != rule["alert"].text.isEmpty else {
-      throw rule.mistake("exactly one of 'record' and 'alert' must be set")
+      throw rule.error("exactly one of 'record' and 'alert' must be set")
     }
     var compiled = Compiled(
       query: try rule["expr"].parsed { try Query($0) },
@@ -50,7 +53,7 @@ struct Rule: Sendable {
       forMilliseconds: try rule["for"].milliseconds() ?? 0,
       keepFiringMilliseconds: try rule["keep_firing_for"].milliseconds() ?? 0)
     guard [.scalar, .vector].contains(compiled.query.type) else {
-      throw rule["expr"].mistake(
+      throw rule["expr"].error(
         "must give an instant vector, not a \(compiled.query.type.rawValue)")
     }
     for labels in [group["labels"], rule["labels"]] { try checkNames(of: labels) }
@@ -63,25 +66,27 @@ struct Rule: Sendable {
     return compiled
   }
 
-  private static func checkNames(of labels: Field) throws(Mistake) {
+  private static func checkNames(of labels: JSONField) throws(JSONFieldError) {
     for name in labels.names where !Labels.isPlain(name: name) || name == Labels.metricName {
-      throw labels.mistake("\(GoText.quoted(name)) is no label's name; use letters, digits and _")
+      throw labels.error("\(GoText.quoted(name)) is no label's name; use letters, digits and _")
     }
   }
 
-  private static func checkRecording(_ rule: Field) throws(Mistake) {
+  private static func checkRecording(_ rule: JSONField) throws(JSONFieldError) {
     guard Labels.isPlain(name: rule["record"].text, allowsColons: true) else {
-      throw rule["record"].mistake("is no metric's name; use letters, digits, _ and :")
+      throw rule["record"].error("is no metric's name; use letters, digits, _ and :")
     }
-    for name in ["for", "keep_firing_for", "annotations"] where rule[name].isSet {
-      throw rule[name].mistake("only an alerting rule may have this")
+    for name in ["for", "keep_firing_for", "annotations"] where rule[name].isPresent {
+      throw rule[name].error("only an alerting rule may have this")
     }
   }
 
-  private static func templates(in map: Field) throws(Mistake) -> [(
+  private static func templates(in map: JSONField) throws(JSONFieldError) -> [(
     name: String, template: Template
   )] {
-    try map.names.map { name throws(Mistake) in (name, try map[name].parsed { try Template($0) }) }
+    try map.names.map { name throws(JSONFieldError) in
+      (name, try map[name].parsed { try Template($0) })
+    }
   }
 }
 

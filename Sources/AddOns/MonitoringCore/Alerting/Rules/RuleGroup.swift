@@ -17,21 +17,21 @@ struct RuleGroup: Sendable {
 
   /// Reads a PrometheusRule. A wrong interval does not end a group, since that would resolve its
   /// alerts.
-  static func groups(in object: JSONValue, mistakes: inout [Mistake]) -> [RuleGroup] {
+  static func groups(in object: JSONValue, mistakes: inout [JSONFieldError]) -> [RuleGroup] {
     var groups: [RuleGroup] = []
     var names: Set = [""]
-    for field in Field(path: "spec", value: object["spec"] ?? .null)["groups"].elements {
+    for field in JSONField(object["spec"], path: "spec")["groups"].elements {
       if names.insert(field["name"].text).inserted {
         groups.append(RuleGroup(field, origin: Origin(object), mistakes: &mistakes))
       } else {
-        let mistake = field["name"].mistake("each group needs a name of its own")
+        let mistake = field["name"].error("each group needs a name of its own")
         mistakes.append(mistake.causing("This group is not evaluated"))
       }
     }
     return groups
   }
 
-  private init(_ group: Field, origin: Origin, mistakes: inout [Mistake]) {
+  private init(_ group: JSONField, origin: Origin, mistakes: inout [JSONFieldError]) {
     mistakes += group.ignored(beside: Self.fields)
     self.origin = origin
     name = group["name"].text

@@ -1,5 +1,5 @@
 public import Base
-import JSON
+public import JSON
 
 /// The file of `keelson fleet`: the hosts that a cluster is to have, and how SSH reaches them.
 public struct Inventory: Sendable {
@@ -27,125 +27,109 @@ public struct Inventory: Sendable {
     public var config: String?
   }
 
-  /// Says which field is wrong, and why.
-  public struct Fault: Error, Hashable, Sendable {
-    public let message: String
-
-    init(_ field: String, _ reason: String) {
-      message = field.isEmpty ? reason : "\(field): \(reason)"
-    }
-  }
-
   /// Each host's entry says these.
   private static let flagsOfOneHost: Set = ["name", "address", "roles", "dir"]
 
   /// Reads YAML or JSON.
-  public init(_ text: Bytes) throws(Fault) {
-    let root = try Self.fields(
-      try Self.document(text), "", ["hosts", "cluster", "ssh", "program", "files"])
-    program = try Self.text(root["program"], "program")
+  public init(_ text: Bytes) throws(JSONFieldError) {
+    let root = JSONField(try Self.document(text))
+    try root.refuseFields(besides: ["hosts", "cluster", "ssh", "program", "files"])
+    program = try root["program"].scalar()
     try readSSH(root["ssh"])
     try readCluster(root["cluster"])
-    for file in try Self.fields(root["files"], "files", nil).members {
-      let parts = file.name.split(byte: "/", omittingEmptySubsequences: false)
+    for name in try root["files"].keys() {
+      let parts = name.split(byte: "/", omittingEmptySubsequences: false)
       guard !parts.contains(where: { $0.isEmpty || $0 == ".." }) else {
-        throw Fault("files.\(file.name)", "expected a path within the cluster's folder")
+        throw root["files"][name].expected("a path within the cluster's folder")
       }
-      files[file.name] = try Self.text(file.value, "files.\(file.name)")
+      files[name] = try root["files"][name].scalar()
     }
-    guard let hosts = root["hosts"]?.array else { throw Fault("hosts", "expected a list") }
-    for (index, value) in hosts.enumerated() { try add(value, at: "hosts[\(index)]") }
+    guard root["hosts"].isPresent else { throw root["hosts"].expected("a list") }
+    for host in try root["hosts"].list() { try add(host) }
     entries = entries.filter(\.host.roles.isServer) + entries.filter { !$0.host.roles.isServer }
     guard
       let first = entries.firstIndex(where: {
         $0.host.roles.isSuperset(of: [.store, .controlPlane])
       })
-    else { throw Fault("hosts", "one at least needs both the roles store and control-plane") }
+    else { throw root["hosts"].error("one at least needs both the roles store and control-plane") }
     entries.insert(entries.remove(at: first), at: 0)
   }
 
-  private mutating func add(_ value: JSONValue, at place: String) throws(Fault) {
-    let fields = try Self.fields(value, place, ["name", "address", "roles", "ssh"])
+  private mutating func add(_ field: JSONField) throws(JSONFieldError) {
+    try field.refuseFields(besides: ["name", "address", "roles", "ssh"])
+    let fields = field.value
     guard let name = fields["name"]?.string else {
-      throw Fault(place + ".name", fields["name"] == nil ? "is missing" : "put it in quotes")
+      throw field["name"].error(fields["name"] == nil ? "is missing" : "put it in quotes")
     }
     guard let address = fields["address"]?.string.flatMap({ IPv4Address($0) }) else {
-      throw Fault(place + ".address", "expected an IPv4 address; a name for ssh belongs in ssh")
+      throw field["address"].expected("an IPv4 address; a name for ssh belongs in ssh")
     }
     let words = (fields["roles"]?.array ?? [fields["roles"] ?? "node"]).map { $0.string ?? "?" }
     guard let roles = HostRoles(words.joined(separator: ",")) else {
-      throw Fault(place + ".roles", HostRoles.expectation)
+      throw field["roles"].error(HostRoles.expectation)
     }
     let host = Host(name: name, address: address, roles: roles)
-    if let objection = host.objection { throw Fault(place, objection) }
+    if let objection = host.objection { throw field.error(objection) }
     if let other = entries.first(where: { $0.host.name == name || $0.host.address == address }) {
-      throw Fault(place, "\(other.host.name) at \(other.host.address) has its name or address")
+      throw field.error("\(other.host.name) at \(other.host.address) has its name or address")
     }
-    let destination = try Self.text(fields["ssh"], place + ".ssh") ?? "\(address)"
+    let destination = try field["ssh"].scalar() ?? "\(address)"
     if let other = entries.first(where: { $0.destination == destination }) {
-      throw Fault(place + ".ssh", "is that of \(other.host.name)")
+      throw field["ssh"].error("is that of \(other.host.name)")
     }
     if clusterFlags.contains("--api-address=\(address)") {
-      throw Fault(place + ".address", "is cluster.api-address, which has to be a free one")
+      throw field["address"].error("is cluster.api-address, which has to be a free one")
     }
     entries.append(Entry(host: host, destination: destination))
   }
 
-  private mutating func readSSH(_ value: JSONValue?) throws(Fault) {
-    let fields = try Self.fields(value, "ssh", ["user", "port", "key", "config"])
-    ssh.user = try Self.text(fields["user"], "ssh.user")
-    ssh.key = try Self.text(fields["key"], "ssh.key")
-    ssh.config = try Self.text(fields["config"], "ssh.config")
-    guard let port = try Self.text(fields["port"], "ssh.port") else { return }
+  private mutating func readSSH(_ field: JSONField) throws(JSONFieldError) {
+    try field.refuseFields(besides: ["user", "port", "key", "config"])
+    ssh.user = try field["user"].scalar()
+    ssh.key = try field["key"].scalar()
+    ssh.config = try field["config"].scalar()
+    guard let port = try field["port"].scalar() else { return }
     ssh.port = UInt16(port)
-    if ssh.port == nil { throw Fault("ssh.port", "expected 1 to 65535") }
+    if ssh.port == nil { throw field["port"].expected("1 to 65535") }
   }
 
-  private mutating func readCluster(_ value: JSONValue?) throws(Fault) {
-    for flag in try Self.fields(value, "cluster", nil).members {
-      let place = "cluster.\(flag.name)"
-      if Self.flagsOfOneHost.contains(flag.name) {
-        throw Fault(place, "is no setting of a cluster")
-      }
-      for item in flag.value.array ?? [flag.value] {
-        if let text = try Self.text(item, place) { clusterFlags.append("--\(flag.name)=\(text)") }
+  private mutating func readCluster(_ cluster: JSONField) throws(JSONFieldError) {
+    for name in try cluster.keys() {
+      let flag = cluster[name]
+      if Self.flagsOfOneHost.contains(name) { throw flag.error("is no setting of a cluster") }
+      for item in flag.value.array == nil ? [flag] : flag.elements {
+        if let text = try item.scalar() { clusterFlags.append("--\(name)=\(text)") }
       }
     }
   }
 
-  private static func document(_ text: Bytes) throws(Fault) -> JSONValue {
+  private static func document(_ text: Bytes) throws(JSONFieldError) -> JSONValue {
     let documents: [YAMLDocument]
     do throws(YAMLError) {
       documents = try YAMLDocument.documents(in: text).filter { !$0.value.isNull }
     } catch {
-      throw Fault("", "\(error)")
+      throw JSONFieldError(reason: "\(error)")
     }
-    guard documents.count == 1 else { throw Fault("", "expected one document, with hosts") }
+    guard documents.count == 1 else {
+      throw JSONFieldError(reason: "expected one document, with hosts")
+    }
     if let twice = documents[0].duplicateKeys.first {
-      throw Fault("line \(twice.position.line)", "\(twice.name) stands twice")
+      throw JSONFieldError(
+        path: "line \(twice.position.line)", reason: "\(twice.name) stands twice")
     }
     return documents[0].value
   }
+}
 
-  /// Returns a mapping that has only `known` fields, or any if that is nil.
-  private static func fields(
-    _ value: JSONValue?, _ place: String, _ known: [String]?
-  ) throws(Fault) -> JSONObject {
-    guard let value, !value.isNull else { return JSONObject() }
-    guard let object = value.object else { throw Fault(place, "expected a mapping") }
-    if let known, let stray = object.members.first(where: { !known.contains($0.name) }) {
-      throw Fault(
-        place, "unknown field \"\(stray.name)\": expected \(known.joined(separator: ", "))")
-    }
-    return object
+extension JSONField {
+  fileprivate func refuseFields(besides known: [String]) throws(Failure) {
+    guard let name = try keys().first(where: { !known.contains($0) }) else { return }
+    throw error("unknown field \"\(name)\": expected \(known.joined(separator: ", "))")
   }
 
-  private static func text(_ value: JSONValue?, _ place: String) throws(Fault) -> String? {
-    switch value {
-    case nil, .null: return nil
-    case .string(let text): return text
-    case .number, .bool: return value?.text()
-    case .array, .object: throw Fault(place, "expected a single value")
-    }
+  /// Reads a string, a number or a boolean as text.
+  fileprivate func scalar() throws(Failure) -> String? {
+    guard value.array == nil, value.object == nil else { throw expected("a single value") }
+    return isPresent ? value.string ?? value.text() : nil
   }
 }

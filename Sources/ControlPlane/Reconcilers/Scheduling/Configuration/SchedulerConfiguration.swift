@@ -8,12 +8,6 @@ public struct SchedulerConfiguration: Sendable {
   /// The fields of the file that mean nothing here.
   public private(set) var mootFields: [String] = []
 
-  /// Says what is wrong with a file, and at which field.
-  public struct Problem: Error, Hashable, Sendable {
-    public let path: String
-    public let text: String
-  }
-
   private static let moot = [
     "clientConnection", "parallelism", "podInitialBackoffSeconds", "podMaxBackoffSeconds",
     "leaderElection", "enableProfiling", "enableContentionProfiling", "delayCacheUntilActive",
@@ -35,25 +29,26 @@ public struct SchedulerConfiguration: Sendable {
   }
 
   /// Reads a file. It throws for whatever would place pods otherwise than the file says.
-  public init(_ json: JSONValue) throws(Problem) {
-    let file = ConfigurationField(json, path: "")
+  public init(_ json: JSONValue) throws(JSONFieldError) {
+    let file = JSONField(json)
     _ = try file["kind"].choice(of: ["KubeSchedulerConfiguration"])
     _ = try file["apiVersion"].choice(of: ["kubescheduler.config.k8s.io/v1"])
     let read = ["apiVersion", "kind", "profiles", "percentageOfNodesToScore"]
     try file.allow(read + Self.moot + ["extenders"])
-    if let extender = try file["extenders"].elements().first {
-      throw extender.problem("Keelson calls no extenders; remove them")
+    if let extender = try file["extenders"].list().first {
+      throw extender.error("Keelson calls no extenders; remove them")
     }
-    mootFields = Self.moot.filter { file[$0].isGiven }
-    let percentage = try file["percentageOfNodesToScore"].number(in: 0...100) ?? 0
-    let listed = try file["profiles"].elements()
+    mootFields = Self.moot.filter { file[$0].isPresent }
+    let percentage: Int64 =
+      try file["percentageOfNodesToScore"].ifPresent?.integer(in: 0...100) ?? 0
+    let listed = try file["profiles"].list()
     profiles = [:]
-    for field in listed.isEmpty ? [ConfigurationField([:], path: "profiles")] : listed {
-      let name = try field["schedulerName"].text() ?? Scheduler.schedulerName
+    for field in listed.isEmpty ? [JSONField([:], path: "profiles")] : listed {
+      let name = try field["schedulerName"].ifPresent?.string() ?? Scheduler.schedulerName
       guard !name.isEmpty, !name.contains(byte: "/") else {
-        throw field["schedulerName"].problem("expected a name without a slash")
+        throw field["schedulerName"].expected("a name without a slash")
       }
-      guard profiles[name] == nil else { throw field.problem("a second profile is named \(name)") }
+      guard profiles[name] == nil else { throw field.error("a second profile is named \(name)") }
       profiles[name] = try SchedulerProfile(field, percentage: percentage)
     }
   }

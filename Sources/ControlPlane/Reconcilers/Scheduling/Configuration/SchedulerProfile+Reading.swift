@@ -1,7 +1,7 @@
+import JSON
+
 /// Reads a KubeSchedulerProfile.
 extension SchedulerProfile {
-  private typealias Problem = SchedulerConfiguration.Problem
-
   /// The other plugins of Kubernetes' default profile. They give no score.
   private static let otherPlugins = [
     "SchedulingGates", "PrioritySort", "NodeUnschedulable", "NodeName", "NodePorts",
@@ -16,17 +16,17 @@ extension SchedulerProfile {
   ]
 
   /// `percentage` holds unless the profile has its own.
-  init(_ field: ConfigurationField, percentage: Int64) throws(SchedulerConfiguration.Problem) {
+  init(_ field: JSONField, percentage: Int64) throws(JSONFieldError) {
     try field.allow(["schedulerName", "percentageOfNodesToScore", "plugins", "pluginConfig"])
-    var arguments: [String: ConfigurationField] = [:]
-    for entry in try field["pluginConfig"].elements() {
+    var arguments: [String: JSONField] = [:]
+    for entry in try field["pluginConfig"].list() {
       try entry.allow(["name", "args"])
       arguments[try entry["name"].choice(of: Self.plugins)] = entry["args"]
     }
     let resources = try Self.resourceScores(arguments["NodeResourcesFit"])
     self = resources.packs ? .packing(by: resources) : SchedulerProfile(resources: resources)
     percentageOfNodesToScore = Int(
-      try field["percentageOfNodesToScore"].number(in: 0...100) ?? percentage)
+      try field["percentageOfNodesToScore"].ifPresent?.integer(in: 0...100) ?? percentage)
     for plugin in Self.plugins {
       if let given = arguments[plugin] { try configure(plugin, given) }
     }
@@ -34,12 +34,12 @@ extension SchedulerProfile {
     for point in Self.extensionPoints { try switchPlugins(field["plugins"][point], at: point) }
   }
 
-  private mutating func switchPlugins(_ set: ConfigurationField, at point: String) throws(Problem) {
+  private mutating func switchPlugins(_ set: JSONField, at point: String) throws(JSONFieldError) {
     try set.allow(["enabled", "disabled"])
     let (scores, preempts) = (
       ["multiPoint", "score"].contains(point), ["multiPoint", "postFilter"].contains(point)
     )
-    for entry in try set["disabled"].elements() {
+    for entry in try set["disabled"].list() {
       let name = try entry["name"].choice(of: Self.plugins + ["*"])
       let switched = ScorePlugin.allCases.filter { name == "*" || $0.rawValue == name }
       let isOnlyScore = [[.balancedAllocation], [.imageLocality]].contains(switched)
@@ -48,33 +48,34 @@ extension SchedulerProfile {
       } else if name == "DefaultPreemption" ? preempts : point == "postFilter" {
         self.preempts = self.preempts && name != "*" && name != "DefaultPreemption"
       } else if !["preScore", "queueSort"].contains(point) {
-        throw entry.problem("filters are always on; only scores and preemption can be disabled")
+        throw entry.error("filters are always on; only scores and preemption can be disabled")
       }
     }
-    for entry in try set["enabled"].elements() {
+    for entry in try set["enabled"].list() {
       try entry.allow(["name", "weight"])
       let name = try entry["name"].choice(of: Self.plugins)
       if preempts, name == "DefaultPreemption" { self.preempts = true }
       guard scores, let plugin = ScorePlugin(rawValue: name) else { continue }
-      weights[plugin] = max(1, try entry["weight"].number(in: 0...Int64(Int32.max)) ?? 1)
+      weights[plugin] = max(
+        1, try entry["weight"].ifPresent?.integer(in: 0...Int64(Int32.max)) ?? 1)
     }
   }
 
-  private mutating func configure(_ plugin: String, _ args: ConfigurationField) throws(Problem) {
-    func allow(_ names: String...) throws(Problem) {
+  private mutating func configure(_ plugin: String, _ args: JSONField) throws(JSONFieldError) {
+    func allow(_ names: String...) throws(JSONFieldError) {
       try args.allow(["apiVersion", "kind"] + names)
     }
     switch plugin {
     case "NodeResourcesFit": try allow("scoringStrategy")
     case "InterPodAffinity":
       try allow("hardPodAffinityWeight")
-      attachmentWeight = try args["hardPodAffinityWeight"].number(in: 0...100) ?? 1
+      attachmentWeight = try args["hardPodAffinityWeight"].ifPresent?.integer(in: 0...100) ?? 1
     case "PodTopologySpread":
       try allow("defaultingType", "defaultConstraints")
       spreading = try Self.spreading(args)
     case "NodeResourcesBalancedAllocation":
       try allow("resources")
-      for resource in try args["resources"].elements() {
+      for resource in try args["resources"].list() {
         _ = try resource["name"].choice(of: ["cpu", "memory"])
       }
     // These bound the time that kube-scheduler spends, and not where a pod goes.
@@ -84,17 +85,16 @@ extension SchedulerProfile {
     }
   }
 
-  private static func resourceScores(_ args: ConfigurationField?) throws(Problem) -> ResourceScores
-  {
+  private static func resourceScores(_ args: JSONField?) throws(JSONFieldError) -> ResourceScores {
     var scores = ResourceScores()
-    guard let strategy = args?["scoringStrategy"], strategy.isGiven else { return scores }
+    guard let strategy = args?["scoringStrategy"], strategy.isPresent else { return scores }
     try strategy.allow(["type", "resources", "requestedToCapacityRatio"])
     var resources: [ResourceScores.Resource] = []
-    for entry in try strategy["resources"].elements() {
+    for entry in try strategy["resources"].list() {
       try entry.allow(["name", "weight"])
-      guard let name = try entry["name"].text() else { throw entry.problem("expected a name") }
+      guard let name = try entry["name"].ifPresent?.string() else { throw entry.expected("a name") }
       resources.append(
-        .init(name: name, weight: max(1, try entry["weight"].number(in: 0...100) ?? 1)))
+        .init(name: name, weight: max(1, try entry["weight"].ifPresent?.integer(in: 0...100) ?? 1)))
     }
     if !resources.isEmpty { scores.resources = resources }
     let types = ["LeastAllocated", "MostAllocated", "RequestedToCapacityRatio"]
@@ -106,34 +106,34 @@ extension SchedulerProfile {
     return scores
   }
 
-  private static func shape(_ field: ConfigurationField) throws(Problem) -> [ResourceScores.Point] {
+  private static func shape(_ field: JSONField) throws(JSONFieldError) -> [ResourceScores.Point] {
     var points: [ResourceScores.Point] = []
-    for entry in try field.elements() {
+    for entry in try field.list() {
       try entry.allow(["utilization", "score"])
       let point = ResourceScores.Point(
-        utilization: (try entry["utilization"].number(in: 0...100) ?? 0) * Score.max / 100,
-        score: (try entry["score"].number(in: 0...10) ?? 0) * Score.max / 10)
+        utilization: (try entry["utilization"].ifPresent?.integer(in: 0...100) ?? 0) * Score.max
+          / 100,
+        score: (try entry["score"].ifPresent?.integer(in: 0...10) ?? 0) * Score.max / 10)
       guard point.utilization > points.last?.utilization ?? -1 else {
-        throw entry.problem("expected a higher utilization than that of the point before")
+        throw entry.expected("a higher utilization than that of the point before")
       }
       points.append(point)
     }
-    guard !points.isEmpty else { throw field.problem("expected at least one point") }
+    guard !points.isEmpty else { throw field.expected("at least one point") }
     return points
   }
 
-  private static func spreading(_ args: ConfigurationField) throws(Problem) -> SpreadScores.Defaults
-  {
-    let (type, constraints) = (args["defaultingType"], try args["defaultConstraints"].elements())
-    guard type.isGiven, try type.choice(of: ["System", "List"]) == "List" else {
-      guard constraints.isEmpty else { throw type.problem("expected List, for defaultConstraints") }
+  private static func spreading(_ args: JSONField) throws(JSONFieldError) -> SpreadScores.Defaults {
+    let (type, constraints) = (args["defaultingType"], try args["defaultConstraints"].list())
+    guard type.isPresent, try type.choice(of: ["System", "List"]) == "List" else {
+      guard constraints.isEmpty else { throw type.expected("List, for defaultConstraints") }
       return SpreadScores.Defaults()
     }
     var defaults = SpreadScores.Defaults.none
     for entry in constraints {
       try entry.allow(["maxSkew", "topologyKey", "whenUnsatisfiable"])
       _ = try entry["whenUnsatisfiable"].choice(of: ["ScheduleAnyway"])
-      let skew = try entry["maxSkew"].number(in: 1...Int64(Int32.max)) ?? 1
+      let skew = try entry["maxSkew"].ifPresent?.integer(in: 1...Int64(Int32.max)) ?? 1
       let key = try entry["topologyKey"].choice(of: ["kubernetes.io/hostname", NodeState.zoneLabel])
       if key == NodeState.zoneLabel { defaults.overZones = skew } else { defaults.overNodes = skew }
     }

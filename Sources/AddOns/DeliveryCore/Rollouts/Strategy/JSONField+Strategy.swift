@@ -1,0 +1,34 @@
+import Base
+import JSON
+
+/// Accessors for the fields of a rollout strategy.
+extension JSONField {
+  private static let entriesMax = 100
+  private static let durationMax = Duration.seconds(30 * 86_400)
+
+  /// Returns the name of the only member, which must be one of the choices.
+  func onlyKey(among choices: [String]) throws(Failure) -> String {
+    try allow(choices)
+    if names.count == 1 { return names[0] }
+    throw expected("exactly one of \(choices.joined(separator: ", "))")
+  }
+
+  func entries() throws(Failure) -> [Self] { try list(atMost: Self.entriesMax) }
+
+  func text() throws(Failure) -> String { try read("a text") { $0 == "" ? nil : $0.string } }
+
+  /// A number without a unit counts seconds.
+  func duration() throws(Failure) -> Duration? {
+    guard isPresent else { return nil }
+    let text = value.string ?? value.text()
+    guard let time = Duration(goText: Int(text) == nil ? text : text + "s"),
+      (.zero...Self.durationMax).contains(time)
+    else { throw expected("a time such as 30s, 5m or 2h, and at most 720h") }
+    return time
+  }
+}
+
+extension JSONValue {
+  /// Only numbers of 32 bits count, so that no sum of them overflows.
+  var int: Int? { int64.flatMap(Int32.init(exactly:)).map(Int.init) }
+}

@@ -1,0 +1,112 @@
+/// An error that a `JSONReader` can throw. Each format chooses its own type and wording.
+public protocol JSONReaderError: Error {
+  /// Creates the error for a value that is not the expected one, such as "a list".
+  init(path: String, expected: String)
+}
+
+/// A typed view of a value in a document, whose errors name the value's path.
+///
+///     let name = try spec["name"].string()                              // required
+///     let port = try spec["port"].ifPresent?.integer(in: 1...65_535)    // optional
+///
+/// A missing member is null, and a null list or mapping is empty. A format adds its own accessors
+/// in an extension for its error type, using `read`.
+public struct JSONReader<Failure: JSONReaderError>: Sendable {
+  public let value: JSONValue
+  // The path is kept in parts, so that reading a member builds no string.
+  private var base: Path
+  private var memberName: String?
+
+  private enum Path: Sendable {
+    case text(String)
+    indirect case member(String, of: Path)
+
+    var text: String {
+      switch self {
+      case .text(let text): text
+      case .member(let name, .text("")): name
+      case .member(let name, let parent): "\(parent.text).\(name)"
+      }
+    }
+  }
+
+  public init(_ value: JSONValue?, path: String = "") {
+    self.value = value ?? .null
+    base = .text(path)
+  }
+
+  // MARK: - Navigation
+
+  /// The location of the value, such as `spec.containers[0].name`.
+  public var path: String { fullPath.text }
+
+  private var fullPath: Path { memberName.map { .member($0, of: base) } ?? base }
+
+  public var isPresent: Bool { !value.isNull }
+
+  /// This reader, or nil if the value is null.
+  public var ifPresent: Self? { isPresent ? self : nil }
+
+  /// The member with this name. It is null if the value is not a mapping.
+  public subscript(name: String) -> Self {
+    var member = Self(value[name])
+    (member.base, member.memberName) = (fullPath, name)
+    return member
+  }
+
+  /// The elements of a list. Any other value has none.
+  public var elements: [Self] {
+    guard let list = value.array else { return [] }
+    let path = path
+    return list.enumerated().map { Self($1, path: "\(path)[\($0)]") }
+  }
+
+  /// The member names of a mapping, in order. Any other value has none.
+  public var names: [String] { value.object?.members.map(\.name) ?? [] }
+
+  // MARK: - Typed access
+
+  /// Returns the error for a value that does not match the description.
+  public func expected(_ description: String) -> Failure {
+    Failure(path: path, expected: description)
+  }
+
+  /// Converts the value, and throws `expected(description)` if the conversion returns nil.
+  public func read<Value>(
+    _ description: @autoclosure () -> String, _ convert: (JSONValue) -> Value?
+  ) throws(Failure) -> Value {
+    guard let converted = convert(value) else { throw expected(description()) }
+    return converted
+  }
+
+  public func string() throws(Failure) -> String { try read("a string", \.string) }
+
+  public func bool() throws(Failure) -> Bool { try read("true or false", \.bool) }
+
+  /// Reads a whole number within the range, which must also fit in an `Int64`.
+  public func integer<Number: FixedWidthInteger>(
+    in range: ClosedRange<Number> = Number.min...Number.max
+  ) throws(Failure) -> Number {
+    guard let whole = value.int64, let number = Number(exactly: whole), range.contains(number)
+    else { throw expected("a whole number from \(range.lowerBound) to \(range.upperBound)") }
+    return number
+  }
+
+  /// Returns `elements`, and throws unless the value is null or a list within the limit.
+  public func list(atMost limit: Int = .max) throws(Failure) -> [Self] {
+    if isPresent, try read("a list", \.array).count > limit {
+      throw expected("at most \(limit) items")
+    }
+    return elements
+  }
+
+  public func strings() throws(Failure) -> [String] {
+    try list().map { element throws(Failure) in try element.string() }
+  }
+
+  /// Returns `names`, and throws unless the value is null or a mapping.
+  public func keys() throws(Failure) -> [String] {
+    if isPresent, value.object == nil { throw expected("a mapping") }
+    return names
+  }
+}

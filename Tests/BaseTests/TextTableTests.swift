@@ -1,0 +1,37 @@
+import Base
+import Testing
+
+@Suite struct `A text table` {
+  @Test func `pads every cell but the last`() {
+    let rows = [["a", "b"], ["cc", "dd"]]
+    #expect(TextTable.plain.text(rows) == "a   b\ncc  dd\n")
+    #expect(TextTable.indented.lines(rows) == ["  a   b", "  cc  dd"])
+    #expect(TextTable.kubectl.lines(rows) == ["a     b", "cc    dd"])
+    #expect(TextTable.docker.lines(rows) == ["a         b", "cc        dd"])
+  }
+
+  @Test func `accepts rows of different lengths`() {
+    let rows = [["a", "b"], [], ["longer"]]
+    #expect(TextTable.plain.lines(rows) == ["a       b", "", "longer"])
+    #expect(TextTable.kubectl.lines(rows) == ["a     b", "", "longer"])
+  }
+
+  @Test func `keeps its widths for appended rows`() {
+    var table = TextTable.plain
+    #expect(table.append([["long", "a"]]) == "long  a\n")
+    #expect(table.append([["b", "c"]]) == "b     c\n")
+  }
+
+  @Test func `draws borders`() {
+    let text = """
+      +-------+------+
+      |  ID   | HASH |
+      +-------+------+
+      | 12345 |    7 |
+      +-------+------+
+
+      """
+    #expect(TextTable.bordered(["id", "hash"], [["12345", "7"]]) == text)
+    #expect(TextTable.bordered(["id"], []) == "+----+\n| ID |\n+----+\n")
+  }
+}
