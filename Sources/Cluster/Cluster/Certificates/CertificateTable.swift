@@ -1,3 +1,4 @@
+import Schemas
 import Base
 import ClusterCore
 import CommandKit
