@@ -13,24 +13,12 @@ public protocol JSONReaderError: Error {
 /// in an extension for its error type, using `read`.
 public struct JSONReader<Failure: JSONReaderError>: Sendable {
   public let value: JSONValue
-  // The path is kept in parts, so that reading a member builds no string.
-  private var base: Path
-  private var memberName: String?
+  // The path is kept in parts, so that reading a member builds no string. Accessors are inlinable
+  // because unspecialized calls read a pod four times slower.
+  @usableFromInline var base: JSONReaderPath
+  @usableFromInline var memberName: String?
 
-  private enum Path: Sendable {
-    case text(String)
-    indirect case member(String, of: Path)
-
-    var text: String {
-      switch self {
-      case .text(let text): text
-      case .member(let name, .text("")): name
-      case .member(let name, let parent): "\(parent.text).\(name)"
-      }
-    }
-  }
-
-  public init(_ value: JSONValue?, path: String = "") {
+  @inlinable public init(_ value: JSONValue?, path: String = "") {
     self.value = value ?? .null
     base = .text(path)
   }
@@ -38,31 +26,31 @@ public struct JSONReader<Failure: JSONReaderError>: Sendable {
   // MARK: - Navigation
 
   /// The location of the value, such as `spec.containers[0].name`.
-  public var path: String { fullPath.text }
+  @inlinable public var path: String { fullPath.text }
 
-  private var fullPath: Path { memberName.map { .member($0, of: base) } ?? base }
+  @inlinable var fullPath: JSONReaderPath { memberName.map { .member($0, of: base) } ?? base }
 
-  public var isPresent: Bool { !value.isNull }
+  @inlinable public var isPresent: Bool { !value.isNull }
 
   /// This reader, or nil if the value is null.
-  public var ifPresent: Self? { isPresent ? self : nil }
+  @inlinable public var ifPresent: Self? { isPresent ? self : nil }
 
   /// The member with this name. It is null if the value is not a mapping.
-  public subscript(name: String) -> Self {
+  @inlinable public subscript(name: String) -> Self {
     var member = Self(value[name])
     (member.base, member.memberName) = (fullPath, name)
     return member
   }
 
   /// The elements of a list. Any other value has none.
-  public var elements: [Self] {
+  @inlinable public var elements: [Self] {
     guard let list = value.array else { return [] }
     let path = path
     return list.enumerated().map { Self($1, path: "\(path)[\($0)]") }
   }
 
   /// The member names of a mapping, in order. Any other value has none.
-  public var names: [String] { value.object?.members.map(\.name) ?? [] }
+  @inlinable public var names: [String] { value.object?.members.map(\.name) ?? [] }
 
   // MARK: - Typed access
 
@@ -72,19 +60,19 @@ public struct JSONReader<Failure: JSONReaderError>: Sendable {
   }
 
   /// Converts the value, and throws `expected(description)` if the conversion returns nil.
-  public func read<Value>(
+  @inlinable public func read<Value>(
     _ description: @autoclosure () -> String, _ convert: (JSONValue) -> Value?
   ) throws(Failure) -> Value {
     guard let converted = convert(value) else { throw expected(description()) }
     return converted
   }
 
-  public func string() throws(Failure) -> String { try read("a string", \.string) }
+  @inlinable public func string() throws(Failure) -> String { try read("a string", \.string) }
 
-  public func bool() throws(Failure) -> Bool { try read("true or false", \.bool) }
+  @inlinable public func bool() throws(Failure) -> Bool { try read("true or false", \.bool) }
 
   /// Reads a whole number within the range, which must also fit in an `Int64`.
-  public func integer<Number: FixedWidthInteger>(
+  @inlinable public func integer<Number: FixedWidthInteger>(
     in range: ClosedRange<Number> = Number.min...Number.max
   ) throws(Failure) -> Number {
     guard let whole = value.int64, let number = Number(exactly: whole), range.contains(number)
@@ -93,14 +81,14 @@ public struct JSONReader<Failure: JSONReaderError>: Sendable {
   }
 
   /// Returns `elements`, and throws unless the value is null or a list within the limit.
-  public func list(atMost limit: Int = .max) throws(Failure) -> [Self] {
+  @inlinable public func list(atMost limit: Int = .max) throws(Failure) -> [Self] {
     if isPresent, try read("a list", \.array).count > limit {
       throw expected("at most \(limit) items")
     }
     return elements
   }
 
-  public func strings() throws(Failure) -> [String] {
+  @inlinable public func strings() throws(Failure) -> [String] {
     try list().map { element throws(Failure) in try element.string() }
   }
 
@@ -108,5 +96,19 @@ public struct JSONReader<Failure: JSONReaderError>: Sendable {
   public func keys() throws(Failure) -> [String] {
     if isPresent, value.object == nil { throw expected("a mapping") }
     return names
+  }
+}
+
+/// The location of a value, as a list of member names below a prefix.
+@usableFromInline enum JSONReaderPath: Sendable {
+  case text(String)
+  indirect case member(String, of: JSONReaderPath)
+
+  @usableFromInline var text: String {
+    switch self {
+    case .text(let text): text
+    case .member(let name, .text("")): name
+    case .member(let name, let parent): "\(parent.text).\(name)"
+    }
   }
 }
