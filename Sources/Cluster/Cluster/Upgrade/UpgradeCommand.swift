@@ -19,7 +19,7 @@ extension Command {
       let changes = try upgrade.outdated()
       let rows = changes.map {
         $0.runsOtherProgram
-          ? [$0.name, Program($0.running.program).version, "another program"]
+          ? [$0.name, Program($0.running.program).build.version, "another program"]
           : [$0.name, ProductVersion.text, "other flags"]
       }
       if !rows.isEmpty { say(TextTable.kubectl.text([["PROCESS", "VERSION", "RUNS"]] + rows)) }

@@ -1,0 +1,146 @@
+"""A running cluster gets another program, and its earlier one again, while clients go on.
+
+With $OLD_KEELSON, the binary of the release $OLD_RELEASE, the cluster starts on that release.
+"""
+
+import http.client
+import json
+import os
+import shutil
+import signal
+import subprocess
+import tempfile
+import time
+import unittest
+import uuid
+
+import lab
+from test_renewal import Load
+
+OLD = os.environ.get("OLD_KEELSON")
+FIRST_RELEASE = os.environ.get("OLD_RELEASE") == "b4999a5"
+
+
+class InPlace(unittest.TestCase):
+    def setUp(self):
+        self.cluster = lab.Cluster()
+        self.program = f"{tempfile.mkdtemp(dir=lab.SCRATCH)}/keelson"
+        self.install(OLD or lab.KEELSON)
+        self.addCleanup(self.cluster.down, "--purge")
+        self.keelson("up", *([] if FIRST_RELEASE else ["--runtime=process"]))
+        self.cluster.port = json.loads(self.read("cluster.json"))["apiServers"][0]["port"]
+        self.cluster.tls = self.cluster.tls_of("kubernetes-admin")
+        self.command = [lab.KUBECTLS[max(lab.KUBECTLS)], f"--kubeconfig={self.cluster.folder}/kubeconfig"]
+
+    def install(self, source):
+        """Replaces the program's file, as a package does."""
+        with open(shutil.copy(source, self.program + ".new"), "ab") as file:
+            # Bytes behind its end make another version of the same program.
+            file.write(uuid.uuid4().bytes)
+        os.rename(file.name, self.program)
+
+    def keelson(self, *words, **options):
+        return lab.run(self.program, *words, env=self.cluster.environment, **options)
+
+    def kubectl(self, *words):
+        return lab.run(*self.command, *words).stdout
+
+    def read(self, name):
+        with open(f"{self.cluster.folder}/{name}") as file:
+            return file.read()
+
+    def programs(self):
+        """Returns the paths of the programs that the processes run, those of the members apart."""
+        found = {}
+        for row in json.loads(self.read("run/processes.json"))["processes"]:
+            kind = "members" if row["name"][1:].isdigit() and row["name"][0] == "s" else "others"
+            found.setdefault(kind, set()).add(os.readlink(f"/proc/{self.cluster.pid(row['name'])}/exe"))
+        return found
+
+    def post(self, connection):
+        """A POST is never repeated, so each one that a server drops is seen."""
+        connection.request("POST", "/api/v1/namespaces/default/configmaps", json.dumps(
+            {"metadata": {"name": f"c-{uuid.uuid4()}", "labels": {"of": "load"}}}), {"Content-Type": "application/json"})
+        answer = connection.getresponse()
+        text = answer.read()
+        self.assertEqual(answer.status, 201, text)
+        # This is the pace of the load.
+        time.sleep(0.01)
+
+    def connection(self):
+        return http.client.HTTPSConnection("127.0.0.1", self.cluster.port, context=self.cluster.tls, timeout=30)
+
+    def test_version_shows_what_runs_and_keeps_its_one_line_of_output(self):
+        running = self.keelson("version").stdout.split()[1]
+        self.install(lab.KEELSON)
+        said = self.keelson("version")
+        self.assertRegex(said.stdout, r"\Akeelson \d+\.\d+\.\d+\n\Z")
+        versions = dict(line.split()[:2] for line in said.stderr.splitlines() if line.startswith("  "))
+        self.assertEqual({versions[name] for name in ("supervise", "s1", "apiserver-1", "n1")}, {running})
+        self.assertNotIn("apiserver-1", self.keelson("version", "--client").stderr)
+        self.assertEqual(self.keelson("version", "--short").stderr, "")
+
+    def test_no_request_fails_no_event_is_missed_and_no_pod_notices(self):
+        self.kubectl("create", "deployment", "web", "--image=none", "--", "sh", "-c", "echo $$; exec sleep 3600")
+        self.kubectl("rollout", "status", "deployment/web")
+        pid = lab.until(lambda: self.kubectl("logs", "deployment/web"), "the pod's log")
+        self.install(lab.KEELSON)
+        self.assertRegex(self.keelson("upgrade", "plan").stdout, r"(?s)supervise.*s1.*apiserver-1.*n1 .*another program")
+        watched = self.enterContext(tempfile.TemporaryFile("w+"))
+        # Unlike `get --watch`, this resumes its watch by the last resourceVersion.
+        watcher = subprocess.Popen([*self.command, "wait", "--for=jsonpath={.metadata.labels.last}=yes", "--timeout=120s",
+                                    "deployment/web"], stdout=watched, stderr=watched)
+        self.addCleanup(watcher.kill)
+        kept = self.connection()
+        # The release cuts off whom it has accepted and not yet heard, and idle clients of HTTP/1.1.
+        bare = [] if FIRST_RELEASE else [lambda _: self.post(kept), lambda _: self.post(self.connection())]
+        start = self.cluster.call("GET", "/api/v1/namespaces/default/configmaps")["metadata"]["resourceVersion"]
+        with Load(lambda number: self.kubectl("create", "configmap", f"k{number}"), *bare) as load:
+            load.pass_a_round()
+            said = self.keelson("upgrade", "apply").stdout
+            load.pass_a_round()
+        self.assertEqual(load.failures, [])
+        self.assertRegex(said, "apiserver-1 +took the sockets over")
+        self.assertEqual(self.programs(), {"members": {self.program}, "others": {self.program}})
+        self.assertIn("All processes", self.keelson("upgrade", "apply").stdout)
+        events = self.kubectl("get", "--raw", "/api/v1/namespaces/default/configmaps?watch=1&timeoutSeconds=1"
+                              f"&resourceVersion={start}&fieldSelector=metadata.name!=kube-root-ca.crt")
+        self.assertEqual(events.count('"ADDED"'), sum(load.rounds))
+        self.kubectl("label", "deployment/web", "last=yes")
+        self.assertEqual(watcher.wait(), 0)
+        print(f"{sum(load.rounds)} writes, ", end="", flush=True)
+
+        self.keelson("upgrade", "rollback")
+        previous = f"{self.cluster.folder}/previous/keelson"
+        self.assertEqual(self.programs(), {"members": {self.program if FIRST_RELEASE else previous}, "others": {previous}})
+        for replicas in 2, 3:
+            self.kubectl("scale", "deployment/web", f"--replicas={replicas}")
+            self.kubectl("rollout", "status", "deployment/web")
+            self.keelson("upgrade", "apply")
+        self.assertIn(pid, self.kubectl("logs", "--selector=app=web"))
+        self.assertEqual(self.kubectl("get", "pods", "-ojsonpath={..restartCount}"), "0 0 0")
+        self.keelson("status")
+
+    def test_an_agent_of_the_earlier_version_is_served_by_the_new_control_plane(self):
+        agent, = [row["arguments"] for row in json.loads(self.read("run/processes.json"))["processes"] if row["name"] == "n1"]
+        self.install(lab.KEELSON)
+        self.keelson("upgrade", "apply")
+        with open(f"{self.cluster.folder}/run/supervise.lock") as lock:
+            os.kill(int(lock.read().split()[0]), signal.SIGKILL)
+        os.kill(self.cluster.pid("n1"), signal.SIGKILL)
+        lab.until(lambda: not os.path.exists(f"/proc/{self.cluster.pid('n1')}"), "the new agent's end")
+        earlier = self.enterContext(subprocess.Popen([f"{self.cluster.folder}/previous/keelson", *agent[1:]], stderr=subprocess.DEVNULL))
+        self.addCleanup(earlier.terminate)
+        self.kubectl("create", "job", "once", "--image=none", "--", "echo", "hello")
+        self.kubectl("wait", "--for=condition=Complete", "job/once")
+        self.assertEqual(self.kubectl("logs", "job/once"), "hello\n")
+
+    def test_an_upgrade_waits_while_a_member_is_lost(self):
+        self.install(lab.KEELSON)
+        self.assertIn("nothing to go back to", self.keelson("upgrade", "rollback", check=False).stderr)
+        member = self.cluster.pid("s3")
+        os.kill(member, signal.SIGSTOP)
+        self.addCleanup(os.kill, member, signal.SIGCONT)
+        before = self.programs()
+        self.assertIn("does not serve", self.keelson("upgrade", "apply", check=False).stderr)
+        self.assertEqual(self.programs(), before)
