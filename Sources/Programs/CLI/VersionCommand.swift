@@ -36,7 +36,8 @@ extension Command {
       }
       guard !rows.isEmpty else { return }
       complain(
-        "\nRunning in \(path):\n" + columns([["COMPONENT", "VERSION", "COMMIT"]] + rows).dropLast())
+        "\nRunning in \(path):\n"
+          + TextTable.indented.text([["COMPONENT", "VERSION", "COMMIT"]] + rows).dropLast())
     } catch {
       complain(
         "Warning: cannot list the components in \(path): \((error as? CommandError)?.message ?? "\(error)")"
