@@ -4,6 +4,7 @@ import EtcdAPI
 import EventLoop
 import Linux
 import NetworkModel
+import Objects
 import StoreClient
 
 /// Makes this process's fresh namespaces a node with a store, and runs programs in them.

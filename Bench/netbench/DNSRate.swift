@@ -2,6 +2,7 @@ import Base
 import Benchmark
 import Linux
 import NetworkModel
+import Objects
 
 /// Measures how many questions for the Services' names the name server's one thread answers.
 struct DNSRate {
