@@ -415,7 +415,7 @@ let unoptimized = [
 // These spend their time in lower targets or in the kernel. Less inlining compiles a fifth faster:
 let optimizedForSize = [
   "StoreCommands", "Schemas", "KubeClientCore", "KubeClient", "PodHistory", "ObjectRules",
-  "Registry", "Reconcilers", "APIServerCore", "NodeAgentCore", "NodeAgent", "DeliveryCore",
+  "Registry", "Reconcilers", "APIServerCore", "DeliveryCore",
   "Delivery", "MesosCore", "Mesos",
   "Dashboard", "Simulator",
 ]
