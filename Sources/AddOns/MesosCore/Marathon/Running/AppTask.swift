@@ -22,7 +22,7 @@ struct AppTask {
   }
 
   var id: String { app.taskPrefix + pod.name }
-  var address: ObjectAddress { FollowedCollection.pods.address(of: pod.name) }
+  var address: ObjectAddress { FollowedCollection.taskPods.address(of: pod.name) }
   var node: String? { pod["spec"]?["nodeName"]?.string }
   /// Clients join a task's host and ports, so this is the pod's own address.
   var host: String? { pod["status"]?["podIP"]?.string }
