@@ -415,8 +415,7 @@ let unoptimized = [
 // These spend their time in lower targets or in the kernel. Less inlining compiles a fifth faster:
 let optimizedForSize = [
   "StoreCommands", "Schemas", "KubeClientCore", "KubeClient", "PodHistory", "ObjectRules",
-  "Registry", "Reconcilers", "APIServerCore", "DeliveryCore",
-  "Delivery", "MesosCore", "Mesos",
+  "Registry", "Reconcilers", "APIServerCore", "DeliveryCore", "Delivery", "MesosCore", "Mesos",
   "Dashboard", "Simulator",
 ]
 

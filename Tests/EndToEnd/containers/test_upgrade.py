@@ -79,6 +79,9 @@ class InPlace(unittest.TestCase):
         self.assertEqual({versions[name] for name in ("supervise", "s1", "apiserver-1", "n1")}, {running})
         self.assertNotIn("apiserver-1", self.keelson("version", "--client").stderr)
         self.assertEqual(self.keelson("version", "--short").stderr, "")
+        foreign = tempfile.mkdtemp(dir=lab.SCRATCH)
+        os.chown(foreign, 1000, 1000)
+        self.assertIn("belongs to another user", self.keelson("version", "--dir", foreign).stderr)
 
     def test_no_request_fails_no_event_is_missed_and_no_pod_notices(self):
         self.kubectl("create", "deployment", "web", "--image=none", "--", "sh", "-c", "echo $$; exec sleep 3600")

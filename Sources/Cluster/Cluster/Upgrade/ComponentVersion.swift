@@ -9,11 +9,12 @@ public struct ComponentVersion {
 
   /// Lists the processes on this host. Their executable is asked, so this needs no working store.
   public static func running(in directory: ClusterDirectory) throws -> [ComponentVersion] {
-    guard Files.exists(directory.processesFile) else { return [] }
+    guard Files.exists(directory.path) else { return [] }
     // Another user must not choose the programs that this one runs.
-    guard try Files.status(directory.processesFile).owner == Machine.userID else {
-      throw CommandError("the cluster belongs to another user; run this command as that user")
+    guard try Files.status(directory.path).owner == Machine.userID else {
+      throw CommandError("the directory belongs to another user; run this command as that user")
     }
+    guard Files.exists(directory.processesFile) else { return [] }
     let processes = try ClusterProcesses(folder: directory)
     let rows = try ClusterFiles(folder: directory).table().rows
     let named =
