@@ -24,10 +24,11 @@ struct ContainerReading {
     let order = view.orders?[name]
     var restarts = false
     var waiting = waiting
-    if case .exited(let exit)? = view.record?[name]?.state, let order {
-      restarts =
-        !isEnding && !isPodOver && order.isRepeated(after: exit, by: pod.restartPolicy(of: name))
-      let delay = backoff.delay(streak: order.streak(before: exit, backoff))
+    if case .exited(let exit)? = view.record?[name]?.state, !isEnding, !isPodOver {
+      let policy = pod.restartPolicy(of: name)
+      // The order is missing after its file was damaged. A final phase could not be taken back.
+      restarts = order?.isRepeated(after: exit, by: policy) ?? policy.restarts(after: exit)
+      let delay = backoff.delay(streak: order?.streak(before: exit, backoff) ?? 0)
       if restarts && delay > .zero {
         waiting = .waiting(
           reason: "CrashLoopBackOff", message: Self.backOff(delay, of: name, in: pod))
