@@ -75,6 +75,18 @@ import Testing
     #expect(result.conditions.first { $0.type == "Ready" }?.isTrue == false)
   }
 
+  @Test(arguments: [
+    (Pod.RestartPolicy.never, Int32(0), PodStatus.Phase.succeeded), (.never, 137, .failed),
+    (.onFailure, 0, .succeeded), (.onFailure, 137, .running), (.always, 0, .running),
+    (.always, 137, .running),
+  ])
+  func `the restart policy decides the phase after the desired state was lost`(
+    policy: Pod.RestartPolicy, code: Int32, phase: PodStatus.Phase
+  ) {
+    let lost = DesiredPodState(generation: 2, containers: [])
+    #expect(status(.run(pod(policy)), lost, record([("main", .exited(exit(code)))])).phase == phase)
+  }
+
   @Test func `a crash loop shows as waiting, with the last end beside it`() {
     let pod = pod(.always)
     let result = status(
