@@ -62,6 +62,21 @@ import Testing
       return goal.progress([Container(pod: ["metadata": metadata, "status": status])])
     }
     #expect(try progress(old) == .waiting("it has no pod"))
-    #expect(try progress(new) == .reached)
+    #expect(try progress(new) == .reached("healthy"))
+  }
+
+  @Test func `a replica that has exited is not reported as healthy`() throws {
+    let folder = Folder(web: "deploy: {replicas: 2}")
+    let goal = try Goal(.healthy, of: folder.project().services[0], workload: workload(folder))
+    let metadata = try workload(folder)["spec"]?["template"]?["metadata"] ?? .null
+    func container(_ phase: JSONValue, _ status: JSONValue) -> Container {
+      Container(pod: [
+        "metadata": metadata, "status": ["phase": phase, "containerStatuses": [status]],
+      ])
+    }
+    let running = container("Running", ["ready": true, "state": ["running": [:]]])
+    let exited = container("Succeeded", ["state": ["terminated": ["exitCode": 0]]])
+    #expect(goal.progress([running, exited]) == .reached("exited (0) in 1 of 2 replicas"))
+    #expect(goal.progress([exited, exited]) == .reached("exited (0)"))
   }
 }

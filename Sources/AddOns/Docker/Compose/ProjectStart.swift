@@ -110,7 +110,7 @@ public struct ProjectStart: Sendable {
     }
     try Task.checkCancellation()
     switch progress {
-    case .reached: access.tell("\(service.name) \(goal.word)")
+    case .reached(let state): access.tell("\(service.name) \(state)")
     case .failed(let reason): throw service.field.refusal("not \(goal.word): \(reason)")
     case .waiting(let state): throw service.field.refusal("not \(goal.word) in time: \(state)")
     }

@@ -9,7 +9,8 @@ public struct Goal: Sendable {
 
   public enum Progress: Hashable, Sendable {
     case waiting(String)
-    case reached
+    /// The wait is over. The text describes the service's state.
+    case reached(String)
     case failed(String)
   }
 
@@ -37,7 +38,13 @@ public struct Goal: Sendable {
     let own = containers.filter {
       $0.service == service.objectName && $0.version == version && !$0.isLeaving
     }
-    if own.count(where: meets) >= service.replicas { return .reached }
+    let met = own.filter(meets)
+    if met.count >= service.replicas {
+      let exited = condition == .healthy ? met.count(where: \.isFinished) : 0
+      if exited == 0 { return .reached(word) }
+      return .reached(
+        exited == met.count ? "exited (0)" : "exited (0) in \(exited) of \(met.count) replicas")
+    }
     let behind = own.filter { !meets($0) }
     for container in behind {
       if case .stuck(let reason) = container.state { return .failed(reason) }
