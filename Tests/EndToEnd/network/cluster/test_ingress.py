@@ -93,6 +93,10 @@ class Ingresses(lab.Case):
         lab.until(lambda: self.ask(host, **options) == expected,
                   lambda: f"{expected}, not {self.ask(host, **options)}")
 
+    def await_reload(self):
+        """Waits for the old haproxy to exit. It accepts connections for a moment beside the new one."""
+        lab.until(lambda: len(haproxies()) == 1, "the old haproxy to exit")
+
     def browser(self, host, node="n2", **options):
         return self.enterContext(web.Browser(self.nodes[node].address, host, **options))
 
@@ -174,9 +178,11 @@ class Ingresses(lab.Case):
         self.assertIn(b"Keelson ingress fallback", self.shown("other.test"))
         plain = self.browser("www.tls.test")
         self.assertEqual((plain.ask("/a?b"), plain.answer.getheader("Location")), (308, "https://www.tls.test/a?b"))
+        plain.close()
         renewed = web.Certificate("www.tls.test")
         self.patch("precise", {"data": renewed.data}, "secrets")
         lab.until(lambda: self.shown("www.tls.test") == renewed.der, "the new certificate")
+        self.await_reload()
         self.assertEqual("a 2", lab.run(
             lab.need("curl", "curl"), "--cacert", str(renewed.chain), "--write-out", " %{http_version}",
             "--resolve", f"www.tls.test:443:{self.edge.address}", "https://www.tls.test").stdout)
@@ -235,6 +241,7 @@ class Ingresses(lab.Case):
             self.await_answer("b", "shop.test", path="/admin")
             self.assertIn("not served", self.kubectl("annotate", "ingress/admin", f"{name}={value}").stderr)
             self.await_answer(503, "shop.test", path="/admin")
+            self.await_reload()
             spellings = "//admin/", "/%61dmin", "/%61dmin/%zz", "/admin;a/b", "/admin%2fb"
             self.assertEqual([self.ask("shop.test", path) for path in spellings], [503] * 5)
             self.await_nodes("admin")
