@@ -20,6 +20,12 @@ def counter(name, rest="trap exit TERM; sleep 3600 & wait", **spec):
 class StateFiles(lab.Case):
     flags = ()
 
+    def setUp(self):
+        # A pod that is created earlier gets a FailedScheduling or FailedMount warning.
+        lab.until(lambda: (node := self.get("n1", "nodes")) and lab.ready(node)
+                  and not node["spec"].get("taints"), "a schedulable node")
+        lab.until(lambda: self.get("kube-root-ca.crt", "configmaps"), "the namespace's CA bundle")
+
     def start(self, *pods):
         self.create(*pods)
         names = [pod["metadata"]["name"] for pod in pods]
