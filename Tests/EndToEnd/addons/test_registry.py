@@ -108,6 +108,14 @@ class RegistryCase(lab.Case):
 class Registry(RegistryCase):
     settings = ("--set=keep-untagged=24h",)
 
+    def test_enable_fails_while_the_service_is_unreachable(self):
+        lab.run("nft", "table ip blocked { chain output { type filter hook output priority raw; "
+                f"ip daddr {ADDRESS} tcp dport {PULL_PORT} drop; }}; }}")
+        self.addCleanup(lab.run, "nft", "delete table ip blocked")
+        done = self.cluster.keelson("addon", "enable", "registry", "--timeout=5s", check=False)
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn(f"cannot connect to {ADDRESS}:{PULL_PORT}", done.stderr)
+
     def test_another_node_pulls_what_skopeo_and_keelson_push(self):
         self.skopeo_push("team/app:1")
         self.run_image("team/app:1")

@@ -9,7 +9,6 @@ import lab
 import machines
 
 DIRECTORY = "/var/lib/keelson"
-REGISTRY_PULL_ADDRESS = "10.96.0.11:5001"
 
 
 class Machine(machines.Machine):
@@ -73,8 +72,6 @@ class Released(machines.Case):
         apps = get(f"--cacert {host.disk}/addons/marathon/ca.crt -u :{token} https://127.0.0.1:8443/v2/apps")["apps"]
         self.assertEqual([(app["id"], app["cmd"]) for app in apps], [("/shop/clock", "date")])
         host.run("keelson addon enable registry; keelson addon list")
-        # The proxy adds the Service's endpoint only after the pod is ready.
-        lab.until(lambda: host.client("curl", "-s", "--max-time", "1", REGISTRY_PULL_ADDRESS, check=False), host.logs)
         host.run("keelson image rm sample:1; keelson image pull registry.keelson-registry.svc/sample:1")
 
     def test_two_hosts_open_with_their_member_list_encrypted_store_and_backup(self):

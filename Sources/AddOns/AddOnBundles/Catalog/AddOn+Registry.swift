@@ -50,7 +50,8 @@ private struct RegistryBundle {
         ObjectAddress("v1", "Namespace", name: namespace).object(), secret, service, claim,
         deployment,
       ],
-      serverNames: names, files: ["auth.json": credentials],
+      serverNames: names, serviceAddress: "\(ClusterRegistry.address):\(ServerRole.reader.port)",
+      files: ["auth.json": credentials],
       hints: [
         "Push an image of this host:  keelson image push app:1",
         "Run it on any node:          kubectl run app --image \(ClusterRegistry.name)/app:1",

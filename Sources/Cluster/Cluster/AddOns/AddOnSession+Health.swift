@@ -39,6 +39,27 @@ extension AddOnSession {
       "\(addOn.name) is not healthy: \(trouble)", advice: "see \(address.whyCommand)")
   }
 
+  /// Waits until a Service accepts connections. The proxy adds a pod only after it is ready.
+  func awaitService(at address: String) async throws {
+    let url = try URL("http://\(address)/")
+    let client = HTTPClient(loop: loop, settings: ChannelSettings())
+    try await loop.awaiting(within: objects.timeLeft, every: .milliseconds(100)) {
+      CommandError(
+        "\(addOn.name) is not healthy: cannot connect to \(address)", advice: "see keelson status")
+    } _: { () -> Bool? in
+      do throws(HTTPClientError) {
+        _ = try await client.send("GET", url, timeout: .seconds(1))
+        return true
+      } catch {
+        switch error {
+        case .unreachable, .timedOut: return nil
+        // A TLS server may close the connection after a plain request.
+        default: return true
+        }
+      }
+    }
+  }
+
   /// A workload's trouble comes with that of its pods.
   private func trouble(of address: ObjectAddress) async throws -> String? {
     let object = try await objects.api.get(address.path)
