@@ -3,7 +3,7 @@
     Tests/EndToEnd/run api-input/
 
 KEELSON_SEED selects other inputs, and KEELSON_WHOLE=1 runs all of them. Needs root, etcdctl,
-kubectl (KUBECTL) and PyYAML. The cluster runs in its own network namespace.
+kubectl (KUBECTL) and PyYAML. The cluster runs in its own namespaces.
 """
 
 import http.client
@@ -208,12 +208,17 @@ class Case(unittest.TestCase):
         self.assertLessEqual(large, 15 * small, f"{large / small:.0f} times the CPU time")
 
 
+def run_tests() -> int:
+    program = unittest.main(module=None, verbosity=2, warnings="ignore", exit=False)
+    return int(not program.result.wasSuccessful())
+
+
 if __name__ == "__main__":
     import isolation
     import supplies
     os.environ.setdefault("KUBECTL", supplies.kubectl("1.37"))
-    isolation.unshare(isolation.CLONE_NEWNET)
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     sys.setrecursionlimit(10_000)
     http.client._MAXHEADERS = 1000  # A response can have hundreds of warnings.
-    unittest.main(module=None, argv=[sys.argv[0], "-v", *sys.argv[1:]], warnings="ignore")
+    # An interrupt skips the class cleanups. The PID namespace then ends the cluster.
+    with tempfile.TemporaryDirectory(prefix="keelson-input-") as tempfile.tempdir:
+        sys.exit(isolation.run(run_tests))
