@@ -92,9 +92,13 @@ class IntegrityCase(Case):
         """Writes enough for a checkpoint with several segments, and returns the keys and values."""
         data = {"acct": "balance=100"} | {f"fill/{number}": f"<{number}>" * 150_000 for number in range(10)}
         for key, value in data.items():
-            until(lambda key=key, value=value: attempt(cluster[0], "put", key, text=value), "a put")
+            # A put that is repeated after a timeout can store the value twice.
+            until(lambda key=key, value=value: attempt(cluster[0], "--command-timeout=8s", "put", key, text=value),
+                  "a put")
         for member in cluster:
             await_log(member, "checkpoint written")
+            # The member maps the segments after that log line, and before its next response.
+            status(member)
         return data
 
 
