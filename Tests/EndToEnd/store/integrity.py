@@ -36,8 +36,8 @@ def attempt(member, *arguments, text=""):
     return done.stdout if done.returncode == 0 else None
 
 
-def get(member, key):
-    return until(lambda: attempt(member, "get", key, "--print-value-only"), f"{key} at {member.name}").strip()
+def get(member, key, *flags):
+    return until(lambda: attempt(member, "get", key, *flags, "--print-value-only"), f"{key} at {member.name}").strip()
 
 
 def files(member, pattern):
@@ -112,8 +112,10 @@ class DamagedCheckpoint(IntegrityCase):
         self.assertEqual(get(a, "acct"), "balance=100")
         self.assertIn(path, a.log())
         damage(c, "checkpoint/*.segment", b"balance=100")
-        attempt(b, "txn", text='value("acct") = "balance=100"\n\nput result equal\n\nput result different\n\n')
-        self.assertEqual([get(member, "result") for member in cluster], ["equal"] * 3)
+        # The hash check after a's restart can stop c first. If c is the leader, the request is lost.
+        comparison = 'value("acct") = "balance=100"\n\nput result/1 equal\n\nput result/2 different\n\n'
+        until(lambda: attempt(b, "txn", text=comparison), "the transaction")
+        self.assertEqual([get(member, "result/", "--prefix") for member in cluster], ["equal"] * 3)
         self.assertEqual([member_id(member) for member in cluster], ids)
         until(lambda: attempt(b, "alarm", "list") == "", "the alarm to be cleared")
 
