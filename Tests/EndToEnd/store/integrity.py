@@ -176,6 +176,7 @@ class DamagedLog(IntegrityCase):
         b.start(cluster)
         c.start(cluster)
         await_log(b, path)
+        await_log(c, "alarm CORRUPT")
         self.assertIsNone(attempt(c, "put", "other", "v"))
         self.assertIn("alarm:CORRUPT", str(status(c)["errors"]))
         a.start(cluster)
