@@ -9,6 +9,7 @@ import pathlib
 import random
 import re
 import shutil
+import signal
 import subprocess
 import unittest
 
@@ -222,7 +223,11 @@ class DamagedLog(IntegrityCase):
 class Scrub(IntegrityCase):
     def test_a_member_stops_when_its_data_directory_is_removed(self):
         [a] = self.cluster("a")
+        # A running member could rewrite the first files before the last ones are removed.
+        a.process.send_signal(signal.SIGSTOP)
+        os.waitpid(a.process.pid, os.WUNTRACED)
         shutil.rmtree(a.directory)
+        a.process.send_signal(signal.SIGCONT)
         self.assertEqual(a.process.wait(20), 1)
         self.assertIn(a.directory, a.log())
 
