@@ -172,6 +172,9 @@ class NodeReports(Case):
                 "defaultBackend": {"service": {"name": "web", "port": {"number": 80}}}}}.items():
             self.cluster.call("POST", f"/apis/networking.k8s.io/v1/namespaces/{self.namespace}/{plural}",
                               {"metadata": {"name": "web"}, "spec": spec})
+        # The number of pods determines which reports a seed generates.
+        selected = self.path("pods") + "?labelSelector=app"
+        lab.until(lambda: len(self.cluster.call("GET", selected)["items"]) == 3, "the pods of the workloads")
         for seed in range(250 if lab.WHOLE else 25):
             rng = random.Random(seed)
             try:
