@@ -9,6 +9,7 @@ import pathlib
 import random
 import re
 import shutil
+import signal
 import subprocess
 import unittest
 
@@ -36,8 +37,8 @@ def attempt(member, *arguments, text=""):
     return done.stdout if done.returncode == 0 else None
 
 
-def get(member, key):
-    return until(lambda: attempt(member, "get", key, "--print-value-only"), f"{key} at {member.name}").strip()
+def get(member, key, *flags):
+    return until(lambda: attempt(member, "get", key, *flags, "--print-value-only"), f"{key} at {member.name}").strip()
 
 
 def files(member, pattern):
@@ -92,9 +93,13 @@ class IntegrityCase(Case):
         """Writes enough for a checkpoint with several segments, and returns the keys and values."""
         data = {"acct": "balance=100"} | {f"fill/{number}": f"<{number}>" * 150_000 for number in range(10)}
         for key, value in data.items():
-            until(lambda key=key, value=value: attempt(cluster[0], "put", key, text=value), "a put")
+            # A put that is repeated after a timeout can store the value twice.
+            until(lambda key=key, value=value: attempt(cluster[0], "--command-timeout=8s", "put", key, text=value),
+                  "a put")
         for member in cluster:
             await_log(member, "checkpoint written")
+            # The member maps the segments after that log line, and before its next response.
+            status(member)
         return data
 
 
@@ -108,8 +113,10 @@ class DamagedCheckpoint(IntegrityCase):
         self.assertEqual(get(a, "acct"), "balance=100")
         self.assertIn(path, a.log())
         damage(c, "checkpoint/*.segment", b"balance=100")
-        attempt(b, "txn", text='value("acct") = "balance=100"\n\nput result equal\n\nput result different\n\n')
-        self.assertEqual([get(member, "result") for member in cluster], ["equal"] * 3)
+        # The hash check after a's restart can stop c first. If c is the leader, the request is lost.
+        comparison = 'value("acct") = "balance=100"\n\nput result/1 equal\n\nput result/2 different\n\n'
+        until(lambda: attempt(b, "txn", text=comparison), "the transaction")
+        self.assertEqual([get(member, "result/", "--prefix") for member in cluster], ["equal"] * 3)
         self.assertEqual([member_id(member) for member in cluster], ids)
         until(lambda: attempt(b, "alarm", "list") == "", "the alarm to be cleared")
 
@@ -170,6 +177,7 @@ class DamagedLog(IntegrityCase):
         b.start(cluster)
         c.start(cluster)
         await_log(b, path)
+        await_log(c, "alarm CORRUPT")
         self.assertIsNone(attempt(c, "put", "other", "v"))
         self.assertIn("alarm:CORRUPT", str(status(c)["errors"]))
         a.start(cluster)
@@ -215,7 +223,11 @@ class DamagedLog(IntegrityCase):
 class Scrub(IntegrityCase):
     def test_a_member_stops_when_its_data_directory_is_removed(self):
         [a] = self.cluster("a")
+        # A running member could rewrite the first files before the last ones are removed.
+        a.process.send_signal(signal.SIGSTOP)
+        os.waitpid(a.process.pid, os.WUNTRACED)
         shutil.rmtree(a.directory)
+        a.process.send_signal(signal.SIGCONT)
         self.assertEqual(a.process.wait(20), 1)
         self.assertIn(a.directory, a.log())
 
