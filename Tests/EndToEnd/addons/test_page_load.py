@@ -1,7 +1,7 @@
 """The page over 1,000 pods on hollow nodes, and through the loss of its API server.
 
 The bounds apply with KEELSON_WHOLE=1, which needs an idle machine. Without it there are 200 pods,
-and times may reach three times the bounds, because CI compiles in the background.
+and times may reach three times the bounds, because CI may share its processors.
 """
 
 import json
