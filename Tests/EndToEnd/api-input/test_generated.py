@@ -77,6 +77,9 @@ class Generated(Case):
             if "name" in body.get("metadata", {}) and not row.get("before") and kind in schemas:
                 for webhook in body.get("webhooks", []):
                     webhook["objectSelector"] = {"matchLabels": {"selected": "never"}}
+                if body["kind"] == "APIService":
+                    # The sample CRD has this group, and its APIService is deleted asynchronously.
+                    body["metadata"]["name"], body["spec"]["group"] = "v1.b.example", "b.example"
                 yield row["send"]["path"], body, {"$ref": schemas.pop(kind)}
 
     def resolve(self, schema):
