@@ -8,23 +8,24 @@ import Testing
 @Suite struct `The cost of field ownership` {
   private static let now = WallTime(milliseconds: 0)
 
-  /// Returns how many times more CPU time ten times the input takes, by the best of three runs.
+  /// Returns how many times more CPU time ten times the input takes. The speed of a shared core
+  /// varies, so this is the median over pairs of consecutive samples of similar duration.
   private func growth(_ work: ([String]) throws -> Void) throws -> Double {
     func seconds() -> Double {
       var time = timespec()
       clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
       return Double(time.tv_sec) + Double(time.tv_nsec) / 1e9
     }
-    var best = [Double.infinity, .infinity]
-    for _ in 0..<3 {
-      for (index, count) in [200, 2000].enumerated() {
-        let names = (0..<count).map { "n\(10_000 + $0)" }
-        let start = seconds()
-        try work(names)
-        best[index] = min(best[index], seconds() - start)
-      }
+    func meanSeconds(size: Int, runs: Int) throws -> Double {
+      let names = (0..<size).map { "n\(10_000 + $0)" }
+      let start = seconds()
+      for _ in 0..<runs { try work(names) }
+      return (seconds() - start) / Double(runs)
     }
-    return best[1] / best[0]
+    let ratios = try (0..<9).map { _ in
+      try meanSeconds(size: 2000, runs: 1) / meanSeconds(size: 200, runs: 10)
+    }
+    return ratios.sorted()[ratios.count / 2]
   }
 
   private func account(_ names: [String]) -> JSONObject {
