@@ -183,8 +183,8 @@ class Limits(Case):
     def test_the_log_of_a_crash_names_the_request(self):
         pid = self.cluster.pid(0)
         statistics = Path(f"/proc/{pid}/schedstat")
-        request = Request("POST", MAPS + DRY, {"metadata": {"name": "a"}, **keys(60_000, 1)})
-        seconds = self.cpu_seconds(request._replace(body=keys(6000, 1)))
+        request = Request("POST", MAPS + DRY, {"metadata": {"name": "a"}, **keys(200_000, 1)})
+        seconds = self.cpu_seconds(request._replace(body=keys(30_000, 1)))
         busy = int(statistics.read_text().split()[0]) + seconds * 1e9
         self.connection.request("POST", request.path, json.dumps(request.body))
         until(lambda: int(statistics.read_text().split()[0]) > busy, "the server is idle")
