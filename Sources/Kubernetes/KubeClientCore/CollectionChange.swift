@@ -1,3 +1,4 @@
+import Base
 public import JSON
 
 /// One piece of news about a collection that a client follows.

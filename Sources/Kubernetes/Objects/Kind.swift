@@ -1,3 +1,5 @@
+import Base
+
 /// A kind of API object and the collection that it is kept in.
 ///
 /// Keys, objects and requests all carry their kind, so it is one reference: to copy it is to count,

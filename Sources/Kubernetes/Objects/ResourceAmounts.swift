@@ -1,3 +1,4 @@
+import Base
 public import JSON
 
 /// Amounts of the resources that pods ask for and nodes have. Sums that do not fit stop at the

@@ -1,3 +1,5 @@
+import Base
+
 /// A canonical Huffman code (RFC 1951 §3.2.2), which its symbols' lengths define.
 struct PrefixCode: Sendable {
   /// Bits of each symbol; 0 for a symbol that does not occur.

@@ -1,3 +1,5 @@
+import Base
+
 /// Says how an image is built from a folder, and what it is called.
 public struct BuildRecipe: Hashable, Sendable {
   /// The image lands in the cluster's registry as `NAMESPACE/repository`.

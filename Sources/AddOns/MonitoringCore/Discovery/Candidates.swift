@@ -1,3 +1,4 @@
+import Base
 import JSON
 
 /// One port of one address that an annotation or a monitor may choose to scrape.

@@ -1,3 +1,5 @@
+import Base
+
 /// The sets and chains of an nftables table: everything but the sets' elements. The table's
 /// family decides how long an address is.
 ///

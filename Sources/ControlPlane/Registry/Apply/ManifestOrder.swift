@@ -1,3 +1,4 @@
+import Base
 import Objects
 
 /// The order in which manifests are applied: what others need goes first, whatever file it stands

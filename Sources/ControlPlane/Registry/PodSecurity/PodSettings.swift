@@ -1,3 +1,4 @@
+import Base
 import JSON
 
 /// These are the parts of a pod that the Pod Security Standards speak of. Each control of a

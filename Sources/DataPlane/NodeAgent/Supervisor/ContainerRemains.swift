@@ -1,3 +1,4 @@
+import Base
 import Linux
 public import NodeAgentCore
 

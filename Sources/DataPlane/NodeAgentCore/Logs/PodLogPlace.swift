@@ -1,3 +1,5 @@
+import Base
+
 /// Where a pod's logs are, and which of them there are.
 public struct PodLogPlace: Hashable, Sendable {
   public let uid: String

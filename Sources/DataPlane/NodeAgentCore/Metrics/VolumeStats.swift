@@ -1,3 +1,5 @@
+import Base
+
 /// Holds the room on the file system of one claim's volume.
 public struct VolumeStats: Sendable {
   public typealias Room = (total: Int64, free: Int64)

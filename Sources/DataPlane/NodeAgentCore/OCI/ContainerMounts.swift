@@ -1,3 +1,4 @@
+import Base
 import JSON
 
 /// The file systems that are mounted onto a container's root, in their order.

@@ -1,3 +1,4 @@
+import Base
 import Objects
 
 /// A resource that is so short that a pod must go. It chooses that pod, and says why.

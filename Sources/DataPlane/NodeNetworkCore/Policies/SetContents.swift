@@ -1,3 +1,4 @@
+import Base
 import Netlink
 
 /// The elements of a table's sets, and which of them the kernel has still to be told of.

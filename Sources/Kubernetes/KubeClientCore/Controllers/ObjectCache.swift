@@ -1,3 +1,4 @@
+import Base
 public import JSON
 
 /// A controller's copy of the collections that it follows.

@@ -1,3 +1,4 @@
+import Base
 public import JSON
 
 /// A node's account of the Ingresses that it was given. Its key has no lease, because haproxy goes

@@ -1,3 +1,4 @@
+import Base
 public import JSON
 
 /// Which labels an object must carry (meta/v1 LabelSelector, and the text form of `--selector`).

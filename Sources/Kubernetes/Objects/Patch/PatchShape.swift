@@ -1,3 +1,4 @@
+import Base
 public import JSON
 
 /// What the schema says of a place in a patch. Where it says nothing, objects merge and lists are

@@ -1,3 +1,4 @@
+import Base
 public import JSON
 
 /// Strategic merge patch, Kubernetes' own: as a JSON merge patch, but lists whose elements a key

@@ -1,3 +1,4 @@
+import Base
 public import JSON
 
 /// What `kubectl apply` sends: changes and additions from `current` to `modified`, and removals of

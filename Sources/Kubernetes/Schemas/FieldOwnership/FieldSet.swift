@@ -1,3 +1,4 @@
+import Base
 public import JSON
 
 /// Fields of an object, each named by its path (structured-merge-diff fieldpath.Set).

@@ -1,3 +1,4 @@
+import Base
 import Objects
 
 /// The room of a node, after all that pods, tasks and offers have taken.

@@ -1,3 +1,4 @@
+import Base
 import PromQL
 
 /// Remembers what one webhook has been told, and holds the messages that it has yet to take.

@@ -1,3 +1,4 @@
+import Base
 import PromQL
 
 /// One series for which an alerting rule's expression holds. Times count milliseconds since 1970.

@@ -1,3 +1,4 @@
+import Base
 import PromQL
 
 /// A group remembers this from one evaluation to the next.

@@ -1,3 +1,4 @@
+import Base
 public import CEL
 public import JSON
 import Objects

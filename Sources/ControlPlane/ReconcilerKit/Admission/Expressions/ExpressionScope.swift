@@ -1,3 +1,4 @@
+import Base
 import CEL
 
 /// The names that an expression of admission may use, with their types.

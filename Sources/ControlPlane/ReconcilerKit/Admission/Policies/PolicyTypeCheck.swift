@@ -1,3 +1,4 @@
+import Base
 import CEL
 public import JSON
 import Objects

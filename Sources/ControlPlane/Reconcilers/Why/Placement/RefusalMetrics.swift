@@ -1,3 +1,4 @@
+import Base
 import Objects
 
 /// Gives the numbers and names behind one node's refusals.

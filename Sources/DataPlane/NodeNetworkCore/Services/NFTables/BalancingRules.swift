@@ -1,3 +1,4 @@
+import Base
 import Netlink
 
 /// The rules with which nftables picks an endpoint for a new connection.

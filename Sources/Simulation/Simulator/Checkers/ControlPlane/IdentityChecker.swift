@@ -1,3 +1,5 @@
+import Base
+
 /// Whether no name runs twice at once: two pods of one namespace and name, on one node or on two.
 struct IdentityChecker {
   static let name = "identity"
