@@ -47,7 +47,7 @@ public struct JSONObject: Sendable {
   /// Setting nil removes the member; setting a new name puts it last. A removal takes linear
   /// time, so use `removeAll(where:)` to remove many members.
   public subscript(name: String) -> JSONValue? {
-    get { place(of: name).map { members[$0].value } }
+    @inline(never) get { place(of: name).map { members[$0].value } }
     set {
       switch (place(of: name), newValue) {
       case (let place?, let value?): members[place].value = value

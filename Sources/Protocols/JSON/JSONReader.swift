@@ -26,6 +26,7 @@ public struct JSONReader<Failure: JSONReaderError>: Sendable {
   // MARK: - Navigation
 
   /// The location of the value, such as `spec.containers[0].name`.
+  @inline(never)
   @inlinable public var path: String { fullPath.text }
 
   @inlinable var fullPath: JSONReaderPath { memberName.map { .member($0, of: base) } ?? base }
@@ -55,6 +56,7 @@ public struct JSONReader<Failure: JSONReaderError>: Sendable {
   // MARK: - Typed access
 
   /// Returns the error for a value that does not match the description.
+  @inline(never)
   public func expected(_ description: String) -> Failure {
     Failure(path: path, expected: description)
   }

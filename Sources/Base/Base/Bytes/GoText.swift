@@ -3,6 +3,7 @@
 public enum GoText {
   /// Returns the text as `%q` prints it: in double quotes, with escapes for what is not printable,
   /// and with `\xNN` for bytes that are no UTF-8.
+  @inline(never)
   public static func quoted(_ bytes: Bytes) -> String {
     var text = "\""
     var rest = bytes.array[...]
@@ -21,6 +22,7 @@ public enum GoText {
     return text + "\""
   }
 
+  @inline(never)
   public static func quoted(_ text: String) -> String { quoted(Bytes(text)) }
 
   /// The scalar at the front, or nil where the bytes are not UTF-8.

@@ -18,6 +18,7 @@ struct DefaultsTree: Sendable {
   }
 
   /// A row that cannot be read is a programmer error.
+  @inline(never)
   init(_ rows: String) {
     for row in rows.split(byte: "\n") {
       let parts = row.split(byte: " ", maxSplits: 2)

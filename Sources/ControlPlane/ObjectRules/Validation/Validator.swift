@@ -26,25 +26,30 @@ struct Validator {
 
   // MARK: - Where
 
+  // Hundreds of rules call these methods. Inlined, they would be a quarter of the target's code.
+  @inline(never) private mutating func push(_ part: Part) { path.append(part) }
+
+  @inline(never) private mutating func pop() { path.removeLast() }
+
   /// Looks at a member of the present field.
   mutating func within(_ field: String, _ body: (inout Validator) -> Void) {
-    path.append(.field(field))
+    push(.field(field))
     body(&self)
-    path.removeLast()
+    pop()
   }
 
   /// Looks at an entry of a map.
   mutating func within(key: String, _ body: (inout Validator) -> Void) {
-    path.append(.key(key))
+    push(.key(key))
     body(&self)
-    path.removeLast()
+    pop()
   }
 
   /// Looks at an element of a list.
   mutating func within(index: Int, _ body: (inout Validator) -> Void) {
-    path.append(.index(index))
+    push(.index(index))
     body(&self)
-    path.removeLast()
+    pop()
   }
 
   /// Looks at the member, where it is an object.
@@ -60,13 +65,13 @@ struct Validator {
     _ field: String, of parent: JSONObject, _ body: (inout Validator, JSONObject, Int) -> Void
   ) {
     guard case .array(let elements)? = parent[field], !elements.isEmpty else { return }
-    path.append(.field(field))
+    push(.field(field))
     for (place, element) in elements.enumerated() {
-      path.append(.index(place))
+      push(.index(place))
       body(&self, element.object ?? JSONObject(), place)
-      path.removeLast()
+      pop()
     }
-    path.removeLast()
+    pop()
   }
 
   /// Looks at each text of a list.
@@ -74,14 +79,14 @@ struct Validator {
     _ field: String, of parent: JSONObject, _ body: (inout Validator, String) -> Void
   ) {
     guard case .array(let elements)? = parent[field] else { return }
-    path.append(.field(field))
+    push(.field(field))
     for (place, element) in elements.enumerated() {
       guard let text = element.string else { continue }
-      path.append(.index(place))
+      push(.index(place))
       body(&self, text)
-      path.removeLast()
+      pop()
     }
-    path.removeLast()
+    pop()
   }
 
   // MARK: - What
@@ -92,7 +97,14 @@ struct Validator {
     _ detail: String = ""
   ) {
     guard errors.count < Self.errorsMax else { return }
-    errors.append(FieldError(path: pathText(field), type: type, value: value(), detail: detail))
+    append(type, field, value: value(), detail)
+  }
+
+  @inline(never)
+  private mutating func append(
+    _ type: FieldError.ErrorType, _ field: String?, value: String?, _ detail: String
+  ) {
+    errors.append(FieldError(path: pathText(field), type: type, value: value, detail: detail))
   }
 
   /// Takes errors whose paths are whole already.
@@ -112,31 +124,38 @@ struct Validator {
       }
   }
 
+  @inline(never)
   mutating func required(_ field: String? = nil, _ detail: String = "") {
     report(.required, field, detail)
   }
 
+  @inline(never)
   mutating func forbidden(_ field: String? = nil, _ detail: String) {
     report(.forbidden, field, detail)
   }
 
+  @inline(never)
   mutating func invalid(_ field: String? = nil, _ text: String, _ detail: String) {
     report(.invalid, field, value: GoText.quoted(text), detail)
   }
 
+  @inline(never)
   mutating func invalid(_ field: String? = nil, _ number: Int64, _ detail: String) {
     report(.invalid, field, value: String(number), detail)
   }
 
   /// One error for each complaint about the text.
+  @inline(never)
   mutating func invalid(_ field: String? = nil, _ text: String, _ complaints: [String]) {
     for complaint in complaints { invalid(field, text, complaint) }
   }
 
+  @inline(never)
   mutating func duplicate(_ field: String? = nil, _ text: String) {
     report(.duplicate, field, value: GoText.quoted(text))
   }
 
+  @inline(never)
   mutating func unsupported(_ field: String? = nil, _ value: String, _ supported: [String]) {
     report(.unsupported, field, value: GoText.quoted(value), Self.supported(supported))
   }
