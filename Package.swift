@@ -410,13 +410,12 @@ let optimized: SwiftSetting = .unsafeFlags(["-O"], .when(configuration: .debug))
 // gain from it. These targets parse flags, print, and wait for other processes:
 let unoptimized = [
   "AddOnBundles", "DockerCore", "Docker", "CommandKit", "Daemons", "ClusterCore", "Cluster",
-  "Manual", "CLICore", "CLI",
+  "DeliveryCore", "Delivery", "MesosCore", "Mesos", "Manual", "CLICore", "CLI",
 ]
 // These spend their time in lower targets or in the kernel. Less inlining compiles a fifth faster:
 let optimizedForSize = [
   "StoreCommands", "Schemas", "KubeClientCore", "KubeClient", "PodHistory", "ObjectRules",
-  "Registry", "Reconcilers", "APIServerCore", "DeliveryCore", "Delivery", "MesosCore", "Mesos",
-  "Dashboard", "Simulator",
+  "Registry", "Reconcilers", "APIServerCore", "Dashboard", "Simulator",
 ]
 
 @MainActor func releaseSetting(of name: String) -> SwiftSetting {
