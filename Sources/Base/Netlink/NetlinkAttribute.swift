@@ -1,7 +1,7 @@
 public import Base
 
 /// A numbered value within a netlink message. It may hold further attributes.
-public struct NetlinkAttribute: Hashable, Sendable {
+public struct NetlinkAttribute: Equatable, Sendable {
   /// The number, with the flags in its two highest bits.
   public let type: UInt16
   public let value: Bytes

@@ -4,7 +4,7 @@ public import Base
 ///
 /// Netlink's own numbers are in the host's byte order, which is little-endian on x86-64 and
 /// arm64.
-public struct NetlinkMessage: Hashable, Sendable {
+public struct NetlinkMessage: Equatable, Sendable {
   public var type: UInt16
   public var flags: Flags
   /// An answer carries the number of its request.

@@ -162,7 +162,7 @@ public struct Commit: Sendable {
 }
 
 /// What only the shell can do: signatures cost time and need OpenSSL. Workers answer.
-public enum ShellRequest: Hashable, Sendable {
+public enum ShellRequest: Equatable, Sendable {
   /// Whether a bearer token bears the signature of one of the cluster's service account keys.
   case verify(token: String)
   /// The shell says whether one of these JWKs (RFC 7517) has signed a token, by `verified`.

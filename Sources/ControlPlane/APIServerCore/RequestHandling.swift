@@ -26,7 +26,7 @@ struct Serving: Sendable {
 }
 
 /// What an administrator sets for a cluster's API servers; all of them alike.
-public struct APISettings: Hashable, Sendable {
+public struct APISettings: Equatable, Sendable {
   /// Who signs service account tokens: `iss` of those that are made and believed.
   public var issuer = "https://kubernetes.default.svc.cluster.local"
   /// Whom tokens are for that speak to the API server; a token for none of them is not believed.

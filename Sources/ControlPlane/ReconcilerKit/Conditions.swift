@@ -2,11 +2,11 @@ public import Base
 public import JSON
 
 /// The conditions of a status, in their order.
-public struct Conditions: Hashable, Sendable {
+public struct Conditions: Equatable, Sendable {
   public private(set) var list: [JSONValue]
 
   /// One statement and why.
-  public struct Statement: Hashable, Sendable {
+  public struct Statement: Equatable, Sendable {
     public let type: String
     public let status: String
     public let reason: String

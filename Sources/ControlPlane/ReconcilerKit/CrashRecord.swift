@@ -2,7 +2,7 @@ public import Base
 import Objects
 
 /// The reconciler and key that a process was working on when it crashed.
-public struct CrashRecord: Hashable, Sendable {
+public struct CrashRecord: Equatable, Sendable {
   public let reconciler: String
   public let key: WorkKey
   public let revision: Int64

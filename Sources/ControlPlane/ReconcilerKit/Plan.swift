@@ -1,7 +1,7 @@
 public import Objects
 
 /// What a reconciler decided: writes in order, and when to look again although nothing changes.
-public struct Plan: Hashable, Sendable {
+public struct Plan: Equatable, Sendable {
   /// Each becomes one Txn of the store and leaves a legal state.
   public var steps: [Step]
   public var order: Order

@@ -2,7 +2,7 @@ public import Base
 public import Objects
 
 /// How a component stands: for metrics, health and people, never for decisions.
-public struct ComponentStatus: Hashable, Sendable {
+public struct ComponentStatus: Equatable, Sendable {
   public var reconcilers: [ReconcilerStatus]
   public var informers: [InformerStatus]
   /// The lease of the candidates; nil without one.
@@ -16,7 +16,7 @@ public struct ComponentStatus: Hashable, Sendable {
   public var isReady: Bool { informers.allSatisfy(\.isListed) }
 }
 
-public struct ReconcilerStatus: Hashable, Sendable {
+public struct ReconcilerStatus: Equatable, Sendable {
   public var name: String
   public var electsLeader: Bool
   /// Leads its election; false for one that elects nobody.
@@ -28,7 +28,7 @@ public struct ReconcilerStatus: Hashable, Sendable {
   public var tally: Tally
 
   /// What happened since the start.
-  public struct Tally: Hashable, Sendable {
+  public struct Tally: Equatable, Sendable {
     /// Keys queued.
     public var adds: UInt64 = 0
     /// Plans that failed and are tried again later.
@@ -49,7 +49,7 @@ public struct ReconcilerStatus: Hashable, Sendable {
   }
 }
 
-public struct InformerStatus: Hashable, Sendable {
+public struct InformerStatus: Equatable, Sendable {
   public var collection: Collection
   public var isListed: Bool
   /// Everything up to it is in the view.

@@ -90,7 +90,7 @@ struct SessionLease: Sendable {
 ///        ^                    ^                  ^ key gone: campaign anew          informers |
 ///        |                    |                  |                                            v
 ///        +-- lease gone       +---deleted--- resigning <--outcome unknown--------------- acting
-enum Candidacy: Hashable, Sendable {
+enum Candidacy: Equatable, Sendable {
   /// Without a lease (nil), or after a failure until then.
   case waiting(until: Instant?)
   /// The Txn that creates the candidate's key is under way.

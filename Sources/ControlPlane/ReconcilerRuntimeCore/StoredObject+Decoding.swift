@@ -4,7 +4,7 @@ public import JSON
 public import Objects
 
 /// The reason why a key or its value cannot be decoded.
-public enum UndecodableObject: Error, Hashable, Sendable {
+public enum UndecodableObject: Error, Equatable, Sendable {
   /// The control plane knows no such key.
   case unknownKey
   case notJSON(JSONError.Reason, line: Int, column: Int)

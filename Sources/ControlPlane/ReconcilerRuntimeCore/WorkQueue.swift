@@ -11,7 +11,7 @@ import ReconcilerKit
 /// plan wrote. However often it is added meanwhile, it is planned once more.
 struct WorkQueue: Sendable {
   /// An informer must have seen this revision.
-  struct Need: Hashable, Sendable {
+  struct Need: Equatable, Sendable {
     let informer: Int
     var revision: Int64
   }

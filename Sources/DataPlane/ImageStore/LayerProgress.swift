@@ -1,7 +1,7 @@
 public import ImageStoreCore
 
 /// How far one layer of an image has come. Once all its bytes are here it is being unpacked.
-public struct LayerProgress: Hashable, Sendable {
+public struct LayerProgress: Equatable, Sendable {
   public let blob: Descriptor
   public var receivedBytes: Int64 = 0
   public var isUnpacked = false

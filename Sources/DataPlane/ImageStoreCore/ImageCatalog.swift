@@ -2,7 +2,7 @@ public import Base
 import JSON
 
 /// The images that an image folder holds whole, and the rules by which they come and go.
-public struct ImageCatalog: Hashable, Sendable {
+public struct ImageCatalog: Equatable, Sendable {
   public private(set) var images: [StoredImage] = []
 
   /// Garbage is collected from the upper mark of disk use down to the lower one, as by a kubelet.

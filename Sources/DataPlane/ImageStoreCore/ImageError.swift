@@ -1,5 +1,5 @@
 /// Why an image cannot be had, stored or removed.
-public enum ImageError: Error, Hashable, Sendable {
+public enum ImageError: Error, Equatable, Sendable {
   case invalidName(String, reason: String)
   case settings(file: String, reason: String)
   /// A document or an archive breaks its format.
@@ -21,7 +21,7 @@ public enum ImageError: Error, Hashable, Sendable {
   case unknownImage(String)
   case inUse(String, holder: String)
 
-  public struct EndpointFailure: Hashable, Sendable {
+  public struct EndpointFailure: Equatable, Sendable {
     let endpoint: RegistryEndpoint
     let error: ImageError
   }

@@ -1,7 +1,7 @@
 import JSON
 
 /// The catalog's record of one image of one repository.
-public struct StoredImage: Hashable, Sendable {
+public struct StoredImage: Equatable, Sendable {
   public let repository: String
   /// The digest that the repository knows it by: that of its index, where it has one.
   public let digest: ContentDigest

@@ -45,12 +45,12 @@ public struct Expression: Sendable {
 }
 
 /// Says why a text is no expression. Its description is laid out as Kubernetes' is.
-public struct CompileError: Error, Hashable, Sendable, CustomStringConvertible {
+public struct CompileError: Error, Equatable, Sendable, CustomStringConvertible {
   /// They are in the order of their places.
   public let faults: [Fault]
   private let text: String
 
-  public struct Fault: Error, Hashable, Sendable {
+  public struct Fault: Error, Equatable, Sendable {
     public let message: String
     /// It counts Unicode scalars from 0.
     public let offset: Int
@@ -83,7 +83,7 @@ public struct CompileError: Error, Hashable, Sendable, CustomStringConvertible {
 }
 
 /// Says why an expression has no value.
-public enum EvaluationError: Error, Hashable, Sendable, CustomStringConvertible {
+public enum EvaluationError: Error, Equatable, Sendable, CustomStringConvertible {
   /// `&&`, `||`, `all` and `exists` get over this where their other operands decide.
   case failed(String)
   case overBudget

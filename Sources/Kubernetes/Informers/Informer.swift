@@ -13,7 +13,7 @@ public import EtcdAPI
 ///
 /// One that is to tell of the past follows without a list: `beginPast`.
 public struct Informer: Sendable {
-  public enum Next: Hashable, Sendable {
+  public enum Next: Equatable, Sendable {
     /// Ask for these keys, and hand in the answer. A request of no revision begins a list: the
     /// pages of an earlier one are void.
     case list(RangeRequest)

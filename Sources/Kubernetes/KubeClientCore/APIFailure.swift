@@ -2,7 +2,7 @@ public import Base
 import JSON
 
 /// A call of the Kubernetes API has not done what was asked.
-public struct APIFailure: Error, Hashable, Sendable, CustomStringConvertible {
+public struct APIFailure: Error, Equatable, Sendable, CustomStringConvertible {
   /// This is the answer's HTTP status, or nil where there was no answer.
   public let status: Int?
   public let description: String

@@ -2,7 +2,7 @@ import Base
 public import JSON
 
 /// One piece of news about a collection that a client follows.
-public enum CollectionChange: Hashable, Sendable {
+public enum CollectionChange: Equatable, Sendable {
   /// These are all of its objects. This comes first, and again if a watch could not be resumed.
   case listed([JSONValue])
   /// The object is new, or has changed.

@@ -3,7 +3,7 @@ public import HTTP
 import JSON
 
 /// One context of a kubeconfig: where the API server is, and who asks it.
-public struct KubeconfigContext: Hashable, Sendable {
+public struct KubeconfigContext: Equatable, Sendable {
   public let server: URL
   /// The server's certificate must bear this name.
   public let serverName: String
@@ -15,7 +15,7 @@ public struct KubeconfigContext: Hashable, Sendable {
   public let token: String?
 
   /// A kubeconfig names a file, or holds its text.
-  public enum PEM: Hashable, Sendable {
+  public enum PEM: Equatable, Sendable {
     case file(String)
     case text(Bytes)
   }

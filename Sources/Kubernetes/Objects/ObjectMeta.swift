@@ -55,7 +55,7 @@ public final class ObjectMeta: Sendable {
 }
 
 /// meta/v1 OwnerReference.
-public struct OwnerReference: Hashable, Sendable {
+public struct OwnerReference: Equatable, Sendable {
   public var apiVersion: String
   public var kind: String
   public var name: String

@@ -2,7 +2,7 @@ import Base
 import JSON
 
 /// An object's own uid, its owners, and the node of a Pod: what `ClusterView` has indexes for.
-public struct ObjectTies: Hashable, Sendable {
+public struct ObjectTies: Equatable, Sendable {
   public let uid: String
   public let owners: [OwnerReference]
   /// The node that a Pod is bound to; empty for none, and for other kinds.

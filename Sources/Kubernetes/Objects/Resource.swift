@@ -31,7 +31,7 @@ public final class Resource: Sendable {
   }
 
   /// The names that users may say for a custom resource, beside its plural.
-  public struct Aliases: Hashable, Sendable {
+  public struct Aliases: Equatable, Sendable {
     public var singular = ""
     public var shortNames: [String] = []
     public var categories: [String] = []

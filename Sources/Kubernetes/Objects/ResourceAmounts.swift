@@ -16,7 +16,7 @@ public struct ResourceAmounts: Hashable, Sendable {
       ? [] : byName.sorted { $0.key < $1.key }.map { Named(name: $0.key, amount: $0.value) }
   }
 
-  public struct Named: Hashable, Sendable {
+  public struct Named: Equatable, Sendable {
     public let name: String
     public var amount: Int64
   }

@@ -2,7 +2,7 @@ public import Base
 public import JSON
 
 /// Answers a `GoneQuery`, for one node or for the cluster.
-public struct GoneList: Hashable, Sendable {
+public struct GoneList: Equatable, Sendable {
   /// The pod that went last comes first.
   public var pods: [GonePod] = []
   /// More pods match than the query's limit allows.

@@ -2,7 +2,7 @@ public import Base
 public import Objects
 
 /// Holds what a node keeps of a pod after the pod has left it.
-public struct GonePod: Hashable, Sendable {
+public struct GonePod: Equatable, Sendable {
   public var namespace: String
   public var name: String
   public var uid: String
@@ -21,7 +21,7 @@ public struct GonePod: Hashable, Sendable {
   /// The oldest comes first.
   public var events: [Event] = []
 
-  public struct Container: Hashable, Sendable {
+  public struct Container: Equatable, Sendable {
     public var name: String
     public var image: String
     /// This is the highest use in any attempt, or nil where none was measured.

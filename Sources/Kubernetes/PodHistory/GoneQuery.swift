@@ -3,7 +3,7 @@ public import HTTP
 import Objects
 
 /// Selects pods that are gone. A field that is empty selects all.
-public struct GoneQuery: Hashable, Sendable {
+public struct GoneQuery: Equatable, Sendable {
   public let namespace: String
   /// A query with a name is answered with whole pods, and any other with summaries.
   public let name: String
@@ -19,7 +19,7 @@ public struct GoneQuery: Hashable, Sendable {
   public static let group = "history.keelson.dev"
 
   /// Says which parameter is wrong, and what is expected.
-  public struct Invalid: Error, Hashable, Sendable {
+  public struct Invalid: Error, Equatable, Sendable {
     public let message: String
   }
 

@@ -3,7 +3,7 @@ import JSON
 public import Objects
 
 /// Gathers a living pod's events and peaks of use, which nothing else on its node remembers.
-public struct PodHistory: Hashable, Sendable {
+public struct PodHistory: Equatable, Sendable {
   /// The event that was seen last comes last.
   public private(set) var events: [GonePod.Event] = []
   /// The keys are the containers' names.

@@ -111,8 +111,8 @@ public struct Operation: Hashable, Sendable {
 }
 
 /// What one watcher received, over all its connections.
-public struct WatchRecord: Hashable, Sendable {
-  public struct Delivery: Hashable, Sendable {
+public struct WatchRecord: Equatable, Sendable {
+  public struct Delivery: Equatable, Sendable {
     public let at: Instant
     /// The events of one response, or of several that its fragments make up.
     public let events: [Event]
@@ -124,7 +124,7 @@ public struct WatchRecord: Hashable, Sendable {
   }
 
   /// A run without a gap, from one start revision on.
-  public struct Run: Hashable, Sendable {
+  public struct Run: Equatable, Sendable {
     public let start: Int64
     public var deliveries: [Delivery] = []
 

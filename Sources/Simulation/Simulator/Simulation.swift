@@ -9,7 +9,7 @@ import WAL
 /// same.
 public enum Simulation {
   /// How much happened, to see that faults were met and things got done.
-  public struct Counters: Hashable, Sendable {
+  public struct Counters: Equatable, Sendable {
     public var starts = 0
     public var crashes = 0
     public var stops = 0
@@ -66,7 +66,7 @@ public enum Simulation {
     case historyHoarded
   }
 
-  public struct Report: Hashable, Sendable {
+  public struct Report: Equatable, Sendable {
     public let seed: UInt64
     /// A hash of everything that happened: equal in every run of the seed by the same program.
     public let trace: UInt64

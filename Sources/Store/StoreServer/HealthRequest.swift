@@ -16,7 +16,7 @@ public enum HealthCheck: String, Hashable, Sendable, CaseIterable {
 }
 
 /// A question about a member's health, as an HTTP request asks it.
-public enum HealthRequest: Hashable, Sendable {
+public enum HealthRequest: Equatable, Sendable {
   /// `/health?serializable=&exclude=ALARM`: one JSON object.
   case health(serializable: Bool, excludedAlarms: [String])
   /// `/livez`, `/readyz` and `/readyz/<check>`: lines of text.
@@ -74,7 +74,7 @@ public enum HealthRequest: Hashable, Sendable {
 }
 
 /// What is known when a health question is answered.
-public struct HealthFindings: Hashable, Sendable {
+public struct HealthFindings: Equatable, Sendable {
   public var alarms: [AlarmType]
   public var hasLeader: Bool
   public var isLearner: Bool
@@ -95,7 +95,7 @@ public struct HealthFindings: Hashable, Sendable {
 }
 
 /// A small HTTP response.
-public struct PlainResponse: Hashable, Sendable {
+public struct PlainResponse: Equatable, Sendable {
   public let status: UInt16
   public let contentType: String
   public let body: String

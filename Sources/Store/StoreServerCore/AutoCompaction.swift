@@ -2,7 +2,7 @@ import Base
 
 /// How much history the store keeps by itself: etcd's `--auto-compaction-mode` and
 /// `--auto-compaction-retention`.
-public enum AutoCompactionPolicy: Hashable, Sendable {
+public enum AutoCompactionPolicy: Equatable, Sendable {
   /// All of it, until a client compacts.
   case off
   /// What was the state at any time within `retention`, which is above zero. Compacts once per

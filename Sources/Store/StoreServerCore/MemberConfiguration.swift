@@ -8,7 +8,7 @@ public import Raft
 /// restarts.
 public struct MemberConfiguration: Sendable {
   /// A member of the cluster's first configuration.
-  public struct InitialMember: Hashable, Sendable {
+  public struct InitialMember: Equatable, Sendable {
     public let id: NodeID
     public let name: String
     public let peerURLs: [String]
@@ -98,7 +98,7 @@ public struct MemberConfiguration: Sendable {
 }
 
 /// Bounds of one member's queues and slices of work.
-public struct MemberLimits: Hashable, Sendable {
+public struct MemberLimits: Equatable, Sendable {
   /// `--quota-backend-bytes`.
   public var quotaBytes: UInt64 = Limits.quotaBackendBytes
   /// `--max-txn-ops`.

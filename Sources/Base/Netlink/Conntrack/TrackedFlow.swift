@@ -1,7 +1,7 @@
 public import Base
 
 /// A flow of packets that the kernel tracks. It keeps the translation of its first packet.
-public struct TrackedFlow: Hashable, Sendable {
+public struct TrackedFlow: Equatable, Sendable {
   /// The number of its IP protocol, such as 17 for UDP.
   public let transport: UInt8
   /// The destination of its first packet, before any translation.

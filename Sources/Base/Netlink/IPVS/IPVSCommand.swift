@@ -2,7 +2,7 @@ public import Base
 
 /// One change of the IPVS table. Adding what exists fails, as does any other change of what is
 /// absent.
-public enum IPVSCommand: Hashable, Sendable {
+public enum IPVSCommand: Equatable, Sendable {
   case addService(IPVSService)
   case setService(IPVSService)
   /// Deletes the service with its destinations.

@@ -1,7 +1,7 @@
 import Base
 
 /// Makes the requests to IPVS, for a `NetlinkSocket` of `.generic`; linux/ip_vs.h.
-public struct IPVSFamily: Hashable, Sendable {
+public struct IPVSFamily: Equatable, Sendable {
   /// The kernel picks the type of a generic family's messages when it loads the family.
   private let type: UInt16
 

@@ -1,7 +1,7 @@
 public import Base
 
 /// A virtual service of IPVS, without its destinations.
-public struct IPVSService: Hashable, Sendable {
+public struct IPVSService: Equatable, Sendable {
   public var key: Key
   public var scheduler: String
   public var flags: Flags

@@ -2,7 +2,7 @@
 public typealias NFTRule = [NFTStatement]
 
 /// A named list of rules. A packet for which none of them decides goes on.
-public struct NFTChain: Hashable, Sendable {
+public struct NFTChain: Equatable, Sendable {
   public let name: String
   public let entry: Entry
   public let rules: [NFTRule]

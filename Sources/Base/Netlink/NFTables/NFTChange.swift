@@ -1,5 +1,5 @@
 /// One step of an `NFTTransaction`.
-public enum NFTChange: Hashable, Sendable {
+public enum NFTChange: Equatable, Sendable {
   /// This does nothing to a table that exists.
   case addTable
   case deleteTable

@@ -4,7 +4,7 @@ import Base
 /// family decides how long an address is.
 ///
 /// The numbers in this folder are those of the kernel's `linux/netfilter/nf_tables.h`.
-public struct NFTLayout: Hashable, Sendable {
+public struct NFTLayout: Equatable, Sendable {
   public var sets: [NFTSet]
   public var chains: [NFTChain]
 

@@ -20,7 +20,7 @@ public enum NFTField: Hashable, Sendable {
 
 /// A match or an action within a rule. Each comment shows how `nft` spells it. Addresses must be of
 /// the table's family.
-public enum NFTStatement: Hashable, Sendable {
+public enum NFTStatement: Equatable, Sendable {
   /// `ip daddr 10.96.0.0/12`
   case within(NFTField, IPRange)
   /// `ip daddr != 10.96.0.0/12`

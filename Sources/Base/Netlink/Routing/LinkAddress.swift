@@ -1,7 +1,7 @@
 public import Base
 
 /// An address that one of the host's devices carries; rtnetlink(7).
-public struct LinkAddress: Hashable, Sendable {
+public struct LinkAddress: Equatable, Sendable {
   public let address: IPAddress
   public let prefixLength: UInt8
   public let linkIndex: UInt32

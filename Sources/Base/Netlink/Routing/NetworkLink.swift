@@ -1,7 +1,7 @@
 public import Base
 
 /// A network device, and the requests about devices and their addresses; rtnetlink(7).
-public struct NetworkLink: Hashable, Sendable {
+public struct NetworkLink: Equatable, Sendable {
   public let index: UInt32
   public let mtu: UInt32
   public let isUp: Bool

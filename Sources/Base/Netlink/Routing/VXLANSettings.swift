@@ -1,7 +1,7 @@
 public import Base
 
 /// The settings of a VXLAN device (RFC 7348) that sends only where a `Neighbour` tells it to.
-public struct VXLANSettings: Hashable, Sendable {
+public struct VXLANSettings: Equatable, Sendable {
   /// The VNI, which keeps tunnels on one port apart. It has 24 bits.
   public let identifier: UInt32
   /// The sender's address of the wrapping packets.

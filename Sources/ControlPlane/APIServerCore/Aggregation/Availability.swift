@@ -6,7 +6,7 @@ import ReconcilerKit
 
 /// The availability of an extension API is the condition `Available` of its APIService. Its reasons
 /// and messages are kube-apiserver's.
-struct Availability: Error, Hashable, Sendable {
+struct Availability: Error, Equatable, Sendable {
   let isAvailable: Bool
   let reason: String
   let message: String

@@ -24,7 +24,7 @@ struct ExtensionAPI: Sendable {
     static func < (left: Name, right: Name) -> Bool { left.path < right.path }
   }
 
-  struct Spec: Hashable, Sendable {
+  struct Spec: Equatable, Sendable {
     let name: Name
     let service: ServiceReference
     let authorities: Bytes
@@ -69,7 +69,7 @@ struct ExtensionAPI: Sendable {
 
 /// The API server makes this call as the front proxy: it shows that certificate, and so the server
 /// believes the fields `X-Remote-*`.
-public struct ExtensionCall: Hashable, Sendable {
+public struct ExtensionCall: Equatable, Sendable {
   public var call: OutsideCall
   /// This is false only if the APIService says `insecureSkipTLSVerify`.
   public let verifiesServer: Bool

@@ -3,7 +3,7 @@ public import JSON
 import Registry
 
 /// An audit policy says how much of which requests is logged (audit.k8s.io/v1 Policy).
-public struct AuditPolicy: Hashable, Sendable {
+public struct AuditPolicy: Equatable, Sendable {
   private var rules: [Rule] = []
 
   /// Each level logs what the one before it does, and more.
@@ -23,14 +23,14 @@ public struct AuditPolicy: Hashable, Sendable {
   }
 
   /// The first rule that matches a request gives these terms for it.
-  struct Terms: Hashable, Sendable {
+  struct Terms: Equatable, Sendable {
     var level = Level.nothing
     var omittedStages: [Stage] = []
     var omitsManagedFields = false
   }
 
   /// An empty list matches everything.
-  private struct Rule: Hashable, Sendable {
+  private struct Rule: Equatable, Sendable {
     let terms: Terms
     let users: [String]
     let groups: [String]
@@ -40,7 +40,7 @@ public struct AuditPolicy: Hashable, Sendable {
     let resources: [Resources]
   }
 
-  private struct Resources: Hashable, Sendable {
+  private struct Resources: Equatable, Sendable {
     let group: String
     let plurals: [String]
     let names: [String]

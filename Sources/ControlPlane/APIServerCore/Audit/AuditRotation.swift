@@ -3,7 +3,7 @@ public import Base
 /// A rotation says when an audit log's file is set aside, under which name, and how long it stays.
 ///
 /// `audit.log` becomes `audit-2024-01-02T03-04-05.000.log`, as it does under kube-apiserver.
-public struct AuditRotation: Hashable, Sendable {
+public struct AuditRotation: Equatable, Sendable {
   /// A file does not grow beyond this, unless its only line is longer.
   public var bytesMax: UInt64 = 100 << 20
   /// So many files that were set aside are kept; 0 keeps all.

@@ -3,7 +3,7 @@ import JSON
 
 /// These settings say which ID tokens of an OpenID Connect issuer are believed, and whom they speak
 /// for. They are kube-apiserver's `--oidc-*` flags.
-public struct OIDCSettings: Hashable, Sendable {
+public struct OIDCSettings: Equatable, Sendable {
   /// This is the issuer's URL, exactly as its tokens have it in `iss`.
   public var issuer: String
   /// A token must have this audience.

@@ -4,7 +4,7 @@ import Objects
 
 /// What a service account's token says (RFC 7519; Kubernetes' private claims under
 /// `kubernetes.io`).
-struct ServiceAccountClaims: Hashable, Sendable {
+struct ServiceAccountClaims: Equatable, Sendable {
   var issuer: String
   var audiences: [String]
   /// Seconds since 1970, as all times of a token.
@@ -20,12 +20,12 @@ struct ServiceAccountClaims: Hashable, Sendable {
   /// The node of the pod that it is bound to, for who reads the token.
   var node: Reference?
 
-  struct Reference: Hashable, Sendable {
+  struct Reference: Equatable, Sendable {
     var name: String
     var uid: String
   }
 
-  enum Bound: Hashable, Sendable {
+  enum Bound: Equatable, Sendable {
     case pod(Reference)
     case secret(Reference)
     case node(Reference)

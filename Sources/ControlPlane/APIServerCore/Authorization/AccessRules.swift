@@ -18,7 +18,7 @@ struct AccessRules: Sendable {
     case group(ExactString)
   }
 
-  private struct Grant: Hashable {
+  private struct Grant: Equatable {
     let binding: ObjectKey
     /// Nil for a binding that names no role that can be.
     let role: ObjectKey?

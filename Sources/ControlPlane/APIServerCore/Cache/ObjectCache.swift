@@ -24,7 +24,7 @@ struct ObjectChange: Sendable {
 /// so that an API server answers as soon as it can. Afterwards `PastReader` reads the changes that
 /// led there. Only watches that go on from an older revision wait for them.
 struct ObjectCache: Sendable {
-  struct Limits: Hashable, Sendable {
+  struct Limits: Equatable, Sendable {
     /// How far before the view the past is read.
     var pastRevisions: Int64 = 20_000
     var changesMax = 20_000

@@ -5,7 +5,7 @@ import Objects
 import ReconcilerKit
 
 /// A webhook cannot be called at all.
-struct UnreachableWebhook: Error, Hashable {
+struct UnreachableWebhook: Error, Equatable {
   /// This is worded as Go's client does: `Post "https://...": service "a" not found`.
   let text: String
 }

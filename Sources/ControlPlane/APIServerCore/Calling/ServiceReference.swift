@@ -4,7 +4,7 @@ import Objects
 import ReconcilerKit
 
 /// A port of a Service that the API server calls: that of a webhook or of an aggregated API.
-struct ServiceReference: Hashable, Sendable {
+struct ServiceReference: Equatable, Sendable {
   let namespace: String
   let name: String
   let port: Int

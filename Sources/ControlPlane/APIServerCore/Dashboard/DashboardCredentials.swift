@@ -6,7 +6,7 @@ import JSON
 ///
 /// Each request of the resulting session is authenticated as if it had shown them itself. So a
 /// session ends when its token expires or is revoked, and impersonates only while RBAC allows that.
-public struct DashboardCredentials: Hashable, Sendable {
+public struct DashboardCredentials: Equatable, Sendable {
   private static let version: JSONValue = 1
 
   private let certificate: ClientCertificate?

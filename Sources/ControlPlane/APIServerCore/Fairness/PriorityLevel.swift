@@ -18,7 +18,7 @@ struct PriorityLevel: Sendable {
   private var order = Deque<Int>()
 
   /// The terms are what the level's object says.
-  struct Terms: Hashable, Sendable {
+  struct Terms: Equatable, Sendable {
     /// An exempt level has a seat for every request.
     var isExempt = false
     var shares = 30

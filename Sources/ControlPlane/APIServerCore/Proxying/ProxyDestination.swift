@@ -5,7 +5,7 @@ import ReconcilerKit
 
 /// The port of a pod that a request to `proxy` goes to. Its path names a pod or a Service as
 /// `NAME`, `NAME:PORT` or `SCHEME:NAME:PORT` (registry/core ResourceLocation).
-public struct ProxyDestination: Hashable, Sendable {
+public struct ProxyDestination: Equatable, Sendable {
   /// The pod's IPv4 address.
   public let address: String
   public let port: Int

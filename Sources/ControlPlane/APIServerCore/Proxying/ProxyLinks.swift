@@ -1,5 +1,5 @@
 /// Rewrites the links that a pod gives to its own paths, so that they lead through the proxy.
-struct ProxyLinks: Hashable, Sendable {
+struct ProxyLinks: Equatable, Sendable {
   /// The path at the API server that stands for the pod's root, without a slash at its end.
   let prefix: String
   /// The pod's scheme, address and port, which it may take for its name: `http://10.244.0.7:80`.

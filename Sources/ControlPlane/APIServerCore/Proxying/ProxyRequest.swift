@@ -2,7 +2,7 @@ public import Base
 public import HTTP
 
 /// A request to the subresource `proxy` of a pod or a Service, as it is passed on to the pod.
-public struct ProxyRequest: Hashable, Sendable {
+public struct ProxyRequest: Equatable, Sendable {
   public let destination: ProxyDestination
   public let method: String
   /// Path and query at the pod, spelled as the client spelled them.

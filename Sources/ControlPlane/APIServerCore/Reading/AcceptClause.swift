@@ -2,7 +2,7 @@ import Base
 import HTTP
 
 /// One clause of an Accept field (RFC 9110 §12.5.1).
-struct AcceptClause: Hashable, Sendable {
+struct AcceptClause: Equatable, Sendable {
   /// In lower case: `application`, `json`; `*` for any.
   let type: String
   let subtype: String

@@ -3,7 +3,7 @@ import JSON
 import Objects
 
 /// Where a list that is read in chunks goes on: opaque to clients.
-struct ContinueToken: Hashable, Sendable {
+struct ContinueToken: Equatable, Sendable {
   /// All chunks are of it; nil where it is gone, and the rest is of whatever is there now.
   let revision: Int64?
   /// Below the list's own prefix: the last object that was told, `web` or `ns/web`.

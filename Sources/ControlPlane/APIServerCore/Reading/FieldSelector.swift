@@ -4,7 +4,7 @@ import Objects
 import Schemas
 
 /// Which fields an object must have (apimachinery fields.ParseSelector): `a=b,c!=d`.
-struct FieldSelector: Hashable, Sendable {
+struct FieldSelector: Equatable, Sendable {
   /// All must hold.
   private let terms: [Term]
   /// Terms about the fields of a custom kind are held against objects in this version.
@@ -190,7 +190,7 @@ struct FieldSelector: Hashable, Sendable {
 }
 
 /// Which objects of a kind are meant.
-struct ObjectSelector: Hashable, Sendable {
+struct ObjectSelector: Equatable, Sendable {
   var labels = LabelSelector.everything
   var fields = FieldSelector.everything
 
@@ -215,7 +215,7 @@ struct ObjectSelector: Hashable, Sendable {
 }
 
 /// What selectors ask of an object, kept when the object itself is not.
-struct SelectableFacts: Hashable, Sendable {
+struct SelectableFacts: Equatable, Sendable {
   let labels: [String: String]
   /// One for each of the kind's selectable fields.
   let fields: [String]

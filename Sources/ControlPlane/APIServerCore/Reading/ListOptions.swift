@@ -2,7 +2,7 @@ import JSON
 import Objects
 
 /// What the query of a list or a watch says (meta/v1 ListOptions).
-struct ListOptions: Hashable, Sendable {
+struct ListOptions: Equatable, Sendable {
   var selector = ObjectSelector()
   /// 0: no limit.
   var limit: Int64 = 0
@@ -108,7 +108,7 @@ struct ListOptions: Hashable, Sendable {
 }
 
 /// The query's resourceVersion.
-enum AskedRevision: Hashable, Sendable {
+enum AskedRevision: Equatable, Sendable {
   /// None: the newest.
   case latest
   /// `0`: whatever is at hand.

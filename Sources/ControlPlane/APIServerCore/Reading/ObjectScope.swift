@@ -3,7 +3,7 @@ import Objects
 import ReconcilerKit
 
 /// The objects that a list or a watch is about: a kind's, all or one namespace's, those selected.
-struct ObjectScope: Hashable, Sendable {
+struct ObjectScope: Equatable, Sendable {
   /// In the version that was asked for.
   let kind: Kind
   /// Nil for all namespaces, and for kinds without.

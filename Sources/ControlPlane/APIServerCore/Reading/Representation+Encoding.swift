@@ -136,7 +136,7 @@ extension JSONValue {
 }
 
 /// What a list tells of itself (meta/v1 ListMeta).
-struct ListMetadata: Hashable, Sendable {
+struct ListMetadata: Equatable, Sendable {
   /// 0 for what is not stored.
   var revision: Int64
   var continueToken: String?

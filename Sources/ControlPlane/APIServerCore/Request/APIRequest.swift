@@ -42,7 +42,7 @@ public struct APIRequest: Sendable {
 }
 
 /// Who a verified client certificate speaks for: user is the CN, groups are the O.
-public struct ClientCertificate: Hashable, Sendable {
+public struct ClientCertificate: Equatable, Sendable {
   public let commonName: String
   public let organizations: [String]
   /// SHA-256 of the certificate in DER, in lower-case hexadecimal digits; empty where it is not

@@ -5,7 +5,7 @@ import Objects
 public import ReconcilerKit
 
 /// What went wrong, as clients read it (meta/v1 Status).
-public struct APIStatus: Error, Hashable, Sendable {
+public struct APIStatus: Error, Equatable, Sendable {
   /// HTTP's code.
   public var code: Int
   /// meta/v1 StatusReason; empty for none.
@@ -17,7 +17,7 @@ public struct APIStatus: Error, Hashable, Sendable {
   /// Answered as a line of plain text: what kube-apiserver says outside of its API's paths.
   public var isText = false
 
-  public struct Details: Hashable, Sendable {
+  public struct Details: Equatable, Sendable {
     public var name = ""
     public var group = ""
     /// The resource, or for invalid objects the kind.
@@ -33,7 +33,7 @@ public struct APIStatus: Error, Hashable, Sendable {
     }
   }
 
-  public struct Cause: Hashable, Sendable {
+  public struct Cause: Equatable, Sendable {
     /// meta/v1 CauseType: `FieldValueInvalid`.
     public var reason: String
     public var message: String

@@ -3,7 +3,7 @@ import JSON
 
 /// A request's path and query, percent-decoded (RFC 3986 §2.1; in the query also `+` for a space,
 /// as Go's url.ParseQuery has it).
-public struct RequestTarget: Hashable, Sendable {
+public struct RequestTarget: Equatable, Sendable {
   /// Decoded, from the first slash on.
   public let path: String
   /// The path's parts, decoded each by itself: no part is empty.

@@ -1,12 +1,12 @@
 /// Who asks (authentication/v1 UserInfo).
-public struct UserInfo: Hashable, Sendable {
+public struct UserInfo: Equatable, Sendable {
   public var name: String
   public var uid: String
   public var groups: [String]
   /// In the order of their names.
   public var extra: [Extra]
 
-  public struct Extra: Hashable, Sendable {
+  public struct Extra: Equatable, Sendable {
     public let name: String
     public let values: [String]
 

@@ -12,7 +12,7 @@ public struct WatchPlan: Sendable {
   /// What the client is warned of.
   var warnings: [String] = []
 
-  enum Start: Hashable, Sendable {
+  enum Start: Equatable, Sendable {
     /// Everything there is, as if it came now; then a bookmark that says so, where it is wanted.
     case objects(marksEnd: Bool)
     /// The changes from now on.

@@ -5,7 +5,7 @@ import Objects
 import ReconcilerKit
 
 /// The DeleteOptions of a request, from its body or else its query.
-struct DeleteRequest: Hashable, Sendable {
+struct DeleteRequest: Equatable, Sendable {
   var isDryRun = false
   var options = DeleteOptions()
   /// Preconditions.

@@ -6,7 +6,7 @@ import Schemas
 
 /// An object as a typed decoder takes it: only fields that its type has, nulls gone as if nobody
 /// had written them, bytes and times in their one spelling.
-struct FittedObject: Hashable, Sendable {
+struct FittedObject: Equatable, Sendable {
   private(set) var object: JSONObject
   /// As strict decoding spells them: `spec.containers[0].zz`.
   private(set) var unknownFields: [String] = []

@@ -4,7 +4,7 @@ import JSON
 import Objects
 
 /// One of the patches that change what an object has, read from its body.
-enum PatchBody: Hashable, Sendable {
+enum PatchBody: Equatable, Sendable {
   case json(JSONPatch, complaints: [String])
   case merge(JSONObject, complaints: [String])
   case strategic(JSONObject, complaints: [String])

@@ -24,7 +24,7 @@ struct RequestBody {
   }
 
   /// An object with the fields that its kind has, without nulls.
-  struct Decoded: Hashable, Sendable {
+  struct Decoded: Equatable, Sendable {
     var object: JSONObject
     var warnings: [String]
   }

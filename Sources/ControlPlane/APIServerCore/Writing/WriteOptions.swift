@@ -5,7 +5,7 @@ import ReconcilerKit
 
 /// What the query of a write says beside its object (meta/v1 CreateOptions, UpdateOptions,
 /// PatchOptions). Parameters that no option has are nobody's business.
-struct WriteOptions: Hashable, Sendable {
+struct WriteOptions: Equatable, Sendable {
   /// Everything up to the commit, and an answer as if it had been made.
   var isDryRun = false
   /// Whose fields the written ones become: what the query names, else the client's first word about

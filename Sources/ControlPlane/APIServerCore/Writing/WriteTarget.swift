@@ -2,7 +2,7 @@ import JSON
 import Objects
 
 /// What a write is about: a collection, and mostly one object in it.
-struct WriteTarget: Hashable, Sendable {
+struct WriteTarget: Equatable, Sendable {
   /// As the path's version has it: bodies and answers are of this one.
   let served: Kind
   /// As it is kept.

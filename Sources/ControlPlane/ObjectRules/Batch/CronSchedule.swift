@@ -36,7 +36,7 @@ public struct CronSchedule: Sendable {
   }
 
   /// Says why a text is no schedule, in Kubernetes' words.
-  public struct Problem: Error, Hashable {
+  public struct Problem: Error, Equatable {
     public let text: String
   }
 

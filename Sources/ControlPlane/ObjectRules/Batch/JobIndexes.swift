@@ -1,7 +1,7 @@
 import Base
 
 /// A set of an Indexed Job's indexes. Its text is `0,2-4`.
-public struct JobIndexes: Hashable, Sendable {
+public struct JobIndexes: Equatable, Sendable {
   /// They ascend, none is empty and no two touch.
   private var ranges: [Range<Int64>] = []
 

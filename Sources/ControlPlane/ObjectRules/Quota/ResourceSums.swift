@@ -3,7 +3,7 @@ import JSON
 import Objects
 
 /// Amounts by the names of their resources, exact (core/v1 ResourceList).
-struct ResourceSums: Hashable, Sendable {
+struct ResourceSums: Equatable, Sendable {
   private(set) var amounts: [String: Quantity] = [:]
 
   init() {}

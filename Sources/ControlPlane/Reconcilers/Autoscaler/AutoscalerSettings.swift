@@ -1,5 +1,5 @@
 /// The settings of all autoscalers of a cluster, with kube-controller-manager's defaults.
-public struct AutoscalerSettings: Hashable, Sendable {
+public struct AutoscalerSettings: Equatable, Sendable {
   /// Each autoscaler decides this often.
   public var syncPeriod = Duration.seconds(15)
   /// The stabilization window for scaling down, of autoscalers that name none.

@@ -2,7 +2,7 @@ import JSON
 import Objects
 
 /// Says why an autoscaler cannot do its work, as the reason and the text of an event.
-struct AutoscalerFailure: Error, Hashable {
+struct AutoscalerFailure: Error, Equatable {
   let reason: String
   let message: String
 

@@ -7,7 +7,7 @@ import ReconcilerKit
 extension Rollout {
   static let progressing = "Progressing"
 
-  private struct Counts: Hashable {
+  private struct Counts: Equatable {
     var replicas: Int64
     var updated: Int64
     var ready: Int64

@@ -96,7 +96,7 @@ extension ObjectKey {
 }
 
 /// A node to which load balancers may lead.
-struct BalancerNode: Hashable {
+struct BalancerNode: Equatable {
   let name: String
   let addresses: [IPAddress]
   let providerID: String?

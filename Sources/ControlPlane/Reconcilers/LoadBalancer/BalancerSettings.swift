@@ -1,7 +1,7 @@
 public import NetworkModel
 
 /// Says where Services of type LoadBalancer get their addresses. By default they get none.
-public struct BalancerSettings: Hashable, Sendable {
+public struct BalancerSettings: Equatable, Sendable {
   public var pool = AddressPool()
   /// The path of the program that makes, changes and removes a cloud's balancers.
   public var provider: String?

@@ -5,7 +5,7 @@ import Objects
 import ReconcilerKit
 
 /// One request to a cloud's provider. The manual's page `cloud-balancers` has the contract.
-enum ProviderCall: Hashable, Sendable {
+enum ProviderCall: Equatable, Sendable {
   /// The balancer is to be as this request says, whether it exists or not.
   case ensure(request: JSONValue)
   case delete

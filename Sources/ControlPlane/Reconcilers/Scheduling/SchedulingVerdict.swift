@@ -3,7 +3,7 @@ import JSON
 import Objects
 
 /// Why a pod fits nowhere: what each node said, as people read it. Made once for all pods alike.
-struct SchedulingVerdict: Hashable {
+struct SchedulingVerdict: Equatable {
   /// How many nodes gave each reason, as Kubernetes words it (scheduler framework FitError).
   private(set) var message: String
   /// `{"nodes":{"n1":"NodeResourcesFit: Insufficient cpu"},"more":7}`

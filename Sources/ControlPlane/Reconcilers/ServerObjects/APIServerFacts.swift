@@ -1,5 +1,5 @@
 /// What whoever starts the controller manager knows of the API servers, and tells the cluster.
-public struct APIServerFacts: Hashable, Sendable {
+public struct APIServerFacts: Equatable, Sendable {
   /// PEM of whoever vouches for them; empty: not known.
   public var rootCertificates = ""
   /// PEM of whoever vouches for their clients; empty: not known.

@@ -12,7 +12,7 @@ public struct Evidence: Sendable {
   public private(set) var isPartial = false
 
   /// No true answer can be given to a user who may not list these objects.
-  public struct Lack: Error, Hashable, Sendable {
+  public struct Lack: Error, Equatable, Sendable {
     public let kind: Kind
     /// This is nil for the whole cluster.
     public let namespace: String?

@@ -1,7 +1,7 @@
 import Base
 
 /// A chain of causes from what was wanted of an object to what blocks it.
-public struct Explanation: Hashable, Sendable {
+public struct Explanation: Equatable, Sendable {
   /// Whole clauses, each of which is so because of the next one.
   public private(set) var chain: [String]
   /// Says what would help, as a clause.

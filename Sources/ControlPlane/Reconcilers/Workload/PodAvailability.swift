@@ -2,7 +2,7 @@ import Base
 import Objects
 
 /// Counts of a workload's pods, as its status tells them.
-struct PodCounts: Hashable {
+struct PodCounts: Equatable {
   /// Neither ended nor on their way out.
   var active = 0
   var ready = 0

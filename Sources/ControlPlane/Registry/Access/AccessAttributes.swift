@@ -1,16 +1,16 @@
 /// One thing that somebody wants to do, as RBAC judges it (apiserver authorizer.Attributes).
-public struct AccessAttributes: Hashable, Sendable {
+public struct AccessAttributes: Equatable, Sendable {
   /// `get`, `list`, `impersonate`, ...; of a path without resource, the method in lower case.
   public var verb: String
   public var target: Target
 
-  public enum Target: Hashable, Sendable {
+  public enum Target: Equatable, Sendable {
     case resource(Resource)
     /// A path that names no resource: `/healthz`.
     case path(String)
   }
 
-  public struct Resource: Hashable, Sendable {
+  public struct Resource: Equatable, Sendable {
     /// Empty for the core group.
     public var group: String
     public var plural: String

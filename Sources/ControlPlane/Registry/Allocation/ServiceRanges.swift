@@ -6,7 +6,7 @@ public import ReconcilerKit
 
 /// Where the addresses and node ports of Services come from (kube-apiserver's
 /// `--service-cluster-ip-range` and `--service-node-port-range`), and how free ones are drawn.
-public struct ServiceRanges: Hashable, Sendable {
+public struct ServiceRanges: Equatable, Sendable {
   public let ipv4: IPRange
   /// Only a dual-stack cluster has this range.
   public var ipv6: IPRange?

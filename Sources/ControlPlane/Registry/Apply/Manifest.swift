@@ -33,7 +33,7 @@ public struct Manifest: Sendable {
 
 /// Why a manifest is refused: file, line, path and what was expected. Where the text itself shows
 /// the cause, the place is the cause's, and it is told first.
-public struct ManifestProblem: Error, Hashable, Sendable {
+public struct ManifestProblem: Error, Equatable, Sendable {
   public var file: String
   public var position: TextPosition
   /// The field; empty where the object as a whole is meant.

@@ -15,7 +15,7 @@ public struct ManifestApply: Sendable {
   /// Whose the written fields become.
   public let fieldManager: String
 
-  public enum Mode: Hashable, Sendable {
+  public enum Mode: Equatable, Sendable {
     case clientSide
     /// `takesFields`: from other managers too.
     case serverSide(takesFields: Bool)
@@ -307,7 +307,7 @@ extension JSONValue {
 }
 
 /// Why a manifest is not applied.
-public enum ManifestFailure: Error, Hashable, Sendable {
+public enum ManifestFailure: Error, Equatable, Sendable {
   case rejected(Rejection)
   /// By server-side apply.
   case notApplied(ApplyFailure)

@@ -16,7 +16,7 @@ struct ManifestText: Sendable {
   }
 
   /// What made a text other than it looks, and where it stands.
-  struct Cause: Hashable {
+  struct Cause: Equatable {
     let position: TextPosition
     /// The characters themselves.
     let found: String

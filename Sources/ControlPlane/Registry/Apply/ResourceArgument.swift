@@ -3,17 +3,17 @@ public import Objects
 public import Schemas
 
 /// Objects as a command line names them: `pods`, `deploy/web`, `deploy web db`, `pods,rs`.
-public struct ResourceArgument: Hashable, Sendable {
+public struct ResourceArgument: Equatable, Sendable {
   public let kinds: [Kind]
   /// Empty for all of the kinds.
   public let objects: [Named]
 
-  public struct Named: Hashable, Sendable {
+  public struct Named: Equatable, Sendable {
     public let kind: Kind
     public let name: String
   }
 
-  public enum Failure: Error, Hashable, Sendable {
+  public enum Failure: Error, Equatable, Sendable {
     case nothing
     case unknown(String)
     /// A kind of Kubernetes that this cluster does not keep.

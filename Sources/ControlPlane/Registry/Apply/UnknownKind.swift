@@ -3,7 +3,7 @@ import JSON
 import Objects
 
 /// A kind that manifests name and Keelson does not keep.
-public struct UnknownKind: Hashable, Sendable {
+public struct UnknownKind: Equatable, Sendable {
   /// As the manifest spells them.
   public let apiVersion: String
   public let name: String

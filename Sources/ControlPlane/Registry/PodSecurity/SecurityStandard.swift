@@ -4,7 +4,7 @@ public import Objects
 import ReconcilerKit
 
 /// A level of the Pod Security Standards, as one release of Kubernetes defined it.
-struct SecurityStandard: Hashable, CustomStringConvertible {
+struct SecurityStandard: Equatable, CustomStringConvertible {
   var level = Level.privileged
   /// This is the x of `v1.x`. It is nil for `latest`.
   var minorVersion: Int?

@@ -2,13 +2,13 @@ public import Base
 import JSON
 
 /// The blobs of one platform's image, in OCI's format or in Docker's schema 2.
-public struct ImageManifest: Hashable, Sendable {
+public struct ImageManifest: Equatable, Sendable {
   public let configuration: Descriptor
   /// The lowest comes first.
   public let layers: [Descriptor]
 
   /// A tag leads to a manifest, or to an index that points to one for each platform.
-  public enum Reading: Hashable, Sendable {
+  public enum Reading: Equatable, Sendable {
     case manifest(ImageManifest)
     case index(chosen: Descriptor)
   }

@@ -1,7 +1,7 @@
 import JSON
 
 /// The system and the processor that an image's programs are built for, in Go's words.
-public struct Platform: Hashable, Sendable, CustomStringConvertible {
+public struct Platform: Equatable, Sendable, CustomStringConvertible {
   var system = "linux"
   var architecture: String
   var variant = ""

@@ -1,5 +1,5 @@
 /// A server's demand for authentication, from a `WWW-Authenticate` field (RFC 9110 §11.6.1).
-struct Challenge: Hashable {
+struct Challenge: Equatable {
   /// The scheme and the parameters' names are in lower case.
   let scheme: String
   private(set) var parameters: [String: String] = [:]

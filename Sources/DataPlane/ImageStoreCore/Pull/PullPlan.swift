@@ -7,7 +7,7 @@ public struct PullPlan: Sendable {
   private var failures: [ImageError.EndpointFailure] = []
 
   /// One endpoint, asked as one user.
-  public struct Route: Hashable, Sendable {
+  public struct Route: Equatable, Sendable {
     let name: ImageReference
     let endpoint: RegistryEndpoint
     /// The pod's credential that this route tries, if any.

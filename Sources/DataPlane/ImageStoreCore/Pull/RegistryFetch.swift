@@ -23,7 +23,7 @@ public struct RegistryFetch: Sendable {
   private var resumptions = 0
   private var requestedOffset: Int64 = 0
 
-  public enum Resource: Hashable, Sendable, CustomStringConvertible {
+  public enum Resource: Equatable, Sendable, CustomStringConvertible {
     case manifest(ImageReference.Version)
     case blob(ContentDigest)
 

@@ -3,7 +3,7 @@ public import HTTP
 import JSON
 
 /// A server that answers for a registry.
-public struct RegistryEndpoint: Hashable, Sendable, CustomStringConvertible {
+public struct RegistryEndpoint: Equatable, Sendable, CustomStringConvertible {
   /// Its path, where it has one, stands in place of `/v2`.
   let url: URL
   let isMirror: Bool

@@ -1,7 +1,7 @@
 import Base
 
 /// The meaning of one entry of a layer's tar (OCI image specification, layer.md).
-public enum LayerChange: Hashable, Sendable {
+public enum LayerChange: Equatable, Sendable {
   case add(TarEntry)
   /// The lower layers' file or folder at this path is gone.
   case whiteout(TarPath)

@@ -3,7 +3,7 @@ public import Linux
 public import NodeAgentCore
 
 /// What went wrong with a file of a pod's folder, and with which.
-public enum PodDirectoryError: Error, Hashable, Sendable {
+public enum PodDirectoryError: Error, Equatable, Sendable {
   case system(path: String, Errno)
   case contents(path: String, PodFileError)
 

@@ -27,7 +27,7 @@ struct AgentSession: Sendable {
 
   static let backoff = Backoff(first: .milliseconds(500), longest: .seconds(5))
 
-  enum Heartbeat: Hashable, Sendable {
+  enum Heartbeat: Equatable, Sendable {
     /// No session; the next attempt begins at the time, or with the start.
     case apart(until: Instant?)
     case asking(StoreCallID, lease: Int64)
@@ -41,13 +41,13 @@ struct AgentSession: Sendable {
 
   /// The node's hold on its keys: while the heartbeat has the mod revision `fence`, nobody else has
   /// it, and nothing that this node sent under an earlier fence is taken.
-  struct Hold: Hashable, Sendable {
+  struct Hold: Equatable, Sendable {
     let lease: Int64
     let fence: Int64
     var renewal: Renewal
   }
 
-  enum Renewal: Hashable, Sendable {
+  enum Renewal: Equatable, Sendable {
     case due(Instant)
     case asked(StoreCallID)
   }

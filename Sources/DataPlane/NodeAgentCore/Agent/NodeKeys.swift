@@ -2,7 +2,7 @@ public import Base
 import Objects
 
 /// The keys of one node: desired is written for it, actual by it.
-public struct NodeKeys: Hashable, Sendable {
+public struct NodeKeys: Equatable, Sendable {
   public let node: String
 
   public init(node: String) {

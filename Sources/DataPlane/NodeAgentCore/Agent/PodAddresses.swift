@@ -1,5 +1,5 @@
 /// Where a pod is reached. Each list has at most one address of each family.
-public struct PodAddresses: Hashable, Sendable {
+public struct PodAddresses: Equatable, Sendable {
   /// The node's own addresses; empty where it has none to tell.
   public var host: [String]
   /// The addresses that the network gave the pod; empty where it shares its host's.

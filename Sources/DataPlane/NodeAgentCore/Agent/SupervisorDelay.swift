@@ -1,7 +1,7 @@
 import Base
 
 /// Keeps a supervisor that cannot work (a full disk, a broken record) from being started in a loop.
-struct SupervisorDelay: Hashable, Sendable {
+struct SupervisorDelay: Equatable, Sendable {
   private var failures = 0
   private var wasKilled = false
   private var startedAt: Instant?

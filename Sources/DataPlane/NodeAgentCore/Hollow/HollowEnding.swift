@@ -2,7 +2,7 @@ import Base
 import JSON
 
 /// Says when and how the hollow containers of a pod end, as the pod's annotations ask.
-struct HollowEnding: Hashable, Sendable {
+struct HollowEnding: Equatable, Sendable {
   /// The pod's main containers. Sidecars run on, and init containers succeed at once.
   let containers: [String]
   /// Counts from each start of a container.

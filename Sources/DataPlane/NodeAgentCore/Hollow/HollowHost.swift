@@ -5,7 +5,7 @@ import Objects
 /// Carries out `PrerequisiteCommand`s in memory: the twin of a host with its registry and its API
 /// server. Everything follows from the seed and the commands.
 public struct HollowHost: Sendable {
-  public struct Settings: Hashable, Sendable {
+  public struct Settings: Equatable, Sendable {
     /// The longest that an answer takes; each draws up to it. With 0 it comes at once.
     public var delayMillisecondsMax = 0
     /// How many of the commands fail. One that makes something may have made it all the same.
@@ -15,7 +15,7 @@ public struct HollowHost: Sendable {
   }
 
   /// The parts of one pod that stand.
-  public struct Parts: Hashable, Sendable {
+  public struct Parts: Equatable, Sendable {
     public var sandbox: Sandbox?
     public var address: String?
     public var volumes: VolumeContents?

@@ -5,7 +5,7 @@ public import Base
 /// each pod is driven by the same `PodSupervision`. Everything follows from the seed and the
 /// events.
 public struct HollowRuntime: Sendable {
-  public struct Settings: Hashable, Sendable {
+  public struct Settings: Equatable, Sendable {
     /// The longest a container takes to start; each start draws up to it. 0: at once.
     public var startMillisecondsMax = 20
     /// The longest a container takes to end after SIGTERM, should its grace allow it. 0: at once.
@@ -67,7 +67,7 @@ public struct HollowRuntime: Sendable {
     static func == (left: Timed, right: Timed) -> Bool { left.number == right.number }
   }
 
-  private enum Happening: Hashable, Sendable {
+  private enum Happening: Equatable, Sendable {
     case spawned(container: String, ProcessIdentity)
     case exited(container: String, ProcessIdentity, ProcessEnd)
     case ranOut(container: String, ProcessIdentity, HollowEnding)

@@ -17,7 +17,7 @@ public struct PodPlanner: Sendable {
   }
 
   /// What the node must do about a pod.
-  public enum Desire: Hashable, Sendable {
+  public enum Desire: Equatable, Sendable {
     case run(Pod)
     /// The object is being deleted and still there: stop, and report the end.
     case stop(Pod)
@@ -29,7 +29,7 @@ public struct PodPlanner: Sendable {
   }
 
   /// All that a plan looks at.
-  public struct View: Hashable, Sendable {
+  public struct View: Equatable, Sendable {
     public var desire: Desire
     /// The last orders written; nil before the first.
     public var orders: DesiredPodState?
@@ -79,13 +79,13 @@ public struct PodPlanner: Sendable {
   }
 
   /// A sandbox with its network and its volumes.
-  public struct ReadySandbox: Hashable, Sendable {
+  public struct ReadySandbox: Equatable, Sendable {
     public var sandbox: Sandbox
     public var addresses: [String]
   }
 
   /// Names of containers whose present attempt ...
-  public struct Health: Hashable, Sendable {
+  public struct Health: Equatable, Sendable {
     /// ... has started: what waits for it may begin.
     public var started: Set<String> = []
     public var ready: Set<String> = []
@@ -100,7 +100,7 @@ public struct PodPlanner: Sendable {
   }
 
   /// How far what a container wants done before its end is.
-  public enum PreStop: Hashable, Sendable {
+  public enum PreStop: Equatable, Sendable {
     case wanted
     case asked(since: Instant)
     case done(since: Instant)

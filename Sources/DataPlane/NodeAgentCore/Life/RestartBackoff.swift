@@ -1,6 +1,6 @@
 /// How long a container waits before it is started again, as the kubelet does it: the first restart
 /// at once, then `base` doubling up to `longest`; a run of `resetAfter` clears the row.
-public struct RestartBackoff: Hashable, Sendable {
+public struct RestartBackoff: Equatable, Sendable {
   public var base: Duration
   public var longest: Duration
   public var resetAfter: Duration

@@ -2,7 +2,7 @@ public import Base
 
 /// What of a container's log is asked for, as a kubelet's `/containerLogs` has it (core/v1
 /// PodLogOptions).
-public struct LogOptions: Hashable, Sendable {
+public struct LogOptions: Equatable, Sendable {
   /// Goes on until the container ends.
   public var follow = false
   /// Of the attempt before the present one.
@@ -19,7 +19,7 @@ public struct LogOptions: Hashable, Sendable {
   public init() {}
 
   /// Why a query cannot be understood: the parameter's name.
-  public struct Invalid: Error, Hashable, Sendable {
+  public struct Invalid: Error, Equatable, Sendable {
     public let parameter: String
   }
 

@@ -1,7 +1,7 @@
 import Base
 
 /// Where a pod's logs are, and which of them there are.
-public struct PodLogPlace: Hashable, Sendable {
+public struct PodLogPlace: Equatable, Sendable {
   public let uid: String
   /// The containers' names.
   public let containers: [String]

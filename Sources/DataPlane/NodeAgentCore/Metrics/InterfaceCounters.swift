@@ -1,12 +1,12 @@
 import Base
 
 /// Counts the traffic of one network interface since it was made.
-public struct InterfaceCounters: Hashable, Sendable {
+public struct InterfaceCounters: Equatable, Sendable {
   let name: String
   let received: Direction
   let transmitted: Direction
 
-  struct Direction: Hashable {
+  struct Direction: Equatable {
     let bytes: Int64
     let packets: Int64
     let errors: Int64

@@ -40,7 +40,7 @@ public struct ContainerStats: Sendable {
 }
 
 /// Holds what a control group counts beside processor time and the working set.
-public struct CgroupStats: Hashable, Sendable {
+public struct CgroupStats: Equatable, Sendable {
   /// The path begins at the root of the hierarchy.
   public var path = ""
   /// The kernel counts periods only under a CPU limit.

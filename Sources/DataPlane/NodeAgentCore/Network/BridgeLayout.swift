@@ -4,7 +4,7 @@ public import Base
 ///
 ///     host     keelson0  10.243.0.1/24     ports keelson-n2, keelson-n3, ...
 ///     node 1   eth0      10.243.0.2/24     default via 10.243.0.1
-public struct BridgeLayout: Hashable, Sendable {
+public struct BridgeLayout: Equatable, Sendable {
   /// The nodes' addresses: one range for each family, IPv4 first.
   public let ranges: [IPRange]
   /// The bridge's hardware address, which also tells whose bridge it is.

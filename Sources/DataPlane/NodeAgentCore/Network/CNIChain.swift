@@ -3,7 +3,7 @@ import JSON
 
 /// A list of CNI plugins, each with the configuration that it gets for one pod (CNI specification
 /// 1.1, sections 1 to 3).
-public struct CNIChain: Hashable, Sendable {
+public struct CNIChain: Equatable, Sendable {
   /// ADD calls them in this order, DEL in the opposite one.
   public let plugins: [Plugin]
   /// The folders of the plugins' programs, with colons between them.
@@ -14,7 +14,7 @@ public struct CNIChain: Hashable, Sendable {
     case delete = "DEL"
   }
 
-  public struct Plugin: Hashable, Sendable {
+  public struct Plugin: Equatable, Sendable {
     /// The name of its program.
     public let type: String
     fileprivate var configuration: JSONObject

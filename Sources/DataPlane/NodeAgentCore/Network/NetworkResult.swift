@@ -3,7 +3,7 @@ import JSON
 
 /// The network's answer for one pod, in the form of a CNI result (CNI specification 1.1, section
 /// 5). The node's own routing answers in the same form.
-public struct NetworkResult: Hashable, Sendable {
+public struct NetworkResult: Equatable, Sendable {
   let json: JSONValue
 
   public init(addresses: [IPAddress]) {

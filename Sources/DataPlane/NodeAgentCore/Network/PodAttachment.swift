@@ -3,7 +3,7 @@ import JSON
 
 /// The record of how a pod is joined to the network. It is written before the first change to the
 /// host and holds all that undoing needs, whatever the node's settings are by then.
-public struct PodAttachment: Hashable, Sendable {
+public struct PodAttachment: Equatable, Sendable {
   public let pod: PodName
   public let sandboxID: String
   public let ports: [PortMapping]

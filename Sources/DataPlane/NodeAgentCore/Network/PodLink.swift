@@ -6,7 +6,7 @@ public import Base
 ///     host  vethkp…   169.254.1.1/32    10.244.0.2 dev vethkp…
 ///
 /// There is no bridge: every packet between pods is routed, so the host's rules see all of them.
-public struct PodLink: Hashable, Sendable {
+public struct PodLink: Equatable, Sendable {
   /// The name of the host's end.
   public let name: String
   public let ports: [PortMapping]

@@ -8,7 +8,7 @@ public enum CgroupVersion: Hashable, Sendable {
 }
 
 /// Requests and limits in the kernel's units, converted as the kubelet converts them.
-public struct CgroupValues: Hashable, Sendable {
+public struct CgroupValues: Equatable, Sendable {
   /// 1024 for each core that is requested.
   var shares: Int64
   /// Processor time in each period; nil for no limit.
@@ -21,7 +21,7 @@ public struct CgroupValues: Hashable, Sendable {
   private static let quotaRange: ClosedRange<Int64> = 1000...(1 << 44) - 1
 
   /// A text for one file of a control group.
-  public struct Setting: Hashable, Sendable {
+  public struct Setting: Equatable, Sendable {
     public let file: String
     public let text: String
 

@@ -3,7 +3,7 @@ public import JSON
 
 /// Everything that the processes of one container have in common. It is kept beside config.json, so
 /// that a later command runs exactly as the first process did.
-public struct ContainerProcess: Hashable, Sendable {
+public struct ContainerProcess: Equatable, Sendable {
   public var user: ContainerUser
   /// Each variable is written `NAME=value`.
   public var environment: [String]

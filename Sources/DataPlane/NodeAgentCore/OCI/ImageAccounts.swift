@@ -1,7 +1,7 @@
 import Base
 
 /// The user and the groups that a container's processes run as.
-public struct ContainerUser: Hashable, Sendable {
+public struct ContainerUser: Equatable, Sendable {
   public var id: UInt32
   public var group: UInt32
   /// All its groups in rising order, `group` among them.

@@ -1,5 +1,5 @@
 /// The Linux security modules that a host's kernel enforces.
-public struct SecurityModules: Hashable, Sendable {
+public struct SecurityModules: Equatable, Sendable {
   private let hasAppArmor: Bool
   private let hasSELinux: Bool
 

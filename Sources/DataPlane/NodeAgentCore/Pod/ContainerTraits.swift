@@ -1,5 +1,5 @@
 /// What the agent knows of a container beside the process that its pod's supervisor runs.
-public struct ContainerTraits: Hashable, Sendable {
+public struct ContainerTraits: Equatable, Sendable {
   /// The image as the pod names it.
   public var image = ""
   /// It is an OCI container, not a process of the host.
@@ -24,7 +24,7 @@ public struct ContainerTraits: Hashable, Sendable {
 }
 
 /// core/v1 Probe; the values by default are Kubernetes'.
-public struct Probe: Hashable, Sendable {
+public struct Probe: Equatable, Sendable {
   public var action: ContainerAction
   public var initialDelaySeconds = 0
   public var periodSeconds = 10

@@ -1,6 +1,6 @@
 /// The part of a Kubernetes Pod (core/v1) that a node acts on. A pod that asks for anything else is
 /// refused (`ContainerFields`, `ProcessFields`).
-public struct Pod: Hashable, Sendable {
+public struct Pod: Equatable, Sendable {
   public var name: String
   public var namespace: String
   /// Names the pod for ever; also its folder on the node and its key in the store.

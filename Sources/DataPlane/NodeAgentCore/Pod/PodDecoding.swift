@@ -3,7 +3,7 @@ public import JSON
 public import Objects
 
 /// What a desired pod is read for.
-public struct PodReading: Hashable, Sendable {
+public struct PodReading: Equatable, Sendable {
   /// Nothing is executed: a container may leave its command to its image, and nobody probes it.
   public var isHollow = false
   public var runtime = RuntimeClass.process
@@ -135,13 +135,13 @@ extension Pod {
 }
 
 /// What can be told of a desired value that may be no pod that can run.
-struct PodOutline: Hashable, Sendable {
+struct PodOutline: Equatable, Sendable {
   var name = ""
   var namespace = ""
   var isDeleted = false
   var containers: [Container] = []
 
-  struct Container: Hashable, Sendable {
+  struct Container: Equatable, Sendable {
     let name: String
     let image: String
   }

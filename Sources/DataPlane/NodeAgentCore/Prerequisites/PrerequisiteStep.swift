@@ -26,7 +26,7 @@ struct PrerequisiteStep {
 }
 
 /// Paces the tries of something that fails, and remembers why it did.
-struct Retries: Hashable, Sendable {
+struct Retries: Equatable, Sendable {
   private(set) var cause: String?
   private(set) var due: Instant?
   private var failures = 0

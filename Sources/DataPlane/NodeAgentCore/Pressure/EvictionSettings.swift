@@ -2,7 +2,7 @@ import Base
 import Objects
 
 /// Says when a node runs short. The members are the kubelet's `--eviction-` flags.
-public struct EvictionSettings: Hashable, Sendable {
+public struct EvictionSettings: Equatable, Sendable {
   /// Below these amounts pods are evicted at once.
   public var hard: [PressureSignal: Threshold] = [:]
   /// Below these amounts pods are evicted once the signal's `softPeriods` has passed.
@@ -28,7 +28,7 @@ public struct EvictionSettings: Hashable, Sendable {
 }
 
 /// An amount of a resource: `100Mi`, `5%` of its capacity, or `5%:1Gi` for the smaller of the two.
-public struct Threshold: Hashable, Sendable {
+public struct Threshold: Equatable, Sendable {
   private var share: Double?
   private var amountMax: Int64?
 

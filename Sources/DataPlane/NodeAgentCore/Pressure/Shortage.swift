@@ -2,7 +2,7 @@ import Base
 import Objects
 
 /// A resource that is so short that a pod must go. It chooses that pod, and says why.
-struct Shortage: Hashable, Sendable {
+struct Shortage: Equatable, Sendable {
   let signal: PressureSignal
   let threshold: Int64
   let available: Int64

@@ -12,7 +12,7 @@ import Base
 /// `steadyAfter` and has come to wait for something; a program that never waits, after a second.
 /// A container that is all at rest need not wait. One that ended soon after its start must outlast
 /// that run first. Only for `kubectl run -i` does Kubernetes' rule hold.
-struct ContainerHealth: Hashable, Sendable {
+struct ContainerHealth: Equatable, Sendable {
   let attempt: Int
   let process: ProcessIdentity
   private let startedAt: Instant
@@ -37,7 +37,7 @@ struct ContainerHealth: Hashable, Sendable {
   /// A run below this ended "soon after its start".
   private static let shortRun = Duration.seconds(5)
 
-  private enum Sight: Hashable, Sendable {
+  private enum Sight: Equatable, Sendable {
     case unseen
     /// The process exists and has not begun with its program.
     case held

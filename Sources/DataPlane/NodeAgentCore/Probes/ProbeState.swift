@@ -2,7 +2,7 @@ import Base
 
 /// What the answers to one probe come to, as the kubelet's prober counts them (prober worker.go):
 /// the opposite of what was true counts after so many in a row.
-struct ProbeState: Hashable, Sendable {
+struct ProbeState: Equatable, Sendable {
   let probe: Probe
   /// Nil until either threshold was reached for the first time.
   private(set) var verdict: Bool?

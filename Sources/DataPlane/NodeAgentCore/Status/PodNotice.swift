@@ -31,7 +31,7 @@ public struct PodNotice: Hashable, Sendable {
 }
 
 /// A notice before it is addressed: the parts of a pod that make one need not know the pod's name.
-struct EventMessage: Hashable, Sendable {
+struct EventMessage: Equatable, Sendable {
   let isWarning: Bool
   let reason: String
   let message: String

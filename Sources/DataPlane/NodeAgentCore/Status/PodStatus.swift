@@ -1,7 +1,7 @@
 public import Base
 
 /// A pod's status as this node reports it: core/v1 PodStatus, the part that a node decides.
-public struct PodStatus: Hashable, Sendable {
+public struct PodStatus: Equatable, Sendable {
   public var phase: Phase
   /// For a pod that was refused or given up: why, in one word and in one sentence.
   public var reason: String
@@ -31,7 +31,7 @@ public struct PodStatus: Hashable, Sendable {
     public var since: WallTime?
   }
 
-  public struct ContainerStatus: Hashable, Sendable {
+  public struct ContainerStatus: Equatable, Sendable {
     public var name: String
     /// The image as the pod names it.
     public var image = ""

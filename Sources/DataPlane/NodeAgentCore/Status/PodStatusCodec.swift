@@ -3,7 +3,7 @@ public import JSON
 import Objects
 
 /// What stands under `/nodes/<node>/actual/pods/<uid>`.
-public struct PodReport: Hashable, Sendable {
+public struct PodReport: Equatable, Sendable {
   public var uid: String
   public var name: String
   public var namespace: String

@@ -1,5 +1,5 @@
 /// Why something has to wait, as a pod's status tells it: in one word and in one sentence.
-public struct WaitingReason: Hashable, Sendable {
+public struct WaitingReason: Equatable, Sendable {
   public var reason: String
   public var message: String
 }

@@ -2,7 +2,7 @@ import Base
 public import HTTP
 
 /// An answer in plain words to a request that begins no session.
-public struct StreamRefusal: Error, Hashable, Sendable {
+public struct StreamRefusal: Error, Equatable, Sendable {
   public let status: StatusCode
   public let text: String
 
@@ -13,7 +13,7 @@ public struct StreamRefusal: Error, Hashable, Sendable {
 }
 
 /// The thing that a client wants of a pod, read from the query that a kubelet would get.
-public enum StreamPurpose: Hashable, Sendable {
+public enum StreamPurpose: Equatable, Sendable {
   /// Runs a command in a container, or attaches to one.
   case command(StreamRequest)
   /// Connects to ports of the pod. Clients that speak SPDY name them later.

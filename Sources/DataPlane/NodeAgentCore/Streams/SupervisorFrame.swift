@@ -1,7 +1,7 @@
 public import Base
 
 /// A wish to run a command in a container, or to attach to the container's own streams.
-public struct StreamRequest: Hashable, Sendable {
+public struct StreamRequest: Equatable, Sendable {
   public var container: String
   /// Empty to attach.
   public var command: [String]
@@ -31,7 +31,7 @@ public struct StreamRequest: Hashable, Sendable {
 /// The client closes the connection, so that no output is cut off however slowly it reads. A frame
 /// is one byte for its kind, four for its payload's length (big-endian), and the payload.
 /// Supervisors outlive the upgrade of their agent, so a kind never changes its meaning.
-public enum SupervisorFrame: Hashable, Sendable {
+public enum SupervisorFrame: Equatable, Sendable {
   case open(StreamRequest)
   case input(Bytes)
   case inputEnd
@@ -119,7 +119,7 @@ public struct SupervisorFrameReader: Sendable {
   fileprivate static let headBytes = 5
 
   /// After a failure the stream cannot be read further.
-  public enum Failure: Error, Hashable, Sendable {
+  public enum Failure: Error, Equatable, Sendable {
     case unknownKind(UInt8)
     case tooLong(bytes: Int)
     case tooShort(kind: UInt8)

@@ -2,7 +2,7 @@ public import Base
 import JSON
 
 /// Why a file of this node's own folder cannot be used.
-public enum PodFileError: Error, Hashable, Sendable {
+public enum PodFileError: Error, Equatable, Sendable {
   case notJSON(String)
   /// `format` names what was expected, with its version.
   case otherFormat(expected: String)

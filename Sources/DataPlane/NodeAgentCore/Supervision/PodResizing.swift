@@ -8,7 +8,7 @@ struct PodResizing: Sendable {
   private var asked: Sizes?
   private var refused: (sizes: Sizes, retry: Instant)?
 
-  private struct Sizes: Hashable {
+  private struct Sizes: Equatable {
     let pod: PodResources
     var containers: [String: ContainerResources] = [:]
   }

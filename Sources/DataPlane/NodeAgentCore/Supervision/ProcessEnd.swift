@@ -28,7 +28,7 @@ public struct ProcessEnd: Hashable, Sendable {
 
 /// An end that is not on record yet. Whoever is about to reap the process writes it down first, so
 /// that the kernel or this note knows the end at every moment.
-public struct ExitNote: Hashable, Sendable {
+public struct ExitNote: Equatable, Sendable {
   public var process: ProcessIdentity
   public var end: ProcessEnd
 

@@ -1,12 +1,12 @@
 public import Base
 
 /// The kernel's counters for a node and its running containers at one moment.
-public struct UsageSample: Hashable, Sendable {
+public struct UsageSample: Equatable, Sendable {
   public var moment: Moment
   public var node: Counters
   public var containers: [RunningContainer: Counters]
 
-  public struct Counters: Hashable, Sendable {
+  public struct Counters: Equatable, Sendable {
     /// All processor time since the start.
     public var cpuTime: Duration
     /// All memory but the cached files that the kernel would drop first.

@@ -4,7 +4,7 @@ import Objects
 
 /// The volumes of a pod: which objects and tokens they need, which files these make, and where each
 /// container sees them. As under the kubelet, a volume that no container mounts is not made.
-struct PodVolumes: Hashable, Sendable {
+struct PodVolumes: Equatable, Sendable {
   private let volumes: [Volume]
   private let group: UInt32?
   private let signals: [ChangeSignal]

@@ -38,7 +38,7 @@ public struct DNSSettings: Sendable {
 }
 
 /// The reasons for which a name server does not start.
-public enum DNSStartError: Error, Hashable, CustomStringConvertible {
+public enum DNSStartError: Error, Equatable, CustomStringConvertible {
   case listening(IPEndpoint, Errno)
   case upstreamNetwork(path: String, Errno)
 

@@ -1,5 +1,5 @@
 /// The kernel did not do what the proxy asked. The text says what that was, and why.
-public struct ProxyFailure: Error, Hashable, CustomStringConvertible {
+public struct ProxyFailure: Error, Equatable, CustomStringConvertible {
   public let description: String
 
   init(_ description: String) {

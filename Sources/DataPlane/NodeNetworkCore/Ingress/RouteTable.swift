@@ -8,19 +8,19 @@ public import NetworkModel
 ///     Prefix /docs or /docs/    example.com/docs/     takes /docs and /docs/a, but not /docsets
 ///     Exact /docs               example.com/docs/?    is longer, and no path has a question mark
 ///     the default backend       ?example.com          is asked for after all rules have failed
-public struct RouteTable: Hashable, Sendable {
+public struct RouteTable: Equatable, Sendable {
   let ports: IngressRecord.Ports
   private(set) var targets: [String: Target] = [:]
   /// The name of each host's certificate file.
   private(set) var certificates: [String: String] = [:]
 
-  struct Target: Hashable {
+  struct Target: Equatable {
     let backend: IngressRoute.Backend?
     let redirectsToHTTPS: Bool
   }
 
   /// The outcome of a node's look at a certificate and its key.
-  public enum Verdict: Hashable, Sendable {
+  public enum Verdict: Equatable, Sendable {
     case usable(file: String)
     case refused(reason: String)
   }

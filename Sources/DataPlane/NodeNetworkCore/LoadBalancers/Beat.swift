@@ -5,11 +5,11 @@ import Base
 /// Beats are Ethernet frames on the link of those addresses. So they try the very way that clients
 /// take, and no firewall has to be opened. They bear no signature, since whoever can send one can
 /// also take the address by ARP.
-public struct Beat: Hashable, Sendable {
+public struct Beat: Equatable, Sendable {
   let node: String
   let stands: [Stand]
 
-  struct Stand: Hashable, Sendable {
+  struct Stand: Equatable, Sendable {
     let address: IPAddress
     /// The term of the record by which the node goes.
     let term: Int64

@@ -2,7 +2,7 @@ public import Base
 
 /// A neighbour asks which station has an address: by ARP (RFC 826), or by a neighbour solicitation
 /// (RFC 4861 section 4.3).
-public struct NeighbourRequest: Hashable, Sendable {
+public struct NeighbourRequest: Equatable, Sendable {
   let address: IPAddress
   private let asker: IPAddress
   private let askerStation: [UInt8]

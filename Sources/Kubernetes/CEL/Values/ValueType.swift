@@ -1,5 +1,5 @@
 /// What the checker knows of a value.
-public indirect enum ValueType: Hashable, Sendable, CustomStringConvertible {
+public indirect enum ValueType: Equatable, Sendable, CustomStringConvertible {
   /// It may be anything, and is looked at when the expression runs.
   case dyn
   case null, bool, int, uint, double, string, bytes, duration, timestamp, type

@@ -2,7 +2,7 @@ public import Base
 public import JSON
 
 /// One change of an object, as the request that makes it.
-public struct APIWrite: Hashable, Sendable, CustomStringConvertible {
+public struct APIWrite: Equatable, Sendable, CustomStringConvertible {
   public let method: String
   public let path: String
   public let body: JSONValue

@@ -25,7 +25,7 @@ extension Controller {
 }
 
 /// Everything that one decision of a `Controller` calls for.
-public struct ControllerStep: Hashable, Sendable {
+public struct ControllerStep: Equatable, Sendable {
   /// A plan is the writes for one subject, such as an object's path. They are made in order, up to
   /// the first that fails. The plans of different subjects run side by side.
   public var plans: [String: [APIWrite]] = [:]

@@ -3,7 +3,7 @@ public import JSON
 
 /// A node's account of the Ingresses that it was given. Its key has no lease, because haproxy goes
 /// on serving while the proxy is away.
-public struct IngressReport: Hashable, Sendable {
+public struct IngressReport: Equatable, Sendable {
   /// The node has acted on all of its records up to this revision.
   public var revision: Int64
   /// The reason why haproxy does not run as the records say; nil while it does.

@@ -1,11 +1,11 @@
 public import Base
 
 /// The addresses that load balancers may get, written `192.0.2.16/28,192.0.2.40-192.0.2.49`.
-public struct AddressPool: Hashable, Sendable {
+public struct AddressPool: Equatable, Sendable {
   private var spans: [ClosedRange<IPAddress>] = []
 
   /// The reason why a text names no pool.
-  public struct Mistake: Error, Hashable, CustomStringConvertible {
+  public struct Mistake: Error, Equatable, CustomStringConvertible {
     public let description: String
   }
 

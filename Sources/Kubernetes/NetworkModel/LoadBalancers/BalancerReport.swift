@@ -3,7 +3,7 @@ public import JSON
 
 /// The value of `/nodes/<node>/actual/balancer`. The key is leased, and a node keeps it only while
 /// the cluster has addresses to announce.
-public struct BalancerReport: Hashable, Sendable {
+public struct BalancerReport: Equatable, Sendable {
   /// The node can announce the addresses of these networks.
   public var networks: [IPRange]
   /// The addresses that it announces, each with the term in which it began to.

@@ -6,7 +6,7 @@ public import Objects
 ///
 /// Policies only add: a pod that any of them isolates in a direction takes what any of their rules
 /// allows. So a part that cannot be read allows nothing.
-public struct NetworkPolicy: Hashable, Sendable {
+public struct NetworkPolicy: Equatable, Sendable {
   public let namespace: String
   public let name: String
   /// The policy holds for these pods of its namespace.
@@ -20,14 +20,14 @@ public struct NetworkPolicy: Hashable, Sendable {
   }
 
   /// A rule allows the connections that have one of its peers and one of its ports.
-  public struct Rule: Hashable, Sendable {
+  public struct Rule: Equatable, Sendable {
     /// It is nil where the rule allows every peer.
     public let peers: [Peer]?
     /// It is nil where the rule allows every port, and also protocols that have no ports.
     public let ports: [Port]?
   }
 
-  public enum Peer: Hashable, Sendable {
+  public enum Peer: Equatable, Sendable {
     case pods(PodGroup)
     case block(IPRange, except: [IPRange])
   }

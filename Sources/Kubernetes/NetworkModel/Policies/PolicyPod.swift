@@ -3,7 +3,7 @@ public import JSON
 import Objects
 
 /// All that network policies need to know of a pod.
-public struct PolicyPod: Hashable, Sendable {
+public struct PolicyPod: Equatable, Sendable {
   public let namespace: String
   public let addresses: [IPAddress]
   public let labels: [String: String]

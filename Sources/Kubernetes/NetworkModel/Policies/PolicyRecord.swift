@@ -2,7 +2,7 @@ public import JSON
 public import Objects
 
 /// The meaning of one key under `/network/policy/` and its value, which is nil if the key is gone.
-public enum PolicyRecord: Hashable, Sendable {
+public enum PolicyRecord: Equatable, Sendable {
   case policy(namespace: String, name: String, NetworkPolicy?)
   case pod(namespace: String, name: String, PolicyPod?)
   case namespace(String, labels: [String: String]?)

@@ -3,7 +3,7 @@ public import JSON
 
 /// A node's proxy tells the control plane all that it has to say in this one value. The key is
 /// leased: a proxy counts as alive for as long as its report stands.
-public struct ProxyReport: Hashable, Sendable {
+public struct ProxyReport: Equatable, Sendable {
   /// The back end, as `--proxy-mode` spells it.
   public var mode: String
   /// The reason why the kernel does not hold the table; nil while it does.
@@ -17,7 +17,7 @@ public struct ProxyReport: Hashable, Sendable {
   public private(set) var lastDrift: Drift?
 
   /// One occasion on which the kernel differed from the table.
-  public struct Drift: Hashable, Sendable {
+  public struct Drift: Equatable, Sendable {
     public let differences: Int64
     public let time: WallTime
   }

@@ -8,7 +8,7 @@ import Base
 private let format: UInt64 = 1
 
 /// The reason why a value of the store is no record.
-public enum RecordError: Error, Hashable, Sendable, CustomStringConvertible {
+public enum RecordError: Error, Equatable, Sendable, CustomStringConvertible {
   case unknownFormat(UInt64)
   case malformed(offset: Int)
 

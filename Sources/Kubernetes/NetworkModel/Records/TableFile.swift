@@ -6,7 +6,7 @@ import Objects
 /// or JSON, as separate documents or as a List. The output of `kubectl get -o yaml` is such a file.
 public enum TableFile {
   /// The reason why a text is no table.
-  public struct Mistake: Error, Hashable, Sendable, CustomStringConvertible {
+  public struct Mistake: Error, Equatable, Sendable, CustomStringConvertible {
     public let description: String
   }
 

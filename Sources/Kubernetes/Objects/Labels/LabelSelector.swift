@@ -148,7 +148,7 @@ extension LabelSelector.Requirement {
 }
 
 /// Why a selector is none; the paths begin below the selector.
-public enum LabelSelectorError: Error, Hashable, Sendable {
+public enum LabelSelectorError: Error, Equatable, Sendable {
   case wrongType(path: String)
   case unknownOperator(String, path: String)
   case valuesRequired(path: String)

@@ -45,7 +45,7 @@ public struct Taint: Hashable, Sendable {
 }
 
 /// What a pod puts up with on a node (core/v1 Toleration).
-public struct Toleration: Hashable, Sendable {
+public struct Toleration: Equatable, Sendable {
   /// Empty: any key, where only existence is asked.
   public let key: String
   public let value: String

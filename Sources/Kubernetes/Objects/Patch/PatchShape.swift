@@ -77,7 +77,7 @@ enum PatchDirective {
 }
 
 /// Why a strategic merge patch does not fit; `description` has apimachinery's words.
-public enum StrategicMergeError: Error, Hashable, Sendable {
+public enum StrategicMergeError: Error, Equatable, Sendable {
   case unknownDirective(JSONValue, in: JSONObject)
   case noMergeKey(String, in: JSONObject)
   /// A list of objects merges, and the schema names no key.

@@ -3,7 +3,7 @@ public import JSON
 public import Protobuf
 
 /// Why bytes are no API object in protobuf, or an object cannot be written as one.
-public enum ProtobufObjectError: Error, Hashable, Sendable {
+public enum ProtobufObjectError: Error, Equatable, Sendable {
   /// The bytes do not begin with `k8s` and a zero byte.
   case notEnveloped
   case malformed(ProtobufError)

@@ -7,7 +7,7 @@ import JSON
 /// is steered while it has `strategyAnnotation` and the ConfigMap `switchName` exists. A new
 /// template then gets a ReplicaSet, but no pod until an order says so. When either goes, a plain
 /// rolling update takes over from wherever the rollout stands.
-public struct SteeringOrder: Hashable, Sendable {
+public struct SteeringOrder: Equatable, Sendable {
   /// The size of each set in percent of `spec.replicas`, by its `pod-template-hash`. So scaling
   /// needs no new order. A set that is not named gets no pods.
   public var percents: [String: Int64]

@@ -26,7 +26,7 @@ public struct FieldSchema: Sendable {
   public let allowed: [String]
 
   /// Where protobuf keeps the field.
-  public enum Wire: Hashable, Sendable {
+  public enum Wire: Equatable, Sendable {
     case number(Int)
     /// The fields that lead to it: all but the last are messages that JSON inlines.
     case nested([Int])
@@ -36,14 +36,14 @@ public struct FieldSchema: Sendable {
   }
 
   /// `x-kubernetes-list-type`
-  public enum ListKind: Hashable, Sendable {
+  public enum ListKind: Equatable, Sendable {
     case atomic
     case set
     case map(keys: [String])
   }
 
   /// `x-kubernetes-patch-strategy`
-  public struct PatchStrategy: Hashable, Sendable {
+  public struct PatchStrategy: Equatable, Sendable {
     /// Lists merge element by element; without it a list is replaced.
     public var merges = false
     /// A patch names the fields that stay.
@@ -54,7 +54,7 @@ public struct FieldSchema: Sendable {
 }
 
 /// What a field holds.
-public indirect enum ValueType: Hashable, Sendable {
+public indirect enum ValueType: Equatable, Sendable {
   case string
   /// Base64 in JSON.
   case bytes

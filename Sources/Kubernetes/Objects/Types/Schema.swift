@@ -93,13 +93,13 @@ public struct TypeSchema: Sendable {
   }
 
   /// One message within another that JSON does not show.
-  public struct Embedded: Hashable, Sendable {
+  public struct Embedded: Equatable, Sendable {
     public let number: Int
     public let type: String
   }
 
   /// The field that says which of the others counts.
-  public struct Union: Hashable, Sendable {
+  public struct Union: Equatable, Sendable {
     public let discriminator: String
     /// Field and the discriminator's value for it.
     public let members: [Member]

@@ -1,5 +1,5 @@
 /// One place where a value does not fit its type.
-public struct SchemaProblem: Error, Hashable, Sendable {
+public struct SchemaProblem: Error, Equatable, Sendable {
   /// `spec.containers[0].name`; an entry of a map is `metadata.labels[app]`, as validation spells
   /// it.
   public let path: String

@@ -48,7 +48,7 @@ public final class CustomDefinition: Sendable {
 }
 
 /// The names of a custom kind (apiextensions CustomResourceDefinitionNames).
-public struct DefinedNames: Hashable, Sendable {
+public struct DefinedNames: Equatable, Sendable {
   public var plural = ""
   public var kind = ""
   public var listKind = ""

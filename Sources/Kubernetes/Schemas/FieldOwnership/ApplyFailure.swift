@@ -1,7 +1,7 @@
 import Base
 
 /// Why server-side apply refuses a configuration; kube-apiserver's codes, reasons and texts.
-public enum ApplyFailure: Error, Hashable, Sendable {
+public enum ApplyFailure: Error, Equatable, Sendable {
   /// 400 BadRequest
   case badRequest(String)
   /// 500 without a reason: the configuration does not fit its type.

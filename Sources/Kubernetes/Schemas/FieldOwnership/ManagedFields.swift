@@ -7,7 +7,7 @@ import Objects
 ///     update: what changes becomes the writer's, and nobody else's
 ///     apply:  what the configuration names becomes the applier's, shared where values are equal;
 ///             what it named before and nobody else has goes
-public struct ManagedFields: Hashable, Sendable {
+public struct ManagedFields: Equatable, Sendable {
   /// In the order in which the object has them.
   public internal(set) var entries: [Entry]
 
@@ -49,7 +49,7 @@ public struct ManagedFields: Hashable, Sendable {
 }
 
 /// Why a list of managed fields cannot be read.
-public enum ManagedFieldsError: Error, Hashable, Sendable {
+public enum ManagedFieldsError: Error, Equatable, Sendable {
   case notAList
   /// Neither `Apply` nor `Update`.
   case operation(String)

@@ -171,7 +171,7 @@ extension PathElement {
 }
 
 /// Why a `fieldsV1` cannot be read.
-public enum FieldSetError: Error, Hashable, Sendable {
+public enum FieldSetError: Error, Equatable, Sendable {
   /// A member whose name is no path element.
   case malformed(String)
   /// A member that is no object.

@@ -5,7 +5,7 @@ public import Objects
 /// What `kubectl get` shows of objects: columns and cells as kube-apiserver's printers make them
 /// (meta/v1 Table).
 public struct ObjectTable: Sendable {
-  public struct Column: Hashable, Sendable {
+  public struct Column: Equatable, Sendable {
     /// As the server names it: `Up-to-date`.
     public let name: String
     public let type: CellType

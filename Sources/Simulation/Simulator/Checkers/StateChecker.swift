@@ -4,7 +4,7 @@ public import Base
 /// revision at which two of them were asked.
 public struct StateChecker: Sendable {
   /// A hash of all that lies between a compaction and a revision.
-  public struct Sample: Hashable, Sendable {
+  public struct Sample: Equatable, Sendable {
     public let member: NodeID
     public let compactRevision: Int64
     public let revision: Int64

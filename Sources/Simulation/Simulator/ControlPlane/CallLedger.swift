@@ -12,7 +12,7 @@ struct CallLedger {
     var outcome: Outcome = .unknown
   }
 
-  enum Writer: Hashable {
+  enum Writer: Equatable {
     /// Counts processes and their lives.
     case process(Int, life: Int)
     case node(Int, life: Int)

@@ -6,7 +6,7 @@ import Registry
 /// run, always the same.
 public enum ControlSimulation {
   /// How much happened, to see that faults were met and things got done.
-  public struct Counters: Hashable, Sendable {
+  public struct Counters: Equatable, Sendable {
     public var starts = 0
     public var kills = 0
     public var pauses = 0
@@ -27,7 +27,7 @@ public enum ControlSimulation {
     public init() {}
   }
 
-  public struct Report: Hashable, Sendable {
+  public struct Report: Equatable, Sendable {
     public let seed: UInt64
     /// A hash of everything that happened: equal in every run of the seed by the same program.
     public let trace: UInt64

@@ -2,7 +2,7 @@
 /// life is lived once in peace, and then again for every single effect in it, with a kill or a loss
 /// of power right behind that effect.
 public enum PodLifeSimulation {
-  public struct Report: Hashable, Sendable {
+  public struct Report: Equatable, Sendable {
     /// A hash of the lives' lengths: equal in every run of the seed by the same program.
     public let trace: UInt64
     /// The first life that broke a promise, in words; empty where none did.

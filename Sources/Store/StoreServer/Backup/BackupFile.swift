@@ -12,7 +12,7 @@ public final class BackupFile {
   private let hasChecksum: Bool
 
   /// What `snapshot status` prints.
-  public struct Status: Hashable, Sendable {
+  public struct Status: Equatable, Sendable {
     public let hash: UInt32
     public let revision: Int64
     /// Keys that exist at that revision.

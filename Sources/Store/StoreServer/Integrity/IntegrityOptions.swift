@@ -2,7 +2,7 @@ import Base
 import StoreServerCore
 
 /// The flags for corruption checks and for recovery from damage.
-struct IntegrityOptions: Hashable, Sendable {
+struct IntegrityOptions: Equatable, Sendable {
   /// The time between hash comparisons. Zero selects the default; the check cannot be disabled.
   let checkPeriod: Duration
   let requiresInitialCheck: Bool

@@ -3,7 +3,7 @@ import StoreServerCore
 
 /// The first payload on a peer connection: the dialler names itself and whom it wants, the
 /// acceptor answers with its own, or with the reason why it hangs up.
-public struct PeerHello: Hashable, Sendable {
+public struct PeerHello: Equatable, Sendable {
   public enum Verdict: UInt16, Hashable, Sendable, CaseIterable {
     case accepted = 0
     /// The acceptor belongs to another cluster.

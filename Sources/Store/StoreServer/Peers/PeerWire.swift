@@ -28,7 +28,7 @@ public enum PeerWire {
 }
 
 /// What a peer sent that no member sends. The connection is closed; the member goes on.
-public enum PeerWireError: Error, Hashable, Sendable {
+public enum PeerWireError: Error, Equatable, Sendable {
   case tooLong(bytes: Int)
   case checksumMismatch(expected: UInt32, actual: UInt32)
   case badMagic

@@ -2,9 +2,9 @@ import Base
 public import StoreServerCore
 
 /// Why a member cannot be started with what it was told.
-public enum ConfigurationError: Error, Hashable, Sendable {
+public enum ConfigurationError: Error, Equatable, Sendable {
   /// What Go's time.ParseDuration finds wrong with a text, and what this store does.
-  public enum RetentionFault: Hashable, Sendable {
+  public enum RetentionFault: Equatable, Sendable {
     case invalidDuration(String)
     case missingUnit(String)
     case unknownUnit(String, String)

@@ -9,7 +9,7 @@ public import StoreServerCore
 /// The ids are etcd's: a member's is the first eight bytes of the SHA-1 of its sorted peer URLs and
 /// the cluster's token; the cluster's is that of the sorted member ids, eight bytes each,
 /// big-endian.
-public struct InitialCluster: Hashable, Sendable {
+public struct InitialCluster: Equatable, Sendable {
   public struct Member: Hashable, Sendable {
     public let id: NodeID
     public let name: String

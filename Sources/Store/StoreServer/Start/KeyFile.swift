@@ -11,7 +11,7 @@ import StoreServerCore
 /// again. Empty lines, and whatever follows a `#`, are passed over.
 package enum KeyFile {
   /// What is wrong with a key file. No message repeats a line, since it may be most of a key.
-  package enum Fault: Error, Hashable, Sendable {
+  package enum Fault: Error, Equatable, Sendable {
     case unreadable(Errno)
     case empty
     case notAKey(line: Int)

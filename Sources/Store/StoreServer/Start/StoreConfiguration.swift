@@ -3,9 +3,9 @@ import Crypto
 public import StoreServerCore
 
 /// What one member is started with: etcd's flags, read and checked.
-public struct StoreConfiguration: Hashable, Sendable {
+public struct StoreConfiguration: Equatable, Sendable {
   /// The files of one port's TLS, PEM. Read again at each handshake.
-  public struct TLSFiles: Hashable, Sendable {
+  public struct TLSFiles: Equatable, Sendable {
     public let certificate: String
     public let key: String
     /// Whoever connects must show a certificate of these authorities; nil: none is asked for.

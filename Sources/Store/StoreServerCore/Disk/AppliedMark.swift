@@ -9,7 +9,7 @@ public import Raft
 ///
 /// Two slots of 32 bytes, written in turn, since a kill may hit the middle of one. Each holds magic
 /// `KEELAPP\n`, version u32, CRC-32C u32 of the rest, index u64, term u64, little-endian.
-public struct AppliedMark: Hashable, Sendable {
+public struct AppliedMark: Equatable, Sendable {
   public let applied: EntryID
 
   public init(_ applied: EntryID) {

@@ -3,7 +3,7 @@ import Raft
 import WAL
 
 /// The ids under which a member takes part, for as long as its data directory lives.
-public struct MemberIdentity: Hashable, Sendable {
+public struct MemberIdentity: Equatable, Sendable {
   public let cluster: UInt64
   public let member: NodeID
 

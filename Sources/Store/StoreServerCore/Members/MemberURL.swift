@@ -63,7 +63,7 @@ public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible
 }
 
 /// Why a text is no `MemberURL`.
-public struct MemberURLError: Error, Hashable, Sendable {
+public struct MemberURLError: Error, Equatable, Sendable {
   public enum Fault: Hashable, Sendable {
     case scheme, hostAndPort, path
   }

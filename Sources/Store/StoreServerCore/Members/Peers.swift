@@ -3,7 +3,7 @@ public import EtcdAPI
 public import KVStore
 
 /// The members that this one talks to.
-public struct Peers: Hashable, Sendable {
+public struct Peers: Equatable, Sendable {
   /// The newest roster that is known. With it the member finds its peers at its next start.
   public var roster = MemberList()
   /// Those that are removed, but still count in Raft's configuration.

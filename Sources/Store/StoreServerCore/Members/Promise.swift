@@ -2,7 +2,7 @@ import Base
 import Raft
 
 /// How far a member's disk is, in two numbers that never go down while it is the same disk.
-struct DiskPosition: Hashable {
+struct DiskPosition: Equatable {
   /// The term that is durable.
   var term = Term.zero
   /// The log is durable up to here. In a promise this is also committed, so no leader cuts it off.
@@ -12,7 +12,7 @@ struct DiskPosition: Hashable {
 }
 
 /// A member's word that its disk will never again be behind a position.
-struct Promise: Hashable {
+struct Promise: Equatable {
   /// A random number that names the start in which the member gave it.
   let start: UInt64
   let position: DiskPosition

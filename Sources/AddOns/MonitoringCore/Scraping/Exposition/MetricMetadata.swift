@@ -1,5 +1,5 @@
 /// A page says this about a metric in its comments `# TYPE`, `# HELP` and `# UNIT`.
-public struct MetricMetadata: Hashable, Sendable {
+public struct MetricMetadata: Equatable, Sendable {
   public var type = "unknown"
   public var help = ""
   public var unit = ""

@@ -8,7 +8,7 @@ public struct AdmissionExpression: Sendable {
   let variables: [Int]
 
   /// Says why an expression cannot be used.
-  public enum Fault: Error, Hashable, Sendable {
+  public enum Fault: Error, Equatable, Sendable {
     /// This holds the compiler's words, with the line and a mark below it.
     case uncompiled(String)
     case wrongType(String)

@@ -39,7 +39,7 @@ extension Value {
 }
 
 /// Says why an expression has no value, in the words that the user gets.
-public struct ExpressionFailure: Error, Hashable, Sendable {
+public struct ExpressionFailure: Error, Equatable, Sendable {
   public let text: String
 
   static let outOfBudget = ExpressionFailure(

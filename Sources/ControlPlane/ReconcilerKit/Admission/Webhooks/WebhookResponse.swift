@@ -3,7 +3,7 @@ import JSON
 import Objects
 
 /// What has come of a call to a webhook.
-public enum WebhookResponse: Hashable, Sendable {
+public enum WebhookResponse: Equatable, Sendable {
   /// No usable answer came, for this reason. The webhook's failure policy decides.
   case failed(String)
   case allowed(patch: Bytes?, AdmissionNotes)

@@ -1,7 +1,7 @@
 import Objects
 
 /// Scores how full a node would be with a pod. No other node bears on these scores.
-struct ResourceScores: Hashable {
+struct ResourceScores: Equatable {
   var strategy = Strategy.leastAllocated
   var resources = [Resource(name: "cpu", weight: 1), Resource(name: "memory", weight: 1)]
 
@@ -18,7 +18,7 @@ struct ResourceScores: Hashable {
     let score: Int64
   }
 
-  struct Resource: Hashable {
+  struct Resource: Equatable {
     let name: String
     let weight: Int64
   }

@@ -8,7 +8,7 @@ struct SpreadScores {
   private var requiresLabels = false
 
   /// The skews by which pods without constraints of their own are spread; nil leaves one out.
-  struct Defaults: Hashable {
+  struct Defaults: Equatable {
     var overNodes: Int64? = 3
     var overZones: Int64? = 5
 

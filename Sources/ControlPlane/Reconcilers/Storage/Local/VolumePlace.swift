@@ -1,7 +1,7 @@
 import Objects
 
 /// Names one local volume on one node.
-struct VolumePlace: Hashable {
+struct VolumePlace: Equatable {
   let node: String
   let name: String
 

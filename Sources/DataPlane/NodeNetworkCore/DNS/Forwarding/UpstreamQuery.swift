@@ -14,7 +14,7 @@ public struct UpstreamQuery: Sendable {
   private var query: DNSMessage
   public private(set) var usesTCP = false
 
-  public enum Verdict: Hashable, Sendable {
+  public enum Verdict: Equatable, Sendable {
     case answered(Answer)
     /// The query has changed, and is to be sent anew.
     case askAgain

@@ -1,5 +1,5 @@
 /// A value under `net.ipv4.vs` that Services depend on.
-public struct IPVSSetting: Hashable, Sendable {
+public struct IPVSSetting: Equatable, Sendable {
   public let name: String
   public let value: Int
 

@@ -9,7 +9,7 @@ public struct KernelOrder: Sendable {
   /// The flows to delete once the rules stand. Sooner, an old rule could bring them back.
   public let staleFlows: StaleFlows?
 
-  public enum Services: Hashable, Sendable {
+  public enum Services: Equatable, Sendable {
     /// Write these changes, and end the drains that are due.
     case apply([TableChange])
     /// Read the kernel, and write what differs from this table.

@@ -21,7 +21,7 @@ public struct RoutePlan: Sendable {
   private let present: Set<RoutingEntry>
   private var wanted: Set<RoutingEntry> = []
 
-  public struct Addition: Hashable, Sendable {
+  public struct Addition: Equatable, Sendable {
     public let entry: RoutingEntry
     /// The other node that the entry leads to; nil for one that this node cannot do without.
     public let node: String?

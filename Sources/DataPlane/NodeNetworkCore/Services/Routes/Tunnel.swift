@@ -5,7 +5,7 @@ public import Netlink
 ///
 /// A node's hardware address follows from its IP address. So nodes tell each other nothing further,
 /// and the tunnel neither learns nor floods. It runs over IPv4, and carries both families.
-public struct Tunnel: Hashable, Sendable {
+public struct Tunnel: Equatable, Sendable {
   private let settings: VXLANSettings
   private let mtu: UInt32
 

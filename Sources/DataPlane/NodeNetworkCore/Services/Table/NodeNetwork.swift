@@ -2,7 +2,7 @@ public import Base
 
 /// The addresses of one family that a node's rules are built around. They stay the same while a
 /// proxy runs.
-public struct NodeNetwork: Hashable, Sendable {
+public struct NodeNetwork: Equatable, Sendable {
   /// The address at which other nodes reach this one.
   public var nodeAddress: IPAddress
   /// The addresses of all nodes' pods.

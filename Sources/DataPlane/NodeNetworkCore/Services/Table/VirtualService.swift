@@ -23,7 +23,7 @@ public struct Frontend: Hashable, Comparable, Sendable, CustomStringConvertible 
 ///
 /// Readiness, traffic policies and topology have been applied, so the plans for IPVS and for
 /// nftables know nothing of them.
-public struct VirtualService: Hashable, Sendable {
+public struct VirtualService: Equatable, Sendable {
   public enum Kind: Hashable, Sendable {
     /// The address lies in the service range.
     case clusterIP
@@ -61,7 +61,7 @@ public struct VirtualService: Hashable, Sendable {
 }
 
 /// A row of the flat table that was added (`old` is nil), changed or removed (`new` is nil).
-public struct TableChange: Hashable, Sendable {
+public struct TableChange: Equatable, Sendable {
   public var frontend: Frontend
   public var old: VirtualService?
   public var new: VirtualService?
