@@ -200,6 +200,15 @@ import Testing
     #expect(refusals > 120)
   }
 
+  @Test func `credentials load between the two renames of a renewal`() throws {
+    let (old, new) = (try credentials("client"), try credentials("client.next"))
+    let mixed = TLSCredentials(
+      certificateFile: old.certificateFile, privateKeyFile: new.privateKeyFile)
+    let (client, server) = try pair(client: .client(mixed, trustedFile: tool.path("ca.crt")))
+    try shakeHands(client, server)
+    #expect(server.peer?.commonName == "client.next")
+  }
+
   @Test func `files that are none are named`() throws {
     let good = try credentials("server")
     let missing = TLSCredentials(

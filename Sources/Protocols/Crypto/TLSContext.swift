@@ -11,6 +11,16 @@ public struct TLSCredentials: Hashable, Sendable {
     self.certificateFile = certificateFile
     self.privateKeyFile = privateKeyFile
   }
+
+  /// The suffix of a new certificate's name during a renewal: `a.next.crt` replaces `a.crt`.
+  public static let pendingSuffix = ".next"
+
+  /// The same key with the certificate that a renewal has not yet renamed.
+  fileprivate var pending: TLSCredentials? {
+    certificateFile.removingSuffix(".crt").map {
+      Self(certificateFile: $0 + Self.pendingSuffix + ".crt", privateKeyFile: privateKeyFile)
+    }
+  }
 }
 
 /// How one side of TLS connections is set up.
@@ -116,13 +126,20 @@ public final class TLSContext: Sendable {
     loaded = Mutex(try Self.load(settings))
   }
 
-  /// Reads the files once more if they were renewed meanwhile: the certificate may have been the
-  /// old one, and the key the new one.
+  /// Reads the files, which a renewal may replace at the same time. It renames the key first and
+  /// the pending certificate second, so a new key matches one of the two certificates.
   private static func load(_ settings: TLSSettings) throws(CryptoError) -> Loaded {
     let before = stamps(of: settings)
     do {
       return Loaded(context: try ContextHandle(settings), stamps: before)
     } catch {
+      if case .keyMismatch = error, let pending = settings.credentials?.pending {
+        var renewed = settings
+        renewed.credentials = pending
+        if let context = try? ContextHandle(renewed) {
+          return Loaded(context: context, stamps: before)
+        }
+      }
       let after = stamps(of: settings)
       guard after != before else { throw error }
       return Loaded(context: try ContextHandle(settings), stamps: after)

@@ -17,7 +17,9 @@ extension Command {
     flags: { .ofCluster("keelson certs list") },
     run: { flags, arguments in
       runOnCluster(flags, arguments) { _, plan, folder, _ in
-        let table = try CertificateTable(plan, folder: folder, now: Machine.wallTime())
+        let table = try folder.withFilesLocked {
+          try CertificateTable(plan, folder: folder, now: Machine.wallTime())
+        }
         say(table.text, terminator: "")
         return table.isSound ? 0 : 1
       }

@@ -44,10 +44,10 @@ struct PKIDirectory {
     try write(cluster.key(name), mode: 0o600, key.pem)
   }
 
-  /// Replaces a leaf and its key. Both are written aside first, so that readers find two that do
-  /// not belong together only for a moment.
+  /// Replaces a leaf and its key. `TLSContext` relies on the order of these steps to find a
+  /// matching pair at any time. Other readers hold the lock of `withFilesLocked`.
   func write(_ pair: CertifiedKey, as name: String) throws {
-    let draft = name + ".next"
+    let draft = name + TLSCredentials.pendingSuffix
     try write(pair.key, as: draft)
     try write([pair.certificate], as: draft)
     try move(cluster.key(draft), to: cluster.key(name))
@@ -57,7 +57,7 @@ struct PKIDirectory {
   /// Completes a replacement that was cut short between its two renames. That matters for a leaf by
   /// which its successor has to be asked for.
   func finishReplacement(of name: String) throws {
-    let draft = name + ".next"
+    let draft = name + TLSCredentials.pendingSuffix
     try cluster.withFilesLocked {
       guard Files.exists(cluster.certificate(draft)), !Files.exists(cluster.key(draft)) else {
         return

@@ -85,9 +85,11 @@ extension Command {
       report.stopped = try table.rows.map(\.name).filter { try processes.process($0) == nil }
       if try !processes.isSupervised() { report.stopped.insert("supervise", at: 0) }
       report.outdated = try Upgrade(plan: plan, folder: folder, loop: loop).outdated().map(\.name)
-      report.unsound = try Leaf.all(of: plan, in: folder).map(\.name).filter {
-        try PKIDirectory(cluster: folder).leaf($0).map { $0.lifetime.end <= Machine.wallTime() }
-          ?? true
+      report.unsound = try folder.withFilesLocked {
+        try Leaf.all(of: plan, in: folder).map(\.name).filter {
+          try PKIDirectory(cluster: folder).leaf($0).map { $0.lifetime.end <= Machine.wallTime() }
+            ?? true
+        }
       }
       try lock.unlock()
       say(report.json.text())

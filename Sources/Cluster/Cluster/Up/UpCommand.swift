@@ -40,7 +40,8 @@ extension Command {
         let plan = try await start.run()
         try await ingress?.fulfil(in: .init(plan: plan, folder: folder, loop: loop), steps: steps)
         if let users {
-          steps.done("kubeconfig", try users.merge(Kubeconfig.of(plan, folder: folder)))
+          let kubeconfig = try folder.withFilesLocked { try Kubeconfig.of(plan, folder: folder) }
+          steps.done("kubeconfig", try users.merge(kubeconfig))
         }
         guard start.waits else { return try recordSupervisor(of: folder, values) }
         if values.boolean("demo") {
