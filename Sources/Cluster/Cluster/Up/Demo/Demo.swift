@@ -161,19 +161,20 @@ struct Demo {
 
   private func replacePod(_ access: ObjectAccess, _ times: inout Times) async throws {
     steps.heading("A pod is deleted:")
-    let before = try await pods(access)
-    guard let victim = before.first, let key = victim.objectKey else {
-      throw CommandError("the Deployment has no pods", advice: "keelson get pods")
+    let (victim, before, began) = try await loop.awaiting(within: Self.limit) {
+      CommandError("cannot delete a pod of the Deployment", advice: "keelson get pods")
+    } _: { () -> (StoredObject, [StoredObject], Instant)? in
+      let before = try await pods(access)
+      guard let victim = before.first else { return nil }
+      let began = Machine.now()
+      var context = ObjectAccess.context()
+      let transaction = try access.registry.transaction(
+        for: Step([.delete(victim, DeleteOptions(propagation: .background))]),
+        in: ClusterView([victim]), context: &context)
+      // The commit fails if the pod's status has changed since the list.
+      return try await access.commit(transaction) ? (victim, before, began) : nil
     }
-    let began = Machine.now()
-    var context = ObjectAccess.context()
-    let transaction = try access.registry.transaction(
-      for: Step([.delete(victim, DeleteOptions(propagation: .background))]),
-      in: ClusterView([victim]), context: &context)
-    guard try await access.commit(transaction) else {
-      throw CommandError("pod \(key.name) changed while it was deleted", advice: "try again")
-    }
-    steps.done("delete", "pod \(key.name)")
+    steps.done("delete", "pod \(victim.meta.name)")
     let known = Set(before.map(\.meta.uid))
     let next = try await loop.awaiting(within: Self.limit) {
       CommandError("no other pod takes its place", advice: "keelson get pods")
