@@ -78,14 +78,6 @@ public struct ClientConfiguration: Hashable, Sendable {
   }
 }
 
-extension FlagValues {
-  /// nil where empty.
-  func givenText(_ name: String) -> String? {
-    let text = text(name)
-    return text.isEmpty ? nil : text
-  }
-}
-
 /// `client.json`: what `keelson up` tells the store's clients.
 public struct ClientFile: Hashable, Sendable {
   public var endpoints: [String]

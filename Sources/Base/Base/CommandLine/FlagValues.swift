@@ -54,6 +54,9 @@ public struct FlagValues: Sendable {
     only(name, .text)
   }
 
+  /// Returns nil if the flag is missing or empty.
+  public func givenText(_ flag: String) -> String? { text(flag).isEmpty ? nil : text(flag) }
+
   public func boolean(_ name: String) -> Bool {
     FlagValue.boolean(only(name, .boolean)) ?? false
   }

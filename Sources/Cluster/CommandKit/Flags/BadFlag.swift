@@ -16,9 +16,6 @@ extension FlagValues {
     repeated(name).flatMap { $0.split(byte: ",").map(String.init) }
   }
 
-  /// Returns nil if the flag is missing or empty.
-  public func givenText(_ flag: String) -> String? { text(flag).isEmpty ? nil : text(flag) }
-
   /// Reads `--runtime`; nil if it is not given.
   public func runtime() throws(BadFlag) -> RuntimeClass? {
     guard isGiven("runtime") else { return nil }
