@@ -6,11 +6,16 @@ extension JSONObject {
   public mutating func edit<Result, Failure: Error>(
     _ name: String, _ body: (inout JSONObject) throws(Failure) -> Result
   ) throws(Failure) -> Result {
-    var nested = self[name]?.object ?? JSONObject()
-    // Else the change would copy what both hold.
-    self[name] = .null
+    var nested = takeObject(name)
     defer { self[name] = .object(nested) }
     return try body(&nested)
+  }
+
+  /// Moves a member out and leaves null in its place, so that changing it copies nothing.
+  @inline(never)
+  private mutating func takeObject(_ name: String) -> JSONObject {
+    defer { self[name] = .null }
+    return self[name]?.object ?? JSONObject()
   }
 
   /// The members without those of these names.

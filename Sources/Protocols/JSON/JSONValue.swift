@@ -16,8 +16,10 @@ public enum JSONValue: Sendable {
 extension JSONValue {
   /// The member of an object, or nil for any other value or name.
   public subscript(name: String) -> JSONValue? {
-    guard case .object(let object) = self else { return nil }
-    return object[name]
+    @inline(never) get {
+      guard case .object(let object) = self else { return nil }
+      return object[name]
+    }
   }
 
   /// The element of an array, or nil for any other value or beyond its end.
