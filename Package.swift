@@ -244,7 +244,9 @@ let table = [
     ]),
 
   Row("Manual", "Programs", .shell, ["CommandKit"], excluded: ["Pages", "generate.py"]),
-  Row("CLICore", "Programs", .pure, ["Base", "JSON", "Objects", "Schemas", "PodHistory"]),
+  Row(
+    "CLICore", "Programs", .pure,
+    ["Base", "JSON", "Objects", "Schemas", "NetworkModel", "PodHistory", "NodeNetworkCore"]),
   Row(
     "CLI", "Programs", .shell,
     [

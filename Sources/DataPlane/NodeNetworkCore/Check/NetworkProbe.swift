@@ -9,6 +9,12 @@ public struct NetworkProbe: Hashable, Sendable {
   public let pod: NamespacedName?
   public let question: Question
 
+  public init(node: String, pod: NamespacedName?, question: Question) {
+    self.node = node
+    self.pod = pod
+    self.question = question
+  }
+
   public enum Question: Hashable, Sendable {
     /// The values are the name's addresses, and are none for an unknown name. It fails if no name
     /// server answers.

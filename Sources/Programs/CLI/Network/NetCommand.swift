@@ -1,4 +1,5 @@
 import Base
+import CLICore
 import CommandKit
 import EtcdAPI
 import EventLoop

@@ -1,3 +1,4 @@
+import NodeNetworkCore
 import Base
 import JSON
 import NetworkModel

@@ -1,3 +1,4 @@
+import NodeNetworkCore
 public import Base
 
 /// The two ends of a walk, as a user has named them.
@@ -81,10 +82,4 @@ public struct WalkEnds: Sendable {
     default: nil
     }
   }
-}
-
-/// The name of a pod or of a Service.
-public struct NamespacedName: Hashable, Sendable {
-  public let namespace: String
-  public let name: String
 }

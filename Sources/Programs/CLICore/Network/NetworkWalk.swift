@@ -1,3 +1,4 @@
+public import NodeNetworkCore
 import Base
 import JSON
 import NetworkModel

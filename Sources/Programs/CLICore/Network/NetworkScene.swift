@@ -1,3 +1,4 @@
+import NodeNetworkCore
 public import Base
 import JSON
 import NetworkModel
