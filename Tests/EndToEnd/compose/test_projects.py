@@ -257,4 +257,5 @@ class Projects(ProjectCase):
         self.write("compose.yaml", "services: {web: {image: nginx, expose: [80]}}")
         self.kubectl("apply", "-f", "-", input=self.compose("--dry-run", "up").stdout)
         self.kubectl("rollout", "status", "deploy/web")
+        lab.until(lambda: self.shell("web", "wget -qO- web || true"), "a response from web")
         self.assertEqual(self.shell("web", "wget -qO- web"), "nginx-ok")
