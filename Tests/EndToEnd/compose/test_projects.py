@@ -82,6 +82,7 @@ class Projects(ProjectCase):
             configs: {tuning: {content: fast}}
             """)
         self.compose("up", "-d")
+        lab.until(lambda: "kube-root-ca.crt" in self.kubectl("get", "cm").stdout, "the namespace's CA bundle")
         everything = ("get", "deploy,svc,netpol,cm,pvc", "-o", "name")
         before = self.kubectl(*everything).stdout
         for volumes, reason in ("{}", "the files do not declare it"), ("{pg: }", "it is in use"):
