@@ -113,6 +113,7 @@ class WhileRunning(lab.Case):
         # These have kept their connections so far, and have to be let in anew.
         for process in "s2", "n1":
             os.kill(self.cluster.pid(process), signal.SIGKILL)
+        lab.until(lambda: self.cluster.keelson("status", check=False).returncode == 0, "the restart of s2")
         self.kubectl("run", "later", "--image=busybox", "--restart=Never", "--", "echo", "hello")
         lab.until(lambda: self.kubectl("logs", "later", check=False).stdout == "hello\n", "a new pod's log")
         lab.until(lambda: self.cluster.keelson("status", check=False).returncode == 0, "a sound cluster")
