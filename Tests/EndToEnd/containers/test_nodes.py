@@ -225,6 +225,7 @@ class SilentNode(NodeCase):
         impatience = [{"key": "node.kubernetes.io/unreachable", "operator": "Exists",
                        "effect": "NoExecute", "tolerationSeconds": 0}]
         bare = lab.pod("bare", OBEDIENT, tolerations=impatience)
+        lab.until(lambda: self.get("n1", "nodes"), "the Node n1")
         self.patch("n1", {"spec": {"unschedulable": True}}, "nodes")
         self.wait_taints("unschedulable")
         self.create(bare, *({
