@@ -87,7 +87,7 @@ class Running(lab.Case):
             self.assertEqual(self.output(name, "cat /proc/1/cmdline"), "/pause\0")
             orphan = int(self.output(name, "sleep 3600 & echo $!"))
             self.output(name, f"kill {orphan}")
-            lab.until(lambda: str(orphan) not in self.output(name, "ls /proc").split(), "its reaping")
+            lab.until(lambda: str(orphan) not in self.output(name, "cd /proc && echo *").split(), "its reaping")
             pause = supervisors.read(f"{self.pod_folder(name)}/pause").split()[0]
             self.assertEqual(os.listdir(f"/proc/{pause}/root"), ["pause"])
             self.assertEqual(os.listdir(f"/proc/{pause}/fd"), [])
@@ -114,7 +114,7 @@ class Running(lab.Case):
             with self.session(name, "sh", "-c", "echo $$; exec sleep 3600", size=size) as session:
                 session.receive(until=b"\n")
             command = session.output.decode().strip()
-            lab.until(lambda: command not in self.output(name, "ls /proc").split(), "its end")
+            lab.until(lambda: command not in self.output(name, "cd /proc && echo *").split(), "its end")
 
     def test_a_client_that_does_not_read_holds_its_command_back(self):
         session, piece, sent = self.session("plain", "cat", stdin=True), os.urandom(1 << 16), []
