@@ -360,6 +360,7 @@ class Ingresses(lab.Case):
         self.assertEqual(idle.ask(), "a")
         for service in "bc":
             self.lead("idle", "idle.test", service)
+        lab.until(lambda: len(haproxies()) <= 2, "the second of the three haproxies to exit")
         self.assertEqual((idle.ask(body=b"order"), idle.connections, idle.answer.will_close), ("c", 1, True))
         self.assertEqual((idle.seen["x-forwarded-proto"], idle.seen["x-forwarded-for"]),
                          ("https", self.nodes["n1"].address))
