@@ -77,6 +77,7 @@ class Ingresses(lab.Case):
                      "metadata": {"name": name, "annotations": annotations or {}}})
         if waits:
             self.await_nodes(name, "n2")
+            self.await_reload()
 
     def await_nodes(self, name, *nodes):
         def addresses():
@@ -239,6 +240,7 @@ class Ingresses(lab.Case):
         for name, value in {nginx + "auth-type": "basic", nginx + "whitelist-source-range": "192.0.2.0/24",
                             "traefik.ingress.kubernetes.io/router.middlewares": "login@file"}.items():
             self.await_answer("b", "shop.test", path="/admin")
+            self.await_reload()
             self.assertIn("not served", self.kubectl("annotate", "ingress/admin", f"{name}={value}").stderr)
             self.await_answer(503, "shop.test", path="/admin")
             self.await_reload()
