@@ -37,7 +37,9 @@ class AddOnCase(lab.Case):
     def difference(self):
         # The holds of earlier tests' pods on their images may go at any time.
         holds = {path for path in self.before if "/images/holds/" in path}
-        return sorted((self.traces() ^ self.before) - holds)
+        temporary = {path for path in self.before if path.endswith(".new")}
+        renamed = {path.removesuffix(".new") for path in temporary}
+        return sorted((self.traces() ^ (self.before | renamed)) - holds - temporary)
 
     def traces(self):
         keys = self.cluster.keelson("store", "get", "/", "--prefix", "--keys-only").stdout
