@@ -28,6 +28,9 @@ class AddOnCase(lab.Case):
         self.cluster.keelson("image", "pull", "busybox")
         lab.until(lambda: "Terminating" not in json.dumps(self.get("", "namespaces")),
                   "the end of earlier tests' namespaces")
+        lab.until(lambda: self.get("kube-root-ca.crt", "configmaps"), "the root CA ConfigMap")
+        lab.until(lambda: all(lab.ready(self.get(node, "nodes") or {}) for node in ("n1", "n2")),
+                  "both nodes to be ready")
         self.before = self.traces()
 
     def tearDown(self):
