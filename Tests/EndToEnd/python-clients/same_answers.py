@@ -9,6 +9,7 @@ import http.client
 import json
 import re
 import sys
+from email.utils import parsedate_to_datetime
 from urllib.parse import quote
 
 from cluster import Cluster
@@ -37,7 +38,10 @@ class Server:
             method, path, body=data, headers={"Accept": accept, "Content-Type": kind})
         answer = self.connection.getresponse()
         fields = sorted((name.lower(), value) for name, value in answer.getheaders()
-                        if name.lower() not in ("date", "audit-id"))
+                        if name.lower() not in ("date", "audit-id", "expires"))
+        for expires in answer.headers.get_all("expires", []):
+            date = parsedate_to_datetime(answer.headers["date"])
+            fields.append(("expires", parsedate_to_datetime(expires) - date))
         return answer.status, fields, answer.read()
 
     def get(self, path, accept="application/json"):
@@ -73,7 +77,7 @@ def without_ages(answer):
     status, fields, body = answer
     table = json.loads(body)
     ages = [place for place, column in enumerate(table.get("columnDefinitions") or [])
-            if column["name"] in ("Age", "Last Seen", "Duration")]
+            if column["name"] in ("Age", "First Seen", "Last Seen", "Duration")]
     for row in table.get("rows", []):
         for place in ages:
             row["cells"][place] = ""
