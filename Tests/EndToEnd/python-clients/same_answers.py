@@ -12,7 +12,7 @@ import sys
 from email.utils import parsedate_to_datetime
 from urllib.parse import quote
 
-from cluster import Cluster
+from cluster import Cluster, until
 
 cluster = Cluster(sys.argv[1])
 assert len(cluster.servers) == 2, cluster.servers
@@ -59,10 +59,18 @@ servers = [Server(address) for address in cluster.servers]
 
 
 def compare(path, accept="application/json", method="GET", body=None, kind="application/json",
-            seen=lambda answer: answer):
+            seen=lambda answer: answer, may_change=False):
     """Both answers, as `seen` shows them; the first one's body."""
     global compared, differences
-    answers = [seen(server.ask(method, path, body, accept, kind)) for server in servers]
+    answers = []
+
+    def ask(server):
+        return seen(server.ask(method, path, body, accept, kind))
+
+    def read_one_state():
+        answers[:] = map(ask, servers)
+        return not may_change or ask(servers[0]) == answers[0]
+    until(read_one_state, f"{path} keeps changing")
     compared += 1
     if answers[0] != answers[1]:
         differences += 1
@@ -88,6 +96,13 @@ def without_renewals(answer):
     """A node's Lease is renewed up to the moment in which one asks."""
     status, fields, body = answer
     return status, fields, re.sub(rb'renewTime"?: ?"[^"]+"', b"renewTime", body)
+
+
+def without_current_revision(answer):
+    """Each server waits 3 s for a future revision, and then reports the one that it has reached."""
+    status, fields, body = answer
+    return (status, [field for field in fields if field[0] != "content-length"],
+            re.sub(rb"current: \d+", b"current: N", body))
 
 
 def discovery():
@@ -157,7 +172,7 @@ def gets(path, resource, exact):
         if resource["namespaced"]:
             version, name = path.rsplit("/", 1)
             place = f"{version}/namespaces/{meta['namespace']}/{name}"
-        compare(f"{place}/{quote(meta['name'])}", seen=stable)
+        compare(f"{place}/{quote(meta['name'])}", seen=stable, may_change=True)
 
 
 def stable(answer):
@@ -178,9 +193,10 @@ def refusals():
     for path in (
         f"{MAPS}/none", "/api/v1/nothings", "/apis/none/v1", "/none", f"{MAPS}?labelSelector=a%21%21b",
         f"{MAPS}?resourceVersion=x", f"{MAPS}?limit=-1", f"{MAPS}?continue=x",
-        f"{MAPS}?fieldSelector=data.a%3D1", f"{MAPS}?resourceVersion=99999999",
+        f"{MAPS}?fieldSelector=data.a%3D1",
     ):
         compare(path)
+    compare(f"{MAPS}?resourceVersion=99999999", seen=without_current_revision)
     compare(MAPS, method="POST", body=wrong)
     compare(MAPS, method="POST", body={"metadata": {"name": "old"}, "data": 1})
     compare(f"{MAPS}/old", method="PATCH", body={}, kind="application/json")
@@ -227,6 +243,10 @@ def watches():
 
 servers[0].write("POST", "/api/v1/namespaces", {"metadata": {"name": "same"}})
 servers[0].write("POST", MAPS, {"metadata": {"name": "old"}, "data": {"a": "1"}})
+# Responses name their FlowSchema and priority level only after a controller has created both.
+for server in servers:
+    until(lambda: dict(server.ask("GET", "/api")[1]).get("x-kubernetes-pf-prioritylevel-uid"),
+          "responses name no priority level")
 groups = discovery()
 for part in (lambda: lists(groups), refusals, writes_are_seen, watches):
     part()
