@@ -80,6 +80,9 @@ class Generated(Case):
                 if body["kind"] == "APIService":
                     # The sample CRD has this group, and its APIService is deleted asynchronously.
                     body["metadata"]["name"], body["spec"]["group"] = "v1.b.example", "b.example"
+                if body["kind"] == "Endpoints":
+                    # A controller creates and deletes Endpoints with the name of the sample Service.
+                    body["metadata"]["name"] = "y"
                 yield row["send"]["path"], body, {"$ref": schemas.pop(kind)}
 
     def resolve(self, schema):
