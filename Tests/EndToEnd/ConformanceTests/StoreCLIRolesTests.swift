@@ -80,6 +80,8 @@ extension Conformance {
         #expect(
           try await root.run(["put", "/nodes/n1/grants\(secret)", "-w", "json"]).status == 128)
         #expect(try await root.run(["put", "/nodes/n1/grants\(secret)", ""]).status == 0)
+        // A member checks a new watch against the grants that it has applied.
+        for index in 0..<3 { try await setting.cluster.awaitHealth(of: index) }
         let watch = try node.start(["watch", secret, "--rev=1"], in: setting.folder)
         try await eventually("the watch shows the secret") {
           try watch.output() == "PUT\n\(secret)\ns1\n" ? true : nil
@@ -120,6 +122,13 @@ extension Conformance {
       try await Self.serving { setting in
         let root = try setting.keelson(as: "root")
         let etcdctl = try setting.cluster.etcdctl()
+        for index in 0..<3 {
+          let member = try setting.cluster.etcdctl(index)
+          try await eventually("member \(index) lists all addresses") { () -> Bool? in
+            let list = try await member.run(["member", "list"]).output
+            return list.ranges(of: "https://").count == 6 ? true : nil
+          }
+        }
         for line in ["member list -w table", "alarm list", "endpoint hashkv", "get '' --prefix"] {
           let words = line.split(separator: " ").map { $0 == "''" ? "" : String($0) }
           #expect(try await root.run(words).output == (try await etcdctl.run(words).output))

@@ -177,7 +177,8 @@ class Case(unittest.TestCase):
             member.start(cluster)
         for member in cluster:
             member.await_health()
-        until(lambda: all("name" in entry for entry in ask(cluster, "member", "list")["members"]), "all names")
+        for member in cluster:
+            until(lambda: all("name" in entry for entry in ask([member], "member", "list")["members"]), "all names")
         return cluster
 
     def writer(self, members):

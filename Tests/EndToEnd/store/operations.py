@@ -17,7 +17,8 @@ EXISTING = ("--initial-cluster-state", "existing")
 
 
 def id_of(member, cluster):
-    found = [entry for entry in ask(cluster, "member", "list")["members"] if entry["peerURLs"] == [member.peer]]
+    found = until(lambda: [entry for entry in ask(cluster, "member", "list")["members"]
+                           if entry["peerURLs"] == [member.peer]], f"{member.name} in the member list")
     return f"{found[0]['ID']:x}"
 
 
@@ -217,6 +218,9 @@ class Backups(Case):
     def test_three_members_go_back_in_place_and_repeat_no_revision(self):
         cluster, path = self.serving("a", "b", "c"), f"{self.folder}/backup.db"
         etcdctl(cluster, "put", "k", "saved")
+        # Any member may serve the snapshot, from the state that it has applied.
+        for member in cluster:
+            member.await_health()
         store(cluster, "snapshot", "save", path)
         revision = ask(cluster, "put", "k", "later")["header"]["revision"]
         restore = [KEELSON, "store", "snapshot", "restore", path, "--in-place", "--data-dir"]
