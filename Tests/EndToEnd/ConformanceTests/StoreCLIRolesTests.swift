@@ -134,6 +134,7 @@ extension Conformance {
           #expect(try await root.run(words).output == (try await etcdctl.run(words).output))
         }
         try await setting.cluster.kill(2)
+        for index in 0..<2 { try await setting.cluster.awaitHealth(of: index) }
         let health = try await root.run(["endpoint", "health", "--command-timeout=1s"])
         #expect(health.status == 1)
         #expect(health.output.split(separator: "\n").count == 2)
