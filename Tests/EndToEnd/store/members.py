@@ -94,7 +94,12 @@ class Member:
 
     def files(self):
         """Returns the content of all files of the data directory."""
-        return b"".join(path.read_bytes() for path in pathlib.Path(self.directory).rglob("*") if path.is_file())
+        def read():
+            try:
+                return [path.read_bytes() for path in pathlib.Path(self.directory).rglob("*") if path.is_file()]
+            except FileNotFoundError:
+                return None
+        return b"".join(until(read, f"the files of {self.name}"))
 
     def promises(self):
         path = pathlib.Path(self.directory, "promises")
