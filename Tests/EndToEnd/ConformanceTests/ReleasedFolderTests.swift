@@ -40,8 +40,10 @@ extension Conformance {
           let running = pods.output.split(separator: "\n").filter { $0.contains("Running") }
           return running.count == 2 ? true : nil
         }
-        let deployment = try await cluster.administer(["get", "deployment", "web"])
-        #expect(deployment.output.contains("2/2"))
+        try await eventually("both pods are ready", within: .seconds(60)) { () -> Bool? in
+          let deployment = try await cluster.administer(["get", "deployment", "web"])
+          return deployment.output.contains("2/2") ? true : nil
+        }
       }
     }
   }
