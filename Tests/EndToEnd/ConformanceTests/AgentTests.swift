@@ -17,8 +17,10 @@ extension Conformance {
         let report = try #require(try await node.status("u1"))
         #expect(report["status"]?["phase"]?.string == "Running")
         #expect(report["desiredRevision"]?.int64 ?? 0 > 0)
-        let log = try Files.read(node.folder("u1").logPath(container: "main", attempt: 1)).text
-        #expect(log.hasSuffix(" stdout F hello\n"))
+        let log = node.folder("u1").logPath(container: "main", attempt: 1)
+        try await eventually("the log has the output") {
+          try Files.read(log).text.hasSuffix(" stdout F hello\n") ? true : nil
+        }
         let own = try await node.get("/nodes/n1/actual/node")
         #expect(own?.contains(#""kind":"Node""#) == true)
         try await node.unwant("u1")
