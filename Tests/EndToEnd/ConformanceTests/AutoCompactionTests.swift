@@ -143,6 +143,11 @@ extension Conformance {
         try await eventually("two pods", within: .seconds(20)) {
           try await desk.pods() == ["web": 2] ? true : nil
         }
+        // A later status write would move the watch past the compacted revision.
+        try await eventually("the status counts both pods") { () -> Bool? in
+          let stored = try await desk.etcdctl.run(["get", "/registry/replicasets/default/web"])
+          return stored.output.contains(#""fullyLabeledReplicas":2"#) ? true : nil
+        }
         try await restart(cluster)
         try await desk.putReplicaSet("web", replicas: 5)
         try await eventually("five pods", within: .seconds(30)) {

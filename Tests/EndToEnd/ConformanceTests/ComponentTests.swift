@@ -52,7 +52,9 @@ extension Conformance {
         #expect(try await second.leads("replicaset"))
         // Under Kubernetes' names and paths.
         #expect(try await second.figure("workqueue_adds_total{name=\"replicaset\"}") >= 1)
-        #expect(try await second.figure("workqueue_depth{name=\"replicaset\"}") == 0)
+        try await eventually("the work queue is empty") {
+          try await second.figure("workqueue_depth{name=\"replicaset\"}") == 0 ? true : nil
+        }
         for path in ["/healthz", "/livez", "/readyz"] {
           #expect(try await second.page(path).output == "ok")
         }
