@@ -217,6 +217,9 @@ extension Conformance {
         try await eventually("the store is full") {
           try await etcdctl.run(["put", "k", value]).status == 0 ? nil : true
         }
+        // A snapshot makes etcd commit its pending writes, which would change its size later.
+        let saved = try await etcdctl.run(["snapshot", "save", "\(cluster.folder.path)/full.db"])
+        #expect(saved.status == 0, "\(saved)")
         // Reads only: both can ask the same member.
         for line in [
           "alarm list", "alarm list -w json", "endpoint status", "endpoint status -w json",
