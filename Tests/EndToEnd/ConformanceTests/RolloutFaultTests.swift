@@ -64,7 +64,11 @@ extension Conformance {
     @Test func `outlives a pod's supervisor`() async throws {
       try await survive("a supervisor", seed: 4) { cluster, choice in
         let node = RolloutCluster.nodes[choice % RolloutCluster.nodes.count]
-        try await cluster.supervisor(on: node, choice: choice)?.signal(.kill)
+        do {
+          try await cluster.supervisor(on: node, choice: choice)?.signal(.kill)
+        } catch let error as Errno where error == .noProcess {
+          // The rollout has removed its pod since the supervisors were listed.
+        }
       }
     }
   }
