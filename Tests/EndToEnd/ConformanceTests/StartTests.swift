@@ -224,15 +224,15 @@ extension Conformance {
         let body = "\(cluster.folder.path)/range"
         try Files.replace(body, with: Bytes([0, 0, 0, 0, 3, 0x0A, 1, 0x6B]))
         let call = try Program.nghttp.get().with([
-          "--verbose", "--timeout", "5", "-H", "content-type: application/grpc", "-H",
+          "--verbose", "-H", "content-type: application/grpc", "-H",
           "te: trailers", "-H", "hasleader: true", "--data", body,
-          "\(cluster.clientURL(0))/etcdserverpb.KV/Range",
         ])
-        #expect(try await call.run([]).output.contains("grpc-status: 0"))
+        let url = "\(cluster.clientURL(0))/etcdserverpb.KV/Range"
+        #expect(try await call.run(["--timeout", "5", url]).output.contains("grpc-status: 0"))
         try await cluster.kill(1)
         try await cluster.kill(2)
         let refused = try await eventually("the member sees that it has no leader") {
-          let outcome = try await call.run([])
+          let outcome = try await call.run(["--timeout", "1", url])
           return outcome.output.contains("grpc-status: 14") ? outcome : nil
         }
         #expect(refused.output.contains("grpc-message: etcdserver: no leader"))
