@@ -1,4 +1,5 @@
 public import JSON
+public import KubeClientCore
 
 /// Everything that an add-on puts into a cluster and onto the host that enables it.
 public struct AddOnBundle: Sendable {
@@ -8,8 +9,8 @@ public struct AddOnBundle: Sendable {
   public var process: AddOnProcess?
   /// The cluster's CA certifies a server of the add-on for these host names and IPv4 addresses.
   public var serverNames: [String] = []
-  /// The `address:port` of a Service that must accept connections before the add-on can be used.
-  public var serviceAddress: String?
+  /// The Service that must accept connections before the add-on can be used.
+  public var service: (address: ObjectAddress, port: Int)?
   /// These texts are written into the add-on's folder, by file name, for its owner alone.
   public var files: [String: String] = [:]
   /// These lines tell the user how to begin, once the add-on is healthy.

@@ -35,6 +35,8 @@ private struct PipelinesBundle {
   let context: AddOnContext
 
   private let namespace = Toolbox.namespace
+  private let service = ObjectAddress(
+    "v1", "Service", namespace: Toolbox.namespace, name: "gateway")
   private var host: String { context.hostAddress ?? "127.0.0.1" }
 
   var bundle: AddOnBundle {
@@ -46,6 +48,7 @@ private struct PipelinesBundle {
       objects: [ObjectAddress("v1", "Namespace", name: namespace).object()]
         + PipelineKinds.definitions + processRights + userRights + gateway + [toolbox.configMap],
       process: AddOnProcess(arguments: arguments), serverNames: [Toolbox.gateway],
+      service: (service, 443),
       hints: [
         "Run a folder with a Dockerfile:  keelson app new DIR",
         "Deploy each commit:              keelson help pipelines",
@@ -59,7 +62,6 @@ private struct PipelinesBundle {
   }
 
   private var gateway: [JSONValue] {
-    let service = ObjectAddress("v1", "Service", namespace: namespace, name: "gateway")
     let slice = ObjectAddress(
       "discovery.k8s.io/v1", "EndpointSlice", namespace: namespace, name: "gateway")
     return [

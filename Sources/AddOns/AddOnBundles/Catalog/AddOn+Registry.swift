@@ -50,7 +50,7 @@ private struct RegistryBundle {
         ObjectAddress("v1", "Namespace", name: namespace).object(), secret, service, claim,
         deployment,
       ],
-      serverNames: names, serviceAddress: "\(ClusterRegistry.address):\(ServerRole.reader.port)",
+      serverNames: names, service: (address("v1", "Service"), Int(ServerRole.reader.port)),
       files: ["auth.json": credentials],
       hints: [
         "Push an image of this host:  keelson image push app:1",

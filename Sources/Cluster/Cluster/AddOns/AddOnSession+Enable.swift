@@ -41,7 +41,7 @@ extension AddOnSession {
     try lock.unlock()
 
     try await awaitHealth(of: record)
-    if let address = bundle.serviceAddress { try await awaitService(at: address) }
+    if let (service, port) = bundle.service { try await awaitService(service, port: port) }
     steps.done(addOn.name, "version \(addOn.version) is enabled and healthy")
     if !bundle.hints.isEmpty { steps.heading(bundle.hints.joined(separator: "\n")) }
   }
