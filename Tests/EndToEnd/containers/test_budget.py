@@ -13,6 +13,7 @@ class Budget(lab.Case):
         return {pod["metadata"]["name"] for pod in self.get("")["items"]
                 if lab.ready(pod) and "deletionTimestamp" not in pod["metadata"]}
 
+    @lab.slow(30)
     def test_a_drain_waits_for_the_replacement(self):
         labels = {"app": "kept"}
         self.create({

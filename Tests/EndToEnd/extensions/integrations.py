@@ -22,6 +22,7 @@ class Servers(script_case.ScriptCase):
 
 
 class Operator(script_case.ScriptCase):
+    @lab.slow(70)
     def test_its_definitions_and_samples_are_applied_checked_printed_and_deleted(self) -> None:
         self.up("--nodes=0")
         bundles = Path(self.scratch, "bundles")
@@ -37,6 +38,7 @@ class Operator(script_case.ScriptCase):
         output = self.run_script(HERE / "bundles.py", *arguments, python=PYTHON)
         self.assertRegex(output, "^ok dask: 4 definitions.* 4 objects")
 
+    @lab.slow(20)
     def test_one_peer_works_at_a_time_while_api_servers_are_killed(self) -> None:
         self.up("--nodes=0", "--api-servers=2")
         self.run_script(HERE / "dask_operator.py", self.cluster, self.scratch, checks=4, python=PYTHON, timeout=240)

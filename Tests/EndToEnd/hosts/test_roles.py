@@ -18,6 +18,7 @@ class Apart(machines.Case):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             list(pool.map(lambda host: host.run("keelson up"), self.hosts))
 
+    @lab.slow(20)
     def test_a_cluster_that_was_off_for_two_years_comes_back_without_the_node_that_was_deleted(self):
         lab.need("faketime", "faketime")
         gone = self.enterContext(Machine("gone", 4))
@@ -65,6 +66,7 @@ class Apart(machines.Case):
         self.first.run("keelson up --tls-san lb.test")
         self.first.kubectl("--tls-server-name=lb.test", "get", "nodes")
 
+    @lab.slow(30)
     def test_a_survivor_goes_on_alone_when_the_majority_is_lost(self):
         self.first.run("keelson init --runtime process; keelson store put kept value")
         self.store.join(self.first, "store")

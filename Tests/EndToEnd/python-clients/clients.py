@@ -19,6 +19,7 @@ class Libraries(script_case.ScriptCase):
         self.run_script(HERE / "kubernetes_client.py", self.cluster, "first", checks=6, python=PYTHON)
         self.run_script(HERE / "lightkube_client.py", self.cluster, "second", checks=5, python=PYTHON)
 
+    @lab.slow(90)
     def test_they_list_and_watch_every_kind_and_read_logs(self) -> None:
         libraries = ["kubernetes", "kubernetes_asyncio", "lightkube", "pykube", "kr8s"]
         for version, directory in OLDER.items():
@@ -30,6 +31,7 @@ class Libraries(script_case.ScriptCase):
 
 
 class Watchers(script_case.ScriptCase):
+    @lab.slow(20)
     def test_each_sees_every_change_once_while_api_servers_are_killed(self) -> None:
         self.up("--nodes=0", "--api-servers=2")
         endpoints = ",".join(json.loads(Path(self.cluster, "client.json").read_text())["endpoints"])

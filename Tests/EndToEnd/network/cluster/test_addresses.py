@@ -36,6 +36,7 @@ class Addresses(lab.Case):
         self.living = {}  # The node of each pod.
         self.addresses = {}  # The address that each pod had first.
 
+    @lab.slow(35)
     def test_each_pod_has_one_of_its_own_whenever_an_agent_dies(self):
         names = list(self.nodes)
         for turn in range(ROUNDS):
