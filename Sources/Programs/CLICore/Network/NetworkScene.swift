@@ -59,11 +59,13 @@ public struct NetworkScene: Sendable {
 
   /// Tells whether a pod of the node has this `hostPort`.
   func isHostPort(_ port: UInt16, on node: String) -> Bool {
-    self[.pod].filter { $0.json["spec"]?["nodeName"]?.string == node }
-      .flatMap { pod in
-        ["containers", "initContainers"].flatMap { pod.json["spec"]?[$0]?.array ?? [] }
-      }
-      .flatMap { $0["ports"]?.array ?? [] }.contains { $0["hostPort"]?.int64 == Int64(port) }
+    let specs: [JSONValue] = self[.pod].compactMap { $0.json["spec"] }
+    let local = specs.filter { $0["nodeName"]?.string == node }
+    let containers: [JSONValue] = local.flatMap { spec in
+      ["containers", "initContainers"].flatMap { spec[$0]?.array ?? [] }
+    }
+    let ports: [JSONValue] = containers.flatMap { $0["ports"]?.array ?? [] }
+    return ports.contains { $0["hostPort"]?.int64 == Int64(port) }
   }
 
   /// Each node has a name server of its own, and all have the same address.
