@@ -412,19 +412,38 @@ let optimized: SwiftSetting = .unsafeFlags(["-O"], .when(configuration: .debug))
 // gain from it. These targets parse flags, print, and wait for other processes:
 let unoptimized = [
   "AddOnBundles", "DockerCore", "Docker", "CommandKit", "Daemons", "ClusterCore", "Cluster",
-  "DeliveryCore", "Delivery", "MesosCore", "Mesos", "Manual", "CLICore", "CLI",
+  "DeliveryCore", "Delivery", "MesosCore", "Mesos", "StoreCommands", "Manual", "CLICore", "CLI",
 ]
 // These spend their time in lower targets or in the kernel. Less inlining compiles a fifth faster:
 let optimizedForSize = [
-  "StoreCommands", "Schemas", "KubeClientCore", "KubeClient", "PodHistory", "ObjectRules",
+  "Schemas", "KubeClientCore", "KubeClient", "PodHistory", "ObjectRules",
   "Registry", "Reconcilers", "APIServerCore", "Dashboard", "Simulator",
 ]
 
-@MainActor func releaseSetting(of name: String) -> SwiftSetting {
-  let level =
-    unoptimized.contains(name) ? "-Onone" : optimizedForSize.contains(name) ? "-Osize" : "-O"
+// Loop and code motion passes take a tenth of the compile time. They speed up loops over bytes and
+// numbers, which these layers leave to lower ones. Other compiler versions may reject the options.
+let objectLayers = ["Kubernetes", "ControlPlane", "DataPlane", "AddOns", "Simulation"]
+#if compiler(>=6.3) && compiler(<6.4)
+  let fewerPasses = [
+    "-sil-disable-pass=loop-invariant-code-motion,loop-rotate,loop-unroll,bcopts,cowarray-opt",
+    "-sil-disable-pass=array-property-opt,dead-store-elimination,release-hoisting,retain-sinking",
+    "-enable-loop-arc=false", "-enable-constraint-elimination=false", "-vectorize-slp=false",
+    "-enable-misched=false",
+  ].flatMap { ["-Xllvm", $0] }
+#else
+  let fewerPasses: [String] = []
+#endif
+
+@MainActor func releaseSetting(of row: Row) -> SwiftSetting {
   // Line tables are enough for backtraces and profiles.
-  return .unsafeFlags([level, "-Xfrontend", "-gline-tables-only"], .when(configuration: .release))
+  var flags = ["-Xfrontend", "-gline-tables-only"]
+  if unoptimized.contains(row.name) {
+    flags.append("-Onone")
+  } else {
+    flags.append(optimizedForSize.contains(row.name) ? "-Osize" : "-O")
+    if objectLayers.contains(row.layer), row.name != "PromQL" { flags += fewerPasses }
+  }
+  return .unsafeFlags(flags, .when(configuration: .release))
 }
 
 /// A release has Swift's libraries in it. With `KEELSON_STATIC=1` it has those of the host too.
@@ -464,12 +483,12 @@ let targets: [Target] = table.filter { wanted.contains($0.name) }.map { row in
   case .pure:
     return .target(
       name: row.name, dependencies: dependencies, path: path, exclude: row.excluded,
-      swiftSettings: pureSettings + [releaseSetting(of: row.name)]
+      swiftSettings: pureSettings + [releaseSetting(of: row)]
         + (optimizedLayers.contains(row.layer) ? [optimized] : []))
   case .shell:
     return .target(
       name: row.name, dependencies: dependencies, path: path, exclude: row.excluded,
-      swiftSettings: shellSettings + [directMetadata, releaseSetting(of: row.name)],
+      swiftSettings: shellSettings + [directMetadata, releaseSetting(of: row)],
       plugins: row.name == "CLI" ? ["CommitPlugin"] : [])
   case .program:
     return .executableTarget(
