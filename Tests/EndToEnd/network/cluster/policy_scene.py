@@ -187,6 +187,9 @@ class Scene:
                     dialling.register(own, select.POLLOUT)
             # A veth hands a packet on within the call that sends it, so nothing is under way now.
             passed = {calls[number] for number, state in dialling.poll(0) if state == select.POLLOUT}
+            # Clients close first. After a reset from the server, conntrack treats a SYN that reuses
+            # the source port within 10 s as part of the old connection, which no policy checks.
+            sockets.close()
             for listener in self.listeners:
                 with contextlib.suppress(BlockingIOError):
                     while True:
