@@ -28,20 +28,21 @@ public struct FieldSet: Hashable, Sendable {
     nodes = []
   }
 
-  /// In any order; of an element that comes twice both count. Empty nodes are left out.
+  /// Creates a set from nodes in any order. Duplicates are merged, and empty nodes are omitted.
   init(_ nodes: [Node]) {
-    var ascending = true
-    var previous: Node?
-    for node in nodes {
-      if let previous, !(previous.element < node.element) { ascending = false }
-      previous = node
-    }
-    guard !ascending else {
-      self.nodes = nodes.contains(where: \.isEmpty) ? nodes.filter { !$0.isEmpty } : nodes
-      return
-    }
-    self.nodes = []
-    var rest = nodes.filter { !$0.isEmpty }.sorted { $0.element < $1.element }[...]
+    self.nodes = nodes.contains(where: \.isEmpty) ? nodes.filter { !$0.isEmpty } : nodes
+    if isStrictlyAscending { return }
+    self.nodes.sort { $0.element < $1.element }
+    if !isStrictlyAscending { mergeDuplicates() }
+  }
+
+  private var isStrictlyAscending: Bool {
+    nodes.indices.dropFirst().allSatisfy { nodes[$0 - 1].element < nodes[$0].element }
+  }
+
+  private mutating func mergeDuplicates() {
+    var rest = nodes[...]
+    nodes = []
     while var node = rest.popFirst() {
       let duplicates = rest.prefix { $0.element == node.element }
       if !duplicates.isEmpty {
@@ -49,7 +50,7 @@ public struct FieldSet: Hashable, Sendable {
         node.isMember = node.isMember || duplicates.contains(where: \.isMember)
         node.children = FieldSet(union: [node.children] + duplicates.map(\.children))
       }
-      self.nodes.append(node)
+      nodes.append(node)
     }
   }
 
