@@ -433,6 +433,8 @@ let objectLayers = ["Kubernetes", "ControlPlane", "DataPlane", "AddOns", "Simula
 #else
   let fewerPasses: [String] = []
 #endif
+// The exceptions loop over every sample of a query, or every field of a written object:
+let withAllPasses = ["PromQL", "Schemas", "Registry"]
 
 @MainActor func releaseSetting(of row: Row) -> SwiftSetting {
   // Line tables are enough for backtraces and profiles.
@@ -441,7 +443,7 @@ let objectLayers = ["Kubernetes", "ControlPlane", "DataPlane", "AddOns", "Simula
     flags.append("-Onone")
   } else {
     flags.append(optimizedForSize.contains(row.name) ? "-Osize" : "-O")
-    if objectLayers.contains(row.layer), row.name != "PromQL" { flags += fewerPasses }
+    if objectLayers.contains(row.layer), !withAllPasses.contains(row.name) { flags += fewerPasses }
   }
   return .unsafeFlags(flags, .when(configuration: .release))
 }

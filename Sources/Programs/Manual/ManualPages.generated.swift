@@ -1526,7 +1526,8 @@ Base          Base (bytes, containers, time, IP, flags)  Linux  CLinux  Netlink
 ```
 
 A release build does not optimize the targets that only parse flags, print and wait, because that would multiply their compile
-time by six. `Package.swift` lists them: keep code that runs for each request or object elsewhere.
+time by six. `Package.swift` lists them: keep code that runs for each request or object elsewhere. Helpers with hundreds of
+callers, such as JSON lookups and validators, are `@inline(never)` to save compile time too.
 
 ## The way of a put
 
@@ -3390,7 +3391,8 @@ of some policy allows; all else is dropped. Rules take `podSelector`, `namespace
 ports by number, by name, or up to an `endPort`.
 
 - A policy holds from a pod's first packet: no container starts before the kernel has the pod's rules.
-- Answers always pass, and a connection that is open outlasts a change of policies or labels.
+- Responses always pass, and an open connection outlasts a change of policies or labels. For 10 s after a server resets
+  a connection, the kernel treats a new one with the same addresses and ports as that connection.
 - A pod's own node always reaches it, so probes work. A pod always reaches itself, and IPv6 neighbour discovery passes.
 - Through a Service, rules meet the endpoint's address and port, not the Service's. So name the `targetPort`.
 - A node port or an external address on another node hides the client: rules meet that node's address. With
