@@ -41,11 +41,12 @@ extension AddOnSession {
 
   /// Waits until a Service accepts connections. The proxy adds a pod only after it is ready.
   func awaitService(_ service: ObjectAddress, port: Int) async throws {
-    guard let ip = try await objects.api.get(service.path)?["spec"]?["clusterIP"]?.string else {
+    let clusterIP = try await objects.api.get(service.path)?["spec"]?["clusterIP"]?.string
+    guard let ip = clusterIP.flatMap({ IPAddress($0) }) else {
       throw CommandError(
         "\(addOn.name) is not healthy: its Service is missing", advice: "enable it again")
     }
-    let address = ip.contains(byte: ":") ? "[\(ip)]:\(port)" : "\(ip):\(port)"
+    let address = IPEndpoint(ip, port: UInt16(clamping: port))
     let url = try URL("http://\(address)/")
     let client = HTTPClient(loop: loop, settings: ChannelSettings())
     try await loop.awaiting(within: objects.timeLeft, every: .milliseconds(100)) {
