@@ -111,6 +111,25 @@ struct TailScene {
     }
   }
 
+  @Test func `truncation keeps a batch that lost only its padding`() throws {
+    let scene = try TailScene()
+    let original = scene.driven.disk[scene.name]
+    for (batch, end) in (scene.starts.dropFirst() + [scene.end]).enumerated() {
+      let padding = try #require(original[..<end].lastIndex { $0 != 0 }) + 1
+      for length in [scene.starts[batch] + 1, padding - 1, padding, end - 1] {
+        try scene.check(
+          Array(original[..<length]), firstDamaged: length < padding ? batch : batch + 1,
+          isWitnessed: false, "truncated to \(length) bytes")
+      }
+    }
+  }
+
+  @Test func `truncation keeps a segment header that lost only its padding`() throws {
+    let scene = try TailScene()
+    let header = Array(scene.driven.disk[scene.name][..<511])
+    try scene.check(header, firstDamaged: 0, isWitnessed: false, "truncated to 511 bytes")
+  }
+
   @Test func `a zeroed sector is torn in the last batch and corruption before it`() throws {
     let scene = try TailScene()
     for sector in 0..<scene.end / 512 + 2 {

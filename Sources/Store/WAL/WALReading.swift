@@ -216,7 +216,11 @@ struct WALReading {
     torn = evidence.isTorn || !behind.isEmpty ? end : nil
     findDirty(bytes)
     let start = durable.generation == end.generation ? Int(durable.offset) : 0
-    if start < Int(end.offset) { doubtful = (start, bytes[start..<Int(end.offset)]) }
+    guard start < Int(end.offset) else { return }
+    // A truncated file can end in the padding that follows an intact batch or segment header.
+    let present = bytes.prefix(Int(end.offset)).dropFirst(start)
+    let padding = [UInt8](repeating: 0, count: Int(end.offset) - start - present.count)
+    doubtful = (start, padding.isEmpty ? present : Bytes(present.array + padding))
   }
 
   /// What the remains behind the end say about what was durable once.
