@@ -19,14 +19,18 @@
   /// Sets the description to `parts`, separated by spaces. Control characters become `?`.
   public func set(_ parts: String...) {
     var count = 0
-    func append(_ byte: UInt8) {
-      guard count < Self.bytesMax else { return }
-      unsafe buffer[count] = byte < 0x20 ? UInt8(ascii: "?") : byte
-      count += 1
-    }
-    for part in parts {
-      if count > 0 { append(UInt8(ascii: " ")) }
-      for byte in part.utf8.prefix(Self.bytesMax) { append(byte) }
+    for part in parts where count < Self.bytesMax {
+      if count > 0 {
+        unsafe buffer[count] = UInt8(ascii: " ")
+        count += 1
+      }
+      let bytes = part.utf8.span
+      let length = min(bytes.count, Self.bytesMax - count)
+      let destination = unsafe buffer + count
+      for index in 0..<length {
+        unsafe destination[index] = bytes[index] < 0x20 ? UInt8(ascii: "?") : bytes[index]
+      }
+      count += length
     }
     unsafe buffer[count] = 0
   }
