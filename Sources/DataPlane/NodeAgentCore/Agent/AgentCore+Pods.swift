@@ -57,7 +57,7 @@ extension AgentCore {
       pods[uid]?.ordering = nil
       wake(uid, at: turn.now + Self.retryDelay)
       ask(uid, &turn)
-      if canPlan(uid) { report(uid, &turn) }
+      if pods[uid]?.canPlan == true { report(uid, &turn) }
     case .exitUnrecorded(let uid, let process):
       pods[uid]?.health.noteExit(of: process, now: turn.now)
       plan(uid, &turn)
@@ -109,13 +109,8 @@ extension AgentCore {
 
   // MARK: - Planning
 
-  /// Until a pod is kept, or while its orders are being written, the answer plans.
-  private func canPlan(_ uid: String) -> Bool {
-    pods[uid]?.hasSpec == true && pods[uid]?.ordering == nil
-  }
-
   mutating func plan(_ uid: String, _ turn: inout Turn) {
-    guard canPlan(uid) else { return }
+    guard pods[uid]?.canPlan == true else { return }
     if let due = pods[uid]?.checkSupervisor(now: turn.now) { wake(uid, at: due) }
     watchSources(of: uid, &turn)
     if pods[uid]?.awaitsSources == true { return }
@@ -162,8 +157,8 @@ extension AgentCore {
   /// Asks the pod's containers what is to be known by now, and plans the next time.
   mutating func ask(_ uid: String, _ turn: inout Turn) {
     questions[uid] = nil
-    guard canPlan(uid), pods[uid]?.awaitsSources == false,
-      let subject = pods[uid]?.subject(host: configuration.address)
+    guard let pod = pods[uid], pod.canPlan, !pod.awaitsSources,
+      let subject = pod.subject(host: configuration.address)
     else { return }
     let calls = pods[uid]?.health.questions(to: subject, now: turn.now) ?? []
     for call in calls { turn.effects.append(.runtime(.call(call))) }

@@ -82,6 +82,9 @@ struct AgentPod: Sendable {
     return !PodStanding(orders: orders, record: record).isOver(pod)
   }
 
+  /// Whether the pod's spec and orders are on disk. Otherwise it is planned when the write ends.
+  var canPlan: Bool { hasSpec && ordering == nil }
+
   /// Whether sandbox, network and volumes are to stand and to be kept up to date.
   var needsGround: Bool {
     if case .stop = desire { return orders?.sandbox != nil }
