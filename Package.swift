@@ -433,8 +433,8 @@ let objectLayers = ["Kubernetes", "ControlPlane", "DataPlane", "AddOns", "Simula
 #else
   let fewerPasses: [String] = []
 #endif
-// The exceptions loop over every sample of a query, or every field of a written object:
-let withAllPasses = ["PromQL", "Schemas", "Registry"]
+// The exceptions loop over every sample of a query, field of an object, or pod of a node:
+let withAllPasses = ["PromQL", "Objects", "Schemas", "Registry", "NodeAgentCore"]
 
 @MainActor func releaseSetting(of row: Row) -> SwiftSetting {
   // Line tables are enough for backtraces and profiles.
