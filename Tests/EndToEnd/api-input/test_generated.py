@@ -2,6 +2,7 @@
 
 import json
 import random
+import re
 from urllib.parse import quote
 
 from input_lab import (
@@ -30,6 +31,10 @@ NUMBERS = [0, -1, 2**31 - 1, -2**31, 2**63 - 1, -2**63]
 DEPTHS = [3, 39, 40, 41, 99, 127, 234, 235, 236, 237, 249, 251, 252, 253, 300]
 WRITES = [("POST", JSON), ("POST", YAML), ("PUT", JSON), ("PATCH", MERGE), ("PATCH", STRATEGIC),
           ("PATCH", APPLY), ("PATCH", JSON_PATCH)]
+# The fields that each subresource writes.
+SUBRESOURCES = {"status": ("status",), "approval": ("status",), "finalize": ("spec",),
+                "resize": ("spec", "containers", 0, "resources"),
+                "ephemeralcontainers": ("spec", "ephemeralContainers")}
 QUERY = ["labelSelector", "fieldSelector", "continue", "limit", "fieldManager", "container",
          "gracePeriodSeconds", "propagationPolicy", "tailLines", "ports", "command", "timeout"]
 
@@ -44,12 +49,13 @@ def replaced(value, path, new):
     return {**value, path[0]: replaced(value.get(path[0]), path[1:], new)}
 
 
-def write(method, kind, collection, sample, body):
+def write(method, kind, collection, sample, body, subresource=""):
     """Returns the request that writes an object in one of the `WRITES`."""
     path = collection
     if method != "POST":
         path += "/" + quote(sample["metadata"]["name"])
-        path += "/status" if body.get("status") != sample.get("status") else ""
+        if subresource or body.get("status") != sample.get("status"):
+            path += f"/{subresource or 'status'}"
     if kind == JSON_PATCH:
         body = [{"op": "add", "path": f"/{name}", "value": value} for name, value in body.items()]
     query = "?fieldManager=m" + ("&force=true" if kind == APPLY else "")
@@ -171,14 +177,37 @@ class Generated(Case):
                     accepted += self.write_and_read(method, kind, collection, sample, body)
         self.assertGreater(accepted, 20)
 
-    def write_and_read(self, method, kind, collection, sample, body):
+    def test_every_object_can_be_read_after_a_write_to_a_subresource(self):
+        routes = self.cluster.get("/openapi/v2")["paths"]
+        cases = []
+        for collection, sample, schema in self.samples():
+            route = re.sub("/namespaces/[^/]+/", "/namespaces/{namespace}/", collection)
+            for subresource, prefix in SUBRESOURCES.items():
+                if f"{route}/{{name}}/{subresource}" in routes:
+                    cases += [(collection, sample, subresource, path, field)
+                              for path, field in self.fields(schema, set())
+                              if path[:len(prefix)] == prefix]
+        self.assertGreater(len(cases), 400)
+        accepted = 0
+        for collection, sample, subresource, path, field in (
+                cases if WHOLE else self.random.sample(cases, 40)):
+            body = replaced(sample, path, self.value(
+                field, 1, lambda _: self.text(), lambda _: self.random.choice(NUMBERS)))
+            # Only an apply is merged before it is decoded.
+            for method, kind in ("PATCH", APPLY), self.random.choice(WRITES[2:]):
+                with self.subTest(f"{method} {collection} {subresource} {kind} {body!r:.1000}"):
+                    accepted += self.write_and_read(
+                        method, kind, collection, sample, body, subresource)
+        self.assertGreater(accepted, 10)
+
+    def write_and_read(self, method, kind, collection, sample, body, subresource=""):
         name = None
         if method != "POST":
             created = json.loads(self.expect(201, "POST", collection, sample))["metadata"]
             name = created["name"]
             if method == "PUT":
                 body = replaced(body, ("metadata", "resourceVersion"), created["resourceVersion"])
-        status, response = self.send(*write(method, kind, collection, sample, body))
+        status, response = self.send(*write(method, kind, collection, sample, body, subresource))
         try:
             if status < 300:
                 name = json.loads(response)["metadata"]["name"]

@@ -52,6 +52,23 @@ class Limits(Case):
         self.expect(201, "POST", path, {**item, "spec": nest(230)})
         self.check_readable(path, "x")
 
+    def test_an_apply_to_a_subresource_is_refused_if_clients_could_not_decode_it(self):
+        self.expect(201, "POST", PODS, pod("typed"))
+        for subresource, fields in [
+            ("status", {"status": {"conditions": [
+                {"type": "a.example/c", "status": "True", "lastTransitionTime": "never"}]}}),
+            ("status", {"status": {"containerStatuses": [{"name": "c", "restartCount": 2**31}]}}),
+            ("status", {"status": {"observedGeneration": 1.5}}),
+            ("resize", {"spec": {"containers": [
+                {"name": "c", "resources": {"requests": {"cpu": "much"}}}]}}),
+            ("ephemeralcontainers", {"spec": {"ephemeralContainers": [
+                {"name": "e", "image": "a", "securityContext": {"runAsUser": 0.5}}]}}),
+        ]:
+            with self.subTest(f"{subresource} {fields}"):
+                self.expect(400, "PATCH", f"{PODS}/typed/{subresource}?fieldManager=m&force=true",
+                            {**pod("typed"), "spec": {}, **fields}, APPLY)
+                self.check_readable(PODS, "typed")
+
     def test_the_deepest_object_of_an_earlier_release_stays_usable(self):
         self.cluster.run_etcdctl("put", "/registry/configmaps/v/old", json.dumps({
             "apiVersion": "v1", "kind": "ConfigMap",

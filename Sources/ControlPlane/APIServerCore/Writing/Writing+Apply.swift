@@ -1,12 +1,12 @@
 import Base
 import HTTP
 import JSON
+import ObjectRules
 import Objects
 import ReconcilerKit
 import Schemas
 
-/// Server-side apply: a PATCH that says what a manager wants of an object, and makes it where it is
-/// not there.
+/// Server-side apply: a PATCH with the fields that a manager owns. It creates a missing object.
 extension WriteRequest {
   mutating func apply(
     _ exchange: inout Exchange, _ aspect: ObjectAspect
@@ -34,12 +34,23 @@ extension WriteRequest {
     guard let current else {
       return try createByApply(exchange, options, aspect, merged, manager)
     }
+    if aspect != .whole { try checkTypes(merged, replacing: current) }
     let intent: Intent =
       aspect == .scale
       ? .update(from: current, to: merged)
       : try aspect.intent(from: current, to: merged, target)
     let transaction = try transaction([intent], manager: manager)
     return try verdict(exchange, transaction, isDryRun: options.isDryRun, aspect)
+  }
+
+  /// Rejects a value that clients cannot decode, such as an invalid time. Merging checks only JSON
+  /// types, and the registry checks values only for a create or an update of the whole object.
+  private func checkTypes(_ object: JSONObject, replacing old: StoredObject) throws(APIStatus) {
+    do throws(Rejection) {
+      try TypeCheck.check(object, replacing: old.json, of: target.kind)
+    } catch {
+      throw APIStatus(error)
+    }
   }
 
   /// Rejects a null in a custom object's field that is neither nullable nor defaulted. Other writes
