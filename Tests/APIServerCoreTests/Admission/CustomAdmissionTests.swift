@@ -62,6 +62,21 @@ import Testing
     #expect(story.send("POST", Self.path, Self.object([:])).json["spec"] == ["inner": ["n": 3]])
   }
 
+  @Test(
+    arguments: [
+      ("labels", ["a": 1]), ("finalizers", "f"), ("ownerReferences", [["controller": "yes"]]),
+      ("managedFields", [["time": "never"]]),
+    ] as [(String, JSONValue)])
+  func `refuses a patch whose metadata cannot be decoded`(field: String, value: JSONValue) {
+    define(DefinedCluster.version("v1"))
+    story.mutating(Story.webhook(["rules": Story.rules("hks")]))
+    story.respond = { _, _ in
+      Story.patching(["op": "add", "path": .string("/metadata/\(field)"), "value": value])
+    }
+    #expect(story.send("POST", Self.path, Self.object([:])).code == 500)
+    #expect(story.send("GET", Self.path + "/h").code == 404)
+  }
+
   @Test func `takes them as params`() {
     define(DefinedCluster.version("v1"))
     story.make(Self.path, Self.object(["max": 1]))

@@ -6,8 +6,8 @@ public import Objects
 public enum WebhookPatch {
   /// Returns the patched object as a decoder of its kind reads it, so without unknown fields.
   ///
-  /// Throws an internal error for a patch that does not fit. No failure policy excuses that,
-  /// because the webhook has answered.
+  /// Throws an internal error for an invalid patch. The failure policy does not apply, because the
+  /// webhook has responded.
   public static func apply(
     _ patch: Bytes, to object: JSONObject, of kind: Kind
   ) throws(Denial) -> JSONObject {
@@ -32,11 +32,15 @@ public enum WebhookPatch {
     }
     guard patched != object else { return object }
     (patched["apiVersion"], patched["kind"]) = (object["apiVersion"], object["kind"])
-    guard !kind.isCustom, let type = Schema.kubernetes.type(of: kind) else { return patched }
+    // A custom object is checked against its schema later, except for its metadata.
+    guard
+      let type = kind.isCustom
+        ? Schema.kubernetes.type("meta.v1.PartialObjectMetadata") : Schema.kubernetes.type(of: kind)
+    else { return patched }
     if let problem = SchemaCheck.firstUndecodable(in: patched, type: type) {
       throw .internalError(problem.kubernetesText)
     }
-    return type.decoded(SchemaCheck.pruned(patched, type: type))
+    return kind.isCustom ? patched : type.decoded(SchemaCheck.pruned(patched, type: type))
   }
 
   private static func text(of path: JSONPointer) -> String { path.tokens.map { "/\($0)" }.joined() }
