@@ -124,6 +124,26 @@ import Testing
 
   // MARK: - Conditions and taints
 
+  @Test func `a second outage does not count from the taint of the first`() throws {
+    var story = story(["n1", "n2", "n3"])
+    run("p", on: "n1", tolerating(60), in: &story)
+    story.remove(.heartbeat("n1"))
+    story.settle()
+    story.speak("n1")
+    // The controller stops after it has marked the node as ready.
+    let plan = story.plan(NodeLifecycle(), .object(ObjectKey(.node, name: "n1")))
+    try story.apply(try #require(plan.steps.first))
+    #expect(story.node("n1")?.node?.isReady == true && !taints(story, "n1").isEmpty)
+    story.advance(.seconds(100))
+    story.remove(.heartbeat("n1"))
+    story.settle()
+    #expect(story.pod("p")?.meta.isBeingDeleted == false)
+    story.advance(.seconds(60))
+    story.lookAtAll()
+    story.settle()
+    #expect(story.pod("p")?.meta.isBeingDeleted == true)
+  }
+
   @Test func `a node that says it is not ready is tainted not-ready`() {
     var story = story(["n1", "n2", "n3"])
     story.put(.actualNode("n1"), nodeReport(ready: "False"))

@@ -91,7 +91,9 @@ public struct NodeLifecycle: Reconciler {
     let upkeep = NodeUpkeep(
       node: node, report: report, session: session, isDisrupted: Self.excessOfSilence(view) > 0,
       now: context.now)
-    // One write of the Node a plan: the next one follows from what it made.
+    // If the status changed first, a new outage would keep the old taint's time and evict early.
+    if upkeep.hasStaleTaint, let step = upkeep.taintsStep { return Plan([step]) }
+    // A plan writes the Node once, because each step depends on the result of the previous one.
     let step = upkeep.statusStep ?? upkeep.labelsStep ?? upkeep.taintsStep ?? upkeep.podRangeStep
     if let step = step ?? ProxyCondition(of: node, in: view, now: context.now).step {
       return Plan([step])

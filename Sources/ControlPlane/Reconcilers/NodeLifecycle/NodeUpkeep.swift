@@ -211,7 +211,13 @@ struct NodeUpkeep {
     "node.kubernetes.io/unschedulable",
   ]
 
-  /// Nil where the taints are as they should be.
+  /// Whether the node is ready again, but still has the NoExecute taint of its last outage.
+  var hasStaleTaint: Bool {
+    guard let facts = node.node, facts.isReady else { return false }
+    return facts.taints.contains { $0.effect == .noExecute && Self.ownKeys.contains($0.key) }
+  }
+
+  /// The update of the taints, or nil if they are correct.
   var taintsStep: Step? {
     let present = node.json["spec"]?["taints"]?.array ?? []
     var missing = wantedTaints
