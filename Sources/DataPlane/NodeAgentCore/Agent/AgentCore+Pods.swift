@@ -154,12 +154,14 @@ extension AgentCore {
     report(uid, &turn)
   }
 
-  /// Asks the pod's containers what is to be known by now, and plans the next time.
+  /// Starts the pod's probes and hooks that are due, and schedules the next ones.
   mutating func ask(_ uid: String, _ turn: inout Turn) {
     questions[uid] = nil
-    guard let pod = pods[uid], pod.canPlan, !pod.awaitsSources,
-      let subject = pod.subject(host: configuration.address)
-    else { return }
+    // A copy of the pod that is still alive would make the mutation below copy its health.
+    let subject = pods[uid].flatMap {
+      $0.canPlan && !$0.awaitsSources ? $0.subject(host: configuration.address) : nil
+    }
+    guard let subject else { return }
     let calls = pods[uid]?.health.questions(to: subject, now: turn.now) ?? []
     for call in calls { turn.effects.append(.runtime(.call(call))) }
     questions[uid] = pods[uid]?.health.nextQuestion
