@@ -36,12 +36,15 @@ public struct SimulationCommand: Sendable {
 
   /// Returns the exit code, which is 2 for a wrong flag.
   public func run(_ values: FlagValues) -> Int32 {
-    guard let range = SeedRange(values),
-      let scenario = Scenario(rawValue: values.text("scenario"))
-    else {
-      complain(
-        "--seeds: at least 1; --first: at least 0; "
-          + "--scenario: store, members, control-plane, workloads, pod-life, all")
+    for (flag, minimum) in [("seeds", 1), ("first", 0)] where values.integer(flag) < minimum {
+      complain("--\(flag) must be at least \(minimum)")
+      return 2
+    }
+    let range = SeedRange(
+      first: UInt64(values.integer("first")), count: UInt64(values.integer("seeds")))
+    guard let scenario = Scenario(rawValue: values.text("scenario")) else {
+      let names = Scenario.allCases.map(\.rawValue).joined(separator: ", ")
+      complain("--scenario must be one of \(names)")
       return 2
     }
     let story = values.isGiven("story") ? values.text("story") : nil
@@ -158,7 +161,7 @@ public struct SimulationCommand: Sendable {
   }
 }
 
-private enum Scenario: String {
+private enum Scenario: String, CaseIterable {
   case store
   case members
   case controlPlane = "control-plane"
@@ -172,14 +175,6 @@ private enum Scenario: String {
 private struct SeedRange {
   let first: UInt64
   let count: UInt64
-
-  init?(_ values: FlagValues) {
-    let count = values.integer("seeds")
-    let first = values.integer("first")
-    guard count > 0, first >= 0 else { return nil }
-    self.first = UInt64(first)
-    self.count = UInt64(count)
-  }
 
   var seeds: Range<UInt64> { first..<first + count }
 }
