@@ -1,6 +1,7 @@
 import Base
 import Cluster
 import CommandKit
+import Linux
 import StoreServer
 
 extension Command {
@@ -24,7 +25,11 @@ extension Command {
       say("keelson \(ProductVersion.text)")
       if values.boolean("short") { return 0 }
       if !buildCommit.isEmpty { complain("commit \(buildCommit)") }
-      if !values.boolean("client") { printComponents(in: clusterPath(values)) }
+      if values.boolean("client") { return 0 }
+      if values.isGiven("dir"), !Files.exists(clusterPath(values)) {
+        complain("Warning: \(clusterPath(values)) does not exist; check --dir and KEELSON_DIR")
+      }
+      printComponents(in: clusterPath(values))
       return 0
     }
   }

@@ -82,6 +82,7 @@ class InPlace(unittest.TestCase):
         foreign = tempfile.mkdtemp(dir=lab.SCRATCH)
         os.chown(foreign, 1000, 1000)
         self.assertIn("belongs to another user", self.keelson("version", "--dir", foreign).stderr)
+        self.assertIn("does not exist", self.keelson("version", "--dir", f"{foreign}-typo").stderr)
 
     def test_no_request_fails_no_event_is_missed_and_no_pod_notices(self):
         self.kubectl("create", "deployment", "web", "--image=none", "--", "sh", "-c", "echo $$; exec sleep 3600")
