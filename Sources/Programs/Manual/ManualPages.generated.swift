@@ -5476,7 +5476,7 @@ pod networks run in network namespaces with no outside route. A failed test is n
 ONLY_TARGETS=RaftTests swift test                 # builds only this target and its imports
 Tests/run build                                   # the release binary and the Swift tests
 Tests/EndToEnd/run --list                         # every end-to-end test, and when it runs
-Tests/EndToEnd/run containers/test_volumes        # the tests whose names contain this
+Tests/EndToEnd/run containers/test_volumes        # the tests whose names contain this; a path works too
 Tests/EndToEnd/run --slice HEAD                   # the slow tests that CI runs for this commit; or --slice 3
 Tests/EndToEnd/run --whole hosts/test_join        # at full size, with the strictest time limits
 ```
@@ -5491,6 +5491,7 @@ directory of `Tests/EndToEnd`; the runner finds it. In `containers`, for example
 ```python
 import lab
 
+
 class Greeting(lab.Case):
     def test_reaches_the_log(self):
         self.create(lab.pod("hello", "echo hello", restartPolicy="Never"))
@@ -5498,7 +5499,7 @@ class Greeting(lab.Case):
         self.assertEqual(self.logs("hello"), "hello\n")
 ```
 
-- Wait for a condition with `lab.until`; do not sleep. A skipped test counts as failed.
+- Wait for a condition with `lab.until`; do not sleep. A skipped test counts as failed, and a test that unittest would not run is an error.
 - Mark a slow test or class with `@lab.slow(SECONDS)`. Slow tests form slices of about three minutes, and the commit hash
   selects one. A test that is longer than a slice runs only in `.ci/whole`.
 - `Tests/EndToEnd/suites.toml` names the script that sets up each directory's cluster, and the tests that must run alone.

@@ -54,6 +54,10 @@ def list_tests(module: str) -> None:
             continue
         for method in unittest.defaultTestLoader.getTestCaseNames(case):
             function = inspect.unwrap(getattr(case, method))
+            is_awaited = issubclass(case, unittest.IsolatedAsyncioTestCase)
+            if (inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function)
+                    or inspect.iscoroutinefunction(function) and not is_awaited):
+                sys.exit(f"{module}.{name}.{method} would pass without running; remove `async` or `yield`")
             own_seconds = getattr(function, "slow_seconds", 0)
             emit(name=f"{module}.{name}.{method}",
                  group=f"{module}.{name}.{method}" if own_seconds else f"{module}.{name}",

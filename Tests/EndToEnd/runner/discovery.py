@@ -4,7 +4,7 @@ import ast
 import json
 import subprocess
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -108,9 +108,19 @@ def tests_of(suite: Suite) -> list[Test]:
 
 def written_tests(file: Path) -> set[str]:
     """Returns the test methods in a file's source, whether or not importing it defines them."""
-    classes = [node for node in ast.walk(ast.parse(file.read_bytes(), file)) if isinstance(node, ast.ClassDef)]
-    return {f"{file}:{case.name}.{node.name}" for case in classes for node in ast.walk(case)
-            if isinstance(node, ast.FunctionDef) and node.name.startswith("test_")}
+    try:
+        module = ast.parse(file.read_bytes(), file)
+    except SyntaxError as error:
+        raise DiscoveryError(f"{file}:{error.lineno}: {error.msg}") from None
+    if names := names_of_tests(module.body):
+        raise DiscoveryError(f"{file}: {names[0]} would never run; make it a method of a unittest.TestCase")
+    return {f"{file}:{case.name}.{name}" for case in ast.walk(module) if isinstance(case, ast.ClassDef)
+            for name in names_of_tests(ast.walk(case))}
+
+
+def names_of_tests(nodes: Iterable[ast.AST]) -> list[str]:
+    return [node.name for node in nodes
+            if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef) and node.name.startswith("test_")]
 
 
 def python_tests(root: Path, settings: dict[str, dict], imports: Sequence[str] = (), area: str = "") -> list[Test]:

@@ -64,8 +64,10 @@ class Job:
             output, self.progress = "", time.monotonic()
         if pending or (self.problem and not has_failed):
             missing = f"; {len(pending)} tests have no result, starting with {pending[0]}" if pending else ""
+            # The stack of an interrupted suite stays in its log.
+            details = "" if interrupted.is_set() else output.strip()
             yield Result(self.suite.name, time.monotonic() - self.progress,
-                         f"{output.strip()}\n{self.problem or 'exit status 0'}{missing}")
+                         f"{details}\n{self.problem or 'exit status 0'}{missing}")
 
     def lines(self, arguments: list[str]) -> Iterator[str]:
         """Runs the process and yields its output. A pipe would stay open if a daemon inherited it."""

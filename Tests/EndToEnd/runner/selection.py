@@ -2,10 +2,21 @@
 
 from collections import defaultdict
 from collections.abc import Sequence
+from pathlib import Path
 
 from discovery import SWIFT_SUITE, DiscoveryError, Test
 
 SLICE_SECONDS = 180
+
+
+def name_part(root: Path, argument: str) -> str:
+    """Returns the start of the test names for a path below `root`, and any other argument unchanged."""
+    path = Path(argument).resolve()
+    if argument.endswith(".py") and not path.exists():
+        path = root / argument
+    if not (path.exists() and root in path.parents):
+        return argument
+    return str(path.relative_to(root).with_suffix("")) + ("." if path.match("test_*.py") else "/")
 
 
 def matching(tests: list[Test], filters: Sequence[str]) -> list[Test]:

@@ -1,5 +1,7 @@
 """Tests of the runner, on suites in a temporary directory."""
 
+import os
+import subprocess
 import tempfile
 import textwrap
 import unittest
@@ -59,7 +61,38 @@ class Runner(unittest.TestCase):
         with self.assertRaisesRegex(discovery.DiscoveryError, "Case.test_b"):
             self.discover("def test_a(self): pass\ndef test_b(self): pass", footer="del Case.test_b")
         with self.assertRaisesRegex(discovery.DiscoveryError, "test_new.py has no test"):
-            self.discover("pass", footer="def test_a(): pass")
+            self.discover("pass")
+
+    def test_a_test_function_outside_a_class_is_an_error(self):
+        with self.assertRaisesRegex(discovery.DiscoveryError, "test_b would never run"):
+            self.discover("def test_a(self): pass", footer="def test_b(): pass")
+
+    def test_a_test_whose_body_would_not_run_is_an_error(self):
+        for body in "async def test_a(self): 1 / 0", "def test_a(self): yield", "async def test_a(self): yield":
+            with self.subTest(body), self.assertRaisesRegex(discovery.DiscoveryError, "test_a would pass without"):
+                self.discover(body)
+
+    def test_a_syntax_error_names_its_line(self):
+        with self.assertRaisesRegex(discovery.DiscoveryError, "test_new.py:3: "):
+            self.discover("def test_a(self) pass")
+
+    def test_a_path_selects_the_tests_of_its_file_or_directory(self):
+        self.discover("def test_a(self): pass", file="test_new_too.py")
+        tests = self.discover("def test_a(self): pass")
+        for path, count in (f"{self.root}/area/test_new.py", 1), ("area/test_new.py", 1), (f"{self.root}/area", 2):
+            self.assertEqual(len(selection.matching(tests, [selection.name_part(self.root, path)])), count)
+
+    def test_the_command_refuses_an_empty_selection_and_a_wrong_binary(self):
+        for arguments, binary, message in [
+            (["--language=python", "--exclude=/test_", "--exclude=/"], "/bin/true", "no test is selected"),
+            (["runner/", "--exclude=runner/", "--exclude=other"], "/bin/true", "no test matches"),
+            (["runner/"], "/bin/true", "is not a keelson binary"),
+            (["runner/"], "/etc/passwd", "Permission denied"),
+        ]:
+            done = subprocess.run([discovery.HERE.parent / "run", *arguments], env=os.environ | {"KEELSON": binary},
+                                  capture_output=True, text=True, check=False)
+            self.assertEqual(done.returncode, 1)
+            self.assertRegex(done.stderr.splitlines()[-1], f"^error: .*{message}")
 
     def test_a_filter_or_setting_that_matches_nothing_is_an_error(self):
         with self.assertRaisesRegex(discovery.DiscoveryError, "typo"):
