@@ -23,6 +23,22 @@ import Testing
     #expect(throws: Rejection.self) { try put(.desiredPod(node: node, uid: "u"), nested(2)) }
   }
 
+  @Test func `refuses a status counter beyond 32 bits, but not a field of 64 bits`() throws {
+    var cluster = ClusterHistory()
+    let pod = try cluster.create(.pod, podManifest)
+    let wide = JSONValue.number(Int64(1) << 31)
+    let restarted = pod.with("status.containerStatuses", [["name": "c", "restartCount": wide]])
+    guard
+      case .badRequest(let text)? = cluster.rejection(of: .updateStatus(from: pod, to: restarted))
+    else {
+      Issue.record("accepted")
+      return
+    }
+    #expect(text.contains("restartCount"))
+    try cluster.commit(.updateStatus(from: pod, to: pod.with("status.observedGeneration", wide)))
+    #expect(cluster.current(pod)?.at("status.observedGeneration") == wide)
+  }
+
   @Test func `refuses a raw value that does not parse back`() throws {
     let key = StoreKey.desiredPod(node: "n", uid: "u")
     try put(key, nested(256))

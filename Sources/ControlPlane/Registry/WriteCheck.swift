@@ -1,5 +1,6 @@
 import Base
 import JSON
+import ObjectRules
 import Objects
 public import ReconcilerKit
 
@@ -38,6 +39,7 @@ public enum WriteCheck {
           detail: "the storage key may not be more than \(keyBytesMax) bytes")
         throw .invalid(written.key.kind, name: written.key.name.truncated(), [error])
       }
+      try checkCounters(of: written.json, at: written.key, in: view)
       guard written.json["metadata"]?["deletionTimestamp"]?.string == nil else { continue }
       for write in transaction.writes where write.key == key {
         switch write {
@@ -81,6 +83,21 @@ public enum WriteCheck {
     }
   }
 
+  /// Refuses a status counter that exceeds its 32 bits. Reconcilers add to counters that a client
+  /// may have set to their maximum, and their status updates have no other type check.
+  private static func checkCounters(
+    of object: JSONObject, at key: ObjectKey, in view: ClusterView
+  ) throws(Rejection) {
+    guard !key.kind.isCustom, object["status"]?.hasIntegerBeyond32Bits == true else { return }
+    do throws(Rejection) {
+      try TypeCheck.check(object, of: key.kind)
+    } catch {
+      // An invalid object that an earlier release stored must remain deletable.
+      if let old = view[key], (try? TypeCheck.check(old.json, of: key.kind)) == nil { return }
+      throw error
+    }
+  }
+
   private static func checkSize(
     of value: Bytes, at key: ObjectKey, in view: ClusterView, changesSpec: Bool
   ) throws(Rejection) {
@@ -95,6 +112,17 @@ public enum WriteCheck {
       + "including defaults and metadata.managedFields; the limit is \(limit)"
     throw .denied(
       Denial(status: ["code": 413, "reason": "RequestEntityTooLarge", "message": .string(message)]))
+  }
+}
+
+extension JSONValue {
+  fileprivate var hasIntegerBeyond32Bits: Bool {
+    switch self {
+    case .null, .bool, .string: false
+    case .number(let number): number.int64.flatMap { Int32(exactly: $0) } == nil
+    case .array(let elements): elements.contains { $0.hasIntegerBeyond32Bits }
+    case .object(let object): object.members.contains { $0.value.hasIntegerBeyond32Bits }
+    }
   }
 }
 
