@@ -21,4 +21,12 @@ import Testing
     #expect(Duration.seconds(Int64.max).nanoseconds == .max)
     #expect(Duration.seconds(Int64.min).nanoseconds == .min)
   }
+
+  @Test func `are clamped when they are added to an instant`() {
+    let millennium = Duration.seconds(1000 * 365 * 86_400 as Int64)
+    let last = Instant(nanoseconds: 5) + millennium
+    let first = Instant(nanoseconds: -5) + (.zero - millennium)
+    #expect(last.nanoseconds == .max && first.nanoseconds == .min)
+    #expect(last - first == .nanoseconds(Int64.max) && first - last == .nanoseconds(Int64.min))
+  }
 }

@@ -193,9 +193,9 @@ struct LoopWork {
     // Turn-end work may come from outside a turn: from set-up before `run`.
     if !localWork.isEmpty || !turnEndWork.isEmpty || isStopping { return 0 }
     guard let deadline = timers.nextDeadline else { return -1 }
-    let remaining = deadline.nanoseconds - Machine.now().nanoseconds
+    let remaining = (deadline - Machine.now()).nanoseconds
     // Rounded up: a turn before the deadline would only wait again.
-    return remaining <= 0 ? 0 : Int32(clamping: (remaining + 999_999) / 1_000_000)
+    return remaining <= 0 ? 0 : Int32(clamping: (remaining - 1) / 1_000_000 + 1)
   }
 
   private func runTimers() {
