@@ -313,6 +313,7 @@ extension ControlComponent {
 
   private mutating func finishIfDone(_ index: Int, _ key: WorkKey) {
     guard let run = hosted[index][run: key], run.isFinished else { return }
+    beginProcessing(key, in: index)
     hosted[index][run: key] = nil
     if !run.hasFailed { hosted[index].remember(run.context, for: key) }
     // By now an informer may be there.
