@@ -40,6 +40,16 @@ import Testing
     return words.joined(separator: " ")
   }
 
+  @Test func `fails when its count of failures is already at the maximum`() throws {
+    var scene = BatchWorld(.job, #""backoffLimit": 2147483647"#)
+    let job = try #require(scene.world.truth[scene.key])
+    var json = job.json
+    json.edit("status") { $0["failed"] = 2_147_483_647 }
+    scene.world.apply(Step([.updateStatus(from: job, to: json)]))
+    scene.play([.exit(1)])
+    #expect(summary(scene) == "failed=2147483647 Failed:BackoffLimitExceeded")
+  }
+
   /// Plays each row with lagging views, and again with a restart after every single write.
   func check(_ rows: [Row], restartPolicy: JSONValue = "Never", restarts: [Bool] = [false, true]) {
     for row in rows {

@@ -62,7 +62,7 @@ struct JobLedger {
   func write(into status: inout JSONObject) {
     var lists = JSONObject()
     for (name, column) in [("succeeded", succeeded), ("failed", failed)] {
-      status.setCount(name, column.counted)
+      status.setCount(name, min(column.counted, Int64(Int32.max)))
       let uids = Array(column.listed.prefix(PodControl.burst))
       if !uids.isEmpty { lists[name] = .strings(uids) }
     }
