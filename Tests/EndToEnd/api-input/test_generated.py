@@ -28,6 +28,7 @@ PIECES = ["a", "K", "\u212a", "\u00e9", "e\u0301", "/", "/\u0301", ".", "..", "%
           "9", "\u0663", "\u0130", "*", "$(", "[", "0001-01-01T00:00:00+23:59",
           "9999-12-31T23:59:59-23:59", "170141183460469231731687303715884105727n"]
 NUMBERS = [0, -1, 2**31 - 1, -2**31, 2**63 - 1, -2**63]
+TIMES = ["0001-01-01T00:00:01Z", "9999-12-31T23:59:59Z"]
 DEPTHS = [3, 39, 40, 41, 99, 127, 234, 235, 236, 237, 249, 251, 252, 253, 300]
 WRITES = [("POST", JSON), ("POST", YAML), ("PUT", JSON), ("PATCH", MERGE), ("PATCH", STRATEGIC),
           ("PATCH", APPLY), ("PATCH", JSON_PATCH)]
@@ -192,7 +193,8 @@ class Generated(Case):
         for collection, sample, subresource, path, field in (
                 cases if WHOLE else self.random.sample(cases, 40)):
             body = replaced(sample, path, self.value(
-                field, 1, lambda _: self.text(), lambda _: self.random.choice(NUMBERS)))
+                field, 1, lambda _: self.random.choice([self.text(), self.text(), *TIMES]),
+                lambda _: self.random.choice(NUMBERS)))
             # Only an apply is merged before it is decoded.
             for method, kind in ("PATCH", APPLY), self.random.choice(WRITES[2:]):
                 with self.subTest(f"{method} {collection} {subresource} {kind} {body!r:.1000}"):

@@ -27,6 +27,12 @@ from input_lab import (
 )
 
 DRY = "?dryRun=All&fieldManager=m"
+DEPLOYMENTS = "/apis/apps/v1/namespaces/v/deployments"
+
+
+def deployment(name):
+    template = {"metadata": {"labels": {"app": name}}, "spec": pod(name)["spec"]}
+    return {"metadata": {"name": name}, "spec": {"selector": {"matchLabels": {"app": name}}, "template": template}}
 
 
 def field(number, payload):
@@ -68,6 +74,38 @@ class Limits(Case):
                 self.expect(400, "PATCH", f"{PODS}/typed/{subresource}?fieldManager=m&force=true",
                             {**pod("typed"), "spec": {}, **fields}, APPLY)
                 self.check_readable(PODS, "typed")
+
+    def test_an_apply_of_an_invalid_scale_changes_nothing(self):
+        self.expect(201, "POST", DEPLOYMENTS, deployment("scaled"))
+        for replicas, code in ("3", 400), (1.5, 400), (2**63, 400), (2, 200):
+            scale = {"apiVersion": "autoscaling/v1", "kind": "Scale", "metadata": {"name": "scaled"},
+                     "spec": {"replicas": replicas}}
+            self.expect(code, "PATCH", f"{DEPLOYMENTS}/scaled/scale?fieldManager=m&force=true", scale, APPLY)
+            self.assertEqual(self.cluster.get(f"{DEPLOYMENTS}/scaled")["spec"]["replicas"],
+                             2 if code == 200 else 1)
+
+    def test_a_status_in_the_annotations_of_an_older_version_stays_readable(self):
+        path = "/apis/autoscaling/%s/namespaces/v/horizontalpodautoscalers"
+        self.expect(201, "POST", path % "v1", {"metadata": {"name": "h"}, "spec": {
+            "maxReplicas": 2, "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "a"}}})
+        conditions = json.dumps([{"type": "A", "status": "True", "lastTransitionTime": "never"}])
+        self.send("PATCH", path % "v1" + "/h/status", {"metadata": {"annotations": {
+            "autoscaling.alpha.kubernetes.io/conditions": conditions}}}, MERGE)
+        self.check_readable(path % "v2", "h")
+
+    def test_a_deadline_in_a_distant_century_crashes_no_controller(self):
+        def conditions():
+            return self.cluster.get(f"{DEPLOYMENTS}/future")["status"].get("conditions", [])
+
+        self.expect(201, "POST", DEPLOYMENTS, deployment("future"))
+        until(lambda: any(each["reason"] == "ReplicaSetUpdated" for each in conditions()), "no rollout")
+        self.expect(200, "PATCH", f"{DEPLOYMENTS}/future/status", {"status": {"conditions": [
+            {"type": "Progressing", "status": "True", "reason": "ReplicaSetUpdated",
+             "lastUpdateTime": "9999-12-31T23:59:59Z"}]}}, MERGE)
+        until(lambda: len(conditions()) == 2, "the controller has not restored the other condition")
+        self.expect(200, "PATCH", f"{DEPLOYMENTS}/future", {"spec": {"replicas": 0}}, MERGE)
+        until(lambda: self.cluster.get(f"{DEPLOYMENTS}/future")["status"]["observedGeneration"] == 2,
+              "the controller has stopped")
 
     def test_the_deepest_object_of_an_earlier_release_stays_usable(self):
         self.cluster.run_etcdctl("put", "/registry/configmaps/v/old", json.dumps({

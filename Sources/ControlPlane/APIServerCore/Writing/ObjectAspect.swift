@@ -1,4 +1,5 @@
 import JSON
+import ObjectRules
 import Objects
 import ReconcilerKit
 
@@ -35,11 +36,15 @@ enum ObjectAspect: String, Hashable, Sendable {
     }
   }
 
-  /// The write that makes the object as `wanted` shows it.
+  /// Returns the write that changes this aspect of the object to `shown`.
   func intent(
     from current: StoredObject, to shown: JSONObject, _ target: WriteTarget
   ) throws(APIStatus) -> Intent {
     let wanted = self == .scale ? shown : KindVersion.stored(shown, of: target.kind)
+    // The registry checks only whole objects, and an apply or a conversion can yield any value.
+    if self != .whole, self != .scale {
+      try wanted.checkTypes(of: target.kind, replacing: current.json)
+    }
     return switch self {
     case .whole: .update(from: current, to: wanted)
     case .status: .updateStatus(from: current, to: wanted)
@@ -49,6 +54,17 @@ enum ObjectAspect: String, Hashable, Sendable {
       .updateSubresource(from: current, to: wanted, .ephemeralContainers)
     case .resize: .updateSubresource(from: current, to: wanted, .resize)
     case .approval: .updateSubresource(from: current, to: wanted, .approval)
+    }
+  }
+}
+
+extension JSONObject {
+  /// Throws 400 for a changed value that clients cannot decode, such as an invalid time.
+  func checkTypes(of kind: Kind, replacing old: JSONObject = JSONObject()) throws(APIStatus) {
+    do throws(Rejection) {
+      try TypeCheck.check(self, replacing: old, of: kind)
+    } catch {
+      throw APIStatus(error)
     }
   }
 }

@@ -1,7 +1,6 @@
 import Base
 import HTTP
 import JSON
-import ObjectRules
 import Objects
 import ReconcilerKit
 import Schemas
@@ -16,6 +15,10 @@ extension WriteRequest {
     let manager = FieldManager(
       name: options.fieldManager, operation: .apply, apiVersion: target.served.apiVersion,
       subresource: aspect.rawValue)
+    // A conversion would read a value of the wrong type as zero or as absent.
+    if aspect == .scale || target.served.apiVersion != target.kind.apiVersion {
+      try configuration.checkTypes(of: aspect.served(target))
+    }
     if target.served.apiVersion != target.kind.apiVersion {
       configuration = KindVersion.stored(configuration, of: target.kind)
     }
@@ -34,23 +37,12 @@ extension WriteRequest {
     guard let current else {
       return try createByApply(exchange, options, aspect, merged, manager)
     }
-    if aspect != .whole { try checkTypes(merged, replacing: current) }
     let intent: Intent =
       aspect == .scale
       ? .update(from: current, to: merged)
       : try aspect.intent(from: current, to: merged, target)
     let transaction = try transaction([intent], manager: manager)
     return try verdict(exchange, transaction, isDryRun: options.isDryRun, aspect)
-  }
-
-  /// Rejects a value that clients cannot decode, such as an invalid time. Merging checks only JSON
-  /// types, and the registry checks values only for a create or an update of the whole object.
-  private func checkTypes(_ object: JSONObject, replacing old: StoredObject) throws(APIStatus) {
-    do throws(Rejection) {
-      try TypeCheck.check(object, replacing: old.json, of: target.kind)
-    } catch {
-      throw APIStatus(error)
-    }
   }
 
   /// Rejects a null in a custom object's field that is neither nullable nor defaulted. Other writes
