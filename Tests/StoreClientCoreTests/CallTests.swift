@@ -125,6 +125,20 @@ private let id = StoreCallID(1)
     #expect(StoreError.timedOut(cause: cause).description == "context deadline exceeded")
   }
 
+  @Test(arguments: [(refused, "refused"), (.notConnected(to: "a:1"), "timed out while connecting")])
+  func `a last attempt with no time to connect does not hide the earlier error`(
+    first: CallFailure, reason: String
+  ) throws {
+    var stage = ClientStage(requestTimeout: .seconds(2))
+    stage.take(.call(id, write))
+    stage.take(.answered(try #require(stage.opened.first).stream, .failure(first)))
+    let last = try #require(stage.opened.first)
+    stage.wait(.seconds(2))
+    stage.take(.answered(last.stream, .failure(.notConnected(to: "b:1"))))
+    let cause = ConnectionFailure(endpoint: "a:1", reason: reason)
+    #expect(stage.reports == [.answered(id, .put, .failure(.timedOut(cause: cause)))])
+  }
+
   @Test func `a cancelled call ends its stream and is not heard of again`() throws {
     var stage = ClientStage()
     stage.take(.call(id, read))

@@ -224,7 +224,7 @@ final class SimulatedClient {
       guard let place = place(of: id) else { return }
       let one = open.remove(at: place)
       close(one)
-      end(one, one.connection == nil ? .notSent(one.failure("no connection in time")) : .deadline)
+      end(one, one.connection == nil ? .notConnected(to: one.endpoint) : .deadline)
     case .happening(.released(let id)): release(id)
     case .happening(.tick): take(.tick)
     }
@@ -320,8 +320,10 @@ extension SimulatedClient.Open {
     RequestOrigin(connection: UInt64((connection ?? 0) + 1), stream: stream)
   }
 
+  fileprivate var endpoint: String { "m\(host + 1)" }
+
   fileprivate func failure(_ reason: String) -> ConnectionFailure {
-    ConnectionFailure(endpoint: "m\(host + 1)", reason: reason)
+    ConnectionFailure(endpoint: endpoint, reason: reason)
   }
 }
 

@@ -3,28 +3,31 @@ import EtcdAPI
 import EventLoop
 import StoreClientCore
 
-/// Logs why no member can be reached. A component tries again for ever, and would not say.
+/// Logs why no member can be reached, because components retry forever and report no error.
 struct OutageLog {
   let logger: Logger
-  /// The time of the next line; nil while the store answers.
+  /// The time of the next line; nil while the store responds.
   private var due: Instant?
+  /// The error for the next line.
+  private var cause: ConnectionFailure?
 
-  /// A member that restarts is no news.
-  private static let patience = Duration.seconds(3)
-  private static let pause = Duration.seconds(60)
+  /// The delay of the first line, which is long enough for a member to restart.
+  private static let gracePeriod: Duration = .seconds(3)
+  private static let interval: Duration = .seconds(60)
 
   init(_ logger: Logger) {
     self.logger = logger
   }
 
-  mutating func answered() { due = nil }
+  mutating func answered() { (due, cause) = (nil, nil) }
 
   mutating func failed(_ failure: CallFailure, at now: Instant) {
     switch failure {
-    case .notSent(let cause), .lost(let cause):
-      let due = due ?? now + Self.patience
-      self.due = now < due ? due : now + Self.pause
-      guard now >= due else { return }
+    case .notSent, .lost:
+      cause = failure.cause(after: cause)
+      let due = due ?? now + Self.gracePeriod
+      self.due = now < due ? due : now + Self.interval
+      guard now >= due, let cause = cause.take() else { return }
       logger.warn("cannot reach the store", ["endpoint": cause.endpoint, "reason": cause.reason])
     case .status: answered()
     case .deadline, .credentials: break

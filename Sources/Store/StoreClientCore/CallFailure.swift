@@ -25,11 +25,19 @@ extension CallFailure {
     }
   }
 
-  var connection: ConnectionFailure? {
+  /// The connection error to report, given that of the earlier attempts. The last attempt of a call
+  /// may have too little time to connect, which must not hide an error such as a bad certificate.
+  public func cause(after earlier: ConnectionFailure?) -> ConnectionFailure? {
     switch self {
-    case .notSent(let failure), .lost(let failure): failure
-    case .deadline, .status, .credentials: nil
+    case .notSent(let failure), .lost(let failure):
+      self == .notConnected(to: failure.endpoint) ? earlier ?? failure : failure
+    case .deadline, .status, .credentials: earlier
     }
+  }
+
+  /// The failure of an attempt that timed out before it had a connection.
+  public static func notConnected(to endpoint: String) -> CallFailure {
+    .notSent(ConnectionFailure(endpoint: endpoint, reason: "timed out while connecting"))
   }
 }
 

@@ -15,7 +15,7 @@ struct OpenCall: Sendable {
   var attempt: UInt32 = 0
   /// In which the present attempt was made.
   var turn = 0
-  /// What stood in the way last.
+  /// The connection error to report if the call times out.
   var cause: ConnectionFailure?
 }
 
@@ -89,7 +89,7 @@ extension ClientCore {
   private mutating func failed(_ stream: Stream, _ id: StoreCallID, _ failure: CallFailure) {
     guard var call = calls[id] else { return }
     blame(failure, since: call.turn)
-    call.cause = failure.connection ?? call.cause
+    call.cause = failure.cause(after: call.cause)
     switch verdict(call.request.rule, on: failure) {
     case .fail(.timedOut): end(id, call, .failure(.timedOut(cause: call.cause)))
     case .fail(let error): end(id, call, .failure(error))

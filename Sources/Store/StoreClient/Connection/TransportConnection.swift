@@ -148,7 +148,7 @@ extension CallFailure {
     case .notProcessed: self = .notSent(failure("the member is closing the connection"))
     case .lost(let loss): self = .lost(failure(loss.text))
     case .deadlineExceeded(wasSent: true): self = .deadline
-    case .deadlineExceeded(wasSent: false): self = .notSent(failure("no connection in time"))
+    case .deadlineExceeded(wasSent: false): self = .notConnected(to: endpoint)
     // Whoever cancels a call hears no more of it: this is the connection's end.
     case .cancelled: self = .lost(failure("the connection was given up"))
     }
@@ -199,7 +199,7 @@ extension ChannelCloseReason {
     case .local: "closed"
     case .peer: "closed by the server"
     case .connection(let error): error.description
-    case .connectTimedOut: "no connection in time"
+    case .connectTimedOut: "connection timed out"
     case .tls(.certificateRejected(_, let reason)): "server certificate rejected: \(reason)"
     case .tls(.noPeerCertificate): "no certificate from the server"
     case .tls(.protocolFailure(let reason)): "TLS: \(reason)"
