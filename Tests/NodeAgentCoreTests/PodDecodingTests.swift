@@ -19,6 +19,20 @@ import Testing
     try Pod(decoding: Bytes(text), uid: "u1")
   }
 
+  @Test(arguments: [Int64(1) << 31, .max])
+  func `a pod with periods beyond 32 bits can run`(seconds: Int64) throws {
+    let pod = try decode(
+      """
+      {"metadata":{"name":"a","deletionGracePeriodSeconds":\(seconds)},
+      "spec":{"terminationGracePeriodSeconds":\(seconds),"containers":[{"name":"a","command":["x"],
+      "livenessProbe":{"exec":{"command":["x"]},"terminationGracePeriodSeconds":\(seconds)},
+      "lifecycle":{"preStop":{"sleep":{"seconds":\(seconds)}}}}]}}
+      """)
+    #expect(pod.gracePeriodSeconds == 2_147_483_647)
+    #expect(pod.traits["a"]?.liveness?.graceSeconds == 2_147_483_647)
+    #expect(pod.traits["a"]?.preStop == .sleep(seconds: 2_147_483_647))
+  }
+
   @Test func `a hollow node takes a command from the image, values from elsewhere`() throws {
     let text = """
       {"metadata":{"name":"a"},"spec":{"containers":[{"name":"web","image":"nginx",

@@ -44,7 +44,7 @@ extension PodReader {
     try set(\.timeoutSeconds, "timeoutSeconds")
     try set(\.successThreshold, "successThreshold")
     try set(\.failureThreshold, "failureThreshold")
-    probe.graceSeconds = try reader["terminationGracePeriodSeconds"].count()
+    probe.graceSeconds = try reader["terminationGracePeriodSeconds"].seconds()
     return probe
   }
 
@@ -89,7 +89,7 @@ extension PodReader {
       return .grpc(port: try call.port(of: container), service: try call["service"].text() ?? "")
     }
     if let sleep = reader["sleep"].ifPresent {
-      return .sleep(seconds: try sleep["seconds"].count() ?? 0)
+      return .sleep(seconds: try sleep["seconds"].seconds() ?? 0)
     }
     throw .notHonoured(fields: [reader.path])
   }

@@ -83,21 +83,21 @@ extension Pod {
     guard let policy = RestartPolicy(rawValue: try spec["restartPolicy"].text() ?? "Always") else {
       throw .invalid(field: "spec.restartPolicy", expected: "Always, OnFailure or Never")
     }
-    let ownGrace = try spec["terminationGracePeriodSeconds"].count() ?? Self.graceSecondsDefault
-    let grace = try metadata["deletionGracePeriodSeconds"].count() ?? ownGrace
+    let ownGrace = try spec["terminationGracePeriodSeconds"].seconds() ?? Self.graceSecondsDefault
+    let grace = try metadata["deletionGracePeriodSeconds"].seconds() ?? ownGrace
     self.init(
       name: try metadata["name"].requiredText(),
       namespace: try metadata["namespace"].text() ?? "default",
       uid: uid, containers: main, restartPolicy: policy, gracePeriodSeconds: grace,
       isDeleted: try metadata["deletionTimestamp"].text() != nil)
-    drainSeconds = try PodReader(value)["drainSeconds"].count() ?? 0
+    drainSeconds = try PodReader(value)["drainSeconds"].seconds() ?? 0
     isDrained = value["drained"] == true
     initContainers = initial
     ephemeralContainers = try containers.takeEphemeral(try spec["ephemeralContainers"].list())
     traits = containers.traits
     oomOverride = Self.oomOverride(spec, runtime: reading.runtime)
     activeDeadlineSeconds = try reading.skippable(isStarted: reading.isAdopted, otherwise: nil) {
-      () throws(PodError) in try spec["activeDeadlineSeconds"].count()
+      () throws(PodError) in try spec["activeDeadlineSeconds"].seconds()
     }
     if reading.runtime == .containers {
       setup = try PodSetup(

@@ -37,6 +37,12 @@ extension PodReader {
     }
   }
 
+  /// Reads a 64-bit number of seconds, limited to 68 years so that deadlines cannot overflow.
+  func seconds() throws(PodError) -> Int? {
+    if let seconds = value.int64, seconds > Int32.max { return Int(Int32.max) }
+    return try count()
+  }
+
   func quantity() throws(PodError) -> Quantity? {
     try ifPresent?.read("a quantity such as 500m or 64Mi") { value in
       Quantity(json: value).flatMap { $0 > .zero ? $0 : nil }
