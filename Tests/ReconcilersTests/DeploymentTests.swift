@@ -395,6 +395,20 @@ import Testing
     #expect(sizes(plan) == expected)
   }
 
+  @Test(arguments: [1000, 2_147_483_647, "2147483647%"] as [JSONValue])
+  func `scaling with a very large surge grows no set beyond twice the replicas`(surge: JSONValue) {
+    let deployment = deployment(
+      20,
+      [
+        (["metadata", "annotations", "deployment.kubernetes.io/revision"], "2"),
+        (["spec", "strategy", "rollingUpdate", "maxSurge"], surge),
+      ])
+    let plan = plan(
+      [deployment, set("old", "v0", 8, revision: 1), set("new", "v1", 3, revision: 2, created: 1)]
+        + pods(of: "old", 8) + pods(of: "new", 3, ready: 0))
+    #expect(sizes(plan) == ["old:40", "new:40"])
+  }
+
   @Test func `a single set takes the new number at once, also when paused`() {
     for paused: JSONValue in [true, false] {
       let deployment = deployment(

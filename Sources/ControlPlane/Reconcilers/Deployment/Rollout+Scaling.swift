@@ -66,8 +66,11 @@ extension Rollout {
     if let first = sizes.first { sizes[0] = max(0, first + toAdd - added) }
     var steps: [Step] = []
     var spare = toAdd > 0 ? room(for: nil) ?? 0 : 0
-    for (place, size) in zip(order, sizes) {
+    // With a surge far above 100 %, a set would create pods that the next step deletes.
+    let sizeMax = min(2 * spec.replicas, Int64(Int32.max))
+    for (place, proportionalSize) in zip(order, sizes) {
       let set = sets[place]
+      let size = min(proportionalSize, max(set.replicas, sizeMax))
       let growth = min(max(0, size - set.replicas), spare)
       spare -= growth
       let reachable = size > set.replicas ? set.replicas + growth : size
