@@ -34,6 +34,18 @@ import Testing
     }
   }
 
+  @Test func `revision numbers increase beyond 32 bits`() throws {
+    for (controller, spec) in sets {
+      var set = SetWorld(controller, spec: spec, seed: 1)
+      let first = try #require(set.world.truth.objects(.controllerRevision).first?.objectKey)
+      set.world.edit(first, ["revision"], 2_147_483_647)
+      set.settle()
+      set.roll(to: "b")
+      set.roll(to: "c")
+      #expect(history(set).suffix(2) == ["2147483648 b", "2147483649 c"])
+    }
+  }
+
   @Test(arguments: SetWorld.seeds)
   func `a name that is taken counts as a collision`(seed: UInt64) throws {
     for (controller, spec) in sets {

@@ -16,7 +16,7 @@ struct ControllerRevision {
 
   init(_ object: StoredObject, of set: StoredObject) {
     self.object = object
-    number = JSONValue.object(object.json).count("revision") ?? 0
+    number = max(0, object.json["revision"]?.int64 ?? 0)
     let hash = set.objectKey?.kind == .daemonSet ? object.meta.labels[Self.podLabel] : nil
     label = hash ?? object.meta.name
   }

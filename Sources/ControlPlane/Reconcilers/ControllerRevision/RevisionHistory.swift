@@ -38,7 +38,7 @@ struct RevisionHistory {
   /// new number. If the name of a new revision is taken, the collision is counted, which gives
   /// another name.
   func advance(in view: ClusterView) -> Step {
-    let number = (revisions.last?.number ?? 0) + 1
+    let number = saturatingSum(revisions.last?.number ?? 0, 1)
     if let known = revisions.last(where: isUpToDate)?.object {
       var renumbered = known.json
       renumbered["revision"] = .number(number)
