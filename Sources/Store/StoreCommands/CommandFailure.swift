@@ -48,8 +48,8 @@ extension StoreError {
   fileprivate var hint: String? {
     switch self {
     case .timedOut(let cause?):
-      "No member served this (\(cause)). Is a majority of them up? "
-        + "Try 'keelson store endpoint status', other --endpoints, or 'keelson status'."
+      "No member responded (\(cause)). For a TLS error, check --cacert, --cert and --key. "
+        + "Otherwise try 'keelson store endpoint status', other --endpoints, or 'keelson status'."
     case .timedOut(nil):
       "The member took too long: it may have no leader. Try 'keelson store endpoint status'."
     case .outcomeUnknown:
