@@ -93,6 +93,15 @@ class Limits(Case):
             "autoscaling.alpha.kubernetes.io/conditions": conditions}}}, MERGE)
         self.check_readable(path % "v2", "h")
 
+    def test_an_apply_in_an_older_version_refuses_a_value_of_the_wrong_type(self):
+        path = "/apis/autoscaling/v1/namespaces/v/horizontalpodautoscalers/typed"
+        for percentage, code in (70, 201), ("50", 400):
+            self.expect(code, "PATCH", f"{path}?fieldManager=m", {
+                "apiVersion": "autoscaling/v1", "kind": "HorizontalPodAutoscaler", "metadata": {"name": "typed"},
+                "spec": {"maxReplicas": 2, "targetCPUUtilizationPercentage": percentage,
+                         "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "b"}}}, APPLY)
+            self.assertEqual(self.cluster.get(path)["spec"]["targetCPUUtilizationPercentage"], 70)
+
     def test_a_deadline_in_a_distant_century_crashes_no_controller(self):
         def conditions():
             return self.cluster.get(f"{DEPLOYMENTS}/future")["status"].get("conditions", [])
@@ -115,6 +124,18 @@ class Limits(Case):
         self.check_readable(MAPS, "old")
         self.expect(200, "PATCH", f"{MAPS}/old", {"data": {"a": "b"}}, MERGE)
         self.check_deletable(MAPS, "old")
+
+    def test_a_counter_that_overflowed_in_an_earlier_release_does_not_prevent_deletion(self):
+        body = deployment("overflowed")
+        body["metadata"] |= {"namespace": "v", "uid": "overflowed-uid", "finalizers": ["a.example/f"]}
+        self.cluster.run_etcdctl("put", "/registry/deployments/v/overflowed", json.dumps({
+            "apiVersion": "apps/v1", "kind": "Deployment", **body, "status": {"collisionCount": 2**31}}))
+        path, patch = f"{DEPLOYMENTS}/overflowed", {"metadata": {"finalizers": None}}
+        self.expect(200, "DELETE", path)
+        # The result of a patch must be decodable, so the patch has to correct the counter too.
+        self.assertIn("status.collisionCount", str(self.expect(422, "PATCH", path, patch, MERGE)))
+        self.expect(200, "PATCH", path, patch | {"status": {"collisionCount": None}}, MERGE)
+        self.expect(404, "GET", path)
 
     def test_an_object_leaves_room_for_its_deletion(self):
         def large(size):
