@@ -14,7 +14,7 @@ public struct Exchange: Sendable {
   /// Nil until it is known who asks.
   public var user: UserInfo?
   /// This is who was authenticated. It differs from `user` if that one is impersonated.
-  var requester: UserInfo?
+  @IndirectOptional var requester: UserInfo?
   /// Flow control has been asked for a seat.
   var isClassified = false
   /// RBAC lets the user do it.
@@ -31,32 +31,32 @@ public struct Exchange: Sendable {
   /// Txns of this request that the store refused, because what they compare had changed.
   public var refusals = 0
   /// What the store or the shell answered last, for the handler that asked.
-  public var answer: Answer?
+  @IndirectOptional public var answer: Answer?
   /// Texts of `Warning` header fields (RFC 7234 §5.5, code 299) of the answer, whatever it is.
   public var warnings: [String] = []
   /// Admission notes these for the audit log, by their keys.
   var auditAnnotations: [String: String] = [:]
   /// Webhooks have been asked so far. It is nil in a cluster without webhooks and policies.
-  var admission: AdmissionProgress?
+  @IndirectOptional var admission: AdmissionProgress?
   /// What the shell was asked last; `answer` may be to it.
   var asked: ShellRequest?
   /// Asks how the store is: that it refuses, or does not answer, is an answer too.
   var probesStore = false
   /// Where a deletion of a collection stands.
-  var deletion: CollectionDeletion?
+  @IndirectOptional var deletion: CollectionDeletion?
   /// Where a request of many steps stands; its handler's own.
   public var progress = 0
   /// What a list has read so far.
   var list: ListProgress?
   /// A list from the view has come this far among its candidates.
-  var selection: ListSelection?
+  @IndirectOptional var selection: ListSelection?
   /// How one object is to be shown; kept, as the handler that reads it is asked twice.
   var representation: Representation?
 
   /// It is set for a custom resource, which may change while the request waits.
   var resolved: RequestInfo?
   /// It holds what the request keeps about custom resources and their definitions.
-  var custom: CustomProgress?
+  @IndirectOptional var custom: CustomProgress?
 
   private final class Origin: Sendable {
     let id: RequestID
@@ -107,7 +107,7 @@ extension Exchange {
 }
 
 /// What a handler wants done with an exchange.
-public enum Verdict: Sendable {
+public indirect enum Verdict: Sendable {
   case respond(APIResponse)
   /// Asked again once `isFresh`.
   case refresh
@@ -137,7 +137,7 @@ public enum Verdict: Sendable {
   /// The exchange is the shell's from now on: the server of an extension API answers it.
   case delegate(ExtensionCall)
   /// The exchange is the shell's from now on: the page answers it.
-  indirect case page(DashboardRequest)
+  case page(DashboardRequest)
 }
 
 /// One Txn on behalf of a request.

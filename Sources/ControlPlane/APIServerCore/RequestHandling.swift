@@ -38,7 +38,7 @@ public struct APISettings: Equatable, Sendable {
   /// The Secrets of bootstrap tokens are believed.
   public var hasBootstrapTokens = false
   /// The ID tokens of this issuer are believed.
-  public var oidc: OIDCSettings?
+  @IndirectOptional public var oidc: OIDCSettings?
 
   /// Pods run as service accounts that are there, see `ObjectRegistry`.
   public var hasServiceAccounts = false

@@ -10,16 +10,10 @@ public import Schemas
 public struct ClusterView: Sendable {
   private var objects: [StoreKey: StoredObject] = [:]
   private var byCollection: [Collection: SortedObjects] = [:]
-  private var byUID: [String: StoredObject] = [:]
-  private var byOwner: [String: SortedObjects] = [:]
-  private var podsByJob: [String: SortedObjects] = [:]
-  private var podsByNode: [String: SortedObjects] = [:]
-  private var entriesByNode: [String: SortedObjects] = [:]
-  private var uncontrolledByKind: [Kind: SortedObjects] = [:]
-  private var byStorageGroup: [StorageGroup: SortedObjects] = [:]
+  @Indirect private var indexes: Indexes = Indexes()
   private var groupsStorage = true
   /// The API has these types, by the definitions in the view.
-  public private(set) var types = APITypes()
+  @Indirect public private(set) var types = APITypes()
   /// Every collection holds all changes up to this revision. What a component's informers say; a
   /// view made of objects is complete.
   public var reached: Int64 = .max
@@ -29,7 +23,7 @@ public struct ClusterView: Sendable {
   /// heartbeat is gone, or their kubelet has been found silent.
   public private(set) var silentNodes: Set<String> = []
   /// These are the webhooks and the policies among the objects, compiled.
-  public private(set) var admission = AdmissionRules()
+  @Indirect public private(set) var admission = AdmissionRules()
   /// Keys that exist but whose values cannot be read, as objects without content. They appear in no
   /// other lookup, so a decision that relies on an object being absent must check here too.
   public var unreadable: [StoreKey: StoredObject] = [:]
@@ -55,7 +49,7 @@ public struct ClusterView: Sendable {
   public subscript(key: ObjectKey) -> StoredObject? { objects[.object(key)] }
 
   /// The API object with this uid.
-  public func object(uid: String) -> StoredObject? { byUID[uid] }
+  public func object(uid: String) -> StoredObject? { indexes.byUID[uid] }
 
   /// All of a kind; within one namespace where one is named.
   public func objects(_ kind: Kind, in namespace: String? = nil) -> ArraySlice<StoredObject> {
@@ -82,7 +76,7 @@ public struct ClusterView: Sendable {
   /// Returns the objects that name an owner of this custom kind which is not there, and that the
   /// garbage collector has still to deal with. It looks at every owner in the view.
   public func orphans(of kind: Kind) -> [StoredObject] {
-    byOwner.keys.filter { byUID[$0] == nil }.sorted().flatMap { uid in
+    indexes.byOwner.keys.filter { indexes.byUID[$0] == nil }.sorted().flatMap { uid in
       dependents(of: uid).filter { dependent in
         let meta = dependent.meta
         return !meta.isBeingDeleted && (!kind.isNamespaced || !meta.namespace.isEmpty)
@@ -96,33 +90,34 @@ public struct ClusterView: Sendable {
 
   /// The API objects that name this uid among their owners.
   public func dependents(of uid: String) -> ArraySlice<StoredObject> {
-    byOwner[uid]?.items[...] ?? []
+    indexes.byOwner[uid]?.items[...] ?? []
   }
 
   /// The objects of a namespaced kind that no owner controls.
   public func uncontrolled(_ kind: Kind, in namespace: String) -> ArraySlice<StoredObject> {
-    uncontrolledByKind[kind]?.range(below: Bytes("/registry/\(kind.folder)/\(namespace)/")) ?? []
+    indexes.uncontrolledByKind[kind]?.range(below: Bytes("/registry/\(kind.folder)/\(namespace)/"))
+      ?? []
   }
 
   /// The Pods that are bound to a node; for an empty name those that are bound to none.
   public func pods(onNode node: String) -> ArraySlice<StoredObject> {
-    podsByNode[node]?.items[...] ?? []
+    indexes.podsByNode[node]?.items[...] ?? []
   }
 
   /// The Pods that the Job with this uid has still to look after. Those that have ended and are
   /// counted are left out, so that a Job's work does not grow with its past.
   public func pods(attendedBy job: String) -> ArraySlice<StoredObject> {
-    podsByJob[job]?.items[...] ?? []
+    indexes.podsByJob[job]?.items[...] ?? []
   }
 
   /// Everything under `/nodes/<node>/`.
   public func entries(ofNode node: String) -> ArraySlice<StoredObject> {
-    entriesByNode[node]?.items[...] ?? []
+    indexes.entriesByNode[node]?.items[...] ?? []
   }
 
   public func members(of group: StorageGroup) -> ArraySlice<StoredObject> {
     precondition(groupsStorage, "this view keeps no storage groups")
-    return byStorageGroup[group]?.items[...] ?? []
+    return indexes.byStorageGroup[group]?.items[...] ?? []
   }
 
   /// The Events about objects of this name, and perhaps a few more.
@@ -166,7 +161,7 @@ public struct ClusterView: Sendable {
       .actualNode(let node), .actualProxy(let node), .actualBalancer(let node),
       .desiredIngress(let node, _), .actualIngress(let node), .heartbeat(let node),
       .desiredVolume(let node, _), .actualVolume(let node, _):
-      entriesByNode[node, default: SortedObjects()].put(object, bytes)
+      indexes.entriesByNode[node, default: SortedObjects()].put(object, bytes)
     case .candidate, .policy, .balancer, .allocation, .record, .drain: break
     }
     noteSilence(after: object.key)
@@ -212,26 +207,32 @@ public struct ClusterView: Sendable {
   ) {
     let ties = object.ties
     let before = old?.ties
-    if let before, byUID[before.uid] === old { byUID[before.uid] = nil }
-    if !ties.uid.isEmpty { byUID[ties.uid] = object }
+    if let before, indexes.byUID[before.uid] === old { indexes.byUID[before.uid] = nil }
+    if !ties.uid.isEmpty { indexes.byUID[ties.uid] = object }
     if let owners = before?.owners, !owners.elementsEqual(ties.owners, by: { $0.uid == $1.uid }) {
-      for owner in owners { Self.remove(bytes, from: &byOwner, owner.uid) }
+      for owner in owners { Self.remove(bytes, from: &indexes.byOwner, owner.uid) }
     }
-    for owner in ties.owners { byOwner[owner.uid, default: SortedObjects()].put(object, bytes) }
+    for owner in ties.owners {
+      indexes.byOwner[owner.uid, default: SortedObjects()].put(object, bytes)
+    }
     if key.kind.isNamespaced {
       if !ties.isControlled {
-        uncontrolledByKind[key.kind, default: SortedObjects()].put(object, bytes)
+        indexes.uncontrolledByKind[key.kind, default: SortedObjects()].put(object, bytes)
       } else if before?.isControlled == false {
-        uncontrolledByKind[key.kind]?.remove(bytes)
+        indexes.uncontrolledByKind[key.kind]?.remove(bytes)
       }
     }
     guard key.kind == .pod else { return }
     if let job = before?.attendingJob, job != ties.attendingJob {
-      Self.remove(bytes, from: &podsByJob, job)
+      Self.remove(bytes, from: &indexes.podsByJob, job)
     }
-    if let job = ties.attendingJob { podsByJob[job, default: SortedObjects()].put(object, bytes) }
-    if let before, before.node != ties.node { Self.remove(bytes, from: &podsByNode, before.node) }
-    podsByNode[ties.node, default: SortedObjects()].put(object, bytes)
+    if let job = ties.attendingJob {
+      indexes.podsByJob[job, default: SortedObjects()].put(object, bytes)
+    }
+    if let before, before.node != ties.node {
+      Self.remove(bytes, from: &indexes.podsByNode, before.node)
+    }
+    indexes.podsByNode[ties.node, default: SortedObjects()].put(object, bytes)
   }
 
   private mutating func regroup(
@@ -239,11 +240,11 @@ public struct ClusterView: Sendable {
   ) {
     guard groupsStorage else { return }
     for group in old.map({ StorageGroup.all(of: $0, at: key) }) ?? [] {
-      Self.remove(bytes, from: &byStorageGroup, group)
+      Self.remove(bytes, from: &indexes.byStorageGroup, group)
     }
     guard let new else { return }
     for group in StorageGroup.all(of: new, at: key) {
-      byStorageGroup[group, default: SortedObjects()].put(new, bytes)
+      indexes.byStorageGroup[group, default: SortedObjects()].put(new, bytes)
     }
   }
 
@@ -259,16 +260,18 @@ public struct ClusterView: Sendable {
       if key.kind == .customResourceDefinition { types.follow(key.name, nil) }
       let ties = old.ties
       if key.kind == .lease, key.namespace == Self.nodeLeases { renewals[key.name] = nil }
-      if key.kind.isNamespaced, !ties.isControlled { uncontrolledByKind[key.kind]?.remove(bytes) }
-      if byUID[ties.uid] === old { byUID[ties.uid] = nil }
-      for owner in ties.owners { Self.remove(bytes, from: &byOwner, owner.uid) }
-      if let job = ties.attendingJob { Self.remove(bytes, from: &podsByJob, job) }
-      if key.kind == .pod { Self.remove(bytes, from: &podsByNode, ties.node) }
+      if key.kind.isNamespaced, !ties.isControlled {
+        indexes.uncontrolledByKind[key.kind]?.remove(bytes)
+      }
+      if indexes.byUID[ties.uid] === old { indexes.byUID[ties.uid] = nil }
+      for owner in ties.owners { Self.remove(bytes, from: &indexes.byOwner, owner.uid) }
+      if let job = ties.attendingJob { Self.remove(bytes, from: &indexes.podsByJob, job) }
+      if key.kind == .pod { Self.remove(bytes, from: &indexes.podsByNode, ties.node) }
     case .desiredPod(let node, _), .grant(let node, _), .actualPod(let node, _),
       .actualNode(let node), .actualProxy(let node), .actualBalancer(let node),
       .desiredIngress(let node, _), .actualIngress(let node), .heartbeat(let node),
       .desiredVolume(let node, _), .actualVolume(let node, _):
-      Self.remove(bytes, from: &entriesByNode, node)
+      Self.remove(bytes, from: &indexes.entriesByNode, node)
     case .candidate, .policy, .balancer, .allocation, .record, .drain: break
     }
     noteSilence(after: key)
@@ -281,6 +284,17 @@ public struct ClusterView: Sendable {
     index[name]?.remove(key)
     if index[name]?.items.isEmpty == true { index[name] = nil }
   }
+}
+
+/// The secondary indexes of a view.
+private struct Indexes: Sendable {
+  var byUID: [String: StoredObject] = [:]
+  var byOwner: [String: SortedObjects] = [:]
+  var podsByJob: [String: SortedObjects] = [:]
+  var podsByNode: [String: SortedObjects] = [:]
+  var entriesByNode: [String: SortedObjects] = [:]
+  var uncontrolledByKind: [Kind: SortedObjects] = [:]
+  var byStorageGroup: [StorageGroup: SortedObjects] = [:]
 }
 
 /// Objects in the order of their keys.

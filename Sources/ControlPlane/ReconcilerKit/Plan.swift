@@ -1,3 +1,4 @@
+public import Base
 public import Objects
 
 /// What a reconciler decided: writes in order, and when to look again although nothing changes.
@@ -60,10 +61,10 @@ public struct Step: Hashable, Sendable {
   /// What else must still be so when the store applies the step, beside what the intents replace.
   public var guards: [Guard]
   /// Recorded in the same Txn, so that it is told exactly when the state changes.
-  public var event: EventNote?
+  @IndirectOptional public var event: EventNote?
   /// An API server has made this of the intents about API objects, see `DelegatedStep`. Reconcilers
   /// leave it nil.
-  public var admitted: ObjectTransaction?
+  @IndirectOptional public var admitted: ObjectTransaction?
 
   public init(_ intents: [Intent], guards: [Guard] = [], event: EventNote? = nil) {
     self.intents = intents

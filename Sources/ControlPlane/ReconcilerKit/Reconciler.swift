@@ -72,18 +72,18 @@ public struct PlanContext: Sendable {
   /// For names and uids of new objects: another draw for each.
   public var random: PRNG
   /// Whose fields what is written becomes; nil: nobody keeps account of it.
-  public var manager: FieldManager?
+  @IndirectOptional public var manager: FieldManager?
   /// The answer to the key's last `Plan.asks`. It is handed in until a plan has been carried out.
-  public var usage: UsageResponse?
+  @IndirectOptional public var usage: UsageResponse?
   /// The outcome of the key's last `Plan.errand`, which is handed in for just as long.
-  public var errandOutcome: ExternalCall.Outcome?
+  @IndirectOptional public var errandOutcome: ExternalCall.Outcome?
   /// A plan may leave a value here for the next plan of its key. It is kept only if the plan is
   /// carried out, and it is lost with the lead, so a reconciler must be safe without it.
   public var memory: (any Sendable)?
   /// The reconciler's index, if its host keeps one. It is kept whatever becomes of the plan.
   public var index: (any ViewIndex)?
   /// The registry shows this to webhooks and policies.
-  public var admission = AdmissionContext()
+  @Indirect public var admission = AdmissionContext()
   public var plantedBug: PlantedBug?
 
   public init(now: WallTime, random: PRNG) {

@@ -1,7 +1,7 @@
 public import Objects
 
 /// Why the registry does not write what was asked; Kubernetes' reasons and texts.
-public enum Rejection: Error, Hashable, Sendable {
+public indirect enum Rejection: Error, Hashable, Sendable {
   /// 422 Invalid
   case invalid(Kind, name: String, [FieldError])
   /// 400 BadRequest

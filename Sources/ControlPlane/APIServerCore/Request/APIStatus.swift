@@ -1,4 +1,4 @@
-import Base
+public import Base
 import HTTP
 public import JSON
 import Objects
@@ -11,7 +11,7 @@ public struct APIStatus: Error, Equatable, Sendable {
   /// meta/v1 StatusReason; empty for none.
   public var reason: String
   public var message: String
-  public var details: Details?
+  @IndirectOptional public var details: Details?
   /// A list that cannot go on says how to (410).
   public var continueToken: String?
   /// Answered as a line of plain text: what kube-apiserver says outside of its API's paths.

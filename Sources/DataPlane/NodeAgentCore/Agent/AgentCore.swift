@@ -56,9 +56,9 @@ public struct AgentCore: Core, Sendable {
     case store(StoreEvent)
     case runtime(PodEvent)
     case supply(uid: String, PrerequisiteEvent)
-    case volume(name: String, VolumeOutcome)
+    indirect case volume(name: String, VolumeOutcome)
     /// The host describes itself. Until it has, no pod is refused for want of room.
-    case nodeReport(NodeReport)
+    indirect case nodeReport(NodeReport)
     /// The host tells regularly what it has left.
     case measured([PressureSignal: AvailableResource])
     /// Answers a `Survey` with the pods' uses by their uids, and the stocks after it.
@@ -79,9 +79,9 @@ public struct AgentCore: Core, Sendable {
     case runtime(PodCommand)
     case supply(uid: String, PrerequisiteCommand)
     /// To be answered once, by the event `volume`.
-    case volume(name: String, VolumeOrder)
+    indirect case volume(name: String, VolumeOrder)
     /// Record an event for people.
-    case notice(PodNotice)
+    indirect case notice(PodNotice)
     /// Keep the lease for the next life, so that it takes the heartbeat up again.
     case saveLease(Int64)
     /// For who looks at the node from outside: whether the agent has a session with the store.
@@ -135,11 +135,11 @@ public struct AgentCore: Core, Sendable {
   /// When to probe or look at a pod's containers next.
   var questions: [String: Instant] = [:]
   /// What the node has, as it last reported it; nil before that.
-  var room: NodeFacts?
-  var node: NodeReport?
+  @IndirectOptional var room: NodeFacts?
+  @IndirectOptional var node: NodeReport?
   var gauge: PressureGauge
   var surveys: [PressureSignal: SurveyState] = [:]
-  var shutdown: ShutdownState?
+  @IndirectOptional var shutdown: ShutdownState?
   var staticPods: [StaticPod] = []
   var sources: [ObjectKey: SourceWatch] = [:]
   var sourcesByPod: [String: Set<ObjectKey>] = [:]

@@ -12,9 +12,9 @@ struct AgentPod: Sendable {
   /// Newer than what is kept.
   var unkept: DesiredPodFile?
   var isKeeping = false
-  @Indirect private(set) var desire = PodPlanner.Desire.gone(graceSeconds: Pod.graceSecondsDefault)
+  private(set) var desire = PodPlanner.Desire.gone(graceSeconds: Pod.graceSecondsDefault)
   /// The desired pod, where it can be run at all.
-  @Indirect private(set) var pod: Pod?
+  @IndirectOptional private(set) var pod: Pod?
   @Indirect private var outline = PodOutline()
   /// Only a static pod has this, to report it.
   private var manifest: JSONValue?
@@ -30,12 +30,12 @@ struct AgentPod: Sendable {
   private(set) var sources: SourceContents? = SourceContents()
   /// When this life of the agent found room for the pod.
   var admittedAt: Moment?
-  @Indirect var resizeRefusal: WaitingReason?
-  var supplies = PodPrerequisites()
-  @Indirect private(set) var orders: DesiredPodState?
+  @IndirectOptional var resizeRefusal: WaitingReason?
+  @Indirect var supplies = PodPrerequisites()
+  @IndirectOptional private(set) var orders: DesiredPodState?
   /// Orders that are being written: nothing is planned until they are.
-  @Indirect var ordering: DesiredPodState?
-  @Indirect private(set) var record: ObservedPodState?
+  @IndirectOptional var ordering: DesiredPodState?
+  @IndirectOptional private(set) var record: ObservedPodState?
   /// Somebody holds the supervisor's lock.
   private var isLocked = false
   /// A supervisor that this agent started has not ended.
@@ -45,11 +45,11 @@ struct AgentPod: Sendable {
   private(set) var supervisorDelay = SupervisorDelay()
   /// Why the last supervisor did nothing.
   private var obstacle: String?
-  var health = PodHealth()
+  @Indirect var health = PodHealth()
   private var deadline: Instant?
   private(set) var endsSince: Instant?
   /// The reason for which this life of the agent has given the pod up.
-  @Indirect private(set) var eviction: PodFailure?
+  @IndirectOptional private(set) var eviction: PodFailure?
   private(set) var evictedAt: Instant?
   /// Gathered here until the next plan tells them.
   var remarks: [EventMessage] = []

@@ -3,7 +3,7 @@
 ///
 ///     keep --> kept | notKept        order --> ordered | notOrdered
 ///     startSupervisor --> (observed)* --> supervisorEnded        call --> called
-public enum PodCommand: Hashable, Sendable {
+public indirect enum PodCommand: Hashable, Sendable {
   /// Make the desired pod durable; nothing follows from it before. Answered by `kept` or `notKept`.
   case keep(uid: String, DesiredPodFile)
   /// Make these orders durable and let the supervisor read them, if there is one. Answered by
@@ -65,7 +65,7 @@ public enum ProcessSight: Hashable, Sendable {
   case gone
 }
 
-public enum PodEvent: Hashable, Sendable {
+public indirect enum PodEvent: Hashable, Sendable {
   case kept(KeptPod)
   case notKept(uid: String)
   case ordered(uid: String, DesiredPodState)

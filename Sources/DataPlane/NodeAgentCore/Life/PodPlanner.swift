@@ -17,7 +17,7 @@ public struct PodPlanner: Sendable {
   }
 
   /// What the node must do about a pod.
-  public enum Desire: Equatable, Sendable {
+  public indirect enum Desire: Equatable, Sendable {
     case run(Pod)
     /// The object is being deleted and still there: stop, and report the end.
     case stop(Pod)
@@ -32,14 +32,14 @@ public struct PodPlanner: Sendable {
   public struct View: Equatable, Sendable {
     public var desire: Desire
     /// The last orders written; nil before the first.
-    public var orders: DesiredPodState?
+    @IndirectOptional public var orders: DesiredPodState?
     public var record: ObservedPodState?
     /// The supervisor holds the pod's lock, or was started and has not answered yet.
     public var isSupervised: Bool
     /// When this agent saw each container's last exit; the restart's wait counts from there.
     public var exitsSeen: [String: Instant]
     /// Why the node does not take a pod that it has never ordered anything of.
-    public var rejection: PodFailure?
+    @IndirectOptional public var rejection: PodFailure?
     /// When this life of the agent took the pod.
     public var admittedAt: WallTime?
     /// When the pod has been active for as long as it may.
@@ -51,7 +51,7 @@ public struct PodPlanner: Sendable {
     /// The start of the grace period. It lies ahead while the pod waits to leave its Services.
     public var endsSince: Instant?
     /// Why nothing of the pod can be started now.
-    public var obstacle: WaitingReason?
+    @IndirectOptional public var obstacle: WaitingReason?
     /// Why single containers cannot, by their names.
     public var obstacles: [String: WaitingReason] = [:]
     /// Nil until containers have a place to begin in, and for processes of the host.

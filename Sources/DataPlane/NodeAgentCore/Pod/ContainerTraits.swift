@@ -1,3 +1,5 @@
+public import Base
+
 /// What the agent knows of a container beside the process that its pod's supervisor runs.
 public struct ContainerTraits: Equatable, Sendable {
   /// The image as the pod names it.
@@ -10,15 +12,15 @@ public struct ContainerTraits: Equatable, Sendable {
   /// An init container with `restartPolicy: Always`: it goes on beside the others.
   public var isSidecar = false
   /// Until it has succeeded, no other probe is asked.
-  public var startup: Probe?
-  public var readiness: Probe?
-  public var liveness: Probe?
+  @IndirectOptional public var startup: Probe?
+  @IndirectOptional public var readiness: Probe?
+  @IndirectOptional public var liveness: Probe?
   /// Why its liveness probe cannot be asked. The container runs without one, as under the kubelet.
   public var livenessError: String?
   /// Done once the container has begun; it is ready only afterwards.
-  public var postStart: ContainerAction?
+  @IndirectOptional public var postStart: ContainerAction?
   /// Done before the container is told to end, within its grace period.
-  public var preStop: ContainerAction?
+  @IndirectOptional public var preStop: ContainerAction?
 
   public init() {}
 }

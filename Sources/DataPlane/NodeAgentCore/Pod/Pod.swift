@@ -1,3 +1,5 @@
+public import Base
+
 /// The part of a Kubernetes Pod (core/v1) that a node acts on. A pod that asks for anything else is
 /// refused (`ContainerFields`, `ProcessFields`).
 public struct Pod: Equatable, Sendable {
@@ -92,7 +94,7 @@ public struct ContainerSpec: Hashable, Sendable {
   /// The limits of a process of the host; a container has its own in `oci`.
   public var limits: ResourceLimits
   /// Nil for a process of the host.
-  public var oci: OCIContainer?
+  @IndirectOptional public var oci: OCIContainer?
 
   public init(
     name: String, arguments: [String], environment: [EnvironmentVariable] = [],

@@ -1,5 +1,5 @@
 /// Why a desired value cannot be run on this node; the text goes into the pod's status.
-public enum PodError: Error, Equatable, Sendable {
+public indirect enum PodError: Error, Equatable, Sendable {
   case notJSON(String)
   case missing(field: String)
   case invalid(field: String, expected: String)

@@ -8,14 +8,14 @@ import Base
 /// Nothing of this is durable. Every step finds what an earlier one left, so an agent that starts
 /// again simply takes them all once more.
 struct HostPrerequisites: Sendable {
-  private(set) var sandbox: Sandbox?
+  @IndirectOptional private(set) var sandbox: Sandbox?
   /// Nil until the network has answered.
   private(set) var addresses: [String]?
   private(set) var volumes: VolumeContents?
   /// Says where the pod has used more storage than it may.
   private(set) var excess: String?
   private(set) var retries = Retries()
-  private var underWay: HostStep?
+  @IndirectOptional private var underWay: HostStep?
   private var measureAt: Instant?
   private var phase: Phase
 

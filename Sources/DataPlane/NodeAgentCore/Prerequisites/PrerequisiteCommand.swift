@@ -2,7 +2,7 @@ public import ImageStoreCore
 
 /// Asks a node for something that a pod's containers need, or to take it back. Each command is
 /// answered once, and may be repeated after a crash at any point of it.
-public enum PrerequisiteCommand: Hashable, Sendable {
+public indirect enum PrerequisiteCommand: Hashable, Sendable {
   /// A pod has at most one of these under way.
   case host(HostStep)
   case image(container: String, ImageRequest)
@@ -38,7 +38,7 @@ public enum HostStep: Hashable, Sendable {
 }
 
 /// The answer to a `PrerequisiteCommand`, or news of it.
-public enum PrerequisiteEvent: Hashable, Sendable {
+public indirect enum PrerequisiteEvent: Hashable, Sendable {
   case host(HostStep.Answer)
   case pulling(container: String, ImageRequest, PullProgress)
   case image(container: String, ImageRequest, ImageOutcome)

@@ -10,9 +10,9 @@ public struct DesiredPodState: Hashable, Sendable {
   /// Nothing more will be ordered soon: the supervisor ends when none of its processes runs.
   public var isReleased: Bool
   /// The node has given the pod up, for ever; of no concern to the supervisor.
-  public var failure: PodFailure?
+  @IndirectOptional public var failure: PodFailure?
   /// Where containers are started; nil for processes of the host.
-  public var sandbox: Sandbox?
+  @IndirectOptional public var sandbox: Sandbox?
   /// The pod's addresses as the network told them; empty where it has its host's.
   public var addresses: [String] = []
   /// When the node took a pod of containers: its deadline counts from then.
@@ -119,7 +119,7 @@ public struct ContainerRecord: Hashable, Sendable {
   public var name: String
   public var state: State
   /// How the attempt before this one ended.
-  public var previous: ContainerExit?
+  @IndirectOptional public var previous: ContainerExit?
   /// The name that runc knows the last attempt by; empty for a process of the host.
   public var runtimeID = ""
   /// The resources that are in force; nil for a process of the host.
