@@ -417,7 +417,8 @@ let unoptimized = [
 // These spend their time in lower targets or in the kernel. Less inlining compiles a fifth faster:
 let optimizedForSize = [
   "Schemas", "KubeClientCore", "KubeClient", "PodHistory", "ObjectRules",
-  "Registry", "Reconcilers", "APIServerCore", "Dashboard", "Simulator",
+  "Registry", "Reconcilers", "APIServerCore", "Dashboard", "Simulator", "ImageStoreCore",
+  "ImageStore", "NodeAgentCore", "NodeAgent",
 ]
 
 // Loop and code motion passes take a tenth of the compile time. They speed up loops over bytes and
@@ -433,12 +434,14 @@ let objectLayers = ["Kubernetes", "ControlPlane", "DataPlane", "AddOns", "Simula
 #else
   let fewerPasses: [String] = []
 #endif
-// The exceptions loop over every sample of a query, field of an object, or pod of a node:
-let withAllPasses = ["PromQL", "Objects", "Schemas", "Registry", "NodeAgentCore"]
+// The exceptions loop over every sample of a query or field of an object:
+let withAllPasses = ["PromQL", "Objects", "Schemas", "Registry"]
 
 @MainActor func releaseSetting(of row: Row) -> SwiftSetting {
   // Line tables are enough for backtraces and profiles.
   var flags = ["-Xfrontend", "-gline-tables-only"]
+  // Like Clang, skip LLVM's check of its own input. The generated code is the same.
+  flags += ["-Xfrontend", "-disable-llvm-verify"]
   if unoptimized.contains(row.name) {
     flags.append("-Onone")
   } else {
