@@ -351,6 +351,9 @@ Open watches report nothing until the key is restored or deleted. Restore it wit
 `kubectl delete` or `keelson delete`. The deletion skips admission, finalizers and the grace period.
 A key that is not a valid object name fails no list; remove it with `keelson store del`.
 
+Earlier releases could store a field with an invalid value, such as a counter beyond 32 bits. A patch of such an object fails
+with 422 and names the field, unless the same patch corrects or removes it.
+
 If an API server crashes, its log names the request or key: `fatal: crashed while processing POST /api/v1/...`.
 
 ## Limits
@@ -1527,7 +1530,8 @@ Base          Base (bytes, containers, time, IP, flags)  Linux  CLinux  Netlink
 
 A release build does not optimize the targets that only parse flags, print and wait, because that would multiply their compile
 time by six. `Package.swift` lists them: keep code that runs for each request or object elsewhere. Helpers with hundreds of
-callers, such as JSON lookups and validators, are `@inline(never)` to save compile time too.
+callers, such as JSON lookups and validators, are `@inline(never)` to save compile time too. Large fields of values that are
+copied often are `@Indirect` or `@IndirectOptional`, because the code of a copy grows with the number of references in it.
 
 ## The way of a put
 
@@ -1931,6 +1935,8 @@ that list 100,000 ConfigMaps, and the selection of ten of them by a label.
 # Figures
 
 Each table names the command that prints it. Read ratios first: the machines had two cores and noisy neighbours.
+To compare two builds of Keelson, `Bench/compare.py 'OLD COMMAND' 'NEW COMMAND'` runs a benchmark for both at the same time and
+prints the ratios.
 
 ## The store beside etcd
 
@@ -4654,6 +4660,7 @@ During a NOSPACE alarm the roles `node`, `controller-manager` and `scheduler` ma
 Deployments, ReplicaSets and ReplicationControllers work as in Kubernetes, with `kubectl rollout` and `kubectl scale`.
 A pod leaves its Services before it is told to end. So a server that finishes the connections it has taken loses none in
 an update, a rollback, a scale down, a drain or an announced shutdown of its node, as long as another pod is ready.
+Scaling during a rollout grows no ReplicaSet beyond twice `replicas`, however large `maxSurge` is.
 
 For blue-green, and for canaries with weights and gates, see `keelson help canaries`. Without that add-on, annotations ask for this:
 
