@@ -10,6 +10,7 @@ public enum KVError: Error, Hashable, Sendable {
   case leaseProvided
   case invalidSortOption
   case tooManyOperations
+  case tooManyKeysScanned
   case duplicateKey
   case compacted
   case futureRevision
@@ -38,6 +39,11 @@ extension KVError {
     case .leaseProvided: .leaseProvided
     case .invalidSortOption: .invalidSortOption
     case .tooManyOperations: .tooManyOperations
+    case .tooManyKeysScanned:
+      EtcdStatus(
+        code: 8,
+        text: "the ranges of the transaction cover more than \(KeySpace.scannedKeysMin) keys; "
+          + "use fewer or smaller ranges in one transaction")
     case .duplicateKey: .duplicateKey
     case .compacted: .compacted
     case .futureRevision: .futureRevision

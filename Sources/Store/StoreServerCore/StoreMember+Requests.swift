@@ -91,6 +91,7 @@ extension StoreMember {
     case .transaction:
       let request = try RequestCheck.transaction(
         body, operationsMax: configuration.limits.transactionOperationsMax)
+      try keySpace.checkScans(of: request)
       guard request.isReadOnly else {
         if request.mayPut { return try proposePut(.transaction, body, identity, for: origin) }
         return propose(.transaction, body, identity, for: .unary(origin))

@@ -11,6 +11,8 @@ import subprocess
 import unittest
 from pathlib import Path
 
+import grpc
+import wire
 from members import (
     ENVIRONMENT,
     KEELSON,
@@ -198,6 +200,24 @@ class Responses(Case):
             response = send("txn", text="\n" + write + "get k l\n" * 127 + "\n\n")
             self.assertIn("its response exceeds", response.stderr)
         self.assert_keys(["w/1"], [member])
+
+    def test_nested_transactions_cannot_multiply_a_scan(self):
+        (member,) = self.serving("a")
+        client = wire.Client(member)
+        self.addCleanup(client.channel.close)
+        for batch in range(100):
+            client.call("Txn", {"success": [{"request_put": {"key": b"k%d-%d" % (batch, i)}} for i in range(100)]})
+        everything = {"key": b"k", "range_end": b"l"}
+
+        def nested(**operations):
+            return {"success": [{"request_txn": {name: [each] * 60 for name, each in operations.items()}}] * 60}
+        for costly in (nested(compare=everything | {"version": 1}),
+                       nested(success={"request_range": everything | {"limit": 1, "sort_order": 2}})):
+            with self.assertRaises(grpc.RpcError) as refusal:
+                client.call("Txn", costly)
+            self.assertIn("use fewer or smaller ranges", refusal.exception.details())
+        response = client.call("Txn", nested(success={"request_range": everything | {"limit": 1}}))
+        self.assertEqual(response.responses[59].response_txn.responses[59].response_range.count, 10_000)
 
 
 class Rescue(Case):
