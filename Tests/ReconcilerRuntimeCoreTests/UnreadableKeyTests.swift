@@ -47,6 +47,29 @@ import Testing
     #expect(stage.pods().isEmpty)
   }
 
+  @Test func `of a pod keeps its requests in the scheduler until it is deleted`() throws {
+    func putNode(cpu: String) {
+      let node = """
+        {"metadata":{"name":"n1","uid":"n1"},"status":{"allocatable":{"cpu":"\(cpu)","pods":"9"},
+        "conditions":[{"type":"Ready","status":"True"}]}}
+        """
+      stage.store.put(Stage.key(.node, "n1"), Bytes(node))
+      stage.pass(.seconds(1))
+    }
+    try stage.create(.pod, "running", spec: Stage.podSpec.setting("nodeName", "n1"))
+    _ = stage.start([Scheduler()])
+    putNode(cpu: "1")
+    stage.store.put(Stage.key(.pod, "running"), Self.tooDeep)
+    try stage.create(.pod, "waiting", spec: Stage.podSpec)
+    stage.pass(.seconds(1))
+    #expect(try stage.object(.pod, "waiting").pod?.node == "")
+    putNode(cpu: "1500m")
+    #expect(try stage.object(.pod, "waiting").pod?.node == "")
+    stage.store.delete(Stage.key(.pod, "running"))
+    stage.pass(.seconds(1))
+    #expect(try stage.object(.pod, "waiting").pod?.node == "n1")
+  }
+
   @Test func `keeps its dependents until it is deleted`() throws {
     try stage.create(.replicaSet, "s", replicas: 2)
     try damage(Stage.key(.replicaSet, "s"), under: [ReplicaSetReconciler(), GarbageCollector()])

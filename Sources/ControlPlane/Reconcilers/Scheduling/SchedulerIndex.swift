@@ -37,6 +37,9 @@ struct SchedulerIndex: ViewIndex {
   }
 
   mutating func plan(in view: ClusterView, context: inout PlanContext) -> Plan {
+    for resident in snapshot.removeDeletedUnreadablePods(in: view) {
+      changes.noteDeparture(of: resident, from: resident.node)
+    }
     queue.wake(by: changes, in: snapshot)
     changes = ClusterChanges()
     var plan = Plan(order: .independent)

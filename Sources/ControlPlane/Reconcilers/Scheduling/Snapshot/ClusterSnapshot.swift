@@ -18,6 +18,8 @@ struct ClusterSnapshot {
   /// How many nodes have each image.
   private(set) var imageHolders: [String: Int64] = [:]
   private(set) var namespaceLabels: [String: [String: String]] = [:]
+  /// The last readable state of the pods whose keys are unreadable. They keep running.
+  private var unreadablePods: [StoreKey: AssignedPod] = [:]
   /// Counts the changes to nodes.
   private(set) var version = 0
   /// The places of the latest changes, the last of which has the number `version`.
@@ -91,11 +93,21 @@ struct ClusterSnapshot {
   mutating func follow(old: StoredObject?, new: StoredObject?, in view: ClusterView) {
     guard let key = (new ?? old)?.objectKey else { return }
     switch key.kind {
-    case .pod: replace(AssignedPod(bound: old), by: AssignedPod(bound: new))
+    case .pod:
+      let before = unreadablePods.removeValue(forKey: .object(key)) ?? AssignedPod(bound: old)
+      guard !view.isUnreadable(.object(key)) else { return unreadablePods[.object(key)] = before }
+      replace(before, by: AssignedPod(bound: new))
     case .node: replaceNode(named: key.name, by: new.flatMap(NodeState.init), in: view)
     case .namespace: namespaceLabels[key.name] = new?.meta.labels
     default: break
     }
+  }
+
+  /// Removes and returns the unreadable pods whose keys were deleted. No change reports them.
+  mutating func removeDeletedUnreadablePods(in view: ClusterView) -> [AssignedPod] {
+    let deleted = unreadablePods.values.filter { !view.isUnreadable($0.pod.key) }
+    for resident in deleted { follow(old: resident.pod, new: nil, in: view) }
+    return deleted
   }
 
   private mutating func replace(_ old: AssignedPod?, by new: AssignedPod?) {
@@ -127,7 +139,8 @@ struct ClusterSnapshot {
     }
     guard let new else { return }
     nodes.append(new)
-    settle(new, view.pods(onNode: name).compactMap(AssignedPod.init(bound:)), at: nodes.count - 1)
+    let readable = view.pods(onNode: name).compactMap(AssignedPod.init(bound:))
+    settle(new, readable + unreadablePods.values.filter { $0.node == name }, at: nodes.count - 1)
   }
 
   private mutating func vacate(_ place: Int) {
