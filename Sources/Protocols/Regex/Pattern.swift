@@ -19,7 +19,17 @@ public struct Pattern: Sendable {
 
   /// Tells whether any part of the text matches.
   public func matches(in text: Bytes) -> Bool {
+    var budget = Int.max
+    return matches(in: text, budget: &budget)
+  }
+
+  /// Like `matches(in:)`, and subtracts its steps from `budget`. If that becomes negative, the search
+  /// gives up and its result has no meaning.
+  public func matches(in text: Bytes, budget: inout Int) -> Bool {
     var search = Search<NoNotes>(program, in: text)
+    // Preparing a search clears one word for each instruction.
+    search.budget = budget - size / 16
+    defer { budget = search.budget }
     return search.find(from: 0, wantsAny: true) != nil
   }
 

@@ -9,6 +9,8 @@ struct Search<Notes: GroupNotes> {
   private var reached: [Int]
   private var round = 0
   private var pending: [Thread] = []
+  /// The instructions that may still be visited. The search gives up when this is negative.
+  var budget = Int.max
 
   typealias Match = (range: Range<Int>, notes: Notes)
 
@@ -53,7 +55,7 @@ struct Search<Notes: GroupNotes> {
     while true {
       let mayBegin = match == nil && (offset == 0 || !program.isAnchored)
       if mayBegin { follow(Thread(instruction: 0, start: offset), at: offset, into: &threads) }
-      guard !threads.isEmpty || mayBegin else { return match }
+      guard budget >= 0, !threads.isEmpty || mayBegin else { return match }
       let (scalar, length) = text.scalar(at: offset)
       round += 1
       for thread in threads {
@@ -80,6 +82,7 @@ struct Search<Notes: GroupNotes> {
     pending.append(thread)
     while var thread = pending.popLast() {
       let index = thread.instruction
+      budget -= 1
       guard reached[index] != round else { continue }
       reached[index] = round
       switch index < program.instructions.count ? program.instructions[index] : nil {

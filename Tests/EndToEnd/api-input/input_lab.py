@@ -69,7 +69,9 @@ def pod(name: str, **container: Any) -> dict:
 
 
 class Case(unittest.TestCase):
-    """Gives each class a cluster without nodes, and fails a test during which a process dies."""
+    """Gives each class a cluster, and fails a test during which a process dies."""
+
+    nodes = 0
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -77,7 +79,7 @@ class Case(unittest.TestCase):
         cls.addClassCleanup(scratch.cleanup)
         cls.directory = f"{scratch.name}/cluster"
         cls.addClassCleanup(cls.keelson, "down")
-        done = cls.keelson("up", "--members", "1", "--nodes", "0", "--runtime", "process")
+        done = cls.keelson("up", "--members", "1", "--nodes", str(cls.nodes), "--runtime", "process")
         assert done.returncode == 0, done
         cls.cluster = Cluster(cls.directory)
         cls.cluster.write("/api/v1/namespaces", {"metadata": {"name": "v"}})
@@ -133,7 +135,7 @@ class Case(unittest.TestCase):
                                                                  "Connection": "close"})
         return connection.getresponse()
 
-    def define(self, plural: str, spec: dict) -> tuple[str, dict]:
+    def define(self, plural: str, spec: dict, **version: Any) -> tuple[str, dict]:
         """Creates a custom resource. Returns its path and a minimal object."""
         schema = {"openAPIV3Schema": {"type": "object", "properties": {"spec": spec}}}
         self.expect(201, "POST", DEFINITIONS, {
@@ -141,7 +143,7 @@ class Case(unittest.TestCase):
             "spec": {"group": "a.example", "scope": "Namespaced",
                      "names": {"plural": plural, "kind": f"{plural.title()}Item"},
                      "versions": [{"name": "v1", "served": True, "storage": True,
-                                   "schema": schema}]}})
+                                   "schema": schema, **version}]}})
         path = f"/apis/a.example/v1/namespaces/v/{plural}"
         until(lambda: self.send("GET", path)[0] == 200, f"{plural} are not served")
         return path, {"apiVersion": "a.example/v1", "kind": f"{plural.title()}Item",

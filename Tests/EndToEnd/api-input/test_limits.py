@@ -9,6 +9,7 @@ from pathlib import Path
 from input_lab import (
     APPLY,
     DEFINITIONS,
+    JSON,
     JSON_PATCH,
     MAPS,
     MERGE,
@@ -17,6 +18,7 @@ from input_lab import (
     PROTOBUF,
     REVIEWS,
     STRATEGIC,
+    TABLE,
     YAML,
     Case,
     Request,
@@ -194,6 +196,24 @@ class Limits(Case):
                       "items": {"type": "object", "properties": {"a": schema}}}
         path, item = self.define("defaults", schema)
         self.assertIn(b"defaults of the schema", self.expect(422, "POST", path, item))
+
+    def test_a_schema_cannot_multiply_the_cost_of_validation(self):
+        for plural, schema, value in [
+                ("branches", {"type": "array", "items": {"type": "integer", "allOf": [{"minimum": 0}] * 2000}},
+                 [1] * 20_000),
+                ("patterns", {"type": "string", "pattern": "[a-z]{1000}$"}, "a" * 500_000)]:
+            with self.subTest(plural):
+                path, item = self.define(plural, schema)
+                self.expect(201, "POST", path + DRY, item | {"spec": value[:1000]})
+                self.assertIn(b"too expensive", self.expect(422, "POST", path + DRY, item | {"spec": value}))
+
+    def test_printer_columns_cannot_multiply_an_object(self):
+        columns = [{"name": f"c{i}", "type": "string", "jsonPath": ".spec"} for i in range(2000)]
+        path, item = self.define("columns", {"type": "string"}, additionalPrinterColumns=columns)
+        self.expect(201, "POST", path, item | {"spec": "x" * 10**6})
+        table = self.expect(200, "GET", path, accept=JSON + TABLE)
+        self.assertLess(len(table), 20 * 10**6)
+        self.assertEqual(json.loads(table)["rows"][0]["cells"][1], "x" * 10**6)
 
     def test_cel_variables_cannot_nest_without_limit(self):
         root = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolic"

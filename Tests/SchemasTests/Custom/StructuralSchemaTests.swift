@@ -21,6 +21,15 @@ func yaml(_ text: String) throws -> JSONObject {
     return errors.map(\.description) + warnings.map { "warning: \($0)" }
   }
 
+  @Test func `refuses a value that is too expensive to validate, unless it is unchanged`() throws {
+    let branches = Array(repeating: "{minLength: 1}", count: 1000).joined(separator: ",")
+    let schema = try schema("{s: {type: string, allOf: [\(branches)]}, i: {type: integer}}")
+    let long = String(repeating: "x", count: 100_000)
+    #expect(try check(schema, "{s: \(long.prefix(10_000))}").isEmpty)
+    #expect(try check(schema, "{s: \(long)}").map { $0.contains("too expensive") } == [true])
+    #expect(try check(schema, "{s: \(long), i: 1}", replacing: "{s: \(long)}").isEmpty)
+  }
+
   @Test func `keeps numbers, and takes a null default for none`() throws {
     let schema = try schema("{i: {type: integer}, f: {type: number}, d: {default: null}}")
     let object = try yaml("{i: 1, f: 1.5}")
@@ -170,7 +179,8 @@ func yaml(_ text: String) throws -> JSONObject {
     (".l[?(@.on==true)].n", "3"), (".l[?(@.in)].n", "2"), (".l[?(@.in.deep=='x')].n", "2"),
   ])
   func `selects its first value`(path: String, found: String?) throws {
-    #expect(try #require(JSONPath(path)).first(in: object)?.text() == found)
+    var budget = 1000
+    #expect(try #require(JSONPath(path)).first(in: object, budget: &budget)?.text() == found)
   }
 
   @Test(arguments: [".a[", ".a[x]", ".a[::0]", ".a[?(@.b==)]", ".a['b]", ".a}"])
@@ -178,7 +188,8 @@ func yaml(_ text: String) throws -> JSONObject {
 
   @Test func `gives up a search that would take exponential time`() throws {
     let deep = (0..<100).reduce(JSONValue.null) { inner, _ in ["a": inner] }
-    #expect(
-      try #require(JSONPath(String(repeating: "..a", count: 20) + ".b")).first(in: deep) == nil)
+    let path = try #require(JSONPath(String(repeating: "..a", count: 20) + ".b"))
+    var budget = 1_000_000
+    #expect(path.first(in: deep, budget: &budget) == nil && budget <= 0)
   }
 }

@@ -27,9 +27,6 @@ public struct JSONPath: Sendable {
     case equal = "==", unequal = "!=", atMost = "<=", atLeast = ">=", less = "<", greater = ">"
   }
 
-  /// A search gives up after so many steps. Repeated `..` would otherwise take exponential time.
-  private static let stepsMax = 1_000_000
-
   /// It fails for a text that is no path. The text has no braces around it.
   public init?(_ text: String) {
     var parser = JSONPathParser(text)
@@ -39,13 +36,9 @@ public struct JSONPath: Sendable {
 
   init(steps: [Step]) { self.steps = steps }
 
-  /// Returns the first value that the path selects, or nil where it selects none.
-  public func first(in value: JSONValue) -> JSONValue? {
-    var budget = Self.stepsMax
-    return first(in: value, &budget)
-  }
-
-  private func first(in value: JSONValue, _ budget: inout Int) -> JSONValue? {
+  /// Returns the first value that the path selects, or nil if it selects none within `budget` steps.
+  /// Repeated `..` would otherwise take exponential time.
+  public func first(in value: JSONValue, budget: inout Int) -> JSONValue? {
     var pending = [(value: value, step: 0)]
     while budget > 0, let (value, step) = pending.popLast() {
       guard step < steps.count else { return value }
@@ -90,7 +83,7 @@ public struct JSONPath: Sendable {
   {
     switch operand {
     case .literal(let value): value
-    case .path(let path): path.first(in: item, &budget)
+    case .path(let path): path.first(in: item, budget: &budget)
     }
   }
 

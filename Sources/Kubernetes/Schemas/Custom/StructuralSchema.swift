@@ -49,11 +49,12 @@ public final class StructuralSchema: Sendable {
     let root = tree.value
     let (value, old) = (JSONValue.object(object), old.map(JSONValue.object))
     var errors: [FieldError] = []
+    var values = ValueCheck()
     if !statusOnly {
-      errors = ValueCheck.errors(in: value, replacing: old, root)
+      errors = values.errors(in: value, replacing: old, root)
       errors += EmbeddedResources.errors(in: value, root)
     } else if let status = object["status"], let node = root.properties["status"] {
-      errors = ValueCheck.errors(in: status, replacing: old?["status"], node, at: "status")
+      errors = values.errors(in: status, replacing: old?["status"], node, at: "status")
     }
     let duplicates = ListItems.duplicates(in: value, root)
     if !duplicates.isEmpty, old.map({ ListItems.duplicates(in: $0, root).isEmpty }) ?? true {

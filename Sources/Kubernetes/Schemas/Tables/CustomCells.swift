@@ -3,19 +3,26 @@ import Objects
 
 /// The columns of a custom kind are its `additionalPrinterColumns` (apiextensions tableconvertor).
 extension TableRows {
+  /// Further columns are not shown. Each one adds a cell to every row of a list.
+  private static let columnsMax = 100
+
   init(_ version: DefinedVersion) {
     let age: JSONValue = [
       "name": "Age", "type": "date", "jsonPath": ".metadata.creationTimestamp",
       "description": .string(ObjectTable.Column.age.description),
     ]
-    let defined = version.columns.isEmpty ? [age] : version.columns
+    let defined = version.columns.isEmpty ? [age] : Array(version.columns.prefix(Self.columnsMax))
     let columns = defined.map(ObjectTable.Column.init(defined:))
     let paths = defined.map { JSONPath($0["jsonPath"]?.string ?? "") }
     self.init([.name] + columns) { row in
       let json = JSONValue.object(row.json)
+      // The steps of all paths and the bytes of all cells. Any column can repeat the whole object.
+      var budget = 4096 + 16 * JSONSize(of: json).bytes
       return [row.name]
         + zip(columns, paths).map { column, path in
-          path?.first(in: json).flatMap { Self.cell($0, column.type, row) } ?? .null
+          guard let value = path?.first(in: json, budget: &budget) else { return .null }
+          budget -= JSONSize(of: value).bytes
+          return Self.cell(value, column.type, row) ?? .null
         }
     }
   }

@@ -5,7 +5,8 @@ import Objects
 /// Each default has to be a value that its own schema takes, without fields that would be pruned.
 struct DefaultsCheck {
   private var findings: Findings
-  /// All defaults of a schema share the budget that one object has for its rules.
+  /// All defaults of a schema share the budgets that one object has for its values and rules.
+  private var values = ValueCheck()
   private var rules = RuleCheck()
 
   static func errors(in root: SchemaNode, at path: String) -> [FieldError] {
@@ -53,7 +54,7 @@ struct DefaultsCheck {
     if node.isRoot { EmbeddedResources.checkType(of: value.object ?? JSONObject(), &findings) }
     findings.errors += EmbeddedResources.errors(in: value, node, at: path)
     guard findings.errors.count == known else { return }
-    findings.errors += ValueCheck.errors(in: value, replacing: nil, node, at: path)
+    findings.errors += values.errors(in: value, replacing: nil, node, at: path)
     guard findings.errors.count == known else { return }
     rules.path = findings.path
     rules.check(value, replacing: nil, node)

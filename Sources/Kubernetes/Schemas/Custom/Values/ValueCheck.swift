@@ -4,19 +4,28 @@ import JSON
 import Objects
 import Regex
 
-/// Holds a value against the keywords of OpenAPI, in the words of kube-openapi's validator.
+/// Validates values against OpenAPI keywords, with the messages of kube-openapi's validator.
 struct ValueCheck {
   /// The paths of the findings begin at the checked value, as the messages spell them.
   private var findings = Findings()
+  /// The remaining steps for all values. The cost of branches and patterns is the product of the
+  /// sizes of schema and value. One step is one instruction of a pattern or one byte of a value.
+  private var budget = 50_000_000
+  private static let stepsPerValue = 16
+  private static let stepsPerError = 128
 
   /// `base` is the path of the value itself. Errors of parts that equal their counterparts in `old`
   /// are left out, which Kubernetes calls ratcheting.
-  static func errors(
+  mutating func errors(
     in value: JSONValue, replacing old: JSONValue?, _ node: SchemaNode, at base: String = ""
   ) -> [FieldError] {
-    var check = ValueCheck()
-    check.check(value, old, node)
-    return check.findings.errors.map { error in
+    findings = Findings()
+    check(value, old, node)
+    if budget < 0 {
+      let detail = "validation is too expensive; make the value smaller or its schema simpler"
+      findings.errors = [FieldError(path: "", type: .tooLong, detail: detail)]
+    }
+    return findings.errors.map { error in
       var error = error
       error.path = FieldPath.joined(base, error.path)
       if error.path.isEmpty { error.path = FieldPath.rootText }
@@ -25,6 +34,8 @@ struct ValueCheck {
   }
 
   private mutating func check(_ value: JSONValue, _ old: JSONValue?, _ node: SchemaNode) {
+    budget -= Self.stepsPerValue
+    guard budget >= 0 else { return }
     let known = findings.errors.count
     checkType(of: value, node)
     if let limits = node.limits, !value.isNull { check(value, against: limits) }
@@ -39,7 +50,7 @@ struct ValueCheck {
   private mutating func check(_ items: [JSONValue], _ old: JSONValue?, _ node: SchemaNode) {
     guard let schema = node.items else { return }
     let counterparts = ListItems.counterparts(of: items, in: old, node)
-    for (index, item) in items.enumerated() {
+    for (index, item) in items.enumerated() where budget >= 0 {
       findings.path.push(.index(index))
       check(item, counterparts?[index], schema)
       findings.path.pop()
@@ -47,7 +58,10 @@ struct ValueCheck {
   }
 
   private mutating func check(_ object: JSONObject, _ old: JSONValue?, _ node: SchemaNode) {
-    for member in object.members {
+    budget -= Self.stepsPerValue * (object.count + node.required.count)
+    for member in object.members where budget >= 0 {
+      // Ratcheting would drop its errors, and a stored value may be too expensive to validate.
+      if node.isRoot, member.value == old?[member.name] { continue }
       if let schema = node.properties[member.name] ?? node.entries {
         findings.path.push(.field(member.name))
         check(member.value, old?[member.name], schema)
@@ -94,12 +108,16 @@ struct ValueCheck {
     checkBranches(of: value, limits)
     switch value {
     case .null, .bool: break
-    case .string(let text): check(text, limits)
+    case .string(let text):
+      budget -= text.utf8.count
+      check(text, limits)
     case .number(let number): check(number, limits)
     case .array(let items): check(items.count, of: "items", limits.items)
     case .object(let object): check(object.count, of: "properties", limits.members)
     }
-    if let choices = limits.choices, !choices.normalized.contains(value.withWholeNumber),
+    guard let choices = limits.choices else { return }
+    budget -= JSONSize(of: value).bytes
+    if !choices.normalized.contains(value.withWholeNumber),
       findings.errors.count < Findings.errorsMax
     {
       findings.unsupported("", value, choices.written.map { $0.string ?? $0.text() })
@@ -124,7 +142,7 @@ struct ValueCheck {
     } else if let (written, compiled) = limits.pattern {
       switch compiled.value {
       case .success(let pattern):
-        guard !pattern.matches(in: Bytes(text)) else { break }
+        guard !pattern.matches(in: Bytes(text), budget: &budget) else { break }
         inBody(.invalid, GoText.quoted(text), "should match '\(written)'")
       case .failure(let error):
         inBody(
@@ -186,6 +204,9 @@ struct ValueCheck {
     findings.errors = []
     defer { findings.errors = outer }
     check(value, nil, branch)
+    for error in findings.errors {
+      budget -= Self.stepsPerError + error.path.utf8.count + error.detail.utf8.count
+    }
     return findings.errors
   }
 
