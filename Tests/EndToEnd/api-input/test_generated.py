@@ -12,6 +12,7 @@ from input_lab import (
     JSON_PATCH,
     MERGE,
     OPEN,
+    PROTOBUF,
     SEED,
     STRATEGIC,
     TABLE,
@@ -176,6 +177,27 @@ class Generated(Case):
                 body = self.mutated(sample, fields)
                 with self.subTest(f"{method} {collection} {kind} {body!r:.1000}"):
                     accepted += self.write_and_read(method, kind, collection, sample, body)
+        self.assertGreater(accepted, 20)
+
+    def test_every_accepted_protobuf_body_can_be_read_and_deleted(self):
+        accepted = 0
+        for collection, sample, _ in self.samples():
+            # A dry run returns a body without a resourceVersion, which a create would refuse.
+            valid = self.expect(201, "POST", f"{collection}?dryRun=All", sample, accept=PROTOBUF)
+            # Later bytes are mostly the spec. Replacing bytes keeps the enclosing lengths valid.
+            for _ in range(40 if WHOLE else 4):
+                piece = self.random.choice([self.text().encode()[:8], self.random.randbytes(1), b"\xff\xff\x7f"])
+                start = max(self.random.randrange(len(valid) - len(piece)) for _ in range(2))
+                body = valid[:start] + piece + valid[start + len(piece):]
+                with self.subTest(f"{collection} {body!r:.3000}"):
+                    status, response = self.send("POST", collection, body, PROTOBUF)
+                    if status < 300:
+                        accepted += 1
+                        name = json.loads(response)["metadata"]["name"]
+                        try:
+                            self.check_readable(collection, name)
+                        finally:
+                            self.check_deletable(collection, name)
         self.assertGreater(accepted, 20)
 
     def test_every_object_can_be_read_after_a_write_to_a_subresource(self):
