@@ -1,12 +1,14 @@
 #define _GNU_SOURCE
 #include "Crash.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/uio.h>
+#include <time.h>
 #include <unistd.h>
 
 enum { HANDLER_STACK_BYTES = 128 * 1024 };
@@ -15,6 +17,8 @@ static const int fatal_signals[] = {SIGILL, SIGTRAP, SIGABRT, SIGBUS, SIGFPE, SI
 static struct sigaction previous_actions[NSIG];
 static __thread const char *thread_context;
 static __thread const char *thread_path;
+static __thread int32_t *thread_seconds;
+static __thread int32_t thread_seconds_max;
 
 static void write_line(int fd, const char *prefix) {
   struct iovec parts[] = {
@@ -49,4 +53,30 @@ void clinux_report_crashes(const uint8_t *context, const char *path) {
   if (stack.ss_sp != NULL) sigaltstack(&stack, NULL);
   static pthread_once_t once = PTHREAD_ONCE_INIT;
   pthread_once(&once, install_handlers);
+}
+
+static void count_second(int number) {
+  (void)number;
+  if (thread_context == NULL || thread_context[0] == 0) return;
+  if (++*thread_seconds <= thread_seconds_max) return;
+  write_line(STDERR_FILENO, "fatal: CPU time limit exceeded while processing ");
+  abort();
+}
+
+int clinux_abort_stalled_work(int32_t *seconds, int32_t limit) {
+  thread_seconds = seconds;
+  thread_seconds_max = limit;
+  struct sigaction action = {.sa_handler = count_second, .sa_flags = SA_RESTART};
+  struct sigevent event = {.sigev_notify = SIGEV_THREAD_ID, .sigev_signo = SIGVTALRM};
+  event._sigev_un._tid = gettid();
+  if (sigaction(SIGVTALRM, &action, NULL) != 0) return -errno;
+  // A thread of a pool may have all signals blocked.
+  sigset_t alarm;
+  sigemptyset(&alarm);
+  sigaddset(&alarm, SIGVTALRM);
+  pthread_sigmask(SIG_UNBLOCK, &alarm, NULL);
+  timer_t timer;
+  if (timer_create(CLOCK_THREAD_CPUTIME_ID, &event, &timer) != 0) return -errno;
+  struct itimerspec period = {.it_interval = {.tv_sec = 1}, .it_value = {.tv_sec = 1}};
+  return timer_settime(timer, 0, &period, NULL) == 0 ? 0 : -errno;
 }

@@ -9,4 +9,11 @@ extension CrashContext {
     _ = unsafe Unmanaged.passRetained(self)
     unsafe clinux_report_crashes(buffer, path ?? "")
   }
+
+  /// Aborts the process if one piece of work uses more CPU time than this, so that a stall is
+  /// reported like a crash. Call it once, after `reportCrashes` and on the same thread.
+  public func abortStalledWork(afterSeconds limit: Int32) throws(Errno) {
+    // Safety: `reportCrashes` keeps the counter alive.
+    _ = try check(unsafe clinux_abort_stalled_work(seconds, limit))
+  }
 }

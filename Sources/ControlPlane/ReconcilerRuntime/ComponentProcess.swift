@@ -19,6 +19,9 @@ public final class ComponentProcess {
   private var onStopped: (() -> Void)?
   public let metrics: ComponentMetrics
 
+  /// The CPU time for one key. All reconcilers share a thread, and their lease expires sooner.
+  private static let keySecondsMax: Int32 = 10
+
   /// Runs an errand, and hands its outcome over on the loop's thread.
   public typealias RunExternalCall = (ExternalCall, @escaping (ExternalCall.Outcome) -> Void) ->
     Void
@@ -36,13 +39,17 @@ public final class ComponentProcess {
     self.delegation = delegation
     var configuration = configuration
     configuration.formerLease = leaseFile?.former
-    do throws(Errno) {
-      configuration.crashes = try leaseFile?.crashLog.read() ?? []
-    } catch {
-      logger.warn("cannot read the crash log; no key is quarantined", ["error": error])
+    let crashContext = CrashContext()
+    configuration.crashContext = crashContext
+    crashContext.reportCrashes(appendingTo: leaseFile?.crashLog.path)
+    if let leaseFile {
+      do throws(Errno) {
+        configuration.crashes = try leaseFile.crashLog.read()
+        try crashContext.abortStalledWork(afterSeconds: Self.keySecondsMax)
+      } catch {
+        logger.warn("cannot set up the quarantine of keys", ["error": error])
+      }
     }
-    configuration.crashContext = CrashContext()
-    configuration.crashContext?.reportCrashes(appendingTo: leaseFile?.crashLog.path)
     let host = CoreHost(ControlComponent(configuration), on: loop)
     self.host = host
     metrics = ComponentMetrics(host.core.status)

@@ -7,14 +7,20 @@
 
   /// The description, terminated by a zero byte.
   @unsafe public let buffer: UnsafeMutablePointer<UInt8>
+  /// The seconds of CPU time that the described work has used. A signal handler counts them.
+  @unsafe public let seconds: UnsafeMutablePointer<Int32>
 
   // Safety: the buffer has `bytesMax + 1` bytes and lives as long as this object.
   public init() {
     unsafe buffer = .allocate(capacity: Self.bytesMax + 1)
+    unsafe seconds = .allocate(capacity: 1)
     clear()
   }
 
-  deinit { unsafe buffer.deallocate() }
+  deinit {
+    unsafe buffer.deallocate()
+    unsafe seconds.deallocate()
+  }
 
   /// Sets the description to `parts`, separated by spaces. Control characters become `?`.
   public func set(_ parts: String...) {
@@ -33,10 +39,14 @@
       count += length
     }
     unsafe buffer[count] = 0
+    unsafe seconds.pointee = 0
   }
 
   /// Marks the work as finished.
-  public func clear() { unsafe buffer[0] = 0 }
+  public func clear() {
+    unsafe buffer[0] = 0
+    unsafe seconds.pointee = 0
+  }
 
   /// The current description; empty between pieces of work.
   public var current: String { unsafe String(cString: buffer) }
