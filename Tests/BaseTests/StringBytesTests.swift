@@ -14,7 +14,7 @@ import Testing
 
   @Test func `equivalent spellings differ`() {
     let spellings = ["K", "\u{212A}", "a\u{323}\u{307}", "a\u{307}\u{323}"]
-    #expect(Set(spellings.map(ExactString.init)).count == 4)
+    #expect(Set(spellings.map { ExactString($0) }).count == 4)
     #expect(!["Kim"].contains(exactly: "\u{212A}im"))
   }
 

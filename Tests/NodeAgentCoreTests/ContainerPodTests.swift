@@ -40,7 +40,7 @@ import Testing
   private func file(_ harness: NodeHarness, _ name: String) -> String? {
     guard case .files(let files)? = harness.node.host.parts["u1"]?.volumes?.volumes.first?.backing
     else { return nil }
-    return files[name]?.bytes.text
+    return files[ExactString(name)]?.bytes.text
   }
 
   private static let mounting = #""image":"web:1","volumeMounts":[{"name":"v","mountPath":"/v"}]"#

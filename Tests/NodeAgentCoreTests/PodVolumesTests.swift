@@ -43,7 +43,7 @@ import Testing
   private func file(_ path: String, _ bytes: Bytes, _ mode: UInt32 = 0o644, owner: UInt32 = 0)
     -> VolumeContents.Backing
   {
-    .files([path: .init(bytes, mode: mode, owner: owner)])
+    .files([ExactString(path): .init(bytes, mode: mode, owner: owner)])
   }
 
   private var honoured: [(String, VolumeContents.Backing)] {
@@ -202,7 +202,7 @@ import Testing
       _ = try? StorageLimits(PodReader(pod["spec"], path: "spec")).excess { _ in .max }
       for volume in (try? contents(pod))?.volumes ?? [] {
         paths.insert(volume.name)
-        if case .files(let files) = volume.backing { paths.formUnion(files.keys) }
+        if case .files(let files) = volume.backing { paths.formUnion(files.keys.map(\.string)) }
       }
     }
     #expect(paths == ["v", "a", "b", "f", "t", "x/y", "8Ei"])

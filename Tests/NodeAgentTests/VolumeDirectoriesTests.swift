@@ -19,7 +19,7 @@ import Testing
 
   deinit { try? Mounts.removeTree(path) }
 
-  private func project(_ files: [String: Bytes], mode: UInt32 = 0o644) throws {
+  private func project(_ files: [ExactString: Bytes], mode: UInt32 = 0o644) throws {
     try folder.ensure(files.mapValues { .init($0, mode: mode) })
   }
 

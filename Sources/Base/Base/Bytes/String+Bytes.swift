@@ -90,10 +90,12 @@ extension Sequence<String> {
 }
 
 /// A string that is compared and ordered by its bytes, for use in sets and as a dictionary key.
-public struct ExactString: Hashable, Comparable, Sendable {
+public struct ExactString: Hashable, Comparable, ExpressibleByStringLiteral, Sendable {
   public let string: String
 
   public init(_ string: String) { self.string = string }
+
+  public init(stringLiteral string: String) { self.string = string }
 
   public static func == (left: Self, right: Self) -> Bool { left.string.hasBytes(of: right.string) }
 

@@ -207,7 +207,7 @@ struct NodeRestriction {
     let sources = volumes.flatMap { $0["projected"]?["sources"]?.array ?? [] }
     let tokens = sources.compactMap { $0["serviceAccountToken"] }
     let named = tokens.map { $0["audience"]?.string ?? "" }
-    let used = Set(named.flatMap { $0.isEmpty ? defaults : [$0] }.map(ExactString.init))
+    let used = Set(named.flatMap { $0.isEmpty ? defaults : [$0] }.map { ExactString($0) })
     for audience in claims.audiences
     where !used.contains(ExactString(audience)) && !isGranted(audience) {
       throw refusal(

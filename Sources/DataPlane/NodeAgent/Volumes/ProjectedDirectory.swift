@@ -22,7 +22,7 @@ struct ProjectedDirectory {
     return Files.exists(link) ? try Files.linkTarget(link) : "..0"
   }
 
-  func ensure(_ files: [String: VolumeContents.File]) throws(Errno) {
+  func ensure(_ files: [ExactString: VolumeContents.File]) throws(Errno) {
     let link = "\(path)/\(Self.current)"
     var version = try Self.version(at: path)
     if try !holds(files, in: "\(path)/\(version)") {
@@ -33,15 +33,17 @@ struct ProjectedDirectory {
       try Files.makeLink(draft, to: version)
       try Files.rename(draft, to: link)
     }
-    try show(Set(files.keys.compactMap { VolumePath.parts($0).first }), of: version)
+    try show(
+      Set(files.keys.compactMap { VolumePath.parts($0.string).first.map { ExactString($0) } }),
+      of: version)
   }
 
   private func holds(
-    _ files: [String: VolumeContents.File], in folder: String
+    _ files: [ExactString: VolumeContents.File], in folder: String
   ) throws(Errno) -> Bool {
     guard Files.exists(folder) else { return false }
     for (name, file) in files {
-      let place = "\(folder)/\(name)"
+      let place = "\(folder)/\(name.string)"
       guard Files.exists(place) else { return false }
       let status = try Files.status(place)
       guard status.kind == .file, status.mode == file.mode, status.group == owners.group,
@@ -53,16 +55,16 @@ struct ProjectedDirectory {
     return count == files.count
   }
 
-  private func write(_ files: [String: VolumeContents.File], to folder: String) throws(Errno) {
+  private func write(_ files: [ExactString: VolumeContents.File], to folder: String) throws(Errno) {
     try Files.removeTree(folder)
     try owners.makeFolder(folder, mode: 0o755)
     for (name, file) in files {
       var above = folder
-      for part in VolumePath.parts(name).dropLast() {
+      for part in VolumePath.parts(name.string).dropLast() {
         above += "/" + part
         try owners.makeFolder(above, mode: 0o755)
       }
-      let place = "\(folder)/\(name)"
+      let place = "\(folder)/\(name.string)"
       try Files.open(place, [.write, .create, .exclusive]).write(file.bytes)
       try Files.setOwner(place, user: owners.root + file.owner, group: owners.group)
       try Files.setMode(place, file.mode)
@@ -70,12 +72,13 @@ struct ProjectedDirectory {
   }
 
   /// Links the names at the top of a version, and removes other versions and their links.
-  private func show(_ names: Set<String>, of version: String) throws(Errno) {
-    let present = Set(try Files.list(path))
-    for name in names.subtracting(present) {
+  private func show(_ names: Set<ExactString>, of version: String) throws(Errno) {
+    let present = Set(try Files.list(path).map { ExactString($0) })
+    for name in names.subtracting(present).map(\.string) {
       try Files.makeLink("\(path)/\(name)", to: "\(Self.current)/\(name)")
     }
-    for name in present.subtracting(names).subtracting([Self.current, version]) {
+    for name in present.subtracting(names).map(\.string)
+    where name != Self.current && name != version {
       let place = "\(path)/\(name)"
       // Anything else is a container's subPath or mount point.
       let isLink = try Files.status(place, followLinks: false).kind == .link

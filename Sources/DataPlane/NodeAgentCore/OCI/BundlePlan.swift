@@ -38,7 +38,7 @@ public struct BundlePlan: Sendable {
       else { return nil }
       return "/" + parts.joined(separator: "/")
     }
-    return Set(paths.map(ExactString.init)).sorted().map(\.string)
+    return Set(paths.map { ExactString($0) }).sorted().map(\.string)
   }
 
   /// Throws where the image lacks its user, or the host what the container must be confined by.

@@ -63,7 +63,8 @@ struct ContainerMounts {
     _ source: String, at target: String, type: String, _ options: [String]
   ) -> JSONValue {
     [
-      "destination": .string("/" + steps(target).joined(separator: "/")), "type": .string(type),
+      "destination": .string("/" + steps(target).map(\.string).joined(separator: "/")),
+      "type": .string(type),
       "source": .string(source), "options": .strings(options),
     ]
   }
@@ -94,7 +95,9 @@ extension BindMount.Propagation {
   }
 }
 
-private func steps(_ path: String) -> [Substring] {
+private func steps(_ path: String) -> [ExactString] {
   // Each mount is compared with each other one, and splitting by characters is slow.
-  path.utf8.split(separator: UInt8(ascii: "/")).map(Substring.init).filter { $0 != "." }
+  path.utf8.split(separator: UInt8(ascii: "/")).map { ExactString(String(Substring($0))) }.filter {
+    $0 != "."
+  }
 }

@@ -114,7 +114,7 @@ struct PodVolumes: Equatable, Sendable {
       case .fixed(let backing): return backing
       case .pending(let reason): throw .absent(reason)
       case .projected(let parts):
-        var files: [String: VolumeContents.File] = [:]
+        var files: [ExactString: VolumeContents.File] = [:]
         for part in parts {
           for (place, bytes) in try part.files(
             sources: sources, tokens: tokens, fields: fields, cache: &fieldFiles)
@@ -126,7 +126,8 @@ struct PodVolumes: Equatable, Sendable {
                 expected: "at most \(Self.projectedBytesMax >> 20) MiB of projected files")
             }
             let mode = group == nil ? place.mode : place.mode | 0o440
-            files[place.path] = VolumeContents.File(bytes, mode: mode, owner: place.owner)
+            files[ExactString(place.path)] = VolumeContents.File(
+              bytes, mode: mode, owner: place.owner)
           }
         }
         return .files(files)

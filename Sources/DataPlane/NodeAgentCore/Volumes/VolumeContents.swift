@@ -26,7 +26,7 @@ public struct VolumeContents: Hashable, Sendable {
     case memory(bytesMax: Int64?)
     case host(HostPath)
     /// Files that the node keeps up to date, in memory, by their relative paths.
-    case files([String: File])
+    case files([ExactString: File])
   }
 
   public struct File: Hashable, Sendable {
