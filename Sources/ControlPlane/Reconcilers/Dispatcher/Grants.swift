@@ -51,8 +51,10 @@ struct Grants {
     return Plan([Step([give(source, to: pods)])])
   }
 
+  /// A pod with too many sources gets no grants. Its node refuses it and reports the limit.
   private static func sources(of pod: JSONObject) -> [ObjectKey] {
-    PodSources.allKeys(of: pod["spec"], in: pod["metadata"]?["namespace"]?.string ?? "")
+    let keys = PodSources.allKeys(of: pod["spec"], in: pod["metadata"]?["namespace"]?.string ?? "")
+    return keys.count <= PodSources.countMax ? keys : []
   }
 
   private static func isPublic(_ source: ObjectKey) -> Bool {

@@ -224,6 +224,11 @@ struct AgentPod: Sendable {
     }
     var reading = reading
     reading.runtime = runtime
+    let references = PodReferences(of: value.object ?? JSONObject())
+    guard references.configMaps.count + references.secrets.count <= PodSources.countMax else {
+      throw .invalid(
+        field: "spec", expected: "at most \(PodSources.countMax) ConfigMaps and Secrets")
+    }
     if runtime == .process {
       // Only the host's administrator can write a static pod.
       if !reading.isHollow, !StaticPod.isStatic(uid) {

@@ -29,9 +29,10 @@ final class PodSetup: Sendable {
       for container in try spec[list].list() { recipes.append(try ContainerRecipe(container)) }
     }
     self.recipes = recipes
+    var seen: Set<ObjectKey> = []
     pullSecrets = try spec["imagePullSecrets"].list().compactMap {
       PodSources.key(.secret, $0.value["name"]?.string ?? "", in: name.namespace)
-    }
+    }.filter { seen.insert($0).inserted }
     sources = PodSources.keys(of: spec.value, in: name.namespace) + volumes.sources + pullSecrets
   }
 

@@ -33,14 +33,16 @@ public struct ChangeSignal: Hashable, Sendable {
       if let name = container["name"]?.string, !volumes.isEmpty { mounted[name] = volumes }
     }
     var signals: [String: String] = [:]
+    var common: String?
     for entry in text.filter({ !$0.isWhitespace }).split(byte: ",") {
       let parts = entry.split(byte: "=", maxSplits: 1).map(String.init)
       if parts.count == 2 {
         signals[parts[0]] = parts[1]
-      } else {
-        signals.merge(mounted.mapValues { _ in String(entry) }) { own, _ in own }
+      } else if common == nil {
+        common = String(entry)
       }
     }
+    if let common { signals.merge(mounted.mapValues { _ in common }) { own, _ in own } }
     return signals.sorted { $0.key < $1.key }.map {
       ChangeSignal(container: $0.key, signal: $0.value, volumes: mounted[$0.key] ?? [])
     }
