@@ -40,6 +40,7 @@ public final class ProxyProcess {
       syncPeriod: settings.syncPeriod, hasStore: client != nil)
     let host = CoreHost(ProxyCore(configuration, entropy: Machine.randomWord()), on: loop)
     self.host = host
+    host.core.crashContext.reportCrashes()
     caller = client.map { StoreCaller(client: $0, logger: logger) { host.take(.store($0)) } }
     ingress = try client.map {
       try IngressServer(node: settings.node, client: $0, loop: loop, logger: logger) {

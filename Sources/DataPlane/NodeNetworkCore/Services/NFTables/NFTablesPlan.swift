@@ -78,7 +78,9 @@ public struct NFTablesPlan: Sendable {
       && timeouts.values == before.timeouts.values
       && sourceRanges.values == before.sourceRanges.values
     var steps = keepsLayout ? [] : layout.changes(from: before.layout)
-    for set in Set(old.keys).union(new.keys).sorted() where !steps.contains(.deleteSet(set)) {
+    var sets = Set(old.keys).union(new.keys)
+    for case .deleteSet(let set) in steps { sets.remove(set) }
+    for set in sets.sorted() {
       steps += NFTChange.turning(old[set] ?? [], into: new[set] ?? [], in: set)
     }
     return steps

@@ -88,6 +88,8 @@ public struct ProxyCore: Core, Sendable {
 
   public var report: ProxyReport { reporter.report }
 
+  public var crashContext: CrashContext { table.crashContext }
+
   public var frontendCount: Int { table.rows.count }
 
   /// The reason why the kernel does not hold the table; nil while it does.
@@ -164,10 +166,11 @@ public struct ProxyCore: Core, Sendable {
       reporter.report.repaired(differences: outcome.differences, at: moment.wall)
       effects.append(.warning("drift is repaired", "differences", "\(outcome.differences)"))
     }
-    for problem in outcome.problems where !report.problems.contains(problem) {
+    let problems = outcome.problems + table.problems
+    for problem in problems where !report.problems.contains(problem) {
       effects.append(.warning("a part of the network does not work", "reason", problem))
     }
-    reporter.report.problems = outcome.problems
+    reporter.report.problems = problems
     reporter.report.failure = nil
     guard let revision = news.revision else { return }
     if news.wantsAcknowledgement { drained.kernel = revision }

@@ -11,6 +11,8 @@ import Objects
 public struct NodeTable: Sendable {
   public private(set) var rows: [Frontend: VirtualService] = [:]
 
+  /// Receives the name of the Service whose rows are being computed.
+  let crashContext = CrashContext()
   /// There is one for each of the node's families.
   private var viewpoints: [Viewpoint]
   private var services: [ServiceName: Entry] = [:]
@@ -19,6 +21,8 @@ public struct NodeTable: Sendable {
   private var servicesWithNodePorts: Set<ServiceName> = []
   /// The Services whose rows depend on where their endpoints run.
   private var servicesByTopology: Set<ServiceName> = []
+  /// The Services that exceed the limits of a `Viewpoint`.
+  private var truncated: Set<ServiceName> = []
   /// The Services whose claims are out of date, each once. It is empty between calls.
   private var stale: [ServiceName] = []
 
@@ -32,6 +36,15 @@ public struct NodeTable: Sendable {
 
   public init(node: String, networks: [NodeNetwork]) {
     viewpoints = networks.map { Viewpoint(node: node, network: $0) }
+  }
+
+  /// Messages about the first Services that are served only in part.
+  var problems: [String] {
+    truncated.sorted().prefix(10).map {
+      "service \($0.namespace)/\($0.name) is served only in part; split it. Its addresses times "
+        + "ports may be \(Viewpoint.frontendsMax), these times endpoints \(Viewpoint.backendsMax), "
+        + "and its source ranges \(Viewpoint.sourceRangesMax)"
+    }
   }
 
   /// Takes in changed records, and returns the rows that differ afterwards, each once.
@@ -110,11 +123,18 @@ public struct NodeTable: Sendable {
 
   private mutating func renewClaims(of name: ServiceName, touching touched: inout [Frontend]) {
     guard var entry = services[name] else { preconditionFailure("a stale Service has an entry") }
+    crashContext.set("service", name.namespace, name.name)
+    defer { crashContext.clear() }
     for frontend in entry.claimed { claims[frontend]?.removeAll { $0.service == name } }
     touched += entry.claimed
 
-    let renewed = viewpoints.flatMap { viewpoint in
-      entry.record.map { viewpoint.claims(of: name, $0, slices: entry.slices) } ?? []
+    var renewed: [Claim] = []
+    truncated.remove(name)
+    for viewpoint in viewpoints {
+      guard let record = entry.record else { break }
+      var isTruncated = false
+      renewed += viewpoint.claims(of: name, record, slices: entry.slices, isTruncated: &isTruncated)
+      if isTruncated { truncated.insert(name) }
     }
     for claim in renewed { claims[claim.frontend, default: []].append(claim) }
     entry.claimed = renewed.map(\.frontend)

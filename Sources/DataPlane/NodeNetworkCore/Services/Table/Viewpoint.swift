@@ -34,22 +34,41 @@ struct Viewpoint {
     return exchange(&hostAddresses, with: own) != own
   }
 
-  /// Returns the rows that a Service wants on this node.
+  /// The limits of one Service. Its rows are the product of its ports and addresses, and all
+  /// Services share the capacity of the kernel's sets.
+  static let frontendsMax = 50_000
+  static let backendsMax = 250_000
+  /// Each source range is an nftables set, and the kernel creates sets in quadratic time.
+  static let sourceRangesMax = 5_000
+
+  /// Returns the rows that a Service wants on this node. Rows beyond the limits are left out, and
+  /// `isTruncated` is set.
   func claims(
-    of name: ServiceName, _ service: ServiceRecord, slices: [String: EndpointsRecord]
+    of name: ServiceName, _ service: ServiceRecord, slices: [String: EndpointsRecord],
+    isTruncated: inout Bool
   ) -> [Claim] {
     guard service.isProxied, let clusterIP = service.clusterIPs.first(of: network.family) else {
       return []
     }
+    let clients = service.sourceRanges.filter { $0.family == network.family }
+    var seen: Set<IPAddress> = []
+    let external = service.externalAddresses.filter { seen.insert($0).inserted }
     var claims: [Claim] = []
-    for port in service.ports {
+    var (frontendsLeft, backendsLeft) = (Self.frontendsMax, Self.backendsMax)
+    for port in service.ports where !isTruncated {
       let candidates = candidates(for: port, in: slices)
       func claim(
         _ kind: VirtualService.Kind, at endpoint: IPEndpoint, from clients: [IPRange]? = nil
       ) {
+        guard !isTruncated else { return }
         let row = row(kind, of: service, among: candidates, from: clients)
+        frontendsLeft -= 1
+        backendsLeft -= max(candidates.count, row.weights.values.reduce(0, +))
+        let ranges = clients?.count ?? 0
+        backendsLeft -= ranges
+        isTruncated = frontendsLeft < 0 || backendsLeft < 0 || ranges > Self.sourceRangesMax
         let frontend = Frontend(endpoint, port.transport)
-        guard mayServe(row, at: frontend) else { return }
+        guard !isTruncated, mayServe(row, at: frontend) else { return }
         claims.append(
           Claim(
             frontend: frontend, row: row, service: name, creationSeconds: service.creationSeconds))
@@ -58,11 +77,8 @@ struct Viewpoint {
       if let number = port.nodePort {
         for address in hostAddresses { claim(.nodePort, at: IPEndpoint(address, port: number)) }
       }
-      for address in service.externalAddresses {
-        claim(.externalIP, at: IPEndpoint(address, port: port.number))
-      }
+      for address in external { claim(.externalIP, at: IPEndpoint(address, port: port.number)) }
       for address in service.restrictedAddresses {
-        let clients = service.sourceRanges.filter { $0.family == network.family }
         claim(.externalIP, at: IPEndpoint(address, port: port.number), from: clients)
       }
     }
