@@ -69,6 +69,8 @@ public final class NodeAgent {
     agent.startsMax = max(2, Machine.processorCount)
     agent.volumeCheckInterval = .seconds(5)
     agent.entropy = Machine.randomWord()
+    agent.crashContext = CrashContext()
+    agent.crashContext?.reportCrashes()
     let host = CoreHost(AgentCore(agent), on: loop)
     self.host = host
     metrics = AgentMetrics(node: configuration.node, host: host)

@@ -41,6 +41,8 @@ extension AgentCore {
     switch event {
     case .kept(let kept):
       guard pods[kept.uid] != nil else { return }
+      configuration.crashContext?.set("pod", kept.uid)
+      defer { configuration.crashContext?.clear() }
       pods[kept.uid]?.isKeeping = false
       let reading = reading
       pods[kept.uid]?.take(kept, for: reading, at: turn.moment)
@@ -111,6 +113,8 @@ extension AgentCore {
 
   mutating func plan(_ uid: String, _ turn: inout Turn) {
     guard pods[uid]?.canPlan == true else { return }
+    configuration.crashContext?.set("pod", uid)
+    defer { configuration.crashContext?.clear() }
     if let due = pods[uid]?.checkSupervisor(now: turn.now) { wake(uid, at: due) }
     watchSources(of: uid, &turn)
     if pods[uid]?.awaitsSources == true { return }

@@ -43,6 +43,8 @@ public struct AgentCore: Core, Sendable {
     public var address = ""
     /// Seeds waits after failures, so that not all nodes come back at once.
     public var entropy: UInt64 = 0
+    /// Receives the uid of the pod that is being read or planned.
+    public var crashContext: CrashContext?
 
     public init(node: String, backoff: RestartBackoff = RestartBackoff()) {
       self.node = node
