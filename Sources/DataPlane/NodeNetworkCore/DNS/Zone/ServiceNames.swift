@@ -59,12 +59,18 @@ struct ServiceNames {
     return found.isEmpty ? nil : found.map(\.address.record)
   }
 
+  /// More SRV records than the largest message holds. Ports times endpoints can be far more.
+  private static let locationsMax = 8192
+
   /// Makes SRV records for the ports that `choose` picks. No proxy stands before the endpoints of a
   /// headless Service, so their own port numbers count.
   private func locations(_ choose: ([NamedPort]) -> [UInt16]) -> [RecordData] {
+    var remaining = Self.locationsMax
     func records(_ ports: [NamedPort], at targets: [DomainName]) -> [RecordData] {
-      choose(ports).flatMap { port in
-        targets.map { .srv(priority: 0, weight: 100, port: port, target: $0) }
+      choose(ports).flatMap { port -> [RecordData] in
+        let taken = targets.prefix(remaining)
+        remaining -= taken.count
+        return taken.map { .srv(priority: 0, weight: 100, port: port, target: $0) }
       }
     }
     guard let ownName else { return [] }
