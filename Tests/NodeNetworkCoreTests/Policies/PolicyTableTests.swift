@@ -33,6 +33,22 @@ import Testing
     #expect(names[0] != names[1] && names[0].count < 256)
   }
 
+  @Test func `keeps policies apart whose long names have the same checksum`() {
+    var table = PolicyTable(family: .v4)
+    let names = ["vrsvxkqp", "edknxurb"].map { String(repeating: "p", count: 120) + $0 }
+    #expect(PolicyRules.shortName(names[0]) == PolicyRules.shortName(names[1]))
+    for name in names {
+      let spec: JSONValue = ["podSelector": [:], "ingress": [["from": [["podSelector": [:]]]]]]
+      let policy = NetworkPolicy(namespace: "x", name: name, spec: spec)
+      table.take(.policy(namespace: "x", name: name, policy))
+    }
+    let pod = PolicyPod(
+      namespace: "x", addresses: [Story.address(0, .v4)], labels: [:], ports: [])
+    table.put(pod, in: "x", from: .agent(uid: "u"))
+    _ = table.takeChanges()
+    #expect(Set(table.layout.sets.map(\.name)).count { $0.hasPrefix("np/x/") } == 4)
+  }
+
   @Test func `a part that cannot be read allows nothing`() {
     let rule: JSONValue = [
       "from": [["ipBlock": ["cidr": "10.0.0.0/8", "except": ["::/9"]]], [:]],
@@ -135,7 +151,7 @@ private struct Story {
     ]
   }
 
-  private static func address(_ number: Int, _ family: IPFamily) -> IPAddress {
+  static func address(_ number: Int, _ family: IPFamily) -> IPAddress {
     IPAddress(family, bits: family == .v4 ? 10 << 24 : 0xFD << 120).advanced(by: UInt128(number))
   }
 

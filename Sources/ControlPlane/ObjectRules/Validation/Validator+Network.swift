@@ -152,6 +152,7 @@ extension Validator {
     within("spec") { validator in
       validator.ifObject("podSelector", of: spec) { $0.labelSelector($1) }
       for (list, peers) in [("ingress", "from"), ("egress", "to")] {
+        validator.policySize(list, of: spec, peers: peers)
         validator.each(list, of: spec) { validator, rule, _ in
           validator.each("ports", of: rule) { validator, port, _ in validator.policyPort(port) }
           validator.each(peers, of: rule) { validator, peer, _ in validator.policyPeer(peer) }
@@ -169,6 +170,17 @@ extension Validator {
         if !supported.contains(type) { validator.unsupported(nil, type, supported) }
       }
     }
+  }
+
+  /// Each selector and port name is an nftables set, and the kernel creates sets in quadratic time.
+  private mutating func policySize(_ list: String, of spec: JSONObject, peers: String) {
+    let (rules, setsMax) = (spec[list]?.array ?? [], 1024)
+    let selectors = rules.flatMap { $0[peers]?.array ?? [] }.count { $0["ipBlock"] == nil }
+    let names = Set(rules.flatMap { $0["ports"]?.array ?? [] }.compactMap { $0["port"]?.string })
+    guard selectors + names.count > setsMax else { return }
+    report(
+      .tooMany, list, value: String(selectors + names.count),
+      "must have at most \(setsMax) port names and peers with selectors")
   }
 
   private mutating func policyPort(_ port: JSONObject) {

@@ -14,20 +14,24 @@ struct PolicyRules: Sendable {
   private(set) var peers: [(set: NFTSet, group: PodGroup)] = []
   private(set) var namedPorts: [NFTSet] = []
   private(set) var chains: [NFTChain] = []
+  /// Distinguishes the policies of a namespace that have the same `shortName`.
+  let variant: Int
   private let stem: String
   private let family: IPFamily
 
   /// The kernel takes names of 255 bytes, and a policy's own may have 253.
   private static let nameBytesMax = 120
 
-  init(_ policy: NetworkPolicy, family: IPFamily) {
-    self.policy = policy
-    self.family = family
-    var name = policy.name
-    if name.utf8.count > Self.nameBytesMax {
-      name = "\(name.prefix(Self.nameBytesMax))_\(String(CRC32C.checksum(Bytes(name)), radix: 16))"
-    }
-    stem = "np/\(policy.namespace)/\(name)"
+  /// The name of a policy in the kernel. A user can choose long names that give the same result.
+  static func shortName(_ name: String) -> String {
+    guard name.utf8.count > nameBytesMax else { return name }
+    return "\(name.prefix(nameBytesMax))_\(String(CRC32C.checksum(Bytes(name)), radix: 16))"
+  }
+
+  init(_ policy: NetworkPolicy, family: IPFamily, variant: Int = 0) {
+    (self.policy, self.family, self.variant) = (policy, family, variant)
+    stem =
+      "np/\(policy.namespace)/\(Self.shortName(policy.name))\(variant > 0 ? "_\(variant)" : "")"
     subjects = NFTSet("\(stem)/pods", key: [.destinationAddress])
     for direction in NetworkPolicy.Direction.allCases {
       guard let rules = policy.rules(direction), !rules.isEmpty else { continue }

@@ -61,7 +61,9 @@ struct PolicyTable: Sendable {
     case .policy(let namespace, let name, let policy):
       let old = policies[namespace]?[name]
       guard old?.policy != policy else { return }
-      let new = policy.map { PolicyRules($0, family: family) }
+      let new = policy.map {
+        PolicyRules($0, family: family, variant: old?.variant ?? unusedVariant(for: $0))
+      }
       for case (.agent, let pod) in pods[namespace] ?? [:] {
         if let old { countAsSubject(-1, pod, of: old) }
         if let new { countAsSubject(1, pod, of: new) }
@@ -70,6 +72,13 @@ struct PolicyTable: Sendable {
       policies[namespace, default: [:]][name] = new
       if policies[namespace]?.isEmpty == true { policies[namespace] = nil }
     }
+  }
+
+  private func unusedVariant(for policy: NetworkPolicy) -> Int {
+    let name = PolicyRules.shortName(policy.name)
+    guard name != policy.name else { return 0 }
+    let alike = (policies[policy.namespace] ?? [:]).filter { PolicyRules.shortName($0.key) == name }
+    return alike.values.map { $0.variant + 1 }.max() ?? 0
   }
 
   /// Takes a pod that came or changed or, where `pod` is nil, went.
