@@ -47,6 +47,9 @@ extension ObjectRegistry {
     transaction.expect(.object(key), modRevision: 0)
     transaction.put(key, object)
     transaction.writes += allocations
+    if kind == .pod {
+      try ServiceAccountAdmission.checkSecrets(of: object, replacing: nil, in: view)
+    }
     try Self.keepBounds(of: kind, object, replacing: nil, in: view, into: &transaction)
   }
 

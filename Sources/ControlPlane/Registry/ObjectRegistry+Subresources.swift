@@ -38,6 +38,9 @@ extension ObjectRegistry {
     let errors = Validation.errors(
       in: object, replacing: current, of: key.kind, KindRules[key.kind], through: subresource)
     guard errors.isEmpty else { throw .invalid(key.kind, name: key.name, errors) }
+    if subresource == .ephemeralContainers {
+      try ServiceAccountAdmission.checkSecrets(of: object, replacing: current, in: view)
+    }
     try judge(object, attempt, in: view, admission, notes: &transaction.notes)
     transaction.expect(old.key, modRevision: old.modRevision)
     if Self.isLeaving(object, key.kind) {

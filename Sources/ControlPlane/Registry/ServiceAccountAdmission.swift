@@ -8,6 +8,7 @@ public import ReconcilerKit
 enum ServiceAccountAdmission {
   private static let mountPath = "/var/run/secrets/kubernetes.io/serviceaccount"
   private static let volumePrefix = "kube-api-access-"
+  private static let enforceAnnotation = "kubernetes.io/enforce-mountable-secrets"
   /// An hour, and seven seconds by which Kubernetes tells its own tokens from others.
   private static let tokenSeconds: Int64 = 3607
   private static let fileMode: Int64 = 0o644
@@ -42,6 +43,33 @@ enum ServiceAccountAdmission {
       }
     }
     return nil
+  }
+
+  /// Refuses a Secret that the pod newly uses, if its account enforces a list that lacks it.
+  static func checkSecrets(
+    of pod: JSONObject, replacing old: JSONObject?, in view: ClusterView
+  ) throws(Rejection) {
+    let meta = pod["metadata"]
+    // A pod that claims to be a mirror pod gets no default account.
+    let name = pod["spec"]?["serviceAccountName"]?.string ?? "default"
+    guard let key = PodSources.key(.serviceAccount, name, in: meta?["namespace"]?.string ?? ""),
+      let account = view[key], let enforced = account.meta.annotations[enforceAnnotation],
+      ["1", "t", "true"].contains(enforced.lowercased())
+    else { return }
+    var withoutPulls = pod
+    withoutPulls.edit("spec") { $0["imagePullSecrets"] = nil }
+    let pulls = (pod["spec"]?["imagePullSecrets"]?.array ?? []).compactMap { $0["name"]?.string }
+    let known = old.map { PodReferences(of: $0).secrets } ?? []
+    for (list, used) in [
+      ("secrets", PodReferences(of: withoutPulls).secrets), ("imagePullSecrets", Set(pulls)),
+    ] {
+      let allowed = (account.json[list]?.array ?? []).compactMap { $0["name"]?.string }
+      guard let secret = used.subtracting(allowed).subtracting(known).min() else { continue }
+      throw .forbidden(
+        .pod, name: meta?["name"]?.string ?? "",
+        reason: "secret \"\(secret)\" is not allowed because service account \(name) has the "
+          + "annotation \(enforceAnnotation) and does not list it in \(list)")
+    }
   }
 
   /// Into every container that has nothing else at its place.

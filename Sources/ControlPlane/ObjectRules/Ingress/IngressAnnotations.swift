@@ -15,7 +15,7 @@ public struct IngressAnnotations {
     "ingress.kubernetes.io", "nginx.org", "nginx.com", "f5.com", "haproxy.org", "haproxy.com",
     "haproxy-ingress.github.io", "konghq.com", "apisix.apache.org", "projectcontour.io",
     "ingress.pomerium.io", "haproxy.router.openshift.io", "higress.io", "zalando.org",
-    "ingress.cilium.io",
+    "ingress.cilium.io", "ingress.appscode.com", "bunkerweb.io", "k8s.ngrok.com",
   ]
   /// Parts of names that restrict access. Snippets, middlewares and plugins can contain any rule.
   private static let restrictingWords = [
@@ -24,7 +24,8 @@ public struct IngressAnnotations {
     "tls.options", "ssl-passthrough", "ssl-ciphers", "tls-minimum", "modsecurity", "owasp", "waf",
     "app-protect",
     "limit-rp", "limit-req", "limit-connections", "rate-limit", "snippet", "config-backend",
-    "middlewares", "plugin", "policies", "skipper-filter", "skipper-predicate",
+    "middlewares", "plugin", "policies", "skipper-filter", "skipper-predicate", "block-methods",
+    "http-allow-methods", "use-private-ip", "traffic-policy",
   ]
   private static let httpsSettings = [
     "ssl-redirect": "true", "force-ssl-redirect": "true", "redirect-to-https": "true",
@@ -61,7 +62,8 @@ public struct IngressAnnotations {
     case "router.entrypoints":
       let entryPoints = value.filter { $0 != " " }.split(byte: ",")
       return !entryPoints.contains { ["web", "websecure", "http", "https"].contains($0) }
-    default: return restrictingWords.contains { name.contains(bytes: $0) }
+    default:
+      return name.hasPrefix("headers.") || restrictingWords.contains { name.contains(bytes: $0) }
     }
   }
 

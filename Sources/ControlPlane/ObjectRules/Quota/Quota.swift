@@ -45,8 +45,9 @@ struct Quota {
       && selectors.allSatisfy { Self.isSelected(by: $0, json, kind) }
   }
 
-  /// Scopes are of pods; nothing else is within one.
+  /// Only pods and claims are in any scope.
   private static func isWithin(_ scope: String, _ json: JSONObject, _ kind: Kind) -> Bool {
+    if let name = className(for: scope, json, kind) { return !name.isEmpty }
     guard kind == .pod else { return false }
     let spec = json["spec"]
     let deadline = spec?["activeDeadlineSeconds"]?.int64
@@ -55,9 +56,18 @@ struct Quota {
     case "NotTerminating": return deadline.map { $0 < 0 } ?? true
     case "BestEffort": return quality(of: json) == "BestEffort"
     case "NotBestEffort": return quality(of: json) != "BestEffort"
-    case "PriorityClass": return spec?["priorityClassName"]?.string?.isEmpty == false
     case "CrossNamespacePodAffinity": return reachesOut(spec?["affinity"])
     default: return false
+    }
+  }
+
+  /// The class name that a scope selects by, or nil if it has none for this kind.
+  private static func className(for scope: String, _ json: JSONObject, _ kind: Kind) -> String? {
+    switch scope {
+    case "PriorityClass" where kind == .pod: json["spec"]?["priorityClassName"]?.string ?? ""
+    case "VolumeAttributesClass" where kind == .persistentVolumeClaim:
+      json["spec"]?["volumeAttributesClassName"]?.string ?? ""
+    default: nil
     }
   }
 
@@ -83,9 +93,7 @@ struct Quota {
     by expression: JSONValue, _ json: JSONObject, _ kind: Kind
   ) -> Bool {
     let scope = expression["scopeName"]?.string ?? ""
-    guard scope == "PriorityClass" else { return isWithin(scope, json, kind) }
-    guard kind == .pod else { return false }
-    let name = json["spec"]?["priorityClassName"]?.string ?? ""
+    guard let name = className(for: scope, json, kind) else { return isWithin(scope, json, kind) }
     let values = (expression["values"]?.array ?? []).compactMap(\.string)
     switch expression["operator"]?.string {
     case "In": return values.contains(name)

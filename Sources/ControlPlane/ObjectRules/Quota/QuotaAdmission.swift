@@ -42,9 +42,13 @@ public struct QuotaAdmission {
         throw forbidden("failed quota: \(quota.name): must specify \(missing)")
       }
     }
-    let delta = delta
-    let charges = quotas.map { quota in (quota, delta.only { quota.hard[$0] != nil }) }
-      .filter { !$0.1.names.isEmpty }
+    let (usage, oldUsage) = (QuotaUsage.of(object, kind), old.map { QuotaUsage.of($0, kind) })
+    let charges = quotas.map { quota -> (Quota, ResourceSums) in
+      var delta = usage
+      // An update can move the object into the quota's scope.
+      if let old, let oldUsage, quota.limits(old, kind) { delta.subtract(oldUsage) }
+      return (quota, delta.only { quota.hard[$0] != nil && delta[$0]?.isZero == false })
+    }.filter { !$0.1.names.isEmpty }
     guard charges.count <= Self.chargesMax else {
       throw forbidden("more than \(Self.chargesMax) quotas limit it")
     }
@@ -82,13 +86,6 @@ public struct QuotaAdmission {
     var rebased = latest
     rebased.edit("status") { $0["used"] = used.json }
     return rebased
-  }
-
-  /// What the object uses more than before; without what stays the same.
-  private var delta: ResourceSums {
-    var delta = QuotaUsage.of(object, kind)
-    if let old { delta.subtract(QuotaUsage.of(old, kind)) }
-    return delta.only { delta[$0]?.isZero == false }
   }
 
   /// Only what grows can be too much.

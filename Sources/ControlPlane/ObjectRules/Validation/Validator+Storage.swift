@@ -59,6 +59,7 @@ extension Validator {
   mutating func claimUpdate(_ object: JSONObject, replacing old: JSONObject) {
     var spec = object["spec"]?.object ?? JSONObject()
     let before = old["spec"]?.object ?? JSONObject()
+    claimClassUpdate(object, replacing: old)
     guard spec != before else { return }
     if (before["volumeName"]?.string ?? "").isEmpty { spec["volumeName"] = before["volumeName"] }
     if object["status"]?["phase"]?.string == "Bound" {
@@ -89,6 +90,17 @@ extension Validator {
       forbidden(
         "spec.resources.requests.storage", "field can not be less than status.capacity")
     }
+  }
+
+  /// Quotas count a claim in the class of its beta annotation, so that may only move to the spec.
+  private mutating func claimClassUpdate(_ object: JSONObject, replacing old: JSONObject) {
+    let name = "volume.beta.kubernetes.io/storage-class"
+    let before = old["metadata"]?["annotations"]?[name]
+    let after = object["metadata"]?["annotations"]?[name]
+    guard after != before, after != nil || object["spec"]?["storageClassName"] != before else {
+      return
+    }
+    invalid("metadata.annotations.\(name)", after?.string ?? "", "field is immutable")
   }
 
   // MARK: - PersistentVolume

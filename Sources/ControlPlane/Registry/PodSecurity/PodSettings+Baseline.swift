@@ -9,7 +9,7 @@ extension PodSettings {
     let isRestricted = standard.level == .restricted
     return [
       appArmor, isRestricted && standard.isAtLeast(22) ? nil : capabilities, hostNamespaces,
-      isRestricted ? nil : hostPaths, hostPorts, privileged, procMount, seLinux,
+      isRestricted ? nil : hostPaths, hostPorts, probeHosts, privileged, procMount, seLinux,
       !standard.isAtLeast(19) ? seccompAnnotations : isRestricted ? nil : seccomp, sysctls,
       hostProcess, processRuntime,
     ]
@@ -86,6 +86,23 @@ extension PodSettings {
         "hostPort",
         "\($0) \(users.count == 1 ? "uses" : "use") \(Self.plural("hostPort", numbers.count)) "
           + numbers.joined(separator: ", "))
+    }
+  }
+
+  /// The node connects to this host on behalf of the pod. `latest` is still 1.33, which allows it.
+  private var probeHosts: Violation? {
+    guard standard.minorVersion ?? 33 >= 34 else { return nil }
+    func hosts(_ container: JSONValue) -> [JSONValue] {
+      let handlers =
+        ["livenessProbe", "readinessProbe", "startupProbe"].map { container[$0] }
+        + ["postStart", "preStop"].map { container["lifecycle"]?[$0] }
+      return handlers.flatMap { [$0?["httpGet"], $0?["tcpSocket"]] }.compactMap { $0?["host"] }
+        .filter { $0 != "" }
+    }
+    return containers { !hosts($0).isEmpty }.map {
+      Violation(
+        "probe or lifecycle host",
+        "\($0) must not set the host to \(Self.quoted(Self.distinct(containers.flatMap(hosts))))")
     }
   }
 
