@@ -75,6 +75,9 @@ extension WriteRequest {
             + "and no existing object was found"))
     }
     try checkMayCreate(exchange)
+    // A manifest that was saved from another cluster has that cluster's version.
+    var object = object
+    object.edit("metadata") { $0["resourceVersion"] = nil }
     let transaction = try transaction([creation(of: object, exchange)], manager: manager)
     return try verdict(exchange, transaction, isDryRun: options.isDryRun, .whole, .created)
   }

@@ -242,8 +242,10 @@ public struct ManifestApply: Sendable {
     at now: WallTime
   ) throws(ManifestFailure) -> JSONObject {
     do throws(ApplyFailure) {
+      var json = manifest.json
+      if current == nil { json.edit("metadata") { $0["resourceVersion"] = nil } }
       return try ManagedFields.apply(
-        KindVersion.stored(manifest.json, of: manifest.kind),
+        KindVersion.stored(json, of: manifest.kind),
         to: current.map { ManagedFields.upgraded($0, to: manager) }, of: manifest.kind,
         by: manager, force: takesFields, at: now)
     } catch {
