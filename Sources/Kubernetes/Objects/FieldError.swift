@@ -9,6 +9,9 @@ public struct FieldError: Hashable, Sendable {
   public var value: String?
   public var detail: String
 
+  /// The limit for `value` and for `detail`.
+  public static let textBytesMax = 8192
+
   public enum ErrorType: String, Sendable {
     case required = "Required value"
     case invalid = "Invalid value"
@@ -26,8 +29,8 @@ public struct FieldError: Hashable, Sendable {
   public init(path: String, type: ErrorType, value: String? = nil, detail: String = "") {
     self.path = path.truncated(bytesMax: 4096)
     self.type = type
-    self.value = value?.truncated(bytesMax: 8192)
-    self.detail = detail.truncated(bytesMax: 8192)
+    self.value = value?.truncated(bytesMax: Self.textBytesMax)
+    self.detail = detail.truncated(bytesMax: Self.textBytesMax)
   }
 }
 

@@ -23,8 +23,8 @@ public struct Pattern: Sendable {
     return matches(in: text, budget: &budget)
   }
 
-  /// Like `matches(in:)`, and subtracts its steps from `budget`. If that becomes negative, the search
-  /// gives up and its result has no meaning.
+  /// Like `matches(in:)`, and subtracts its steps from `budget`. If that becomes negative, the
+  /// search gives up and its result has no meaning.
   public func matches(in text: Bytes, budget: inout Int) -> Bool {
     var search = Search<NoNotes>(program, in: text)
     // Preparing a search clears one word for each instruction.

@@ -21,7 +21,8 @@ struct ProxyLinks: Equatable, Sendable {
     return path.starts(with: prefix.utf8) ? Array(path) : Array(prefix.utf8) + path
   }
 
-  /// Returns a page of HTML with its links rewritten, and every other byte as it was.
+  /// Returns a page of HTML with its links rewritten, and every other byte as it was. The page is
+  /// returned unchanged if it would grow too much, because the client chooses the prefix.
   func page(_ page: [UInt8]) -> [UInt8] {
     var rewritten: [UInt8] = []
     var copied = 0
@@ -31,6 +32,7 @@ struct ProxyLinks: Equatable, Sendable {
         guard Self.attributes.contains(name) else { continue }
         rewritten += page[copied..<value.startIndex] + link(value)
         copied = value.endIndex
+        guard rewritten.count <= 4 * ProxiedResponse.pageBytesMax else { return page }
       }
       if Self.textElements.contains(element) { markup.skip(past: "</\(element)") }
     }

@@ -136,7 +136,7 @@ struct Validator {
 
   @inline(never)
   mutating func invalid(_ field: String? = nil, _ text: String, _ detail: String) {
-    report(.invalid, field, value: GoText.quoted(text), detail)
+    report(.invalid, field, value: Self.quoted(text), detail)
   }
 
   @inline(never)
@@ -152,12 +152,17 @@ struct Validator {
 
   @inline(never)
   mutating func duplicate(_ field: String? = nil, _ text: String) {
-    report(.duplicate, field, value: GoText.quoted(text))
+    report(.duplicate, field, value: Self.quoted(text))
   }
 
   @inline(never)
   mutating func unsupported(_ field: String? = nil, _ value: String, _ supported: [String]) {
-    report(.unsupported, field, value: GoText.quoted(value), Self.supported(supported))
+    report(.unsupported, field, value: Self.quoted(value), Self.supported(supported))
+  }
+
+  /// Quotes only as much as a `FieldError` keeps. Hundreds of errors can have the same long value.
+  private static func quoted(_ text: String) -> String {
+    GoText.quoted(text.truncated(bytesMax: FieldError.textBytesMax))
   }
 
   static func supported(_ values: [String]) -> String {

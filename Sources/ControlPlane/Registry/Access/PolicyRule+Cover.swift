@@ -5,18 +5,29 @@ import Base
 extension PolicyRule {
   /// A rule is taken apart into at most this many; one that has more counts as not covered.
   static let partsMax = 2_000
+  /// The string comparisons in one call of `missing`. After that, no rule counts as covered.
+  private static let comparisonsMax = 100_000_000
 
   /// What `held` does not cover of `wanted`, in small rules: one group, resource and name, or one
   /// path, each with the verbs that are missing.
   public static func missing(from held: [PolicyRule], of wanted: [PolicyRule]) -> [PolicyRule] {
     var missing: [PolicyRule] = []
-    for rule in wanted where !held.contains(where: { $0.covers(rule) }) {
+    var budget = comparisonsMax
+    func isCovered(_ rule: PolicyRule) -> Bool {
+      for holder in held {
+        budget -= holder.comparisons(with: rule)
+        guard budget >= 0 else { return false }
+        if holder.covers(rule) { return true }
+      }
+      return false
+    }
+    for rule in wanted where !isCovered(rule) {
       // Each rule can expand to thousands of parts, so further rules are reported whole.
       guard missing.count < partsMax, let parts = rule.parts else {
         missing.append(rule)
         continue
       }
-      missing += parts.filter { part in !held.contains { $0.covers(part) } }
+      missing += parts.filter { !isCovered($0) }
     }
     return joined(missing)
   }
@@ -31,6 +42,13 @@ extension PolicyRule {
     return Self.all(rule.groups, in: groups)
       && (resources.contains("*") || rule.resources.allSatisfy(hasResource))
       && (names.isEmpty || !rule.names.isEmpty && rule.names.allSatisfy(names.contains(exactly:)))
+  }
+
+  /// An upper bound on the cost of `covers`.
+  private func comparisons(with rule: PolicyRule) -> Int {
+    var count = 16 + verbs.count * rule.verbs.count + groups.count * rule.groups.count
+    count += resources.count * rule.resources.count + names.count * rule.names.count
+    return count + paths.count * rule.paths.count
   }
 
   private static func all(_ texts: [String], in list: [String]) -> Bool {

@@ -36,8 +36,8 @@ public struct JSONPath: Sendable {
 
   init(steps: [Step]) { self.steps = steps }
 
-  /// Returns the first value that the path selects, or nil if it selects none within `budget` steps.
-  /// Repeated `..` would otherwise take exponential time.
+  /// Returns the first value that the path selects, or nil if it selects none within `budget`
+  /// steps. Repeated `..` would otherwise take exponential time.
   public func first(in value: JSONValue, budget: inout Int) -> JSONValue? {
     var pending = [(value: value, step: 0)]
     while budget > 0, let (value, step) = pending.popLast() {

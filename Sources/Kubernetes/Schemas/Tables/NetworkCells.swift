@@ -63,18 +63,19 @@ extension TableRows {
     .name, .init("Endpoints", "Addresses and ports behind the service."), .age,
   ]) { row in
     var texts: [String] = []
+    var count = 0
     for subset in row.json["subsets"]?.array ?? [] {
       let addresses = (subset["addresses"]?.array ?? []).compactMap { $0["ip"]?.string }
-      guard let ports = subset["ports"]?.array, !ports.isEmpty else {
-        texts += addresses
-        continue
-      }
-      for port in ports {
+      let ports = subset["ports"]?.array ?? []
+      count += addresses.count * max(1, ports.count)
+      if ports.isEmpty { texts += addresses }
+      // The product of addresses and ports can be large, and the cell shows only three.
+      for port in ports where texts.count < 3 {
         let number = port["port"]?.int64 ?? 0
         texts += addresses.map { $0.utf8.contains(0x3A) ? "[\($0)]:\(number)" : "\($0):\(number)" }
       }
     }
-    return [row.name, Absent.orNone(CellList.text(texts)), row.age]
+    return [row.name, Absent.orNone(CellList.text(texts, of: count)), row.age]
   }
 
   private static let endpointSlice = TableRows([

@@ -190,10 +190,15 @@ enum Absent {
 
 /// Lists as cells hold them.
 enum CellList {
-  /// At most so many, and how many more there are: `80,81,82 + 1 more...`
-  static func text(_ elements: [String], max: Int = 3, separator: String = ",") -> String {
+  /// The first `max` of `count` elements, and the number of the others: `80,81,82 + 1 more...`
+  static func text(
+    _ elements: [String], of count: Int? = nil, max: Int = 3, separator: String = ","
+  )
+    -> String
+  {
     let shown = elements.prefix(max).joined(separator: separator)
-    return elements.count > max ? "\(shown) + \(elements.count - max) more..." : shown
+    let others = (count ?? elements.count) - max
+    return others > 0 ? "\(shown) + \(others) more..." : shown
   }
 
   /// `a=b,c=d`, by the terms' text (labels.FormatLabels); `<none>` for no labels.

@@ -10,6 +10,8 @@ struct RuleCheck {
   private(set) var warnings: [String] = []
   var path = FieldPath()
   private var budget = RuleCheck.objectCostMax
+  /// A constant rule costs nothing, so the number of evaluations has a limit too.
+  private var evaluationsLeft = 1_000_000
   /// No further rule runs once a budget is spent.
   private var isStopped = false
 
@@ -110,6 +112,11 @@ struct RuleCheck {
   {
     let granted = min(budget, Self.ruleCostMax)
     var left = granted
+    evaluationsLeft -= 1
+    guard evaluationsLeft >= 0 else {
+      (budget, isStopped) = (0, true)
+      throw .overBudget
+    }
     do {
       let value = try expression.evaluate(variables, budget: &left)
       budget -= granted - left
