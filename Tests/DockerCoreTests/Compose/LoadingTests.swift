@@ -1,7 +1,8 @@
 import Base
-import DockerCore
 import JSON
 import Testing
+
+@testable import DockerCore
 
 @Suite struct `Loading compose files` {
   @Test(arguments: [
@@ -103,6 +104,13 @@ import Testing
     let finding = try #require(Folder(web: key).findings.first)
     #expect(finding.isRefusal && finding.place == "compose.yaml:4")
     #expect(finding.message.contains(words))
+  }
+
+  @Test func `a tmpfs is read-only on request, and its ignored options are named`() throws {
+    let project = try Folder(web: "tmpfs: ['/t:ro,noexec,size=1m,mode=700', '/u:rw']").project()
+    let mounts = try #require(project.service(named: "web")).mounts
+    #expect(mounts.map(\.isReadOnly) == [true, false])
+    #expect(project.findings.count { "\($0)".contains("noexec,mode=700 has no effect") } == 1)
   }
 
   @Test func `a damaged file is refused, or its config makes the same objects`() throws {

@@ -87,6 +87,18 @@ extension Mount {
   init(tmpfs field: Field) throws(Finding) {
     let (path, options) = try field.text().cut(at: ":")
     self.init(source: try Self.memory(options: options ?? "", in: field), target: path)
+    isReadOnly = (options ?? "").split(byte: ",").last { $0 == "ro" || $0 == "rw" } == "ro"
+  }
+
+  /// A warning that names the options of a `tmpfs` entry that have no effect.
+  static func warning(tmpfs field: Field) throws(Finding) -> Finding? {
+    let ignored = (try field.text().cut(at: ":").tail ?? "").split(byte: ",").filter {
+      !$0.hasPrefix("size=") && !["ro", "rw", "exec", "suid", "dev", "mode=1777"].contains($0)
+    }
+    guard !ignored.isEmpty else { return nil }
+    return field.warning(
+      "\(ignored.joined(separator: ",")) has no effect: every user may write and run programs there"
+    )
   }
 
   private static func memory(options: String, in field: Field) throws(Finding) -> Source {

@@ -128,6 +128,9 @@ public struct Service: Sendable {
       mounts.append(mount)
     }
     mounts += try field["tmpfs"]?.list().map(Mount.init(tmpfs:)) ?? []
+    for entry in try field["tmpfs"]?.list() ?? [] {
+      if let warning = try Mount.warning(tmpfs: entry) { findings.append(warning) }
+    }
     if let size = try field["shm_size"]?.bytes() {
       mounts.append(Mount(source: .memory(bytesMax: size), target: "/dev/shm"))
     }
