@@ -190,6 +190,13 @@ extension ControlComponent {
           ["reconciler", hosted[index].name], ["operations", "\(operations)"],
           ["bytes", "\(bytes)"],
         ])
+      if case .key(let key) = key, let object = view.source(of: key) {
+        warn(
+          about: object, "TransactionTooLarge",
+          "The \(hosted[index].name) reconciler needs over \(Bounds.operationsMax) operations or "
+            + "\(Bounds.requestBytesMax) bytes in one transaction. Split the object or make it smaller."
+        )
+      }
       hosted[index].tally.rejections += 1
       hosted[index][run: key]?.fail()
       return

@@ -331,6 +331,8 @@ long as a node's heartbeat stands, API servers answer with a `renewTime` of now,
 | JSON patch | 10,000 operations, 3 MiB copied, 2^26 array elements shifted | 413 |
 | strategic merge patch | 8 entries for the same list element | 400 |
 | defaults of a custom schema | 1.5 MiB for each object | 422 |
+| port names and peers with selectors in a NetworkPolicy | 1,024 for each direction | 422 |
+| comparison of a role with its author's permissions | 100 million steps, about 3,000 rules on each side | 403 |
 | consecutive Unicode combining marks | 128 | 400; 404 in a URL |
 
 The store decides about objects over 1,536 KiB, by its `--max-request-bytes`; a dry run does not ask it.
@@ -1246,7 +1248,8 @@ of a process that a hook leaves running is discarded.
 - An HTTP probe reads the whole answer, up to 16 MiB, within its time-out.
 - After expansion, a variable or argument must be smaller than 128 KiB. A container may have 2 MiB of them, or with more than eight
   containers an equal share of 16 MiB. A container above that waits with `CreateContainerConfigError`.
-- A pod may have 256 containers, 256 init containers, 1,024 volumes, and 64 MiB of files from ConfigMaps, Secrets and the downward API.
+- A pod may have 256 containers, 256 init containers, 1,024 volumes, 1,024 ConfigMaps and Secrets, and 64 MiB of files from these and
+  the downward API.
 - An image may have 200 layers. What a container writes outside the pod's volumes is never synced, and goes with it.
 - `resources.claims` and huge pages are refused. Extended resources are counted, but bring no devices. The number of a
   pod's processes is not limited.
@@ -1361,11 +1364,11 @@ The kind is served when the first `apply` returns: there is nothing to wait for.
 
 | | |
 |---|---|
-| schema | Unknown fields are dropped, defaults are set, and the rest is checked. An update may leave a wrong value as it is. |
-| `x-kubernetes-validations` | Rules in CEL, with Kubernetes' libraries and limits of cost. Patterns take linear time. |
+| schema | Unknown fields are dropped, defaults are set, and the rest is checked. An update may leave a wrong value as it is. An object whose patterns and `allOf`, `anyOf` or `oneOf` take over 50 million steps is refused. |
+| `x-kubernetes-validations` | Rules in CEL, with Kubernetes' libraries and limits of cost, and a million evaluations for each object. Patterns take linear time. |
 | `x-kubernetes-list-type`, `-map-type` | Server-side apply merges by them. |
 | `subresources` | `status` is written apart from the rest. `scale` serves `kubectl scale`, autoscalers and disruption budgets. |
-| `additionalPrinterColumns`, `categories` | `kubectl get` shows them, and finds the kind by them. |
+| `additionalPrinterColumns`, `categories` | `kubectl get` shows the first 100 columns, and finds the kind by its categories. Cells are empty once a row costs 16 times the size of its object. |
 | `selectableFields` | `--field-selector spec.color=red` takes them. |
 
 Custom objects go with their owner and with their namespace, and may own any other object. A quota counts them as
@@ -2516,8 +2519,8 @@ as `edge=true`; `off` deletes the class.
 
 ## Annotations of other controllers
 
-Keelson recognizes those of ingress-nginx, NGINX, Traefik, HAProxy, Kong, APISIX, Contour, Pomerium, Higress, Skipper, Cilium and cloud load
-balancers. A restriction on a backend Service makes the rules that use it answer 503.
+Keelson recognizes those of ingress-nginx, NGINX, Traefik, HAProxy, Kong, APISIX, Contour, Pomerium, Higress, Skipper, Cilium, Voyager,
+BunkerWeb, ngrok and cloud load balancers. A restriction on a backend Service makes the rules that use it answer 503.
 
 | Annotation | Effect |
 |---|---|
@@ -4133,7 +4136,7 @@ kubectl label namespace shop pod-security.kubernetes.io/enforce=baseline pod-sec
 
 Each label takes `privileged`, `baseline` or `restricted`. Without a `warn` label the enforced level also warns.
 `enforce-version`, `warn-version` and `audit-version` pin a level to its definition in a release of Kubernetes, such as `v1.25`.
-The default, `latest`, is that of 1.33. Any other value is refused.
+The default, `latest`, is that of 1.33. From `v1.34` on, `baseline` also forbids a `host` in probes and hooks. Any other value is refused.
 
 ## Levels
 
@@ -4492,7 +4495,7 @@ An object whose stored value cannot be decoded is logged, gets an `UnreadableObj
 | unreadable | effect |
 |---|---|
 | any object | Its dependents and its quota usage stay. Foreground and orphaning deletions in its namespace wait. Deleting the namespace removes it. |
-| Pod | It keeps running, but leaves its Services' endpoints. Its controller does not replace it and reports `FailedCreate`. Deleted claims of its namespace wait. |
+| Pod | It keeps running, but leaves its Services' endpoints. Its controller does not replace it and reports `FailedCreate`. A scheduler that has read it earlier still counts its requests. Deleted claims of its namespace wait. |
 | PersistentVolumeClaim | Its volume is not released. |
 | Service, EndpointSlice, Ingress, NetworkPolicy | Nodes keep the last rules. |
 | ResourceQuota, LimitRange | Controllers create nothing in its namespace. |
@@ -4507,10 +4510,16 @@ If a controller manager or scheduler crashes, its log names the work:
 fatal: crashed while processing reconciler job revision 812 key /registry/jobs/default/backup
 ```
 
-With `--lease-file F`, which `up` and `init` set, the process also appends this to `F.crashes`. SIGKILL adds nothing. After two crashes on
+API servers name the request in the same way, node agents the pod, and proxies the Service.
+
+With `--lease-file F`, which `up` and `init` set, the process also appends this to `F.crashes`, and aborts itself if one key takes more
+than 10 s of CPU time. SIGKILL adds nothing. After two crashes on
 one key, that reconciler skips the key in that copy, records a `Quarantined` event, and counts it in `keelson_component_quarantined_keys`.
 The quarantine ends when the object changes or is deleted, or when a newer executable starts. Work that belongs to no
 existing object is retried after 5 minutes.
+
+An object gets a `TransactionTooLarge` event if one step for it exceeds a store transaction, as for a StatefulSet with over 120 claim
+templates.
 
 """#),
   ManualPage(topic: "registry", title: "The cluster's own registry", text: #"""
@@ -4945,6 +4954,9 @@ keelson proxy --cleanup       # after its end: removes the rules and routes of b
   `net.ipv4.conf.all.arp_ignore` is 1.
 - Whoever may set `externalIPs` can intercept the cluster's traffic to those addresses. Ones in the pod or service range
   are ignored. An address and port that two Services want goes to a node port, else to the older Service.
+- On a node, a Service may have 50,000 pairs of address and port, 250,000 endpoints over all of these, and 5,000 source ranges. The rest
+  is not served, and the proxy reports that. With nftables all Services share 190,000 pairs and 750,000 endpoints: limit their number
+  with a ResourceQuota.
 - Topology hints and the annotation `topology-mode` are ignored: use `trafficDistribution`.
 - A UDP flow to an external IP that was given up while no proxy ran keeps its endpoint until it falls silent.
 
@@ -5238,6 +5250,7 @@ next to an `https://` URL, and about the default peer URL.
 - A full disk stops a member with a message that says so. Nothing acknowledged is lost.
 - While a `DeleteRange` of very many keys is applied, the member keeps its office, but other requests wait: none may see
   half of a revision. A `Txn`, the end of a lease and the installing of a peer's snapshot run in one go, however large.
+- A `Txn` is refused if its ranges together cover more than 4,000,000 keys, and more than eight times all keys.
 - A `Txn` that reads further ranges after 256 MiB of response is executed, but returns an error that says so.
 - Where etcd's versions differ, the store answers as 3.6 does. `Tests/EndToEnd/store/differences.py` lists the cases.
 - After a restart, or with a new leader, a lease has what was left of it at the last write; etcd gives it its whole time
@@ -5808,6 +5821,8 @@ Earlier releases did not enforce the following. Check whether your cluster depen
 | a host process in a `baseline` or `restricted` namespace | new pods are refused | `pod-security` |
 | an AppArmor annotation that the node cannot enforce | the container does not start again | `confinement` |
 | seccomp `RuntimeDefault` | containers cannot create namespaces; image builds need the same release on nodes and control hosts | `confinement` |
+| `kubernetes.io/enforce-mountable-secrets` on a ServiceAccount | new pods may use only the Secrets that it lists | |
+| a ResourceQuota with the scope `VolumeAttributesClass` | it limits claims | |
 | requests for all of a node's memory | part of it is reserved for the host | `nodes` |
 | a store member that requires client certificates but listens on `http://` | the member does not start | `store` |
 

@@ -13,6 +13,7 @@ struct DaemonRollout {
   private let template: DaemonTemplate
   private let census: DaemonCensus
   private let control: PodControl
+  private lazy var creationsMax = control.creationsMax
   private var random: PRNG
   private var decision = SetDecision()
 
@@ -135,7 +136,7 @@ struct DaemonRollout {
   private mutating func create(on site: Site) {
     let backoff = site.lastEnded.map { DaemonBackoff(after: $0, now: set.now) }
     if let wait = backoff?.wait, wait > .zero { return decision.waits.append(wait) }
-    guard decision.steps.count < PodControl.burst else { return }
+    guard decision.steps.count < creationsMax else { return }
     let pod = template.pod(
       named: ObjectNames.generated("\(set.object.meta.name)-", &random), on: site.node.meta.name,
       revision: set.head, annotations: backoff?.annotations ?? [:])

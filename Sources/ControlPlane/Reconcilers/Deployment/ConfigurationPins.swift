@@ -54,9 +54,10 @@ struct ConfigurationPins: Equatable {
   /// Lists the sources that a template can pin, each once.
   static func sources(of template: JSONValue) -> [Source] {
     var sources: [Source] = []
+    var seen: Set<Source> = []
     _ = renaming(template) { source in
       let isName = !source.name.isEmpty && !source.name.contains(where: "/=,".contains)
-      if isName, source.name != PodSources.rootCertificates, !sources.contains(source) {
+      if isName, source.name != PodSources.rootCertificates, seen.insert(source).inserted {
         sources.append(source)
       }
       return nil

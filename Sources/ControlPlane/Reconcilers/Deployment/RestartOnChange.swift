@@ -33,11 +33,13 @@ public struct RestartOnChange: Reconciler {
   ) -> Plan {
     guard case .key(let place) = key, let deployment = view[place] else { return .nothing }
     let before = deployment.meta.annotations[Self.noteAnnotation] ?? ""
-    let noted = before.split(byte: ",").map(String.init)
+    let noted = Dictionary(
+      before.split(byte: ",").map { (String($0.prefix { $0 != "=" }), String($0)) }
+    ) { first, _ in first }
     var changed: [String] = []
     let note = Self.sources(of: deployment).map { source in
       let name = "\(source.kind.name)/\(source.name)"
-      let old = noted.first { $0.hasPrefix(name + "=") }
+      let old = noted[name]
       // A source that is gone restarts nothing: the new pods might not be able to begin.
       guard let object = view[source] else { return old ?? "\(name)=none" }
       let new = "\(name)=\(Self.digest(of: object))"

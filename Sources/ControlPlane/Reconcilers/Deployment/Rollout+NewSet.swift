@@ -90,13 +90,12 @@ extension Rollout {
     return Step([.update(from: set.object, to: object)], guards: [.unchanged(deployment)])
   }
 
-  /// The revisions that the set was before, the last 2,000 characters of them.
+  /// The earlier revisions of a ReplicaSet, limited to the last 2,000 bytes.
   private func history(_ annotations: [String: String], adding revision: String) -> String {
-    var revisions = (annotations[RolloutAnnotation.revisionHistory] ?? "").split(byte: ",")
+    var revisions = (annotations[RolloutAnnotation.revisionHistory] ?? "").split(byte: ",")[...]
     revisions.append(revision[...])
-    while revisions.count > 1, revisions.reduce(-1, { $0 + $1.utf8.count + 1 }) > 2000 {
-      revisions.removeFirst()
-    }
+    var length = revisions.reduce(-1) { $0 + $1.utf8.count + 1 }
+    while revisions.count > 1, length > 2000 { length -= revisions.removeFirst().utf8.count + 1 }
     return revisions.joined(separator: ",")
   }
 

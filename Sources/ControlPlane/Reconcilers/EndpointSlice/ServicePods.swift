@@ -81,12 +81,15 @@ struct ServicePods {
   /// The numbers that the Service's ports have on a pod: a port with a name that the pod does not
   /// know is left out (endpoint-slice-controller FindPort).
   func ports(on pod: StoredObject) -> [EndpointPort] {
-    ports.compactMap { port in
+    var named: [[String]: Int64]?
+    return ports.compactMap { port in
       let transport = port["protocol"]?.string ?? "TCP"
       let number: Int64?
       switch IntOrString(json: port["targetPort"]) {
       case .int(let value) where value != 0: number = Int64(value)
-      case .string(let name): number = Self.port(named: name, transport, of: pod)
+      case .string(let name):
+        named = named ?? Self.namedPorts(of: pod)
+        number = named?[[name, transport]]
       case .int, nil: number = port["port"]?.int64
       }
       return number.map {
@@ -97,20 +100,20 @@ struct ServicePods {
     }
   }
 
-  private static func port(
-    named name: String, _ transport: String, of pod: StoredObject
-  ) -> Int64? {
+  /// A pod's port numbers by name and protocol. The first port with a name wins.
+  private static func namedPorts(of pod: StoredObject) -> [[String]: Int64] {
     let spec = pod.json["spec"]
     let sidecars = (spec?["initContainers"]?.array ?? []).filter {
       $0["restartPolicy"]?.string == "Always"
     }
-    for container in (spec?["containers"]?.array ?? []) + sidecars {
-      for port in container["ports"]?.array ?? []
-      where port["name"]?.string == name && port["protocol"]?.string ?? "TCP" == transport {
-        return port["containerPort"]?.int64
+    var numbers: [[String]: Int64] = [:]
+    for container in ((spec?["containers"]?.array ?? []) + sidecars).reversed() {
+      for port in (container["ports"]?.array ?? []).reversed() {
+        guard let name = port["name"]?.string else { continue }
+        numbers[[name, port["protocol"]?.string ?? "TCP"]] = port["containerPort"]?.int64
       }
     }
-    return nil
+    return numbers
   }
 
   /// Labels of what is made for the Service: its own, and whether it has an address.

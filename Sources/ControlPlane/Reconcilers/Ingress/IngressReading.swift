@@ -14,6 +14,11 @@ struct IngressReading {
   private(set) var refusal: String?
   private let namespace: String
   private let view: ClusterView
+  /// Many paths or certificates can name the same large object, so each is read once.
+  private var services: [String: BackendService] = [:]
+  private var secretData: [String: JSONValue] = [:]
+  /// A lower bound on the size of `record.certificates`.
+  private var certificateBytes = 0
 
   private static let redirect = "keelson.dev/https-redirect"
   private static let pathBytesMax = 1024
@@ -36,7 +41,9 @@ struct IngressReading {
       let backend = resolve(json)
       record.routes += hosts.map { IngressRoute(host: $0, .rest, to: backend) }
     }
-    for entry in spec?["tls"]?.array ?? [] { read(tls: entry, ruleHosts: hosts) }
+    for entry in spec?["tls"]?.array ?? [] where certificateBytes <= Self.recordBytesMax {
+      read(tls: entry, ruleHosts: hosts)
+    }
     read(annotationsOf: ingress)
     if record.json.bytes.count > Self.recordBytesMax {
       (record.routes, record.certificates) = ([], [])
@@ -73,25 +80,21 @@ struct IngressReading {
     guard let name = backend["service"]?["name"]?.string else {
       return refuse("a backend is a resource, and only Services are served")
     }
-    guard let service = view[ObjectKey(.service, namespace: namespace, name: name)]?.json,
-      let spec = service["spec"]
-    else { return refuse("service/\(name) does not exist in the namespace \(namespace)") }
-    if let refusal = IngressAnnotations(of: service).refusal {
-      return refuse("on service/\(name), \(refusal)")
+    guard let object = view[ObjectKey(.service, namespace: namespace, name: name)] else {
+      return refuse("service/\(name) does not exist in the namespace \(namespace)")
     }
-    guard spec["type"] != "ExternalName" else {
+    let service = services[name] ?? BackendService(object.json)
+    services[name] = service
+    if let refusal = service.refusal { return refuse("on service/\(name), \(refusal)") }
+    guard !service.isExternalName else {
       return refuse("service/\(name) is an ExternalName; use a Service with an EndpointSlice")
     }
-    let wanted = backend["service"]?["port"]
-    let portName = wanted?["name"]?.string ?? ""
-    let ports = (spec["ports"]?.array ?? []).filter { ($0["protocol"]?.string ?? "TCP") == "TCP" }
-    let port = ports.first {
-      portName.isEmpty ? $0["port"] == wanted?["number"] : $0["name"]?.string == portName
-    }
-    guard let port else {
-      let asked = portName.isEmpty ? wanted?["number"]?.text() ?? "" : portName
-      let present = ports.isEmpty ? "none" : listed(ports.compactMap { $0["port"]?.text() })
-      return refuse("service/\(name) has no TCP port \(asked); it has \(present)")
+    let portName = backend["service"]?["port"]?["name"] ?? ""
+    let wanted = portName == "" ? backend["service"]?["port"]?["number"] ?? "" : portName
+    guard let port = service.ports[wanted] else {
+      return refuse(
+        "service/\(name) has no TCP port \(wanted.string ?? wanted.text()); it has \(service.portList)"
+      )
     }
     let spoken = port["appProtocol"]?.string?.lowercased() ?? ""
     guard !["https", "kubernetes.io/wss"].contains(spoken) else {
@@ -109,15 +112,17 @@ struct IngressReading {
     guard let secret = view[ObjectKey(.secret, namespace: namespace, name: name)] else {
       return note(.badCertificate, "secret/\(name) does not exist in the namespace \(namespace)")
     }
-    let data = secret.json["data"]
-    guard let chain = data?["tls.crt"]?.string, let key = data?["tls.key"]?.string,
+    let data = secretData[name] ?? secret.json["data"] ?? .null
+    secretData[name] = data
+    guard let chain = data["tls.crt"]?.string, let key = data["tls.key"]?.string,
       chain.utf8.count + key.utf8.count <= Self.secretBytesMax
     else {
       return note(.badCertificate, "secret/\(name) needs tls.crt and tls.key, of 48 KiB at most")
     }
-    let hosts = (entry["hosts"]?.array ?? []).compactMap(\.string)
-    record.certificates.append(
-      .init(secret: name, hosts: hosts.isEmpty ? ruleHosts : hosts, chain: chain, key: key))
+    let named = (entry["hosts"]?.array ?? []).compactMap(\.string)
+    let hosts = named.isEmpty ? ruleHosts : named
+    certificateBytes += hosts.reduce(chain.utf8.count + key.utf8.count) { $0 + $1.utf8.count + 1 }
+    record.certificates.append(.init(secret: name, hosts: hosts, chain: chain, key: key))
   }
 
   private mutating func read(annotationsOf ingress: StoredObject) {
@@ -157,5 +162,25 @@ struct IngressReading {
 
   private mutating func note(_ reason: IngressFault.Reason, _ message: String) {
     faults.append(IngressFault(reason, message))
+  }
+}
+
+/// The parts of a Service that the backends of an Ingress need.
+private struct BackendService {
+  let refusal: String?
+  let isExternalName: Bool
+  /// The TCP ports, by number and by name.
+  private(set) var ports: [JSONValue: JSONValue] = [:]
+  /// The first numbers of these ports, for a message.
+  let portList: String
+
+  init(_ service: JSONObject) {
+    refusal = IngressAnnotations(of: service).refusal
+    isExternalName = service["spec"]?["type"] == "ExternalName"
+    let all = (service["spec"]?["ports"]?.array ?? []).filter { $0["protocol"] ?? "TCP" == "TCP" }
+    for port in all.reversed() {
+      for case let key? in [port["port"], port["name"]] where key != "" { ports[key] = port }
+    }
+    portList = all.isEmpty ? "none" : listed(all.compactMap { $0["port"]?.text() }).truncated()
   }
 }

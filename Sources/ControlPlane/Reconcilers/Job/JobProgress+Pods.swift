@@ -73,12 +73,13 @@ extension JobProgress {
     if context.plantedBug.is(.pendingPodsUncounted) {
       holders.removeAll { $0.object.pod?.phase == .pending }
     }
-    let count = min(wanted - holders.count, PodControl.burst)
-    guard count > 0 else { return ([], nil) }
+    guard wanted > holders.count else { return ([], nil) }
     if spec.backoffLimitPerIndex == nil, let time = backoff.retryTime, time > now {
       return ([], time)
     }
     let control = PodControl(of: job)
+    let missing = min(wanted - holders.count, PodControl.burst)
+    let count = min(missing, control.creationsMax)
     guard let indexCount = spec.indexCount else {
       return (
         (0..<count).map { _ in control.create(spec.pod(of: job, random: &context.random)) }, nil
@@ -89,7 +90,7 @@ extension JobProgress {
     var steps: [Step] = []
     var waits: [WallTime] = []
     // An index that waits keeps its place, so that no more failed pods are kept than places exist.
-    for index in taken.firstMissing(count, completions: indexCount) {
+    for index in taken.firstMissing(missing, completions: indexCount) where steps.count < count {
       let attempts = predecessors[index]?.attempts ?? JobPod.Attempts()
       let due = predecessors[index]?.endTime.map {
         JobBackoff.retryTime(after: attempts.total, lastAt: $0)

@@ -56,8 +56,8 @@ public struct ReplicaSetReconciler: WorkloadController {
     if surplus > 0 {
       let order = DeletionOrder(pods, related: related(to: set, in: view), now: context.now)
       steps += order.first(min(surplus, PodControl.burst)).map { control.delete($0) }
-    } else {
-      for _ in 0..<min(missing, PodControl.burst) {
+    } else if missing > 0 {
+      for _ in 0..<min(missing, control.creationsMax) {
         let name = ObjectNames.generated("\(set.meta.name)-", &context.random)
         steps.append(control.create(spec.template.pod(named: name, of: set)))
       }

@@ -34,9 +34,11 @@ struct StatefulClaims {
     return claims.count == templates.count ? claims : nil
   }
 
-  /// Makes the claims that an ordinal lacks.
+  /// Creates the claims that an ordinal lacks, as many as fit in one plan.
   func creations(for identity: StatefulIdentity) -> [Step] {
-    templates.filter { claim(from: $0, of: identity) == nil }.map { template in
+    let missing = templates.filter { claim(from: $0, of: identity) == nil }
+    guard !missing.isEmpty else { return [] }
+    return missing.prefix(PodControl(of: statefulSet).creationsMax).map { template in
       let name = identity.claimName(for: template)
       var claim = (template.object ?? JSONObject()).without("apiVersion", "kind", "status")
       claim.edit("metadata") { meta in

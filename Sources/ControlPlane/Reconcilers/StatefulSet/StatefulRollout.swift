@@ -13,6 +13,7 @@ struct StatefulRollout {
   private let members: StatefulMembers
   private let claims: StatefulClaims
   private let control: PodControl
+  private lazy var creationsMax = control.creationsMax
   private let stuck: Set<Int64>
   private var decision = SetDecision()
   /// The ordinals whose pod this plan deletes.
@@ -54,7 +55,7 @@ struct StatefulRollout {
       let pod = members.pods[ordinal]
       if pod?.isHealthy == true { continue }
       if let pod { mend(pod, at: ordinal) } else { create(ordinal) }
-      if isOrdered || decision.steps.count >= PodControl.burst { return }
+      if isOrdered || decision.steps.count >= creationsMax { return }
     }
   }
 

@@ -1,3 +1,4 @@
+import Base
 import JSON
 public import Objects
 public import ReconcilerKit
@@ -62,6 +63,14 @@ struct EphemeralVolume {
       else { return nil }
       return EphemeralVolume(
         name: name, claim: claim, template: source["volumeClaimTemplate"] ?? .null)
+    }
+  }
+
+  /// Whether a claim has the name of one of the pod's ephemeral volumes.
+  static func isClaim(_ key: ObjectKey, of pod: StoredObject) -> Bool {
+    guard let name = key.name.removingPrefix("\(pod.meta.name)-") else { return false }
+    return (pod.json["spec"]?["volumes"]?.array ?? []).contains {
+      $0["name"]?.string == name && $0["ephemeral"]?.object != nil
     }
   }
 

@@ -83,7 +83,7 @@ struct VolumeClaim {
   /// volumes would have, but is somebody else's.
   func complaint(against pod: StoredObject) -> String? {
     guard meta.controller?.uid != pod.meta.uid,
-      EphemeralVolume.all(of: pod).contains(where: { $0.claim == key })
+      EphemeralVolume.isClaim(key, of: pod)
     else { return nil }
     return "PVC \(key.namespace)/\(key.name) was not created for pod "
       + "\(key.namespace)/\(pod.meta.name) (pod is not owner)"

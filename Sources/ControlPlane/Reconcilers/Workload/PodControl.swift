@@ -9,8 +9,14 @@ import ReconcilerKit
 struct PodControl {
   /// The most pods that one plan makes or deletes. The next plan goes on from there.
   static let burst = 500
+  private static let burstBytesMax = 4 << 20
 
   let owner: StoredObject
+
+  /// The most objects that one plan creates from the owner's templates, which can be large.
+  var creationsMax: Int {
+    min(Self.burst, 1 + Self.burstBytesMax / JSONSize(of: owner.json["spec"] ?? .null).bytes)
+  }
 
   init(of owner: StoredObject) { self.owner = owner }
 

@@ -42,7 +42,7 @@ struct Neighbourhood {
   init(of applicant: PodSignature, in snapshot: ClusterSnapshot) {
     self.init(of: applicant.cohort, namespaceLabels: snapshot.namespaceLabels)
     let terms = own.neighbours?.spread ?? []
-    spreads = terms.map { SpreadCount($0, among: terms, for: applicant, snapshot.nodes) }
+    spreads = SpreadCount.all(of: terms, for: applicant, snapshot.nodes)
     for cohort in own.neighbours == nil ? Array(snapshot.minding) : Array(snapshot.cohorts.keys) {
       let (bearings, spreading) = (bearings(of: cohort), spreads(counting: cohort))
       guard !bearings.isEmpty || !spreading.isEmpty else { continue }

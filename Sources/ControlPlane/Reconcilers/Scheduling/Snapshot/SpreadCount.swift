@@ -14,11 +14,16 @@ struct SpreadCount {
   /// The count of the emptiest domain.
   private(set) var least: Int64 = 0
 
+  /// Returns an empty count for each constraint of a pod.
+  static func all(of terms: [SpreadTerm], for pod: PodSignature, _ nodes: [NodeState]) -> [Self] {
+    let keys = Dictionary(grouping: terms, by: \.isRequired).mapValues { $0.map(\.topologyKey) }
+    return terms.map { Self($0, keys: keys[$0.isRequired] ?? [], for: pod, nodes) }
+  }
+
   /// Begins with empty domains: those of the nodes that could take the pod at all.
-  init(_ term: SpreadTerm, among terms: [SpreadTerm], for pod: PodSignature, _ nodes: [NodeState]) {
-    (self.term, demands) = (term, pod.demands)
+  private init(_ term: SpreadTerm, keys: [String], for pod: PodSignature, _ nodes: [NodeState]) {
+    (self.term, self.keys, demands) = (term, keys, pod.demands)
     ownCount = term.selects(pod.cohort.labels) ? 1 : 0
-    keys = terms.filter { $0.isRequired == term.isRequired }.map(\.topologyKey)
     for place in nodes.indices {
       if let domain = domain(of: nodes[place]) { byDomain[domain] = 0 }
     }

@@ -41,7 +41,7 @@ struct VolumeLedger {
     let title = "persistentvolumeclaim \"\(key.name)\""
     guard let claim = VolumeClaim(view[key]) else {
       throw Obstacle(
-        message: EphemeralVolume.all(of: pod).contains { $0.claim == key }
+        message: EphemeralVolume.isClaim(key, of: pod)
           ? "waiting for ephemeral volume controller to create the \(title)" : "\(title) not found")
     }
     if claim.phase == "Lost" {
