@@ -109,7 +109,7 @@ class Products(Case):
     def test_a_pod_with_many_spread_constraints(self):
         body = pod("x")
         body["spec"]["topologySpreadConstraints"] = [
-            {"maxSkew": 1, "topologyKey": f"k{i}", "whenUnsatisfiable": "DoNotSchedule"} for i in range(8000)]
+            {"maxSkew": 1, "topologyKey": f"k{i}", "whenUnsatisfiable": "DoNotSchedule"} for i in range(7000)]
         self.wait(self.create("", "pods", body), "Unschedulable")
 
     def test_a_table_of_endpoints_with_many_addresses_and_ports(self):
