@@ -69,13 +69,25 @@ final class Supervise {
       try Files.makeFolders(folder.logs)
       lock = try Files.open(folder.superviseLock, [.write, .create], mode: 0o600)
       boot = try HostIdentity.boot()
-      guard try lock.tryLock() else { throw Errno.wouldBlock }
+      try Self.acquire(lock)
       guard let own = try ProcessIdentity.current() else { throw Errno.noProcess }
       try lock.truncate(to: 0)
       try lock.write(own.line, at: 0)
     } catch {
       if error == .wouldBlock { throw .locked }
       throw .system(folder.run, error)
+    }
+  }
+
+  /// Takes the lock, or throws `wouldBlock` if another supervisor has it. Commands check for a
+  /// supervisor by sharing the lock for a moment, so this waits for those.
+  private static func acquire(_ lock: borrowing FileDescriptor) throws(Errno) {
+    let deadline = Machine.now() + .seconds(10)
+    var timer = try Epoll()
+    var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
+    while try !lock.tryLock() {
+      guard Machine.now() < deadline, try lock.tryLock(exclusive: false) else { throw .wouldBlock }
+      try timer.wait(milliseconds: 5, into: &events)
     }
   }
 
