@@ -56,15 +56,10 @@ enum ServiceAccountAdmission {
       let account = view[key], let enforced = account.meta.annotations[enforceAnnotation],
       ["1", "t", "true"].contains(enforced.lowercased())
     else { return }
-    var withoutPulls = pod
-    withoutPulls.edit("spec") { $0["imagePullSecrets"] = nil }
-    let pulls = (pod["spec"]?["imagePullSecrets"]?.array ?? []).compactMap { $0["name"]?.string }
-    let known = old.map { PodReferences(of: $0).secrets } ?? []
-    for (list, used) in [
-      ("secrets", PodReferences(of: withoutPulls).secrets), ("imagePullSecrets", Set(pulls)),
-    ] {
+    for (list, secrets) in [("secrets", mountedSecrets), ("imagePullSecrets", pullSecrets)] {
       let allowed = (account.json[list]?.array ?? []).compactMap { $0["name"]?.string }
-      guard let secret = used.subtracting(allowed).subtracting(known).min() else { continue }
+      let added = secrets(pod).subtracting(old.map(secrets) ?? [])
+      guard let secret = added.subtracting(allowed).min() else { continue }
       throw .forbidden(
         .pod, name: meta?["name"]?.string ?? "",
         reason: "secret \"\(secret)\" is not allowed because service account \(name) has the "
@@ -72,7 +67,18 @@ enum ServiceAccountAdmission {
     }
   }
 
-  /// Into every container that has nothing else at its place.
+  /// The Secrets that a pod's containers can read.
+  private static func mountedSecrets(of pod: JSONObject) -> Set<String> {
+    var pod = pod
+    pod.edit("spec") { $0["imagePullSecrets"] = nil }
+    return PodReferences(of: pod).secrets
+  }
+
+  private static func pullSecrets(of pod: JSONObject) -> Set<String> {
+    Set((pod["spec"]?["imagePullSecrets"]?.array ?? []).compactMap { $0["name"]?.string })
+  }
+
+  /// Mounts the token in every container that has no other volume at the token's path.
   private static func mountToken(in spec: inout JSONObject, _ random: inout PRNG) {
     let volumes = spec["volumes"]?.array ?? []
     let known = volumes.compactMap { $0["name"]?.string }.first { $0.hasPrefix(volumePrefix) }

@@ -53,9 +53,10 @@ class Restrictions(Case):
                          pod_with("x", serviceAccountName="a", volumes=[{"name": "v", "secret": {"secretName": name}}])):
                 self.expect(code, "POST", f"{PODS}?dryRun=All", body)
         self.expect(403, "POST", PODS, pod_with("x", serviceAccountName="a", imagePullSecrets=[{"name": "own"}]))
-        self.expect(201, "POST", PODS, pod_with("debugged", serviceAccountName="a"))
-        self.expect(403, "PATCH", f"{PODS}/debugged/ephemeralcontainers", {"spec": {"ephemeralContainers": [
-            {"name": "e", "image": "a", "envFrom": [{"secretRef": {"name": "other"}}]}]}}, MERGE)
+        self.expect(201, "POST", PODS, pod_with("debugged", serviceAccountName="a", imagePullSecrets=[{"name": "pull"}]))
+        for name, code in ("other", 403), ("pull", 403), ("own", 200):
+            self.expect(code, "PATCH", f"{PODS}/debugged/ephemeralcontainers", {"spec": {"ephemeralContainers": [
+                {"name": "e", "image": "a", "envFrom": [{"secretRef": {"name": name}}]}]}}, MERGE)
 
     def test_baseline_of_1_34_refuses_a_probe_of_another_host(self):
         for version, code in ("v1.33", 201), ("v1.34", 403):
