@@ -434,8 +434,8 @@ let objectLayers = ["Kubernetes", "ControlPlane", "DataPlane", "AddOns", "Simula
 #else
   let fewerPasses: [String] = []
 #endif
-// The exceptions loop over every sample of a query or field of an object:
-let withAllPasses = ["PromQL", "Objects", "Schemas", "Registry"]
+// The exceptions loop over every sample of a query, field of an object or Service of a cluster:
+let withAllPasses = ["PromQL", "Objects", "Schemas", "Registry", "NodeNetworkCore"]
 
 @MainActor func releaseSetting(of row: Row) -> SwiftSetting {
   // Line tables are enough for backtraces and profiles.

@@ -65,6 +65,7 @@ public struct NetworkFollower: Core, Sendable {
     -> NetworkBatch
   {
     var batch = NetworkBatch([], revision: feed.informer.revision)
+    batch.changes.reserveCapacity(changes.count)
     for change in changes {
       if let key = NetworkKey(change.key) {
         batch.changes.append(Self.decode(change.value?.value, at: key, &effects))

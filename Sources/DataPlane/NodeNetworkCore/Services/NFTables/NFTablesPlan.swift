@@ -58,6 +58,11 @@ public struct NFTablesPlan: Sendable {
   public mutating func load(_ table: [Frontend: VirtualService]) -> [String: [NFTElement]] {
     self = NFTablesPlan(network, mode: mode)
     var elements: [String: [NFTElement]] = [:]
+    // This is by far the largest array, and growing it would touch twice its memory.
+    let backends = mode == .nftables ? table.values.reduce(0) { $0 + $1.backends.count } : 0
+    if backends > 0 {
+      elements[BalancingRules.endpoints.name, default: []].reserveCapacity(backends)
+    }
     for (frontend, service) in table.sorted(by: { $0.key < $1.key }) {
       count(1, of: frontend, service, collecting: &elements)
     }

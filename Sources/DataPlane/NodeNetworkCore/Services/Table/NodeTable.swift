@@ -110,6 +110,7 @@ public struct NodeTable: Sendable {
     var touched: [Frontend] = []
     for name in exchange(&stale, with: []) { renewClaims(of: name, touching: &touched) }
     var changes: [TableChange] = []
+    changes.reserveCapacity(touched.count)
     for frontend in touched {
       let old = rows[frontend]
       let new = claims[frontend]?.min { $0.outranks($1) }?.row
