@@ -41,6 +41,9 @@ class Result(unittest.TextTestResult):
         if not isinstance(sys.exception(), KeyboardInterrupt):
             self.emit_result(test.id())
 
+    def addSkip(self, test: unittest.TestCase, reason: str) -> None:
+        super().addSkip(test, f"a skipped test counts as failed: {reason}")
+
     def addError(self, test: unittest.TestCase, err: tuple) -> None:
         super().addError(test, err)
         # stopTest is not called for an error in setUpClass or tearDownClass.

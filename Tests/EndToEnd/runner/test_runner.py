@@ -35,7 +35,7 @@ class Runner(unittest.TestCase):
         first, second = self.results("def test_a(self):\n  with self.subTest(): self.fail('inner')\n"
                                      "def test_b(self): self.skipTest('no tool')")
         self.assertIn("AssertionError: inner", first.failure)
-        self.assertIn("no tool", second.failure)
+        self.assertIn("a skipped test counts as failed: no tool", second.failure)
 
     def test_a_failed_class_setup_is_reported(self):
         results = self.results("@classmethod\ndef setUpClass(cls): 1 / 0\ndef test_a(self): pass")
