@@ -7,6 +7,8 @@ from pathlib import Path
 from discovery import SWIFT_SUITE, DiscoveryError, Test
 
 SLICE_SECONDS = 180
+# An estimate for one test that is not marked as slow.
+REGULAR_SECONDS = 5
 
 
 def name_part(root: Path, argument: str) -> str:
@@ -47,10 +49,10 @@ def schedule(test: Test, numbers: dict[str, int]) -> str:
 
 
 def jobs(tests: list[Test]) -> list[list[Test]]:
-    """Returns the tests of each process, largest first. A slow group gets its own process and
+    """Returns the tests of each process, longest first. A slow group gets its own process and
     cluster, so that its result does not depend on the other tests in its slice."""
     found = defaultdict(list)
     for test in tests:
         is_alone = test.slow_seconds or test.suite.name == SWIFT_SUITE
         found[test.suite, test.is_exclusive, test.group if is_alone else ""].append(test)
-    return sorted(found.values(), key=len, reverse=True)
+    return sorted(found.values(), key=lambda job: job[0].slow_seconds or len(job) * REGULAR_SECONDS, reverse=True)
