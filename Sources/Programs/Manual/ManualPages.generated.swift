@@ -1531,10 +1531,14 @@ Protocols     HTTP  JSON (and YAML)  Protobuf  DNS  Deflate  Regex  Crypto  COpe
 Base          Base (bytes, containers, time, IP, flags)  Linux  CLinux  Netlink
 ```
 
-A release build does not optimize the targets that only parse flags, print and wait, because that would multiply their compile
-time by six. `Package.swift` lists them: keep code that runs for each request or object elsewhere. Helpers with hundreds of
-callers, such as JSON lookups and validators, are `@inline(never)` to save compile time too. Large fields of values that are
-copied often are `@Indirect` or `@IndirectOptional`, because the code of a copy grows with the number of references in it.
+Directories within a target are named after features: `Reconcilers/Job` counts a Job's failures, and `StoreClientCore` resumes
+watches. `Tests/<Target>Tests` has the unit tests, and `Bench` the programs that `keelson help figures` describes.
+
+A release build does not optimize commands, cluster setup, or the Docker, Mesos and delivery add-ons. They mostly wait for other
+processes, and optimization would multiply their compile time by six. `Package.swift` lists them; keep CPU-intensive code
+elsewhere. Helpers with hundreds of callers, such as JSON lookups and validators, are `@inline(never)` to save compile time too.
+Large fields of values that are copied often are `@Indirect` or `@IndirectOptional`, because the code of a copy grows with the
+number of references in it.
 
 ## The way of a put
 
@@ -5485,7 +5489,7 @@ Unlike in Swarm, a stack's config or secret may change under its name: the tasks
 |---|---|
 | `Tests/run` | package installation, both builds, the unit tests and the regular end-to-end tests |
 | `.ci/run` | the same, plus lint, simulation and one slice of the slow tests; required before a change lands |
-| `.ci/whole` | every end-to-end test at full size, upgrades from earlier releases, the package, and thousands of seeds; takes hours |
+| `.ci/whole` | every end-to-end test at full size, upgrades from earlier releases, the package, and thousands of seeds; takes two to three hours on two cores |
 
 All three need root on Debian 12. End-to-end tests use the release binary, or the one that `KEELSON` names. Containers and
 pod networks run in network namespaces with no outside route. A failed test is never retried.
@@ -5502,6 +5506,15 @@ Tests/EndToEnd/run --whole hosts/test_join        # at full size, with the stric
 ```
 
 A filter that matches only slow tests runs them. The runner prints the directory of its logs, and repeats failures at the end.
+Its first run installs the tests' PyPI packages in `.build`. Slices include Swift tests, so they need `Tests/run build`.
+
+## Lint
+
+```sh
+swift format lint --strict --recursive Package.swift Sources Tests Bench
+.ci/python       # ruff and mypy; the older files in .ci/unchecked-python are exempt
+.ci/generated    # fails if a generated file is out of date
+```
 
 ## Adding a test
 
