@@ -62,7 +62,7 @@ public struct IPVSPlan: Sendable {
       }
     }
     drains = drains.filter { found[$0.key] != nil }
-    for (frontend, row) in table.sorted(by: { $0.key < $1.key }) {
+    for (frontend, row) in table.sortedRows() {
       let key = frontend.key
       move(from: found[key], to: service(key, row), &commands)
       move(key, from: destinations[key] ?? [], to: backends(of: row), now: now, &commands)

@@ -63,7 +63,7 @@ public struct NFTablesPlan: Sendable {
     if backends > 0 {
       elements[BalancingRules.endpoints.name, default: []].reserveCapacity(backends)
     }
-    for (frontend, service) in table.sorted(by: { $0.key < $1.key }) {
+    for (frontend, service) in table.sortedRows() {
       count(1, of: frontend, service, collecting: &elements)
     }
     return elements

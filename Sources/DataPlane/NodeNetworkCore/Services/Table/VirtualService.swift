@@ -72,3 +72,12 @@ public struct TableChange: Equatable, Sendable {
     self.new = new
   }
 }
+
+extension [Frontend: VirtualService] {
+  /// Returns the rows by frontend. `sorted(by:)` would copy two rows for each comparison.
+  func sortedRows() -> [Element] {
+    var rows = Array(self)
+    rows.sort { $0.key < $1.key }
+    return rows
+  }
+}
