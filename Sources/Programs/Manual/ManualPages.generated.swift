@@ -5534,7 +5534,7 @@ class Greeting(lab.Case):
 
 - Wait for a condition with `lab.until`; do not sleep. A skipped test counts as failed, and a test that unittest would not run is an error.
 - Mark a slow test or class with `@lab.slow(SECONDS)`. Slow tests form slices of about three minutes, and the commit hash
-  selects one. A test that is longer than a slice runs only in `.ci/whole`.
+  selects one. They run alone. A test that is longer than a slice runs only in `.ci/whole`, beside other suites.
 - `Tests/EndToEnd/suites.toml` names the script that sets up each directory's cluster, and the tests that must run alone.
 - Add Debian packages to `Tests/packages`.
 

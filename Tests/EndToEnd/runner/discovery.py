@@ -14,6 +14,7 @@ from child import MARKER
 HERE = Path(__file__).resolve().parent
 PROJECT = HERE.parents[2]
 SWIFT_SUITE = "ConformanceTests"
+SLICE_SECONDS = 180
 
 
 class DiscoveryError(Exception):
@@ -76,7 +77,9 @@ class Test:
 
     @property
     def is_exclusive(self) -> bool:
-        return self.slow_seconds > 0 or any(part in self.local_name for part in self.suite.exclusive)
+        """Whether no other suite may run at the same time. The tests of a slice may assert timing.
+        Longer ones would take hours in sequence, so they must tolerate a busy machine."""
+        return 0 < self.slow_seconds <= SLICE_SECONDS or any(part in self.local_name for part in self.suite.exclusive)
 
 
 def listing(suite: Suite, *arguments: str) -> list[str]:

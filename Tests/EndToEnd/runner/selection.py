@@ -4,9 +4,8 @@ from collections import defaultdict
 from collections.abc import Sequence
 from pathlib import Path
 
-from discovery import SWIFT_SUITE, DiscoveryError, Test
+from discovery import SLICE_SECONDS, SWIFT_SUITE, DiscoveryError, Test
 
-SLICE_SECONDS = 180
 # An estimate for one test that is not marked as slow.
 REGULAR_SECONDS = 5
 
