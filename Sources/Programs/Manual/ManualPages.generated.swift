@@ -5861,8 +5861,9 @@ stay new, and `rollback` says so. To take those back too, restore a backup from 
 - Taking a socket over needs the right to trace the old process, which root has. Otherwise, and for static pods, the old API
   server ends first, and connections are refused for a moment.
 - An API server from before `keelson upgrade` cuts off the clients that it has accepted and not yet heard. kubectl asks again.
-- A store member from before `keelson upgrade` stops without finishing its requests. A write in progress then fails with a timeout,
-  and may or may not have been stored: read the object before you repeat it.
+- A store member from before `keelson upgrade` stops without finishing its requests, so `apply` first moves the API servers to the
+  other members. A write can still fail if it goes directly to that member, or if the store has only one. It may or may not have been
+  stored: read the key or object before you repeat it.
 - A cluster from before the port for nodes and the pod network gets those by `keelson down` and `up`.
 
 """#),

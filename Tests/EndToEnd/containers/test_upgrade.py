@@ -3,6 +3,7 @@
 With $OLD_KEELSON, the binary of the release $OLD_RELEASE, the cluster starts on that release.
 """
 
+import contextlib
 import http.client
 import json
 import os
@@ -124,6 +125,22 @@ class InPlace(unittest.TestCase):
         self.assertIn(pid, self.kubectl("logs", "--selector=app=web"))
         self.assertEqual(self.kubectl("get", "pods", "-ojsonpath={..restartCount}"), "0 0 0")
         self.keelson("status")
+
+    def test_no_write_times_out_while_members_are_replaced(self):
+        def write(_):
+            # An API server of the first release closes idle and new connections when it stops.
+            with contextlib.suppress(OSError), contextlib.closing(self.connection()) as connection:
+                for _ in range(20):
+                    self.post(connection)
+
+        self.install(lab.KEELSON)
+        with Load(*[write] * 8) as load:
+            load.pass_a_round()
+            self.keelson("upgrade", "apply")
+        self.assertEqual(load.failures, [])
+        with open(f"/proc/{self.cluster.pid('apiserver-1')}/cmdline") as file:
+            arguments = file.read().split("\0")
+        self.assertEqual(len(arguments[arguments.index("--endpoints") + 1].split(",")), 3)
 
     def test_an_agent_of_the_earlier_version_is_served_by_the_new_control_plane(self):
         agent, = [row["arguments"] for row in json.loads(self.read("run/processes.json"))["processes"] if row["name"] == "n1"]

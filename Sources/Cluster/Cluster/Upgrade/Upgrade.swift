@@ -6,8 +6,8 @@ import Linux
 import StoreClient
 import StoreServer
 
-/// Replaces the processes of this host by those of another program, while the cluster serves. It
-/// goes by what runs, so one that was cut short is finished by the next.
+/// An upgrade or rollback of this host's processes while the cluster serves requests. It inspects
+/// the running processes, so the next upgrade completes one that was interrupted.
 struct Upgrade {
   let plan: ClusterPlan
   let folder: ClusterDirectory
@@ -16,7 +16,7 @@ struct Upgrade {
   var isForced = false
   let steps = Steps()
 
-  /// A process that is not what its row says.
+  /// A process whose program or flags differ from its row in the process table.
   struct Outdated {
     let name: String
     let running: RunningCommand
@@ -45,14 +45,15 @@ struct Upgrade {
     return try table.rows.compactMap { row in
       guard let running = try RunningCommand(try processes.process(row.name)) else { return nil }
       let isOther = try !running.runs(row.command[0])
-      guard isOther || !running.hasFlags(of: row) else { return nil }
+      let usesOtherMembers = isAPIServer(row) && !running.namesServers(of: row)
+      guard isOther || usesOtherMembers || !running.hasFlags(of: row) else { return nil }
       return Outdated(name: row.name, running: running, row: row, runsOtherProgram: isOther)
     }
   }
 
   // MARK: - Checks
 
-  /// Throws what stands against an upgrade now.
+  /// Throws if the cluster cannot be upgraded now.
   func check(_ changes: [Outdated]) async throws {
     guard try ClusterProcesses(folder: folder).isSupervised() else {
       throw CommandError(
@@ -92,7 +93,12 @@ struct Upgrade {
 
   private func isMember(_ name: String) -> Bool { plan.members.contains { $0.name == name } }
 
-  // MARK: - Forward and back
+  /// Tells whether the row is an API server that can be replaced without closing its sockets.
+  private func isAPIServer(_ row: ProcessTable.Row) -> Bool {
+    !row.isPod && plan.apiServers.contains { $0.name == row.name }
+  }
+
+  // MARK: - Upgrade and rollback
 
   /// Returns the number of processes that were replaced.
   func apply() async throws -> Int {
@@ -110,11 +116,15 @@ struct Upgrade {
     if let supervisor = changes.first(where: { $0.row == nil }) {
       try await replace(supervisor: supervisor.running.process, start)
     }
-    try await replace(try outdated(under: table).filter { isMember($0.name) })
-    if plan.roles.contains(.controlPlane) {
-      try await ClusterRolesUpdate(plan: plan, folder: folder, loop: loop, steps: steps).run()
+    for member in try outdated(under: table) where isMember(member.name) {
+      // A member of the first release exits without responding to the requests in progress.
+      if plan.endpoints.count > 1, !Program(member.running.program).takesOver {
+        try await moveAPIServers(awayFrom: member.name, table)
+      }
+      try await replace([member])
     }
-    try await replace(try outdated(under: table))
+    try await updateRoles()
+    try await replace(try outdated(under: try files.write()))
     try lock.unlock()
     try upLock.unlock()
     return changes.count
@@ -142,6 +152,26 @@ struct Upgrade {
     try lock.unlock()
     try upLock.unlock()
     return takesMembers
+  }
+
+  private func updateRoles() async throws {
+    guard plan.roles.contains(.controlPlane) else { return }
+    try await ClusterRolesUpdate(plan: plan, folder: folder, loop: loop, steps: steps).run()
+  }
+
+  /// Replaces the API servers by ones that use every member except the named one.
+  private func moveAPIServers(awayFrom name: String, _ table: ProcessTable) async throws {
+    // An API server of this version needs its permissions before it can become ready.
+    try await updateRoles()
+    let excluded = plan.members.first { $0.name == name }?.clientURL
+    var table = table
+    for (index, row) in table.rows.enumerated() where isAPIServer(row) {
+      guard let flag = row.arguments.firstIndex(of: "--endpoints") else { continue }
+      table.rows[index].arguments[flag + 1] = plan.endpoints.filter { $0 != excluded }
+        .joined(separator: ",")
+    }
+    try folder.withFilesLocked { try files.write(table, of: plan) }
+    try await replace(try outdated(under: table).filter { $0.row.map(isAPIServer) == true })
   }
 
   private func replace(_ changes: [Outdated]) async throws {
