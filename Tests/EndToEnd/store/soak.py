@@ -2,8 +2,9 @@
 
     python3 soak.py [MINUTES]        # 30; give it an optimized build by $KEELSON
 
-The members b and c are killed in turn, and a lives throughout. Its resident memory must grow by less than 1 % in ten
-minutes after the tenth. A watcher at each member folds every event into a chain of hashes, which must end the same.
+The members b and c are killed in turn, and a lives throughout. In each ten minutes after the tenth, its allocated heap
+must grow by less than 1 % of its resident memory, and that by less than the free heap that a member keeps for reuse.
+A watcher at each member folds every event into a chain of hashes, which must end the same.
 """
 
 import hashlib
@@ -14,14 +15,16 @@ import sys
 import threading
 import time
 import unittest
+from pathlib import Path
 
 import grpc
 
-from members import Case, until
+from members import KEELSON, Case, run, until
 from wire import Client, WatchStream
 
 MINUTES = float(sys.argv.pop(1)) if len(sys.argv) > 1 else 30
 KEYS, CALLS_PER_SECOND = 20_000, 200
+FREE_HEAP_KIBIBYTES = 8 << 10
 EVERYTHING = {"key": b"\0", "range_end": b"\0"}
 
 
@@ -96,7 +99,10 @@ def resident_kibibytes(member):
 
 class Soak(Case):
     def test_memory_stays_and_all_watchers_agree(self):
-        cluster = [self.member(name) for name in "abc"]
+        library, report = f"{self.folder}/report_heap.so", Path(self.folder, "heap")
+        run("clang", "-shared", "-fPIC", "-o", library, str(Path(__file__).with_name("report_heap.c")))
+        program = "env", f"LD_PRELOAD={library}", f"HEAP_REPORT={report}", KEELSON, "store", "serve"
+        cluster = [self.member("a", program=program), self.member("b"), self.member("c")]
         flags = ("--auto-compaction-retention", "30s")
         for member in cluster:
             member.start(cluster, *flags)
@@ -110,17 +116,18 @@ class Soak(Case):
             puts = [{**load.put(), "key": b"k/%05d" % number} for number in range(first, first + 100)]
             load.clients[0].call("Txn", {"success": [{"request_put": put} for put in puts]})
         load.start()
-        samples, victims, began = [], itertools.cycle(cluster[1:]), time.monotonic()
+        samples, heap, victims, began = [], [], itertools.cycle(cluster[1:]), time.monotonic()
         for second in range(1, int(60 * MINUTES) + 1):
             time.sleep(max(0, began + second - time.monotonic()))
             samples.append(resident_kibibytes(cluster[0]))
+            heap.append(int(report.read_text().split()[-1]))
             if second % 40 == 20:
                 victim = next(victims)
                 self.lead(victim, cluster, load.clients)
                 victim.kill()
                 victim.start(cluster, *flags)
             if second % 60 == 0:
-                print(f"minute {second // 60}: {statistics.mean(samples[-60:]):.0f} KiB", flush=True)
+                print(f"minute {second // 60}: {statistics.mean(samples[-60:]):.0f} KiB, heap {min(heap[-60:])} KiB", flush=True)
             for watcher in watchers:
                 watcher.keep_open()
         load.is_wanted = False
@@ -128,10 +135,14 @@ class Soak(Case):
         self.assert_agreement(watchers, load.clients[0])
         print(f"{load.answered} calls answered, {load.failed} failed at a member that was killed")
         self.assertGreater(load.answered, 10 * load.failed)
-        means = [statistics.mean(samples[start:start + 600]) for start in range(600, len(samples) - 599, 600)]
-        for before, after in zip(means, means[1:]):
-            print(f"resident in ten minutes: {before:.0f}, then {after:.0f} KiB: {100 * (after / before - 1):+.2f} %")
-            self.assertLess(after, 1.01 * before)
+        for start in range(1200, len(samples) - 599, 600):
+            earlier, later = slice(start - 600, start), slice(start, start + 600)
+            before, after = statistics.mean(samples[earlier]), statistics.mean(samples[later])
+            # The heap grows until each checkpoint, so a leak shows in its minimum.
+            growth = min(heap[later]) - min(heap[earlier])
+            print(f"resident in ten minutes: {before:.0f}, then {after:.0f} KiB; allocated heap {growth:+} KiB")
+            self.assertLess(growth, 0.01 * before)
+            self.assertLess(after - before, FREE_HEAP_KIBIBYTES)
 
     def lead(self, victim, cluster, clients):
         """Makes the victim the leader, if another one is."""
