@@ -2,8 +2,8 @@
 
     python3 soak.py [MINUTES]        # 30; give it an optimized build by $KEELSON
 
-The members b and c are killed in turn, and a lives throughout. In each ten minutes after the tenth, its allocated heap
-must grow by less than 1 % of its resident memory, and that by less than the free heap that a member keeps for reuse.
+The members b and c are killed in turn, and a lives throughout. Its resident memory must grow by less than 1 % in ten
+minutes after the tenth, and its allocated heap by less than the same amount.
 A watcher at each member folds every event into a chain of hashes, which must end the same.
 """
 
@@ -24,7 +24,6 @@ from wire import Client, WatchStream
 
 MINUTES = float(sys.argv.pop(1)) if len(sys.argv) > 1 else 30
 KEYS, CALLS_PER_SECOND = 20_000, 200
-FREE_HEAP_KIBIBYTES = 8 << 10
 EVERYTHING = {"key": b"\0", "range_end": b"\0"}
 
 
@@ -142,7 +141,7 @@ class Soak(Case):
             growth = min(heap[later]) - min(heap[earlier])
             print(f"resident in ten minutes: {before:.0f}, then {after:.0f} KiB; allocated heap {growth:+} KiB")
             self.assertLess(growth, 0.01 * before)
-            self.assertLess(after - before, FREE_HEAP_KIBIBYTES)
+            self.assertLess(after, 1.01 * before)
 
     def lead(self, victim, cluster, clients):
         """Makes the victim the leader, if another one is."""
