@@ -30,6 +30,7 @@ import isolation
 import supplies
 
 INIT = HERE / "second-kernel-init"
+SECONDS_MAX = 1800
 BOOT_MODULES = ("virtio_pci", "9pnet_virtio", "9p", "overlay")
 # A busy host spoils the calibration of the TSC, and the boot then hangs. The HPET counts real time.
 KERNEL_FLAGS = ("console=ttyS0 quiet panic=-1 mitigations=off apparmor=0 audit=0 nowatchdog "
@@ -114,7 +115,7 @@ def run(command, booted_root=None, own_time=False):
              "-virtfs", f"{share}host,readonly=on,path={booted_root or '/'}",
              "-virtfs", f"{share}modules,readonly=on,path={folder}/lib/modules",
              "-virtfs", f"{share}job,path={job}"],
-            stdin=subprocess.DEVNULL, check=True,
+            stdin=subprocess.DEVNULL, check=True, timeout=SECONDS_MAX,
             # A kernel with autogroups shares its time among sessions, and a cluster has dozens.
             start_new_session=True,
             preexec_fn=lambda: isolation.libc.prctl(isolation.PR_SET_PDEATHSIG, signal.SIGKILL))
