@@ -87,7 +87,7 @@ struct ProcessReplacement {
 
   /// The text is empty for a process that never hands its sockets over.
   private func obstacleToHandOver(from old: ProcessStatus, to row: ProcessTable.Row) -> String? {
-    guard !row.isPod, plan.apiServers.contains(where: { $0.name == row.name }) else { return "" }
+    guard plan.isAPIServer(row) else { return "" }
     guard Program(row.command[0]).takesOver else { return "that version takes no sockets over" }
     do {
       try ProcessDescriptor(pid: old.pid).copyDescriptor(0).close()
@@ -106,5 +106,12 @@ struct ProcessReplacement {
       try await loop.sleep(for: .milliseconds(20))
     }
     return true
+  }
+}
+
+extension ClusterPlan {
+  /// Tells whether the row is an API server that can be replaced without closing its sockets.
+  func isAPIServer(_ row: ProcessTable.Row) -> Bool {
+    !row.isPod && apiServers.contains { $0.name == row.name }
   }
 }

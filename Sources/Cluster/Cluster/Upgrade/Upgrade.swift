@@ -45,7 +45,7 @@ struct Upgrade {
     return try table.rows.compactMap { row in
       guard let running = try RunningCommand(try processes.process(row.name)) else { return nil }
       let isOther = try !running.runs(row.command[0])
-      let usesOtherMembers = isAPIServer(row) && !running.namesServers(of: row)
+      let usesOtherMembers = plan.isAPIServer(row) && !running.namesServers(of: row)
       guard isOther || usesOtherMembers || !running.hasFlags(of: row) else { return nil }
       return Outdated(name: row.name, running: running, row: row, runsOtherProgram: isOther)
     }
@@ -92,11 +92,6 @@ struct Upgrade {
   }
 
   private func isMember(_ name: String) -> Bool { plan.members.contains { $0.name == name } }
-
-  /// Tells whether the row is an API server that can be replaced without closing its sockets.
-  private func isAPIServer(_ row: ProcessTable.Row) -> Bool {
-    !row.isPod && plan.apiServers.contains { $0.name == row.name }
-  }
 
   // MARK: - Upgrade and rollback
 
@@ -165,13 +160,13 @@ struct Upgrade {
     try await updateRoles()
     let excluded = plan.members.first { $0.name == name }?.clientURL
     var table = table
-    for (index, row) in table.rows.enumerated() where isAPIServer(row) {
+    for (index, row) in table.rows.enumerated() where plan.isAPIServer(row) {
       guard let flag = row.arguments.firstIndex(of: "--endpoints") else { continue }
       table.rows[index].arguments[flag + 1] = plan.endpoints.filter { $0 != excluded }
         .joined(separator: ",")
     }
     try folder.withFilesLocked { try files.write(table, of: plan) }
-    try await replace(try outdated(under: table).filter { $0.row.map(isAPIServer) == true })
+    try await replace(try outdated(under: table).filter { $0.row.map(plan.isAPIServer) == true })
   }
 
   private func replace(_ changes: [Outdated]) async throws {
