@@ -71,6 +71,11 @@ class WhileRunning(lab.Case):
         lab.until(lambda: trusted.read_text() == self.kubectl(
             "get", "configmap/kube-root-ca.crt", r"-ojsonpath={.data.ca\.crt}").stdout, "the pods' ca.crt")
 
+    def connection_error(self, kubeconfig):
+        done = kubectl(kubeconfig, "get", "nodes", check=False)
+        self.assertNotEqual(done.returncode, 0, done.stdout)
+        return done.stderr
+
     def rotate_by_hand(self, load):
         first = {name: certificates(self.cluster, name) for name in AUTHORITIES}
         early = self.copy_of_kubeconfig()
@@ -82,7 +87,8 @@ class WhileRunning(lab.Case):
         kubectl(timely, "get", "nodes")
         self.assertIn("unknown authority", kubectl(early, "get", "nodes", check=False).stderr)
         self.rotate(load, "trusted no more")
-        self.assertIn("unknown certificate authority", kubectl(timely, "get", "nodes", check=False).stderr)
+        # With TLS 1.3 the alert follows the handshake, and kubectl sometimes reports only a closed connection.
+        lab.until(lambda: "unknown certificate authority" in self.connection_error(timely), "the server's alert", 10)
         for name in AUTHORITIES:
             self.assertEqual(len(certificates(self.cluster, name)), 1)
             self.assertNotEqual(certificates(self.cluster, name), first[name])
