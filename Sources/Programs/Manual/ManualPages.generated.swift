@@ -1943,7 +1943,8 @@ that list 100,000 ConfigMaps, and the selection of ten of them by a label.
 
 Each table names the command that prints it. Read ratios first: the machines had two cores and noisy neighbours.
 To compare two builds of Keelson, `Bench/compare.py 'OLD COMMAND' 'NEW COMMAND'` runs a benchmark for both at the same time and
-prints the ratios.
+prints the ratios. `Bench/buildbench.py OLD NEW` compares the CPU time of cold release builds of two commits; one build takes about
+1,100 s.
 
 ## The store beside etcd
 
