@@ -101,17 +101,25 @@ public struct AuthenticateRequest: ProtobufMessage {
 public struct AuthUserAddRequest: ProtobufMessage {
   public var name: String
   public var password: String
+  public var options: AuthUserAddOptions?
   public var hashedPassword: String
 
   public init() {
     name = ""
     password = ""
+    options = nil
     hashedPassword = ""
   }
 
-  public init(name: String = "", password: String = "", hashedPassword: String = "") {
+  public init(
+    name: String = "",
+    password: String = "",
+    options: AuthUserAddOptions? = nil,
+    hashedPassword: String = ""
+  ) {
     self.name = name
     self.password = password
+    self.options = options
     self.hashedPassword = hashedPassword
   }
 
@@ -122,6 +130,7 @@ public struct AuthUserAddRequest: ProtobufMessage {
       switch field.number {
       case 1: name = try reader.readString(field)
       case 2: password = try reader.readString(field)
+      case 3: try reader.readMessage(field, into: &options)
       case 4: hashedPassword = try reader.readString(field)
       default: try reader.skip(field)
       }
@@ -132,6 +141,7 @@ public struct AuthUserAddRequest: ProtobufMessage {
     var length = 0
     if !name.isEmpty { length += 1 + prefixedLength(name.utf8.count) }
     if !password.isEmpty { length += 1 + prefixedLength(password.utf8.count) }
+    if let options { length += 1 + prefixedLength(options.encodedLength) }
     if !hashedPassword.isEmpty { length += 1 + prefixedLength(hashedPassword.utf8.count) }
     return length
   }
@@ -139,6 +149,7 @@ public struct AuthUserAddRequest: ProtobufMessage {
   public func encode(into buffer: inout ByteBuffer) {
     if !name.isEmpty { buffer.write(string: name, field: 1) }
     if !password.isEmpty { buffer.write(string: password, field: 2) }
+    if let options { buffer.write(message: options, field: 3) }
     if !hashedPassword.isEmpty { buffer.write(string: hashedPassword, field: 4) }
   }
 }
@@ -1224,17 +1235,25 @@ public struct AuthUser: ProtobufMessage {
   public var name: Bytes
   public var password: Bytes
   public var roles: [String]
+  public var options: AuthUserAddOptions?
 
   public init() {
     name = Bytes()
     password = Bytes()
     roles = []
+    options = nil
   }
 
-  public init(name: Bytes = Bytes(), password: Bytes = Bytes(), roles: [String] = []) {
+  public init(
+    name: Bytes = Bytes(),
+    password: Bytes = Bytes(),
+    roles: [String] = [],
+    options: AuthUserAddOptions? = nil
+  ) {
     self.name = name
     self.password = password
     self.roles = roles
+    self.options = options
   }
 
   public mutating func merge(
@@ -1245,6 +1264,7 @@ public struct AuthUser: ProtobufMessage {
       case 1: name = try reader.readBytes(field)
       case 2: password = try reader.readBytes(field)
       case 3: roles.append(try reader.readString(field))
+      case 4: try reader.readMessage(field, into: &options)
       default: try reader.skip(field)
       }
     }
@@ -1255,6 +1275,7 @@ public struct AuthUser: ProtobufMessage {
     if !name.isEmpty { length += 1 + prefixedLength(name.count) }
     if !password.isEmpty { length += 1 + prefixedLength(password.count) }
     for value in roles { length += 1 + prefixedLength(value.utf8.count) }
+    if let options { length += 1 + prefixedLength(options.encodedLength) }
     return length
   }
 
@@ -1262,6 +1283,7 @@ public struct AuthUser: ProtobufMessage {
     if !name.isEmpty { buffer.write(bytes: name, field: 1) }
     if !password.isEmpty { buffer.write(bytes: password, field: 2) }
     for value in roles { buffer.write(string: value, field: 3) }
+    if let options { buffer.write(message: options, field: 4) }
   }
 }
 
