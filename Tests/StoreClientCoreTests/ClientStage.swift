@@ -12,9 +12,14 @@ struct ClientStage {
   /// What the core said since it was last asked.
   private(set) var effects: [ClientCore.Effect] = []
 
-  init(endpoints: Int = 3, requestTimeout: Duration = .seconds(4)) {
-    core = ClientCore(
-      ClientCore.Configuration(endpointCount: endpoints, requestTimeout: requestTimeout))
+  init(
+    endpoints: Int = 3, requestTimeout: Duration = .seconds(4), login: AuthenticateRequest? = nil,
+    token: String? = nil
+  ) {
+    var configuration = ClientCore.Configuration(
+      endpointCount: endpoints, requestTimeout: requestTimeout)
+    (configuration.login, configuration.token) = (login, token)
+    core = ClientCore(configuration)
   }
 
   mutating func take(_ events: ClientCore.Event...) {

@@ -36,10 +36,10 @@ final class ScriptedMembers: Sendable {
   /// A client of these members, which uses `loop`.
   func client(
     _ endpoints: [StoreEndpoint], options: StoreClientOptions = StoreClientOptions(),
-    loop: EventLoop
+    credentials: StoreCredentials = StoreCredentials(), loop: EventLoop
   ) -> StoreClient {
     StoreClient(
-      endpoints: endpoints, options: options,
+      endpoints: endpoints, credentials: credentials, options: options,
       connector: ScriptedConnector(members: self, loop: loop), first: 0, loop: loop)
   }
 
@@ -80,10 +80,10 @@ private final class ScriptedConnection: MemberConnection {
   }
 
   func call(
-    _ method: MethodPath, _ request: Bytes, timeout: Duration,
+    _ method: MethodPath, _ request: Bytes, token: String?, timeout: Duration,
     completion: @escaping (Result<Bytes, CallFailure>) -> Void
   ) -> any MemberStream {
-    members.note("\(endpoint) \(method)")
+    members.note("\(endpoint) \(method)" + (token.map { " token=\($0)" } ?? ""))
     let stream = ScriptedStream(members: members, endpoint: endpoint)
     let answer = members.nextCall(endpoint) ?? .failure(lost)
     // Handlers never run within the verb that was given them.
@@ -92,9 +92,10 @@ private final class ScriptedConnection: MemberConnection {
   }
 
   func open(
-    _ method: MethodPath, _ first: Bytes, handler: @escaping (StreamEvent) -> Void
+    _ method: MethodPath, _ first: Bytes, token: String?,
+    handler: @escaping (StreamEvent) -> Void
   ) -> any MemberStream {
-    members.note("\(endpoint) \(method)")
+    members.note("\(endpoint) \(method)" + (token.map { " token=\($0)" } ?? ""))
     let stream = ScriptedStream(members: members, endpoint: endpoint)
     let messages = members.nextStream(endpoint)
     loop.submitLocally { [lost] in

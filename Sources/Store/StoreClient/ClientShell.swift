@@ -62,7 +62,9 @@ final class ClientShell {
     case .call(let stream, let endpoint, let method, let request, let timeout):
       do throws(CallFailure) {
         let connection = try connection(to: endpoint)
-        streams[stream] = connection.call(method, request, timeout: timeout) {
+        // etcd rejects even Authenticate if it carries an expired token.
+        let token = method == .authenticate ? nil : host.core.token
+        streams[stream] = connection.call(method, request, token: token, timeout: timeout) {
           [weak self, weak connection] result in
           self?.streams[stream] = nil
           switch result {
@@ -77,7 +79,8 @@ final class ClientShell {
     case .open(let stream, let endpoint, let method, let first):
       do throws(CallFailure) {
         let connection = try connection(to: endpoint)
-        streams[stream] = connection.open(method, first) { [weak self, weak connection] event in
+        streams[stream] = connection.open(method, first, token: host.core.token) {
+          [weak self, weak connection] event in
           if case .ended(let failure?) = event { self?.judge(connection, failure) }
           self?.take(event, on: stream)
         }

@@ -2,23 +2,44 @@ public import Base
 public import EtcdAPI
 import Protobuf
 import StoreClientCore
+import Synchronization
 
 /// A backup as one member sends it: a bbolt file, and behind it its SHA-256.
 ///
 /// No other member could go on where this one has stopped, so a lost connection ends the backup.
 public struct StoreBackup: Sendable {
-  let subscription: Subscription<Bytes?>
+  private let state = State()
+  private let open: @Sendable () async throws(StoreError) -> Subscription<Bytes?>
 
-  /// Returns the file's next bytes, or nil behind the last ones.
-  public func next() async throws(StoreError) -> Bytes? { try await subscription.inbox.next() }
+  private final class State: Sendable {
+    let subscription = Mutex<Subscription<Bytes?>?>(nil)
+  }
+
+  init(open: @escaping @Sendable () async throws(StoreError) -> Subscription<Bytes?>) {
+    self.open = open
+  }
+
+  /// Returns the file's next bytes, or nil after the last ones.
+  public func next() async throws(StoreError) -> Bytes? {
+    if let subscription = state.subscription.withLock({ $0 }) {
+      return try await subscription.inbox.next()
+    }
+    let subscription = try await open()
+    state.subscription.withLock { $0 = subscription }
+    return try await subscription.inbox.next()
+  }
 }
 
 /// The call behind a `StoreBackup`. Only the loop's thread uses it.
 final class BackupStream {
   private let connections: ConnectionTable
+  private let token: String?
   private var stream: (any MemberStream)?
 
-  init(connections: ConnectionTable) { self.connections = connections }
+  init(connections: ConnectionTable, token: String?) {
+    self.connections = connections
+    self.token = token
+  }
 
   var owner: Inbox<Bytes?>.Owner {
     Inbox.Owner(
@@ -28,7 +49,8 @@ final class BackupStream {
 
   private func begin(_ inbox: Inbox<Bytes?>) {
     do throws(CallFailure) {
-      stream = try connections.connection(to: 0).open(.snapshot, SnapshotRequest().encoded) {
+      let connection = try connections.connection(to: 0)
+      stream = connection.open(.snapshot, SnapshotRequest().encoded, token: token) {
         inbox.take(Self.piece(in: $0))
       }
     } catch {

@@ -33,7 +33,7 @@ public final class StoreClient: Sendable {
       throw .endpoint(error)
     }
     self.init(
-      endpoints: parsed, options: options,
+      endpoints: parsed, credentials: credentials, options: options,
       connector: TransportConnector(credentials: credentials, options: options, loop: loop),
       first: Self.first(of: parsed), loop: loop)
   }
@@ -46,7 +46,7 @@ public final class StoreClient: Sendable {
   }
 
   init(
-    endpoints: [StoreEndpoint], options: StoreClientOptions,
+    endpoints: [StoreEndpoint], credentials: StoreCredentials, options: StoreClientOptions,
     connector: some MemberConnector & Sendable, first: Int, loop: EventLoop
   ) {
     self.endpoints = endpoints
@@ -54,10 +54,14 @@ public final class StoreClient: Sendable {
     self.loop = loop
     let connections = LoopBound(on: loop) { ConnectionTable(endpoints, connector) }
     self.connections = connections
-    let configuration = ClientCore.Configuration(
+    var configuration = ClientCore.Configuration(
       endpointCount: endpoints.count, first: first, requestTimeout: options.requestTimeout)
+    configuration.login = credentials.user.map {
+      AuthenticateRequest(name: $0, password: credentials.password ?? "")
+    }
+    configuration.token = credentials.user == nil ? credentials.token : nil
     self.configuration = configuration
-    desk = LoopBound(on: loop) {
+    desk = LoopBound(on: loop) { [configuration] in
       TaskDesk(configuration, connections: connections.value, loop: loop)
     }
   }
@@ -79,15 +83,23 @@ public final class StoreClient: Sendable {
 
   private func nextNumber() -> UInt64 { numbers.add(1, ordering: .relaxed).newValue }
 
-  /// Sends a request and decodes its answer.
+  private func send(_ request: UnaryRequest) async throws(StoreError) -> Bytes {
+    if let bytesMax = options.requestBytesMax, request.body.count > bytesMax {
+      let text = "trying to send message larger than max (\(request.body.count) vs. \(bytesMax))"
+      throw .status(EtcdStatus(code: 8, text: text))
+    }
+    let id = StoreCallID(nextNumber())
+    let inbox = Inbox<Bytes>(on: loop) { [desk] in desk.value.owner(of: id, request) }
+    return try await inbox.next()
+  }
+
+  /// Sends a request and decodes its response.
   private func call<Response: ProtobufMessage>(
     _ request: UnaryRequest
   ) async throws(StoreError) -> Response {
-    let id = StoreCallID(nextNumber())
-    let inbox = Inbox<Bytes>(on: loop) { [desk] in desk.value.owner(of: id, request) }
-    let answer = try await inbox.next()
+    let response = try await send(request)
     do {
-      return try Response(decoding: answer)
+      return try Response(decoding: response)
     } catch {
       throw .malformedResponse(error)
     }
@@ -97,6 +109,29 @@ public final class StoreClient: Sendable {
 
   public func range(_ request: RangeRequest) async throws(StoreError) -> RangeResponse {
     try await call(.range(request))
+  }
+
+  /// Reads a range with RangeStream, so that no single message has to hold all of it.
+  public func rangeStream(_ request: RangeRequest) async throws(StoreError) -> RangeResponse {
+    var reader = ProtobufReader(try await send(.rangeStream(request)))
+    var merged = RangeResponse()
+    // Decoding a RangeStreamResponse would copy all earlier keys for each message.
+    do throws(ProtobufError) {
+      while let field = try reader.nextField() {
+        guard field.number == 1 else {
+          try reader.skip(field)
+          continue
+        }
+        let part: RangeResponse = try reader.readMessage(field)
+        merged.kvs += part.kvs
+        merged.header = part.header ?? merged.header
+        merged.more = merged.more || part.more
+        if part.count != 0 { merged.count = part.count }
+      }
+    } catch {
+      throw .malformedResponse(error)
+    }
+    return merged
   }
 
   /// Fails with `outcomeUnknown` or `timedOut` when the store may or may not have taken it.
@@ -180,7 +215,31 @@ public final class StoreClient: Sendable {
     }
   }
 
+  // MARK: - Users and roles
+
+  /// Reads or changes users, roles or the auth setting.
+  public func auth<Request: AuthRequest>(
+    _ request: Request
+  ) async throws(StoreError) -> Request.Response {
+    try await call(.auth(Request.method, request))
+  }
+
+  /// Returns a token for a stream that the core does not manage, or nil if none is needed.
+  private func newToken() async throws(StoreError) -> String? {
+    guard let login = configuration.login else { return configuration.token }
+    do throws(StoreError) {
+      let response: AuthenticateResponse = try await call(.authenticate(login))
+      return response.token
+    } catch .status(.authNotEnabled) {
+      return nil
+    }
+  }
+
   // MARK: - Cluster and maintenance
+
+  public func downgrade(_ request: DowngradeRequest) async throws(StoreError) -> DowngradeResponse {
+    try await call(.downgrade(request))
+  }
 
   public func memberList(linearizable: Bool = true) async throws(StoreError) -> MemberListResponse {
     try await call(.memberList(MemberListRequest(linearizable: linearizable)))
@@ -214,10 +273,13 @@ public final class StoreClient: Sendable {
 
   /// Returns a backup of the member at the first endpoint. It begins with the call for a piece.
   public func backup() -> StoreBackup {
-    let inbox = Inbox<Bytes?>(on: loop) { [connections] in
-      BackupStream(connections: connections.value).owner
+    StoreBackup { [self] () async throws(StoreError) in
+      let token = try await newToken()
+      let inbox = Inbox<Bytes?>(on: loop) { [connections] in
+        BackupStream(connections: connections.value, token: token).owner
+      }
+      return Subscription(inbox)
     }
-    return StoreBackup(subscription: Subscription(inbox))
   }
 
   /// Of the member that the client is connected to: use a client with one endpoint.

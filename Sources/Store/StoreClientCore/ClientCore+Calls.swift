@@ -17,6 +17,7 @@ struct OpenCall: Sendable {
   var turn = 0
   /// The connection error to report if the call times out.
   var cause: ConnectionFailure?
+  var token = TokenUse()
 }
 
 extension ClientCore {
@@ -34,7 +35,13 @@ extension ClientCore {
   }
 
   private mutating func attempt(_ id: StoreCallID, _ call: inout OpenCall, left: Duration) {
+    let previous = Stream(owner: .call(id), attempt: call.attempt)
+    if call.request.method != .authenticate, waitsForToken(after: previous) {
+      // The call times out even if Authenticate is still running then.
+      return rest(previous, left)
+    }
     call.attempt += 1
+    call.token.generation = authentication.generation
     call.turn = turn
     emit(
       .call(
@@ -57,8 +64,8 @@ extension ClientCore {
     guard var call = calls[id], call.attempt == stream.attempt else { return }
     let left = call.deadline - now
     guard left > .zero else {
-      return end(
-        id, call, .failure(call.hasRenewed ? .leaseExpired : .timedOut(cause: call.cause)))
+      let cause = call.cause ?? calls[Self.authenticationID]?.cause
+      return end(id, call, .failure(call.hasRenewed ? .leaseExpired : .timedOut(cause: cause)))
     }
     attempt(id, &call, left: left)
     calls[id] = call
@@ -79,10 +86,9 @@ extension ClientCore {
     }
   }
 
-  private mutating func end(
-    _ id: StoreCallID, _ call: OpenCall, _ result: Result<Bytes, StoreError>
-  ) {
+  mutating func end(_ id: StoreCallID, _ call: OpenCall, _ result: Result<Bytes, StoreError>) {
     calls[id] = nil
+    if id == Self.authenticationID { return authenticated(result) }
     emit(.tell(.answered(id, call.request.method, result)))
   }
 
@@ -90,7 +96,13 @@ extension ClientCore {
     guard var call = calls[id] else { return }
     blame(failure, since: call.turn)
     call.cause = failure.cause(after: call.cause)
-    switch verdict(call.request.rule, on: failure) {
+    var verdict = verdict(call.request.rule, on: failure)
+    if call.request.method != .authenticate, case .status(let status) = failure,
+      retriesWithNewToken(after: status, &call.token)
+    {
+      verdict = .again
+    }
+    switch verdict {
     case .fail(.timedOut): end(id, call, .failure(.timedOut(cause: call.cause)))
     case .fail(let error): end(id, call, .failure(error))
     case .again:
@@ -120,6 +132,7 @@ extension ClientCore {
     call.delay.reset()
     call.deadline = now + .seconds(ttl)
     call.hasRenewed = true
+    call.token.rejections = 0
     calls[id] = call
     emit(.tell(.answered(id, call.request.method, .success(answer))))
     rest(stream, .milliseconds(ttl * 1_000 / 3))

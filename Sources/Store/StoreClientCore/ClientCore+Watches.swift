@@ -13,6 +13,7 @@ struct OpenWatch: Sendable {
   /// request for no watch at all, and so too early.
   var isTaken = false
   var owesProgress = false
+  var token = TokenUse()
 }
 
 extension ClientCore {
@@ -29,7 +30,9 @@ extension ClientCore {
   /// Opens the stream that follows this one.
   mutating func attempt(_ id: StoreWatchID, behind stream: Stream) {
     guard var watch = watches[id], watch.attempt == stream.attempt else { return }
+    if waitsForToken(after: stream) { return }
     watch.attempt += 1
+    watch.token.generation = authentication.generation
     watch.turn = turn
     watch.isTaken = false
     let message = WatchRequest(requestUnion: .create(watch.cursor.request)).encoded
@@ -71,10 +74,14 @@ extension ClientCore {
       emit(.tell(.delivered(id, .success(batch))))
     case .created:
       watches[id]?.isTaken = true
+      watches[id]?.token.rejections = 0
       if watches[id]?.owesProgress == true { askForProgress(stream) }
     case .reconnect:
       emit(.cancel(stream))
       ended(stream, .status(.noLeader))
+    case .fail(.status(let status)):
+      emit(.cancel(stream))
+      ended(stream, .status(status))
     case .fail(let failure):
       cancel(id)
       emit(.tell(.delivered(id, .failure(failure))))
@@ -90,7 +97,9 @@ extension ClientCore {
     else { return }
     if let failure {
       blame(failure, since: watch.turn)
-      if case .fail(let error) = RetryRule.stream.verdict(on: failure) {
+      if case .fail(let error) = RetryRule.stream.verdict(on: failure),
+        !reopensWithNewToken(&watch, after: failure)
+      {
         watches[id] = nil
         return emit(.tell(.delivered(id, .failure(error))))
       }
@@ -99,5 +108,14 @@ extension ClientCore {
     let delay = watch.delay.next()
     watches[id] = watch
     rest(stream, delay)
+  }
+
+  private mutating func reopensWithNewToken(
+    _ watch: inout OpenWatch, after failure: CallFailure
+  ) -> Bool {
+    guard case .status(let status) = failure else { return false }
+    // Early releases of etcd 3.5 report an expired token of a watch as "permission denied".
+    let mayBeExpired = status == .permissionDenied && watch.token.rejections == 0
+    return retriesWithNewToken(after: mayBeExpired ? .invalidAuthToken : status, &watch.token)
   }
 }

@@ -18,6 +18,10 @@ public struct ClientCore: Core {
     public var first: Int
     /// For a call, all attempts together.
     public var requestTimeout: Duration
+    /// The user and password with which the client obtains its tokens.
+    public var login: AuthenticateRequest?
+    /// A token that was issued elsewhere, such as a JWT. It is never renewed.
+    public var token: String?
     public var plantedBug: ClientPlantedBug?
 
     public init(endpointCount: Int, first: Int = 0, requestTimeout: Duration = .seconds(5)) {
@@ -88,6 +92,7 @@ public struct ClientCore: Core {
   let configuration: Configuration
   var calls: [StoreCallID: OpenCall] = [:]
   var watches: [StoreWatchID: OpenWatch] = [:]
+  var authentication: Authentication
   /// Counts up with each member that failed; the remainder is the endpoint in use.
   private(set) var turn: Int
   /// Attempts that wait for their time. Those under way have their deadlines with the connection.
@@ -113,6 +118,8 @@ public struct ClientCore: Core {
   public init(_ configuration: Configuration) {
     self.configuration = configuration
     turn = configuration.first
+    authentication = Authentication(
+      token: configuration.token, needsToken: configuration.login != nil)
   }
 
   /// Nothing is under way.
@@ -147,6 +154,7 @@ public struct ClientCore: Core {
 
   private mutating func close() {
     isClosed = true
+    cancel(Self.authenticationID)
     for id in calls.keys.sorted() {
       guard let method = calls[id]?.request.method else { continue }
       cancel(id)

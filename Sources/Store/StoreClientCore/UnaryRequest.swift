@@ -1,6 +1,6 @@
 public import Base
 public import EtcdAPI
-internal import Protobuf
+public import Protobuf
 
 /// A request of one message that gets one answer, as it goes out, and when it may be repeated.
 public struct UnaryRequest: Hashable, Sendable {
@@ -18,6 +18,11 @@ public struct UnaryRequest: Hashable, Sendable {
 
   public static func range(_ request: RangeRequest) -> UnaryRequest {
     UnaryRequest(.range, request, .repeatable)
+  }
+
+  /// A range whose response arrives in several messages, which the connection joins.
+  public static func rangeStream(_ request: RangeRequest) -> UnaryRequest {
+    UnaryRequest(.rangeStream, request, .repeatable)
   }
 
   public static func put(_ request: PutRequest) -> UnaryRequest {
@@ -64,7 +69,23 @@ public struct UnaryRequest: Hashable, Sendable {
     UnaryRequest(.leaseLeases, LeaseLeasesRequest(), .repeatable)
   }
 
+  // MARK: - Users and roles
+
+  public static func authenticate(_ request: AuthenticateRequest) -> UnaryRequest {
+    UnaryRequest(.authenticate, request, .repeatable)
+  }
+
+  /// A request to one of the methods that read or change users, roles and the auth setting.
+  public static func auth(_ method: MethodPath, _ request: some ProtobufMessage) -> UnaryRequest {
+    let onlyReads = [.authStatus, .userGet, .userList, .roleGet, .roleList].contains(method)
+    return UnaryRequest(method, request, onlyReads ? .repeatable : .onlyUnseen)
+  }
+
   // MARK: - Cluster and maintenance
+
+  public static func downgrade(_ request: DowngradeRequest) -> UnaryRequest {
+    UnaryRequest(.downgrade, request, request.action == .validate ? .repeatable : .onlyUnseen)
+  }
 
   public static func memberList(_ request: MemberListRequest) -> UnaryRequest {
     UnaryRequest(.memberList, request, .repeatable)

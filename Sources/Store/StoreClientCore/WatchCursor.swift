@@ -43,9 +43,10 @@ extension WatchCursor.Step {
   fileprivate static func cancel(_ response: WatchResponse) -> WatchCursor.Step {
     if response.compactRevision > 0 { return .fail(.compacted(oldest: response.compactRevision)) }
     let known: [EtcdStatus] = [
-      .permissionDenied, .invalidAuthToken, .userNameEmpty, .futureRevision,
+      .permissionDenied, .invalidAuthToken, .userNameEmpty, .authRevisionOld, .futureRevision,
     ]
-    if let status = known.first(where: { $0.text == response.cancelReason }) {
+    // etcd puts "rpc error: code = ... desc = " before the text.
+    if let status = known.first(where: { response.cancelReason.hasSuffix(bytes: $0.text) }) {
       return .fail(.status(status))
     }
     switch response.cancelReason {

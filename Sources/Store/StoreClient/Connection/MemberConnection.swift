@@ -12,16 +12,18 @@ protocol MemberConnector {
 /// An HTTP/2 connection to one member, carrying any number of calls. It ends with the last
 /// reference to it, so that calls under way outlive the client's turn to another member.
 protocol MemberConnection: AnyObject {
-  /// One request, one answer. `completion` runs once, unless the call is cancelled.
+  /// Sends one request. `completion` runs once, unless the call is cancelled. For RangeStream it
+  /// gets all messages joined, which protobuf decodes as one merged message.
   func call(
-    _ method: MethodPath, _ request: Bytes, timeout: Duration,
+    _ method: MethodPath, _ request: Bytes, token: String?, timeout: Duration,
     completion: @escaping (Result<Bytes, CallFailure>) -> Void
   ) -> any MemberStream
 
   /// Opens a stream in both directions and sends its first message; it lasts until one side ends
   /// it.
   func open(
-    _ method: MethodPath, _ first: Bytes, handler: @escaping (StreamEvent) -> Void
+    _ method: MethodPath, _ first: Bytes, token: String?,
+    handler: @escaping (StreamEvent) -> Void
   ) -> any MemberStream
 }
 

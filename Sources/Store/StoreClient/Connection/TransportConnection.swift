@@ -20,9 +20,11 @@ struct TransportConnector: MemberConnector {
     settings.channel.connectTimeout = options.dialTimeout
     settings.keepAliveInterval = options.keepaliveTime
     settings.keepAliveTimeout = options.keepaliveTimeout
+    if let bytesMax = options.responseBytesMax { settings.messageBytesMax = bytesMax }
     let client = GRPCClient(
       Endpoint(host: endpoint.host, port: endpoint.port), loop: loop, settings: settings)
-    return TransportConnection(endpoint: endpoint.text, client: client, loop: loop)
+    let logger = Logger("client", minimum: options.logsRequests ? .debug : .info)
+    return TransportConnection(endpoint: endpoint.text, client: client, logger: logger, loop: loop)
   }
 
   /// nil: plain text.
@@ -59,8 +61,10 @@ private final class TransportConnection: MemberConnection {
   private let endpoint: String
   private let loop: EventLoop
   private let client: LoopBound<GRPCClient>
+  private let logger: Logger
 
-  init(endpoint: String, client: GRPCClient, loop: EventLoop) {
+  init(endpoint: String, client: GRPCClient, logger: Logger, loop: EventLoop) {
+    self.logger = logger
     self.endpoint = endpoint
     self.loop = loop
     self.client = LoopBound(client, on: loop)
@@ -72,33 +76,63 @@ private final class TransportConnection: MemberConnection {
   }
 
   func call(
-    _ method: MethodPath, _ request: Bytes, timeout: Duration,
+    _ method: MethodPath, _ request: Bytes, token: String?, timeout: Duration,
     completion: @escaping (Result<Bytes, CallFailure>) -> Void
   ) -> any MemberStream {
     let stream = TransportStream(connection: self)
-    let metadata = method == .leaseKeepAlive ? Self.wantsLeader : HeaderFields()
-    stream.call = client.value.unary(
-      Bytes(method.rawValue), request, metadata: metadata, timeout: timeout
-    ) { [endpoint] result in
+    let metadata = Self.metadata(token: token, requiresLeader: method == .leaseKeepAlive)
+    logger.debug("request", ["endpoint": endpoint, "method": method.rawValue])
+    let finish = { [endpoint, logger] (result: Result<Bytes, GRPCCallError>) in
       guard stream.end() else { return }
-      completion(result.mapError { CallFailure($0, endpoint: endpoint) })
+      let result = result.mapError { CallFailure($0, endpoint: endpoint) }
+      switch result {
+      case .success(let response): logger.debug("response", ["bytes": response.count])
+      case .failure(let failure): logger.debug("request failed", ["error": "\(failure)"])
+      }
+      completion(result)
     }
+    let path = Bytes(method.rawValue)
+    guard method == .rangeStream else {
+      stream.call = client.value.unary(
+        path, request, metadata: metadata, timeout: timeout, completion: finish)
+      return stream
+    }
+    var messages: [Bytes] = []
+    stream.call = client.value.start(path, metadata: metadata, timeout: timeout) { event in
+      switch event {
+      case .opened, .writable: break
+      case .message(let message): messages.append(message)
+      case .ended(let error):
+        finish(error.map { .failure($0) } ?? .success(Bytes(joining: messages)))
+      }
+    }
+    stream.send(request)
+    stream.call?.halfClose()
     return stream
   }
 
+  private static func metadata(token: String?, requiresLeader: Bool) -> HeaderFields {
+    var metadata = requiresLeader ? wantsLeader : HeaderFields()
+    if let token { metadata.append("token", Bytes(token)) }
+    return metadata
+  }
+
   func open(
-    _ method: MethodPath, _ first: Bytes, handler: @escaping (StreamEvent) -> Void
+    _ method: MethodPath, _ first: Bytes, token: String?,
+    handler: @escaping (StreamEvent) -> Void
   ) -> any MemberStream {
     let stream = TransportStream(connection: self)
     // A backup is needed most where there is no leader.
-    let metadata = method == .snapshot ? HeaderFields() : Self.wantsLeader
+    let metadata = Self.metadata(token: token, requiresLeader: method != .snapshot)
+    logger.debug("stream", ["endpoint": endpoint, "method": method.rawValue])
     stream.call = client.value.start(
       Bytes(method.rawValue), metadata: metadata, timeout: nil
-    ) { [endpoint] event in
+    ) { [endpoint, logger] event in
       switch event {
       case .opened, .writable: break
       case .message(let message): if !stream.isOver { handler(.message(message)) }
       case .ended(let error):
+        logger.debug("stream closed", ["error": error.map { "\($0)" } ?? "none"])
         if stream.end() { handler(.ended(error.map { CallFailure($0, endpoint: endpoint) })) }
       }
     }

@@ -1,0 +1,96 @@
+import Base
+import EtcdAPI
+import Protobuf
+
+/// The token of a client, and the attempts that wait for a new one.
+///
+///     missing --Authenticate succeeds, or authentication is not enabled--> valid
+///        ^                                                                   |
+///        +------------------- a member rejects the token --------------------+
+struct Authentication: Sendable {
+  /// The last token received. It is kept until it is replaced, because a request without a token
+  /// would run as the user named by the client certificate.
+  var token: String?
+  var needsToken: Bool
+  /// The number of tokens received. A rejection of an older token does not invalidate a newer one.
+  var generation = 0
+  /// The last attempt of each call and watch that waits for a token.
+  var waiting: [ClientCore.Stream] = []
+}
+
+/// The token that a call or watch last used, and how many of its tokens were rejected in a row.
+struct TokenUse: Sendable {
+  var generation = 0
+  var rejections = 0
+}
+
+extension ClientCore {
+  /// The ID of the client's own Authenticate call. Callers count their IDs from 0.
+  static let authenticationID = StoreCallID(.max)
+  /// The limit on retries with a new token. A request can cause the error itself: `UserAdd` with
+  /// an empty name fails with "user name is empty".
+  private static let rejectionsMax = 4
+
+  /// The value of the `token` metadata for every `call` and `open` effect except Authenticate.
+  public var token: String? { authentication.token }
+
+  /// Delays the attempt after `stream` until there is a token. Returns false if none is needed.
+  mutating func waitsForToken(after stream: Stream) -> Bool {
+    guard authentication.needsToken, let login = configuration.login else { return false }
+    authentication.waiting.append(stream)
+    if calls[Self.authenticationID] == nil {
+      begin(Self.authenticationID, .authenticate(login), renewing: nil)
+    }
+    return true
+  }
+
+  /// Decides whether a request that failed with `status` is sent again with a new token. The
+  /// member has not applied such a request, so writes are safe to repeat too.
+  mutating func retriesWithNewToken(after status: EtcdStatus, _ use: inout TokenUse) -> Bool {
+    guard configuration.login != nil, use.rejections < Self.rejectionsMax,
+      [.invalidAuthToken, .authRevisionOld, .userNameEmpty].contains(status)
+    else { return false }
+    use.rejections += 1
+    if use.generation == authentication.generation { authentication.needsToken = true }
+    return true
+  }
+
+  /// Handles the result of the client's own Authenticate call.
+  mutating func authenticated(_ result: Result<Bytes, StoreError>) {
+    let waiting = authentication.waiting
+    authentication.waiting = []
+    switch result {
+    case .success(let response):
+      do throws(ProtobufError) {
+        accept(token: try AuthenticateResponse(decoding: response).token)
+      } catch {
+        return fail(waiting, with: .malformedResponse(error))
+      }
+    case .failure(.status(.authNotEnabled)): accept(token: nil)
+    case .failure(.timedOut(let cause)):
+      // Each call has its own deadline, and a watch has none, so they try again.
+      for stream in waiting {
+        if case .call(let id) = stream.owner, let cause { calls[id]?.cause = cause }
+      }
+    case .failure(let error): return fail(waiting, with: error)
+    }
+    for stream in waiting { rest(stream, .zero) }
+  }
+
+  private mutating func accept(token: String?) {
+    authentication.token = token
+    authentication.needsToken = false
+    authentication.generation += 1
+  }
+
+  private mutating func fail(_ waiting: [Stream], with error: StoreError) {
+    for stream in waiting {
+      switch stream.owner {
+      case .call(let id):
+        if let call = calls[id] { end(id, call, .failure(error)) }
+      case .watch(let id):
+        if watches.removeValue(forKey: id) != nil { emit(.tell(.delivered(id, .failure(error)))) }
+      }
+    }
+  }
+}
