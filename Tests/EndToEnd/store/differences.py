@@ -1,4 +1,7 @@
-"""Where Keelson may answer otherwise than etcd 3.4 or 3.5, and why. It follows etcd 3.6."""
+"""Where Keelson may answer otherwise than etcd 3.4 or 3.5, and why. It follows etcd 3.6.
+
+newer_etcd.py lists the auth checks that the older versions lack.
+"""
 
 DIFFERENCES = []
 
@@ -60,3 +63,57 @@ def hash_at_compaction(method, request, ours, theirs):
     """3.6 hashes at the very revision of a compaction; 3.4 calls that one compacted"""
     return (method == "HashKV" and ours.get("compact_revision") == str(request["revision"])
             and theirs.get("error", "").endswith("has been compacted"))
+
+
+@difference
+def gateway_error_fields(method, request, ours, theirs):
+    """3.6's gateway reports an error as a code and a message; older versions add further fields"""
+    return method == "error form" and ours == {**theirs, "fields": ["code", "message"]}
+
+
+@difference
+def open_ended_watch(method, request, ours, theirs):
+    """3.6 checks the whole range of a watch to the end of all keys; older versions check only its first key"""
+    return (method == "Watch" and isinstance(request, dict) and request.get("may_read") is False
+            and request["range_end"] == b"\0" and "canceled" not in theirs[0]
+            and ours[0]["cancel_reason"].endswith("permission denied"))
+
+
+@difference
+def revoked_watch(method, request, ours, theirs):
+    """Keelson cancels a watch when its permission is revoked; etcd checks only at its creation"""
+    return request == "after the revocation" and "events" in theirs[0] and ours == [
+        {"canceled": True, "cancel_reason": "rpc error: code = PermissionDenied desc = etcdserver: permission denied"}]
+
+
+@difference
+def second_grant(method, request, ours, theirs):
+    """a second grant for a range replaces the first; etcd keeps both if an earlier range has the same start"""
+    return request == "after a second grant" and len(theirs["perm"]) == len(ours["perm"]) + 1
+
+
+@difference
+def older_jwt(method, request, ours, theirs):
+    """Keelson's JWT is valid as long as a simple token would be; etcd's only until any user or role changes"""
+    return request == "with an older JWT" and theirs.get("error", "").endswith("revision of auth store is old")
+
+
+@difference
+def lost_lock_key(method, request, ours, theirs):
+    """3.6 fails a Lock whose key was deleted while it waited; 3.4 reports that it holds the lock"""
+    return (method == "Lock" and request.get("has_lost_key") and "key" in theirs
+            and ours == {"error": "UNKNOWN: mutex: session is expired"})
+
+
+@difference
+def lost_candidate_key(method, request, ours, theirs):
+    """Keelson fails a Campaign whose key was deleted while it waited; etcd reports a second leader"""
+    return (method == "Campaign" and request.get("has_lost_key") and "leader" in theirs
+            and ours == {"error": "UNKNOWN: election: not leader"})
+
+
+@difference
+def campaign_header(method, request, ours, theirs):
+    """the header of Campaign has the revision at which the candidate won; etcd's the one at which it entered"""
+    return (method == "Campaign" and "leader" in theirs and without(ours, "header") == without(theirs, "header")
+            and int(ours["header"]["revision"]) > int(theirs["header"]["revision"]))

@@ -13,8 +13,8 @@ import unittest
 import grpc
 
 from differences import explain
-from members import Case, free_url, until
-from wire import Client, WatchStream, fields
+from members import KEELSON, Case, free_url, until
+from wire import Call, Client, WatchStream, fields
 
 KEYS = [b"a", b"a/1", b"a/2", b"a0", b"b", b"b\0", b"c", b"\0", b"\xff"]
 LEASES = [1, 2, 3, -4]
@@ -117,7 +117,7 @@ def normalized(value, uncompared):
         return value
     kept = {name: normalized(item, uncompared) for name, item in value.items() if name not in uncompared}
     # These come from maps, or in the order of ids and times.
-    return {name: sorted(item, key=str) if name in ("keys", "leases", "members") else item
+    return {name: sorted(item, key=str) if name in ("keys", "leases", "members", "perm") else item
             for name, item in kept.items()}
 
 
@@ -145,33 +145,55 @@ class Side:
             assert error.code() != grpc.StatusCode.UNAVAILABLE or "etcdserver" in error.details(), (
                 f"{method} {request} has ended the server: {self.member.log()[-3000:]}")
             return {"error": f"{error.code().name}: {error.details()}"}
+        return self.comparable(method, answer)
+
+    def start(self, method, request, metadata=None):
+        """Starts a call and does not wait for it. An error is its last response."""
+        stream = self.client.stream(method, request, metadata)
+
+        def responses():
+            try:
+                yield from (self.comparable(method, fields(response)) for response in stream)
+            except grpc.RpcError as error:
+                yield {"error": f"{error.code().name}: {error.details()}"}
+        return Call(responses(), stream.cancel)
+
+    def comparable(self, method, answer):
         # A lease that does not exist has the time -1.
         is_gone = answer.get("TTL") == "-1"
         for member in answer.get("members", []):
             member["peerURLs"] = [url.replace(self.member.peer, "own") for url in member["peerURLs"]]
         return normalized(answer, UNCOMPARED | (set() if is_gone else UNCOMPARED_OF.get(method, set())))
 
+    def close(self):
+        self.stream.close()
+
     def id_of(self, is_learner):
         members = self.client.call("MemberList").members
         return next((member.ID for member in members if member.isLearner == is_learner), 5)
 
 
-class Differential(Case):
+class Comparison(Case):
+    """The base class of the tests that compare Keelson with etcd."""
+
+    side = Side
+
     def setUp(self):
         super().setUp()
         self.compared, self.explained = collections.Counter(), collections.Counter()
 
-    def sides(self):
+    def sides(self, our_flags=(), their_flags=()):
         """Starts both servers anew, and returns them: Keelson first."""
         self.doCleanups()
         Case.setUp(self)
-        members = [self.member("ours"), self.member("theirs", program=[os.environ.get("ETCD", "etcd")])]
+        members = [self.member("ours", program=[KEELSON, "store", "serve", *our_flags]),
+                   self.member("theirs", program=[os.environ.get("ETCD", "etcd"), *their_flags])]
         for member in members:
             member.name = "a"
             self.start([member])
-        sides = [Side(member) for member in members]
+        sides = self.current_sides = [self.side(member) for member in members]
         for side in sides:
-            self.addCleanup(side.stream.close)
+            self.addCleanup(side.close)
         self.version = sides[1].client.call("Status").version
         return sides
 
@@ -182,6 +204,25 @@ class Differential(Case):
         reason = explain(method, request, ours, theirs)
         self.assertTrue(reason, f"{method} {request}\nours:   {ours}\ntheirs: {theirs}"[:6000])
         self.explained[reason] += 1
+
+    def compare_error_forms(self):
+        """Compares the HTTP status and the fields of the errors that both gateways have returned."""
+        ours, theirs = [side.error_forms for side in self.current_sides]
+        for kind in ours.keys() & theirs.keys():
+            self.compare("error form", kind, ours[kind], theirs[kind])
+
+    def run_seeds(self, first, count, steps):
+        first = int(os.environ.get("FIRST", first))
+        for seed in range(first, first + int(os.environ.get("SEEDS", count))):
+            with self.subTest(seed=seed):
+                self.run_seed(seed, int(os.environ.get("STEPS", steps)))
+        print(f"etcd {self.version}: {sum(self.compared.values())} answers of {len(self.compared)} methods compared")
+        for reason, count in self.explained.most_common():
+            print(f"  {count} differ: {reason}")
+
+
+class KeyValueComparison(Comparison):
+    """A seeded run of KV, watch, lease, cluster and maintenance calls."""
 
     def compare_watches(self, ours, theirs):
         """Keelson answers a request for progress once it has told all. etcd is then waited for."""
@@ -256,14 +297,58 @@ class Differential(Case):
         self.compare_watches(*sides)
         self.assertGreater(requests.revision, steps // 8)
 
+
+class Differential(KeyValueComparison):
     def test_seeded_calls_get_the_same_answers(self):
-        first = int(os.environ.get("FIRST", 1))
-        for seed in range(first, first + int(os.environ.get("SEEDS", 2))):
-            with self.subTest(seed=seed):
-                self.run_seed(seed, int(os.environ.get("STEPS", 2000)))
-        print(f"etcd {self.version}: {sum(self.compared.values())} answers of {len(self.compared)} methods compared")
-        for reason, count in self.explained.most_common():
-            print(f"  {count} differ: {reason}")
+        self.run_seeds(first=1, count=2, steps=2000)
+
+    def test_prev_kv_of_a_key_that_one_txn_puts_and_deletes(self):
+        sides = self.sides()
+        put, delete = {"request_put": {"key": b"a", "value": b"new"}}, {"request_delete_range": {"key": b"a"}}
+        # etcd rejects a put and a deletion of one key, unless each is in its own nested Txn.
+        txn = {"success": [{"request_txn": {"success": [operation]}} for operation in (put, delete)]}
+        self.watches = {number: {"key": b"a", "prev_kv": True, "start_revision": 2, "watch_id": number}
+                        for number in (1, 2)}
+        for side in sides:
+            side.stream.send(create_request=self.watches[1])
+        for method, request in [("Put", {"key": b"a", "value": b"old"}), ("Txn", txn), ("Txn", txn)]:
+            self.compare(method, request, *[side.ask(method, request) for side in sides])
+        # The second watch reads the same events from the history.
+        for side in sides:
+            side.stream.send(create_request=self.watches[2])
+            until(lambda: len(side.heard[1]) == len(side.heard[2]) == 6, "five events for each watch")
+        self.compare_watches(*sides)
+
+    def test_the_merged_chunks_of_a_range_stream_are_the_range(self):
+        ours, theirs = self.sides()
+        requests, chunk_counts = Requests(1), []
+        for batch in range(6):
+            puts = [{"request_put": {"key": b"%s/%03d" % (requests.dice.choice(KEYS), number),
+                                     "value": b"%d" % batch * requests.dice.choice([1, 1, 1, 30000])}}
+                    for number in range(100)]
+            self.compare("Txn", batch, *[side.ask("Txn", {"success": puts}) for side in (ours, theirs)])
+        requests.revision = 7
+        everything = [{"key": b"\0", "range_end": b"\0", "limit": limit} for limit in (0, 10, 11, 300)]
+        for request in everything + [requests.range() for _ in range(60)]:
+            chunk_counts.append(self.compare_range_stream(ours, theirs, request))
+        self.assertGreater(max(chunk_counts), 1)
+
+    def compare_range_stream(self, ours, theirs, request):
+        """Returns the number of chunks. etcd has RangeStream since 3.7, so its Range is the reference."""
+        call = ours.start("RangeStream", request)
+        call.join(60)
+        *chunks, last = [response.get("range_response", response) for response in call.responses]
+        expected = theirs.ask("Range", request)
+        is_sorted = request.get("sort_order", 0) == 2 or (request.get("sort_order") and request["sort_target"])
+        is_filtered = any(value for name, value in request.items() if name.startswith(("min_", "max_")))
+        if request["key"] and (is_sorted or is_filtered):
+            unsupported = "custom sort orders" if is_sorted else "revision filters"
+            expected = {"error": f"UNIMPLEMENTED: RangeStream does not support {unsupported}"}
+        self.assertEqual([set(chunk) for chunk in chunks], [{"kvs"}] * len(chunks))
+        if chunks:
+            last["kvs"] = [kv for chunk in chunks + [last] for kv in chunk.get("kvs", [])]
+        self.compare("RangeStream", request, last, expected)
+        return len(chunks) + 1
 
     def test_a_token_is_ignored_while_there_are_no_users(self):
         ours, theirs = [side.ask("Put", {"key": b"a"}, [("token", "unknown.1")]) for side in self.sides()]

@@ -27,7 +27,7 @@ def read_methods():
         for line in schema:
             if line.startswith("package "):
                 package = line.split()[1]
-            if line.startswith("service ") and package == "etcdserverpb":
+            if line.startswith("service ") and package in ("etcdserverpb", "v3lockpb", "v3electionpb"):
                 service = line.split()[1].rstrip(":")
                 for name, request, response in re.findall(r"(\w+)\((?:stream )?(\w+)\) -> (?:stream )?(\w+)", line):
                     methods[name] = (f"/{package}.{service}/{name}", kind(request), kind(response))
@@ -53,6 +53,12 @@ class Client:
         stub = self.channel.unary_unary(path, request_kind.SerializeToString, response_kind.FromString)
         return stub(request_kind(**request or {}), metadata=metadata, timeout=timeout)
 
+    def stream(self, method, request, metadata=None):
+        """Returns the responses to one request, as an iterator that has `cancel`."""
+        path, request_kind, response_kind = METHODS[method]
+        stub = self.channel.unary_stream(path, request_kind.SerializeToString, response_kind.FromString)
+        return stub(request_kind(**request), metadata=metadata)
+
 
 class WatchStream(threading.Thread):
     """Gives each response to `take`, on a thread of its own, until the stream ends."""
@@ -77,4 +83,21 @@ class WatchStream(threading.Thread):
 
     def close(self):
         self.responses.cancel()
+        self.join()
+
+
+class Call(threading.Thread):
+    """A call that blocks or streams. Its thread collects the responses."""
+
+    def __init__(self, responses, cancel):
+        super().__init__(daemon=True)
+        self.source, self.cancel, self.responses = responses, cancel, []
+        self.start()
+
+    def run(self):
+        for response in self.source:
+            self.responses.append(response)
+
+    def close(self):
+        self.cancel()
         self.join()
