@@ -5543,7 +5543,7 @@ class Greeting(lab.Case):
 
 | area | real programs and recordings |
 |---|---|
-| store | etcd and etcdctl; kube-apiserver as a client; data directories of earlier releases |
+| store | etcd over gRPC and JSON, and etcdctl; as clients kube-apiserver, Patroni with PostgreSQL, etcd3gw, tooz and etcd's Go library; data directories of earlier releases |
 | API | recorded responses of Kubernetes 1.33 and 1.34, RE2 and CEL; kubectl 1.27 and later; five Python clients; a kopf operator |
 | nodes | runc, docker-registry, CNI plugins; systemd on a Debian from debootstrap |
 | network | nft, ipvsadm on Debian's kernel in QEMU, haproxy, dig, glibc and musl |
