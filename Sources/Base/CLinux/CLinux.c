@@ -185,6 +185,11 @@ static int from_system(const union any_address *from, struct clinux_address *to)
     memcpy(to->bytes, &from->v4.sin_addr, 4);
     return 0;
   }
+  if (from->any.sa_family == AF_UNIX) {
+    // A Unix socket has no IP address, and is reported as 0.0.0.0:0.
+    to->family = 4;
+    return 0;
+  }
   return -EAFNOSUPPORT;
 }
 
@@ -241,17 +246,23 @@ static int set_option(int fd, int level, int option, int value) {
   return result(setsockopt(fd, level, option, &value, sizeof value));
 }
 
+// Has no effect on a Unix socket.
+static int set_tcp_option(int fd, int option, int value) {
+  int answer = set_option(fd, IPPROTO_TCP, option, value);
+  return answer == -EOPNOTSUPP ? 0 : answer;
+}
+
 int clinux_reuse_address(int fd) { return set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1); }
 
 int clinux_v6_only(int fd, int on) { return set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, on); }
 
-int clinux_no_delay(int fd) { return set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1); }
+int clinux_no_delay(int fd) { return set_tcp_option(fd, TCP_NODELAY, 1); }
 
 int clinux_keep_alive(int fd, int idle_seconds, int interval_seconds, int probes) {
   int answer = set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
-  if (answer == 0) answer = set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, idle_seconds);
-  if (answer == 0) answer = set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, interval_seconds);
-  if (answer == 0) answer = set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, probes);
+  if (answer == 0) answer = set_tcp_option(fd, TCP_KEEPIDLE, idle_seconds);
+  if (answer == 0) answer = set_tcp_option(fd, TCP_KEEPINTVL, interval_seconds);
+  if (answer == 0) answer = set_tcp_option(fd, TCP_KEEPCNT, probes);
   return answer;
 }
 
@@ -259,7 +270,11 @@ int clinux_shutdown_write(int fd) { return result(shutdown(fd, SHUT_WR)); }
 
 int clinux_output_queue(int fd, int *unacknowledged, int *waiting) {
   if (ioctl(fd, SIOCOUTQ, unacknowledged) < 0) return -errno;
-  return result(ioctl(fd, SIOCOUTQNSD, waiting));
+  if (ioctl(fd, SIOCOUTQNSD, waiting) == 0) return 0;
+  if (errno != ENOTTY) return -errno;
+  // A Unix socket writes directly into the peer's receive queue.
+  *unacknowledged = *waiting = 0;
+  return 0;
 }
 
 int64_t clinux_send(int fd, const void *bytes, size_t count) {

@@ -129,6 +129,26 @@ public class Channel {
     }
   }
 
+  /// Connects to a Unix socket. Its `peerAddress` is 0.0.0.0:0.
+  public init(
+    toSocketAt path: String, serverName: String, loop: EventLoop, settings: ChannelSettings,
+    delegate: any ChannelDelegate
+  ) throws(ChannelError) {
+    self.loop = loop
+    self.settings = settings
+    self.delegate = delegate
+    peerAddress = SocketAddress(.anyV4, port: 0)
+    session = try Channel.makeSession(settings, serverName: serverName)
+    do {
+      connection = try TCPConnection(
+        Socket.connect(toPath: path), peer: peerAddress, loop: loop, delegate: self,
+        marks: settings.marks)
+    } catch {
+      throw .system(error)
+    }
+    loop.submitLocally { [self] in transportOpened() }
+  }
+
   private static func makeSession(
     _ settings: ChannelSettings, serverName: String?
   ) throws(ChannelError) -> TLSSession? {

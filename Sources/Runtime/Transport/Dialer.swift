@@ -8,6 +8,8 @@ public struct Endpoint: Hashable, Sendable {
   /// A name or an address, without brackets. With TLS, what the certificate must bear.
   public var host: String
   public var port: UInt16
+  /// The Unix socket to connect to instead of `host` and `port`.
+  public var socketPath: String?
 
   public init(host: String, port: UInt16) {
     self.host = host
@@ -67,6 +69,9 @@ final class Dialer {
   }
 
   private func resolve() {
+    if endpoint.socketPath != nil {
+      return loop.submitLocally { [self] in resolved(.success([SocketAddress(.anyV4, port: 0)])) }
+    }
     let isLiteral = endpoint.host == "localhost" || SocketHost(endpoint.host) != nil
     guard let workers = settings.workers, !isLiteral else {
       // From the loop, so that the caller has the dialer before it hears of it.
@@ -111,8 +116,14 @@ final class Dialer {
       }
     }
     do {
-      attempt.channel = try Channel(
-        to: address, serverName: serverName, loop: loop, settings: settings, delegate: attempt)
+      if let path = endpoint.socketPath {
+        attempt.channel = try Channel(
+          toSocketAt: path, serverName: serverName, loop: loop, settings: settings,
+          delegate: attempt)
+      } else {
+        attempt.channel = try Channel(
+          to: address, serverName: serverName, loop: loop, settings: settings, delegate: attempt)
+      }
       attempt.target = makeDelegate()
       self.attempt = attempt
     } catch {

@@ -15,7 +15,8 @@ extension EndpointError: CustomStringConvertible {
   }
 }
 
-/// A member's client address: `host:port`, `http://host:port` or `https://host:port`.
+/// A member's client address: `host:port`, `http://host:port`, `https://host:port`, `unix://path`
+/// or `unixs://path`.
 public struct StoreEndpoint: Hashable, Sendable {
   /// As it was written, without spaces around it: lists are often written with some.
   public let text: String
@@ -24,12 +25,24 @@ public struct StoreEndpoint: Hashable, Sendable {
   public let port: UInt16
   /// Whether the text asks for TLS; nil where it has no scheme and the credentials decide.
   public let isSecure: Bool?
+  /// The path of a Unix socket. `host` is then the name that a certificate must have.
+  public private(set) var socketPath: String?
 
   public init(_ text: String) throws(EndpointError) {
     func bad(_ reason: String) -> EndpointError { .badEndpoint(text, reason: reason) }
     var rest = text.drop { $0 == " " }
     while rest.last == " " { rest.removeLast() }
     self.text = String(rest)
+    if let (scheme, path) = self.text.split(atFirst: ":"), scheme == "unix" || scheme == "unixs",
+      path.hasPrefix("//") || UInt16(path) == nil
+    {
+      let path = String(path.hasPrefix("//") ? path.dropFirst(2) : path)
+      guard let file = path.split(byte: "/").last else { throw bad("has no path") }
+      // As in etcd's client, the server name is the file name without a port.
+      host = String(file.prefix { $0 != ":" })
+      (port, socketPath, isSecure) = (0, path, scheme == "unixs" ? true : nil)
+      return
+    }
     if rest.hasPrefix("https://") {
       isSecure = true
       rest = rest.dropFirst(8)
@@ -37,7 +50,7 @@ public struct StoreEndpoint: Hashable, Sendable {
       isSecure = false
       rest = rest.dropFirst(7)
     } else if rest.contains("://") {
-      throw bad("has a scheme other than http and https")
+      throw bad("has a scheme other than http, https, unix and unixs")
     } else {
       isSecure = nil
     }

@@ -21,8 +21,9 @@ struct TransportConnector: MemberConnector {
     settings.keepAliveInterval = options.keepaliveTime
     settings.keepAliveTimeout = options.keepaliveTimeout
     if let bytesMax = options.responseBytesMax { settings.messageBytesMax = bytesMax }
-    let client = GRPCClient(
-      Endpoint(host: endpoint.host, port: endpoint.port), loop: loop, settings: settings)
+    var target = Endpoint(host: endpoint.host, port: endpoint.port)
+    target.socketPath = endpoint.socketPath
+    let client = GRPCClient(target, loop: loop, settings: settings)
     let logger = Logger("client", minimum: options.logsRequests ? .debug : .info)
     return TransportConnection(endpoint: endpoint.text, client: client, logger: logger, loop: loop)
   }
