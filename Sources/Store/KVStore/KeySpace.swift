@@ -48,6 +48,7 @@ public struct KeySpace: ~Copyable {
   /// Revisions at which ranges are being read over several turns.
   var pins: [Int64] = []
   var hub = WatchHub()
+  public var counters = KeySpaceCounters()
   /// Watches that ask for fragments get responses below so many bytes: `--max-request-bytes` of
   /// this member.
   public var watchFragmentBytes = Limits.requestBytesMax
@@ -211,6 +212,7 @@ extension KeySpace {
     let path = resolve(request)
     try precheck(path)
     var write = beginWrite(command)
+    counters.transactions += 1
     writer.beginTransaction()
     run(path, &write, &writer)
     commit(write)

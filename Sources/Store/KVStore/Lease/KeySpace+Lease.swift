@@ -21,6 +21,7 @@ extension KeySpace {
     guard request.id != 0 else { throw .leaseNotFound }
     if lessor.contains(request.id) { throw .leaseExists }
     lessor.grant(request.id, seconds: request.ttl, expiry: expiry(after: request.ttl))
+    counters.leasesGranted += 1
     writer.writeHeader(revision)
     writer.write(request.id, field: 2)
     writer.write(request.ttl, field: 3)
@@ -48,6 +49,7 @@ extension KeySpace {
     if let lease {
       if let permissions { try checkKeys(of: lease, .write, permissions) }
       lessor.renew(request.id, expiry: expiry(after: lease.grantedSeconds))
+      counters.leasesRenewed += 1
       if configuration.plantedBug.is(.renewalIgnored) {
         lessor.renew(lease.id, expiry: lease.expiry)
       }
@@ -64,6 +66,7 @@ extension KeySpace {
   mutating func expireLeases() {
     while let lease = lessor.nextEnded(before: clusterMilliseconds) {
       end(lease, WriteContext(main: revision + 1, user: Bytes()))
+      counters.leasesExpired += 1
     }
   }
 
@@ -77,6 +80,7 @@ extension KeySpace {
       delete(record, &write)
     }
     lessor.remove(lease.id)
+    counters.leasesRevoked += 1
     commit(write)
   }
 

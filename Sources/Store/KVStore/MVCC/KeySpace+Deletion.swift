@@ -32,6 +32,7 @@ extension KeySpace {
       if deletion.request.prevKv && writer.isWanted { deletion.previous.append(record) }
     }
     guard deletion.next == nil else { return false }
+    counters.deletes += 1
     writer.writeHeader(visibleRevision(deletion.write), form)
     writer.write(Int64(deletion.count), field: 2)
     for record in deletion.previous { writer.write(record, field: 3) }

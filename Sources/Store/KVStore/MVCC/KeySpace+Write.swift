@@ -63,6 +63,7 @@ extension KeySpace {
         value: value, createRevision: createRevision, version: version, lease: lease))
     _ = log.append(change, wall: wall, user: write.user)
     write.sub += 1
+    counters.puts += 1
     if lease != oldLease {
       lessor.detach(request.key, from: oldLease)
       lessor.attach(request.key, to: lease)

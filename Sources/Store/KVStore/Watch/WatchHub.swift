@@ -11,6 +11,8 @@ public struct WatchOutput: Sendable {
 
   public var items: [Item]
   public var buffer: ByteBuffer
+  /// The number of events in the responses.
+  public internal(set) var eventCount = 0
 
   public init() {
     items = []
@@ -20,6 +22,7 @@ public struct WatchOutput: Sendable {
   public mutating func removeAll() {
     items.removeAll(keepingCapacity: true)
     buffer.removeAll()
+    eventCount = 0
   }
 }
 

@@ -61,6 +61,7 @@ struct WatchResponseWriter {
     _ watcher: Watcher, _ events: [Range<Int>], of encoded: ByteBuffer, revision: Int64,
     into output: inout WatchOutput
   ) {
+    output.eventCount += events.count
     var first = 0
     let head = headBytes(watcher.id, revision)
     let whole = events.reduce(head) { $0 + fieldBytes($1) }
