@@ -32,7 +32,7 @@ import Testing
         logger: Logger("peers", minimum: .info) { lines.append($0) },
         workers: try WorkerPool(threads: 1), delegate: self)
       for url in configuration.listenPeerURLs where listens {
-        try made.listen(url, on: SocketAddress(.loopbackV4, port: url.port))
+        try made.accept(from: .listen(on: SocketAddress(.loopbackV4, port: url.port)), at: url)
       }
       made.dialAll()
       transport = made

@@ -149,7 +149,8 @@ import Testing
     ),
     ("--election-timeout 50000", .electionTooLong(electionMilliseconds: 50_000)),
     ("--heartbeat-interval 0", .notPositive(flag: "heartbeat-interval")),
-    ("--max-request-bytes 9000000", .tooLarge(flag: "max-request-bytes", max: 6 << 20)),
+    ("--max-request-bytes 16000000", .tooLarge(flag: "max-request-bytes", max: 15 << 20)),
+    ("--listen-peer-urls unix:///run/", .invalidURL("unix:///run/", .socketPath)),
     (
       "--watch-progress-notify-interval 99ms",
       .tooShort(flag: "watch-progress-notify-interval", minimumMilliseconds: 100)

@@ -47,6 +47,7 @@ final class ClientPort: HTTPServerDelegate {
     var limits = HTTPServerLimits()
     limits.messageBytesMax = configuration.requestBytesMax + (512 << 10)
     limits.http2.concurrentStreamsMax = configuration.streamsPerConnectionMax
+    (limits.keepAliveInterval, limits.keepAliveTimeout) = configuration.keepAlive.values
     server = HTTPServer(loop: loop, delegate: self, logger: logger, limits: limits)
     var pageLimits = HTTPServerLimits()
     (pageLimits.priority, pageLimits.connectionsMax) = (.health, 256)
@@ -57,16 +58,18 @@ final class ClientPort: HTTPServerDelegate {
   }
 
   func listen(
-    on address: SocketAddress, _ families: ListeningFamilies, settings: ChannelSettings
+    on socket: consuming Socket, at host: SocketHost, settings: ChannelSettings
   ) throws(Errno) {
-    try server?.listen(on: address, families: families, settings: settings)
+    guard let server else { return }
+    try server.accept(from: socket, at: host, settings: settings)
   }
 
   /// A port for health and metrics, open to everybody: gRPC calls are refused there.
   func listenForPages(
-    on address: SocketAddress, _ families: ListeningFamilies, settings: ChannelSettings
+    on socket: consuming Socket, at host: SocketHost, settings: ChannelSettings
   ) throws(Errno) {
-    try pages?.listen(on: address, families: families, settings: settings)
+    guard let pages else { return }
+    try pages.accept(from: socket, at: host, settings: settings)
   }
 
   func attach(_ owner: StoreServer) {

@@ -1,5 +1,7 @@
 import Base
 import EventLoop
+import KVStore
+import Linux
 import Raft
 import StoreServerCore
 import Synchronization
@@ -21,6 +23,8 @@ final class StoreMetrics: Sendable {
   let healthSuccesses: Counter
   let healthFailures: Counter
   let peerCorruptions: Counter
+  let slowApplies: Counter
+  let lateHeartbeats: Counter
   let syncSeconds: Histogram
   let commitSeconds: Histogram
   let writtenBytes: Counter
@@ -52,6 +56,10 @@ final class StoreMetrics: Sendable {
     peerCorruptions = registry.counter(
       "keelson_peer_corruptions_total",
       help: "Reports of damaged or different data at other members.")
+    slowApplies = registry.counter(
+      "etcd_server_slow_apply_total", help: "Applies that exceeded --warning-apply-duration.")
+    lateHeartbeats = registry.counter(
+      "etcd_server_heartbeat_send_failures_total", help: "Heartbeats that the leader sent late.")
     syncSeconds = registry.histogram(
       "etcd_disk_wal_fsync_duration_seconds",
       help: "Time from handing a write to the disk thread until it is synced.")
@@ -92,6 +100,7 @@ final class StoreMetrics: Sendable {
     registry.addProcessMetrics()
     registerServerFigures()
     registerStoreFigures()
+    registerOperationCounters()
   }
 
   /// The whole page, with the core's figures as of now.
@@ -198,6 +207,15 @@ final class StoreMetrics: Sendable {
     counter("etcd_server_read_indexes_failed_total", "The total number of failed read indexes.") {
       Double($0.readsFailed)
     }
+    counter("etcd_server_slow_read_indexes_total", "Read indexes that were retried or timed out.") {
+      Double($0.readsRetried + $0.readsFailed)
+    }
+    gauge("os_fd_used", "Open file descriptors.") { _ in
+      (try? Double(Files.list("/proc/self/fd").count)) ?? .nan
+    }
+    gauge("os_fd_limit", "The limit of open file descriptors.") { _ in
+      (try? Double(Machine.openFilesLimit().soft)) ?? .nan
+    }
     gauge("etcd_server_quota_backend_bytes", "Current backend storage quota size in bytes.") {
       Double($0.quotaBytes)
     }
@@ -226,6 +244,32 @@ final class StoreMetrics: Sendable {
     }
     gauge("etcd_debugging_mvcc_watcher_total", "Total number of watchers.") {
       Double($0.watchers)
+    }
+    gauge("etcd_debugging_mvcc_slow_watcher_total", "Watchers that have fallen behind.") {
+      Double($0.slowWatchers)
+    }
+  }
+
+  private func registerOperationCounters() {
+    counter("etcd_mvcc_put_total", "Puts applied.") { Double($0.operations.puts) }
+    counter("etcd_mvcc_delete_total", "Deletes applied.") { Double($0.operations.deletes) }
+    counter("etcd_mvcc_txn_total", "Transactions executed.") {
+      Double($0.operations.transactions + $0.readOnlyTransactions)
+    }
+    counter("etcd_debugging_mvcc_events_total", "Events sent to watchers.") {
+      Double($0.watchEvents)
+    }
+    counter("etcd_debugging_lease_granted_total", "Leases granted.") {
+      Double($0.operations.leasesGranted)
+    }
+    counter("etcd_debugging_lease_renewed_total", "Lease renewals.") {
+      Double($0.operations.leasesRenewed)
+    }
+    counter("etcd_debugging_lease_revoked_total", "Leases revoked or expired.") {
+      Double($0.operations.leasesRevoked)
+    }
+    counter("etcd_debugging_server_lease_expired_total", "Leases expired.") {
+      Double($0.operations.leasesExpired)
     }
   }
 }

@@ -35,6 +35,10 @@ final class StoreServer: PeerTransportDelegate {
   /// The member has stopped because of a damaged file.
   private var isDamaged = false
   private var hasFoundDamageAtExit = false
+  private var notification = ServiceNotification()
+  private var lastTick: Instant?
+  /// The member's `appliedCommandCount` after the previous step.
+  private var appliedCommandCount: UInt64 = 0
 
   /// What the process has set up before the member.
   struct Parts {
@@ -43,6 +47,8 @@ final class StoreServer: PeerTransportDelegate {
     let scrubber: Scrubber
     let log: QueuedLog
     let logger: Logger
+    /// Nil if the log is in the data directory.
+    let wal: WALDirectory?
   }
 
   /// How a member's life in this process has ended.
@@ -88,7 +94,10 @@ final class StoreServer: PeerTransportDelegate {
     self.peers = peers
     clients.attach(self)
     host.carryOut { [unowned self] effect in perform(effect) }
-    host.onStep = { [unowned self] _ in resumeLater() }
+    host.onStep = { [unowned self] duration in
+      noteStep(duration)
+      resumeLater()
+    }
     timers.append(
       loop.scheduleRepeating(every: configuration.heartbeatInterval) { [self] in tick() })
     timers.append(loop.scheduleRepeating(every: Scrubber.period) { [self] in scrub() })
@@ -132,7 +141,26 @@ final class StoreServer: PeerTransportDelegate {
 
   private func tick() {
     host.take(.tick)
+    let figures = figures
     clients?.watchLeader(figures.leader, electionTicks: configuration.electionTicks)
+    // Like etcd, a member is ready only when it is part of a quorum.
+    if figures.isReady { notification.sendReady(logger) }
+    // etcd counts a heartbeat as failed if it is sent more than one interval late.
+    if figures.role == .leader, let lastTick,
+      loop.now - lastTick > configuration.heartbeatInterval * 2
+    {
+      metrics.lateHeartbeats.increment(by: UInt64(max(0, affiliation.roster.members.count - 1)))
+    }
+    lastTick = loop.now
+  }
+
+  private func noteStep(_ duration: Duration) {
+    let commands = host.core.appliedCommandCount - appliedCommandCount
+    appliedCommandCount += commands
+    let threshold = configuration.slowApplyThreshold
+    guard commands > 0, duration > threshold, threshold > .zero else { return }
+    metrics.slowApplies.increment()
+    logger.warn("apply request took too long", ["took": "\(duration)", "requests": commands])
   }
 
   func take(_ event: ClientEvent) { host.take(.client(event)) }
@@ -313,6 +341,7 @@ final class StoreServer: PeerTransportDelegate {
     loop.run { syncsBegun[barrier] == nil }
     let directory = configuration.dataDirectory
     do {
+      try parts.wal?.link()
       // The member's disk thread has descriptors of files that may have been deleted.
       let disk = try DiskThread(root: directory, loop: loop) { _, _ in }
       defer { disk.close() }

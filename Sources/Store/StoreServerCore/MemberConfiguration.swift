@@ -60,9 +60,11 @@ public struct MemberConfiguration: Sendable {
   public var encryption = Encryption()
   public var raftBug: RaftPlantedBug?
 
+  public static let etcdVersion = "3.6.13"
+
   public init(
     id: NodeID, clusterID: UInt64, initialMembers: [InitialMember], clientURLs: [String] = [],
-    certificateRoles: Bytes? = nil, version: String = "3.6.13",
+    certificateRoles: Bytes? = nil, version: String = etcdVersion,
     heartbeat: Duration = .milliseconds(100), electionTicks: Int = 10,
     limits: MemberLimits = MemberLimits(),
     keySpace: KeySpaceConfiguration = KeySpaceConfiguration(),
@@ -146,8 +148,10 @@ public struct MemberLimits: Equatable, Sendable {
   /// etcd's least time to live: 1.5 election time-outs, rounded up, in seconds.
   public var leaseSecondsMin: Int64 = 2
 
-  /// What a log's segments and a peer's frames have room for.
-  public static let requestBytesCeiling = 6 << 20
+  /// The largest request that fits into a log segment and a peer frame.
+  public static let requestBytesCeiling = 15 << 20
+  /// The largest request that members of earlier releases can replicate.
+  static let formerRequestBytesCeiling = 6 << 20
 
   public init() {}
 }

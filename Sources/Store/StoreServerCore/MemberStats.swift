@@ -1,8 +1,9 @@
 public import Base
 public import EtcdAPI
+public import KVStore
 public import Raft
 
-/// What health and metrics show of a member. Counters count since the process began.
+/// A member's state for health checks and metrics. Counters start at zero with the process.
 public struct MemberStats: Sendable {
   public var role: Role
   public var term: Term
@@ -47,4 +48,11 @@ public struct MemberStats: Sendable {
   public var watchStreams: Int
   public var watchers: Int
   public var leases: Int
+
+  public var operations: KeySpaceCounters
+  public var readOnlyTransactions: UInt64
+  /// Read index requests that failed, for example at a leader change, and were sent again.
+  public var readsRetried: UInt64
+  public var watchEvents: UInt64
+  public var slowWatchers: Int
 }

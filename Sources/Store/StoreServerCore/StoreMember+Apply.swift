@@ -142,8 +142,9 @@ extension StoreMember {
     else { return }
     var member = configuration.ownEntry
     member.clientURLs = configuration.clientURLs
-    let record = MemberRecord(member: member, format: configuration.format, comparesHashes: true)
-      .encoded
+    let record = MemberRecord(
+      member: member, format: configuration.format, comparesHashes: true, acceptsLargeFrames: true
+    ).encoded
     let known = keySpace.memberAttributes.first { $0.member == configuration.id }
     if known?.record == record { return }
     // From here on a peer may know this member by this very start, and a late answer may say so.

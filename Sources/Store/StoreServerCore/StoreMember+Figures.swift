@@ -10,7 +10,10 @@ extension StoreMember {
   /// The revision up to which this member's history is compacted; 0 before the first compaction.
   public var compactRevision: Int64 { keySpace.compactRevision }
 
-  /// What health and metrics show, as of now.
+  /// The number of commands that this process has applied.
+  public var appliedCommandCount: UInt64 { counters.proposalsApplied }
+
+  /// The current state for health checks and metrics.
   public var figures: MemberStats {
     MemberStats(
       role: raft.role, term: raft.term, leader: raft.leader,
@@ -30,6 +33,8 @@ extension StoreMember {
       readsPending: reads.count + catchUp.reads.count, readsFailed: counters.readsFailed,
       ranges: counters.ranges,
       watchStreams: keySpace.watchStreamCount, watchers: keySpace.watcherCount,
-      leases: keySpace.leaseCount)
+      leases: keySpace.leaseCount, operations: keySpace.counters,
+      readOnlyTransactions: counters.readOnlyTransactions, readsRetried: counters.readsRetried,
+      watchEvents: counters.watchEvents, slowWatchers: keySpace.slowWatcherCount)
   }
 }

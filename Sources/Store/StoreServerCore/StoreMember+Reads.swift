@@ -42,6 +42,7 @@ extension StoreMember {
       switch read.query {
       case .key, .range, .backup: preconditionFailure("these are answered elsewhere")
       case .transaction(let request):
+        counters.readOnlyTransactions += 1
         try keySpace.readOnlyTransaction(
           request, identity: read.identity, header: header, into: &reply.buffer)
       case .leaseTimeToLive(let request):

@@ -36,7 +36,9 @@ extension StoreMember {
   ) {
     // The largest put that etcd has taken comes with its revisions now.
     let allowance = method == .importApply ? 1 << 10 : 0
-    guard body.count <= configuration.limits.requestBytesMax + allowance else {
+    guard body.count <= configuration.limits.requestBytesMax + allowance,
+      body.count <= MemberLimits.formerRequestBytesCeiling + allowance || peersAcceptLargeFrames
+    else {
       refuse(origin, method, .requestTooLarge)
       return
     }

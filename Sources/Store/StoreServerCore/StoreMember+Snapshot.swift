@@ -238,6 +238,7 @@ extension StoreMember {
     keySpace.adoptDamageFlag(of: installed)
     hashCheck.invalidate(before: snapshot.last.index)
     keySpace.adoptWatches(of: &installed)
+    keySpace.counters = installed.counters
     pending.forgetSent()
     applied = snapshot.last
     appliedAt = now.instant

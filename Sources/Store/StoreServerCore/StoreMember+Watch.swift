@@ -55,6 +55,7 @@ extension StoreMember {
     swap(&output.buffer, &reply.buffer)
     body(&self, &output)
     swap(&output.buffer, &reply.buffer)
+    counters.watchEvents += UInt64(output.eventCount)
     for item in output.items {
       guard let origin = streams.origin(ofWatchStream: item.stream) else { continue }
       reply.items.append(.message(origin, bytes: item.bytes))

@@ -255,6 +255,7 @@ public struct StoreMember: ~Copyable, Core {
       case .readFailed(CatchUp.context):
         catchUp.isAsked = false
       case .readFailed(let context):
+        counters.readsRetried += 1
         reads.failed(context)
       case .sendSnapshot(let metadata, let peer):
         snapshotAsked(metadata, by: peer)
@@ -437,4 +438,7 @@ struct MemberCounters {
   var proposalsFailed: UInt64 = 0
   var readsFailed: UInt64 = 0
   var ranges: UInt64 = 0
+  var readOnlyTransactions: UInt64 = 0
+  var readsRetried: UInt64 = 0
+  var watchEvents: UInt64 = 0
 }

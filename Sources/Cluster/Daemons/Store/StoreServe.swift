@@ -1,6 +1,5 @@
 import Base
 public import CommandKit
-import EventLoop
 import StoreServer
 
 extension Command {
@@ -13,6 +12,12 @@ extension Command {
       say(flags.usage, terminator: "")
       return 0
     }
+    // This is not a declared flag, because container images set ETCD_VERSION for other purposes.
+    if arguments.contains("--version") || arguments.contains("-version") {
+      say(
+        "etcd Version: \(StoreConfiguration.etcdVersion)\nKeelson Version: \(ProductVersion.text)")
+      return 0
+    }
     let configuration: StoreConfiguration
     do {
       configuration = try EtcdOptions.configuration(arguments, environment: environmentVariables())
@@ -20,12 +25,6 @@ extension Command {
       complain("error verifying flags, \(error). See 'keelson store serve --help'.")
       return 2
     }
-    guard let level = LogLevel(name: configuration.logLevel) else {
-      complain(
-        "error verifying flags, --log-level \"\(configuration.logLevel)\": debug, info, "
-          + "warn or error. See 'keelson store serve --help'.")
-      return 2
-    }
-    return StoreProcess.run(configuration, level: level, arguments: ProcessArguments.texts)
+    return StoreProcess.run(configuration, arguments: ProcessArguments.texts)
   }
 }

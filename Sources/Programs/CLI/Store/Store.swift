@@ -7,6 +7,6 @@ extension Command {
   static let store = Command(
     CommandTable(
       program: "keelson store", summary: "Serve the store, or ask it.",
-      rows: [.storeServe] + StoreVerbs.rows),
+      rows: [.storeServe, .storeVerify] + StoreVerbs.rows),
     name: "store", arrange: { StoreCommand.verbFirst(StoreVerbs.exact($0)) })
 }

@@ -26,6 +26,7 @@ public struct BackupRestore {
   public static let flags: FlagSet = {
     var flags = FlagSet(command: "keelson store snapshot restore", operands: "FILE")
     flags.declare("data-dir", .text, help: "the data directory to make (default NAME.etcd)")
+    flags.declare("wal-dir", .text, help: "separate directory for the write-ahead log")
     StoreConfiguration.declareFounding(&flags)
     StoreConfiguration.declareEncryption(&flags)
     flags.declare(
@@ -76,7 +77,10 @@ public struct BackupRestore {
       try KeyFile.read(values.text("encryption-key-file"))
     }
     if isInPlace { try checkPresentData(encryption, revision: revision, skipped: skipped) }
+    let wal = WALDirectory(dataDirectory: folder, path: values.text("wal-dir"))
+    try starting { () throws(StartError) in try wal.requireAvailable() }
     let former = try replaceFolder(by: state, affiliation, encryption, skipping: skipped)
+    _ = try starting { () throws(StartError) in try wal.attach(Logger("store", minimum: .warn)) }
     return Outcome(
       folder: folder, keys: keys, revisions: (revision, revision + skipped), former: former)
   }
@@ -201,7 +205,7 @@ public struct BackupRestore {
 
 extension Affiliation {
   /// The least that making a directory needs.
-  fileprivate var memberConfiguration: MemberConfiguration {
+  var memberConfiguration: MemberConfiguration {
     let own = MemberConfiguration.InitialMember(id: identity.member, name: "", peerURLs: [])
     var configuration = MemberConfiguration(
       id: identity.member, clusterID: identity.cluster, initialMembers: [own])

@@ -138,10 +138,7 @@ final class OutgoingPeer: ChannelDelegate {
     if let timer { transport.loop.cancel(timer) }
     let url = urls[nextURL % urls.count]
     nextURL += 1
-    if let host = SocketHost(url.host) {
-      connect(to: SocketAddress(host, port: url.port), url)
-      return
-    }
+    if let address = url.literalAddress { return connect(to: address, url) }
     state = .resolving
     let (host, port) = (url.host, url.port)
     transport.loop.offload(to: workers) {
@@ -169,12 +166,9 @@ final class OutgoingPeer: ChannelDelegate {
   }
 
   private func connect(to address: SocketAddress, _ url: MemberURL) {
-    var settings = transport.channelSettings
-    if !url.isSecure { settings.tls = nil }
     do {
-      let channel = try Channel(
-        to: address, serverName: url.host, loop: transport.loop, settings: settings,
-        delegate: self)
+      let channel = try url.connect(
+        at: address, transport.channelSettings, loop: transport.loop, delegate: self)
       state = .dialling(channel)
     } catch {
       retry(because: "\(error)")

@@ -28,12 +28,9 @@ final class PeerInquiry: ChannelDelegate {
   /// Blocks while the host's name is looked up.
   init(_ url: MemberURL, saying hello: PeerHello, _ settings: ChannelSettings, loop: EventLoop) {
     (self.url, self.hello) = (url, hello)
-    var settings = settings
-    if !url.isSecure { settings.tls = nil }
     do {
-      guard let address = try Resolver.resolve(url.host, port: url.port).first else { return }
-      channel = try Channel(
-        to: address, serverName: url.host, loop: loop, settings: settings, delegate: self)
+      guard let address = try url.resolve() else { return }
+      channel = try url.connect(at: address, settings, loop: loop, delegate: self)
     } catch {
       reason = "\(error)"
     }

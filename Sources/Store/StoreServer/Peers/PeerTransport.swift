@@ -82,13 +82,13 @@ package final class PeerTransport: Network {
     var dial = ChannelSettings(workers: workers)
     var accept = ChannelSettings(workers: workers)
     if let files = configuration.peerTLS {
-      let credentials = TLSCredentials(
-        certificateFile: files.certificate, privateKeyFile: files.key)
-      dial.tls = try TLSContext(
-        .client(credentials, trustedFile: files.trustedAuthorities, protocols: []).restricted(
-          by: files.policy))
+      var client = TLSSettings.client(
+        files.outgoing ?? files.credentials, trustedFile: files.trustedAuthorities, protocols: [])
+      // `--peer-auto-tls` encrypts without authentication, as in etcd.
+      if files.generated != nil { client.verification = .none }
+      dial.tls = try TLSContext(client.restricted(by: files.policy))
       accept.tls = try TLSContext(
-        .server(credentials, trustedFile: files.trustedAuthorities, protocols: []).restricted(
+        .server(files.credentials, trustedFile: files.trustedAuthorities, protocols: []).restricted(
           by: files.policy))
       dial.allowedPeerNames = configuration.allowedPeerNames
       accept.allowedPeerNames = configuration.allowedPeerNames
@@ -135,21 +135,15 @@ package final class PeerTransport: Network {
   }
 
   /// Accepts peers at one of the `--listen-peer-urls`.
-  package func listen(
-    _ url: MemberURL, on address: SocketAddress, _ families: ListeningFamilies = .both
-  ) throws(StartError) {
+  package func accept(from socket: consuming Socket, at url: MemberURL) throws(Errno) {
     var settings = acceptSettings
     if !url.isSecure { settings.tls = nil }
-    do {
-      let listener = try TCPListener(on: address, families: families, loop: loop) {
-        [self] socket, peer in
-        accept(socket, from: peer, settings: settings)
-      }
-      listener.priority = .peer
-      listeners.append(listener)
-    } catch {
-      throw .cannotListen(url.text, error)
+    let host = try socket.localAddress().host
+    let listener = try TCPListener(socket, at: host, loop: loop) { [self] socket, peer in
+      accept(socket, from: peer, settings: settings)
     }
+    listener.priority = .peer
+    listeners.append(listener)
   }
 
   /// Begins to dial the other members.

@@ -1,4 +1,5 @@
 public import Base
+import StoreServerCore
 
 /// How members talk on the peer port.
 ///
@@ -8,7 +9,7 @@ public import Base
 public enum PeerWire {
   public static let headerBytes = 8
   /// Larger lengths are refused before a byte of the payload is kept.
-  public static let payloadBytesMax = Limits.peerFrameBytesMax
+  public static let payloadBytesMax = MemberLimits.requestBytesCeiling + (2 << 20)
 
   public static func write(_ payload: Bytes, into buffer: inout ByteBuffer) {
     buffer.reserve(headerBytes + payload.count)

@@ -11,7 +11,7 @@ struct AccessOptions {
   static let clientFlags = [
     "client-cert-auth", "client-crl-file", "client-cert-allowed-hostname", "trusted-ca-file",
   ]
-  private static let peerFlags = [
+  static let peerFlags = [
     "peer-client-cert-auth", "peer-crl-file", "peer-cert-allowed-hostname", "peer-cert-allowed-cn",
     "peer-trusted-ca-file",
   ]
@@ -75,8 +75,8 @@ struct AccessOptions {
 
   /// Refuses plain HTTP listeners that would bypass a required certificate.
   ///
-  /// Returns warnings for two common setups that only the local host can reach: a loopback URL next
-  /// to an HTTPS URL, and the default peer URL of a single member.
+  /// Returns warnings for two common setups that only the local host can reach: a loopback or Unix
+  /// URL next to an HTTPS URL, and the default peer URL of a single member.
   func checkListeners(
     clients: [MemberURL], peers: [MemberURL]
   ) throws(ConfigurationError) -> [String] {
@@ -88,7 +88,9 @@ struct AccessOptions {
       guard let flag = flags.first(where: isSet) else { continue }
       for url in urls where !url.isSecure {
         let reason = "\(url) accepts connections without a certificate"
-        let isLocal = url.host == "localhost" || SocketHost(url.host)?.isLoopback == true
+        let isLocal =
+          url.socketPath != nil || url.host == "localhost"
+          || SocketHost(url.host)?.isLoopback == true
         guard isLocal, isDefault || urls.contains(where: \.isSecure) else {
           throw .unusable(spelling(flag), reason: "\(reason); use https, or remove this setting")
         }

@@ -65,7 +65,9 @@ extension ConfigurationError: CustomStringConvertible {
   public var description: String {
     switch self {
     case .invalidURL(let text, .scheme):
-      "URL scheme must be http or https: \(text)"
+      "URL scheme must be http, https, unix, or unixs: \(text)"
+    case .invalidURL(let text, .socketPath):
+      "URL does not name a socket file: \(text)"
     case .invalidURL(let text, .hostAndPort):
       "URL address does not have the form \"host:port\": \(text)"
     case .invalidURL(let text, .path):

@@ -9,22 +9,22 @@ public enum EtcdOptions {
   static let moot: KeyValuePairs<String, FlagSet.Kind> = [
     "backend-batch-interval": .text, "backend-batch-limit": .text,
     "backend-bbolt-freelist-type": .text, "compaction-batch-limit": .text,
-    "compaction-sleep-interval": .text, "debug": .boolean, "enable-grpc-gateway": .boolean,
+    "compaction-sleep-interval": .text, "enable-grpc-gateway": .boolean,
     "enable-pprof": .boolean, "enable-v2": .boolean,
-    "grpc-keepalive-interval": .text, "grpc-keepalive-min-time": .text,
-    "grpc-keepalive-timeout": .text, "initial-election-tick-advance": .boolean, "log-format": .text,
-    "log-outputs": .text, "logger": .text, "max-snapshots": .text, "max-wals": .text,
+    "grpc-keepalive-min-time": .text, "initial-election-tick-advance": .boolean,
+    "logger": .text, "max-snapshots": .text, "max-wals": .text,
     "metrics": .text, "pre-vote": .boolean, "snapshot-catchup-entries": .text,
-    "snapshot-count": .text, "strict-reconfig-check": .boolean, "warning-apply-duration": .text,
+    "snapshot-count": .text, "strict-reconfig-check": .boolean,
     "warning-unary-request-duration": .text,
   ]
 
   /// The sections of a configuration file, with the prefix that their keys have as flags.
   private static let sections = [
     "client-transport-security": "", "peer-transport-security": "peer-",
+    "socket-options": "socket-",
   ]
   /// etcd's sample file sets these, for features that stay off without a further key.
-  private static let idleKeys = ["proxy-", "discovery-fallback", "self-signed-cert-validity"]
+  private static let idleKeys = ["proxy-", "discovery-fallback"]
 
   /// The keys of those sections whose flags have other names.
   private static let renamedKeys = [
@@ -49,8 +49,7 @@ public enum EtcdOptions {
       let setting = AccessOptions(values: given).spelling(flag)
       configuration.warnings.append("\(setting) is ignored because --config-file is set")
     }
-    let isNewMember = !Files.exists(configuration.dataDirectory + "/member")
-    configuration.warnings += try EtcdVariables.check(environment, isNewMember: isNewMember)
+    configuration.warnings += try EtcdVariables.check(environment)
     return configuration
   }
 
@@ -94,15 +93,15 @@ public enum EtcdOptions {
     }
   }
 
-  /// A value that is empty or off asks for nothing, also of a flag that this store lacks.
+  /// Converts one key to a flag. An empty value is skipped, and so is `false` or `off` for a key
+  /// that is not a boolean flag, even an unknown one.
   private static func flag(_ name: String, _ value: JSONValue) -> [String] {
-    var text = (value.array ?? [value]).map { $0.string ?? $0.text() }.joined(separator: ",")
-    if ["", "null", "false", "off"].contains(text) || idleKeys.contains(where: name.hasPrefix) {
-      return []
-    }
+    let text = (value.array ?? [value]).map { $0.string ?? $0.text() }.joined(separator: ",")
+    let kind = StoreConfiguration.flags.flags.first { $0.name == name }?.kind
+    if ["false", "off"].contains(text) { return kind == .boolean ? ["--\(name)=false"] : [] }
+    if ["", "null"].contains(text) || idleKeys.contains(where: name.hasPrefix) { return [] }
+    if name == "self-signed-cert-validity", text == "0" { return [] }
     // The file has durations in nanoseconds.
-    if name.hasSuffix("watch-progress-notify-interval"), value.string == nil { text += "ns" }
-    if name.hasSuffix("-check-time"), value.string == nil { text += "ns" }
-    return ["--\(name)=\(text)"]
+    return ["--\(name)=\(text)\(kind == .duration && value.string == nil ? "ns" : "")"]
   }
 }

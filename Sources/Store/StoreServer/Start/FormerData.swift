@@ -6,15 +6,17 @@ import Linux
 enum FormerData {
   /// A file system of its own has this folder from the start.
   static let lostAndFound = "lost+found"
-  private static let prefix = "before-"
+  static let prefix = "before-"
 
   /// Moves everything but `kept` into `before-OCCASION-TIME`, and returns that folder; nil where
   /// there was nothing to move. The marker of a rescue stays, since the flag may still be set.
+  /// Generated certificates stay, since clients may trust them.
   static func putAside(
     in folder: String, before occasion: String, keeping kept: String
   ) throws(Errno) -> String? {
     let names = try Files.list(folder).filter { name in
-      name != lostAndFound && name != kept && name != Rescue.marker && !name.hasPrefix(prefix)
+      ![lostAndFound, kept, Rescue.marker, GeneratedCertificate.parentDirectory].contains(name)
+        && !name.hasPrefix(prefix)
     }
     guard !names.isEmpty else { return nil }
     let former = "\(folder)/\(prefix)\(occasion)-\(Machine.wallTime().milliseconds)"

@@ -12,6 +12,7 @@ package enum StartError: Error {
   case dataDirectory(String, Errno)
   /// Another process has the data directory open.
   case inUse(String)
+  case wal(String, WALDirectoryFault)
   /// `--initial-cluster-state existing` with nothing in the data directory.
   case nothingToRestart(String)
   /// No member of `--initial-cluster` answered; each text says why.
@@ -46,6 +47,8 @@ extension StartError {
     case .cannotListen(let url, .addressInUse):
       "listen \(url): address already in use. Another process serves there: "
         + "end it, or choose other URLs."
+    case .cannotListen(let url, .exists):
+      "listen \(url): the file exists and is not a socket. Remove it, or choose another path."
     case .cannotListen(let url, let error): "listen \(url): \(error)"
     case .noAddress(let url): "listen \(url): the host has no address"
     case .dataDirectory(let path, .noSpace):
@@ -53,7 +56,8 @@ extension StartError {
     case .dataDirectory(let path, let error):
       "data directory \(path): \(error). It must be a folder that this user may write."
     case .inUse(let path):
-      "data directory \(path) is in use by another process. One member, one directory."
+      "directory \(path) is in use by another process. Each member needs its own."
+    case .wal(let path, let fault): fault.description(of: path) + " Nothing was changed."
     case .nothingToRestart(let path):
       "data directory \(path) holds no member, and --initial-cluster-state is existing. "
         + "Give the directory of a member, name the members to join in --initial-cluster, "
@@ -112,7 +116,7 @@ extension StartError {
     }
   }
 
-  private static func adviceWithoutPeers(for error: MemberError) -> String {
+  static func adviceWithoutPeers(for error: MemberError) -> String {
     let advice =
       " There is no other member to repair it from. Restore a backup with "
       + "'keelson store snapshot restore' (see 'keelson help backups')."

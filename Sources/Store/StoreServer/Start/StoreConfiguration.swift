@@ -1,20 +1,11 @@
 public import Base
-import Crypto
 public import StoreServerCore
 
-/// What one member is started with: etcd's flags, read and checked.
+/// A member's configuration: etcd's flags, parsed and validated.
 public struct StoreConfiguration: Equatable, Sendable {
-  /// The files of one port's TLS, PEM. Read again at each handshake.
-  public struct TLSFiles: Equatable, Sendable {
-    public let certificate: String
-    public let key: String
-    /// Whoever connects must show a certificate of these authorities; nil: none is asked for.
-    public let trustedAuthorities: String?
-    let policy: TLSPolicy
-  }
-
   public let name: String
   public let dataDirectory: String
+  let wal: WALDirectory
   public let listenClientURLs: [MemberURL]
   public let listenPeerURLs: [MemberURL]
   /// The port for nodes, where every client has the role `node`, whatever its certificate says.
@@ -55,7 +46,24 @@ public struct StoreConfiguration: Equatable, Sendable {
   public let certificateRolesFile: String?
   /// The path of `--encryption-key-file`, which is empty where none is given.
   public let encryptionKeyFile: String
-  public let logLevel: String
+  let log: LogOptions
+  let keepAlive: KeepAlive
+  /// A step that applies commands and takes longer than this is logged and counted.
+  let slowApplyThreshold: Duration
+
+  /// `--grpc-keepalive-interval` and `--grpc-keepalive-timeout`.
+  struct KeepAlive: Equatable, Sendable {
+    let interval: Duration
+    let timeout: Duration
+
+    /// As in etcd, 0 in either flag selects gRPC's defaults for both.
+    var values: (interval: Duration, timeout: Duration) {
+      min(interval, timeout) > .zero ? (interval, timeout) : (.seconds(7200), .seconds(20))
+    }
+  }
+
+  /// The etcd version that the store reports to clients.
+  public static var etcdVersion: String { MemberConfiguration.etcdVersion }
 
   /// How long a request may wait for its answer: etcd's 5 s and two election time-outs.
   public var requestTimeout: Duration { .seconds(5) + heartbeatInterval * electionTicks * 2 }
@@ -71,16 +79,20 @@ extension StoreConfiguration {
     IntegrityOptions.declare(&flags)
     declareClustering(&flags)
     declareSecurity(&flags)
+    TLSFiles.declare(&flags)
     AccessOptions.declare(&flags)
+    LogOptions.declare(&flags)
     for (name, kind) in EtcdOptions.moot {
       flags.declare(name, kind, help: "etcd's; no effect here")
     }
+    UnsupportedOptions.declare(&flags)
     return flags
   }()
 
   private static func declareMember(_ flags: inout FlagSet) {
     flags.declare("config-file", .text, help: "etcd's YAML file, in place of all other flags")
     flags.declare("data-dir", .text, help: "path of the data directory (default NAME.etcd)")
+    flags.declare("wal-dir", .text, help: "separate directory for the write-ahead log")
     flags.declare(
       "listen-client-urls", .text, default: "http://localhost:2379",
       help: "where to serve clients; commas between")
@@ -89,6 +101,8 @@ extension StoreConfiguration {
       help: "where to serve the other members; commas between")
     flags.declare(
       "listen-metrics-urls", .text, help: "further places that serve /health and /metrics")
+    flags.declare(
+      "listen-client-http-urls", .text, help: "more client URLs, for HTTP; comma-separated")
     flags.declare("heartbeat-interval", .integer, default: "100", help: "milliseconds")
     flags.declare("election-timeout", .integer, default: "1000", help: "milliseconds")
     flags.declare(
@@ -108,7 +122,13 @@ extension StoreConfiguration {
     for name in ["watch-progress-notify-interval", "experimental-watch-progress-notify-interval"] {
       flags.declare(name, .duration, default: "10m", help: "between progress notes to idle watches")
     }
-    flags.declare("log-level", .text, default: "info", help: "debug, info, warn or error")
+    for name in ["warning-apply-duration", "experimental-warning-apply-duration"] {
+      flags.declare(name, .duration, default: "100ms", help: "log a warning about a slower apply")
+    }
+    flags.declare(
+      "grpc-keepalive-interval", .duration, default: "2h", help: "idle time before a ping")
+    flags.declare(
+      "grpc-keepalive-timeout", .duration, default: "20s", help: "time to wait for its response")
   }
 
   /// Declares the flags that `founding` reads.
@@ -181,12 +201,15 @@ extension StoreConfiguration {
     name = values.text("name")
     dataDirectory = Self.dataDirectory(values)
 
-    listenClientURLs = try Self.bindable(values.text("listen-client-urls"))
+    let http = try Self.bindable(ifSet: values.text("listen-client-http-urls"))
+    // Without the gateway, etcd gives no access to keys at these URLs.
+    let servesKeys = values.boolean("enable-grpc-gateway")
+    listenClientURLs =
+      try Self.bindable(values.text("listen-client-urls")) + (servesKeys ? http : [])
     listenPeerURLs = try Self.bindable(values.text("listen-peer-urls"))
-    let nodes = values.text("listen-node-urls")
-    listenNodeURLs = nodes.isEmpty ? [] : try Self.bindable(nodes)
-    let metrics = values.text("listen-metrics-urls")
-    listenMetricsURLs = metrics.isEmpty ? [] : try Self.bindable(metrics)
+    listenNodeURLs = try Self.bindable(ifSet: values.text("listen-node-urls"))
+    listenMetricsURLs =
+      try Self.bindable(ifSet: values.text("listen-metrics-urls")) + (servesKeys ? [] : http)
     if values.isGiven("listen-client-urls"), !values.isGiven("advertise-client-urls") {
       throw .advertiseClientURLsRequired
     }
@@ -200,11 +223,15 @@ extension StoreConfiguration {
     mootFlags = EtcdOptions.moot.map(\.key).filter(values.isGiven)
 
     (heartbeatInterval, electionTicks) = try Self.timing(values)
-    clientTLS = try Self.tls(values, prefix: "", urls: listenClientURLs + listenMetricsURLs)
-    peerTLS = try Self.tls(values, prefix: "peer-", urls: listenPeerURLs + local.peerURLs)
+    clientTLS = try TLSFiles(
+      values, prefix: "", urls: listenClientURLs + listenMetricsURLs,
+      advertised: advertiseClientURLs)
+    peerTLS = try TLSFiles(values, prefix: "peer-", urls: listenPeerURLs + local.peerURLs)
     let access = AccessOptions(values: values)
     allowedPeerNames = try access.list("peer-cert-allowed-cn")
     warnings = try access.checkListeners(clients: listenClientURLs, peers: listenPeerURLs)
+    warnings += try UnsupportedOptions.check(values)
+    if peerTLS?.generated != nil { warnings.append("--peer-auto-tls does not authenticate peers") }
     nodeTLS = try Self.nodeTLS(values, urls: listenNodeURLs)
 
     let quota = values.integer("quota-backend-bytes")
@@ -213,6 +240,10 @@ extension StoreConfiguration {
       mode: values.text("auto-compaction-mode"), retention: values.text("auto-compaction-retention")
     )
     integrity = IntegrityOptions(values)
+    wal = WALDirectory(
+      dataDirectory: dataDirectory, path: values.text("wal-dir"),
+      isFromEnvironment: access.spelling("wal-dir") != "--wal-dir",
+      acceptsLoss: integrity.discardedLogPosition == "wal")
     transactionOperationsMax = try Self.positive("max-txn-ops", values)
     requestBytesMax = try Self.positive("max-request-bytes", values)
     guard requestBytesMax <= MemberLimits.requestBytesCeiling else {
@@ -220,15 +251,23 @@ extension StoreConfiguration {
     }
     streamsPerConnectionMax = try Self.positive("max-concurrent-streams", values)
     let progress = "watch-progress-notify-interval"
-    watchProgressInterval = values.duration(
-      values.isGiven(progress) ? progress : "experimental-\(progress)")
+    watchProgressInterval = Self.duration(progress, values)
     guard watchProgressInterval >= .milliseconds(100) else {
       throw .tooShort(flag: progress, minimumMilliseconds: 100)
     }
     let roles = values.text("certificate-roles")
     certificateRolesFile = roles.isEmpty ? nil : roles
     encryptionKeyFile = values.text("encryption-key-file")
-    logLevel = values.text("log-level")
+    log = try LogOptions(values)
+    keepAlive = KeepAlive(
+      interval: values.duration("grpc-keepalive-interval"),
+      timeout: values.duration("grpc-keepalive-timeout"))
+    slowApplyThreshold = Self.duration("warning-apply-duration", values)
+  }
+
+  /// Reads a flag that also has a name with `experimental-`.
+  private static func duration(_ flag: String, _ values: FlagValues) -> Duration {
+    values.duration(values.isGiven(flag) ? flag : "experimental-\(flag)")
   }
 
   static func dataDirectory(_ values: FlagValues) -> String {
@@ -250,7 +289,7 @@ extension StoreConfiguration {
   /// Listeners take an address or `localhost`; a name could change where a member listens.
   private static func bindable(_ text: String) throws(ConfigurationError) -> [MemberURL] {
     let urls = try MemberURL.list(text)
-    for url in urls where url.host != "localhost" {
+    for url in urls where url.host != "localhost" && url.socketPath == nil {
       let isAddress =
         url.host.contains(":")
         || url.host.split(byte: ".", omittingEmptySubsequences: false)
@@ -258,6 +297,10 @@ extension StoreConfiguration {
       guard isAddress else { throw .expectedAddressToBind(url.text) }
     }
     return urls
+  }
+
+  private static func bindable(ifSet text: String) throws(ConfigurationError) -> [MemberURL] {
+    text.isEmpty ? [] : try bindable(text)
   }
 
   private static func mayBootstrap(_ state: String) throws(ConfigurationError) -> Bool {
@@ -282,7 +325,7 @@ extension StoreConfiguration {
     return (.milliseconds(heartbeat), Int(election / heartbeat))
   }
 
-  private static func positive(
+  static func positive(
     _ flag: String, _ values: FlagValues
   ) throws(ConfigurationError) -> Int {
     let value = values.integer(flag)
@@ -299,37 +342,6 @@ extension StoreConfiguration {
       throw .incompleteTLS(
         missing: "node-trusted-ca-file", because: "nodes are known by their certificates")
     }
-    return try tls(values, prefix: "node-", urls: urls)
-  }
-
-  /// nil where no URL is secure: etcd then ignores the files, too.
-  private static func tls(
-    _ values: FlagValues, prefix: String, urls: [MemberURL]
-  ) throws(ConfigurationError) -> TLSFiles? {
-    guard let secure = urls.first(where: \.isSecure) else { return nil }
-    func file(_ flag: String) -> String? {
-      let path = values.text(prefix + flag)
-      return path.isEmpty ? nil : path
-    }
-    guard let certificate = file("cert-file") else {
-      throw .incompleteTLS(missing: "\(prefix)cert-file", because: "\(secure) is served with TLS")
-    }
-    guard let key = file("key-file") else {
-      throw .incompleteTLS(missing: "\(prefix)key-file", because: "\(secure) is served with TLS")
-    }
-    let authorities = file("trusted-ca-file")
-    if authorities == nil {
-      if prefix == "peer-" {
-        throw .incompleteTLS(
-          missing: "peer-trusted-ca-file", because: "members verify each other's certificates")
-      }
-      if let flag = AccessOptions.clientFlags.first(where: AccessOptions(values: values).isSet) {
-        throw .incompleteTLS(
-          missing: "trusted-ca-file", because: "--\(flag) needs an authority to ask")
-      }
-    }
-    return TLSFiles(
-      certificate: certificate, key: key, trustedAuthorities: authorities,
-      policy: try AccessOptions(values: values).policy(prefix: prefix))
+    return try TLSFiles(values, prefix: "node-", urls: urls)
   }
 }

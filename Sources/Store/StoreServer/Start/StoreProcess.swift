@@ -1,6 +1,5 @@
 import Base
-import Crypto
-public import EventLoop
+import EventLoop
 import KVStore
 import Linux
 import StoreServerCore
@@ -13,9 +12,7 @@ public enum StoreProcess {
   ///
   /// Returns the process' exit code: 0 after a signal, 1 after a failure. After a repair the
   /// process restarts itself with `arguments`.
-  public static func run(_ configuration: StoreConfiguration, level: LogLevel, arguments: [String])
-    -> Int32
-  {
+  public static func run(_ configuration: StoreConfiguration, arguments: [String]) -> Int32 {
     // A signal's default action must not end the process in the middle of a write to a socket.
     Signal.pipe.ignore()
     // A turn's answers take about 1 MiB, and so does each of the segments between two checkpoints.
@@ -23,10 +20,12 @@ public enum StoreProcess {
     Machine.keepHeap(blockBytes: 2 << 20, freeBytes: 8 << 20)
     Machine.speedUpChecksums()
     do {
-      if case .exit(let code) = try serve(configuration, level) { return code }
+      if case .exit(let code) = try serve(configuration) { return code }
       try restart(with: arguments)
     } catch {
-      Logger("store", minimum: level).error("not started: \(error.description)")
+      let log = configuration.log
+      log.logger { log.write(Bytes($0 + "\n"), isFatal: true) }
+        .error("not started: \(error.description)")
       return 1
     }
   }
@@ -43,7 +42,7 @@ public enum StoreProcess {
   private static let logPatience = Duration.seconds(1)
 
   private static func serve(
-    _ configuration: StoreConfiguration, _ level: LogLevel
+    _ configuration: StoreConfiguration
   ) throws(StartError) -> StoreServer.Ending {
     let loop = try system("event loop") { () throws(Errno) in try EventLoop() }
     let shell = Shell()
@@ -54,22 +53,28 @@ public enum StoreProcess {
     defer { signals.close() }
     // What waits before and after the member's life does so here, where no client is heard.
     let aside = try system("event loop") { () throws(Errno) in try EventLoop() }
-    let log = try system("threads") { () throws(Errno) in try QueuedLog(write: writeToLog) }
+    let log = try system("threads") { () throws(Errno) in
+      try QueuedLog { configuration.log.write($0) }
+    }
     defer { drain(log, on: aside) }
-    let logger = Logger("store", minimum: level, sink: log.add)
+    let logger = configuration.log.logger(sink: log.add)
     raiseOpenFilesLimit(logger)
-    for flag in configuration.mootFlags { logger.warn("--\(flag) has no effect on this store") }
-    for warning in configuration.warnings { logger.warn(warning) }
+    logWarnings(of: configuration, logger)
     let workers = try system("threads") { () throws(Errno) in try WorkerPool() }
     // Before its own port is open: members that begin together then do not wait for each other.
     let admitted = try admit(configuration, workers, logger, on: aside)
 
     // Ports first: whoever holds them may hold the data directory, too.
     let clients = ClientPort(loop: loop, configuration: configuration, logger: logger)
-    try listen(clients, configuration, workers)
+    let listeners = Listeners(configuration)
+    defer { listeners.removeSocketFiles() }
+    try listeners.open(for: clients, workers)
     let peers = try makePeers(configuration, loop, logger, workers, shell)
+    try listeners.open(for: peers)
 
     let directory = try LockedDirectory(configuration.dataDirectory)
+    let walLock = try configuration.wal.attach(logger)
+    defer { extendLifetime(walLock) }
     let disk = try system("data directory \(configuration.dataDirectory)") {
       () throws(Errno) in
       try DiskThread(root: configuration.dataDirectory, loop: loop) { token, error in
@@ -100,7 +105,8 @@ public enum StoreProcess {
     let server = StoreServer(
       configuration, affiliation, member: member,
       parts: StoreServer.Parts(
-        disk: disk, mark: mark, scrubber: scrubber, log: log, logger: logger), loop: loop)
+        disk: disk, mark: mark, scrubber: scrubber, log: log, logger: logger,
+        wal: walLock == nil ? nil : configuration.wal), loop: loop)
     shell.server = server
     let ending = server.run(clients: clients, peers: peers)
     shell.server = nil
@@ -132,9 +138,9 @@ public enum StoreProcess {
     }
   }
 
-  @Sendable private static func writeToLog(_ lines: Bytes) {
-    // There is nowhere to report a failure.
-    try? StandardStream.error.write(lines)
+  private static func logWarnings(of configuration: StoreConfiguration, _ logger: Logger) {
+    for flag in configuration.mootFlags { logger.warn("--\(flag) has no effect on this store") }
+    for warning in configuration.warnings + configuration.log.checkFiles() { logger.warn(warning) }
   }
 
   private static func drain(_ log: QueuedLog, on loop: EventLoop) {
@@ -161,95 +167,16 @@ public enum StoreProcess {
     }
   }
 
-  // MARK: - Ports
-
-  /// Every client of `--listen-node-urls` has this certificate role, and no other.
-  private static let nodeRole = "node"
-
-  private static func listen(
-    _ clients: ClientPort, _ configuration: StoreConfiguration, _ workers: WorkerPool
-  ) throws(StartError) {
-    let secure = try settings(of: configuration.clientTLS, workers)
-    var forNodes = try settings(of: configuration.nodeTLS, workers)
-    forNodes.peerOrganizations = [nodeRole]
-    let ports =
-      configuration.listenClientURLs.map { ($0, $0.isSecure ? secure : ChannelSettings()) }
-      + configuration.listenNodeURLs.map { ($0, forNodes) }
-    for (url, settings) in ports {
-      let (address, families) = try place(of: url, in: configuration)
-      do {
-        try clients.listen(on: address, families, settings: settings)
-      } catch {
-        throw .cannotListen(url.text, error)
-      }
-    }
-    for url in configuration.listenMetricsURLs {
-      let (address, families) = try place(of: url, in: configuration)
-      let settings = url.isSecure ? secure : ChannelSettings()
-      do {
-        try clients.listenForPages(on: address, families, settings: settings)
-      } catch {
-        throw .cannotListen(url.text, error)
-      }
-    }
-  }
-
-  private static func settings(
-    of files: StoreConfiguration.TLSFiles?, _ workers: WorkerPool
-  ) throws(StartError) -> ChannelSettings {
-    guard let files else { return ChannelSettings(workers: workers) }
-    let credentials = TLSCredentials(certificateFile: files.certificate, privateKeyFile: files.key)
-    do {
-      let tls = try TLSContext(
-        .server(credentials, trustedFile: files.trustedAuthorities).restricted(by: files.policy))
-      return ChannelSettings(tls: tls, workers: workers)
-    } catch {
-      throw .tls(error)
-    }
-  }
-
   private static func makePeers(
     _ configuration: StoreConfiguration, _ loop: EventLoop, _ logger: Logger,
     _ workers: WorkerPool, _ delegate: any PeerTransportDelegate
   ) throws(StartError) -> PeerTransport {
-    let peers: PeerTransport
     do {
-      peers = try PeerTransport(
+      return try PeerTransport(
         configuration: configuration, loop: loop, logger: logger, workers: workers,
         delegate: delegate)
     } catch {
       throw .tls(error)
-    }
-    for url in configuration.listenPeerURLs {
-      let (address, families) = try place(of: url, in: configuration)
-      try peers.listen(url, on: address, families)
-    }
-    return peers
-  }
-
-  /// Where to listen for a URL, and to whom, beside the other URLs.
-  private static func place(
-    of url: MemberURL, in configuration: StoreConfiguration
-  ) throws(StartError) -> (SocketAddress, ListeningFamilies) {
-    let own = try address(of: url)
-    var all: [SocketAddress] = []
-    for list in [
-      configuration.listenClientURLs, configuration.listenMetricsURLs,
-      configuration.listenPeerURLs, configuration.listenNodeURLs,
-    ] {
-      for other in list { all.append(try address(of: other)) }
-    }
-    return (own, own.families(beside: all))
-  }
-
-  private static func address(of url: MemberURL) throws(StartError) -> SocketAddress {
-    do {
-      guard let first = try Resolver.resolve(url.host, port: url.port).first else {
-        throw StartError.noAddress(url.text)
-      }
-      return first
-    } catch {
-      throw .noAddress(url.text)
     }
   }
 
@@ -261,6 +188,9 @@ public enum StoreProcess {
   ) throws(StartError) -> Affiliation? {
     let folder = configuration.dataDirectory
     guard !Files.exists(folder + "/member/snap") else { throw .directoryOfEtcd(folder) }
+    for files in [configuration.clientTLS, configuration.peerTLS] {
+      try files?.generated?.ensure(logger)
+    }
     let settings: ChannelSettings
     do {
       settings = try PeerTransport.settings(configuration, workers).dial
@@ -329,7 +259,7 @@ public enum StoreProcess {
     return member
   }
 
-  private static func mapping(of file: FilePath, in folder: String) -> FileMapping? {
+  static func mapping(of file: FilePath, in folder: String) -> FileMapping? {
     // On failure the member reads the file instead, and reports any error of that.
     try? FileMapping("\(folder)/\(file.text)")
   }

@@ -39,6 +39,7 @@ public struct MemberIdentity: Equatable, Sendable {
 /// - `peers`: where the other members are, as far as this one knows; the shell's too.
 /// - `promises`: how far the other members' disks were (`PromiseLedger`).
 /// - `log-end`: how far the log is durable (`LogEnd`).
+/// - `wal-id`: present if `wal` is a link into `--wal-dir` (the shell's `WALDirectory`).
 /// - `wal/`: the log. `checkpoint/`: the manifest and the segments that it names.
 enum MemberDirectory {
   static let identity: FilePath = "member"

@@ -70,7 +70,7 @@ struct StateLoader {
 
   /// Substitutes for a missing `LogEnd`: an unreadable last batch counts as durable if the log
   /// lacks an entry that this member has applied.
-  private func floor(for mark: AppliedMark?, after manifest: CheckpointManifest) -> WALPosition {
+  func floor(for mark: AppliedMark?, after manifest: CheckpointManifest) -> WALPosition {
     guard let mark else { return .zero }
     let last = manifest.snapshot.last
     let log = WALInspection(configuration.wal, on: disk, checkpoint: last, floor: manifest.floor)
@@ -146,10 +146,13 @@ struct StateLoader {
   }
 
   /// Returns a segment's content, or nil if its file is missing, unreadable or damaged.
-  func readSegment(_ id: SegmentID) -> Bytes? {
+  func readSegment(_ id: SegmentID) -> Bytes? { try? verifiedSegment(id) }
+
+  func verifiedSegment(_ id: SegmentID) throws(MemberError) -> Bytes {
     let file = CheckpointManifest.file(id)
-    guard let bytes = try? configuration.encryption.open(read(file), of: file) else { return nil }
-    return id.matches(bytes) ? bytes : nil
+    let bytes = try configuration.encryption.open(read(file), of: file)
+    guard id.matches(bytes) else { throw .corrupt(file: file, offset: 0) }
+    return bytes
   }
 
   func removeStrays(_ segments: [SegmentID]) throws(MemberError) {

@@ -79,7 +79,7 @@ extension StoreMember {
     return (roster, revision)
   }
 
-  private static func replay(_ entry: Entry, on state: inout KeySpace) throws(MemberError) {
+  static func replay(_ entry: Entry, on state: inout KeySpace) throws(MemberError) {
     guard entry.kind == .command else { return }
     do throws(KVFormatError) {
       var outcomes = AppliedOutcomes()

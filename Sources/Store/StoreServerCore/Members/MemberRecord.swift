@@ -10,15 +10,19 @@ struct MemberRecord: Equatable {
   var format: UInt64 = 1
   /// Whether the member responds to hash requests. Earlier releases skip this field.
   var comparesHashes = false
+  /// Whether the member accepts frames for requests up to `MemberLimits.requestBytesCeiling`.
+  var acceptsLargeFrames = false
 
   private static let formatField: UInt32 = 100
   private static let comparesHashesField: UInt32 = 101
+  private static let largeFramesField: UInt32 = 110
 
   var encoded: Bytes {
     var buffer = ByteBuffer()
     member.encode(into: &buffer)
     if format > 1 { buffer.write(varint: format, field: Self.formatField) }
     if comparesHashes { buffer.write(varint: 1, field: Self.comparesHashesField) }
+    if acceptsLargeFrames { buffer.write(varint: 1, field: Self.largeFramesField) }
     return buffer.take()
   }
 }
@@ -34,6 +38,8 @@ extension MemberRecord {
           format = try reader.readUInt64(field)
         } else if field.number == Self.comparesHashesField {
           comparesHashes = try reader.readUInt64(field) != 0
+        } else if field.number == Self.largeFramesField {
+          acceptsLargeFrames = try reader.readUInt64(field) != 0
         } else {
           try reader.skip(field)
         }

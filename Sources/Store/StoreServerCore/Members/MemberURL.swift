@@ -1,7 +1,8 @@
 import Base
 public import EtcdAPI
 
-/// Where a member listens or is reached: `http://host:port` or `https://host:port`.
+/// A URL at which a member listens or is reached: `http://host:port`, `https://host:port`,
+/// `unix://path` or `unixs://path`.
 public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible {
   /// As it was written: member ids are hashes of these texts.
   public let text: String
@@ -9,6 +10,8 @@ public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible
   /// A name or an address; an IPv6 address without its brackets.
   public let host: String
   public let port: UInt16
+  /// The path of a Unix socket. `host` is then the name that a certificate must have.
+  public private(set) var socketPath: String?
 
   /// Refuses with etcd's words (`types.NewURLs`).
   public init(parsing text: String) throws(MemberURLError) {
@@ -18,6 +21,16 @@ public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible
     }
     var authority = trimmed.dropFirst(scheme.prefix.count)
     while authority.last == " " { authority = authority.dropLast() }
+    self.text = scheme.prefix + authority
+    self.isSecure = scheme.isSecure
+    if scheme.prefix.hasPrefix(bytes: "unix") {
+      // As in etcd, `unix://localhost:2379` is the file `localhost:2379` in the working directory.
+      guard let file = authority.split(byte: "/").last, authority.utf8.last != UInt8(ascii: "/"),
+        !authority.utf8.contains(0)
+      else { throw MemberURLError(text: String(trimmed), fault: .socketPath) }
+      (host, port, socketPath) = (String(file.prefix { $0 != ":" }), 0, String(authority))
+      return
+    }
     if authority.contains(byte: "/") {
       throw MemberURLError(text: String(trimmed), fault: .path)
     }
@@ -32,8 +45,6 @@ public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible
     } else if host.contains(":") {
       throw MemberURLError(text: String(trimmed), fault: .hostAndPort)
     }
-    self.text = scheme.prefix + authority
-    self.isSecure = scheme.isSecure
     self.host = String(host)
     self.port = port
   }
@@ -58,14 +69,14 @@ public struct MemberURL: Hashable, Comparable, Sendable, CustomStringConvertible
   public static func < (left: MemberURL, right: MemberURL) -> Bool { left.text < right.text }
 
   private static let schemes: [(prefix: String, isSecure: Bool)] = [
-    ("http://", false), ("https://", true),
+    ("http://", false), ("https://", true), ("unix://", false), ("unixs://", true),
   ]
 }
 
-/// Why a text is no `MemberURL`.
+/// The reason why a string is not a valid `MemberURL`.
 public struct MemberURLError: Error, Equatable, Sendable {
   public enum Fault: Hashable, Sendable {
-    case scheme, hostAndPort, path
+    case scheme, hostAndPort, path, socketPath
   }
 
   public let text: String

@@ -48,6 +48,14 @@ extension StoreMember {
     listedRoster.members.allSatisfy { format(of: NodeID($0.id)) >= kind.format }
   }
 
+  /// Whether all other members can replicate a request above `formerRequestBytesCeiling`. A member
+  /// that was added and has not started yet is assumed to run this release.
+  var peersAcceptLargeFrames: Bool {
+    membership.known.members.map { NodeID($0.id) }.allSatisfy {
+      $0 == configuration.id || record(of: $0)?.acceptsLargeFrames ?? (membership.known.version > 0)
+    }
+  }
+
   /// Takes a roster that a peer has applied. A member that was away would otherwise not know its
   /// leader, if that one has joined since.
   mutating func hear(of roster: MemberList) {

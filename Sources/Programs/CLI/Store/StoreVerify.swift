@@ -1,0 +1,24 @@
+import Base
+import CommandKit
+import StoreServer
+
+extension Command {
+  /// Exits with 0 if all files are intact, 1 if one is damaged, and 2 if it cannot check them.
+  static let storeVerify = Command(
+    "verify", summary: "Check the data directory of a stopped member.", operands: .files
+  ) {
+    Verification.flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
+      let path = values.operands.first ?? values.text("data-dir")
+      guard values.operands.count <= 1, !path.isEmpty else {
+        complain("Error: expected one data directory, as an argument or in --data-dir")
+        return 2
+      }
+      let result = Verification(path, values)
+      for line in result.damage + result.summary { say(line) }
+      for line in result.errors { complain("Error: \(line)") }
+      return !result.damage.isEmpty ? 1 : result.errors.isEmpty ? 0 : 2
+    }
+  }
+}

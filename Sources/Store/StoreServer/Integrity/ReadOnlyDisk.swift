@@ -1,0 +1,52 @@
+import Base
+import Linux
+
+/// The files of a data directory, opened without write access.
+final class ReadOnlyDisk: Disk {
+  private let directory: String
+  /// The directory that contains `wal/`.
+  private let walParent: String
+
+  init(_ directory: String, walParent: String) {
+    (self.directory, self.walParent) = (directory, walParent)
+  }
+
+  func root(of file: FilePath) -> String {
+    file == "wal" || file.folder == "wal" ? walParent : directory
+  }
+
+  func list(_ folder: FilePath?) throws(DiskError) -> [String] {
+    do throws(DiskError) {
+      return try access(folder ?? ".") { path throws(Errno) in try Files.list(path) }
+    } catch {
+      guard case .notFound = error else { throw error }
+      return []
+    }
+  }
+
+  func size(_ file: FilePath) throws(DiskError) -> UInt64 {
+    try access(file) { path throws(Errno) in try Files.status(path).size }
+  }
+
+  func read(_ file: FilePath, offset: UInt64, count: Int) throws(DiskError) -> Bytes {
+    try access(file) { path throws(Errno) in try Files.open(path, .read).read(count, at: offset) }
+  }
+
+  func submit(_ operations: [DiskOperation], token: DiskToken) {
+    preconditionFailure("the disk is read-only")
+  }
+
+  func perform(_ operations: [DiskOperation]) throws(DiskError) {
+    preconditionFailure("the disk is read-only")
+  }
+
+  private func access<Value>(
+    _ file: FilePath, _ body: (String) throws(Errno) -> Value
+  ) throws(DiskError) -> Value {
+    do {
+      return try body("\(root(of: file))/\(file.text)")
+    } catch {
+      throw error == .notFound ? .notFound(file) : .failed(file, errno: error.rawValue)
+    }
+  }
+}

@@ -1,0 +1,147 @@
+public import Base
+import KVStore
+import Linux
+import StoreServerCore
+import WAL
+
+/// The result of `keelson store verify`, which checks a stopped member's files and changes nothing.
+public struct Verification: Sendable {
+  /// One message for each damaged file, with what to do about it.
+  public private(set) var damage: [String] = []
+  /// The reasons why some or all files could not be checked.
+  public private(set) var errors: [String] = []
+  /// What the directory contains. Empty if there is damage or an error.
+  public private(set) var summary: [String] = []
+
+  public static let flags: FlagSet = {
+    var flags = FlagSet(
+      command: "keelson store verify", operands: "[DATA_DIR]", environmentPrefixes: ["ETCD_"])
+    flags.declare("data-dir", .text, help: "data directory of a stopped member")
+    flags.declare("wal-dir", .text, help: "its WAL directory, if that has moved")
+    StoreConfiguration.declareEncryption(&flags)
+    return flags
+  }()
+
+  /// Checks the data directory `path`. Blocks.
+  public init(_ path: String, _ values: FlagValues) {
+    Machine.speedUpChecksums()
+    do throws(StartError) {
+      guard !Files.exists(path + "/member/snap") else { throw .directoryOfEtcd(path) }
+      guard ["member", "peers", "checkpoint"].contains(where: { Files.exists("\(path)/\($0)") })
+      else {
+        errors.append("\(path) is not a member's data directory, or this user cannot read it.")
+        return
+      }
+      let lock = try Self.lock(path)
+      defer { extendLifetime(lock) }
+      let encryption = try KeyFile.read(values.text("encryption-key-file"))
+      let disk = ReadOnlyDisk(path, walParent: try Self.walParent(of: path, values))
+      try check(path, on: disk, encryption)
+    } catch .inUse {
+      errors.append("\(path) is in use by a running member. Stop the member first.")
+    } catch {
+      errors.append(error.description)
+    }
+  }
+
+  private static func lock(_ path: String) throws(StartError) -> FileDescriptor {
+    do throws(Errno) {
+      let descriptor = try Files.open(path, [.read, .folder])
+      if try descriptor.tryLock(exclusive: false) { return descriptor }
+    } catch {
+      throw .system(path, error)
+    }
+    throw .inUse(path)
+  }
+
+  /// Returns the directory that contains the member's `wal/`.
+  private static func walParent(of path: String, _ values: FlagValues) throws(StartError) -> String
+  {
+    let isLocal = (try? Files.status(path + "/wal", followLinks: false).kind) == .folder
+    guard let id = try WALDirectory.id(in: path), !isLocal else { return path }
+    let linked = (try? Files.linkTarget(path + "/wal")).map(Files.folder(of:))
+    guard let parent = values.text("wal-dir").isEmpty ? linked : values.text("wal-dir") else {
+      throw .wal("", .flagMissing(data: path, log: nil))
+    }
+    let found = try WALDirectory.id(in: parent)
+    guard found == id else { throw .wal(parent, found == nil ? .logMissing(data: path) : .foreign) }
+    return parent
+  }
+
+  private mutating func check(
+    _ path: String, on disk: ReadOnlyDisk, _ encryption: Encryption
+  ) throws(StartError) {
+    let affiliation = try checkIdentity(path, on: disk)
+    var setup = affiliation.memberConfiguration
+    setup.encryption = encryption
+    let mark = (try? Files.read(path + "/applied")).flatMap(AppliedMark.latest(in:))
+    let check = DirectoryCheck(setup, on: disk, mark: mark) {
+      StoreProcess.mapping(of: $0, in: path)
+    }
+    // The first release wrote no list of members.
+    let isAlone = affiliation.roster.members.count == 1
+    for error in check.errors {
+      let root = if case .log = error { disk.root(of: "wal") } else { path }
+      report(error, in: root, isAlone: isAlone)
+    }
+    if Files.exists("\(path)/\(Rebuild.marker)") {
+      damage.append("\(path) was found damaged or outdated. The next start rebuilds the member.")
+    }
+    guard let state = check.state, damage.isEmpty, errors.isEmpty else { return }
+    let identity = affiliation.identity
+    summary = [
+      "\(path) is intact: member \(identity.member) of cluster "
+        + "\(String(identity.cluster, radix: 16)), revision \(state.revision), \(state.keys) keys, "
+        + "\(check.segmentCount) checkpoint segments, \(check.entryCount) log entries."
+    ]
+    if check.hasTornWrite {
+      summary.append("The log ends with an incomplete write, which the next start discards.")
+    }
+  }
+
+  /// Checks the files `member` and `peers`, and returns what they say.
+  private mutating func checkIdentity(
+    _ path: String, on disk: ReadOnlyDisk
+  ) throws(StartError) -> Affiliation {
+    let stored = Result { () throws(MemberError) in try MemberIdentity.read(from: disk) }
+    var kept: Affiliation?
+    do throws(StartError) {
+      kept = try Affiliation.read(in: path)
+    } catch {
+      guard case .peersDamaged = error else { throw error }
+    }
+    let identity = try? stored.get()
+    let rewrite = "Start the member: it rewrites the file."
+    switch stored {
+    case .success(nil):
+      damage.append(StartError.text(of: .identityLost(remains: "checkpoint"), path))
+    case .failure(.corrupt) where kept != nil:
+      damage.append("\(path)/member is damaged. \(rewrite)")
+    case .failure(let error): report(error, in: path, isAlone: false)
+    case .success: break
+    }
+    // The first release wrote no `peers`, and earlier releases no `log-end`.
+    let expectsPeers = Files.exists(path + "/peers") || Files.exists(path + "/log-end")
+    if expectsPeers, kept == nil || identity.map({ $0 != kept?.identity }) == true {
+      damage.append("\(path)/peers is damaged or missing." + (identity == nil ? "" : " \(rewrite)"))
+    }
+    let unknown = MemberIdentity(cluster: 0, member: NodeID(1))
+    return kept ?? Affiliation(identity: identity ?? unknown, roster: MemberList())
+  }
+
+  private mutating func report(_ error: MemberError, in root: String, isAlone: Bool) {
+    let text = StartError.text(of: error, root)
+    switch error {
+    case .keyMissing, .disk, .log(.disk): return errors.append(text)
+    default: break
+    }
+    let advice =
+      switch error.damagedPart {
+      case nil: ""
+      case _? where isAlone: StartError.adviceWithoutPeers(for: error)
+      case .checkpoint?: " Start the member: it copies the file from another member."
+      case .log?: " Start the member: it is rebuilt under a new ID if the others have a quorum."
+      }
+    damage.append(text + advice)
+  }
+}

@@ -1,0 +1,93 @@
+import Base
+import Crypto
+import StoreServerCore
+
+extension StoreConfiguration {
+  /// The TLS settings of one port. The PEM files are read again when they change.
+  public struct TLSFiles: Equatable, Sendable {
+    let credentials: TLSCredentials
+    /// The CAs of the certificates that clients must present. With nil, none is requested.
+    public let trustedAuthorities: String?
+    let policy: TLSPolicy
+    /// `--peer-client-cert-file` and `--peer-client-key-file`, for connections to other members.
+    var outgoing: TLSCredentials?
+    /// Set if the member generates `credentials` itself.
+    var generated: GeneratedCertificate?
+  }
+}
+
+extension StoreConfiguration.TLSFiles {
+  static func declare(_ flags: inout FlagSet) {
+    flags.declare("auto-tls", .boolean, help: "generate a certificate for the client port")
+    flags.declare(
+      "peer-auto-tls", .boolean, help: "generate a peer certificate; peers are not authenticated")
+    flags.declare(
+      "self-signed-cert-validity", .integer, default: "1",
+      help: "lifetime of generated certificates in years")
+    flags.declare("peer-client-cert-file", .text, help: "PEM certificate for connecting to peers")
+    flags.declare("peer-client-key-file", .text, help: "PEM key of that certificate")
+  }
+
+  /// Reads the flags that start with `prefix`. Returns nil if no URL uses TLS; etcd also ignores
+  /// the files then. A generated certificate is valid for `urls` and `advertised`.
+  init?(
+    _ values: FlagValues, prefix: String, urls: [MemberURL], advertised: [MemberURL] = []
+  ) throws(ConfigurationError) {
+    guard let secure = urls.first(where: \.isSecure) else { return nil }
+    let access = AccessOptions(values: values)
+    if let own = try Self.pair(values, prefix: prefix) {
+      credentials = own
+    } else if prefix != "node-", values.boolean(prefix + "auto-tls") {
+      let made = try Self.generated(values, prefix: prefix, urls: urls + advertised)
+      (credentials, generated) = (made.credentials, made)
+    } else {
+      throw .incompleteTLS(missing: "\(prefix)cert-file", because: "\(secure) is served with TLS")
+    }
+    let authorities = values.text(prefix + "trusted-ca-file")
+    trustedAuthorities = authorities.isEmpty ? nil : authorities
+    policy = try access.policy(prefix: prefix)
+    guard prefix == "peer-" else {
+      if authorities.isEmpty, let flag = AccessOptions.clientFlags.first(where: access.isSet) {
+        throw .incompleteTLS(
+          missing: "trusted-ca-file", because: "--\(flag) needs an authority to ask")
+      }
+      return
+    }
+    outgoing = try Self.pair(values, prefix: "peer-client-")
+    if generated != nil, let flag = AccessOptions.peerFlags.first(where: access.isSet) {
+      throw .unusable(
+        access.spelling(flag),
+        reason: "--peer-auto-tls cannot authenticate peers; give --peer-cert-file instead")
+    }
+    if generated == nil, authorities.isEmpty {
+      throw .incompleteTLS(
+        missing: "peer-trusted-ca-file", because: "members verify each other's certificates")
+    }
+  }
+
+  /// Returns nil if neither the certificate nor the key is given.
+  private static func pair(
+    _ values: FlagValues, prefix: String
+  ) throws(ConfigurationError) -> TLSCredentials? {
+    let flags = [prefix + "cert-file", prefix + "key-file"]
+    guard let given = flags.first(where: { !values.text($0).isEmpty }) else { return nil }
+    if let missing = flags.first(where: { values.text($0).isEmpty }) {
+      throw .incompleteTLS(missing: missing, because: "--\(given) is set")
+    }
+    return TLSCredentials(
+      certificateFile: values.text(flags[0]), privateKeyFile: values.text(flags[1]))
+  }
+
+  private static func generated(
+    _ values: FlagValues, prefix: String, urls: [MemberURL]
+  ) throws(ConfigurationError) -> GeneratedCertificate {
+    let (flag, yearsMax) = ("self-signed-cert-validity", 1000)
+    let years = try StoreConfiguration.positive(flag, values)
+    guard years <= yearsMax else { throw .tooLarge(flag: flag, max: yearsMax) }
+    let parent =
+      "\(StoreConfiguration.dataDirectory(values))/\(GeneratedCertificate.parentDirectory)"
+    return GeneratedCertificate(
+      directory: parent + (prefix.isEmpty ? "/client" : "/peer"),
+      hosts: Set(urls.filter(\.isSecure).map(\.host)).sorted(), validityYears: years)
+  }
+}

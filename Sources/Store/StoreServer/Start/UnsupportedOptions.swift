@@ -1,0 +1,98 @@
+import Base
+import Linux
+
+/// etcd's flags for features that this store does not have.
+enum UnsupportedOptions {
+  /// Flags that only tune etcd's internals, or a feature of `refused`. They cause a warning.
+  static let ignored: [(name: String, kind: FlagSet.Kind)] = {
+    let alsoExperimental = [
+      "bootstrap-defrag-threshold-megabytes", "distributed-tracing-address",
+      "distributed-tracing-instance-id", "distributed-tracing-sampling-rate",
+      "distributed-tracing-service-name", "downgrade-check-time",
+    ]
+    let experimental = [
+      "backend-bbolt-freelist-type", "compaction-batch-limit", "compaction-sleep-interval",
+      "snapshot-catch-up-entries", "snapshot-catchup-entries", "warning-unary-request-duration",
+    ]
+    let discovery = [
+      "cacert", "cert", "dial-timeout", "fallback", "keepalive-time", "keepalive-timeout", "key",
+      "password", "proxy", "request-timeout", "srv-name", "user",
+    ]
+    let proxy = [
+      "dial-timeout", "failure-wait", "read-timeout", "refresh-interval", "write-timeout",
+    ]
+    var texts = alsoExperimental + (alsoExperimental + experimental).map { "experimental-" + $0 }
+    texts += discovery.map { "discovery-" + $0 } + proxy.map { "proxy-" + $0 }
+    texts += [
+      "client-cert-file", "client-key-file", "log-package-levels", "log-rotation-config-json",
+      "raft-read-timeout", "raft-write-timeout", "v2-deprecation",
+    ]
+    let booleans = [
+      "discovery-insecure-skip-tls-verify", "discovery-insecure-transport",
+      "experimental-enable-lease-checkpoint", "experimental-enable-lease-checkpoint-persist",
+      "experimental-stop-grpc-service-on-defrag", "experimental-txn-mode-write-with-shared-buffer",
+      "socket-reuse-port", "unsafe-no-fsync",
+    ]
+    return texts.map { ($0, .text) } + booleans.map { ($0, .boolean) }
+  }()
+
+  /// Boolean flags for what this store always does. Only `false` causes a warning.
+  private static let alwaysOn = [
+    "socket-reuse-address", "peer-skip-client-san-verification",
+    "experimental-peer-skip-client-san-verification",
+  ]
+
+  /// Features that a user would miss, with the alternative to each.
+  private static let refused: [(names: [String], kind: FlagSet.Kind, reason: String)] = [
+    (
+      ["discovery", "discovery-srv", "discovery-endpoints", "discovery-token"], .text,
+      "discovery is not supported; list the members in --initial-cluster"
+    ),
+    (
+      ["proxy", "experimental-enable-v2v3"], .text,
+      "the v2 API and its proxy are not supported; connect v3 clients to the members"
+    ),
+    (
+      ["enable-distributed-tracing", "experimental-enable-distributed-tracing"], .boolean,
+      "tracing is not supported; remove the setting"
+    ),
+    (
+      ["enable-log-rotation"], .boolean,
+      "log rotation is not built in; use logrotate on the files of --log-outputs"
+    ),
+    (
+      ["memory-mlock", "experimental-memory-mlock"], .boolean,
+      "memory is not locked; set MemorySwapMax=0 in the unit instead"
+    ),
+  ]
+
+  static func declare(_ flags: inout FlagSet) {
+    for name in alwaysOn { flags.declare(name, .boolean, help: "etcd's; always on") }
+    for (names, kind, reason) in refused {
+      for name in names { flags.declare(name, kind, help: reason) }
+    }
+    for (name, kind) in ignored { flags.declare(name, kind, help: "etcd's; no effect here") }
+  }
+
+  /// Returns warnings, and throws for a refused feature. Earlier releases ignored the environment
+  /// variables, so these only cause a warning for a member that already has data.
+  static func check(_ values: FlagValues) throws(ConfigurationError) -> [String] {
+    let spelling = AccessOptions(values: values).spelling
+    let moot =
+      ignored.map(\.name).filter(values.isGiven)
+      + alwaysOn.filter { values.isGiven($0) && !values.boolean($0) }
+    var warnings = moot.map { "\(spelling($0)) has no effect on this store" }
+    for (names, kind, reason) in refused {
+      for name in names {
+        let isSet =
+          kind == .boolean ? values.boolean(name) : !["", "off"].contains(values.text(name))
+        guard isSet else { continue }
+        guard case .environment? = values.source(of: name),
+          Files.exists(StoreConfiguration.dataDirectory(values) + "/member")
+        else { throw .unusable(spelling(name), reason: reason) }
+        warnings.append("\(spelling(name)) is ignored: \(reason)")
+      }
+    }
+    return warnings
+  }
+}

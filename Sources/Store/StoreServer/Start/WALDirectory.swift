@@ -1,0 +1,244 @@
+import Base
+import EventLoop
+import Linux
+
+/// The directory of `--wal-dir`, which holds the write-ahead log outside of the data directory.
+///
+///     DATA/wal --symbolic link--> WAL/wal/*.wal
+///     DATA/wal-id  ==  WAL/wal-id
+///
+/// All other code reaches the log through the link. The random ID pairs the two directories; member
+/// IDs cannot, because clusters with the same flags have the same IDs. While a log is copied, the
+/// ID is in `WAL/wal-id.moving` and the log in the data directory is the valid one.
+struct WALDirectory: Equatable, Sendable {
+  let dataDirectory: String
+  /// The value of `--wal-dir`, or empty.
+  let path: String
+  /// Earlier releases ignored `ETCD_WAL_DIR`, so the variable alone never moves an existing log.
+  var isFromEnvironment = false
+  /// Whether the operator has confirmed with `--discard-log-from=wal` that the log is lost.
+  var acceptsLoss = false
+
+  static let idFile = "wal-id"
+
+  /// The link, or the log's own directory.
+  private var local: String { dataDirectory + "/wal" }
+  private var external: String { path + "/wal" }
+  private var movingID: String { "\(path)/\(Self.idFile).moving" }
+  /// The name of the local log between the end of its copy and its removal.
+  private var moved: String { dataDirectory + "/wal.moved" }
+
+  /// Checks the two directories and links them. The caller holds the data directory's lock.
+  ///
+  /// Returns the lock of the WAL directory, or nil if the log is in the data directory.
+  func attach(_ logger: Logger) throws(StartError) -> LockedDirectory? {
+    let id = try Self.id(in: dataDirectory)
+    var isLinked = id != nil && kind(of: local) != .folder
+    guard !namesLocalLog else {
+      if isLinked { throw .wal(path, .flagMissing(data: dataDirectory, log: linkTarget)) }
+      return nil
+    }
+    if isFromEnvironment, id == nil, Files.exists(dataDirectory + "/member"), formerLink == nil {
+      logger.warn(
+        "ETCD_WAL_DIR is ignored, because the log is in the data directory. To move the log, "
+          + "start the member once with --wal-dir")
+      return nil
+    }
+    guard !Self.resolved(path).hasPrefix(bytes: Self.resolved(dataDirectory) + "/") else {
+      throw .wal(path, .insideDataDirectory)
+    }
+    let found = try Self.id(in: path)
+    if found == nil, try Self.read(movingID) == id {
+      // The copy is complete once the local log has been renamed.
+      if Files.exists(local) { isLinked = false }
+    } else if isLinked, found == nil, isInUse || !acceptsLoss {
+      throw .wal(path, isInUse ? .foreign : .logMissing(data: dataDirectory))
+    }
+    let lock = try LockedDirectory(path)
+    if !isLinked {
+      try archiveFormerLog(found)
+      try requireUnused()
+      try system { () throws(Errno) in try moveLog() }
+      if Files.exists(dataDirectory + "/member") { logger.info("moved the log", ["to": external]) }
+    } else if found != nil, found != id {
+      throw .wal(path, .foreign)
+    }
+    try system { () throws(Errno) in try link() }
+    return lock
+  }
+
+  /// Throws unless `attach` would succeed after the data directory is restored from a backup.
+  func requireAvailable() throws(StartError) {
+    guard !namesLocalLog, formerLink == nil else { return }
+    guard !Self.resolved(path).hasPrefix(bytes: Self.resolved(dataDirectory) + "/") else {
+      throw .wal(path, .insideDataDirectory)
+    }
+    if linkTarget != Self.resolved(external), isInUse { throw .wal(path, .foreign) }
+  }
+
+  /// Creates whatever is missing of the link and the IDs, for a log that is in this directory.
+  func link() throws(Errno) {
+    try Files.makeFolders(external)
+    let id = try Self.contents("\(dataDirectory)/\(Self.idFile)") ?? Self.newID()
+    for file in [dataDirectory, path].map({ "\($0)/\(Self.idFile)" })
+    where try Self.contents(file) != id {
+      try Files.replace(file, with: id)
+    }
+    try Self.point(local, to: Self.resolved(external))
+    for leftover in [movingID, moved] { try Files.removeTree(leftover) }
+  }
+
+  // MARK: - Changes
+
+  /// Copies the log out of the data directory. An interrupted copy starts again.
+  private func moveLog() throws(Errno) {
+    let file = "\(dataDirectory)/\(Self.idFile)"
+    let id = try Self.contents(file) ?? Self.newID()
+    try Files.replace(movingID, with: id)
+    try Files.replace(file, with: id)
+    try Files.removeTree(external)
+    try Files.makeFolder(external)
+    try Files.syncFolder(path)
+    try Files.syncFolder(Files.folder(of: Self.resolved(path)))
+    guard Files.exists(local) else { return }
+    for name in try Files.list(local) where name.hasSuffix(bytes: ".wal") {
+      try Files.replace("\(external)/\(name)", with: Files.read("\(local)/\(name)"))
+    }
+    try Files.rename(local, to: moved)
+    try Files.syncFolder(dataDirectory)
+  }
+
+  /// A restore, a rebuild or a discarded log moves the link to `DATA/before-...`. This moves its
+  /// log to `WAL/before-...`, so that the former data stays complete.
+  private func archiveFormerLog(_ found: Bytes?) throws(StartError) {
+    guard let (name, link) = formerLink else { return }
+    let owner = try Self.id(in: Files.folder(of: link))
+    guard found == nil || found == owner else { return }
+    try system { () throws(Errno) in
+      let archive = "\(path)/\(name)"
+      try Files.makeFolders(archive)
+      let names = ["wal", Self.idFile].filter { Files.exists("\(path)/\($0)") }
+      try FormerData.move(names, from: path, to: archive)
+      try Self.point(link, to: Self.resolved(archive) + "/wal")
+    }
+  }
+
+  private static func point(_ link: String, to target: String) throws(Errno) {
+    guard (try? Files.linkTarget(link)) != target else { return }
+    try Files.removeTree(link + ".new")
+    try Files.makeLink(link + ".new", to: target)
+    try Files.rename(link + ".new", to: link)
+    try Files.syncFolder(Files.folder(of: link))
+  }
+
+  // MARK: - Inspection
+
+  private func requireUnused() throws(StartError) {
+    let (own, found) = (try Self.id(in: dataDirectory), try Self.id(in: path))
+    if let own, own == found { throw .wal(path, .twoLogs(data: dataDirectory)) }
+    if let own, found == nil, try Self.read(movingID) == own { return }
+    if isInUse { throw .wal(path, .foreign) }
+  }
+
+  /// Whether the directory has files of a member of Keelson or etcd.
+  private var isInUse: Bool {
+    ((try? Files.list(path)) ?? []).contains {
+      ["wal", "member", Self.idFile].contains($0) || $0.hasSuffix(bytes: ".wal")
+    }
+  }
+
+  /// Whether the path is empty or a usual name for the default location, such as etcd's.
+  private var namesLocalLog: Bool {
+    let data = Self.resolved(dataDirectory)
+    let defaults = [data, data + "/member/wal", Self.resolved(local)]
+    return path.isEmpty || defaults.contains(Self.resolved(path))
+  }
+
+  private var linkTarget: String? { try? Files.linkTarget(local) }
+
+  private var formerLink: (name: String, path: String)? {
+    let names = ((try? Files.list(dataDirectory)) ?? []).filter { $0.hasPrefix(FormerData.prefix) }
+    let target = Self.resolved(path) + "/wal"
+    return names.flatMap { [($0, "\(dataDirectory)/\($0)"), ($0, "\(dataDirectory)/\($0)/wal")] }
+      .first { (try? Files.linkTarget($0.1)) == target }
+  }
+
+  private func kind(of path: String) -> FileStatus.Kind? {
+    try? Files.status(path, followLinks: false).kind
+  }
+
+  /// Returns the absolute path without symbolic links. Its last components need not exist.
+  private static func resolved(_ path: String) -> String {
+    if let directory = try? Files.open(path, [.read, .folder]),
+      let absolute = try? Files.linkTarget(directory.procPath)
+    {
+      return absolute
+    }
+    let parts = path.split(byte: "/")
+    guard let last = parts.last, path != "." else { return path }
+    let root = path.hasPrefix(bytes: "/") ? "/" : parts.count == 1 ? "." : ""
+    let parent = resolved(root + parts.dropLast().joined(separator: "/"))
+    return (parent == "/" ? "" : parent) + "/" + last
+  }
+
+  private static func newID() -> Bytes { Bytes(Hex.digits(Machine.randomWord()) + "\n") }
+
+  /// Returns the ID that a data or WAL directory has, if any.
+  static func id(in directory: String) throws(StartError) -> Bytes? {
+    try read("\(directory)/\(idFile)")
+  }
+
+  private static func read(_ file: String) throws(StartError) -> Bytes? {
+    do {
+      return try contents(file)
+    } catch {
+      throw .system(file, error)
+    }
+  }
+
+  private static func contents(_ file: String) throws(Errno) -> Bytes? {
+    do {
+      return try Files.read(file)
+    } catch {
+      guard error == .notFound else { throw error }
+      return nil
+    }
+  }
+
+  private func system(_ body: () throws(Errno) -> Void) throws(StartError) {
+    do {
+      try body()
+    } catch {
+      throw .system("--wal-dir \(path)", error)
+    }
+  }
+}
+
+/// The reason why a WAL directory cannot be used.
+package enum WALDirectoryFault: Sendable {
+  case flagMissing(data: String, log: String?)
+  case logMissing(data: String)
+  case foreign
+  case twoLogs(data: String)
+  case insideDataDirectory
+
+  func description(of path: String) -> String {
+    switch self {
+    case .flagMissing(let data, let log):
+      "data directory \(data) has its log in a WAL directory. Start the member with --wal-dir "
+        + "\(log.map(Files.folder(of:)) ?? "as before")."
+    case .logMissing(let data):
+      "WAL directory \(path) is missing or empty, but data directory \(data) needs its log. Mount "
+        + "the disk or correct --wal-dir. If the log is lost, start once with "
+        + "--discard-log-from=wal: the member is then rebuilt from the other members, or, if there "
+        + "are none, loses the writes after its last checkpoint."
+    case .foreign:
+      "WAL directory \(path) belongs to another data directory. Correct --wal-dir or --data-dir, "
+        + "or empty the WAL directory if its log is no longer needed."
+    case .twoLogs(let data):
+      "both \(data)/wal and WAL directory \(path) hold a log of this member. Move the older one away."
+    case .insideDataDirectory:
+      "WAL directory \(path) is inside the data directory. Choose one outside, or remove --wal-dir."
+    }
+  }
+}
