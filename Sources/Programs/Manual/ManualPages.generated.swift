@@ -1278,6 +1278,22 @@ comparisons. A value below 30 s also applies to the scrub. Unlike in etcd, 0 sel
 disabled. With `--feature-gates InitialCorruptCheck=true` or `--experimental-initial-corrupt-check`, a member rejects
 clients until its first comparison has ended or timed out. Members of earlier releases do not compare hashes.
 
+## Checking a stopped member
+
+```sh
+keelson store verify /srv/m1
+```
+
+`verify` checks the identity files, the checkpoint and the log, and replays the log in memory. It changes nothing, and it
+refuses the directory of a running member. An encrypted directory needs `--encryption-key-file`. A WAL directory is found
+automatically; give `--wal-dir` if it has moved.
+
+| exit code | meaning |
+|---|---|
+| 0 | all files are intact; the revision and the number of keys are printed |
+| 1 | damage; each damaged checkpoint file and the first damage in the log are printed, with what to do |
+| 2 | the check was not possible: the member is running, or a key or the WAL directory is missing |
+
 ## Repair
 
 | damage | repair | requires |
@@ -5157,30 +5173,22 @@ spec:
   ManualPage(topic: "store", title: "The store", text: #"""
 # The store
 
-An ordered, revisioned key space, replicated by Raft. It speaks etcd v3, so that any etcd client works; `up`
-prints the etcdctl line for its own members.
+The store is an ordered key-value store with revisions, replicated by Raft. It implements the etcd v3 API, and
+`keelson store serve` accepts etcd's configuration. This page is about running members.
 
-## Asking it
+| topic | page |
+|---|---|
+| reading and writing keys | `keelson help store-cli` |
+| users, roles and tokens | `keelson help users` |
+| the JSON gateway | `keelson help gateway` |
+| what a certificate may do | `keelson help roles` |
+| adding and replacing members | `keelson help members` |
+| backups, damaged files, encryption | `keelson help backups`, `keelson help corruption`, `keelson help encryption` |
+| moving data from etcd | `keelson help import` |
 
-The verbs, flags and outputs are etcdctl's. Endpoints and certificates are found by themselves where `up`
-made them.
+## Starting members
 
-```sh
-keelson store put greeting hello
-keelson store get greeting -w json
-keelson store watch /nodes/ --prefix
-keelson store txn -i
-keelson store lease grant 60
-keelson store endpoint status -w table
-keelson store diff n1                    # what node n1 should run beside what it reports
-```
-
-`keelson store watch KEY -- PROGRAM` runs a program for each event, which finds it in `ETCD_WATCH_EVENT_TYPE`,
-`ETCD_WATCH_KEY`, `ETCD_WATCH_VALUE` and `ETCD_WATCH_REVISION`; the watch ends when the program fails.
-
-## Members of your own
-
-`keelson store serve` takes etcd's flags and `ETCD_*` environment names:
+Without flags, `keelson store serve` runs a single member on `localhost:2379`. For a cluster of three:
 
 ```sh
 keelson store serve --name m1 --data-dir /srv/m1 \
@@ -5189,52 +5197,81 @@ keelson store serve --name m1 --data-dir /srv/m1 \
   --initial-cluster m1=http://127.0.0.1:2380,m2=http://127.0.0.1:22380,m3=http://127.0.0.1:32380
 ```
 
-Start m2 and m3 likewise, each with its own name, folder and URLs: one member alone waits for a second. Ask them with
-`--endpoints http://127.0.0.1:2379`, since the verbs otherwise go to the cluster of `up`.
+Start m2 and m3 the same way, each with its own name, directory and URLs. The cluster is available once two of them run.
+The client port serves gRPC, `/health`, `/livez`, `/readyz`, `/version` and `/metrics`.
 
-`--config-file` reads etcd's YAML file in place of flags and environment. `--encryption-key-file` and the settings that
-restrict access still apply next to it. Flags that tune parts of etcd which this store does not have, such as
-`--snapshot-count`, are accepted with a warning; other unknown flags are refused.
+Each flag also has an `ETCD_*` environment variable. `--config-file` reads etcd's YAML file instead of flags and variables,
+but `--encryption-key-file` and the settings that restrict access still apply next to it. `--version` prints the etcd
+version that the store reports to clients.
 
-Unknown `ETCD_*` variables cause a warning, with two exceptions. `ETCD_HOST_WHITELIST` is refused unless it is `*`. The
-variables for a WAL directory, discovery, proxy mode, separate HTTP URLs and a separate peer client certificate are refused
-when the member has no data yet.
+| setting | result |
+|---|---|
+| tuning of etcd's internals, such as `--snapshot-count` | a warning |
+| `--enable-pprof`, `--metrics extensive`, `--enable-v2`, `--unsafe-no-fsync`, `--socket-reuse-port` | a warning; no effect |
+| discovery, proxy mode, tracing, log rotation, `--memory-mlock` | refused; as a variable, only a warning if the member has data |
+| an unknown flag or key | refused |
+| an unknown variable | a warning |
 
-It serves gRPC (KV, Watch, Lease, Cluster and Maintenance) over HTTP/2, plain
-or with TLS, and `/health`, `/livez`, `/readyz`, `/version` and `/metrics` on the same port. Requests may be
-compressed with gzip; answers are not. The pages `members`, `backups`, `corruption`, `import` and `encryption` tell how it is operated.
+### Replacing etcd in a systemd unit
 
-- **History.** With `--auto-compaction-retention 5m` the leader drops history once it is older: every five
-  minutes, or every hour where more is kept. `--auto-compaction-mode revision` keeps so many revisions. Off by
-  default, as in etcd. Disk and memory come back by themselves: a file of 1 MiB is written anew once a quarter of it is
-  stale. `keelson store defrag` gives back the rest, while the member serves on.
-- **Space.** When data and history reach 2 GiB (`--quota-backend-bytes`), the store raises the NOSPACE alarm and refuses
-  puts, as etcd does. Delete keys and run `keelson store compact REVISION`. The alarm clears by itself below 95 % of the
-  quota. Nodes and controllers can still write during the alarm: `keelson help roles`.
-- **Leases** do not expire while the store is suspended, has no leader or cannot commit for more than a second (or the
-  election timeout, if longer). Afterwards clients get as long as the outage lasted, up to 10 s, in addition to the remaining TTL.
-- **Connections.** Every Keelson server reserves file descriptors for its own use: an eighth of the open file limit or 256,
-  whichever is more, but at most half. It closes further connections and logs a warning. The peer and metrics ports may
-  use part of the reserve.
-- **Start.** A member that starts again answers serializable reads and opens watches once it has what it had
-  before. It asks a leader, or, without one, reads in its data directory how far it was. After a power loss
-  without a leader it waits for one, since it may have had more than its disk tells.
-- **Stop.** On SIGTERM it answers the calls under way, ends watches and exits.
-- **Long reads** run in slices, also sorted and filtered ones and hashes, and short reads pass them. A long answer is
-  written as fast as its client takes it. Beyond 100,000 waiting requests a member answers `too many requests`.
-- **Metrics** have etcd's names, so its alerts and its dashboard work. There is no `grpc_server_handling_seconds`, which
-  etcd has only with `--metrics extensive`.
-- **The log** on standard error never holds a member up. Lines that nobody reads in time are dropped, and counted in
-  `keelson_log_lines_dropped_total`.
-- **Addresses.** `0.0.0.0` and `[::]` both listen on IPv4 and IPv6.
-- **Certificates.** Every certificate in a CA file is trusted by itself, also an intermediate one. Keys with a
-  pass phrase are refused: write them without one by `openssl pkey -in FILE -out NEW_FILE`. What a certificate
-  may do: `keelson help roles`.
+A member sends `READY=1` to `NOTIFY_SOCKET` once it has a leader and has caught up, so units of `Type=notify` work. For
+Debian's unit, keep `/etc/default/etcd` and run `systemctl edit etcd`:
 
-## Restricting access
+```ini
+[Service]
+ExecStart=
+ExecStart=/usr/bin/keelson store serve $DAEMON_ARGS
+```
+
+A member refuses etcd's own data directory. Restore a snapshot into a new one first: `keelson help backups`.
+
+### URLs
+
+| URL | meaning |
+|---|---|
+| `http://ADDRESS:PORT`, `https://ADDRESS:PORT` | TCP; `0.0.0.0` and `[::]` both listen on IPv4 and IPv6 |
+| `unix:///run/store.sock` | a Unix socket with an absolute path |
+| `unix://localhost:2379` | the socket file `localhost:2379` in the working directory |
+| `unixs://...` | the same with TLS; the server name is the file name up to its colon |
+
+All forms work for clients, peers and metrics. A stale socket file is replaced; a socket in use or another kind of file is
+an error. `--listen-metrics-urls` adds ports for health and metrics only. `--listen-client-http-urls` adds client ports;
+unlike in etcd, gRPC and HTTP are then available on both. Without the gateway, these ports serve only health and metrics.
+
+### A separate disk for the log
+
+`--wal-dir DIR` keeps the write-ahead log in `DIR/wal`. The data directory links to it, and a file `wal-id` in both
+directories records that they belong together. Copy or move them only together, while the member is stopped.
+
+| situation | result |
+|---|---|
+| the flag is new and the member has data | the log is moved at startup |
+| `ETCD_WAL_DIR` is set and the log is in the data directory | a warning; start once with the flag to move the log |
+| the flag names the new location of a moved WAL directory | the link is updated |
+| the flag is missing, or the directory is missing, empty or another member's | the member refuses to start |
+| a restore or a repair replaces the data | the former log moves to `DIR/before-...` |
+
+If the WAL disk is lost, start once with `--discard-log-from=wal`. The member is rebuilt from the other members; a single
+member loses the writes after its last checkpoint. To stop using a WAL directory, replace the link `wal` in the data directory
+with the directory it points to. `keelson store snapshot restore` also accepts `--wal-dir`.
+
+### Logging
+
+| flag | values |
+|---|---|
+| `--log-level` | `debug`, `info`, `warn`, `error`; `panic` and `fatal` mean `error` |
+| `--log-format` | `console` (default), or `json` with the keys `ts`, `level`, `logger` and `msg`; details are part of `msg` |
+| `--log-outputs` | `stderr` (default, also for `systemd/journal`), `stdout` or files, which logrotate may rename at any time |
+
+Logging never blocks a member. Lines that cannot be written in time are dropped and counted in `keelson_log_lines_dropped_total`.
+
+## TLS
 
 | flag | effect |
 |---|---|
+| `--cert-file`, `--key-file`, `--peer-cert-file`, `--peer-key-file` | the member's certificates |
+| `--peer-client-cert-file`, `--peer-client-key-file` | a separate certificate for connections to other members |
+| `--auto-tls`, `--peer-auto-tls` | generates a certificate that is valid for `--self-signed-cert-validity` years |
 | `--trusted-ca-file`, `--peer-trusted-ca-file` | requires a certificate from this CA |
 | `--client-crl-file`, `--peer-crl-file` | rejects revoked certificates; PEM or DER |
 | `--client-cert-allowed-hostname`, `--peer-cert-allowed-hostname` | requires one of these subject alternative names |
@@ -5242,24 +5279,52 @@ compressed with gzip; answers are not. The pages `members`, `backups`, `corrupti
 | `--tls-min-version`, `--tls-max-version` | `TLS1.2` or `TLS1.3`, on all ports |
 | `--cipher-suites` | IANA names, on all ports; TLS 1.3 is restricted only if the list has one of its suites |
 
+Every certificate in a CA file is trusted, including an intermediate one. Keys with a passphrase are refused; remove it with
+`openssl pkey -in FILE -out NEW_FILE`. A connecting peer's address is not compared with its certificate, as with etcd's
+`--peer-skip-client-san-verification`. Use the allowed names to restrict peers.
+
+Clients can use the generated `fixtures/client/cert.pem` in the data directory as their CA file. It is replaced at startup if it
+expires within 30 days or lacks a host of the URLs. As in etcd, `--peer-auto-tls` encrypts but does not authenticate.
+
 A revocation list is read at every handshake, and all certificates are rejected while it is unreadable. As in etcd, open
 connections stay open. The clients' list also applies to the port for nodes.
 
-A member does not start if an `http://` listen URL would bypass a required certificate. It only warns about a loopback URL
-next to an `https://` URL, and about the default peer URL.
+A member does not start if a listen URL without TLS would bypass a required certificate. It only warns about a loopback or Unix
+URL next to one with TLS, and about the default peer URL.
+
+## Operation
+
+- **Compaction.** With `--auto-compaction-retention 5m`, the leader compacts older history every five minutes; with a retention
+  above an hour, every hour. `--auto-compaction-mode revision` keeps a number of revisions. It is off by default, as in etcd.
+  Space is freed automatically: a 1 MiB file is rewritten once a quarter of it is obsolete. `keelson store defrag` frees the
+  rest without blocking the member.
+- **Quota.** When data and history reach 2 GiB (`--quota-backend-bytes`), the store raises the NOSPACE alarm and refuses
+  puts, as etcd does. Delete keys and run `keelson store compact REVISION`. The alarm clears below 95 % of the
+  quota. Nodes and controllers can still write during the alarm: `keelson help roles`.
+- **Leases** do not expire while the store is suspended, has no leader or cannot commit for more than a second (or the
+  election timeout, if longer). Afterwards clients get as long as the outage lasted, up to 10 s, in addition to the remaining TTL.
+- **Connections.** Every Keelson server reserves file descriptors for its own use: an eighth of the open file limit or 256,
+  whichever is more, but at most half. It closes further connections and logs a warning. The peer and metrics ports may
+  use part of the reserve.
+- **Restart.** A member serves serializable reads and watches once it has caught up with its state before the restart. It asks
+  the leader how far that was, or reads it from its data directory. After a power loss it has to wait for a leader.
+- **Shutdown.** On SIGTERM a member transfers leadership, finishes running requests, closes watches and exits.
+- **Long reads** and hashes run in slices, so short reads are not delayed. A long response is written as fast as the
+  client reads it. Above 100,000 waiting requests, a member responds with `too many requests`.
+- **Compression.** Requests may be compressed with gzip. Responses are not compressed.
+- **Metrics** have etcd's names, so its alerts and its dashboard work. `grpc_server_handling_seconds` is missing. An apply that takes
+  longer than `--warning-apply-duration` is logged and counted in `etcd_server_slow_apply_total`.
 
 ## Limits
 
-- etcd's users and roles, its lock and election services, `Downgrade` and the JSON gateway are not served: these calls
-  end UNIMPLEMENTED.
-- A full disk stops a member with a message that says so. Nothing acknowledged is lost.
-- While a `DeleteRange` of very many keys is applied, the member keeps its office, but other requests wait: none may see
-  half of a revision. A `Txn`, the end of a lease and the installing of a peer's snapshot run in one go, however large.
+- `--max-request-bytes` is at most 15 MiB. Requests above 6 MiB are refused while a member runs an earlier release.
+- A full disk stops a member with an error message. No acknowledged write is lost.
+- While a `DeleteRange` of very many keys is applied, the leader keeps its role, but other requests wait. A `Txn`, the expiry of a
+  lease and the installation of a peer's snapshot block the member until they finish.
 - A `Txn` is refused if its ranges together cover more than 4,000,000 keys, and more than eight times all keys.
 - A `Txn` that reads further ranges after 256 MiB of response is executed, but returns an error that says so.
-- Where etcd's versions differ, the store answers as 3.6 does. `Tests/EndToEnd/store/differences.py` lists the cases.
-- After a restart, or with a new leader, a lease has what was left of it at the last write; etcd gives it its whole time
-  anew.
+- Where etcd's versions differ, the store behaves like 3.6. `Tests/EndToEnd/store/differences.py` lists the cases.
+- After a restart or a leader change, a lease keeps the TTL that remained at the last write. etcd resets it to the full TTL.
 
 """#),
   ManualPage(topic: "streams", title: "Reaching into a pod", text: #"""
