@@ -210,9 +210,9 @@ let table = [
     "CommandKit", "Cluster", .shell,
     [
       "Base", "Linux", "JSON", "HTTP", "Crypto", "EventLoop", "Transport", "EtcdAPI", "StoreClient",
-      "Objects", "Schemas", "NetworkModel", "KubeClient", "ReconcilerKit", "Registry",
-      "Reconcilers", "ReconcilerRuntimeCore", "APIServerCore", "NodeNetwork", "NodeAgentCore",
-      "NodeAgent",
+      "StoreCommands", "Objects", "Schemas", "NetworkModel", "KubeClient", "ReconcilerKit",
+      "Registry", "Reconcilers", "ReconcilerRuntimeCore", "APIServerCore", "NodeNetwork",
+      "NodeAgentCore", "NodeAgent",
     ]),
   Row(
     "Daemons", "Cluster", .shell,

@@ -20,6 +20,8 @@ public struct CommandConsole: Sendable {
   /// Runs a program to its end with this process's output; `NAME=value` joins the environment.
   public var runProgram: @Sendable ([String], [String]) async throws(CommandFailure) -> Void
   public var connect: @Sendable (ClientConfiguration) throws(StoreError) -> StoreClient
+  /// Whether a server listens on a port of 127.0.0.1. Nil if the console has no network.
+  public var isListening: (@Sendable (UInt16) -> Bool)?
 
   public init(
     environment: [String: String], isRoot: Bool, isTerminal: Bool,
@@ -29,7 +31,8 @@ public struct CommandConsole: Sendable {
     readAll: @escaping @Sendable () -> Bytes,
     readFile: @escaping @Sendable (String) throws(CommandFailure) -> Bytes?,
     runProgram: @escaping @Sendable ([String], [String]) async throws(CommandFailure) -> Void,
-    connect: @escaping @Sendable (ClientConfiguration) throws(StoreError) -> StoreClient
+    connect: @escaping @Sendable (ClientConfiguration) throws(StoreError) -> StoreClient,
+    isListening: (@Sendable (UInt16) -> Bool)? = nil
   ) {
     self.environment = environment
     self.isRoot = isRoot
@@ -41,5 +44,6 @@ public struct CommandConsole: Sendable {
     self.readFile = readFile
     self.runProgram = runProgram
     self.connect = connect
+    self.isListening = isListening
   }
 }

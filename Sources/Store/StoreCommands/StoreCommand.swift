@@ -133,11 +133,8 @@ struct CommandSession: Sendable {
     style.isHex = values.boolean("hex")
     style.isTerminal = console.isTerminal
     printer = ResponsePrinter(style)
-    let path = ClientFile.path(environment: console.environment, isRoot: console.isRoot)
-    configuration = try ClientConfiguration(values) { () throws(CommandFailure) in
-      guard let document = try console.readFile(path) else { return nil }
-      return try ClientFile(parsing: document, path: path)
-    }
+    configuration = try ClientConfiguration(values, host: LocalStore.Host(console))
+    if let notice = configuration.notice { console.writeError(Bytes(notice + "\n")) }
   }
 
   /// A client of all endpoints.

@@ -73,7 +73,7 @@ class Commands(lab.Case):
         return Path(log.name)
 
     def test_a_component_names_the_address_that_is_taken(self):
-        log = self.scheduler("client-ca")
+        log = self.scheduler("client-ca", "--metrics-address=127.0.0.1:10259")
         lab.until(lambda: "--metrics-address: cannot listen on 127.0.0.1:" in log.read_text(),
                   log.read_text)
 

@@ -22,7 +22,7 @@ public struct AddOnSession {
 
   /// Throws unless this is a control host on which the cluster runs.
   public init(_ host: AddOnHost, timeout: Duration, loop: EventLoop) throws {
-    if host.plan.membership != nil { try host.plan.requireControlPlane() }
+    try host.plan.requireControlPlane()
     guard try ClusterProcesses(folder: host.folder).isSupervised() else {
       throw CommandError("the cluster does not run on this host", advice: "keelson up starts it")
     }

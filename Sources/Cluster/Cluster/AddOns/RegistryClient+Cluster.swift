@@ -11,7 +11,7 @@ import KubeClientCore
 extension RegistryClient {
   /// Makes a client that acts as the cluster's administrator, and throws if there is no registry.
   public init(plan: ClusterPlan, folder: ClusterDirectory, loop: EventLoop) async throws {
-    if plan.membership != nil { try plan.requireControlPlane() }
+    try plan.requireControlPlane()
     let api = try APIClient(kubeconfig: folder.kubeconfig, loop: loop)
     let secret = try await api.get(AddOn.registrySecret.path)
     guard let password = secret?["data"]?["password"]?.string.flatMap(Base64.decode) else {

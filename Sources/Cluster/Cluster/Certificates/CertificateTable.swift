@@ -18,7 +18,7 @@ struct CertificateTable {
     _ = try files.key(PKIDirectory.serviceAccounts)
     let leaves = Leaf.all(of: plan, in: folder).sorted { $0.name < $1.name }
     for door in plan.doors {
-      if !plan.roles.contains(.controlPlane) {
+      if !plan.hasAuthorityKeys {
         for authority in try files.certificates(door.authority) {
           rows.append(
             row(door.authority, door, authority.lifetime, next: "up to the control hosts"))

@@ -51,7 +51,9 @@ struct CertificateUpkeep {
         for leaf in leaves where leaf.door == door {
           try settle(leaf, by: signer, at: now, &outcome)
         }
-        if door == plan.door(for: .api), scope != .authorities { try updateKubeconfig() }
+        if door == plan.door(for: .api), scope != .authorities, !plan.isStoreOnly {
+          try updateKubeconfig()
+        }
       } catch let failure as CommandError {
         failures.append(failure)
       }

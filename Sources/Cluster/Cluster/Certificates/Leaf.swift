@@ -45,14 +45,15 @@ struct Leaf {
     let outer = plan.outerAddress(in: folder).map { ["\($0)"] } ?? []
     var leaves = plan.members.flatMap { Self.leaves(of: $0, in: plan, at: outer) }
     leaves += plan.apiServers.flatMap { Self.leaves(of: $0, in: plan, at: outer) }
-    leaves += plan.components.map {
-      Leaf(
-        name: "clients/\($0.name)", door: .storeClients, user: $0.name, groups: [$0.role.rawValue])
+    leaves += plan.components.map { storeClient($0.name, role: $0.role) }
+    if plan.isStoreOnly {
+      leaves += ClusterComponent.Role.allCases.compactMap { sidecar($0, in: plan) }
     }
     leaves += plan.nodes.flatMap { Self.leaves(ofNode: $0, in: plan) }
     if plan.roles.isServer { leaves.append(root) }
     if plan.roles.contains(.controlPlane) { leaves += ofControlPlane }
-    leaves += plan.membership.map(Self.leaves(of:)) ?? (plan.nodes.isEmpty ? [hollowNodes] : [])
+    let hasHollowNodes = plan.nodes.isEmpty && !plan.isStoreOnly
+    leaves += plan.membership.map(Self.leaves(of:)) ?? (hasHollowNodes ? [hollowNodes] : [])
     leaves += AddOnHost.enabled(plan, in: folder).flatMap { $0.leaves(of: $1) }
     for index in leaves.indices { leaves[index].door = plan.door(for: leaves[index].door) }
     return leaves
@@ -75,6 +76,20 @@ struct Leaf {
     plan.hasNodePorts
       ? Leaf(name: "nodes/\(node)", door: .storeNodes, user: node, groups: ["node"])
       : Leaf(name: "clients/\(node)", door: .storeClients, user: node, groups: ["node"])
+  }
+
+  /// Returns the store certificate of a component that the user starts without flags, or nil if
+  /// this host has none for the role.
+  static func sidecar(_ role: ClusterComponent.Role, in plan: ClusterPlan) -> Leaf? {
+    // It is the certificate of the first copy of `keelson up`, so a running sidecar's certificate
+    // is still renewed after the store has become a cluster.
+    let name = ClusterComponent(role: role, number: 1, metricsPort: 0).name
+    let isIssued = plan.isStoreOnly || plan.components.contains { $0.name == name }
+    return isIssued ? storeClient(name, role: role) : nil
+  }
+
+  private static func storeClient(_ name: String, role: ClusterComponent.Role) -> Leaf {
+    Leaf(name: "clients/\(name)", door: .storeClients, user: name, groups: [role.rawValue])
   }
 
   static let root = Leaf(name: "clients/root", door: .storeClients, user: "root", groups: ["root"])

@@ -118,6 +118,9 @@ extension ClusterPlan {
 
   func requireControlPlane() throws {
     guard !roles.contains(.controlPlane) else { return }
+    if isStoreOnly {
+      throw CommandError("only the store runs here", advice: "keelson up adds a control plane")
+    }
     let names = others(with: .controlPlane).map(\.name).joined(separator: ", ")
     throw CommandError("this host has no control plane", advice: "run this on one of \(names)")
   }

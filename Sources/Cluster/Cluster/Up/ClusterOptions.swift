@@ -5,7 +5,9 @@ import NodeAgentCore
 
 /// The flags of `up` that shape the cluster. Nil leaves a thing as it is, or at its default.
 struct ClusterOptions {
-  let members: Int?
+  /// Whether only the store's members are started.
+  private(set) var isStoreOnly = false
+  private(set) var members: Int?
   private(set) var nodes: Int?
   let apiServers: Int?
   let runtime: RuntimeClass?
@@ -13,7 +15,7 @@ struct ClusterOptions {
   let agentFlags: [String]?
   let apiServerFlags: [String]?
   let controllerFlags: [String: String]
-  let storeQuotaBytes: Int64?
+  private(set) var storeQuotaBytes: Int64?
   let network: NetworkOptions
   let ingress: IngressOption?
   let certificates: CertificateOptions
@@ -35,7 +37,7 @@ struct ClusterOptions {
   ]
 
   static func declare(in flags: inout FlagSet) {
-    flags.declare("members", .integer, help: "store members: 1, 3 or 5 (default 3)")
+    declareMembers(in: &flags)
     flags.declare(
       "nodes", .integer,
       help: "nodes, each with an agent (default 1); 0 leaves them to keelson agent --hollow")
@@ -71,16 +73,23 @@ struct ClusterOptions {
     flags.declare(
       "apiserver-flag", .repeated,
       help: "NAME=VALUE, a flag for every API server; kept until others are given, or an empty one")
-    flags.declare(
-      "quota-backend-bytes", .integer,
-      help: "the store's space quota (default: as the last time, at first 2 GiB)")
+    declareQuota(in: &flags)
     AutoscalerFlags.declare(in: &flags)
     BalancerFlags.declare(in: &flags)
   }
 
+  static func declareMembers(in flags: inout FlagSet) {
+    flags.declare("members", .integer, help: "store members: 1, 3 or 5 (default 3)")
+  }
+
+  static func declareQuota(in flags: inout FlagSet) {
+    flags.declare(
+      "quota-backend-bytes", .integer,
+      help: "the store's space quota (default: the previous value, initially 2 GiB)")
+  }
+
   init(_ values: FlagValues) throws {
     func number(_ name: String) -> Int? { values.isGiven(name) ? Int(values.integer(name)) : nil }
-    members = number("members")
     nodes = number("nodes")
     apiServers = number("api-servers")
     runtime = try values.runtime()
@@ -89,10 +98,6 @@ struct ClusterOptions {
       values.isGiven("agent-flag") ? try Self.agentFlags(values.repeated("agent-flag")) : nil
     apiServerFlags = try APIServerOptions.flags(values)
     controllerFlags = try AutoscalerFlags.given(values).merging(BalancerFlags.given(values)) { $1 }
-    storeQuotaBytes = number("quota-backend-bytes").map { Int64($0) }
-    if let storeQuotaBytes, storeQuotaBytes < 4 << 20 {
-      throw BadFlag("--quota-backend-bytes: at least 4194304 (4 MiB)")
-    }
     network = try NetworkOptions(values)
     ingress = try IngressOption(values)
     certificates = CertificateOptions(values)
@@ -107,9 +112,7 @@ struct ClusterOptions {
       throw BadFlag("--tls-san: \"\(wrong)\" is no host name or IPv4 address")
     }
     if hasStaticPods == true, nodes == 0 { throw BadFlag("--static-pods needs a node") }
-    if let members, ![1, 3, 5].contains(members) {
-      throw BadFlag("--members: 1, 3 or 5; an even number survives no more losses")
-    }
+    try readStoreFlags(values)
     if let nodes, !(0...ClusterPlan.nodesMax).contains(nodes) {
       throw BadFlag("--nodes: 0 to \(ClusterPlan.nodesMax)")
     }
@@ -117,6 +120,27 @@ struct ClusterOptions {
       throw BadFlag("--api-servers: 1 to \(ClusterAPIServer.countMax)")
     }
     if values.isGiven("demo"), values.boolean("demo") { nodes = max(nodes ?? 2, 2) }
+  }
+
+  /// Returns the options of `keelson store up`.
+  static func ofStore(_ values: FlagValues) throws -> ClusterOptions {
+    var options = try none()
+    options.isStoreOnly = true
+    try options.readStoreFlags(values)
+    return options
+  }
+
+  private mutating func readStoreFlags(_ values: FlagValues) throws(BadFlag) {
+    if values.isGiven("members") { members = Int(values.integer("members")) }
+    if let members, ![1, 3, 5].contains(members) {
+      throw BadFlag("--members: 1, 3 or 5; an even number survives no more losses")
+    }
+    if values.isGiven("quota-backend-bytes") {
+      storeQuotaBytes = values.integer("quota-backend-bytes")
+    }
+    if let storeQuotaBytes, storeQuotaBytes < 4 << 20 {
+      throw BadFlag("--quota-backend-bytes: at least 4194304 (4 MiB)")
+    }
   }
 
   /// Leaves everything as it is.

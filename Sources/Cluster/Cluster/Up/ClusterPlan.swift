@@ -32,6 +32,16 @@ public struct ClusterPlan: Hashable, Sendable {
   var hasStaticPods = false
   /// Nil where the whole cluster is on this host.
   var membership: Membership?
+  /// The processes that `keelson store up` leaves stopped. Nil unless only the store runs.
+  var inactive: InactiveProcesses?
+
+  /// The processes of a cluster other than the store's members. All lists are empty if `keelson up`
+  /// has never run in the directory.
+  struct InactiveProcesses: Hashable, Sendable {
+    var nodes: [String] = []
+    var components: [ClusterComponent] = []
+    var apiServers: [ClusterAPIServer] = []
+  }
 
   struct Member: Hashable, Sendable {
     var name: String
@@ -114,7 +124,30 @@ public struct ClusterPlan: Hashable, Sendable {
       + components.map { ($0.name, $0.metricsPort) }
   }
 
-  var roles: HostRoles { membership?.host.roles ?? .all }
+  var roles: HostRoles { membership?.host.roles ?? (isStoreOnly ? .store : .all) }
+
+  var isStoreOnly: Bool { inactive != nil }
+
+  /// Whether only `keelson store up` has ever run in the directory.
+  var isStandaloneStore: Bool { inactive == InactiveProcesses() }
+
+  /// Whether this host has the keys of the CAs. Such a host also updates the certificate roles.
+  var hasAuthorityKeys: Bool { isStoreOnly || roles.contains(.controlPlane) }
+
+  /// Moves every process except the members to `inactive`.
+  mutating func reduceToStore() {
+    guard !isStoreOnly else { return }
+    inactive = InactiveProcesses(nodes: nodes, components: components, apiServers: apiServers)
+    (nodes, components, apiServers) = ([], [], [])
+    network.isOn = false
+  }
+
+  /// Undoes `reduceToStore`.
+  mutating func activateAll() {
+    guard let inactive else { return }
+    (nodes, components, apiServers) = (inactive.nodes, inactive.components, inactive.apiServers)
+    self.inactive = nil
+  }
 
   var hasNodePorts: Bool { !hasOneAuthority && members.allSatisfy { $0.nodePort != nil } }
 
@@ -133,9 +166,11 @@ public struct ClusterPlan: Hashable, Sendable {
     var object = JSONObject()
     object["format"] = .string(Self.formats[isPlain ? 0 : 1])
     object["members"] = .array(members.map(\.json))
-    object["nodes"] = .strings(nodes)
-    object["components"] = .array(components.map(\.json))
-    object["apiServers"] = .array(apiServers.map(\.json))
+    // An earlier version ignores `storeOnly`, so its `up` finds and starts all processes.
+    object["nodes"] = .strings(inactive?.nodes ?? nodes)
+    object["components"] = .array((inactive?.components ?? components).map(\.json))
+    object["apiServers"] = .array((inactive?.apiServers ?? apiServers).map(\.json))
+    if isStoreOnly { object["storeOnly"] = true }
     for setting in settings.object?.members ?? [] { object[setting.name] = setting.value }
     object["sharesFolder"] = .bool(sharesFolder)
     object["membership"] = membership?.json
@@ -181,6 +216,7 @@ public struct ClusterPlan: Hashable, Sendable {
     guard nodes.count <= Self.nodesMax, roles.isServer || !nodes.isEmpty,
       podRanges(ofNode: max(0, nodes.count - 1)).count == clusterRanges.count
     else { throw .invalid(field: "nodes") }
+    if value["storeOnly"] == true, membership == nil { reduceToStore() }
   }
 
   /// Makes a plan without any process from what `settings` gives.

@@ -5,7 +5,7 @@ import Linux
 import NodeAgent
 import NodeAgentCore
 
-/// Decides a cluster's plan from the earlier one, the user's wishes and what the host offers.
+/// The step that derives a cluster's plan from the earlier plan, the options and the host.
 struct ClusterPlanning {
   let folder: ClusterDirectory
   let wishes: ClusterOptions
@@ -23,7 +23,10 @@ struct ClusterPlanning {
       throw CommandError(
         "--tls-san is for a cluster of keelson init: other hosts do not reach this one")
     }
-    var plan = try earlier ?? newPlan()
+    var plan = try earlier ?? newStorePlan()
+    if wishes.isStoreOnly { return try recordStorePlan(plan, replacing: earlier) }
+    let isFirstUp = plan.isStandaloneStore
+    try activateAll(in: &plan)
     try wishes.apply(to: &plan)
     if plan.membership == nil {
       if let nodes = wishes.nodes { plan.grow(toNodes: nodes) }
@@ -32,7 +35,7 @@ struct ClusterPlanning {
       try addAPIServers(to: &plan)
     }
     if plan.roles.contains(.node) {
-      settleRuntime(&plan.nodeSettings.runtime, isOpen: earlier == nil && wishes.runtime == nil)
+      settleRuntime(&plan.nodeSettings.runtime, isOpen: isFirstUp && wishes.runtime == nil)
     }
     var recorded = earlier
     let network = NetworkPlanning(folder: folder, wishes: wishes, earlier: earlier, steps: steps)
@@ -44,6 +47,49 @@ struct ClusterPlanning {
     return plan
   }
 
+  /// Writes the plan of `keelson store up` to `cluster.json` and returns it.
+  private func recordStorePlan(_ base: ClusterPlan, replacing earlier: ClusterPlan?) throws
+    -> ClusterPlan
+  {
+    guard try base.isStoreOnly || (base.membership == nil && isStopped(base)) else {
+      throw CommandError(
+        "the store in \(folder.path) is part of a cluster that "
+          + (base.membership == nil ? "is partly running" : "has several hosts"),
+        advice: "keelson up starts the whole cluster; for a separate store, choose another --dir")
+    }
+    var plan = base
+    plan.reduceToStore()
+    try wishes.apply(to: &plan)
+    try addNodePorts(to: &plan)
+    if plan != earlier { try Files.replace(folder.clusterFile, with: plan.encoded) }
+    steps.done("plan", "\(earlier == nil ? "new:" : "found") \(describe(plan))")
+    return plan
+  }
+
+  /// Whether no process, pod or network of the cluster is left on the host.
+  private func isStopped(_ plan: ClusterPlan) throws -> Bool {
+    let processes = try ClusterProcesses(folder: folder)
+    let rows = try ClusterCommands(plan, folder: folder).table.rows
+    return try !processes.isSupervised()
+      && rows.allSatisfy { try processes.process($0.name) == nil }
+      && plan.nodes.allSatisfy { try processes.podSupervisors(of: $0).isEmpty }
+      && plan.activeNetwork(in: folder)?.stands() != true
+  }
+
+  /// Turns the plan of a store into that of a whole cluster, with the same members and data.
+  private func activateAll(in plan: inout ClusterPlan) throws {
+    guard plan.isStoreOnly else { return }
+    let isFirstUp = plan.isStandaloneStore
+    plan.activateAll()
+    if isFirstUp {
+      plan.grow(toNodes: wishes.nodes ?? 1)
+      plan.nodeSettings.runtime = .containers
+    }
+    // A sidecar may listen on a metrics port by now. `addComponents` then chooses another.
+    plan.components.removeAll { !isFree($0.metricsPort) }
+    for server in plan.apiServers { try requireFree(server.port, for: server.name) }
+  }
+
   private func checkWishes(against plan: ClusterPlan) throws {
     if plan.membership != nil, let flag = wishes.flagOfWholeCluster {
       throw CommandError(
@@ -51,7 +97,7 @@ struct ClusterPlanning {
     }
     let fixed = [
       ("pki", wishes.hasOneAuthority, plan.hasOneAuthority),
-      ("static-pods", wishes.hasStaticPods, plan.hasStaticPods),
+      ("static-pods", plan.isStandaloneStore ? nil : wishes.hasStaticPods, plan.hasStaticPods),
     ]
     for (flag, wished, present) in fixed where wished == !present {
       throw CommandError(
@@ -64,7 +110,7 @@ struct ClusterPlanning {
         advice: "leave --members out, or choose another --dir")
     }
     let present = plan.nodeSettings.clusterRange
-    if let range = wishes.ranges.pods?.v4, range != present,
+    if let range = wishes.ranges.pods?.v4, range != present, !plan.isStoreOnly,
       try ClusterProcesses(folder: folder).isSupervised()
     {
       throw CommandError(
@@ -72,18 +118,25 @@ struct ClusterPlanning {
     }
   }
 
-  /// The ports stand in the members' data and in kubeconfigs, so a cluster cannot move to others.
+  /// The members' data and kubeconfigs record the ports, so a cluster cannot move to others.
   private func checkPorts(of plan: ClusterPlan) throws {
     let processes = try ClusterProcesses(folder: folder)
     guard try !processes.isSupervised() else { return }
-    for (name, port) in plan.listeners where try processes.process(name) == nil && !isFree(port) {
-      throw CommandError(
-        "port \(port), which \(name) has had since the first up, is taken",
-        advice: "stop what listens there, such as another cluster: ss -ltnp sport = :\(port)")
+    var started = plan
+    if wishes.isStoreOnly { started.reduceToStore() }
+    for (name, port) in started.listeners where try processes.process(name) == nil {
+      try requireFree(port, for: name)
     }
   }
 
-  private func newPlan() throws -> ClusterPlan {
+  private func requireFree(_ port: UInt16, for name: String) throws {
+    guard !isFree(port) else { return }
+    throw CommandError(
+      "port \(port), which \(name) has had since the first up, is taken",
+      advice: "stop what listens there, such as another cluster: ss -ltnp sport = :\(port)")
+  }
+
+  private func newStorePlan() throws -> ClusterPlan {
     var plan = ClusterPlan(
       token: "keelson-" + String(Machine.randomWord(), radix: 16), members: [], nodes: [])
     for index in 0..<(wishes.members ?? Self.membersDefault) {
@@ -93,8 +146,7 @@ struct ClusterPlanning {
         .init(
           name: ClusterPlan.memberName(index), clientPort: ports.client, peerPort: ports.peer))
     }
-    plan.grow(toNodes: wishes.nodes ?? 1)
-    plan.nodeSettings.runtime = .containers
+    plan.reduceToStore()
     plan.sharesFolder = try !folder.foreignPaths().isEmpty
     return plan
   }
@@ -122,7 +174,8 @@ struct ClusterPlanning {
     }
     let ports = plan.members.map { "\($0.clientPort)" }.joined(separator: ", ")
     let nodes = plan.nodes.isEmpty ? "none" : plan.nodes.joined(separator: ", ")
-    return "\(plan.members.count) members on 127.0.0.1 ports \(ports); nodes \(nodes)"
+    return "\(plan.members.count) members on 127.0.0.1 ports \(ports)"
+      + (plan.isStoreOnly ? "" : "; nodes \(nodes)")
   }
 
   /// Gives each member its port for nodes. Members of an earlier release that still run have no

@@ -131,7 +131,7 @@ struct ClusterStart {
         plan.membership == nil
         ? try CertificateUpkeep(plan: plan, folder: folder, foundsAuthorities: true).run()
         : try await HostUpkeep(plan: plan, folder: folder, loop: loop).run()
-    } catch let failure as CommandError where !plan.roles.contains(.controlPlane) {
+    } catch let failure as CommandError where !plan.hasAuthorityKeys {
       // The control hosts may only be slower to start, and the keeper goes on asking.
       return steps.done("certificates", "not renewed yet: \(failure.message)")
     }
@@ -209,10 +209,10 @@ struct ClusterStart {
       try await readiness.awaitProcess(member.name)
       steps.done("member \(member.name)", "serves \(member.clientURL(at: own))")
     }
-    if plan.roles.contains(.controlPlane) {
+    if plan.hasAuthorityKeys {
       try await ClusterRolesUpdate(plan: plan, folder: folder, loop: loop, steps: steps).run()
-      try await makeNamespaces(plan)
     }
+    if plan.roles.contains(.controlPlane) { try await makeNamespaces(plan) }
     for node in plan.nodes {
       try await readiness.awaitProcess(node)
       steps.done("node \(node)", "has a heartbeat")

@@ -31,6 +31,7 @@ struct ClusterStop {
       _ = try processes.end([supervisor], grace: .seconds(5))
       steps.done("supervisor", "stopped")
     }
+    if plan.isStoreOnly { return }
     let addOns = try running(AddOnProcesses(plan: plan, folder: folder).names)
     if !addOns.isEmpty { try end("add-ons", addOns, grace: AddOnProcesses.grace, processes) }
     if let membership = plan.membership {
@@ -61,7 +62,7 @@ struct ClusterStop {
       try Files.removeTree(folder.identity(of: row.name))
       try Files.removeTree(folder.predecessor(of: row.name))
     }
-    try releaseHost(processes)
+    if !plan.isStoreOnly { try releaseHost(processes) }
     if let network {
       try network.remove()
       steps.done("network", "no namespace, link, route or rule of it is left")

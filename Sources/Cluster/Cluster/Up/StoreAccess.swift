@@ -32,13 +32,21 @@ extension ClusterPlan {
     return (roles.isServer ? endpoints : nodeEndpoints(from: .loopback), credentials)
   }
 
-  /// Returns `client.json`, which tells the other commands on this host the same.
+  /// Returns `client.json`, from which the other commands on this host learn where the store is.
   func clientFile(folder: ClusterDirectory) -> Bytes {
     let (endpoints, credentials) = storeAccess(in: folder)
+    var roles = JSONObject()
+    for role in ClusterComponent.Role.allCases {
+      guard let leaf = Leaf.sidecar(role, in: self) else { continue }
+      roles[role.rawValue] = [
+        "cert": .string(folder.certificate(leaf.name)), "key": .string(folder.key(leaf.name)),
+      ]
+    }
     let value: JSONValue = [
       "endpoints": .array(endpoints.map { .string($0) }),
       "cacert": .string(credentials.trustedCAs ?? ""),
       "cert": .string(credentials.certificate ?? ""), "key": .string(credentials.key ?? ""),
+      "roles": .object(roles),
     ]
     return Bytes(value.text(.indented) + "\n")
   }

@@ -35,7 +35,11 @@ extension Command {
           values.boolean("merge-kubeconfig") ? try KubeconfigFile(path: userKubeconfigPath()) : nil
         try users?.check()
         let ingress = start.wishes.ingress
-        if users != nil || ingress != nil { try ClusterPlan.read(folder)?.requireControlPlane() }
+        if users != nil || ingress != nil, let plan = try ClusterPlan.read(folder),
+          !plan.isStoreOnly
+        {
+          try plan.requireControlPlane()
+        }
         if ingress != nil, !start.waits { throw BadFlag("--ingress cannot go with --no-wait") }
         let plan = try await start.run()
         try await ingress?.fulfil(in: .init(plan: plan, folder: folder, loop: loop), steps: steps)
@@ -93,7 +97,7 @@ extension Command {
 }
 
 /// Writes `--pid-file`, and returns the exit code of `up`.
-private func recordSupervisor(of folder: ClusterDirectory, _ values: FlagValues) throws -> Int32 {
+func recordSupervisor(of folder: ClusterDirectory, _ values: FlagValues) throws -> Int32 {
   guard let pid = try ClusterProcesses(folder: folder).supervisor()?.pid else {
     throw CommandError(
       "the supervisor ended: nothing that dies is started again",
@@ -111,10 +115,7 @@ private func recordSupervisor(of folder: ClusterDirectory, _ values: FlagValues)
 
 /// Commands to try, as they can be typed here.
 private func hints(_ plan: ClusterPlan, _ folder: ClusterDirectory) throws -> String {
-  let place =
-    try folder == ClusterDirectory(ClusterDirectory.defaultPath)
-    ? "" : "KEELSON_DIR=\(folder.path.shellWord) "
-  let program = try place + ownName().shellWord
+  let program = try programCommand(for: folder)
   let workload =
     switch plan.nodeSettings.runtime {
     case .containers: "--image=nginx"
@@ -137,12 +138,26 @@ private func hints(_ plan: ClusterPlan, _ folder: ClusterDirectory) throws -> St
       \(program) status
       \(program) down
     or with etcd's own client (package etcd-client):
-      ETCDCTL_API=3 etcdctl --endpoints \(plan.endpoints.joined(separator: ",")) \\
-        --cacert \(plan.trusted(.storeClients, in: folder).shellWord) \\
-        --cert \(folder.certificate("clients/root").shellWord) \\
-        --key \(folder.key("clients/root").shellWord) \\
-        get /nodes/ --prefix --keys-only
+    \(etcdctlCommand("get /nodes/ --prefix --keys-only", plan, folder))
     """
+}
+
+/// Returns the shell words that run this program on the cluster in `folder`.
+func programCommand(for folder: ClusterDirectory) throws(Errno) -> String {
+  let isDefault = try folder == ClusterDirectory(ClusterDirectory.defaultPath)
+  return try (isDefault ? "" : "KEELSON_DIR=\(folder.path.shellWord) ") + ownName().shellWord
+}
+
+/// Returns an indented etcdctl command line that connects as the store's administrator.
+func etcdctlCommand(_ arguments: String, _ plan: ClusterPlan, _ folder: ClusterDirectory) -> String
+{
+  """
+    ETCDCTL_API=3 etcdctl --endpoints \(plan.endpoints.joined(separator: ",")) \\
+      --cacert \(plan.trusted(.storeClients, in: folder).shellWord) \\
+      --cert \(folder.certificate(Leaf.root.name).shellWord) \\
+      --key \(folder.key(Leaf.root.name).shellWord) \\
+      \(arguments)
+  """
 }
 
 /// How a shell in this folder finds the running program.

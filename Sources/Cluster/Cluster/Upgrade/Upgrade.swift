@@ -150,7 +150,7 @@ struct Upgrade {
   }
 
   private func updateRoles() async throws {
-    guard plan.roles.contains(.controlPlane) else { return }
+    guard plan.hasAuthorityKeys else { return }
     try await ClusterRolesUpdate(plan: plan, folder: folder, loop: loop, steps: steps).run()
   }
 

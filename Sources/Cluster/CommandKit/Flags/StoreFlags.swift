@@ -2,11 +2,14 @@ public import Base
 public import EventLoop
 public import NodeNetwork
 public import StoreClient
+import StoreCommands
 
-/// The flags of a component that is fastened to the store, named as etcdctl names them.
+/// The flags with which a component connects to the store. They have etcdctl's names.
 extension FlagSet {
   public mutating func declareStoreFlags() {
-    declare("endpoints", .repeated, help: "the store's members, comma-separated")
+    declare(
+      "endpoints", .repeated,
+      help: "the store's members, comma-separated (default: the store on this host)")
     declare("cacert", .text, help: "PEM certificates of the store's authority")
     declare("cert", .text, help: "PEM certificate of this component")
     declare("key", .text, help: "PEM key of that certificate")
@@ -24,25 +27,34 @@ extension FlagSet {
 }
 
 extension FlagValues {
-  /// Those given, else where `keelson up` puts its members.
-  private var storeEndpoints: [String] {
+  /// Returns the endpoints and credentials of the flags. If there are none, it returns those of the
+  /// store on this host, with the certificate for `role` if there is one.
+  public func storeConnection(role: String? = nil) throws(BadFlag) -> (
+    endpoints: [String], credentials: StoreCredentials, notice: String?
+  ) {
     let given = repeated("endpoints").flatMap { $0.split(byte: ",").map(String.init) }
-    return given.isEmpty ? ["127.0.0.1:12379", "127.0.0.1:22379", "127.0.0.1:32379"] : given
+    let credentials = StoreCredentials(
+      trustedCAs: givenText("cacert"), certificate: givenText("cert"), key: givenText("key"))
+    guard given.isEmpty, credentials == StoreCredentials() else {
+      return (given.isEmpty ? LocalStore.memberEndpoints : given, credentials, nil)
+    }
+    do {
+      let store = try LocalStore(on: .process)
+      return (store.endpoints, store.file?.credentials(role: role) ?? credentials, store.notice)
+    } catch {
+      throw BadFlag(error.message)
+    }
   }
 
-  public var storeCredentials: StoreCredentials {
-    func path(_ name: String) -> String? { text(name).isEmpty ? nil : text(name) }
-    return StoreCredentials(
-      trustedCAs: path("cacert"), certificate: path("cert"), key: path("key"))
-  }
-
-  public func storeClient(loop: EventLoop) throws -> StoreClient {
+  public func storeClient(loop: EventLoop, role: String? = nil) throws -> StoreClient {
+    let (endpoints, credentials, notice) = try storeConnection(role: role)
+    if let notice { complain(notice) }
     // Shorter times would keep the loop busy.
     func time(_ name: String) -> Duration { max(duration(name), .milliseconds(100)) }
     let options = StoreClientOptions(
       keepaliveTime: time("keepalive-time"), keepaliveTimeout: time("keepalive-timeout"))
     return try StoreClient(
-      endpoints: storeEndpoints, credentials: storeCredentials, options: options, loop: loop)
+      endpoints: endpoints, credentials: credentials, options: options, loop: loop)
   }
 
   /// Returns the file of `--table` if that is given, and else the store.

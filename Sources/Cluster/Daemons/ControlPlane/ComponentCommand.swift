@@ -1,12 +1,14 @@
 import Base
 import CommandKit
 import Crypto
+import EtcdAPI
 import EventLoop
 import Linux
 import ReconcilerKit
 import ReconcilerRuntime
 import ReconcilerRuntimeCore
 import Reconcilers
+import StoreClient
 import Transport
 
 /// A subcommand that runs reconcilers until it is told to end.
@@ -38,7 +40,8 @@ struct ComponentCommand: Sendable {
     flags.declare("api-key", .text, help: "PEM key of that certificate")
     flags.declare(
       "metrics-address", .text, default: metricsAddress,
-      help: "where /healthz, /livez, /readyz and /metrics are served; port 0 takes a free one")
+      help: "where /healthz, /livez, /readyz and /metrics are served; a free port is used if the "
+        + "port is 0, or if the default is in use")
     flags.declare(
       "leader-elect-lease-duration", .duration, default: "10s",
       help: "how long a leader that died keeps its place, in whole seconds")
@@ -203,7 +206,7 @@ struct ComponentCommand: Sendable {
       // Before any other thread runs: it must not take the signals.
       let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in ending.begin() }
       Signal.pipe.ignore()
-      let client = try values.storeClient(loop: loop)
+      let client = try values.storeClient(loop: loop, role: name)
       let host = values.text("host")
       var configuration = ControlComponent.Configuration(
         identity: "\(name)-\(Machine.processID)" + (host.isEmpty ? "" : "@" + host),
@@ -221,14 +224,14 @@ struct ComponentCommand: Sendable {
         delegation: api.map {
           DelegationClient(servers: $0.endpoints, settings: $0.settings, loop: loop)
         }, runErrand: try ExternalCallRunner(loop: loop).run)
-      let port = try HealthPort(
-        metricsAddress: address, loop: loop, logger: logger, metrics: { process.metricsPage },
-        obstacles: { process.obstacles })
+      let port = try HealthPort.listening(
+        on: address, isDefault: !values.isGiven("metrics-address"), loop: loop,
+        logger: logger, metrics: { process.metricsPage }, obstacles: { process.obstacles })
       logger.info(
         "\(name) runs",
         [
           "reconcilers": chosen.map(\.name).joined(separator: ","), "metrics": port.address,
-          "pid": Machine.processID,
+          "store": client.endpoints.map(\.text).joined(separator: ","), "pid": Machine.processID,
         ])
       ending.stop = process.stop
       process.start()

@@ -21,7 +21,7 @@ extension DashboardServer {
     let path = values.text("cluster-dir")
     let folder = path.isEmpty ? nil : try ClusterDirectory(path)
     let files = Set(Self.certificateFlags.map { values.text($0) }).subtracting([""]).sorted()
-    let credentials = values.storeCredentials
+    let credentials = try values.storeConnection().credentials
     self.init(store: store, certificates: folder.map { .folder($0.pki) } ?? .files(files)) { urls in
       let options = StoreClientOptions(requestTimeout: Self.memberTimeout)
       return try StoreClient(

@@ -39,8 +39,8 @@ private func runNameServer(_ values: FlagValues) throws {
   let feed = try NetworkFeed(values.networkOrigin(loop: loop), loop: loop, logger: logger) {
     server.apply($0.changes)
   }
-  let port = try HealthPort(
-    metricsAddress: address, loop: loop, logger: logger, metrics: server.renderMetrics,
+  let port = try HealthPort.listening(
+    on: address, loop: loop, logger: logger, metrics: server.renderMetrics,
     obstacles: { server.isReady ? [] : ["no Service is known yet"] })
   logger.info(
     "serving", ["address": settings.address, "domain": settings.domain, "metrics": port.address])

@@ -41,8 +41,8 @@ private func runProxy(_ values: FlagValues) throws {
   Signal.pipe.ignore()
   let proxy = try ProxyProcess(
     settings, origin: values.networkOrigin(loop: loop), loop: loop, logger: logger)
-  let port = try HealthPort(
-    metricsAddress: address, loop: loop, logger: logger, metrics: { proxy.metricsPage },
+  let port = try HealthPort.listening(
+    on: address, loop: loop, logger: logger, metrics: { proxy.metricsPage },
     obstacles: { proxy.obstacles })
   logger.info(
     "proxy runs", ["node": settings.node, "mode": proxy.mode.rawValue, "metrics": port.address])

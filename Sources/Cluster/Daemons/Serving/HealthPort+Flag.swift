@@ -4,15 +4,26 @@ import Linux
 import Transport
 
 extension HealthPort {
-  /// Listens where `--metrics-address` says, and names that flag if it cannot.
-  convenience init(
-    metricsAddress address: SocketAddress, loop: EventLoop, logger: Logger,
+  /// Listens on the address of `--metrics-address`. A default address that is in use is replaced by
+  /// a free port, so that several copies can run on one host.
+  static func listening(
+    on address: SocketAddress, isDefault: Bool = false, loop: EventLoop, logger: Logger,
     metrics: @escaping () -> String, obstacles: @escaping () -> [String]
-  ) throws(BadFlag) {
+  ) throws(BadFlag) -> HealthPort {
     do {
-      try self.init(on: address, loop: loop, logger: logger, metrics: metrics, obstacles: obstacles)
+      return try HealthPort(
+        on: address, loop: loop, logger: logger, metrics: metrics, obstacles: obstacles)
     } catch {
-      throw BadFlag("--metrics-address: cannot listen on \(address): \(error)")
+      guard isDefault, error == .addressInUse else {
+        throw BadFlag("--metrics-address: cannot listen on \(address): \(error)")
+      }
     }
+    let port = try listening(
+      on: SocketAddress(address.host, port: 0), loop: loop, logger: logger, metrics: metrics,
+      obstacles: obstacles)
+    logger.info(
+      "the default metrics port is in use; using a free port",
+      ["default": address, "metrics": port.address])
+    return port
   }
 }

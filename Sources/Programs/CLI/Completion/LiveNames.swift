@@ -37,8 +37,9 @@ struct LiveNames: Sendable {
       switch source {
       case .images: return try images().filter { $0.hasPrefix(typed) }
       case .keys(let prefix):
-        return try ObjectCommand.connected(ObjectCommand.flags("get", operands: ""), connection) {
-          _, access, _ in try await names(below: Bytes(prefix), access.client)
+        let declared = ObjectCommand.flags("get", operands: "")
+        return try ObjectCommand.connected(declared, connection, isQuiet: true) { _, access, _ in
+          try await names(below: Bytes(prefix), access.client)
         }
       }
     } catch {

@@ -71,15 +71,13 @@ enum ObjectCommand {
 
   /// Parses the flags, and runs `body` with a client of the store that they name.
   static func connected<Value: Sendable>(
-    _ flags: FlagSet, _ arguments: [String],
+    _ flags: FlagSet, _ arguments: [String], isQuiet: Bool = false,
     _ body: @escaping @Sendable (FlagValues, ObjectAccess, EventLoop) async throws -> Value
   ) throws -> Value {
     let values = try flags.parse(arguments, environment: settings(of: flags))
-    let path = ClientFile.path(
-      environment: environmentVariables(), isRoot: Machine.userID == 0)
-    let configuration = try ClientConfiguration(values) { () throws(CommandFailure) in
-      try clientFile(path)
-    }
+    let path = LocalStore.Host.process.clientFilePath
+    let configuration = try ClientConfiguration(values)
+    if let notice = configuration.notice, !isQuiet { complain(notice) }
     let loop = try EventLoop()
     Signal.pipe.ignore()
     // Other endpoints may be another cluster's, whose writes this one's webhooks must not judge.
@@ -104,17 +102,6 @@ enum ObjectCommand {
       for name in flags.environmentNames(of: flag) { settings[name] = environment[name] }
     }
     return settings
-  }
-
-  private static func clientFile(_ path: String) throws(CommandFailure) -> ClientFile? {
-    let document: Bytes
-    do throws(Errno) {
-      document = try Files.read(path)
-    } catch {
-      if error == .notFound { return nil }
-      throw CommandFailure(.badArguments, "open \(path): \(error)")
-    }
-    return try ClientFile(parsing: document, path: path)
   }
 }
 

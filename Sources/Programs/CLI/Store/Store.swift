@@ -1,3 +1,4 @@
+import Cluster
 import CommandKit
 import Daemons
 import StoreClient
@@ -7,6 +8,6 @@ extension Command {
   static let store = Command(
     CommandTable(
       program: "keelson store", summary: "Serve the store, or ask it.",
-      rows: [.storeServe, .storeVerify] + StoreVerbs.rows),
+      rows: [.storeUp, .storeDown, .storeServe, .storeVerify] + StoreVerbs.rows),
     name: "store", arrange: { StoreCommand.verbFirst(StoreVerbs.exact($0)) })
 }

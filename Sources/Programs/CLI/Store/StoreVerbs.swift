@@ -95,7 +95,7 @@ extension CommandConsole {
         try StoreClient(
           endpoints: configuration.endpoints, credentials: configuration.credentials,
           options: configuration.options, loop: loop)
-      })
+      }, isListening: LocalStore.Host.process.isListening)
   }
 
   private static func emit(_ bytes: Bytes, to stream: StandardStream) {

@@ -39,7 +39,7 @@ struct NetworkPlanning {
     var connected = plan
     connected.network.isOn = true
     connected.network.hostNodeCount =
-      plan.network.hostNodeCount ?? max(1, earlier?.nodes.count ?? 0)
+      plan.network.hostNodeCount ?? max(1, (earlier?.inactive?.nodes ?? earlier?.nodes ?? []).count)
     try record(connected)
     do throws(HostFailure) {
       try make(connected)
@@ -115,6 +115,7 @@ struct NetworkPlanning {
   }
 
   private func isRunning() throws -> Bool {
+    if earlier?.isStoreOnly == true { return false }
     let processes = try ClusterProcesses(folder: folder)
     return try processes.isSupervised()
       || (earlier?.nodes ?? []).contains {

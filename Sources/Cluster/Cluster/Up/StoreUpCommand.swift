@@ -1,0 +1,100 @@
+import Base
+public import CommandKit
+import EventLoop
+
+extension Command {
+  /// `keelson store up`: `keelson up` for the store's members only.
+  public static let storeUp = Command(
+    "up", summary: "Start a store of three members on this host, and nothing else."
+  ) {
+    var flags = FlagSet.ofCluster("keelson store up")
+    ClusterOptions.declareMembers(in: &flags)
+    ClusterOptions.declareQuota(in: &flags)
+    flags.declare("pid-file", .text, help: "write the supervisor's pid there, for systemd")
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
+      onLoop { loop in
+        let folder = try ClusterDirectory(clusterPath(values))
+        let steps = Steps()
+        let start = ClusterStart(
+          folder: folder, loop: loop, wishes: try .ofStore(values), steps: steps)
+        let plan: ClusterPlan
+        if let cluster = try ClusterPlan.read(folder), !cluster.isStoreOnly,
+          !cluster.members.isEmpty, try ClusterProcesses(folder: folder).isSupervised()
+        {
+          plan = cluster
+          try await awaitMembers(ofRunning: cluster, start)
+          say("The store is already running as part of the cluster in \(folder.path):")
+        } else {
+          plan = try await start.run()
+          steps.heading("Up after \(seconds(steps.elapsed)) s:")
+        }
+        say(try await ClusterStatus.read(plan, folder: folder, loop: loop).text, terminator: "")
+        say(try storeHints(plan, folder))
+        return try recordSupervisor(of: folder, values)
+      }
+    }
+  }
+
+  /// `keelson store down`: stops what `keelson store up` started.
+  public static let storeDown = Command(
+    "down", summary: "Stop the members of 'store up'; the data stays unless --purge."
+  ) {
+    var flags = FlagSet.ofCluster("keelson store down")
+    flags.declare("purge", .boolean, help: "delete the directory, with the data and certificates")
+    return flags
+  } run: { flags, arguments in
+    runCommand(flags, arguments, environment: environmentVariables()) { values in
+      onLoop { _ in
+        let folder = try ClusterDirectory(clusterPath(values))
+        guard let plan = try ClusterPlan.read(folder) else {
+          throw CommandError("no store in \(folder.path)", advice: "keelson store up creates one")
+        }
+        let purges = values.boolean("purge")
+        guard purges ? plan.isStandaloneStore : plan.isStoreOnly else {
+          throw CommandError(
+            "the store in \(folder.path) is part of a cluster",
+            advice: purges
+              ? "keelson down --purge deletes the whole cluster"
+              : "keelson down stops the whole cluster; keelson store up then starts only the store")
+        }
+        let stop = ClusterStop(plan: plan, folder: folder, steps: Steps())
+        try stop.run()
+        if purges { try stop.purge(namedAs: clusterPath(values)) }
+        return 0
+      }
+    }
+  }
+}
+
+/// Waits for the members of a cluster that `keelson up` started, and changes nothing.
+private func awaitMembers(ofRunning plan: ClusterPlan, _ start: ClusterStart) async throws {
+  let options = start.wishes
+  guard options.members ?? plan.members.count == plan.members.count,
+    options.storeQuotaBytes ?? plan.storeQuotaBytes == plan.storeQuotaBytes
+  else {
+    throw CommandError(
+      "the store in \(start.folder.path) is part of a running cluster with other settings",
+      advice: "give the flags to keelson up, or choose another --dir")
+  }
+  let readiness = ClusterReadiness(plan: plan, folder: start.folder, loop: start.loop)
+  for member in plan.members { try await readiness.awaitProcess(member.name) }
+}
+
+/// Returns example commands for the store in `folder`.
+private func storeHints(_ plan: ClusterPlan, _ folder: ClusterDirectory) throws -> String {
+  let program = try programCommand(for: folder)
+  return """
+
+    Try:
+      \(program) store put greeting hello
+      \(program) store get greeting
+      \(program) controller-manager --only deployment &
+      \(program) scheduler &
+      \(program) help sidecars
+      \(program) \(plan.isStoreOnly ? "store down" : "down")
+    or with etcd's own client (package etcd-client):
+    \(etcdctlCommand("get greeting", plan, folder))
+    """
+}

@@ -1,0 +1,60 @@
+public import Base
+import JSON
+public import StoreClient
+
+/// `client.json`: the endpoints and certificates that `keelson up` and `keelson store up` record
+/// for the store's clients.
+public struct ClientFile: Hashable, Sendable {
+  public let endpoints: [String]
+  private let administrator: StoreCredentials
+  /// The certificates of components, by their role.
+  private var roles: [String: StoreCredentials] = [:]
+
+  /// - Throws: a failure that names `path` and what is wrong with the document.
+  public init(parsing document: Bytes, path: String) throws(CommandFailure) {
+    func failure(_ reason: String) -> CommandFailure {
+      CommandFailure(
+        .badArguments, "\(path): \(reason)",
+        hint: "'keelson up' and 'keelson store up' write this file again.")
+    }
+    let value: JSONValue
+    do {
+      value = try JSONValue(parsing: document)
+    } catch {
+      throw failure(error.description)
+    }
+    guard let list = value["endpoints"]?.array, !list.isEmpty else {
+      throw failure("\"endpoints\" must list at least one endpoint")
+    }
+    endpoints = list.compactMap(\.string)
+    guard endpoints.count == list.count else { throw failure("endpoints must be strings") }
+    let directory = path.split(atLast: "/").map { "\($0.before)/" } ?? ""
+    func file(_ name: String, in object: JSONValue) throws(CommandFailure) -> String? {
+      guard let member = object[name], !member.isNull else { return nil }
+      guard let text = member.string else { throw failure("\"\(name)\" must be a path") }
+      if text.isEmpty { return nil }
+      return text.hasPrefix(bytes: "/") ? text : directory + text
+    }
+    func credentials(_ object: JSONValue) throws(CommandFailure) -> StoreCredentials {
+      try StoreCredentials(
+        trustedCAs: file("cacert", in: value), certificate: file("cert", in: object),
+        key: file("key", in: object))
+    }
+    administrator = try credentials(value)
+    for role in value["roles"]?.object?.members ?? [] {
+      roles[role.name] = try credentials(role.value)
+    }
+  }
+
+  /// Returns the certificate for `role`, or the file's main certificate if it has none for it.
+  public func credentials(role: String? = nil) -> StoreCredentials {
+    role.flatMap { roles[$0] } ?? administrator
+  }
+
+  /// Returns the file's path: in `KEELSON_DIR`, or else in root's or the user's state directory.
+  public static func path(environment: [String: String], isRoot: Bool) -> String {
+    if let folder = environment["KEELSON_DIR"], !folder.isEmpty { return folder + "/client.json" }
+    if isRoot { return "/var/lib/keelson/client.json" }
+    return (environment["HOME"] ?? ".") + "/.keelson/client.json"
+  }
+}

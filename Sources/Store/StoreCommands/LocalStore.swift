@@ -1,0 +1,140 @@
+import Base
+import Linux
+
+/// The store on this host, for a client that was given no endpoints. It is the first of:
+///
+/// 1. the store that `client.json` names, whether it runs or not;
+/// 2. members that listen on the ports 12379, 22379 and 32379;
+/// 3. a server that listens on 2379, the default of `keelson store serve` and of etcd.
+///
+/// These may be different stores, so their endpoints are never combined, and a client does not
+/// move to the next one when its store is down.
+public struct LocalStore: Hashable, Sendable {
+  public private(set) var endpoints = Self.memberEndpoints
+  public let file: ClientFile?
+  /// A line for standard error, if the user may expect a different store.
+  public private(set) var notice: String?
+
+  /// The default client addresses of three members on one host.
+  public static let memberEndpoints = memberPorts.map { "127.0.0.1:\($0)" }
+  private static let memberPorts: [UInt16] = [12_379, 22_379, 32_379]
+  private static let serverPort: UInt16 = 2379
+  private static let serverEndpoint = "127.0.0.1:\(serverPort)"
+  private static let pollInterval = Duration.milliseconds(20)
+  private static let startupTimeMax = Duration.seconds(1)
+
+  /// The parts of a host that the search reads.
+  public struct Host: Sendable {
+    public let clientFilePath: String
+    /// Whether the user chose the state directory. Port 2379 is then not tried.
+    let hasChosenDirectory: Bool
+    let readFile: @Sendable (String) throws(CommandFailure) -> Bytes?
+    /// Whether a server listens on a port of 127.0.0.1. Nil if ports cannot be probed.
+    public let isListening: (@Sendable (UInt16) -> Bool)?
+  }
+
+  /// If nothing listens yet, this waits for a second, or for `timeout` if that is shorter: the
+  /// previous line of a script may have started a server in the background.
+  public init(on host: Host, timeout: Duration = .seconds(1)) throws(CommandFailure) {
+    file = try host.clientFile()
+    if let file { endpoints = file.endpoints }
+    guard let isListening = host.isListening else { return }
+    let directory = Files.folder(of: host.clientFilePath)
+    if file != nil {
+      let ports = endpoints.compactMap { $0.removingPrefix("https://127.0.0.1:") }
+        .compactMap { UInt16($0) }
+      guard ports.count == endpoints.count, !ports.contains(Self.serverPort),
+        isListening(Self.serverPort), !ports.contains(where: isListening)
+      else { return }
+      notice =
+        "Note: the store in \(directory) is not running. To use the server at "
+        + "\(Self.serverEndpoint) instead, give --endpoints=\(Self.serverEndpoint)."
+    } else if !host.hasChosenDirectory,
+      Self.firstListeningPort(within: min(timeout, Self.startupTimeMax), isListening)
+        == Self.serverPort
+    {
+      endpoints = [Self.serverEndpoint]
+      notice =
+        "Note: using the server at \(Self.serverEndpoint); there is no store in \(directory)."
+    }
+  }
+
+  private static func firstListeningPort(within timeout: Duration, _ isListening: (UInt16) -> Bool)
+    -> UInt16?
+  {
+    let deadline = Machine.now() + timeout
+    while true {
+      if let port = (memberPorts + [serverPort]).first(where: isListening) { return port }
+      guard Machine.now() + pollInterval <= deadline else { return nil }
+      wait(pollInterval)
+    }
+  }
+
+  /// Blocks until the socket is writable or the timeout expires.
+  fileprivate static func wait(_ timeout: Duration, forWritable socket: Int32? = nil) {
+    var events: [(data: UInt64, readiness: Epoll.Readiness)] = []
+    do {
+      var epoll = try Epoll()
+      if let socket { try epoll.add(socket, .writable, data: 0) }
+      try epoll.wait(milliseconds: Int32(timeout.milliseconds), into: &events)
+    } catch {
+      // The wait only ends early, and callers check their condition afterwards.
+    }
+  }
+}
+
+extension LocalStore.Host {
+  /// The host as the current process sees it.
+  public static var process: Self {
+    var environment: [String: String] = [:]
+    for name in ["KEELSON_DIR", "HOME"] { environment[name] = Machine.environmentValue(name) }
+    return Self(
+      environment: environment, isRoot: Machine.userID == 0, readFile: read,
+      isListening: acceptsConnections)
+  }
+
+  init(_ console: CommandConsole) {
+    self.init(
+      environment: console.environment, isRoot: console.isRoot, readFile: console.readFile,
+      isListening: console.isListening)
+  }
+
+  init(
+    environment: [String: String], isRoot: Bool,
+    readFile: @escaping @Sendable (String) throws(CommandFailure) -> Bytes?,
+    isListening: (@Sendable (UInt16) -> Bool)?
+  ) {
+    clientFilePath = ClientFile.path(environment: environment, isRoot: isRoot)
+    hasChosenDirectory = environment["KEELSON_DIR"]?.isEmpty == false
+    self.readFile = readFile
+    self.isListening = isListening
+  }
+
+  /// Returns nil if there is no `client.json`.
+  func clientFile() throws(CommandFailure) -> ClientFile? {
+    guard let document = try readFile(clientFilePath) else { return nil }
+    return try ClientFile(parsing: document, path: clientFilePath)
+  }
+
+  @Sendable private static func read(_ path: String) throws(CommandFailure) -> Bytes? {
+    do {
+      return try Files.read(path)
+    } catch {
+      if error == .notFound { return nil }
+      throw CommandFailure(.badArguments, "open \(path): \(error)")
+    }
+  }
+
+  /// Connects instead of trying to bind the port, which could make a starting server fail.
+  @Sendable private static func acceptsConnections(at port: UInt16) -> Bool {
+    do {
+      let socket = try Socket.connect(to: SocketAddress(.loopbackV4, port: port))
+      LocalStore.wait(.milliseconds(200), forWritable: socket.rawValue)
+      // Without an error the connection is established, or waits in the listener's backlog.
+      try socket.pendingError()
+      return true
+    } catch {
+      return false
+    }
+  }
+}
