@@ -27,7 +27,11 @@ struct Rollout {
     self.now = now
     self.sets = sets.compactMap(OwnedReplicaSet.init).sorted(by: OwnedReplicaSet.isOlder)
     copies = ConfigurationCopy.all(of: deployment, in: view)
-    newest = self.sets.firstIndex { TemplateHash.areAlike($0.template, spec.template) }
+    // A Deployment that was written directly to the store lacks the defaults that its ReplicaSet
+    // got. Without the second search, every plan would create another ReplicaSet for it.
+    newest =
+      self.sets.firstIndex(withTemplate: spec.template)
+      ?? self.sets.firstIndex(withTemplate: TemplateHash.withDefaults(spec.template))
   }
 
   var newSet: OwnedReplicaSet? { newest.map { sets[$0] } }
@@ -158,5 +162,11 @@ struct Rollout {
     _ object: inout JSONObject, _ annotations: [(name: String, value: String)]
   ) {
     for (name, value) in annotations { object.annotate(name, value) }
+  }
+}
+
+extension [OwnedReplicaSet] {
+  fileprivate func firstIndex(withTemplate template: JSONValue) -> Int? {
+    firstIndex { TemplateHash.areAlike($0.template, template) }
   }
 }

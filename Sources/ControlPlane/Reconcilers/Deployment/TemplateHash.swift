@@ -1,5 +1,6 @@
 import Base
 import JSON
+import ObjectRules
 import Objects
 
 /// The name of a pod template: `pod-template-hash`, and the end of a ReplicaSet's name.
@@ -28,6 +29,14 @@ enum TemplateHash {
   /// (deploymentutil.EqualIgnoreHash).
   static func areAlike(_ left: JSONValue, _ right: JSONValue) -> Bool {
     left == right || canonical(written(left)) == canonical(written(right))
+  }
+
+  /// Returns the template with the defaults that the registry gives it in a ReplicaSet.
+  static func withDefaults(_ template: JSONValue) -> JSONValue {
+    var set = JSONObject()
+    set["spec"] = ["template": template]
+    KindRules[.replicaSet].defaults(&set)
+    return set["spec"]?["template"] ?? template
   }
 
   /// The template as it stands in a ReplicaSet that is written today, with every quantity as a
