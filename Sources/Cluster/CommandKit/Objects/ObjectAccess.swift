@@ -109,9 +109,10 @@ public struct ObjectAccess: Sendable {
     try await view(of: [key])[key]
   }
 
-  /// All objects of a kind, of one namespace where one is named, at one revision.
+  /// Returns all objects of a kind at one revision, in one namespace if one is given. A key that
+  /// cannot be decoded is an error, or only a warning with `skipsUnreadable`.
   public func list(
-    _ kind: Kind, in namespace: String?
+    _ kind: Kind, in namespace: String?, skipsUnreadable: Bool = false
   ) async throws -> (objects: [StoredObject], revision: Int64) {
     let prefix =
       namespace.map { Bytes("/registry/\(kind.folder)/\($0)/") } ?? Collection.objects(kind).prefix
@@ -121,7 +122,8 @@ public struct ObjectAccess: Sendable {
     while true {
       let page = try await client.range(request)
       if request.revision == 0 { request.revision = page.header?.revision ?? 0 }
-      objects += try page.kvs.map(Self.object)
+      objects +=
+        skipsUnreadable ? page.kvs.compactMap(Self.objectOrWarning) : try page.kvs.map(Self.object)
       guard page.more, let last = page.kvs.last else { return (objects, request.revision) }
       request.key = Bytes(last.key.array + [0])
     }
@@ -177,10 +179,31 @@ public struct ObjectAccess: Sendable {
     do throws(UndecodableObject) {
       return try StoredObject(decoding: kv)
     } catch {
-      throw ObjectFailure(
-        "\(kv.key.text) holds no object: \(error)"
-          + "; delete the object by name, or restore its key")
+      throw ObjectFailure("error: " + message(about: kv, error))
     }
+  }
+
+  /// Returns nil, after printing a warning, if the value cannot be decoded.
+  public static func objectOrWarning(_ kv: KeyValue) -> StoredObject? {
+    do throws(UndecodableObject) {
+      return try StoredObject(decoding: kv)
+    } catch {
+      complain("Warning: " + message(about: kv, error))
+      return nil
+    }
+  }
+
+  private static func message(about kv: KeyValue, _ error: UndecodableObject) -> String {
+    let reason =
+      switch error {
+      case .unknownKey: "it is not the key of an object"
+      case .notJSON(_, let line, let column):
+        "its value is not valid JSON (line \(line), column \(column))"
+      case .notAnObject: "its value is not a JSON object"
+      case .wrongIdentity: "its metadata lacks the name in the key, or a required uid"
+      }
+    return "cannot read the key \(GoText.quoted(kv.key)): \(reason); "
+      + "restore it, or remove it with 'keelson store del'"
   }
 }
 

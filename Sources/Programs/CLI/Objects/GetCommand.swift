@@ -76,7 +76,8 @@ struct ObjectListing {
     var revision: Int64 = 0
     if named.objects.isEmpty {
       for kind in named.kinds {
-        let (objects, listed) = try await access.list(kind, in: namespace(kind))
+        let (objects, listed) = try await access.list(
+          kind, in: namespace(kind), skipsUnreadable: true)
         groups.append((kind, objects.filter { selector?.matches($0.meta.labels) ?? true }))
         revision = listed
       }
@@ -234,8 +235,10 @@ struct ObjectListing {
     let names = Set(named.objects.map(\.name))
     for try await batch in access.watch(kind, in: namespace(kind), after: revision) {
       for event in batch.events {
-        guard let kv = event.type == .put ? event.kv : event.prevKv else { continue }
-        let object = Self.shown(try ObjectAccess.object(kv), as: kind)
+        guard let kv = event.type == .put ? event.kv : event.prevKv,
+          let stored = ObjectAccess.objectOrWarning(kv)
+        else { continue }
+        let object = Self.shown(stored, as: kind)
         guard names.isEmpty || names.contains(object.meta.name),
           selector?.matches(object.meta.labels) ?? true
         else { continue }
