@@ -246,9 +246,8 @@ private final class RecordedConsole: Sendable {
       pod("a", "actual", status), pod("c", "actual", status), pod("d", "actual", status),
       pod("e", "actual", status),
     ])
-    let response = TxnResponse(
-      succeeded: true,
-      responses: [ResponseOp(response: .range(desired)), ResponseOp(response: .range(actual))])
+    let response = RangeResponse(
+      kvs: actual.kvs + desired.kvs + [KeyValue(key: "/nodes/n1/heartbeat")])
     let console = RecordedConsole(answering(response))
     #expect(try console.run("diff n1") == 0)
     #expect(

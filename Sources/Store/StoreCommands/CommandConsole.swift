@@ -1,6 +1,10 @@
 public import Base
 public import EtcdAPI
+public import JSON
 public import StoreClient
+
+/// A function that returns the JSON form of a binary value, or nil if it does not know the key.
+public typealias RecordDecoder = @Sendable (_ key: Bytes, _ value: Bytes) -> JSONValue?
 
 /// What a command of the store's client may touch outside: the shell hands it in.
 public struct CommandConsole: Sendable {
@@ -22,6 +26,7 @@ public struct CommandConsole: Sendable {
   public var connect: @Sendable (ClientConfiguration) throws(StoreError) -> StoreClient
   /// Whether a server listens on a port of 127.0.0.1. Nil if the console has no network.
   public var isListening: (@Sendable (UInt16) -> Bool)?
+  public var decodeRecord: RecordDecoder
 
   public init(
     environment: [String: String], isRoot: Bool, isTerminal: Bool,
@@ -32,7 +37,8 @@ public struct CommandConsole: Sendable {
     readFile: @escaping @Sendable (String) throws(CommandFailure) -> Bytes?,
     runProgram: @escaping @Sendable ([String], [String]) async throws(CommandFailure) -> Void,
     connect: @escaping @Sendable (ClientConfiguration) throws(StoreError) -> StoreClient,
-    isListening: (@Sendable (UInt16) -> Bool)? = nil
+    isListening: (@Sendable (UInt16) -> Bool)? = nil,
+    decodeRecord: @escaping RecordDecoder = { _, _ in nil }
   ) {
     self.environment = environment
     self.isRoot = isRoot
@@ -45,5 +51,6 @@ public struct CommandConsole: Sendable {
     self.runProgram = runProgram
     self.connect = connect
     self.isListening = isListening
+    self.decodeRecord = decodeRecord
   }
 }

@@ -21,14 +21,15 @@ enum OutputFormat: String, Hashable, Sendable {
 }
 
 /// How values are shown.
-struct OutputStyle: Hashable, Sendable {
+struct OutputStyle: Sendable {
   var format: OutputFormat = .simple
   /// `--hex`: keys and values as `\x61\x62` where the format is simple.
   var isHex = false
   /// `--print-value-only`
   var valueOnly = false
-  /// Standard output is a terminal: a value that is a JSON document is laid out for reading.
+  /// On a terminal or with `--pretty`: JSON is indented, and binary values are decoded or quoted.
   var isTerminal = false
+  var decodeRecord: RecordDecoder = { _, _ in nil }
 }
 
 extension ByteBuffer {

@@ -4,7 +4,7 @@ import JSON
 import Protobuf
 
 /// Writes responses as etcdctl 3.4 prints them.
-struct ResponsePrinter: Hashable, Sendable {
+struct ResponsePrinter: Sendable {
   let style: OutputStyle
 
   init(_ style: OutputStyle) {
@@ -99,11 +99,11 @@ struct ResponsePrinter: Hashable, Sendable {
 
   func renderSimple(_ kv: KeyValue, into out: inout ByteBuffer) {
     if !style.valueOnly { out.writeLine(shown(kv.key)) }
-    out.writeLine(shownValue(kv.value))
+    out.writeLine(shownValue(of: kv))
   }
 
   private func shown(_ bytes: Bytes) -> Bytes {
-    guard style.isHex else { return bytes }
+    guard style.isHex else { return style.isTerminal ? Self.quotingControls(bytes) : bytes }
     var text = ByteBuffer(capacity: bytes.count * 4)
     for offset in 0..<bytes.count {
       text.write("\\x")
@@ -112,12 +112,24 @@ struct ResponsePrinter: Hashable, Sendable {
     return text.take()
   }
 
-  private func shownValue(_ value: Bytes) -> Bytes {
+  private func shownValue(of kv: KeyValue) -> Bytes {
+    let value = kv.value
     guard style.isTerminal, !style.isHex, !value.isEmpty else { return shown(value) }
-    guard value[0] == UInt8(ascii: "{") || value[0] == UInt8(ascii: "[") else { return value }
-    guard let document = try? JSONValue(parsing: value, options: JSONOptions(bytesMax: 4 << 20))
-    else { return value }
-    return Bytes(document.text(.indented))
+    let mayBeJSON = value[0] == UInt8(ascii: "{") || value[0] == UInt8(ascii: "[")
+    let document =
+      mayBeJSON
+      ? try? JSONValue(parsing: value, options: JSONOptions(bytesMax: 4 << 20))
+      : style.decodeRecord(kv.key, value)
+    return document.map { Bytes($0.text(.indented).escapingUpperControls) } ?? shown(value)
+  }
+
+  /// Quotes bytes that are not UTF-8, or that contain a control character other than a tab or a
+  /// line feed.
+  private static func quotingControls(_ bytes: Bytes) -> Bytes {
+    let isText = bytes.utf8?.unicodeScalars.allSatisfy {
+      $0 == "\n" || $0 == "\t" || ($0.value >= 0x20 && !(0x7F...0x9F).contains($0.value))
+    }
+    return isText == true ? bytes : Bytes(GoText.quoted(bytes))
   }
 }
 

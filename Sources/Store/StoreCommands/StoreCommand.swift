@@ -60,6 +60,8 @@ public struct StoreCommand: Sendable {
       "write-out", letter: "w", .text, default: "simple",
       help: "Output format: simple, json, fields, table, protobuf")
     flags.declare("hex", .boolean, help: "Print keys and values as hexadecimal")
+    flags.declare(
+      "pretty", .boolean, help: "Indent JSON and decode binary values (default: on a terminal)")
   }
 
   /// The verb's own flags, and those that all verbs share.
@@ -131,7 +133,8 @@ struct CommandSession: Sendable {
     var style = OutputStyle()
     style.format = try OutputFormat(parsing: values.text("write-out"))
     style.isHex = values.boolean("hex")
-    style.isTerminal = console.isTerminal
+    style.isTerminal = values.isGiven("pretty") ? values.boolean("pretty") : console.isTerminal
+    style.decodeRecord = console.decodeRecord
     printer = ResponsePrinter(style)
     configuration = try ClientConfiguration(values, host: LocalStore.Host(console))
     if let notice = configuration.notice { console.writeError(Bytes(notice + "\n")) }

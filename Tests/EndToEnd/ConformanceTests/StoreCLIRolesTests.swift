@@ -99,6 +99,8 @@ extension Conformance {
       try await Self.serving { setting in
         let root = try setting.keelson(as: "root")
         let node = try setting.keelson(as: "n1")
+        #expect(try await root.run(["diff", "n1"]).status == 1)
+        _ = try await root.run(["put", "/nodes/n1/heartbeat", ""])
         let empty = try await root.run(["diff", "n1"])
         #expect(empty.output == "node n1: nothing desired, nothing reported\n")
         let pod = #"{"metadata":{"name":"web"},"spec":{"containers":[{"name":"main"}]}}"#

@@ -1,4 +1,5 @@
 import Base
+import CLICore
 import CommandKit
 import EtcdAPI
 import EventLoop
@@ -95,7 +96,7 @@ extension CommandConsole {
         try StoreClient(
           endpoints: configuration.endpoints, credentials: configuration.credentials,
           options: configuration.options, loop: loop)
-      }, isListening: LocalStore.Host.process.isListening)
+      }, isListening: LocalStore.Host.process.isListening, decodeRecord: StoredRecord.json)
   }
 
   private static func emit(_ bytes: Bytes, to stream: StandardStream) {

@@ -1,0 +1,163 @@
+import Base
+import EtcdAPI
+import StoreClient
+
+extension StoreCommand {
+  static let diff = StoreCommand(
+    "diff", operands: "[<node> | <desired prefix> <actual prefix>]",
+    summary: "Compare desired and actual state: of all nodes, one node, or two prefixes.",
+    flags: { $0.declare("watch", .boolean, help: "Keep printing the rows that change") }
+  ) { (values, session) async throws(CommandFailure) in
+    let target = try DiffTarget(operands: values.operands.map(ArgumentText.bytes))
+    let format = session.printer.style.format
+    guard format != .fields, format != .protobuf else { throw format.unsupported }
+    var run = DiffRun(
+      client: try session.client(), console: session.console, state: DiffState(target),
+      printer: DiffPrinter(target: target, isJSON: format == .json))
+    try await run.run(watches: values.boolean("watch"))
+  }
+}
+
+/// One run of `store diff`: it reads and watches the keys, and prints the comparison.
+private struct DiffRun {
+  let client: StoreClient
+  let console: CommandConsole
+  var state: DiffState
+  var printer: DiffPrinter
+
+  private static let pageKeys: Int64 = 500
+  /// etcd's default limit of operations in a transaction. It is even, so no pair is split.
+  private static let readsMax = 128
+
+  mutating func run(watches: Bool) async throws(CommandFailure) {
+    let (entries, revision) = try await readFirst()
+    let updates = state.replace(with: entries)
+    guard watches else {
+      return console.write(Bytes(printer.text(updates.map(\.row), at: revision)))
+    }
+    show(updates)
+    do {
+      try await watch(after: revision)
+    } catch {
+      throw CommandFailure(error)
+    }
+  }
+
+  private mutating func show(_ updates: [DiffState.Update]) {
+    console.write(Bytes(printer.text(updates)))
+  }
+
+  // MARK: - Reading
+
+  private func readFirst() async throws(CommandFailure) -> (entries: [KeyValue], revision: Int64) {
+    let unknown: Bytes
+    do throws(StoreError) {
+      let result = try await readAll()
+      guard case .node(let name) = state.target, result.entries.isEmpty,
+        try await !hasNodeObject(name)
+      else { return result }
+      unknown = name
+    } catch {
+      throw CommandFailure(error)
+    }
+    throw CommandFailure(
+      .error, "node \(GoText.quoted(unknown)) not found",
+      hint: "'keelson store diff' without arguments shows all nodes.")
+  }
+
+  /// Reads all prefixes in pages, at the revision of the first response.
+  private func readAll() async throws(StoreError) -> (entries: [KeyValue], revision: Int64) {
+    var entries: [KeyValue] = []
+    var revision: Int64 = 0
+    for prefix in state.target.prefixes {
+      var request = RangeRequest(prefix: prefix)
+      request.limit = Self.pageKeys
+      while true {
+        request.revision = revision
+        let page = try await client.range(request)
+        if revision == 0 { revision = page.header?.revision ?? 0 }
+        entries += page.kvs
+        guard page.more, let last = page.kvs.last else { break }
+        request.key = Bytes(last.key.array + [0])
+      }
+    }
+    return (entries, revision)
+  }
+
+  private func hasNodeObject(_ name: Bytes) async throws(StoreError) -> Bool {
+    do {
+      return try await client.get(Bytes(joining: ["/registry/nodes/", name])) != nil
+    } catch {
+      // A node's own certificate may not read Node objects.
+      guard error == .status(.permissionDenied) else { throw error }
+      return false
+    }
+  }
+
+  // MARK: - Watching
+
+  /// Reads everything again after a compaction or an outage, and prints what changed meanwhile.
+  private mutating func watch(after first: Int64) async throws(StoreError) {
+    var revision: Int64? = first
+    while true {
+      do throws(StoreError) {
+        if let revision { return try await follow(after: revision) }
+        let (entries, current) = try await readAll()
+        show(state.replace(with: entries))
+        revision = current
+      } catch {
+        revision = nil
+        if case .compacted = error { continue }
+        if error == .status(.compacted) { continue }
+        guard case .timedOut = error else { throw error }
+        console.writeError(Bytes("Warning: \(error); retrying\n"))
+      }
+    }
+  }
+
+  private mutating func follow(after revision: Int64) async throws(StoreError) {
+    let (batches, sink) = AsyncStream.makeStream(of: Result<WatchBatch, StoreError>.self)
+    let watches = state.target.prefixes.map { prefix in
+      var request = WatchCreateRequest(prefix: prefix, startRevision: revision + 1)
+      // Progress notifications let a quiet watch resume after a compaction.
+      request.progressNotify = true
+      return client.watch(request)
+    }
+    let readers = watches.map { watch in Task { await Self.forward(watch, to: sink) } }
+    defer { for reader in readers { reader.cancel() } }
+    for await batch in batches {
+      let changes: [DiffState.Change] = try batch.get().events.compactMap { event in
+        event.kv.map { ($0.key, event.type == .delete ? nil : $0) }
+      }
+      show(state.apply(watches.count == 1 ? changes : try await readPairs(of: changes.map(\.key))))
+    }
+  }
+
+  private static func forward(
+    _ watch: StoreWatch, to sink: AsyncStream<Result<WatchBatch, StoreError>>.Continuation
+  ) async {
+    var batches = watch.makeAsyncIterator()
+    do throws(StoreError) {
+      while let batch = try await batches.next() { sink.yield(.success(batch)) }
+    } catch {
+      sink.yield(.failure(error))
+    }
+    sink.finish()
+  }
+
+  /// Two watches deliver their events in any order relative to each other. Both keys of a changed
+  /// row are therefore read in one transaction, so that the row shows a state that existed.
+  private func readPairs(of changed: [Bytes]) async throws(StoreError) -> [DiffState.Change] {
+    let groups = Set(changed.compactMap { state.target.position(of: $0)?.group }).sorted()
+    let keys = groups.flatMap { group in state.target.prefixes.map { Bytes(joining: [$0, group]) } }
+    var changes: [DiffState.Change] = []
+    for start in stride(from: 0, to: keys.count, by: Self.readsMax) {
+      let part = keys[start...].prefix(Self.readsMax)
+      let reads = part.map { RequestOp(request: .range(RangeRequest(key: $0))) }
+      for (key, response) in zip(part, try await client.txn(TxnRequest(success: reads)).responses) {
+        if case .range(let range)? = response.response { changes.append((key, range.kvs.first)) }
+      }
+    }
+    return changes
+  }
+}

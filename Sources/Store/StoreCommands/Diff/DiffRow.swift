@@ -1,0 +1,59 @@
+import Base
+import JSON
+
+/// One line of `store diff`: a desired value and the actual value that belongs to it.
+struct DiffRow: Hashable, Sendable {
+  /// Empty when two prefixes are compared.
+  var node = ""
+  var kind = Kind.key
+  /// What follows the prefix of the row's keys, such as a pod's uid. It is unique within a kind.
+  var id: Bytes
+  var name: String
+  /// A summary of each side, or nil if the side has no key.
+  var desired: String?
+  var actual: String?
+  /// Empty if the actual side matches the desired side.
+  var difference = ""
+  /// Whether the process that wrote the actual side no longer runs.
+  var isStale = false
+  /// The members that only JSON output has.
+  var details = JSONObject()
+
+  enum Kind: String, CaseIterable, Sendable {
+    /// The row of a node's heartbeat.
+    case node
+    case pod, volume, ingress, key
+  }
+
+  var differenceText: String {
+    ([difference].filter { !$0.isEmpty } + (isStale ? ["stale report"] : []))
+      .joined(separator: ", ")
+  }
+
+  /// The columns DESIRED, ACTUAL and DIFFERENCE.
+  var stateCells: [String] {
+    [desired ?? "-", actual ?? "-", differenceText.isEmpty ? "none" : differenceText]
+  }
+
+  /// The row that `--watch` prints after both keys were deleted.
+  var removed: DiffRow {
+    DiffRow(node: node, kind: kind, id: id, name: name, difference: "removed")
+  }
+
+  var json: JSONObject {
+    var object = JSONObject()
+    if kind == .pod { object["uid"] = .string(id.text) }
+    object["name"] = .string(name)
+    for member in details.members { object[member.name] = member.value }
+    object["difference"] = .string(differenceText)
+    return object
+  }
+}
+
+extension Bytes {
+  /// The bytes as they are if they are printable UTF-8, and otherwise as a quoted Go string.
+  var printable: String {
+    if let utf8, utf8.unicodeScalars.allSatisfy(GoText.isPrintable) { return utf8 }
+    return GoText.quoted(self)
+  }
+}

@@ -1,0 +1,75 @@
+import Base
+import EtcdAPI
+
+/// What `store diff` compares.
+///
+/// Keys that are compared with each other form a group: all keys of a node, or the two keys that
+/// have the same suffix after their prefixes.
+enum DiffTarget: Hashable, Sendable {
+  case allNodes
+  case node(Bytes)
+  case prefixes(desired: Bytes, actual: Bytes)
+
+  private static let nodesPrefix: Bytes = "/nodes/"
+  private static let slash = UInt8(ascii: "/")
+
+  init(operands: [Bytes]) throws(CommandFailure) {
+    let usage = "Give no argument for all nodes, a node's name, or a desired and an actual prefix."
+    switch operands.count {
+    case 0: self = .allNodes
+    case 1:
+      guard !operands[0].isEmpty, !operands[0].array.contains(Self.slash) else {
+        throw CommandFailure(.badArguments, "diff command needs a node's name", hint: usage)
+      }
+      self = .node(operands[0])
+    case 2:
+      guard operands[0] != operands[1] else {
+        throw CommandFailure(.badArguments, "diff command needs two different prefixes")
+      }
+      self = .prefixes(desired: operands[0], actual: operands[1])
+    default:
+      throw CommandFailure(.badArguments, "diff command takes at most 2 arguments", hint: usage)
+    }
+  }
+
+  /// The prefixes to read and watch. They do not overlap.
+  var prefixes: [Bytes] {
+    switch self {
+    case .allNodes: [Self.nodesPrefix]
+    case .node(let name): [Bytes(joining: [Self.nodesPrefix, name, "/"])]
+    case .prefixes(let desired, let actual):
+      if actual.hasPrefix(desired) {
+        [desired]
+      } else if desired.hasPrefix(actual) {
+        [actual]
+      } else {
+        [desired, actual]
+      }
+    }
+  }
+
+  /// Returns the group of a key and the key's name within it, or nil if the key is not compared.
+  func position(of key: Bytes) -> (group: Bytes, name: Bytes)? {
+    switch self {
+    case .allNodes, .node:
+      guard key.hasPrefix(Self.nodesPrefix) else { return nil }
+      let rest = key.dropFirst(Self.nodesPrefix.count)
+      guard let end = rest.firstOffset(where: { $0 == Self.slash }) else { return nil }
+      let name = rest.dropFirst(end + 1)
+      return name.hasPrefix("grants/") ? nil : (rest.prefix(end), name)
+    case .prefixes(let desired, let actual):
+      // If one prefix contains the other, a key belongs to the longer one.
+      let prefix = [desired, actual].filter(key.hasPrefix).max { $0.count < $1.count }
+      return prefix.map { (key.dropFirst($0.count), $0) }
+    }
+  }
+
+  /// Compares the entries of one group, which are given by their names within it.
+  func rows(of group: Bytes, _ entries: [Bytes: KeyValue]) -> [DiffRow] {
+    guard case .prefixes(let desired, let actual) = self else {
+      return NodeDiff(node: group, entries: entries).rows
+    }
+    if entries.isEmpty { return [] }
+    return [DiffRow(key: group, desired: entries[desired], actual: entries[actual])]
+  }
+}
