@@ -781,6 +781,7 @@ openssl genpkey -algorithm ec -pkeyopt group:P-256 -out tokens.key
 
 ## The store
 
+`keelson store up` does this part for three members on one host: `keelson help sidecars`.
 For three members, give each its own name, address and certificates, and name all three in `--initial-cluster` and in every
 `--endpoints`. The control plane is the store's administrator here; `keelson help roles` has the narrower roles of `up`.
 
@@ -2843,10 +2844,13 @@ What is wanted and what is so are keys of the store. Every component watches som
 
 The values that `network` writes are binary, because every node reads all of them. They say nothing that
 `kubectl get services,endpointslices,nodes` does not, and one that is removed or damaged is written again.
+On a terminal or with `--pretty`, `store get` and `store watch` print them as JSON, and quote any other value that contains
+control characters. To a pipe they write the stored bytes.
 
 Watch the keys at work:
 
 ```sh
+keelson store diff --watch
 keelson store watch / --prefix
 keelson store get /registry/deployments/ --prefix --keys-only
 ```
@@ -4443,7 +4447,8 @@ keelson scheduler --endpoints https://127.0.0.1:12379 --cacert ca.crt --cert c.c
 Any number of copies may run. Of each reconciler one leads, by a key under `/election/<reconciler>/` with a lease of
 10 s, and the others stand by with warm copies. `dispatcher`, `pod-status` and `mirror-pods` elect nobody: every copy acts, so that
 no failover ever stops pods from starting. `--metrics-address` (127.0.0.1:10257 and 10259) serves `/metrics`,
-`/healthz`, `/livez` and `/readyz` with Kubernetes' names; a second copy on one host needs another address.
+`/healthz`, `/livez` and `/readyz` with Kubernetes' names; if the default port is in use, a copy logs the free port that it uses instead.
+Without `--endpoints` and certificates, they use the store on this host: `keelson help sidecars`.
 
 Three reconcilers need to be told of the API servers: `root-ca-certificate-publisher` by `--root-ca-file`,
 `cluster-authentication` by `--client-ca-file`, and `kubernetes-service` by `--api-servers`, for its endpoints.
@@ -4980,6 +4985,100 @@ keelson proxy --cleanup       # after its end: removes the rules and routes of b
   with a ResourceQuota.
 - Topology hints and the annotation `topology-mode` are ignored: use `trafficDistribution`.
 - A UDP flow to an external IP that was given up while no proxy ran keeps its endpoint until it falls silent.
+
+"""#),
+  ManualPage(topic: "sidecars", title: "A store with reconcilers as sidecars", text: #"""
+# A store with reconcilers as sidecars
+
+Run the store alone, and start each reconciler as a separate process beside it. None of this needs root or an API server.
+
+```sh
+keelson store up                                 # three members; returns when they serve
+keelson controller-manager --only deployment &
+keelson store get / --prefix
+```
+
+## The store
+
+| command | effect |
+|---|---|
+| `keelson store up` | starts the members that are not running, also after a reboot, and prints an etcdctl command for them |
+| `keelson status` | shows the members; exits with 1 if one does not serve |
+| `keelson store down` | stops the members and keeps the data; `--purge` deletes it |
+
+`store up` takes the flags `--dir`, `--members`, `--quota-backend-bytes` and `--pid-file` of `keelson up`, and uses the same
+directory, ports and logs (`keelson help up`). Its supervisor restarts a member that exits and renews the certificates.
+The members keep five minutes of history.
+
+They listen on 127.0.0.1 and require a client certificate. Only you can read the certificates, so other users of the host
+cannot read or write the store. Their own `store up` chooses other ports.
+
+`keelson up` in the same directory adds a control plane and a node to the store, with the same data. While that cluster
+runs, `store up` changes nothing and `store down` refuses. After `keelson down`, `store up` starts only its members.
+
+## How commands find the store
+
+Without `--endpoints` or `KEELSON_ENDPOINTS`, a command uses the first of these:
+
+1. The store in `client.json` of `$KEELSON_DIR`, `~/.keelson`, or `/var/lib/keelson` for root. If that store is stopped, the
+   command fails. It never tries another one.
+2. Members without TLS on 127.0.0.1:12379, 22379 and 32379.
+3. A server on 127.0.0.1:2379, such as `keelson store serve` with default flags, unless `KEELSON_DIR` is set. The command
+   says so on standard error.
+
+## Reconcilers
+
+```sh
+keelson controller-manager --only deployment &
+keelson controller-manager --only replicaset,serviceaccount &
+keelson controller-manager --only node-lifecycle,dispatcher,pod-status &
+keelson scheduler &
+keelson agent --hollow 2 &                       # two simulated nodes
+```
+
+Start as many as you like. Different reconcilers all act; copies of the same reconciler elect a leader
+(`keelson help reconcilers`). The controller manager and the scheduler use the certificates of their roles
+(`keelson help roles`). If the default metrics port is in use, a process logs the free port that it uses instead.
+
+Write a Deployment as a key. `store put` adds no defaults, so create the namespace and give the object a `uid`;
+`keelson apply -f` does both for you.
+
+```sh
+keelson store put /registry/namespaces/default '{"metadata": {"name": "default"}}'
+keelson store put /registry/deployments/default/web '{
+  "metadata": {"name": "web", "namespace": "default", "uid": "web-1"},
+  "spec": {"replicas": 2, "selector": {"matchLabels": {"app": "web"}},
+    "template": {"metadata": {"labels": {"app": "web"}},
+      "spec": {"containers": [{"name": "main", "image": "nginx"}]}}}}'
+keelson store get /registry/ --prefix --keys-only
+```
+
+The keys of a ReplicaSet and two pods appear. `keelson help keys` says which reconciler writes which key. To run a
+program of your own as a reconciler, see `keelson help own-reconcilers`.
+
+## Comparing desired and actual state
+
+```sh
+keelson store diff                     # all nodes: heartbeats, pods, volumes and Ingresses
+keelson store diff hollow-1            # one node; an unknown node is an error
+keelson store diff /desired/ /actual/  # two prefixes; keys are matched by what follows the prefix
+keelson store diff --watch             # then a line for each row that changes
+```
+
+All keys are read at one revision. The exit code is 0 whether or not there are differences. Tables shorten long values and
+quote those with control characters; `-w json` has them in full, except for Ingresses, which contain private keys.
+
+| difference | meaning |
+|---|---|
+| `not reported`, `no actual value` | only the desired key exists |
+| `not wanted`, `not desired` | only the actual key exists |
+| `newer wish not taken up` | the node's report refers to an older desired value |
+| `not running`, `stopping`, `not ready`, `not deleted`, `not served`, `partly served` | the node reports another state than the desired one |
+| `unreadable` | a value is not JSON |
+| `no heartbeat`, `stale report` | the node's agent, or its proxy for an Ingress, has lost its lease; the report may be out of date |
+| `values differ` | the actual value is different and not older; this is normal for a reconciler's output |
+| `desired is newer` | the actual value is different, and was last written before the desired value |
+| `removed` | with `--watch`: both keys were deleted |
 
 """#),
   ManualPage(topic: "statefulsets", title: "StatefulSets", text: #"""
@@ -5709,7 +5808,7 @@ The right is `get` on `nodes/proxy`. Unlike in Kubernetes it gives no more than 
 
 `keelson up` starts a store of three members, an API server, two controller-managers, two schedulers and
 the agents of its nodes on one host. With root and runc its pods are containers in one network, with Services and DNS;
-else they are processes of the host. For several hosts see `keelson help hosts`.
+else they are processes of the host. For several hosts see `keelson help hosts`, and for the store alone `keelson help sidecars`.
 
 ```sh
 keelson up                    # start, or go on with the data, also after a reboot
@@ -5763,7 +5862,7 @@ writes lies in its folder:
 | `addons` | the settings and the data of add-ons: `keelson help addons` |
 | `logs` | what the processes say |
 | `cluster.json` | members, nodes, ports, and the settings of nodes and network |
-| `client.json` | where `keelson store`, `apply`, `get`, `delete` and `why` find the store and their certificate |
+| `client.json` | where `keelson store`, `apply`, `get`, `delete`, `why` and sidecars find the store and their certificate |
 | `servers.json` | the hosts that serve, where the cluster has several |
 | `previous` | what ran before the last upgrade |
 | `run` | what runs, each process's command line, and the nodes' network namespaces |

@@ -56,10 +56,10 @@ public struct ClientConfiguration: Hashable, Sendable {
     } else if wantsTLS, !hasCertificates {
       file = try host.clientFile()
     }
-    if !hasCertificates, let file {
-      let skipsVerification = credentials.skipsVerification
-      credentials = file.credentials()
-      credentials.skipsVerification = skipsVerification
+    if !hasCertificates, let stored = file?.credentials() {
+      credentials.trustedCAs = stored.trustedCAs
+      credentials.certificate = stored.certificate
+      credentials.key = stored.key
     }
     try check(allowsPlain: values.boolean("insecure-transport"))
   }

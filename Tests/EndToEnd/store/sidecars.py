@@ -1,0 +1,316 @@
+"""Tests the manual's page `sidecars`: `store up`, reconcilers beside it, `store get` and `store diff`.
+
+    Tests/EndToEnd/run store/sidecars
+
+The commands run as users without privileges and use default ports, so the tests need root and their own
+network namespace.
+"""
+
+import base64
+import json
+import os
+import pathlib
+import pty
+import re
+import shutil
+import signal
+import socket
+import subprocess
+import tempfile
+import unittest
+import urllib.request
+
+from members import KEELSON, ROOT, until
+
+DEPLOYMENT = {
+    "apiVersion": "apps/v1", "kind": "Deployment",
+    "metadata": {"name": "web", "namespace": "default", "uid": "web-1"},
+    "spec": {"replicas": 2, "selector": {"matchLabels": {"app": "web"}},
+             "template": {"metadata": {"labels": {"app": "web"}},
+                          "spec": {"containers": [{"name": "main", "image": "nginx"}]}}}}
+
+
+def setUpModule():
+    global SCRATCH
+    SCRATCH = pathlib.Path(unittest.enterModuleContext(tempfile.TemporaryDirectory()))
+    SCRATCH.chmod(0o755)
+    # Other users may not be allowed to enter the build directory.
+    shutil.copy(KEELSON, SCRATCH / "keelson")
+
+
+def is_running(pid):
+    try:
+        return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(") ", 1)[1][0] != "Z"
+    except (FileNotFoundError, ProcessLookupError):
+        return False
+
+
+class User:
+    """A user with an empty home directory."""
+
+    def __init__(self, case, uid=65534):
+        self.case = case
+        self.home = pathlib.Path(tempfile.mkdtemp(dir=SCRATCH))
+        self.home.chmod(0o755)
+        os.chown(self.home, uid, uid)
+        self.state = self.home / ".keelson"
+        self.options = {"user": uid, "group": uid, "extra_groups": [], "cwd": self.home,
+                        "env": {"HOME": str(self.home), "PATH": f"{SCRATCH}:{os.environ['PATH']}"}}
+        case.addCleanup(self.keelson, "down", check=False)
+
+    def run(self, *command, check=True, text=True, **options):
+        done = subprocess.run(command, capture_output=True, text=text, timeout=120, check=False,
+                              **self.options, **options)
+        assert not check or done.returncode == 0, f"{command}: {done.stdout}{done.stderr}"
+        return done
+
+    def keelson(self, *words, **options):
+        return self.run("keelson", *words, **options)
+
+    def store(self, *words, **options):
+        return self.keelson("store", *words, **options)
+
+    def put(self, key, value):
+        self.store("put", key, value if isinstance(value, str) else json.dumps(value))
+
+    def get(self, key):
+        return self.store("get", key, "--print-value-only").stdout.removesuffix("\n")
+
+    def entries(self, prefix):
+        kvs = json.loads(self.store("get", prefix, "--prefix", "-w", "json").stdout).get("kvs", [])
+        return {base64.b64decode(kv["key"]).decode(): base64.b64decode(kv.get("value", "")) for kv in kvs}
+
+    def start(self, *words):
+        """Starts a process in the background. Its `log()` returns its output so far."""
+        with tempfile.NamedTemporaryFile(dir=SCRATCH, delete=False) as file:
+            process = self.case.enterContext(
+                subprocess.Popen(["keelson", *words], stdout=file, stderr=file, **self.options))
+        self.case.addCleanup(process.kill)
+        process.log = pathlib.Path(file.name).read_text
+        return process
+
+    def on_terminal(self, *words):
+        primary, secondary = pty.openpty()
+        with subprocess.Popen(["keelson", *words], stdout=secondary, **self.options), open(primary, "rb", 0) as file:
+            os.close(secondary)
+            output = b""
+            try:
+                while chunk := file.read(4096):
+                    output += chunk
+            except OSError:  # A terminal reports EIO instead of the end of the file.
+                pass
+        return output.replace(b"\r\n", b"\n")
+
+    def processes(self):
+        pids = {file.stem: int(file.read_text().split()[0]) for file in self.state.glob("run/*.pid")}
+        return {name: pid for name, pid in pids.items() if is_running(pid)}
+
+    def supervisor(self):
+        return int((self.state / "run/supervise.lock").read_text().split()[0])
+
+
+def rows(text):
+    return [re.split(r"  +", line) for line in text.splitlines()]
+
+
+class StoreUp(unittest.TestCase):
+    def test_three_members_keep_their_data_across_restarts(self):
+        user = User(self)
+        output = user.store("up").stdout
+        members = user.processes()
+        self.assertEqual(sorted(members), ["s1", "s2", "s3"])
+        self.assertEqual(user.entries(""), {})
+        self.assertEqual(user.store("put", "greeting", "hello").stderr, "")
+        self.assertEqual(user.run("sh", "-c", output[output.index("ETCDCTL_API"):]).stdout, "greeting\nhello\n")
+        user.store("up")
+        self.assertEqual(user.processes(), members)
+
+        os.kill(members["s2"], signal.SIGKILL)
+        until(lambda: user.processes().get("s2", members["s2"]) != members["s2"], "s2 to be restarted")
+        until(lambda: user.keelson("status", check=False).returncode == 0, "a healthy status")
+
+        # A reboot kills everything and leaves the pid files.
+        pids = [user.supervisor(), *user.processes().values()]
+        for pid in pids:
+            os.kill(pid, signal.SIGKILL)
+        until(lambda: not any(map(is_running, pids)), "the processes to exit")
+        self.assertEqual(user.keelson("status", check=False).returncode, 1)
+        user.store("up")
+        self.assertEqual(user.get("greeting"), "hello")
+
+        pids = [user.supervisor(), *user.processes().values()]
+        user.store("down")
+        self.assertFalse(any(map(is_running, pids)))
+        with socket.create_server(("127.0.0.1", 22379)):
+            self.assertIn("port 22379", user.store("up", check=False).stderr)
+        user.store("up")
+        self.assertEqual(user.get("greeting"), "hello")
+        user.store("down", "--purge")
+        self.assertFalse(user.state.exists())
+
+    def test_users_of_one_host_have_separate_stores(self):
+        first, second = User(self), User(self, uid=65533)
+        first.store("up", "--members=1")
+        first.put("secret", "first")
+        read = "get", "secret", "--command-timeout=300ms"
+        self.assertEqual(second.store(*read, check=False).returncode, 1)
+        self.assertIn("Permission denied", second.run("ls", first.state, check=False).stderr)
+
+        second.store("up", "--members=1")
+        self.assertEqual(second.get("secret"), "")
+        other = "--endpoints=https://127.0.0.1:12379", "--insecure-skip-tls-verify"
+        self.assertEqual(second.store(*read, *other, check=False).returncode, 1)
+        self.assertEqual(first.store(*read, *other).stdout, "secret\nfirst\n")
+
+    def test_a_store_becomes_a_cluster_and_runs_alone_again(self):
+        user = User(self)
+        user.store("up", "--members=1")
+        user.put("kept", "1")
+        user.keelson("up")
+        cluster = user.processes()
+        self.assertLessEqual({"s1", "n1", "scheduler-1", "controller-manager-2"}, set(cluster))
+        self.assertEqual(user.get("kept"), "1")
+        self.assertIn("already running", user.store("up").stdout)
+        self.assertIn("keelson down", user.store("down", check=False).stderr)
+        self.assertEqual(user.processes(), cluster)
+
+        user.keelson("down")
+        user.store("up")
+        self.assertEqual(list(user.processes()), ["s1"])
+        self.assertIn("keelson down --purge", user.store("down", "--purge", check=False).stderr)
+        # The sidecar takes the metrics port that the cluster's first scheduler had.
+        sidecar = user.start("scheduler")
+        until(lambda: "metrics=127.0.0.1:10259" in sidecar.log(), "the sidecar to listen")
+        user.keelson("up")
+        self.assertEqual(set(user.processes()), set(cluster))
+        self.assertEqual(user.get("kept"), "1")
+
+    def test_a_plain_server_is_found_but_never_replaces_a_stopped_store(self):
+        user = User(self)
+        user.start("store", "serve")
+        until(lambda: user.store("get", "a", check=False).returncode == 0, "the server")
+        self.assertIn("using the server at 127.0.0.1:2379", user.store("put", "a", "plain").stderr)
+
+        user.store("up", "--members=1")
+        self.assertEqual(user.get("a"), "")
+        user.store("down")
+        failed = user.store("put", "a", "lost", "--command-timeout=300ms", check=False)
+        self.assertEqual(failed.returncode, 1)
+        self.assertIn("--endpoints=127.0.0.1:2379", failed.stderr)
+        self.assertEqual(user.run("etcdctl", "get", "a").stdout, "a\nplain\n")
+
+
+class Sidecars(unittest.TestCase):
+    def setUp(self):
+        self.user = User(self)
+        self.user.store("up", "--members=1")
+
+    def test_the_manual_turns_a_deployment_into_running_pods(self):
+        user = self.user
+        page = pathlib.Path(ROOT, "Sources/Programs/Manual/Pages/sidecars.md").read_text()
+        commands = re.findall(r"^keelson ((?:controller-manager|scheduler|agent).*?) &", page, re.MULTILINE)
+        sidecars = [user.start(*command.split()) for command in commands]
+        user.run("sh", "-ec", re.search(r"```sh\n(keelson store put /registry/.*?)```", page, re.DOTALL)[1])
+
+        def running():
+            return [row for row in rows(user.store("diff").stdout) if row[1:2] == ["pod"] and row[-1] == "none"]
+        until(lambda: len(running()) == 2, "two running pods")
+        self.assertEqual(len(user.entries("/registry/replicasets/")), 1)
+        self.assertEqual([sidecar.poll() for sidecar in sidecars], [None] * len(commands))
+
+    def test_copies_of_one_reconciler_elect_a_leader_and_others_act_too(self):
+        user = self.user
+        copies = [user.start("controller-manager", "--only", "deployment") for _ in range(2)]
+        others = [user.start("controller-manager", "--only", "serviceaccount"), user.start("scheduler")]
+        until(lambda: len(user.entries("/election/")) == 4, "four candidates")
+        leader, = until(lambda: [copy for copy in copies if " acting " in copy.log()], "a leader")
+        until(lambda: all(" acting " in other.log() for other in others), "the other reconcilers to act")
+        addresses = {re.search(r"runs .*metrics=(\S+)", each.log())[1] for each in copies + others}
+        self.assertEqual(len(addresses), 4)
+        for address in addresses:
+            with urllib.request.urlopen(f"http://{address}/healthz") as response:
+                self.assertEqual(response.read(), b"ok")
+        self.assertEqual(sum("default metrics port is in use" in each.log() for each in copies + others), 2)
+        taken = user.keelson("scheduler", "--metrics-address=127.0.0.1:10259", check=False)
+        self.assertIn("--metrics-address: cannot listen on 127.0.0.1:10259", taken.stderr)
+
+        standby, = [copy for copy in copies if copy is not leader]
+        self.assertNotIn(" acting ", standby.log())
+        leader.terminate()
+        user.put("/registry/namespaces/default", {"metadata": {"name": "default"}})
+        user.put("/registry/deployments/default/web", DEPLOYMENT)
+        until(lambda: " acting " in standby.log() and user.entries("/registry/replicasets/"), "a ReplicaSet")
+
+    def test_get_lists_the_readable_objects_and_warns_of_the_rest(self):
+        self.user.put("/registry/deployments/default/web", DEPLOYMENT)
+        self.user.put("/registry/deployments/default/j", "x")
+        done = self.user.keelson("get", "deploy", "-o", "name")
+        self.assertEqual(done.stdout, "deployment.apps/web\n")
+        self.assertRegex(done.stderr, r'^Warning: .*"/registry/deployments/default/j": its value is not valid JSON')
+
+    def test_binary_records_are_decoded_only_for_people(self):
+        user = self.user
+        user.start("controller-manager", "--only", "network")
+        watch = user.start("store", "watch", "/network/", "--prefix", "--rev=1", "--pretty")
+        user.put("/registry/services/default/web", {
+            "metadata": {"name": "web", "namespace": "default", "uid": "s"},
+            "spec": {"clusterIP": "10.96.0.7", "ports": [{"name": "http", "port": 80, "nodePort": 30080}]}})
+        key = "/network/services/default/web"
+        stored = until(lambda: user.entries(key), "the record")[key]
+        self.assertEqual(user.store("get", key, text=False).stdout, key.encode() + b"\n" + stored + b"\n")
+        record = json.loads(user.on_terminal("store", "get", key, "--print-value-only"))
+        self.assertEqual(record["clusterIPs"], ["10.96.0.7"])
+        self.assertEqual(record["ports"], [{"name": "http", "protocol": "TCP", "port": 80, "nodePort": 30080}])
+        until(lambda: '"10.96.0.7"' in watch.log(), "the watch to print the record")
+        user.put("other", "\x1b[2J")
+        self.assertEqual(user.on_terminal("store", "get", "other"), b'other\n"\\x1b[2J"\n')
+
+    def test_diff_flags_the_reports_of_a_node_without_a_heartbeat(self):
+        user = self.user
+        lease = user.store("lease", "grant", "600").stdout.split()[1]
+        user.store("put", "/nodes/n1/heartbeat", "", f"--lease={lease}")
+        user.put("/nodes/n1/desired/pods/u", {"metadata": {"name": "web"}})
+        user.put("/nodes/n1/actual/pods/u", {"status": {"phase": "Running"}})
+        self.assertEqual(rows(user.store("diff", "n1").stdout)[1:], [["web", "u", "run", "Running", "none"]])
+        watch = user.start("store", "diff", "--watch")
+        until(lambda: len(rows(watch.log())) == 3, "the first rows")
+        user.store("lease", "revoke", lease)
+        until(lambda: len(rows(watch.log())) == 5, "the changed rows")
+        self.assertEqual(rows(watch.log())[3:], [["n1", "node", "n1", "heartbeat", "-", "no heartbeat"],
+                                                 ["n1", "pod", "web", "run", "Running", "stale report"]])
+        self.assertIn("no heartbeat", user.store("diff", "n1").stdout)
+        unknown = user.store("diff", "typo", check=False)
+        self.assertEqual((unknown.returncode, unknown.stdout), (1, ""))
+        self.assertIn('node "typo" not found', unknown.stderr)
+
+    def test_diff_of_two_prefixes_reads_pages_and_follows_changes(self):
+        user = self.user
+        for start in range(0, 1200, 60):
+            puts = "".join(f"put /{side}/{number:04} v\n" for number in range(start, start + 60) for side in "da")
+            user.store("txn", input=f"\n{puts}\n\n")
+        self.assertEqual(rows(user.store("diff", "/d/", "/a/").stdout)[1:],
+                         [[f"{number:04}", "v", "v", "none"] for number in range(1200)])
+        watch = user.start("store", "diff", "/d/", "/a/", "--watch")
+
+        def expect(*row):
+            until(lambda: rows(watch.log())[-1:] == [list(row)], f"the row {row}")
+        expect("1199", "v", "v", "none")
+        user.store("txn", input="\nput /d/0001 w\nput /a/0001 w\n\n\n")
+        expect("0001", "w", "w", "none")
+        self.assertEqual(len(rows(watch.log())), 1202)
+
+        # The changes are compacted before the watch can resume.
+        watch.send_signal(signal.SIGSTOP)
+        user.store("down")
+        user.store("up")
+        user.store("del", "/a/0002")
+        revision = json.loads(user.store("put", "other", "", "-w", "json").stdout)["header"]["revision"]
+        user.store("compact", str(revision))
+        watch.send_signal(signal.SIGCONT)
+        expect("0002", "v", "-", "no actual value")
+        user.store("del", "/d/0002")
+        expect("0002", "-", "-", "removed")
+
+
+if __name__ == "__main__":
+    unittest.main()
