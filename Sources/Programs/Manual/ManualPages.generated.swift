@@ -1333,6 +1333,7 @@ clients list again. For the last survivor of a larger cluster, add `--force-new-
   before that and the last batch of the log is also damaged, the batch is discarded as an incomplete write.
 - Damage to the format version or the encryption key name in a file header is reported at startup as an unknown version or key.
   A `member` file that is missing at startup is also refused. Replace the member, or restore a backup.
+- The scrub does not check the two `wal-id` files of `--wal-dir`. If one is lost, the member refuses to start; copy the other one.
 - The scrub reads through the page cache, so it finds a bad sector only once the page has been evicted.
 
 """#),
@@ -5287,7 +5288,8 @@ The store is an ordered key-value store with revisions, replicated by Raft. It i
 
 ## Starting members
 
-Without flags, `keelson store serve` runs a single member on `localhost:2379`. For a cluster of three:
+`keelson store up` starts three members on this host: `keelson help sidecars`. Without flags, `keelson store serve` runs a single
+member on `localhost:2379`. To configure a cluster of three yourself:
 
 ```sh
 keelson store serve --name m1 --data-dir /srv/m1 \

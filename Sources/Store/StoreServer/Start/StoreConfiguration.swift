@@ -56,6 +56,11 @@ public struct StoreConfiguration: Equatable, Sendable {
     let interval: Duration
     let timeout: Duration
 
+    init(_ flags: FlagValues) {
+      interval = flags.duration("grpc-keepalive-interval")
+      timeout = flags.duration("grpc-keepalive-timeout")
+    }
+
     /// As in etcd, 0 in either flag selects gRPC's defaults for both.
     var values: (interval: Duration, timeout: Duration) {
       min(interval, timeout) > .zero ? (interval, timeout) : (.seconds(7200), .seconds(20))
@@ -201,15 +206,9 @@ extension StoreConfiguration {
     name = values.text("name")
     dataDirectory = Self.dataDirectory(values)
 
-    let http = try Self.bindable(ifSet: values.text("listen-client-http-urls"))
-    // Without the gateway, etcd gives no access to keys at these URLs.
-    let servesKeys = values.boolean("enable-grpc-gateway")
-    listenClientURLs =
-      try Self.bindable(values.text("listen-client-urls")) + (servesKeys ? http : [])
+    (listenClientURLs, listenMetricsURLs) = try Self.clientAndMetricsURLs(values)
     listenPeerURLs = try Self.bindable(values.text("listen-peer-urls"))
     listenNodeURLs = try Self.bindable(ifSet: values.text("listen-node-urls"))
-    listenMetricsURLs =
-      try Self.bindable(ifSet: values.text("listen-metrics-urls")) + (servesKeys ? [] : http)
     if values.isGiven("listen-client-urls"), !values.isGiven("advertise-client-urls") {
       throw .advertiseClientURLsRequired
     }
@@ -259,10 +258,19 @@ extension StoreConfiguration {
     certificateRolesFile = roles.isEmpty ? nil : roles
     encryptionKeyFile = values.text("encryption-key-file")
     log = try LogOptions(values)
-    keepAlive = KeepAlive(
-      interval: values.duration("grpc-keepalive-interval"),
-      timeout: values.duration("grpc-keepalive-timeout"))
+    keepAlive = KeepAlive(values)
     slowApplyThreshold = Self.duration("warning-apply-duration", values)
+  }
+
+  private static func clientAndMetricsURLs(
+    _ values: FlagValues
+  ) throws(ConfigurationError) -> (clients: [MemberURL], metrics: [MemberURL]) {
+    let clients = try bindable(values.text("listen-client-urls"))
+    let metrics = try bindable(ifSet: values.text("listen-metrics-urls"))
+    let http = try bindable(ifSet: values.text("listen-client-http-urls"))
+    // Without the gateway, etcd gives no access to keys at the HTTP URLs.
+    let servesKeys = values.boolean("enable-grpc-gateway")
+    return servesKeys ? (clients + http, metrics) : (clients, metrics + http)
   }
 
   /// Reads a flag that also has a name with `experimental-`.

@@ -75,16 +75,7 @@ public enum StoreProcess {
     let directory = try LockedDirectory(configuration.dataDirectory)
     let walLock = try configuration.wal.attach(logger)
     defer { extendLifetime(walLock) }
-    let disk = try system("data directory \(configuration.dataDirectory)") {
-      () throws(Errno) in
-      try DiskThread(root: configuration.dataDirectory, loop: loop) { token, error in
-        shell.server?.diskAnswered(token, error)
-      }
-    }
-    let mark = try system("data directory \(configuration.dataDirectory)") {
-      () throws(Errno) in
-      try AppliedMarkFile(dataDirectory: configuration.dataDirectory, logger: logger)
-    }
+    let (disk, mark) = try open(configuration.dataDirectory, loop, logger, shell)
     try Affiliation.repairFiles(configuration, disk: disk, logger)
     var affiliation =
       if let admitted { admitted } else { try self.affiliation(configuration, disk: disk) }
@@ -115,6 +106,15 @@ public enum StoreProcess {
     if case .exit(let code) = ending { logger.info("ended", ["exit-code": code]) }
     withExtendedLifetime(directory) {}
     return ending
+  }
+
+  private static func open(
+    _ directory: String, _ loop: EventLoop, _ logger: Logger, _ shell: Shell
+  ) throws(StartError) -> (DiskThread, AppliedMarkFile) {
+    try system("data directory \(directory)") { () throws(Errno) in
+      let disk = try DiskThread(root: directory, loop: loop) { shell.server?.diskAnswered($0, $1) }
+      return (disk, try AppliedMarkFile(dataDirectory: directory, logger: logger))
+    }
   }
 
   /// Stands between the parts that are made before the server and the server.
