@@ -83,9 +83,9 @@ let table = [
   Row(
     "StoreCommands", "Store", .shell,
     ["Base", "Linux", "JSON", "Protobuf", "Crypto", "EtcdAPI", "StoreClient"]),
+  Row("Informers", "Store", .pure, ["Base", "EtcdAPI"]),
 
   Row("Objects", "Kubernetes", .pure, ["Base", "JSON", "Protobuf"], excluded: ["schema"]),
-  Row("Informers", "Kubernetes", .pure, ["Base", "EtcdAPI"]),
   Row("CEL", "Kubernetes", .pure, ["Base", "JSON", "Regex", "Objects"]),
   Row("Schemas", "Kubernetes", .pure, ["Base", "JSON", "Regex", "Objects", "CEL"]),
   Row("NetworkModel", "Kubernetes", .pure, ["Base", "JSON", "Objects"]),

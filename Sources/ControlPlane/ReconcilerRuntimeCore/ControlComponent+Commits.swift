@@ -220,7 +220,7 @@ extension ControlComponent {
     var request = TxnRequest()
     if let fence {
       request.compare = compares(of: fence, hosted[index].name)
-      request.failure = [ElectionKeys.standings(hosted[index].name)]
+      request.failure = [ElectionKeys(hosted[index].name).readCandidates]
     }
     let plain = transaction.request(eventLease: eventLease)
     request.compare += plain.compare
@@ -237,7 +237,7 @@ extension ControlComponent {
   }
 
   private func compares(of fence: Fence, _ name: String) -> [Compare] {
-    let compares = ElectionKeys.fence(name, lease: fence.lease, created: fence.created)
+    let compares = ElectionKeys(name).fence(lease: fence.lease, created: fence.created)
     if configuration.plantedBug.is(.noFence) { return [] }
     if configuration.plantedBug.is(.fenceWithoutRange) { return [compares[0]] }
     return compares
@@ -297,8 +297,8 @@ extension ControlComponent {
     guard case .txn(let response) = answer, !response.succeeded, let fence = commit.fence else {
       return false
     }
-    let key = ElectionKeys.candidate(hosted[commit.reconciler].name, lease: fence.lease)
-    return !ElectionKeys.held(response, key: key, created: fence.created)
+    let election = ElectionKeys(hosted[commit.reconciler].name)
+    return !election.fenceHeld(in: response, lease: fence.lease, created: fence.created)
   }
 
   /// The key is planned again only when the informers have seen these writes.

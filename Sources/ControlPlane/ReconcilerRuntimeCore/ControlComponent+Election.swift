@@ -62,8 +62,7 @@ extension ControlComponent {
       return
     }
     hosted[index].candidacy = .campaigning
-    let txn = ElectionKeys.campaign(
-      ElectionKeys.candidate(hosted[index].name, lease: lease),
+    let txn = ElectionKeys(hosted[index].name).campaign(
       identity: configuration.identity, lease: lease)
     call(.txn(txn), for: .campaign(index, lease: lease))
   }
@@ -149,7 +148,7 @@ extension ControlComponent {
       return beginIfFresh(index)
     }
     hosted[index].candidacy = .reading(created, again: nil)
-    var request = RangeRequest(prefix: ElectionKeys.prefix(hosted[index].name))
+    var request = RangeRequest(prefix: ElectionKeys(hosted[index].name).prefix)
     request.countOnly = true
     call(.range(request), for: .freshness(index, created: created))
   }
@@ -181,9 +180,8 @@ extension ControlComponent {
       return
     }
     hosted[index].candidacy = .resigning(created, again: nil)
-    let key = ElectionKeys.candidate(hosted[index].name, lease: lease)
     call(
-      .txn(ElectionKeys.resignation(key, created: created)),
+      .txn(ElectionKeys(hosted[index].name).resignation(lease: lease, created: created)),
       for: .resignation(index, created: created))
   }
 

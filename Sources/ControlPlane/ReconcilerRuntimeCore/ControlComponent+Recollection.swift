@@ -1,4 +1,5 @@
 import Base
+import Informers
 import ReconcilerKit
 
 /// Names the key whose plan waits for usage or for an errand.

@@ -1,3 +1,4 @@
+import Informers
 import Objects
 import ReconcilerKit
 import Registry
@@ -10,7 +11,7 @@ struct Hosted: Sendable {
   var registry: ObjectRegistry
   /// Those that must be fresh for it: what it reads, what admission reads, the candidates.
   var informers: [Int]
-  var queue: WorkQueue
+  var queue: WorkQueue<WorkKey>
   /// nil for one that elects nobody.
   var candidacy: Candidacy?
   /// Plans and writes.

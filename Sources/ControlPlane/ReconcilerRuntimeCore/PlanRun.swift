@@ -1,5 +1,6 @@
 import Base
 import EtcdAPI
+import Informers
 import ReconcilerKit
 
 /// A plan on its way into the store.
@@ -17,7 +18,7 @@ struct PlanRun: Sendable {
   /// The plan awaits a revision: once its needs are met, the key is planned once more.
   var isPlannedAgain = false
   /// What the informers must have seen before the key is planned again; one per informer.
-  private(set) var needs: [WorkQueue.Need] = []
+  private(set) var needs: [WorkQueue<WorkKey>.Need] = []
 
   init(_ plan: Plan, context: PlanContext) {
     steps = plan.steps[...]
@@ -40,7 +41,7 @@ struct PlanRun: Sendable {
     if let place = needs.firstIndex(where: { $0.informer == informer }) {
       needs[place].revision = max(needs[place].revision, revision)
     } else {
-      needs.append(WorkQueue.Need(informer: informer, revision: revision))
+      needs.append(WorkQueue<WorkKey>.Need(informer: informer, revision: revision))
     }
   }
 

@@ -1,7 +1,6 @@
-import Base
-import ReconcilerKit
+public import Base
 
-/// The keys of one reconciler, first come first served.
+/// A FIFO queue of the keys that one reconciler has to process.
 ///
 ///     idle --add--> queued --take--> planning --finish--> settling --informers--> idle
 ///                     ^                  (added meanwhile: queued again) |
@@ -9,25 +8,26 @@ import ReconcilerKit
 ///
 /// A key is never planned twice at once, and never before the informers have seen what its last
 /// plan wrote. However often it is added meanwhile, it is planned once more.
-struct WorkQueue: Sendable {
-  /// An informer must have seen this revision.
-  struct Need: Equatable, Sendable {
-    let informer: Int
-    var revision: Int64
+public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
+  /// A revision that an informer must reach before a key is planned again.
+  public struct Need: Equatable, Sendable {
+    public let informer: Int
+    public var revision: Int64
+
+    public init(informer: Int, revision: Int64) {
+      self.informer = informer
+      self.revision = revision
+    }
   }
 
-  enum Outcome: Hashable, Sendable {
+  public enum Outcome: Hashable, Sendable {
     case done(lookAgain: Duration?)
     case failed
   }
 
-  /// Of a key whose plan failed. Kubernetes' default rate limiter goes from 5 ms to 1000 s
-  /// (client-go workqueue); without its overall limit of 10 a second, and to 30 s at most.
-  private static let backoff = Backoff(first: .milliseconds(5), longest: .seconds(30))
-
   private enum Place: Hashable {
     case idle, queued, planning
-    /// So many needs are not met yet.
+    /// The number of needs that are not met yet.
     case settling(Int)
   }
 
@@ -36,14 +36,14 @@ struct WorkQueue: Sendable {
     /// Added since its plan was made.
     var isAdded = false
     var failures = 0
-    /// The number of the timer that counts: a key has one at most.
+    /// The number of the key's current timer. Older timers in the heap are ignored.
     var timer: UInt64?
   }
 
   private struct Timer: Comparable {
     let due: Instant
     let number: UInt64
-    let key: WorkKey
+    let key: Key
 
     static func < (left: Timer, right: Timer) -> Bool {
       (left.due, left.number) < (right.due, right.number)
@@ -55,7 +55,7 @@ struct WorkQueue: Sendable {
   private struct Waiting: Comparable {
     let revision: Int64
     let number: UInt64
-    let key: WorkKey
+    let key: Key
 
     static func < (left: Waiting, right: Waiting) -> Bool {
       (left.revision, left.number) < (right.revision, right.number)
@@ -64,29 +64,35 @@ struct WorkQueue: Sendable {
     static func == (left: Waiting, right: Waiting) -> Bool { left.number == right.number }
   }
 
-  private var entries: [WorkKey: Entry] = [:]
-  private var ready = Deque<WorkKey>()
+  /// The retry backoff of each key.
+  private let backoff: Backoff
+  private var entries: [Key: Entry] = [:]
+  private var ready = Deque<Key>()
   private var timers = Heap<Timer>()
-  /// By informer.
+  /// The unmet needs of each informer.
   private var waiting: [Heap<Waiting>]
   private var nextNumber: UInt64 = 0
-  /// Keys that were queued, and plans that failed, since the start.
-  private(set) var addCount: UInt64 = 0
-  private(set) var retryCount: UInt64 = 0
+  /// The total numbers of queued keys and of failed plans.
+  public private(set) var addCount: UInt64 = 0
+  public private(set) var retryCount: UInt64 = 0
 
-  init(informers: Int) {
+  /// The default backoff starts as that of client-go's workqueue does, but ends at 30 s.
+  public init(
+    informers: Int, backoff: Backoff = Backoff(first: .milliseconds(5), longest: .seconds(30))
+  ) {
+    self.backoff = backoff
     waiting = Array(repeating: Heap(), count: informers)
   }
 
-  mutating func addInformer() { waiting.append(Heap()) }
+  public mutating func addInformer() { waiting.append(Heap()) }
 
-  /// Keys that could be planned now.
-  var depth: Int { ready.count }
+  /// The number of keys that are ready to be planned.
+  public var depth: Int { ready.count }
 
-  /// Keys that anything is known of.
-  var count: Int { entries.count }
+  /// The number of keys in any state, including backoff.
+  public var count: Int { entries.count }
 
-  mutating func add(_ key: WorkKey) {
+  public mutating func add(_ key: Key) {
     var entry = entries[key] ?? Entry()
     switch entry.place {
     case .idle:
@@ -100,7 +106,7 @@ struct WorkQueue: Sendable {
   }
 
   /// Adds a key when `due` has come, unless it is added before.
-  mutating func add(_ key: WorkKey, at due: Instant) {
+  public mutating func add(_ key: Key, at due: Instant) {
     var entry = entries[key] ?? Entry()
     switch entry.place {
     case .idle where entry.timer == nil:
@@ -112,23 +118,22 @@ struct WorkQueue: Sendable {
   }
 
   /// The next key to plan; it stays taken until `finish`.
-  mutating func take() -> WorkKey? {
+  public mutating func take() -> Key? {
     guard let key = ready.popFirst() else { return nil }
     guard var entry = entries[key], entry.place == .queued else {
       preconditionFailure("a ready key is queued")
     }
     entry.place = .planning
     entry.isAdded = false
-    // The plan says anew when to look again.
+    // The new plan sets its own requeue time.
     entry.timer = nil
     entries[key] = entry
     return key
   }
 
-  /// The plan of a taken key is carried out, or given up. `needs`: what the informers have not
-  /// seen.
-  mutating func finish(
-    _ key: WorkKey, _ outcome: Outcome, needs: [Need], now: Instant, random: inout PRNG
+  /// Completes a taken key. `needs` lists its writes that the informers have not yet seen.
+  public mutating func finish(
+    _ key: Key, _ outcome: Outcome, needs: [Need], now: Instant, random: inout PRNG
   ) {
     guard var entry = entries[key], entry.place == .planning else {
       preconditionFailure("a finished key was taken")
@@ -141,7 +146,7 @@ struct WorkQueue: Sendable {
     case .failed:
       entry.failures += 1
       retryCount += 1
-      let delay = Self.backoff.delay(afterFailures: entry.failures, random: &random)
+      let delay = backoff.delay(afterFailures: entry.failures, random: &random)
       entry.timer = setTimer(key, now + delay)
     }
     entries[key] = entry
@@ -153,7 +158,7 @@ struct WorkQueue: Sendable {
   }
 
   /// An informer has seen everything up to `revision`.
-  mutating func advance(informer: Int, to revision: Int64) {
+  public mutating func advance(informer: Int, to revision: Int64) {
     while let first = waiting[informer].first, first.revision <= revision {
       _ = waiting[informer].popFirst()
       guard case .settling(let needs)? = entries[first.key]?.place else {
@@ -164,7 +169,7 @@ struct WorkQueue: Sendable {
     }
   }
 
-  private mutating func settled(_ key: WorkKey) {
+  private mutating func settled(_ key: Key) {
     guard var entry = entries[key] else { return }
     entry.place = .idle
     let isAdded = entry.isAdded
@@ -177,7 +182,7 @@ struct WorkQueue: Sendable {
     }
   }
 
-  private mutating func forgetIdle(_ key: WorkKey) {
+  private mutating func forgetIdle(_ key: Key) {
     guard let entry = entries[key], entry.place == .idle, entry.timer == nil, entry.failures == 0
     else { return }
     entries[key] = nil
@@ -185,7 +190,7 @@ struct WorkQueue: Sendable {
 
   // MARK: - Timers
 
-  private mutating func setTimer(_ key: WorkKey, _ due: Instant) -> UInt64 {
+  private mutating func setTimer(_ key: Key, _ due: Instant) -> UInt64 {
     let timer = Timer(due: due, number: takeNumber(), key: key)
     timers.insert(timer)
     return timer.number
@@ -196,10 +201,10 @@ struct WorkQueue: Sendable {
     return nextNumber
   }
 
-  /// When `runTimers` has something to do; may be early.
-  var nextDue: Instant? { timers.first?.due }
+  /// The time of the next call of `runTimers`. It may be earlier than necessary.
+  public var nextDue: Instant? { timers.first?.due }
 
-  mutating func runTimers(_ now: Instant) {
+  public mutating func runTimers(_ now: Instant) {
     while let first = timers.first, first.due <= now {
       _ = timers.popFirst()
       guard entries[first.key]?.timer == first.number else { continue }
@@ -208,8 +213,8 @@ struct WorkQueue: Sendable {
     }
   }
 
-  /// Another leads: nothing is ours to do. The counts stay.
-  mutating func removeAll() {
+  /// Drops all keys, as after a loss of leadership. The counters keep their values.
+  public mutating func removeAll() {
     entries = [:]
     ready.removeAll()
     timers = Heap()
