@@ -84,6 +84,16 @@ let table = [
     "StoreCommands", "Store", .shell,
     ["Base", "Linux", "JSON", "Protobuf", "Crypto", "EtcdAPI", "StoreClient"]),
   Row("Informers", "Store", .pure, ["Base", "EtcdAPI"]),
+  Row(
+    "KeelsonStore", "Store", .shell,
+    ["Base", "Linux", "EventLoop", "EtcdAPI", "StoreClientCore", "StoreClient", "StoreCommands"]),
+  Row("KeelsonReconcilerCore", "Store", .pure, ["Base", "EtcdAPI", "Informers"]),
+  Row(
+    "KeelsonReconciler", "Store", .shell,
+    [
+      "Base", "Linux", "EventLoop", "Transport", "StoreClient", "StoreCommands", "KeelsonStore",
+      "KeelsonReconcilerCore",
+    ]),
 
   Row("Objects", "Kubernetes", .pure, ["Base", "JSON", "Protobuf"], excluded: ["schema"]),
   Row("CEL", "Kubernetes", .pure, ["Base", "JSON", "Regex", "Objects"]),
@@ -232,7 +242,7 @@ let table = [
       "KubeClient", "ReconcilerKit", "ObjectRules", "Registry", "Reconcilers",
       "ReconcilerRuntimeCore", "ImageStoreCore", "ImageStore", "NodeNetworkCore", "NodeNetwork",
       "NodeAgentCore", "NodeAgent", "DeliveryCore", "Delivery", "AddOnBundles", "CommandKit",
-      "Daemons", "ClusterCore",
+      "Daemons", "ClusterCore", "KeelsonReconcilerCore",
     ]),
 
   Row(
@@ -256,6 +266,7 @@ let table = [
       "ReconcilerRuntime", "APIServerCore", "ImageStoreCore", "ImageStore", "NodeNetworkCore",
       "NodeAgentCore", "NodeAgent", "DeliveryCore", "Delivery", "DockerCore", "Docker",
       "AddOnBundles", "CommandKit", "Daemons", "Cluster", "Simulator", "Manual", "CLICore",
+      "KeelsonReconciler",
     ]),
   Row("keelson", "Programs", .program, ["CLI"]),
   Row("simulate", "Programs", .program, ["Base", "Linux", "Simulator"]),
@@ -313,6 +324,7 @@ let tests: [String: [String]] = [
   "InformersTests": [],
   "JSONTests": [],
   "KVStoreTests": [],
+  "KeelsonReconcilerCoreTests": [],
   "KubeClientCoreTests": [],
   "LinuxTests": [],
   "MesosCoreTests": [],
@@ -519,5 +531,12 @@ let testTargets: [Target] = tests.keys.sorted().filter(wanted.contains).map { na
 let commitPlugin = Target.plugin(
   name: "CommitPlugin", capability: .buildTool(), path: "Sources/Programs/CommitPlugin")
 
+/// The libraries for other packages. SwiftPM allows `unsafeFlags` in a versioned dependency whose
+/// tools version is 6.2 or later.
+let libraries: [Product] = ["KeelsonStore", "KeelsonReconciler"].filter(wanted.contains).map {
+  .library(name: $0, targets: [$0])
+}
+
 let package = Package(
-  name: "keelson", targets: targets + testTargets + (wanted.contains("CLI") ? [commitPlugin] : []))
+  name: "keelson", products: libraries,
+  targets: targets + testTargets + (wanted.contains("CLI") ? [commitPlugin] : []))

@@ -63,6 +63,7 @@ public enum Keelson {
       .apiServer,
       .controllerManager,
       .scheduler,
+      .reconcile,
       .agent,
       .node,
       .proxy,

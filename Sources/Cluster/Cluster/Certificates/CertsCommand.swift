@@ -7,8 +7,8 @@ extension Command {
   public static let certs = Command(
     CommandTable(
       program: "keelson certs",
-      summary: "Show which certificate ends when, and replace them early.",
-      rows: [certsList, certsRenew, certsRotate], defaultVerb: "list"),
+      summary: "Show certificate expiry, and renew or issue certificates.",
+      rows: [certsList, certsRenew, certsRotate, certsIssue], defaultVerb: "list"),
     name: "certs")
 
   private static let certsList = Command(

@@ -1,0 +1,137 @@
+import Base
+import ClusterCore
+import CommandKit
+import Crypto
+import EtcdAPI
+import EventLoop
+import JSON
+import KeelsonReconcilerCore
+import Linux
+import StoreClient
+
+extension Command {
+  static let certsIssue = Command(
+    "issue", summary: "Issue a store certificate that is limited to one reconciler's prefixes.",
+    flags: {
+      var flags = FlagSet.ofCluster("keelson certs issue", operands: "NAME")
+      flags.declare("desired", .text, help: "prefix that the reconciler may read")
+      flags.declare("actual", .text, help: "prefix that the reconciler may read and write")
+      flags.declare("out", .text, help: "directory for the certificate files (default ./NAME)")
+      return flags
+    },
+    run: { flags, arguments in
+      runOnCluster(flags, arguments) { values, plan, folder, loop in
+        let issuer = try ReconcilerCertificate(values, plan: plan, cluster: folder)
+        try await issuer.issue(loop: loop)
+        return 0
+      }
+    })
+}
+
+/// The certificate role of one reconciler, and a directory with a client certificate for that role.
+private struct ReconcilerCertificate {
+  let plan: ClusterPlan
+  let cluster: ClusterDirectory
+  /// The name of the role, and the certificate's CN and O. Its prefix keeps it distinct from the
+  /// built-in roles and users.
+  let role: String
+  let keys: ReconcilerKeys
+  let directory: String
+
+  private static let files = (
+    authority: "ca.crt", certificate: "reconciler.crt", key: "reconciler.key"
+  )
+
+  init(_ values: FlagValues, plan: ClusterPlan, cluster: ClusterDirectory) throws {
+    let allowed = "abcdefghijklmnopqrstuvwxyz0123456789-".utf8
+    guard values.operands.count == 1, let name = values.operands.first,
+      (1...50).contains(name.utf8.count), name.utf8.allSatisfy(allowed.contains)
+    else { throw BadFlag("expected one name of at most 50 lowercase letters, digits and hyphens") }
+    let (desired, actual) = (values.text("desired"), values.text("actual"))
+    do {
+      keys = try ReconcilerKeys(desired: desired, actual: actual)
+    } catch {
+      throw BadFlag(error.description)
+    }
+    if [desired, actual].contains(where: { Array($0.utf8).contains("{cn}".utf8) }) {
+      throw BadFlag("a prefix cannot contain {cn}, which a role replaces with the user name")
+    }
+    (self.plan, self.cluster, role) = (plan, cluster, "reconciler:" + name)
+    directory = try resolvedFolder(values.givenText("out") ?? name)
+    // The client.json of a cluster's directory must not be replaced.
+    if Files.exists(directory + "/client.json"), !Files.exists("\(directory)/\(Self.files.key)") {
+      throw BadFlag("\(directory) has the client.json of another client: choose another --out")
+    }
+  }
+
+  func issue(loop: EventLoop) async throws {
+    let domain = plan.door(for: .storeClients)
+    // The lock also keeps two runs of this command from losing each other's role.
+    let lock = try Files.open(cluster.pkiLock, [.write, .create], mode: 0o600)
+    try lock.lock()
+    guard Files.exists(cluster.key(domain.authority)),
+      let authorities = try TrustDomainAuthorities(
+        reading: domain, from: PKIDirectory(cluster: cluster))
+    else {
+      throw CommandError(
+        "this host does not have the CA's key", advice: "run this command on a control host")
+    }
+    let leaf = Leaf(name: role, door: domain, user: role, groups: [role])
+    let pair = try authorities.signer.issue(
+      leaf.profile(at: Machine.wallTime(), validity: plan.certificateTerms.leafValidity))
+    let client = try StoreAccess(plan: plan, folder: cluster, loop: loop).client()
+    try await addRole(client)
+    await client.close()
+    try write(pair)
+    try lock.unlock()
+    say(
+      "Issued a certificate for the role \(role), valid until \(pair.certificate.notAfter.rfc3339)."
+    )
+    say("To use it, set KEELSON_DIR to \(directory) for the reconciler.")
+  }
+
+  private func addRole(_ client: StoreClient) async throws {
+    let document = try await client.certificateRoles().document
+    guard !document.isEmpty, let roles = try JSONValue(parsing: document)["roles"]?.array else {
+      throw CommandError(
+        "the store has no certificate roles, so a certificate would have full access",
+        advice: "keelson store certificate-roles apply \(cluster.rolesFile)")
+    }
+    let permissions = [
+      (keys.desired, "read"), (keys.actual, "readwrite"), (keys.state, "readwrite"),
+    ]
+    let wanted: JSONValue = [
+      "name": .string(role),
+      "permissions": .array(
+        permissions.map { ["key": .string($0.text), "prefix": true, "access": .string($1)] }),
+    ]
+    if let existing = roles.first(where: { $0["name"]?.string == role }) {
+      guard existing != wanted else { return }
+      // Replacing the role would change the access of certificates that are in use.
+      throw CommandError(
+        "the role \(role) exists with other permissions",
+        advice: "choose another name, or remove the role first: see keelson help roles")
+    }
+    let updated: JSONValue = ["roles": .array(roles + [wanted])]
+    _ = try await client.applyCertificateRoles(document: Bytes(updated.text(.indented) + "\n"))
+  }
+
+  private func write(_ pair: CertifiedKey) throws {
+    let endpoints = try JSONValue(parsing: plan.clientFile(folder: cluster))["endpoints"] ?? []
+    let clientFile: JSONValue = [
+      "endpoints": endpoints, "cacert": .string(Self.files.authority),
+      "cert": .string(Self.files.certificate), "key": .string(Self.files.key),
+    ]
+    let contents = [
+      (Self.files.key, try pair.key.pem()), (Self.files.certificate, try pair.certificate.pem()),
+      (Self.files.authority, try Files.read(plan.trusted(.storeClients, in: cluster))),
+      ("client.json", Bytes(clientFile.text(.indented) + "\n")),
+    ]
+    do {
+      try Files.makeFolders(directory)
+      for (name, bytes) in contents { try Files.replace("\(directory)/\(name)", with: bytes) }
+    } catch {
+      throw CommandError("cannot write to \(directory): \(error)", advice: "choose another --out")
+    }
+  }
+}

@@ -1,0 +1,9 @@
+import CommandKit
+import KeelsonReconciler
+
+extension Command {
+  static let reconcile = Command(
+    "reconcile", summary: "Run a program for each key of a prefix, and store its output.",
+    operands: .files, flags: { ReconcileCommand.programFlags },
+    run: { _, arguments in ReconcileCommand.runProgram(arguments) })
+}

@@ -1,0 +1,141 @@
+import Base
+import EventLoop
+import KeelsonReconcilerCore
+import Linux
+
+/// One running program. The run is complete when the process has exited and its standard output is
+/// closed, as in a shell's command substitution.
+///
+/// The process is reaped only then, so its process group ID cannot be reused while it is signalled.
+final class ProgramRun {
+  private let loop: EventLoop
+  private let process: Process
+  private var completion: ((PrefixReconciler.RunResult) -> Void)?
+  private var watcher: ProcessWatcher?
+  private var writer: InputWriter?
+  /// The reader of the standard output, or nil once that is closed.
+  private var reader: ReadSource?
+  private var output = ByteBuffer()
+  private var hasExited = false
+  /// The reason why the run fails whatever its exit code is.
+  private var failure: String?
+  private var killTimer: LoopTimer?
+
+  /// Starts the program. Without `input` the run is a deletion, whose output is discarded.
+  init(
+    _ specification: ProcessSpecification, input: Bytes?, loop: EventLoop,
+    _ completion: @escaping (PrefixReconciler.RunResult) -> Void
+  ) throws(Errno) {
+    self.loop = loop
+    self.completion = completion
+    let standardInput = try Pipe()
+    let standardOutput = try Pipe()
+    var specification = specification
+    specification.descriptors = [
+      standardInput.reader.rawValue, standardOutput.writer.rawValue, StandardStream.error.rawValue,
+    ]
+    process = try Process.spawn(specification)
+    do throws(Errno) {
+      watcher = try ProcessWatcher(pid: process.pid, loop: loop) {
+        self.hasExited = true
+        self.completeIfDone()
+      }
+      reader = try ReadSource(standardOutput.takeReader(), loop: loop) {
+        self.received($0, isKept: input != nil)
+      }
+      writer = try InputWriter(standardInput.takeWriter(), input ?? Bytes(), loop: loop)
+    } catch {
+      signalGroup(.kill)
+      _ = release()
+      throw error
+    }
+  }
+
+  /// Sends SIGTERM to the process group, and SIGKILL after the grace period.
+  func cancel() { abort("cancelled") }
+
+  private func abort(_ reason: String) {
+    guard completion != nil, failure == nil else { return }
+    failure = reason
+    signalGroup(.terminate)
+    killTimer = loop.schedule(after: PrefixReconciler.cancellationGrace) { [self] in
+      signalGroup(.kill)
+      // A process that has left the group may still hold the pipe.
+      reader.take()?.cancel()
+      completeIfDone()
+    }
+  }
+
+  private func received(_ result: Result<Bytes, Errno>, isKept: Bool) {
+    switch result {
+    case .success(let bytes) where !bytes.isEmpty:
+      guard isKept, failure == nil else { return }
+      output.write(bytes)
+      if output.count > PrefixReconciler.outputBytesMax {
+        abort("the output exceeds \(PrefixReconciler.outputBytesMax) bytes")
+      }
+    case .success:
+      reader = nil
+      completeIfDone()
+    case .failure(let error): abort("cannot read the output: \(error)")
+    }
+  }
+
+  private func completeIfDone() {
+    guard hasExited, reader == nil, let completion = completion.take() else { return }
+    if failure != nil { signalGroup(.kill) }
+    let exit = release()
+    if let failure { return completion(.failed(reason: failure)) }
+    switch exit {
+    case .exited(code: 0): completion(.succeeded(output: output.take()))
+    case .exited(let code): completion(.failed(reason: "exit status \(code)"))
+    case .killed(let signal): completion(.failed(reason: "killed by signal \(signal.number)"))
+    case nil: completion(.failed(reason: "the exit status is unknown: SIGCHLD is ignored"))
+    }
+  }
+
+  /// Closes all descriptors and reaps the process.
+  private func release() -> ProcessExit? {
+    if let killTimer { loop.cancel(killTimer) }
+    watcher.take()?.cancel()
+    reader.take()?.cancel()
+    writer.take()?.close()
+    return try? process.wait()
+  }
+
+  private func signalGroup(_ signal: Signal) {
+    // This fails only if no process of the group is left.
+    try? Process.signalGroup(process.pid, signal)
+  }
+}
+
+/// Writes bytes to a pipe without blocking, and then closes it.
+private final class InputWriter: EventSource {
+  private let loop: EventLoop
+  private var pipe: FileDescriptor?
+  private var remaining: Bytes
+
+  init(_ pipe: consuming FileDescriptor, _ bytes: Bytes, loop: EventLoop) throws(Errno) {
+    try pipe.setNonblocking()
+    let number = pipe.rawValue
+    self.loop = loop
+    self.pipe = consume pipe
+    remaining = bytes
+    try loop.register(number, .writable, self)
+  }
+
+  func ready(_ readiness: Epoll.Readiness) {
+    do {
+      remaining = remaining.dropFirst(try pipe?.writeSome(remaining) ?? remaining.count)
+      if remaining.isEmpty { close() }
+    } catch {
+      // A program may exit or close its input without reading it.
+      if error != .wouldBlock { close() }
+    }
+  }
+
+  func close() {
+    guard let pipe = pipe.take() else { return }
+    loop.deregister(pipe.rawValue)
+  }
+}

@@ -1,0 +1,117 @@
+package import Base
+import EventLoop
+import KeelsonStore
+import Linux
+import StoreClient
+import StoreCommands
+
+/// The command line of `keelson reconcile` and of a Swift reconciler.
+package enum ReconcileCommand {
+  package static var programFlags: FlagSet {
+    flags("keelson reconcile", operands: "-- PROGRAM [ARGUMENT...]")
+  }
+
+  /// Runs `keelson reconcile` and returns its exit code.
+  package static func runProgram(_ arguments: [String]) -> Int32 {
+    run(programFlags, arguments) { (operands, loop) throws(Store.Failure) in
+      try Program(operands).runner(on: loop)
+    }
+  }
+
+  static func flags(_ command: String, operands: String = "") -> FlagSet {
+    let defaults = ReconcilerOptions(desired: "", actual: "")
+    var flags = FlagSet(storeClient: command, operands: operands)
+    flags.declare("desired", .text, help: "Prefix of the desired keys")
+    flags.declare(
+      "actual", .text, help: "Prefix of the actual keys; those that are not desired are deleted")
+    flags.declare(
+      "concurrency", .integer, default: "\(defaults.concurrency)",
+      help: "Maximum number of keys in progress")
+    flags.declare(
+      "timeout", .duration, default: defaults.timeout.goText, help: "Time limit of one run")
+    flags.declare(
+      "lease-duration", .duration, default: defaults.leaseDuration.goText,
+      help: "Time after which a standby replaces a crashed leader")
+    flags.declare("resync", .duration, help: "Run unchanged keys again at this interval")
+    flags.declare(
+      "metrics-address", .text, default: "127.0.0.1:10270",
+      help: "Address of /metrics, /healthz and /readyz")
+    flags.declareConnectionFlags()
+    return flags
+  }
+
+  /// Runs a reconciler until SIGTERM or SIGINT. Returns 0 then, 2 for invalid arguments, and 1 for
+  /// other errors.
+  static func run(
+    _ flags: FlagSet, _ arguments: [String],
+    makeRunner: (_ operands: [String], EventLoop) throws(Store.Failure) -> Runner
+  ) -> Int32 {
+    let own = arguments.prefix { $0 != "--" }
+    if own.contains("--help") || own.contains("-h") {
+      try? StandardStream.output.write(Bytes(flags.usage))
+      return 0
+    }
+    do {
+      try requireUTF8Arguments()
+      let values = try flags.parse(arguments, environment: flags.connectionVariables)
+      // Without the separator, the program's flags could be taken for ours.
+      let expected = flags.operands.isEmpty ? 0 : arguments.dropFirst(own.count + 1).count
+      if values.operands.count > expected {
+        let advice = flags.operands.isEmpty ? "" : ": the program must follow --"
+        throw Store.Failure(.invalidOptions, "unexpected argument \(values.operands[0])" + advice)
+      }
+      let loop = try EventLoop()
+      try serve(values, loop: loop, runner: try makeRunner(values.operands, loop))
+      return 0
+    } catch {
+      let message = (error as? CommandFailure)?.text ?? "Error: \(error)\n"
+      try? StandardStream.error.write(Bytes(message))
+      let isUsage =
+        error is FlagError || error is CommandFailure
+        || (error as? Store.Failure)?.kind == .invalidOptions
+      return isUsage ? 2 : 1
+    }
+  }
+
+  private static func serve(_ values: FlagValues, loop: EventLoop, runner: @escaping Runner) throws
+  {
+    let options = options(values)
+    // Usage errors are reported before the search for a store, which may take a second.
+    _ = try options.configuration()
+    let store = try values.connection()
+    if let notice = store.notice { try? StandardStream.error.write(Bytes(notice + "\n")) }
+    var process: ReconcilerProcess?
+    var failure: Store.Failure?
+    // The signals must be blocked before any other thread starts.
+    let signals = try SignalSource([.terminate, .interrupt], loop: loop) { _ in process?.stop() }
+    defer { signals.close() }
+    Signal.pipe.ignore()
+    let client = try StoreClient(
+      endpoints: store.endpoints, credentials: store.credentials, options: store.options, loop: loop
+    )
+    process = try ReconcilerProcess(options, client: client, loop: loop, runner: runner) {
+      failure = $0
+      loop.stop()
+    }
+    loop.run()
+    if let failure { throw failure }
+  }
+
+  private static func options(_ values: FlagValues) -> ReconcilerOptions {
+    var options = ReconcilerOptions(desired: values.text("desired"), actual: values.text("actual"))
+    options.concurrency = Int(values.integer("concurrency"))
+    options.timeout = values.duration("timeout")
+    options.leaseDuration = values.duration("lease-duration")
+    options.resync = values.duration("resync") == .zero ? nil : values.duration("resync")
+    options.metricsAddress = values.givenText("metrics-address")
+    options.fallsBackToFreePort = !values.isGiven("metrics-address")
+    return options
+  }
+
+  /// Swift replaces invalid bytes in arguments, which would silently select another prefix or file.
+  private static func requireUTF8Arguments() throws(Store.Failure) {
+    if let line = try? Files.read("/proc/self/cmdline"), line.utf8 == nil {
+      throw Store.Failure(.invalidOptions, "the arguments must be valid UTF-8")
+    }
+  }
+}

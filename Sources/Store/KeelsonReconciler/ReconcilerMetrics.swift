@@ -1,0 +1,46 @@
+import EventLoop
+import KeelsonReconcilerCore
+
+/// The Prometheus metrics of a reconciler. They must be rendered on the event loop's thread.
+struct ReconcilerMetrics {
+  let registry = MetricsRegistry()
+  let runSeconds: Histogram
+
+  init(host: LoopBound<CoreHost<PrefixReconciler>>) {
+    runSeconds = registry.histogram(
+      "keelson_reconcile_run_duration_seconds", help: "Duration of the runs.",
+      bounds: (0..<18).map { 0.001 * Double(1 << $0) })
+    registry.addProcessMetrics()
+    func gauge(
+      _ name: String, _ help: String, _ value: @escaping @Sendable (ReconcilerStatus) -> Int
+    ) {
+      registry.computedGauge("keelson_reconcile_" + name, help: help) {
+        Double(value(host.value.core.status))
+      }
+    }
+    func counter(
+      _ name: String, _ help: String, _ labels: MetricsRegistry.Labels = [:],
+      _ value: @escaping @Sendable (ReconcilerStatus.Counters) -> UInt64
+    ) {
+      registry.computedCounter("keelson_reconcile_" + name, help: help, labels: labels) {
+        Double(value(host.value.core.status.counters))
+      }
+    }
+    gauge("leader", "1 if this copy is the leader, else 0.") { $0.isLeader ? 1 : 0 }
+    gauge("desired_keys", "Keys under the desired prefix.") { $0.desiredKeys }
+    gauge("queued_keys", "Keys that are ready to run.") { $0.queuedKeys }
+    gauge("keys_in_progress", "Keys that are being run or written.") { $0.keysInProgress }
+    gauge("failing_keys", "Keys whose last attempt failed.") { $0.failingKeys }
+    gauge("skipped_keys", "Desired keys that cannot be passed to a program.") { $0.skippedKeys }
+    let runs = "Completed runs by result."
+    counter("runs_total", runs, ["result": "success"]) { $0.successfulRuns }
+    counter("runs_total", runs, ["result": "failure"]) { $0.failedRuns }
+    counter("runs_total", runs, ["result": "timeout"]) { $0.timedOutRuns }
+    counter("writes_total", "Puts and deletions of actual keys.") { $0.writes }
+    counter("conflicts_total", "Writes rejected because a key had changed.") { $0.conflicts }
+    counter("fenced_writes_total", "Writes rejected after a loss of leadership.") {
+      $0.fencedWrites
+    }
+    counter("lists_total", "Complete lists of a prefix.") { $0.lists }
+  }
+}

@@ -1,0 +1,115 @@
+import Base
+import EventLoop
+import KeelsonReconcilerCore
+import KeelsonStore
+import Linux
+import StoreClient
+import Transport
+
+/// Starts a run and returns a function that cancels it. The completion is called exactly once, on
+/// the event loop.
+typealias Runner = (
+  PrefixReconciler.Run, _ completion: @escaping (PrefixReconciler.RunResult) -> Void
+) -> () -> Void
+
+/// The shell of `PrefixReconciler`. It must be used on the event loop's thread.
+final class ReconcilerProcess {
+  private let logger = Logger("reconcile")
+  private let host: CoreHost<PrefixReconciler>
+  private let caller: StoreCaller
+  private let runner: Runner
+  private let metrics: ReconcilerMetrics
+  private let onStopped: (Store.Failure?) -> Void
+  private var port: HealthPort?
+  private var cancellations: [Bytes: () -> Void] = [:]
+
+  /// Starts the reconciler. `onStopped` is called once, after `stop` or a permanent error.
+  init(
+    _ options: ReconcilerOptions, client: StoreClient, loop: EventLoop, runner: @escaping Runner,
+    onStopped: @escaping (Store.Failure?) -> Void
+  ) throws(Store.Failure) {
+    let host = CoreHost(PrefixReconciler(try options.configuration()), on: loop)
+    self.host = host
+    self.runner = runner
+    self.onStopped = onStopped
+    metrics = ReconcilerMetrics(host: LoopBound(host, on: loop))
+    caller = StoreCaller(client: client, logger: logger) { host.take(.store($0)) }
+    port = try listen(options, loop: loop)
+    host.carryOut { [weak self] in self?.perform($0) }
+    logger.info(
+      "started",
+      [
+        "desired": options.desired, "actual": options.actual,
+        "metrics": port?.address.description ?? "none", "pid": Machine.processID,
+      ])
+    host.take(.tick)
+  }
+
+  func stop() { host.take(.stop) }
+
+  private func perform(_ effect: PrefixReconciler.Effect) {
+    switch effect {
+    case .store(let effect): caller.perform(effect)
+    case .start(let run):
+      let start = Machine.now()
+      cancellations[run.key] = runner(run) { [weak self] result in
+        self?.metrics.runSeconds.observe(Machine.now() - start)
+        self?.cancellations[run.key] = nil
+        self?.host.take(.finished(key: run.key, result))
+      }
+    case .cancel(let key): cancellations.removeValue(forKey: key)?()
+    case .wake(let due): host.wake(at: due)
+    case .note(let note): logger.log(note.isWarning ? .warn : .info, note.text, pairs: note.fields)
+    case .stopped(let error):
+      host.close()
+      caller.close()
+      port?.close()
+      onStopped(error.map { Store.Failure($0) })
+    }
+  }
+
+  private func listen(_ options: ReconcilerOptions, loop: EventLoop) throws(Store.Failure)
+    -> HealthPort?
+  {
+    guard let text = options.metricsAddress else { return nil }
+    guard let (name, digits) = text.split(atLast: ":"), let port = UInt16(digits),
+      let address = SocketHost(String(name.filter { $0 != "[" && $0 != "]" }))
+    else {
+      throw Store.Failure(
+        .invalidOptions, "the metrics address must be an IP address and a port: \(text)")
+    }
+    func listen(on port: UInt16) throws(Errno) -> HealthPort {
+      try HealthPort(
+        on: SocketAddress(address, port: port), loop: loop, logger: logger,
+        metrics: metrics.registry.render,
+        obstacles: { [host] in host.core.status.notReadyReason.map { [$0] } ?? [] })
+    }
+    do throws(Errno) {
+      do throws(Errno) {
+        return try listen(on: port)
+      } catch {
+        guard error == .addressInUse, options.fallsBackToFreePort else { throw error }
+        return try listen(on: 0)
+      }
+    } catch {
+      throw Store.Failure(.invalidOptions, "cannot serve metrics on \(text): \(error)")
+    }
+  }
+}
+
+extension Store.Failure {
+  fileprivate init(_ error: PrefixReconciler.Failure) {
+    switch error {
+    case .permissionDenied(let action, let prefix):
+      self.init(
+        .permissionDenied,
+        "permission denied to \(action) \(GoText.quoted(prefix)): "
+          + "'keelson help own-reconcilers' lists the permissions that a reconciler needs")
+    case .boundToOtherPrefix(let desired, let key):
+      self.init(
+        .invalidOptions,
+        "the actual prefix is reconciled from the desired prefix \(GoText.quoted(desired)): "
+          + "to change that, stop all copies and delete the key \(key.text)")
+    }
+  }
+}

@@ -1,0 +1,128 @@
+import Base
+import EtcdAPI
+import Informers
+
+/// The lease, the election key and leadership.
+extension PrefixReconciler {
+  enum Candidacy: Equatable {
+    case none(retryAt: Instant?)
+    case campaigning
+    /// The election key exists under this lease with this create revision.
+    case candidate(lease: Int64, created: Int64)
+  }
+
+  enum Term { case standby, listing, active }
+
+  /// Sends the lease and campaign requests that are due.
+  mutating func maintainCandidacy() {
+    if let call = lease.callDue(now: now) {
+      send(call, for: lease.id.map { .keepAlive(lease: $0, sentAt: now) } ?? .grant(sentAt: now))
+    }
+    guard case .none(let retryAt) = candidacy, retryAt ?? now <= now, let id = lease.id else {
+      return
+    }
+    let keys = configuration.keys
+    let bind = TxnRequest(
+      compare: [Compare(target: .create, key: keys.binding, targetUnion: .createRevision(0))],
+      success: [RequestOp(request: .put(PutRequest(key: keys.binding, value: keys.desired)))],
+      failure: [RequestOp(request: .range(RangeRequest(key: keys.binding)))])
+    var request = election.campaign(identity: configuration.identity, lease: id)
+    request.success.append(RequestOp(request: .txn(bind)))
+    request.failure.append(RequestOp(request: .txn(bind)))
+    candidacy = .campaigning
+    send(.txn(request), for: .campaign(lease: id))
+  }
+
+  mutating func leaseGranted(_ result: StoreResult, sentAt: Instant) {
+    guard case .leaseGrant(let response) = result, response.id != 0 else {
+      warn("cannot get a lease", [["error", result.failureReason]])
+      return lease.notGranted(now: now, random: &random)
+    }
+    lease.granted(response.id, now: sentAt)
+    extendDeadline(from: sentAt)
+  }
+
+  mutating func leaseRenewed(_ id: Int64, _ result: StoreResult, sentAt: Instant) {
+    guard id == lease.id else { return }
+    var remaining: Int64?
+    if case .leaseKeepAlive(let seconds) = result { remaining = seconds }
+    if result.rejection == .leaseNotFound { remaining = 0 }
+    guard lease.renewed(id, seconds: remaining, now: now) else {
+      return withdraw(because: "the lease expired")
+    }
+    if remaining != nil { extendDeadline(from: sentAt) }
+  }
+
+  /// The store counts the TTL from a time after `sentAt`, so runs that are cancelled at the
+  /// deadline end before the lease can expire.
+  private mutating func extendDeadline(from sentAt: Instant) {
+    leaseDeadline = sentAt + (.seconds(configuration.leaseSeconds) - Self.cancellationGrace)
+  }
+
+  mutating func campaigned(_ result: StoreResult, lease id: Int64) {
+    guard isRunning, id == lease.id, candidacy == .campaigning else { return }
+    guard case .txn(let response) = result else {
+      warn("cannot join the election", [["error", result.failureReason]])
+      if result.rejection == .leaseNotFound { lease.lost() }
+      candidacy = .none(retryAt: now + Backoff.ofCalls.delay(afterFailures: 3, random: &random))
+      return stopIfDenied(result.rejection, to: .write, configuration.keys.state)
+    }
+    // With a mistyped desired prefix, every key would look deleted.
+    if case .txn(let bind)? = response.responses.last?.response, let bound = bind.firstValue,
+      bound.value != configuration.keys.desired
+    {
+      return stop(error: .boundToOtherPrefix(desired: bound.value, key: bound.key))
+    }
+    // The key exists already if an earlier campaign succeeded without a response.
+    let created =
+      response.succeeded ? response.header?.revision : response.firstValue?.createRevision
+    candidacy = .candidate(lease: id, created: max(1, created ?? 1))
+    startCache(.candidates)
+  }
+
+  /// Gives up the candidacy after the election key was found to be gone. A new campaign follows.
+  mutating func withdraw(because reason: String) {
+    stepDown(because: reason)
+    dropCache(.candidates)
+    candidacy = .none(retryAt: nil)
+  }
+
+  /// Whether the lease is certain to outlast a run that is cancelled now.
+  var isLeaseFresh: Bool { leaseDeadline.map { now < $0 } ?? false }
+
+  mutating func updateLeadership() {
+    guard isRunning, case .candidate(let id, let created) = candidacy,
+      let candidates = caches[.candidates], candidates.informer.isListed
+    else { return }
+    let own = election.candidate(lease: id).dropFirst(election.prefix.count)
+    guard candidates.entries[own]?.createRevision == created else {
+      return withdraw(because: "the election key is gone")
+    }
+    guard isLeaseFresh else { return stepDown(because: "the lease was not renewed in time") }
+    guard term == .standby, candidates.entries.values.allSatisfy({ $0.createRevision >= created })
+    else { return }
+    emit(.note(Note(text: "became leader")))
+    term = .listing
+    for source in Source.ofLeader { startCache(source) }
+  }
+
+  mutating func stepDown(because reason: String) {
+    guard term != .standby else { return }
+    emit(.note(Note(isWarning: isRunning, text: "stopped leading", fields: [["reason", reason]])))
+    term = .standby
+    for source in Source.ofLeader { dropCache(source) }
+    abandonJobs()
+    queue.removeAll()
+    backlog = Backlog()
+    ownWrites = [:]
+    failingKeys = []
+    skippedKeys = []
+  }
+}
+
+extension TxnResponse {
+  /// The first key that the first operation read.
+  fileprivate var firstValue: KeyValue? {
+    if case .range(let range)? = responses.first?.response { range.kvs.first } else { nil }
+  }
+}

@@ -1,0 +1,260 @@
+public import Base
+public import EtcdAPI
+import Informers
+
+/// The state machine of a reconciler that maps each key of a desired prefix to a key of an actual
+/// prefix. The first event starts it.
+///
+///     lease --> campaign --> oldest candidate --> list and watch --> process keys
+///       ^                          ^                                      |
+///       +------ lease expired -----+------- lease not renewed in time ----+
+///
+/// Only the leader caches the prefixes. It lists them after it has won the election, so it sees
+/// every write of the previous leader.
+public struct PrefixReconciler: Core {
+  public struct Configuration: Sendable {
+    public let keys: ReconcilerKeys
+    /// The value of this process's election key.
+    public let identity: String
+    public let entropy: UInt64
+    /// The maximum number of keys in progress.
+    public var concurrency = 8
+    /// The time after which a run is cancelled.
+    public var timeout = Duration.seconds(60)
+    /// The TTL of the lease. It must be well above `cancellationGrace`.
+    public var leaseSeconds: Int64 = 10
+    /// The interval at which unchanged keys are run again, or nil for never.
+    public var resync: Duration?
+
+    public init(keys: ReconcilerKeys, identity: String, entropy: UInt64) {
+      self.keys = keys
+      self.identity = identity
+      self.entropy = entropy
+    }
+  }
+
+  /// One call of the user's code. A key has at most one run at a time, so the key identifies it.
+  public struct Run: Equatable, Sendable {
+    /// The key without its prefix. It is valid UTF-8, not empty, and contains no NUL.
+    public let key: Bytes
+    /// The desired value, or nil for a deletion.
+    public let value: Bytes?
+  }
+
+  public enum RunResult: Equatable, Sendable {
+    /// The output is the new actual value. A deletion's output is ignored.
+    case succeeded(output: Bytes)
+    case failed(reason: String)
+  }
+
+  /// An error that no retry can fix.
+  public enum Failure: Equatable, Sendable {
+    public enum Access: Sendable { case read, write }
+
+    case permissionDenied(Access, prefix: Bytes)
+    /// The store's `key` binds the actual prefix to a different desired prefix.
+    case boundToOtherPrefix(desired: Bytes, key: Bytes)
+  }
+
+  public enum Event: CoreEvent, Sendable {
+    case tick
+    /// Cancels all runs, gives up leadership and ends with the effect `stopped`.
+    case stop
+    case store(StoreEvent)
+    /// Every started run reports this exactly once, even if it was cancelled.
+    case finished(key: Bytes, RunResult)
+  }
+
+  public enum Effect: Equatable, Sendable {
+    case store(StoreEffect)
+    case start(Run)
+    /// Ends the key's run within `cancellationGrace`.
+    case cancel(key: Bytes)
+    case wake(Instant)
+    case note(Note)
+    /// The last effect. `error` is nil if `stop` caused it.
+    case stopped(error: Failure?)
+  }
+
+  /// The maximum size of an actual value. It leaves room for the rest of a transaction within the
+  /// store's default request limit.
+  public static let outputBytesMax = 1 << 20
+  /// The time that a cancelled run has to end.
+  public static let cancellationGrace = Duration.seconds(1)
+
+  /// The watched prefixes. The raw value is the informer's index in the work queue.
+  enum Source: Int, CaseIterable {
+    case desired, actual, markers, candidates
+
+    /// The prefixes that only the leader watches.
+    static let ofLeader: [Source] = [.desired, .actual, .markers]
+  }
+
+  /// The purpose of a request in flight.
+  enum Request: Equatable {
+    case grant(sentAt: Instant)
+    case keepAlive(lease: Int64, sentAt: Instant)
+    case campaign(lease: Int64)
+    case list(Source)
+    /// The transaction of the key's job.
+    case write(key: Bytes)
+    case revoke
+  }
+
+  private enum Phase: Equatable {
+    case running
+    case cancelling(until: Instant)
+    case revoking
+    case stopped
+  }
+
+  let configuration: Configuration
+  let election: ElectionKeys
+  var random: PRNG
+  var now = Instant(nanoseconds: 0)
+  var counters = ReconcilerStatus.Counters()
+
+  var lease: SessionLease
+  /// The time until which runs may go on without another lease renewal.
+  var leaseDeadline: Instant?
+  var candidacy = Candidacy.none(retryAt: nil)
+  var term = Term.standby
+  var caches: [Source: PrefixCache] = [:]
+
+  var queue = WorkQueue<Bytes>(
+    informers: Source.ofLeader.count,
+    backoff: Backoff(first: .milliseconds(100), longest: .seconds(30)))
+  var backlog = Backlog()
+  var jobs: [Bytes: Job] = [:]
+  /// The actual values that this process wrote and has not yet seen in its watch.
+  var ownWrites: [Bytes: Bytes] = [:]
+  /// The keys whose marker a transaction with an unknown outcome may delete at any time.
+  var uncertainMarkers: Set<Bytes> = []
+  var failingKeys: Set<Bytes> = []
+  var skippedKeys: Set<Bytes> = []
+
+  var requests: [StoreCallID: Request] = [:]
+  private var lastID: UInt64 = 0
+  private var phase = Phase.running
+  private var fatalFailure: Failure?
+  private var pendingEffects: [Effect] = []
+
+  public init(_ configuration: Configuration) {
+    precondition(configuration.concurrency > 0, "at least one key is processed at a time")
+    self.configuration = configuration
+    election = ElectionKeys(prefix: configuration.keys.election)
+    random = PRNG(seed: configuration.entropy)
+    lease = SessionLease(seconds: configuration.leaseSeconds)
+  }
+
+  var isRunning: Bool { phase == .running }
+
+  public mutating func step(_ events: [Event], at moment: Moment, into effects: inout [Effect]) {
+    guard phase != .stopped else { return }
+    now = moment.instant
+    // After a pause, the events may be older than the loss of leadership.
+    updateLeadership()
+    for event in events where phase != .stopped {
+      switch event {
+      case .tick: break
+      case .stop: stop(error: nil)
+      case .store(.answered(let id, let result)): handle(result, of: id)
+      case .store(.delivered(let watch, let delivery)): handle(delivery, of: watch)
+      case .finished(let key, let result): runFinished(key, result)
+      }
+    }
+    if isRunning {
+      maintainCandidacy()
+      retryLists()
+      updateLeadership()
+      cancelTimedOutRuns()
+      startJobs()
+    }
+    continueStopping()
+    if let nextDue { emit(.wake(nextDue)) }
+    effects += pendingEffects
+    pendingEffects.removeAll(keepingCapacity: true)
+  }
+
+  private var nextDue: Instant? {
+    switch phase {
+    case .running:
+      var times = [lease.nextDue, queue.nextDue, term == .standby ? nil : leaseDeadline]
+      if case .none(let retryAt) = candidacy, lease.id != nil { times.append(retryAt) }
+      times += caches.values.map(\.informer.nextDue) + jobs.values.map(\.deadline)
+      return times.compactMap(\.self).min()
+    case .cancelling(let until): return until
+    case .revoking, .stopped: return nil
+    }
+  }
+
+  private mutating func handle(_ result: StoreResult, of id: StoreCallID) {
+    switch requests.removeValue(forKey: id) {
+    case .grant(let sentAt): leaseGranted(result, sentAt: sentAt)
+    case .keepAlive(let lease, let sentAt): leaseRenewed(lease, result, sentAt: sentAt)
+    case .campaign(let lease): campaigned(result, lease: lease)
+    case .list(let source): pageReceived(result, of: source)
+    case .write(let key): writeCompleted(key, result)
+    case .revoke: finishStopping()
+    case nil: break
+    }
+  }
+
+  // MARK: - Stopping
+
+  mutating func stop(error: Failure?) {
+    guard isRunning else { return }
+    fatalFailure = error
+    phase = .cancelling(until: now + Self.cancellationGrace * 3)
+    stepDown(because: "shutting down")
+    dropCache(.candidates)
+  }
+
+  /// Revokes the lease after the runs have ended, so that the next leader's runs do not overlap.
+  private mutating func continueStopping() {
+    guard case .cancelling(let until) = phase, jobs.isEmpty || until <= now else { return }
+    guard let id = lease.id else { return finishStopping() }
+    phase = .revoking
+    send(.leaseRevoke(id: id), for: .revoke)
+  }
+
+  private mutating func finishStopping() {
+    phase = .stopped
+    emit(.stopped(error: fatalFailure))
+  }
+
+  /// Stops if the store denied access. A copy that cannot work must not keep the leadership.
+  mutating func stopIfDenied(_ status: EtcdStatus?, to action: Failure.Access, _ prefix: Bytes) {
+    guard status?.code == EtcdStatus.permissionDenied.code else { return }
+    stop(error: .permissionDenied(action, prefix: prefix))
+  }
+
+  // MARK: - Effects
+
+  mutating func emit(_ effect: Effect) { pendingEffects.append(effect) }
+
+  mutating func warn(_ text: String, _ fields: [[String]]) {
+    emit(.note(Note(isWarning: true, text: text, fields: fields)))
+  }
+
+  mutating func nextID() -> UInt64 {
+    lastID += 1
+    return lastID
+  }
+
+  mutating func send(_ call: StoreCall, for request: Request) {
+    let id = StoreCallID(nextID())
+    requests[id] = request
+    emit(.store(.call(id, call)))
+  }
+}
+
+extension StoreResult {
+  /// The status with which the store rejected the request.
+  var rejection: EtcdStatus? {
+    if case .refused(let status) = self { status } else { nil }
+  }
+
+  /// The reason for a failed request, for the log.
+  var failureReason: String { rejection?.text ?? "no response from the store" }
+}

@@ -1,0 +1,75 @@
+public import Base
+
+/// The prefixes of one reconciler.
+///
+///     DESIRED<key>                           the input, which others write
+///     ACTUAL<key>                            the output
+///     /reconcilers/<ACTUAL>/desired          the desired prefix of this actual prefix
+///     /reconcilers/<ACTUAL>/election/<lease> one key for each running copy
+///     /reconcilers/<ACTUAL>/keys/<key>       a marker from the first run to the deletion
+///
+/// The state prefix is derived from the percent-encoded actual prefix, so all processes that write
+/// the same actual prefix join the same election.
+public struct ReconcilerKeys: Sendable {
+  /// The reason why a pair of prefixes is invalid.
+  public enum Failure: Error, Equatable, CustomStringConvertible {
+    case empty
+    case overlapping(desired: String, actual: String)
+    case reserved(String, overlaps: String)
+
+    public var description: String {
+      switch self {
+      case .empty: "a desired and an actual prefix are required, and neither may be empty"
+      case .overlapping(let desired, let actual):
+        "the desired prefix \(GoText.quoted(desired)) and the actual prefix "
+          + "\(GoText.quoted(actual)) overlap: neither may start with the other"
+      case .reserved(let prefix, let reserved):
+        "the prefix \(GoText.quoted(prefix)) overlaps \(reserved), which Keelson uses: "
+          + "choose another one"
+      }
+    }
+  }
+
+  public let desired: Bytes
+  public let actual: Bytes
+  /// The prefix of the reconciler's own state.
+  public let state: Bytes
+
+  /// The maximum length of a key without its prefix.
+  public static let keyBytesMax = 4096
+
+  public init(desired: String, actual: String) throws(Failure) {
+    if desired.isEmpty || actual.isEmpty { throw .empty }
+    if Self.overlap(desired, actual) { throw .overlapping(desired: desired, actual: actual) }
+    // A reconciler deletes every actual key that is not desired, which would destroy these.
+    let reserved =
+      [(desired, "/reconcilers/")]
+      + ["/reconcilers/", "/registry/", "/election/"].map { (actual, $0) }
+    for (prefix, other) in reserved where Self.overlap(prefix, other) {
+      throw .reserved(prefix, overlaps: other)
+    }
+    self.desired = Bytes(desired)
+    self.actual = Bytes(actual)
+    state = Bytes("/reconcilers/\(actual.utf8.map(Self.percentEncoded).joined())/")
+  }
+
+  var binding: Bytes { Bytes(joining: [state, "desired"]) }
+  var election: Bytes { Bytes(joining: [state, "election/"]) }
+  var markers: Bytes { Bytes(joining: [state, "keys/"]) }
+
+  /// Returns whether a key can be passed unchanged in a `String` and an environment variable. An
+  /// empty key is refused, because a script would then act on `directory/$KEY` as a whole.
+  static func isSupported(_ key: Bytes) -> Bool {
+    (1...keyBytesMax).contains(key.count) && key.firstOffset { $0 == 0 } == nil && key.utf8 != nil
+  }
+
+  private static func overlap(_ first: String, _ second: String) -> Bool {
+    first.utf8.starts(with: second.utf8) || second.utf8.starts(with: first.utf8)
+  }
+
+  private static func percentEncoded(_ byte: UInt8) -> String {
+    let character = Character(Unicode.Scalar(byte))
+    let isPlain = character.isLetter || character.isNumber || "-._".utf8.contains(byte)
+    return byte < 0x80 && isPlain ? String(character) : "%" + Hex.encode(Bytes([byte])).uppercased()
+  }
+}

@@ -1,0 +1,264 @@
+import Base
+import KeelsonReconcilerCore
+import Testing
+
+@Suite struct `A prefix reconciler` {
+  private let simulation: Simulation
+  private let leader: Simulation.Copy
+
+  /// Starts with the keys `a` and `b` reconciled by one copy.
+  init() throws {
+    simulation = try Simulation()
+    simulation.configuration.concurrency = 2
+    simulation.desire("a", "x")
+    simulation.desire("b", "y")
+    leader = simulation.start()
+    simulation.run()
+    #expect(simulation.log == ["a=x", "b=y"])
+    #expect(simulation.actual == ["a": "X", "b": "Y"])
+    simulation.log = []
+  }
+
+  @Test func `runs a change and a deletion once each`() {
+    simulation.desire("a", "z")
+    simulation.desire("b", nil)
+    simulation.run(seconds: 60)
+    #expect(simulation.log == ["a=z", "-b"])
+    #expect(simulation.actual == ["a": "Z"])
+    #expect(simulation.markers == ["a"])
+  }
+
+  @Test func `coalesces changes during a run, and drops the outdated output`() {
+    simulation.hangingKeys = ["a"]
+    for value in ["1", "2", "3", "4"] {
+      simulation.desire("a", value)
+      simulation.run()
+    }
+    simulation.hangingKeys = []
+    simulation.run()
+    #expect(simulation.log == ["a=1", "a=4"])
+    #expect(leader.core.status.counters.writes == 3)
+  }
+
+  @Test func `guards a write against a change that it has not seen yet`() {
+    simulation.desire("a", "1")
+    simulation.step()
+    simulation.deliversWatchEvents = false
+    simulation.desire("a", "2")
+    simulation.run(seconds: 0.15)
+    #expect(leader.core.status.counters.conflicts == 1)
+    #expect(simulation.actual["a"] == "X")
+  }
+
+  @Test(arguments: ["z", nil])
+  func `retries a failing key with backoff while others proceed`(value: String?) {
+    simulation.failingKeys = ["a"]
+    simulation.desire("a", value)
+    simulation.desire("c", "w")
+    simulation.run(seconds: 20)
+    #expect(simulation.actual == ["a": "X", "b": "Y", "c": "W"])
+    // The delays double from 100 ms, with up to 50 % of jitter.
+    #expect((7...9).contains(simulation.log.count { $0 != "c=w" }))
+    #expect(leader.core.status.failingKeys == 1)
+    simulation.failingKeys = []
+    simulation.run(seconds: 31)
+    #expect(simulation.actual["a"] == value?.uppercased())
+    #expect(leader.core.status.failingKeys == 0)
+  }
+
+  @Test func `cancels a run at the timeout and retries it`() {
+    simulation.hangingKeys = ["a"]
+    simulation.desire("a", "z")
+    simulation.run(seconds: 59)
+    #expect(simulation.log == ["a=z"])
+    simulation.run(seconds: 2)
+    #expect(simulation.log == ["a=z", "a=z"])
+    #expect(leader.core.status.counters.timedOutRuns == 1)
+  }
+
+  @Test func `fails a run whose output is too large`() {
+    simulation.desire("a", String(repeating: "x", count: PrefixReconciler.outputBytesMax + 1))
+    simulation.run(seconds: 0.15)
+    #expect(simulation.actual["a"] == "X")
+    #expect(leader.core.status.counters.failedRuns == 1)
+  }
+
+  @Test func `restores actual keys that another client changed, deleted or added`() {
+    simulation.store.set("/a/a", "other")
+    simulation.store.set("/a/b", nil)
+    simulation.store.set("/a/c", "other")
+    simulation.run()
+    #expect(simulation.log == ["a=x", "b=y", "-c"])
+    #expect(simulation.actual == ["a": "X", "b": "Y"])
+  }
+
+  @Test func `after a restart runs changed keys first, and rewrites no unchanged value`() {
+    simulation.kill(leader)
+    simulation.desire("b", "z")
+    simulation.configuration.concurrency = 1
+    let successor = simulation.start()
+    simulation.run(seconds: 5)
+    #expect(simulation.log == ["b=z", "a=x"])
+    #expect(successor.core.status.counters.writes == 1)
+  }
+
+  @Test func `deletes a key whose run never reported before a crash`() {
+    simulation.hangingKeys = ["c"]
+    simulation.desire("c", "z")
+    simulation.run()
+    simulation.kill(leader)
+    simulation.hangingKeys = []
+    simulation.desire("c", nil)
+    simulation.start()
+    simulation.run(seconds: 5)
+    #expect(simulation.log.filter { $0.contains("c") } == ["c=z", "-c"])
+  }
+
+  @Test func `after a compaction runs only the keys that changed`() {
+    simulation.desire("b", nil)
+    simulation.desire("c", "z")
+    simulation.store.compacted = simulation.store.revision
+    simulation.run()
+    #expect(simulation.log == ["-b", "c=z"])
+  }
+
+  @Test func `hands over at once when it is stopped`() {
+    let standby = simulation.start()
+    simulation.hangingKeys = ["a"]
+    simulation.desire("a", "z")
+    simulation.run()
+    #expect(!standby.core.status.isLeader)
+    leader.events.append(.stop)
+    simulation.run(seconds: 0.25)
+    #expect(leader.hasStopped && leader.failure == nil && leader.runs.isEmpty)
+    #expect(standby.core.status.isLeader)
+  }
+
+  @Test func `cancels its runs before its lease expires when it is cut off`() {
+    simulation.hangingKeys = ["a"]
+    simulation.desire("a", "z")
+    simulation.run()
+    leader.isIsolated = true
+    for _ in 0..<100 where !leader.runs.isEmpty { simulation.step() }
+    // A program may need the grace period of a second to end.
+    simulation.run(seconds: 0.9)
+    #expect(leader.runs.isEmpty)
+    #expect(leader.core.status.notReadyReason != nil)
+    #expect(simulation.store.values("/reconcilers/%2Fa%2F/election/").count == 1)
+  }
+
+  @Test func `is fenced when its lease is revoked without its knowledge`() {
+    // The next renewal must come after the write.
+    simulation.run(seconds: 0.25)
+    simulation.desire("a", "z")
+    simulation.step()
+    simulation.deliversWatchEvents = false
+    simulation.store.revoke(1)
+    simulation.run(seconds: 0.1)
+    #expect(leader.core.status.counters.fencedWrites == 1)
+    #expect(simulation.actual["a"] == "X")
+  }
+
+  @Test func `skips keys that a program cannot be given`() {
+    for key: [UInt8] in [[], [0x61, 0], [0xFF], Array(repeating: 0x61, count: 4097)] {
+      simulation.store.set(Bytes(Array("/d/".utf8) + key), "x")
+    }
+    simulation.run()
+    #expect(simulation.log == [])
+    #expect(leader.core.status.skippedKeys == 4)
+  }
+
+  @Test func `runs unchanged keys at the resync interval`() {
+    simulation.kill(leader)
+    simulation.store.revoke(1)
+    simulation.configuration.resync = .seconds(10)
+    simulation.start()
+    simulation.run(seconds: 25)
+    #expect(simulation.log.count { $0 == "a=x" } == 3)
+  }
+
+  @Test func `refuses another desired prefix for the same actual prefix`() throws {
+    simulation.configuration = PrefixReconciler.Configuration(
+      keys: try ReconcilerKeys(desired: "/typo/", actual: "/a/"), identity: "other", entropy: 2)
+    let other = simulation.start()
+    simulation.run()
+    #expect(
+      other.failure == .boundToOtherPrefix(desired: "/d/", key: "/reconcilers/%2Fa%2F/desired"))
+  }
+
+  @Test func `stops and leaves the election when a list is denied`() {
+    simulation.store.deniedPrefix = "/d/"
+    simulation.store.revoke(1)
+    simulation.run(seconds: 2)
+    #expect(leader.failure == .permissionDenied(.read, prefix: "/d/"))
+    #expect(simulation.store.values("/reconcilers/%2Fa%2F/election/").isEmpty)
+  }
+}
+
+@Suite struct `A reconciler's prefixes` {
+  @Test(arguments: [
+    ("", "/a/"), ("/d/", ""), ("/d/", "/d/"), ("/d/", "/d/a/"), ("/app", "/a"), ("/d", "/d\u{301}"),
+    ("d/", "/"), ("/rec", "a/"), ("/d/", "/registry/pods/"),
+  ])
+  func `may not be empty, overlap or be reserved`(desired: String, actual: String) {
+    #expect(throws: ReconcilerKeys.Failure.self) {
+      try ReconcilerKeys(desired: desired, actual: actual)
+    }
+  }
+
+  @Test func `give each actual prefix its own state`() throws {
+    let keys = try ReconcilerKeys(desired: "/registry/pods/", actual: "/a-1/é %2F")
+    #expect(keys.state == "/reconcilers/%2Fa-1%2F%C3%A9%20%252F/")
+  }
+}
+
+@Suite struct `Reconcilers under random faults` {
+  /// `Simulation` checks safety at each step, and this test checks convergence.
+  @Test(arguments: UInt64(1)...60)
+  func converge(seed: UInt64) throws {
+    let simulation = try Simulation(seed: seed)
+    simulation.configuration.concurrency = 1 + Int(seed % 4)
+    (simulation.delays, simulation.faults) = (Ratio(seed % 3, in: 4), Ratio(1, in: 12))
+    simulation.start()
+    simulation.start()
+    for _ in 0..<1200 {
+      disturb(simulation)
+      simulation.step()
+    }
+    #expect(simulation.log.count > 20)
+    simulation.faults = .never
+    for copy in simulation.copies { (copy.isPaused, copy.isIsolated) = (false, false) }
+    // Both copies may have been told to stop.
+    simulation.start()
+    simulation.run(seconds: 45)
+    let desired = simulation.store.values("/d/")
+    #expect(simulation.actual == desired.mapValues { $0.uppercased() })
+    #expect(simulation.markers == Set(desired.keys))
+    #expect(simulation.resources == Set(desired.keys))
+    simulation.log = []
+    simulation.run(seconds: 35)
+    #expect(simulation.log == [], "nothing runs after convergence")
+  }
+
+  private func disturb(_ simulation: Simulation) {
+    let key = "k\(simulation.random.below(8))"
+    let value = simulation.random.chance(Ratio(2, in: 5)) ? nil : "v\(simulation.random.below(3))"
+    let copy = simulation.copies[simulation.random.below(simulation.copies.count)]
+    if copy.hasStopped {
+      simulation.kill(copy)
+      simulation.start()
+    }
+    switch simulation.random.below(400) {
+    case 0..<80: simulation.desire(key, value)
+    case 80..<88: simulation.store.set(Bytes("/a/" + key), value)
+    case 88..<92: simulation.store.compacted = simulation.store.revision
+    case 92: copy.hasStopped = true
+    case 93: copy.events.append(.stop)
+    case 94: simulation.pause(copy)
+    case 95: copy.isIsolated = true
+    case 96..<108: (copy.isPaused, copy.isIsolated) = (false, false)
+    default: break
+    }
+    if copy.hasStopped { copy.runs = [:] }
+  }
+}

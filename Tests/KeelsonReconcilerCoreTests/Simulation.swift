@@ -1,0 +1,193 @@
+import Base
+import EtcdAPI
+import KeelsonReconcilerCore
+import Testing
+
+/// Copies of a reconciler on a model store. Its program prints the desired value in upper case.
+/// Every step checks the safety properties.
+final class Simulation {
+  final class Copy {
+    var core: PrefixReconciler
+    var events: [PrefixReconciler.Event] = [.tick]
+    var wakeAt: Instant?
+    /// The next revision of each watch.
+    var watches: [StoreWatchID: (request: WatchCreateRequest, next: Int64)] = [:]
+    var runs: [Bytes: (value: Bytes?, isCancelled: Bool)] = [:]
+    /// A paused copy receives no events, and an isolated one no responses.
+    var isPaused = false
+    var isIsolated = false
+    var hasStopped = false
+    var failure: PrefixReconciler.Failure?
+
+    init(_ core: PrefixReconciler) {
+      self.core = core
+    }
+  }
+
+  var store = ModelStore()
+  var configuration: PrefixReconciler.Configuration
+  var random: PRNG
+  private(set) var copies: [Copy] = []
+  private(set) var now = Instant(nanoseconds: 0)
+  /// The started runs, as `key=value` or `-key`.
+  var log: [String] = []
+  /// The keys for which the program has created something and not yet deleted it.
+  private(set) var resources: Set<String> = []
+  var failingKeys: Set<String> = []
+  /// The runs of these keys end only when they are cancelled.
+  var hangingKeys: Set<String> = []
+  var deliversWatchEvents = true
+  /// The probability that a request, a watch or a run is delayed in a step.
+  var delays = Ratio.never
+  /// The probability that a run fails, or that a request times out and may be applied later.
+  var faults = Ratio.never
+  private var requests: [(copy: Copy, id: StoreCallID?, call: StoreCall)] = []
+
+  static let stepDuration = Duration.milliseconds(50)
+
+  init(seed: UInt64 = 1) throws {
+    random = PRNG(seed: seed)
+    configuration = PrefixReconciler.Configuration(
+      keys: try ReconcilerKeys(desired: "/d/", actual: "/a/"), identity: "copy", entropy: seed)
+    configuration.leaseSeconds = 3
+  }
+
+  var actual: [String: String] { store.values("/a/") }
+  var markers: Set<String> { Set(store.values("/reconcilers/%2Fa%2F/keys/").keys) }
+
+  func desire(_ key: String, _ value: String?) { store.set(Bytes("/d/" + key), value) }
+
+  @discardableResult
+  func start() -> Copy {
+    copies.append(Copy(PrefixReconciler(configuration)))
+    return copies[copies.count - 1]
+  }
+
+  /// The copy's requests in flight may still be applied.
+  func kill(_ copy: Copy) { copies.removeAll { $0 === copy } }
+
+  func run(seconds: Double = 1) {
+    for _ in 0..<Int(seconds * 20) { step() }
+  }
+
+  func step() {
+    now = now + Self.stepDuration
+    store.expireLeases(now: now)
+    serveRequests()
+    for copy in copies where !copy.isPaused && !copy.hasStopped {
+      if deliversWatchEvents, !copy.isIsolated { deliverWatchEvents(to: copy) }
+      finishRuns(of: copy)
+      if let due = copy.wakeAt, due <= now {
+        (copy.wakeAt, copy.events) = (nil, copy.events + [.tick])
+      }
+      guard !copy.events.isEmpty else { continue }
+      var effects: [PrefixReconciler.Effect] = []
+      let moment = Moment(instant: now, wall: WallTime(milliseconds: 0))
+      copy.core.step(copy.events, at: moment, into: &effects)
+      copy.events = []
+      for effect in effects { perform(effect, of: copy) }
+    }
+  }
+
+  private func perform(_ effect: PrefixReconciler.Effect, of copy: Copy) {
+    switch effect {
+    case .store(.call(let id, let call)): requests.append((copy, id, call))
+    case .store(.watch(let id, let request)): copy.watches[id] = (request, request.startRevision)
+    case .store(.cancelWatch(let id)): copy.watches[id] = nil
+    case .store(.requestProgress): Issue.record("etcd 3.4 may report progress too early")
+    case .start(let run):
+      let key = run.key.text
+      #expect(copy.runs[run.key] == nil, "a key runs once at a time")
+      #expect(copy.runs.count < configuration.concurrency)
+      #expect(markers.contains(key), "a run is recorded before it starts")
+      #expect(
+        copies.allSatisfy { $0 === copy || $0.isPaused || $0.runs.isEmpty },
+        "one copy runs programs at a time")
+      copy.runs[run.key] = (run.value, false)
+      log.append(run.value.map { "\(key)=\($0.text)" } ?? "-\(key)")
+      if run.value != nil { resources.insert(key) }
+    case .cancel(let key): copy.runs[key]?.isCancelled = true
+    case .wake(let due): copy.wakeAt = min(due, copy.wakeAt ?? due)
+    case .note: break
+    case .stopped(let failure): (copy.hasStopped, copy.failure) = (true, failure)
+    }
+  }
+
+  private func serveRequests() {
+    let pending = requests
+    requests = []
+    for (copy, id, call) in pending {
+      // A request that has timed out stays in flight for much longer.
+      if copy.isIsolated || random.chance(id == nil ? Ratio(19, in: 20) : delays) {
+        requests.append((copy, id, call))
+      } else if let id, random.chance(faults) {
+        copy.events.append(.store(.answered(id, .unknown)))
+        if random.chance(Ratio(1, in: 2)) {
+          _ = apply(call)
+        } else {
+          requests.append((copy, nil, call))
+        }
+      } else {
+        let result = apply(call)
+        if let id { copy.events.append(.store(.answered(id, result))) }
+      }
+    }
+  }
+
+  /// Applies a copy's request and checks its writes to the actual prefix.
+  private func apply(_ call: StoreCall) -> StoreResult {
+    let (count, before) = (store.history.count, store.pairs)
+    let result = store.apply(call, now: now)
+    for event in store.history[count...] {
+      guard let pair = event.kv, pair.key.hasPrefix("/a/"), case .txn(let request) = call else {
+        continue
+      }
+      let desired = before[Bytes("/d/" + pair.key.dropFirst(3).text)]?.value.text.uppercased()
+      #expect((event.type == .delete ? nil : pair.value.text) == desired, "no write is outdated")
+      #expect(before[pair.key]?.value != pair.value, "no write repeats the value")
+      let leader = before.values.filter { $0.lease != 0 }.min {
+        $0.createRevision < $1.createRevision
+      }
+      #expect(request.compare.first?.key == leader?.key, "only the leader writes")
+    }
+    return result
+  }
+
+  private func deliverWatchEvents(to copy: Copy) {
+    for (id, watch) in copy.watches.sorted(by: { $0.key < $1.key }) {
+      guard watch.next <= store.revision, !random.chance(delays) else { continue }
+      guard watch.next > store.compacted else {
+        copy.watches[id] = nil
+        copy.events.append(.store(.delivered(id, .compacted(oldest: store.compacted + 1))))
+        continue
+      }
+      let events = store.history.reversed().prefix { $0.kv?.modRevision ?? 0 >= watch.next }
+        .filter { $0.kv?.key.hasPrefix(watch.request.key) == true }
+      copy.watches[id]?.next = store.revision + 1
+      guard let revision = events.first?.kv?.modRevision else { continue }
+      copy.events.append(.store(.delivered(id, .events(revision: revision, events.reversed()))))
+    }
+  }
+
+  private func finishRuns(of copy: Copy) {
+    for (key, run) in copy.runs.sorted(by: { $0.key < $1.key }) {
+      guard run.isCancelled || !(hangingKeys.contains(key.text) || random.chance(delays)) else {
+        continue
+      }
+      copy.runs[key] = nil
+      if run.isCancelled || failingKeys.contains(key.text) || random.chance(faults) {
+        copy.events.append(.finished(key: key, .failed(reason: "exit status 1")))
+        continue
+      }
+      if run.value == nil { resources.remove(key.text) }
+      let output = Bytes(run.value?.text.uppercased() ?? "")
+      copy.events.append(.finished(key: key, .succeeded(output: output)))
+    }
+  }
+
+  /// Pauses a copy together with its programs, which fail when it resumes.
+  func pause(_ copy: Copy) {
+    copy.isPaused = true
+    for key in copy.runs.keys { copy.runs[key]?.isCancelled = true }
+  }
+}
