@@ -1538,12 +1538,13 @@ Cluster       Cluster* (up, init, join, certificates, upgrades)
 AddOns        Monitoring*  PromQL  Dashboard  Delivery* (registry, builds, pipelines, rollouts)
               Docker* (Compose, Swarm)  Mesos* (Marathon, offers)  AddOnBundles (the catalog)
 DataPlane     NodeAgent* (pods)  ImageStore*  NodeNetwork* (Services, DNS, Ingress, policies)
-ControlPlane  APIServer*  ReconcilerRuntime* (queues, elections)  Reconcilers (and the scheduler)
+ControlPlane  APIServer*  ReconcilerRuntime*  Reconcilers (and the scheduler)
               Registry (writes as transactions)  ObjectRules (defaults, validation)
               ReconcilerKit (views, plans, admission)
-Kubernetes    Objects  Schemas (CRDs, managed fields, tables)  CEL  Informers
+Kubernetes    Objects  Schemas (CRDs, managed fields, tables)  CEL
               NetworkModel  PodHistory  KubeClient*
 Store         StoreServer*  StoreClient*  StoreCommands  KVStore  WAL  Raft  EtcdAPI
+              Informers (and queues, elections)  KeelsonStore  KeelsonReconciler* (the libraries)
 Runtime       EventLoop  Transport (HTTP and gRPC servers and clients)
 Protocols     HTTP  JSON (and YAML)  Protobuf  DNS  Deflate  Regex  Crypto  COpenSSL
 Base          Base (bytes, containers, time, IP, flags)  Linux  CLinux  Netlink
@@ -1852,8 +1853,13 @@ as damage.
 - An encrypted member holds all its data in memory. Others read it from their files, through the page cache.
 
 """#),
-  ManualPage(topic: "extending", title: "Adding a kind", text: #"""
-# Adding a kind
+  ManualPage(topic: "extending", title: "Extending Keelson", text: #"""
+# Extending Keelson
+
+A reconciler of your own needs no change to Keelson: see `keelson help own-reconcilers`. This page is about changing
+Keelson itself.
+
+## Adding a kind
 
 1. In `Sources/Kubernetes/Objects/schema/resources.txt`, put `kept` behind `namespaced` or `cluster` in the kind's row,
    and run `python3 Sources/Kubernetes/Objects/schema/generate.py`. Every type of Kubernetes 1.33 is in `types.txt`
@@ -1864,7 +1870,7 @@ as damage.
 3. If code must name it, add a line to `Kind.swift`. What acts on it is a `Reconciler`: a folder under
    `Sources/ControlPlane/Reconcilers` and a row in `ReconcilerTable.swift`.
 
-# Adding a part that decides
+## Adding a part that decides
 
 Write it as a `Core` (`Sources/Base/Base/Environment/Core.swift`): a value that takes events and returns effects. Its shell
 hands it to a `CoreHost`, carries out the effects, and tells it what came of them:
@@ -1882,15 +1888,18 @@ host.take(.visitor("Ada"))
 
 `Tests/EventLoopTests/CoreHostTests.swift` has a whole one. What speaks with the store adds a `StoreCaller` in the same way.
 
-# Adding a page to this manual
+## Adding a page to this manual
 
 Write `Sources/Programs/Manual/Pages/TOPIC.md`, link it from the README, and run
 `python3 Sources/Programs/Manual/generate.py`. `keelson help TOPIC` then prints it.
 
-# Releasing
+## Releasing
 
 Raise the patch number in `Sources/Base/Base/ProductVersion.swift`, and run `.ci/whole`. Raise the minor number only if hosts of
 older versions may be refused: see `keelson help upgrades`.
+
+Tag the commit with the version, such as `git tag 0.1.4`: Swift packages find the libraries by that tag. The public declarations
+of `KeelsonStore` and `KeelsonReconciler` must stay source-compatible, and may not name a type of another module.
 
 """#),
   ManualPage(topic: "fairness", title: "Fairness", text: #"""
@@ -3848,6 +3857,152 @@ its scheduler fleet for it. That is why Keelson's core speaks its API. `keelson 
 and rkt's own images do not run.
 
 """#),
+  ManualPage(topic: "own-reconcilers", title: "Your own reconcilers", text: #"""
+# Your own reconcilers
+
+`keelson reconcile` runs a program for each key under a desired prefix, and stores the program's output under an actual
+prefix. It finds the store as `keelson store get` does, and it works with etcd too.
+
+```sh
+keelson store up
+keelson reconcile --desired /desired/ --actual /actual/ -- tr a-z A-Z &
+keelson store put /desired/greeting hello
+keelson store get /actual/greeting        # HELLO
+```
+
+Start more copies, on any host, for high availability. Copies with the same actual prefix elect one leader, and only the
+leader runs programs. `Fixtures/reconcilers/files.sh` is a complete example.
+
+## The program
+
+| | |
+|---|---|
+| `RECONCILE_KEY` | the key without the prefix. Check it before you use it in a path: it may contain `/` and `..` |
+| `RECONCILE_EVENT` | `put` or `delete` |
+| standard input | the desired value; empty for a deletion. The program need not read it |
+| standard output | the actual value, byte for byte, with any final newline; at most 1 MiB; ignored for a deletion |
+| standard error | goes to the reconciler's standard error |
+| exit status 0 | Keelson writes the actual value if it differs, or deletes the actual key |
+| any other status | the actual key stays as it is. The key is retried after 100 ms, doubling up to 30 s, or at its next change |
+
+The program is started directly, without a shell, in its own process group. A run ends when the program has exited and its
+standard output is closed, so redirect the output of any process that it leaves running. At the timeout, on shutdown and on loss
+of leadership the group gets SIGTERM, and SIGKILL at most one second later.
+
+The program must be idempotent: it runs at least once for the latest state of each key, and often more than once.
+
+| event | result |
+|---|---|
+| a key changes while its program runs | the output is discarded, and the program runs once more with the latest value |
+| a key is deleted and created again before it runs | only `put` runs |
+| a restart or a new leader | `put` runs for every key, so a new program or host takes effect. Unchanged keys run last |
+| a key was deleted while no copy ran | `delete` runs, even if the key's `put` never finished |
+| another client changes or deletes an actual key | `put` runs, and restores it |
+| an actual key has no desired key | `delete` runs, and **the key is deleted**: give each reconciler its own actual prefix |
+| a watch was compacted | the prefix is listed again, and only changed keys run |
+
+## Flags
+
+| flag | default | |
+|---|---|---|
+| `--desired`, `--actual` | | plain prefixes, so end them with `/`. They may not be empty or overlap |
+| `--concurrency` | 8 | keys in progress; one key never runs twice at once |
+| `--timeout` | 1m | time limit of one run |
+| `--lease-duration` | 10s | time until a standby replaces a crashed leader; at least 3s. After SIGTERM it takes over at once |
+| `--resync` | off | interval at which unchanged keys run again, to correct drift outside the store |
+| `--metrics-address` | 127.0.0.1:10270 | if the default port is in use, a free one is chosen and logged |
+
+`--endpoints`, `--cacert`, `--cert`, `--key`, `--user` and `--password` and their variables are those of `keelson store`.
+The reconciler waits for a store that is down. It exits with
+status 1 if the store denies access, and with 2 for invalid arguments.
+
+The metrics port serves `/healthz`, `/readyz` and `/metrics`. A copy is ready while it is a standby, or a leader that has listed
+the prefixes. Metric names start with `keelson_reconcile_`; alert on `failing_keys`, `skipped_keys` and the sum of `leader`.
+
+## Fencing and state
+
+Each write is a transaction that succeeds only if the copy's election key still has its create revision and the desired key
+has not changed. So a former leader writes nothing, however long it was paused. A leader that cannot renew its lease stops its
+programs before the lease expires.
+
+The state is under `/reconcilers/` and the percent-encoded actual prefix, such as `/reconcilers/%2Factual%2F/`:
+
+| key | |
+|---|---|
+| `election/LEASE` | one for each copy, with its host name and pid; the oldest leads |
+| `keys/KEY` | exists from before the key's first run until its deletion has succeeded |
+| `desired` | the desired prefix. A copy with a different one exits, because it would delete every key |
+
+## A certificate for one reconciler
+
+```sh
+keelson certs issue greeter --desired /desired/ --actual /actual/
+KEELSON_DIR=./greeter keelson reconcile --desired /desired/ --actual /actual/ -- tr a-z A-Z
+```
+
+This adds the certificate role `reconciler:greeter`, which may read the desired prefix, and read and write the actual prefix
+and its state. With users and passwords, grant the same three prefixes. The directory `greeter` (or `--out`) gets the
+certificate, its key, the CA and a `client.json`. On another host, also give `--endpoints`.
+
+The certificate is valid for as long as the cluster's own, a year by default. Run the command again to renew it, and after each
+step of a CA rollover. To revoke access, remove the role (`keelson help roles`).
+
+## In Swift
+
+The package has two library products. They need Linux, Swift 6.3 and `libssl-dev`. A release's git tag is its version.
+
+```swift
+dependencies: [.package(url: "URL/keelson.git", from: "0.1.4")],
+targets: [.executableTarget(name: "greeter", dependencies: [.product(name: "KeelsonReconciler", package: "keelson")])]
+```
+
+`KeelsonReconciler` is the implementation of `keelson reconcile`, with two methods in place of the program:
+
+```swift
+import KeelsonReconciler
+
+@main struct Greeter: Reconciler {
+  static func main() { Greeter().runAsCommand() }   // takes the flags above
+
+  func reconcile(key: String, desired: [UInt8]) async throws -> [UInt8] { Array("hello ".utf8) + desired }
+  func delete(key: String) async throws {}
+}
+```
+
+A thrown error is a failed run. The task is cancelled when a program would get SIGTERM. A unit test calls the two methods, and
+needs no store. Within a larger program, call `run(ReconcilerOptions(desired:actual:), on: store)` and cancel its task to stop.
+`Fixtures/reconcilers/swift` is a complete package with tests.
+
+`KeelsonStore` is the client. `KeelsonReconciler` includes it.
+
+```swift
+import KeelsonStore
+
+let store = try await Store()   // or Store(Store.Options(endpoints: ["10.0.0.1:2379"]))
+try await store.put("/jobs/a", Array("new".utf8))
+let (entries, revision) = try await store.list(prefix: "/jobs/")
+for try await change in store.watch(prefix: "/jobs/", after: revision) { print(change) }
+```
+
+| `Store` | |
+|---|---|
+| `get`, `list(prefix:)` | linearizable reads; a list is read in pages, all at one revision |
+| `put`, `delete`, `transaction(if:then:)` | writes; a transaction returns nil if a condition does not hold |
+| `watch(prefix:after:)` | every change in order, across reconnections; throws `compacted` if it falls behind the history |
+| `grantLease`, `keepAlive`, `revoke` | leases |
+| `Store.Failure` | the only error. After the kind `unavailable`, a write may or may not have been applied |
+
+## Limits
+
+- After the prefix, a key must be 1 to 4,096 bytes of UTF-8 without NUL. Other keys are skipped with a warning.
+- The actual prefix may not overlap `/registry/` or `/election/`, and neither prefix may overlap `/reconcilers/`.
+- The leader holds both prefixes in memory. A key that always changes faster than its program runs gets no actual value.
+- Only writes to the store are fenced. The programs of a paused leader keep running until it resumes. If the reconciler is killed
+  with SIGKILL, its programs are killed too, but their children are not.
+- Swift code that ignores cancellation keeps its key and one of the `--concurrency` slots until it returns.
+- Keelson's internal modules have short names, such as `Crypto` and `JSON`. If another dependency uses one, set `moduleAliases`.
+
+"""#),
   ManualPage(topic: "page", title: "The page", text: #"""
 # The page
 
@@ -4659,6 +4814,12 @@ long as it has these pods. Only the public `kube-root-ca.crt` stays granted unti
 
 Roles hold for every key, range end, branch of a transaction, previous value, lease and watch. They are enforced
 while a request is applied, on every member alike.
+
+## A role for your own reconciler
+
+`keelson certs issue NAME --desired PREFIX --actual PREFIX` adds the role `reconciler:NAME` and issues a certificate for it
+(`keelson help own-reconcilers`). `keelson up`, `keelson store up` and upgrades keep the roles that you have added. To revoke
+the access, `apply` the roles without that one.
 
 ## A port for nodes
 
