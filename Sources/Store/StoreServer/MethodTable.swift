@@ -7,7 +7,7 @@ public enum StoreCall: Hashable, Sendable {
   /// The core serves it.
   case core(Method)
   /// grpc.health.v1.Health: answered from what the server knows.
-  case healthCheck
+  case healthCheck, healthWatch
   /// No such method here; the stream ends with this status.
   case unimplemented(EtcdStatus)
 }
@@ -85,5 +85,6 @@ public struct MethodTable: Sendable {
     .certificateRolesApply: .core(.certificateRolesApply),
     .importApply: .core(.importApply),
     .healthCheck: .healthCheck,
+    .healthWatch: .healthWatch,
   ]
 }

@@ -1,5 +1,6 @@
 import Base
 import EtcdAPI
+import HTTP
 import KVStore
 import StoreServerCore
 import Transport
@@ -9,9 +10,12 @@ import Transport
 /// The reads go to the core as a client's would, from a connection that no client has.
 struct ProbeDesk {
   enum Asker {
-    case page(HTTPStreamID)
-    /// A call of grpc.health.v1.
+    /// An HTTP request, and the CORS headers of its response.
+    case page(HTTPStreamID, cors: HeaderFields)
+    /// A call of `grpc.health.v1.Health/Check`.
     case call(HTTPStreamID)
+    /// All calls of `grpc.health.v1.Health/Watch`.
+    case watches
   }
 
   struct Probe {

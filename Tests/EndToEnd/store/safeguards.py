@@ -135,7 +135,7 @@ class Restrictions(Case):
 
     def test_a_setting_that_cannot_be_enforced_is_refused(self):
         for variable in ["ETCD_CLIENT_CERT_AUTH=true", "ETCD_CLIENT_CRL_FILE=crl", "ETCD_PEER_CERT_ALLOWED_CN=a",
-                         "ETCD_HOST_WHITELIST=a.test", "ETCD_DISCOVERY_SRV=a.test"]:
+                         "ETCD_CORS=a.test", "ETCD_DISCOVERY_SRV=a.test"]:
             member = self.member("a", program=("env", variable, *SERVE))
             member.start([member])
             self.assertEqual(member.process.wait(10), 2)
@@ -152,7 +152,7 @@ class Restrictions(Case):
         (member,) = self.serving("a")
         member.kill()
         variables = ["ETCD_WAL_DIR=wal", "ETCD_PROXY=on", "ETCD_VERSION=3.5",
-                     "ETCD_HOST_WHITELIST=*", "ETCD_ROOT_PASSWORD=hidden"]
+                     "ETCD_ROOT_PASSWORD=hidden"]
         member.program = ("env", *variables, *SERVE)
         self.start([member])
         for variable in variables:

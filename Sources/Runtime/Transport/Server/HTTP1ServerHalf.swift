@@ -39,6 +39,7 @@ final class HTTP1ServerHalf {
     let keepAlive: Bool
     let isChunkable: Bool
     var body = Body.none
+    var isCancelledByEOF = false
 
     enum Body {
       case none
@@ -72,10 +73,17 @@ final class HTTP1ServerHalf {
     for event in events { waiting.append(event) }
     advance()
     switch state {
-    // A client may end its side and still read the answer.
-    case .answering: break
+    // A client may close its side and still read the response.
+    case .answering(let answer): if answer.isCancelledByEOF { connection.abort() }
     case .reading, .body, .closing: connection.close()
     }
+  }
+
+  func cancelOnEOF(_ stream: UInt32) {
+    guard var answer = answer(to: stream) else { return }
+    answer.isCancelledByEOF = true
+    state = .answering(answer)
+    if hasPeerClosed { connection.abort() }
   }
 
   private func advance() {

@@ -408,6 +408,13 @@ public final class HTTPServer {
     connections[stream.connection]?.switchProtocols(fields, on: stream.stream, to: delegate) == true
   }
 
+  /// Makes an HTTP/1.1 request end with `requestClosed` when the client closes its side of the
+  /// connection, as an HTTP/2 request does. A request that waits indefinitely needs this, because
+  /// a closed socket looks like a half-closed one until something is written to it.
+  public func cancelOnEOF(_ stream: HTTPStreamID) {
+    connections[stream.connection]?.cancelOnEOF(stream.stream)
+  }
+
   /// The head of a response whose body follows by `sendBody`.
   public func sendHead(_ status: StatusCode, _ fields: HeaderFields, on stream: HTTPStreamID) {
     connections[stream.connection]?.sendHead(status, fields, on: stream.stream)

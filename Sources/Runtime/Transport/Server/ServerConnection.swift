@@ -318,6 +318,10 @@ final class ServerConnection: Channel {
     }
   }
 
+  func cancelOnEOF(_ stream: UInt32) {
+    if case .http1(let half) = state { half.cancelOnEOF(stream) }
+  }
+
   func switchProtocols(
     _ fields: HeaderFields, on stream: UInt32, to delegate: any ChannelDelegate
   ) -> Bool {

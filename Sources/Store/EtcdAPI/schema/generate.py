@@ -326,15 +326,19 @@ class Schema:
             message.resolve(self)
 
 
+def method_case(package: str, service: str, name: str) -> str:
+    """The name of a method's case in MethodPath."""
+    words = name if package == "etcdserverpb" else service + name
+    return words[0].lower() + words[1:]
+
+
 def method_paths(services):
     cases, client, server = [], [], []
     for package, service, body in services:
         cases += ["", f"// {package}.{service}"]
         for method in body.split(", "):
             name, request, response = re.fullmatch(r"(\w+)\(([^)]*)\) -> (.*)", method).groups()
-            case = name[0].lower() + name[1:]
-            if package != "etcdserverpb":
-                case = service[0].lower() + service[1:] + name
+            case = method_case(package, service, name)
             cases += [f'case {case} = "/{package}.{service}/{name}"']
             if request.startswith("stream "):
                 client.append(case)
@@ -359,6 +363,43 @@ def message_types(messages):
     return out + ["]"]
 
 
+def gateway_schema(schema: Schema) -> list[str]:
+    """The tables from which the JSON gateway converts the messages of etcd's services."""
+    messages = {message.name: message for message in schema.messages}
+    used: list[str] = []
+    enums: list[Enum] = []
+
+    def index(items: list, item: object) -> int:
+        if item not in items:
+            items.append(item)
+        return items.index(item)
+
+    out = ["extension GatewaySchema {", "static let methodRows: [MethodRow] = ["]
+    for package, service, body in schema.services:
+        if package in ("keelsonpb", "grpc.health.v1"):
+            continue
+        for name, request, response in re.findall(r"(\w+)\((?:stream )?(\w+)\) -> (?:stream )?(\w+)", body):
+            case = method_case(package, service, name)
+            out += [f"(.{case}, {index(used, request)}, {index(used, response)}),"]
+    out += ["]", "", "static let fieldRows: [FieldRow] = ["]
+    # The list grows while it is read, until it has every nested message.
+    for number, name in enumerate(used):
+        out += [f"// {name}"] if messages[name].members else []
+        for member in messages[name].members:
+            for field in member.fields if isinstance(member, Oneof) else [member]:
+                kind = field.kind
+                if field.is_message:
+                    kind = f"message({index(used, kind)})"
+                elif field.is_enum:
+                    kind = f"enumeration({index(enums, schema.enums.get(f'{name}.{kind}') or schema.enums[kind])})"
+                label = "oneof" if isinstance(member, Oneof) else "repeated" if field.repeated else "single"
+                out += [f'({number}, "{field.proto}", {field.number}, .{kind}, .{label}),']
+    out += ["]", "", "static let enumRows: [EnumRow] = ["]
+    for number, item in enumerate(enums):
+        out += [f"// {item.name}"] + [f'({number}, "{name}", {value}),' for name, value in item.values]
+    return out + ["]", "", f"static let messageCount = {len(used)}", f"static let enumCount = {len(enums)}", "}"]
+
+
 def write(file, lines, imports, folder=".."):
     path = os.path.join(FOLDER, folder, f"{file}.generated.swift")
     with open(path, "w") as out:
@@ -371,6 +412,7 @@ for file, items in schema.files.items():
     lines = [line for item in items for line in item.swift()]
     write(file, lines, "public import Base\npublic import Protobuf\n\n")
 write("MethodPath", method_paths(schema.services), "")
+write("GatewaySchema", gateway_schema(schema), "import EtcdAPI\n\n", "../../StoreServerCore/Gateway")
 write(
     "MessageTypes", message_types(schema.messages), "import EtcdAPI\nimport Protobuf\n\n",
     "../../../../Tests/EtcdAPITests")

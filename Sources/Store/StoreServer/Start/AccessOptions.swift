@@ -18,7 +18,7 @@ struct AccessOptions {
   static let allFlags: [String] =
     clientFlags + peerFlags + [
       "tls-min-version", "tls-max-version", "cipher-suites", "node-trusted-ca-file",
-      "certificate-roles",
+      "certificate-roles", "cors", "host-whitelist",
     ]
 
   static func declare(_ flags: inout FlagSet) {

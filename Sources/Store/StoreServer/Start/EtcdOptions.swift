@@ -9,8 +9,7 @@ public enum EtcdOptions {
   static let moot: KeyValuePairs<String, FlagSet.Kind> = [
     "backend-batch-interval": .text, "backend-batch-limit": .text,
     "backend-bbolt-freelist-type": .text, "compaction-batch-limit": .text,
-    "compaction-sleep-interval": .text, "enable-grpc-gateway": .boolean,
-    "enable-pprof": .boolean, "enable-v2": .boolean,
+    "compaction-sleep-interval": .text, "enable-pprof": .boolean, "enable-v2": .boolean,
     "grpc-keepalive-min-time": .text, "initial-election-tick-advance": .boolean,
     "logger": .text, "max-snapshots": .text, "max-wals": .text,
     "metrics": .text, "pre-vote": .boolean, "snapshot-catchup-entries": .text,
@@ -49,7 +48,7 @@ public enum EtcdOptions {
       let setting = AccessOptions(values: given).spelling(flag)
       configuration.warnings.append("\(setting) is ignored because --config-file is set")
     }
-    configuration.warnings += try EtcdVariables.check(environment)
+    configuration.warnings += EtcdVariables.check(environment)
     return configuration
   }
 

@@ -37,6 +37,7 @@ public struct StoreConfiguration: Equatable, Sendable {
   public let quotaBytes: UInt64?
   public let autoCompaction: AutoCompactionPolicy
   let integrity: IntegrityOptions
+  let gateway: GatewayOptions
   public let transactionOperationsMax: Int
   /// Of one request's encoding.
   public let requestBytesMax: Int
@@ -82,6 +83,7 @@ extension StoreConfiguration {
     var flags = FlagSet(command: "keelson store serve", environmentPrefixes: ["ETCD_"])
     declareMember(&flags)
     IntegrityOptions.declare(&flags)
+    GatewayOptions.declare(&flags)
     declareClustering(&flags)
     declareSecurity(&flags)
     TLSFiles.declare(&flags)
@@ -243,6 +245,7 @@ extension StoreConfiguration {
       dataDirectory: dataDirectory, path: values.text("wal-dir"),
       isFromEnvironment: access.spelling("wal-dir") != "--wal-dir",
       acceptsLoss: integrity.discardedLogPosition == "wal")
+    gateway = try GatewayOptions(values)
     transactionOperationsMax = try Self.positive("max-txn-ops", values)
     requestBytesMax = try Self.positive("max-request-bytes", values)
     guard requestBytesMax <= MemberLimits.requestBytesCeiling else {

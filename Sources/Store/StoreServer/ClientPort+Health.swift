@@ -1,0 +1,99 @@
+import Base
+import EtcdAPI
+import EventLoop
+import HTTP
+import KVStore
+import Protobuf
+import StoreServerCore
+import Transport
+
+/// The health checks of the HTTP endpoints and of `grpc.health.v1.Health`.
+extension ClientPort {
+  private static let grpcCheck = HealthRequest.checks([.serializableRead], verbose: false)
+
+  // MARK: - gRPC
+
+  func checkHealth(_ message: Bytes, on stream: HTTPStreamID) {
+    guard let isKnown = isKnownService(in: message, on: stream) else { return }
+    if isKnown { return probe(.call(stream), Self.grpcCheck) }
+    server?.sendStatus(GRPCStatus(.notFound, "unknown service"), on: stream)
+  }
+
+  func watchHealth(_ message: Bytes, on stream: HTTPStreamID) {
+    guard !healthWatches.contains(stream) else {
+      healthWatches.remove(stream)
+      server?.sendStatus(GRPCStatus(.tooManyMessages), on: stream)
+      return
+    }
+    guard let isKnown = isKnownService(in: message, on: stream) else { return }
+    healthWatches.add(stream, isKnownService: isKnown)
+    if !isKnown { return send(.serviceUnknown, to: [stream]) }
+    if healthWatches.beginProbe() { probe(.watches, Self.grpcCheck) }
+  }
+
+  /// Called once per tick. Repeats the check while there are watches.
+  func pollHealthWatches(everyTicks ticks: Int) {
+    if healthWatches.tick(period: ticks) { probe(.watches, Self.grpcCheck) }
+  }
+
+  /// Reports NOT_SERVING and ends the watches, which would otherwise delay the shutdown.
+  func endHealthWatches() {
+    send(.notServing, to: healthWatches.update(.notServing))
+    for stream in healthWatches.removeAll() {
+      server?.sendStatus(GRPCStatus(.stopped), on: stream)
+    }
+  }
+
+  /// Returns whether a request names the whole server. Ends the call if the request is malformed.
+  private func isKnownService(in message: Bytes, on stream: HTTPStreamID) -> Bool? {
+    do {
+      let service = try HealthCheckRequest(decoding: message).service
+      return service.isEmpty || service == "etcdserverpb.KV"
+    } catch {
+      server?.sendStatus(GRPCStatus(.invalidArgument, "\(error)"), on: stream)
+      return nil
+    }
+  }
+
+  private func send(_ status: HealthWatches.Status, to streams: [HTTPStreamID]) {
+    let message = HealthCheckResponse(status: status).encoded
+    for stream in streams { server?.sendMessage(message, on: stream) }
+  }
+
+  // MARK: - Probes
+
+  func probe(_ asker: ProbeDesk.Asker, _ health: HealthRequest) {
+    let (number, requests) = probes.begin(asker, health)
+    if requests.isEmpty { return answerProbe(number) }
+    for (origin, body) in requests {
+      calls.opened(origin, .range, identity: ProbeDesk.identity)
+      owner?.take(.request(origin, .range, ProbeDesk.identity, body: body))
+    }
+  }
+
+  func probed(_ origin: RequestOrigin, _ status: EtcdStatus) {
+    _ = calls.ended(origin)
+    if let number = probes.ended(origin, status) { answerProbe(number) }
+  }
+
+  private func answerProbe(_ number: UInt32) {
+    guard let owner, let probe = probes.take(number) else { return }
+    let figures = owner.figures
+    let answer = probe.request.answer(
+      HealthFindings(
+        alarms: figures.alarms.map(\.alarm), hasLeader: figures.leader != nil,
+        isLearner: figures.isLearner, serializable: probe.serializable,
+        linearizable: probe.linearizable))
+    let isHealthy = answer.status == 200
+    let status: HealthWatches.Status = isHealthy ? .serving : .notServing
+    switch probe.asker {
+    case .page(let stream, let cors): send(answer, cors, on: stream)
+    case .call(let stream):
+      server?.sendAnswer(HealthCheckResponse(status: status).encoded, on: stream)
+    // The periodic checks of watches are not counted or logged.
+    case .watches: return send(status, to: healthWatches.update(status))
+    }
+    (isHealthy ? owner.metrics.healthSuccesses : owner.metrics.healthFailures).increment()
+    if !isHealthy { logger.warn("not healthy", ["answer": answer.body]) }
+  }
+}

@@ -1,0 +1,93 @@
+import Base
+import EtcdAPI
+import HTTP
+import StoreServerCore
+import Transport
+
+/// The path from the core to a client, which gRPC and the JSON gateway share.
+extension ClientPort {
+  func deliver(_ batch: ReplyBatch) {
+    var batch = batch
+    let bytes = batch.buffer.take()
+    for item in batch.items {
+      switch item {
+      case .message(let origin, let range): deliver(message: bytes[range], to: origin)
+      case .answer(let origin, let range): deliver(answer: bytes[range], to: origin)
+      case .longAnswer(let origin, let count): announce(byteCount: count, to: origin)
+      case .part(let origin, let range):
+        send(to: origin) {
+          $0.sendMessagePart(bytes[range], on: origin.id)
+        } json: {
+          sendJSON(bytes[range], isPart: true, to: origin)
+        }
+      case .end(let origin, let status): deliver(end: status, to: origin)
+      }
+    }
+  }
+
+  private func deliver(message: Bytes, to origin: RequestOrigin) {
+    if calls.method(of: origin) == .snapshot { checksums.sent(message, to: origin) }
+    send(message, to: origin)
+  }
+
+  private func send(_ message: Bytes, to origin: RequestOrigin) {
+    send(to: origin) {
+      $0.sendMessage(message, on: origin.id)
+    } json: {
+      sendJSON(message, isPart: false, to: origin)
+    }
+  }
+
+  private func announce(byteCount: Int, to origin: RequestOrigin) {
+    guard calls.method(of: origin) != nil else { return }
+    guard byteCount <= Int32.max else { return refuse(origin, .tooLong(byteCount: byteCount)) }
+    // A JSON response is chunked and needs no length.
+    send(to: origin) {
+      $0.beginMessage(byteCount: UInt32(byteCount), on: origin.id)
+    } json: {
+    }
+  }
+
+  /// Writes to a call that stays open, and tells the core when the client reads too slowly.
+  private func send(to origin: RequestOrigin, grpc: (HTTPServer) -> Void, json: () -> Void) {
+    guard calls.method(of: origin) != nil, let server else { return }
+    // An HTTP/1.1 connection can become congested between writes, when its output is encrypted.
+    // So the core is told after every write of the gateway, not only after a change.
+    var isCoreInformed = false
+    if isGatewayCall(origin) {
+      json()
+    } else {
+      isCoreInformed = server.isCongested(origin.id)
+      grpc(server)
+    }
+    if !isCoreInformed, server.isCongested(origin.id) { owner?.take(.congested(origin)) }
+  }
+
+  private func deliver(answer: Bytes, to origin: RequestOrigin) {
+    guard origin.connection != ProbeDesk.connection else { return probed(origin, .ok) }
+    guard let method = calls.ended(origin) else { return }
+    owner?.metrics.ended(method, code: 0)
+    guard let call = removeGatewayCall(origin) else {
+      server?.sendAnswer(answer, on: origin.id)
+      return
+    }
+    finish(call, answer: answer, on: origin.id)
+  }
+
+  private func deliver(end status: EtcdStatus, to origin: RequestOrigin) {
+    guard origin.connection != ProbeDesk.connection else { return probed(origin, status) }
+    if let last = checksums.end(origin), status == .ok { send(last, to: origin) }
+    guard let method = calls.ended(origin) else { return }
+    if !needLeader.isEmpty { needLeader.remove(origin) }
+    owner?.metrics.ended(method, code: status.code)
+    sendStatus(status, to: origin)
+  }
+
+  func sendStatus(_ status: EtcdStatus, to origin: RequestOrigin) {
+    guard let call = removeGatewayCall(origin) else {
+      server?.sendStatus(GRPCStatus(status), on: origin.id)
+      return
+    }
+    finish(call, status: status, on: origin.id)
+  }
+}

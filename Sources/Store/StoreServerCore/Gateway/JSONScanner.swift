@@ -1,0 +1,215 @@
+import Base
+
+/// A reader of JSON tokens (RFC 8259) that builds no tree. Each read skips leading white space.
+struct JSONScanner {
+  typealias Failure = GatewayRequestError
+
+  /// A JSON number that has an integer value.
+  struct Integer {
+    let isNegative: Bool
+    let magnitude: UInt64
+  }
+
+  private let text: [UInt8]
+  private var offset = 0
+
+  init(_ text: Bytes) {
+    self.text = text.array
+  }
+
+  func failure(_ reason: Failure.Reason) -> Failure { Failure(reason: reason, offset: offset) }
+
+  @inline(never)
+  func expected(_ what: String) -> Failure {
+    failure(offset < text.count ? .expected(what) : .unexpectedEnd)
+  }
+
+  // MARK: - Punctuation
+
+  /// Returns the first byte of the next token, or nil at the end of the input.
+  mutating func peek() -> UInt8? {
+    while offset < text.count {
+      let byte = text[offset]
+      guard byte == 0x20 || byte == 0x0A || byte == 0x0D || byte == 0x09 else { return byte }
+      offset += 1
+    }
+    return nil
+  }
+
+  mutating func isNext(_ character: Unicode.Scalar) -> Bool { peek() == UInt8(ascii: character) }
+
+  /// Consumes the character if it is the next token.
+  mutating func accept(_ character: Unicode.Scalar) -> Bool {
+    isNext(character) && acceptAdjacent(character)
+  }
+
+  /// Consumes `true`, `false` or `null` if it is the next token.
+  mutating func accept(word: String) -> Bool {
+    guard peek() == word.utf8.first, text[offset...].starts(with: word.utf8) else { return false }
+    offset += word.utf8.count
+    return true
+  }
+
+  /// Consumes what follows an element of an object or array. Returns true for a comma.
+  mutating func hasMore(before end: Unicode.Scalar) throws(Failure) -> Bool {
+    if accept(",") { return true }
+    guard accept(end) else { throw expected("',' or '\(end)'") }
+    return false
+  }
+
+  private mutating func acceptAdjacent(_ character: Unicode.Scalar) -> Bool {
+    guard offset < text.count, text[offset] == UInt8(ascii: character) else { return false }
+    offset += 1
+    return true
+  }
+
+  // MARK: - Strings
+
+  /// Reads the name of an object's member and the colon after it.
+  mutating func readName() throws(Failure) -> Bytes {
+    let name = try readString()
+    guard accept(":") else { throw expected("':'") }
+    return name
+  }
+
+  /// Reads a string and resolves its escapes. The result is not checked for valid UTF-8.
+  mutating func readString() throws(Failure) -> Bytes {
+    guard accept("\"") else { throw expected("a string") }
+    let first = readUnescaped()
+    if acceptAdjacent("\"") { return first }
+    var string = ByteBuffer()
+    string.write(first)
+    while !acceptAdjacent("\"") {
+      guard offset < text.count else { throw failure(.unexpectedEnd) }
+      guard acceptAdjacent("\\"), let scalar = readEscape() else { throw failure(.invalidString) }
+      string.write(String(scalar))
+      string.write(readUnescaped())
+    }
+    return string.take()
+  }
+
+  private mutating func readUnescaped() -> Bytes {
+    let (all, start) = (Bytes(text), offset)
+    offset =
+      all.firstOffset(from: start) {
+        $0 == UInt8(ascii: "\"") || $0 == UInt8(ascii: "\\") || $0 < 0x20
+      } ?? all.count
+    return all[start..<offset]
+  }
+
+  private mutating func readEscape() -> Unicode.Scalar? {
+    guard offset < text.count else { return nil }
+    let letter = Unicode.Scalar(text[offset])
+    offset += 1
+    switch letter {
+    case "\"", "\\", "/": return letter
+    case "b": return "\u{8}"
+    case "f": return "\u{C}"
+    case "n": return "\n"
+    case "r": return "\r"
+    case "t": return "\t"
+    case "u":
+      guard let high = readCodeUnit() else { return nil }
+      guard (0xD800..<0xDC00).contains(high) else { return Unicode.Scalar(high) }
+      guard acceptAdjacent("\\"), acceptAdjacent("u"), let low = readCodeUnit(),
+        (0xDC00..<0xE000).contains(low)
+      else { return nil }
+      return Unicode.Scalar(0x10000 + (high - 0xD800) << 10 + (low - 0xDC00))
+    default: return nil
+    }
+  }
+
+  private mutating func readCodeUnit() -> UInt32? {
+    guard text.count - offset >= 4, let unit = Hex.decode(Bytes(text)[offset..<offset + 4].text),
+      unit.count == 2
+    else { return nil }
+    offset += 4
+    return UInt32(unit[0]) << 8 | UInt32(unit[1])
+  }
+
+  // MARK: - Numbers
+
+  /// The parts of a number's text, as ranges of the input.
+  private struct Number {
+    let isNegative: Bool
+    let whole: Range<Int>
+    var fraction = 0..<0
+    var exponent = 0
+  }
+
+  /// Reads an integer, with or without quotes. As in protobuf's JSON mapping, `1.0` and `1e3` are
+  /// integers.
+  mutating func readInteger() throws(Failure) -> Integer {
+    let isQuoted = accept("\"")
+    guard let number = readNumber(), !isQuoted || acceptAdjacent("\"") else {
+      throw expected("an integer")
+    }
+    var magnitude: UInt64 = 0
+    func shift(in digit: UInt8) -> Bool {
+      let (product, overflows) = magnitude.multipliedReportingOverflow(by: 10)
+      let (sum, carries) = product.addingReportingOverflow(UInt64(digit))
+      magnitude = sum
+      return !overflows && !carries
+    }
+    var digitsBeforePoint = number.whole.count + number.exponent
+    for place in number.whole.lowerBound..<max(number.whole.upperBound, number.fraction.upperBound)
+    where place != number.whole.upperBound {
+      let digit = text[place] - UInt8(ascii: "0")
+      if digitsBeforePoint > 0 {
+        guard shift(in: digit) else { throw failure(.integerOutOfRange) }
+        digitsBeforePoint -= 1
+      } else if digit != 0 {
+        throw failure(.expected("an integer"))
+      }
+    }
+    while digitsBeforePoint > 0, magnitude != 0 {
+      guard shift(in: 0) else { throw failure(.integerOutOfRange) }
+      digitsBeforePoint -= 1
+    }
+    return Integer(isNegative: number.isNegative && magnitude != 0, magnitude: magnitude)
+  }
+
+  private mutating func readNumber() -> Number? {
+    let isNegative = acceptAdjacent("-")
+    guard let whole = readDigits(), whole.count == 1 || text[whole.lowerBound] != UInt8(ascii: "0")
+    else { return nil }
+    var number = Number(isNegative: isNegative, whole: whole)
+    if acceptAdjacent(".") {
+      guard let fraction = readDigits() else { return nil }
+      number.fraction = fraction
+    }
+    guard acceptAdjacent("e") || acceptAdjacent("E") else { return number }
+    let sign = acceptAdjacent("+") || !acceptAdjacent("-") ? 1 : -1
+    guard let digits = readDigits() else { return nil }
+    // The cap is far above the length of any request, so it changes no result.
+    number.exponent = sign * text[digits].reduce(0) { min($0 * 10 + Int($1 & 15), 1 << 40) }
+    return number
+  }
+
+  private mutating func readDigits() -> Range<Int>? {
+    let start = offset
+    while offset < text.count, text[offset] &- UInt8(ascii: "0") < 10 { offset += 1 }
+    return offset > start ? start..<offset : nil
+  }
+
+  // MARK: - Unknown values
+
+  /// Checks the syntax of any value and discards it. `depth` counts the levels around it.
+  mutating func skipValue(depth: Int, depthMax: Int) throws(Failure) {
+    guard depth <= depthMax else { throw failure(.tooDeep(limit: depthMax)) }
+    if isNext("\"") {
+      _ = try readString()
+    } else if isNext("{") || isNext("[") {
+      let isObject = isNext("{")
+      let end: Unicode.Scalar = isObject ? "}" : "]"
+      offset += 1
+      if accept(end) { return }
+      repeat {
+        if isObject { _ = try readName() }
+        try skipValue(depth: depth + 1, depthMax: depthMax)
+      } while try hasMore(before: end)
+    } else if !accept(word: "true"), !accept(word: "false"), !accept(word: "null") {
+      guard readNumber() != nil else { throw expected("a JSON value") }
+    }
+  }
+}
