@@ -298,7 +298,7 @@ let table = [
     ]),
   Row(
     "storebench", "Bench", .program,
-    ["Base", "Linux", "Protobuf", "HTTP", "EventLoop", "EtcdAPI", "Benchmark"]),
+    ["Base", "Linux", "JSON", "Protobuf", "HTTP", "EventLoop", "EtcdAPI", "Benchmark"]),
 ]
 
 /// The test targets. `XTests` may import `X`, the targets listed here, and all that these import.
@@ -347,7 +347,7 @@ let tests: [String: [String]] = [
   "SimulatorTests": [],
   "StoreClientCoreTests": [],
   "StoreClientTests": ["StoreCommands"],
-  "StoreServerCoreTests": [],
+  "StoreServerCoreTests": ["Linux"],
   "StoreServerTests": [],
   "TidyTests": [],
   "TransportTests": [],

@@ -14,6 +14,7 @@ struct BenchPlan {
 
   let servers: [Contender]
   let parts: [Part]
+  let workloads: [Workload]
   let members: [Int]
   let clients: [Int]
   /// Timed phases after the puts, which come always, and their verification.
@@ -35,6 +36,7 @@ struct BenchPlan {
     flags.declare("etcd", .text, default: "etcd", help: "etcd's programs; commas between")
     flags.declare("parts", .text, default: "load", help: "load, large, or both")
     flags.declare("keys", .integer, default: "1000000", help: "keys of the part large")
+    flags.declare("workloads", .text, default: "plain", help: "plain, gateway, auth, or several")
     flags.declare("members", .text, default: "1,3", help: "members per cluster")
     flags.declare("clients", .text, default: "1,128,1000", help: "concurrent clients")
     flags.declare("reads", .text, default: "read-lin,read-ser", help: "phases behind the puts")
@@ -54,6 +56,7 @@ struct BenchPlan {
       }
       return part
     }
+    workloads = try Self.workloads(values)
     keyCount = try Self.numbers(String(values.integer("keys")), 1000...5_000_000, "--keys")[0]
     members = try Self.numbers(values.text("members"), 1...9, "--members")
     clients = try Self.numbers(values.text("clients"), 1...9999, "--clients")
@@ -72,17 +75,20 @@ struct BenchPlan {
   }
 
   /// Starts one cluster in a fresh folder, runs all phases against it, and ends it.
-  func measure(_ contender: Contender, members: Int) throws -> [Figure] {
+  func measure(_ contender: Contender, members: Int, _ workload: Workload) throws -> [Figure] {
     try StoreCluster.with(contender, members: members, folder: folder) { cluster in
-      try phases(
-        Subject(name: contender.name, members: members, endpoints: cluster.endpoints),
-        pids: cluster.pids)
+      let subject = Subject(
+        name: contender.name, endpoints: cluster.endpoints, workload: workload,
+        token: try workload.prepare(cluster.endpoints[0]))
+      return try phases(subject, pids: cluster.pids)
     }
   }
 
   func measureEndpoints() throws -> [Figure] {
-    let subject = Subject(name: "endpoints", members: endpoints.count, endpoints: endpoints)
-    return try phases(subject, pids: [])
+    try workloads.flatMap {
+      try phases(
+        Subject(name: "endpoints", endpoints: endpoints, workload: $0, token: nil), pids: [])
+    }
   }
 
   private func phases(_ subject: Subject, pids: [Int32]) throws -> [Figure] {
@@ -90,21 +96,31 @@ struct BenchPlan {
     for count in clients {
       let keys = BenchKeys(clients: count, valueBytes: valueBytes)
       let load = LoadGenerator(
-        loop: try EventLoop(), endpoints: subject.endpoints, clients: count, keys: keys, pids: pids)
+        loop: try EventLoop(), subject: subject, clients: count, keys: keys, pids: pids)
       try load.connect()
       for operation in [.put, .verify] + reads {
         let isTimed = operation != .verify
         let measurement = try load.run(
           operation, warmUp: isTimed ? warmUp : .zero, window: isTimed ? window : .seconds(60))
-        let figure = Figure(
-          subject: subject.name, members: subject.members, clients: count, operation: operation,
-          measurement)
+        let figure = Figure(subject, clients: count, operation: operation, measurement)
         say(figure.line)
         figures.append(figure)
       }
       load.close()
     }
     return figures
+  }
+
+  private static func workloads(_ values: FlagValues) throws -> [Workload] {
+    try values.text("workloads").split(separator: ",").map {
+      guard let workload = Workload(rawValue: String($0)) else {
+        throw BenchError.usage("--workloads: expected plain, gateway or auth, not \"\($0)\"")
+      }
+      guard workload != .auth || !values.isGiven("endpoints") else {
+        throw BenchError.usage("--workloads auth enables auth, so it cannot use --endpoints")
+      }
+      return workload
+    }
   }
 
   private static func contenders(named name: Substring, _ values: FlagValues) throws -> [Contender]
@@ -142,6 +158,8 @@ struct BenchPlan {
 /// What is measured.
 struct Subject {
   let name: String
-  let members: Int
   let endpoints: [SocketAddress]
+  let workload: Workload
+  /// The auth token that gRPC calls send.
+  let token: Bytes?
 }

@@ -1,10 +1,12 @@
 import Base
+import EtcdAPI
 import EventLoop
 import HTTP
 import Linux
+import Protobuf
 
-/// One connection of the generator: calls of several clients on one HTTP/2 connection.
-final class LoadConnection: TCPConnectionDelegate {
+/// An HTTP/2 connection that carries the gRPC calls of several clients.
+final class GRPCLoadConnection: LoadConnection, TCPConnectionDelegate {
   private let generator: LoadGenerator
   private var http2 = HTTP2Connection(role: .client)
   private var tcp: TCPConnection?
@@ -20,12 +22,13 @@ final class LoadConnection: TCPConnectionDelegate {
     var message: Bytes?
   }
 
-  init(to endpoint: SocketAddress, generator: LoadGenerator) throws {
+  init(to endpoint: SocketAddress, token: Bytes?, generator: LoadGenerator) throws {
     self.generator = generator
     func head(_ path: Bytes) -> Bytes {
-      HPACKEncoder.encode(
-        GRPCRequest.headers(
-          path: path, authority: Bytes(endpoint.description), scheme: "http"))
+      var fields = GRPCRequest.headers(
+        path: path, authority: Bytes(endpoint.description), scheme: "http")
+      if let token { fields.append("token", token) }
+      return HPACKEncoder.encode(fields)
     }
     putHead = head("/etcdserverpb.KV/Put")
     rangeHead = head("/etcdserverpb.KV/Range")
@@ -33,13 +36,19 @@ final class LoadConnection: TCPConnectionDelegate {
       to: endpoint, timeout: .seconds(5), loop: generator.loop, delegate: self)
   }
 
-  /// Puts a call in the output; `flush` sends it.
-  func call(_ client: Int, isPut: Bool, _ message: Bytes) {
+  func put(_ request: PutRequest, of client: Int) { call(client, putHead, request.encoded) }
+  func range(_ request: RangeRequest, of client: Int) { call(client, rangeHead, request.encoded) }
+
+  func keyValues(in response: Bytes) throws -> [KeyValue] {
+    try RangeResponse(decoding: response).kvs
+  }
+
+  private func call(_ client: Int, _ head: Bytes, _ message: Bytes) {
     guard let stream = http2.openStream() else {
       return generator.lost("the server takes no more streams on one connection")
     }
     calls[stream] = Call(client: client)
-    http2.sendHeaders(stream: stream, encoded: isPut ? putHead : rangeHead, endStream: false)
+    http2.sendHeaders(stream: stream, encoded: head, endStream: false)
     http2.sendMessage(stream: stream, message, endStream: true)
   }
 

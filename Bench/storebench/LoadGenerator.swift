@@ -3,7 +3,6 @@ import Benchmark
 import EtcdAPI
 import EventLoop
 import Linux
-import Protobuf
 
 /// What clients do in one phase.
 enum Operation: String {
@@ -32,11 +31,11 @@ struct Measurement {
 /// Clients in a closed loop: each asks, waits for the answer, asks again. On one loop and thread.
 final class LoadGenerator {
   let loop: EventLoop
-  private let endpoints: [SocketAddress]
+  private let subject: Subject
   private let keys: BenchKeys
   private let pids: [Int32]
   private let clientCount: Int
-  private var connections: [LoadConnection] = []
+  private var connections: [any LoadConnection] = []
   private var clients: [Client]
   private var operation = Operation.put
   private var measurement = Measurement()
@@ -62,11 +61,9 @@ final class LoadGenerator {
     static let verified = 20_000
   }
 
-  init(
-    loop: EventLoop, endpoints: [SocketAddress], clients: Int, keys: BenchKeys, pids: [Int32]
-  ) {
+  init(loop: EventLoop, subject: Subject, clients: Int, keys: BenchKeys, pids: [Int32]) {
     self.loop = loop
-    self.endpoints = endpoints
+    self.subject = subject
     self.keys = keys
     self.pids = pids
     clientCount = clients
@@ -74,14 +71,21 @@ final class LoadGenerator {
   }
 
   /// As etcd's own benchmark is run (`--conns`): 1,000 clients on 100 connections, 128 on 16.
+  /// HTTP/1.1 needs one connection per client.
   private var connectionCount: Int {
-    clientCount >= 1000 ? 100 : min(clientCount, 16)
+    if subject.workload == .gateway { return clientCount }
+    return clientCount >= 1000 ? 100 : min(clientCount, 16)
   }
 
   func connect() throws {
     for number in 0..<connectionCount {
-      let endpoint = endpoints[number % endpoints.count]
-      connections.append(try LoadConnection(to: endpoint, generator: self))
+      let endpoint = subject.endpoints[number % subject.endpoints.count]
+      if subject.workload == .gateway {
+        connections.append(try GatewayLoadConnection(to: endpoint, generator: self))
+      } else {
+        connections.append(
+          try GRPCLoadConnection(to: endpoint, token: subject.token, generator: self))
+      }
     }
     let stands = loop.run(atMost: Bounds.connect) {
       lossReason != nil || connections.allSatisfy(\.isConnected)
@@ -141,29 +145,27 @@ final class LoadGenerator {
   // MARK: - Clients
 
   private func issue(_ client: Int) {
-    let message: Bytes
+    let connection = connections[client % connections.count]
     switch operation {
     case .put:
       clients[client].key = keys.anyKey(of: client)
       clients[client].stamp = keys.newStamp()
       let value = keys.value(clients[client].stamp)
-      message = PutRequest(key: keys.text(clients[client].key), value: value).encoded
+      connection.put(PutRequest(key: keys.text(clients[client].key), value: value), of: client)
     case .verify:
       let place = clients[client].verified
       guard place < min(keys.written[client].count, Bounds.verified / clientCount) else { return }
       clients[client].verified += 1
       clients[client].key = keys.written[client][place]
-      message = RangeRequest(key: keys.text(clients[client].key)).encoded
+      connection.range(RangeRequest(key: keys.text(clients[client].key)), of: client)
     case .linearizableRead, .serializableRead:
       clients[client].key = keys.anyWritten(of: client) ?? keys.anyKey(of: client)
-      message =
-        RangeRequest(
-          key: keys.text(clients[client].key), serializable: operation == .serializableRead
-        ).encoded
+      let request = RangeRequest(
+        key: keys.text(clients[client].key), serializable: operation == .serializableRead)
+      connection.range(request, of: client)
     }
     clients[client].startedAt = Machine.now()
     inFlight += 1
-    connections[client % connections.count].call(client, isPut: operation == .put, message)
   }
 
   func completed(_ client: Int, _ message: Bytes, _ now: Instant) {
@@ -195,16 +197,16 @@ final class LoadGenerator {
 
   private func check(_ client: Int, _ message: Bytes) {
     let key = clients[client].key
-    let found: RangeResponse
-    do throws(ProtobufError) {
-      found = try RangeResponse(decoding: message)
+    let found: [KeyValue]
+    do {
+      found = try connections[client % connections.count].keyValues(in: message)
     } catch {
       return complain("\(keys.text(key)): \(error)")
     }
     guard keys.anyWritten(of: client) != nil, let expected = keys.expected(key) else { return }
-    guard found.kvs.count == 1, found.kvs[0].key == keys.text(key), found.kvs[0].value == expected
+    guard found.count == 1, found[0].key == keys.text(key), found[0].value == expected
     else {
-      let value = found.kvs.first.map { $0.value.prefix(16).text } ?? "nothing"
+      let value = found.first.map { $0.value.prefix(16).text } ?? "nothing"
       return complain("\(keys.text(key)): \(value) instead of \(expected.prefix(16).text)")
     }
   }

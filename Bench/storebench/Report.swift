@@ -3,6 +3,7 @@ import Benchmark
 /// One phase against one cluster.
 struct Figure {
   let subject: String
+  let workload: Workload
   let members: Int
   let clients: Int
   let operation: Operation
@@ -14,11 +15,10 @@ struct Figure {
   let errors: [String: Int]
   let mismatches: [String]
 
-  init(
-    subject: String, members: Int, clients: Int, operation: Operation, _ measurement: Measurement
-  ) {
-    self.subject = subject
-    self.members = members
+  init(_ subject: Subject, clients: Int, operation: Operation, _ measurement: Measurement) {
+    self.subject = subject.name
+    workload = subject.workload
+    members = subject.endpoints.count
     self.clients = clients
     self.operation = operation
     let count = Double(max(1, measurement.operations))
@@ -41,7 +41,8 @@ struct Figure {
   var line: String {
     var text = columns([
       cpuMicroseconds.map { decimal($0, 1) } ?? "-", decimal(operationsPerSecond, 0),
-      decimal(p50Milliseconds, 3), decimal(p99Milliseconds, 3), operation.rawValue,
+      decimal(p50Milliseconds, 3), decimal(p99Milliseconds, 3), workload.rawValue,
+      operation.rawValue,
       String(clients), String(members), subject, "generator \(decimal(generatorCores, 2)) cores",
     ])
     for (error, count) in errors.sorted(by: { $0.key < $1.key }) {
@@ -66,6 +67,7 @@ struct Report {
   private var rounds = 0
 
   private struct Row: Hashable {
+    let workload: Workload
     let operation: Operation
     let clients: Int
     let members: Int
@@ -75,7 +77,8 @@ struct Report {
     var seen: [Row] = []
     for figure in figures where figure.operation != .verify {
       let row = Row(
-        operation: figure.operation, clients: figure.clients, members: figure.members)
+        workload: figure.workload, operation: figure.operation, clients: figure.clients,
+        members: figure.members)
       if !seen.contains(row) { seen.append(row) }
     }
     return seen
@@ -86,7 +89,7 @@ struct Report {
   ) -> Double? {
     let values = figures.filter {
       $0.subject == subject && $0.operation == row.operation && $0.clients == row.clients
-        && $0.members == row.members
+        && $0.members == row.members && $0.workload == row.workload
     }.compactMap(value).sorted()
     guard !values.isEmpty else { return nil }
     let middle = values.count / 2
@@ -101,7 +104,8 @@ struct Report {
     var lines = ["", "medians of \(rounds) round(s); CPU is all members' (user and system)"]
     lines.append(
       columns([
-        "cpu us/op", "ops/s", "p50 ms", "p99 ms", "operation", "clients", "members", "server",
+        "cpu us/op", "ops/s", "p50 ms", "p99 ms", "workload", "operation", "clients", "members",
+        "server",
       ]))
     for row in rows {
       for subject in subjects {
@@ -111,7 +115,8 @@ struct Report {
           columns([
             cpu.map { decimal($0, 1) } ?? "-", decimal(rate, 0),
             decimal(median(row, subject, \.p50Milliseconds) ?? 0, 3),
-            decimal(median(row, subject, \.p99Milliseconds) ?? 0, 3), row.operation.rawValue,
+            decimal(median(row, subject, \.p99Milliseconds) ?? 0, 3), row.workload.rawValue,
+            row.operation.rawValue,
             String(row.clients), String(row.members), subject,
           ]))
       }
@@ -124,7 +129,8 @@ struct Report {
     let others = subjects.filter { $0 != Contender.keelsonName }
     guard !others.isEmpty, others.count < subjects.count else { return "" }
     var lines = ["", "keelson / the better etcd"]
-    lines.append(columns(["cpu", "ops/s", "p50", "p99", "operation", "clients", "members"]))
+    lines.append(
+      columns(["cpu", "ops/s", "p50", "p99", "workload", "operation", "clients", "members"]))
     for row in rows {
       func ratio(_ value: (Figure) -> Double?, isMoreBetter: Bool = false) -> String {
         let theirs = others.compactMap { median(row, $0, value) }
@@ -137,7 +143,8 @@ struct Report {
         columns([
           ratio(\.cpuMicroseconds), ratio(\.operationsPerSecond, isMoreBetter: true),
           ratio(\.p50Milliseconds),
-          ratio(\.p99Milliseconds), row.operation.rawValue, String(row.clients),
+          ratio(\.p99Milliseconds), row.workload.rawValue, row.operation.rawValue,
+          String(row.clients),
           String(row.members),
         ]))
     }

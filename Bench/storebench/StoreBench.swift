@@ -37,8 +37,10 @@ enum StoreBench {
         for members in plan.members {
           // Each goes first in every other round: drift of the machine then meets both alike.
           let servers = round % 2 == 0 ? plan.servers : plan.servers.reversed()
-          for server in servers {
-            report.add(try plan.measure(server, members: members), round: round)
+          for workload in plan.workloads {
+            for server in servers {
+              report.add(try plan.measure(server, members: members, workload), round: round)
+            }
           }
         }
       }

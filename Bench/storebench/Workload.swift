@@ -1,0 +1,39 @@
+import Base
+import Benchmark
+import EtcdAPI
+import EventLoop
+import Linux
+import Protobuf
+
+/// The way in which clients call the store.
+enum Workload: String {
+  /// gRPC without authentication.
+  case plain
+  /// The JSON gateway over HTTP/1.1, with one keep-alive connection per client.
+  case gateway
+  /// gRPC with the simple token of a user whose role covers only the benchmark's keys.
+  case auth
+
+  /// Prepares a new cluster. Returns the token that clients must send, if any.
+  func prepare(_ endpoint: SocketAddress) throws -> Bytes? {
+    guard self == .auth else { return nil }
+    let connection = try CallConnection(to: endpoint, loop: try EventLoop())
+    defer { connection.close() }
+    for name in ["root", "bench"] {
+      _ = try connection.ask(.roleAdd, AuthRoleAddRequest(name: name))
+      _ = try connection.ask(.userAdd, AuthUserAddRequest(name: name, password: name))
+      _ = try connection.ask(.userGrantRole, AuthUserGrantRoleRequest(user: name, role: name))
+    }
+    // The keys consist of digits, and ":" follows "9".
+    let keys = AuthPermission(permType: .readwrite, key: "0", rangeEnd: ":")
+    _ = try connection.ask(
+      .roleGrantPermission, AuthRoleGrantPermissionRequest(name: "bench", perm: keys))
+    _ = try connection.ask(.authEnable, AuthEnableRequest())
+    let response = try connection.ask(
+      .authenticate, AuthenticateRequest(name: "bench", password: "bench"))
+    guard (try? connection.ask(.range, RangeRequest(key: "0"))) == nil else {
+      throw BenchError.refused("a read without a token succeeded after auth was enabled")
+    }
+    return Bytes(try AuthenticateResponse(decoding: response).token)
+  }
+}
