@@ -2000,6 +2000,9 @@ Debian's 3.4.23 is the cheaper etcd at puts, and 3.5.1 at reads. `--etcd A,B --m
 --rounds 11` compares with the better of the two: on a slower day Keelson took 0.123 of its CPU for a put (32.4 against
 262.9), and 0.106 for a linearizable read (12.2 against 115.1). From run to run these ratios move by a tenth.
 
+`--workloads plain,gateway,auth` repeats the comparison for the JSON gateway (HTTP/1.1, one keep-alive connection per client)
+and for gRPC calls with the simple token of a user who is not root. Each workload gets a new cluster.
+
 `storebench --parts large` gives one member a million keys with values of 256 bytes, and `--etcd A,B` names several
 programs. Keelson's column is of a later run on the same machine, in which the lists had a thread of their own:
 
@@ -2235,6 +2238,106 @@ that fails, does not hold up the others. A server on which a change fails ends t
 - The program has to run on the hosts. The static archive's does on every Linux of its processor: `keelson help install`.
 - `cluster` counts only for `init`. A host or a file that you take out of the inventory stays: `keelson reset` removes a host.
 - Nothing makes the hosts start at boot. Install the package and enable its unit, or run `apply` after a reboot.
+
+"""#),
+  ManualPage(topic: "gateway", title: "The JSON gateway", text: #"""
+# The JSON gateway
+
+The store serves etcd's v3 API as JSON on its client port, over HTTP/1.1 and HTTP/2. Clients without gRPC use it, such as
+Patroni, etcd3gw and curl. Keys and values are base64.
+
+```sh
+curl localhost:2379/v3/kv/put -d '{"key": "Zm9v", "value": "YmFy"}'
+curl localhost:2379/v3/kv/range -d '{"key": "Zm9v"}'
+curl -N localhost:2379/v3/watch -d '{"create_request": {"key": "Zm9v"}}'
+```
+
+A gateway call has the same permissions, limits and metrics as a gRPC call. The metrics port does not serve the gateway.
+
+## Paths
+
+Every call is a POST. `/v3beta/` is an alias of `/v3/`.
+
+| prefix | calls |
+|---|---|
+| `/v3/kv/` | `range`, `put`, `deleterange`, `txn`, `compaction` |
+| `/v3/` | `watch` |
+| `/v3/lease/` | `grant`, `keepalive`, `revoke`, `timetolive`, `leases`; the last three also under `/v3/kv/lease/` |
+| `/v3/cluster/member/` | `add`, `remove`, `update`, `list`, `promote` |
+| `/v3/maintenance/` | `alarm`, `status`, `defragment`, `hash`, `hashkv`, `snapshot`, `transfer-leadership`, `downgrade` |
+| `/v3/auth/` | `enable`, `disable`, `status`, `authenticate` |
+| `/v3/auth/user/` | `add`, `get`, `list`, `delete`, `changepw`, `grant`, `revoke` |
+| `/v3/auth/role/` | `add`, `get`, `list`, `delete`, `grant`, `revoke` |
+| `/v3/lock/` | `lock`, `unlock` |
+| `/v3/election/` | `campaign`, `proclaim`, `leader`, `observe`, `resign` |
+
+## Messages
+
+Bodies follow protobuf's JSON mapping. `Content-Type` is ignored, and an empty body means `{}`.
+
+| | request | response |
+|---|---|---|
+| field names | as in etcd's `.proto` files (`range_end`, `ID`), or lowerCamelCase (`rangeEnd`) | as in the `.proto` files |
+| bytes | standard or URL-safe base64, padding optional | standard base64 |
+| 64-bit integers | number or string | string |
+| enums | name or number | name |
+| zero values | optional; `null` and unknown fields are ignored | omitted: a failed transaction has no `succeeded` |
+
+| header | effect |
+|---|---|
+| `Authorization: TOKEN` | the token from `/v3/auth/authenticate` (`keelson help users`) |
+| `Grpc-Metadata-hasleader: true` | fails the call while the member has no leader |
+| `Grpc-Timeout: 5S` | ends the call with code 4 after this time; `m` is milliseconds and `M` minutes |
+
+## Streams
+
+`watch`, `lease/keepalive`, `maintenance/snapshot` and `election/observe` respond with one line `{"result": ...}` per message,
+each in its own chunk. The body of `watch` or `lease/keepalive` may contain up to 10,000 JSON objects, one after another. A
+keep-alive ends after its last response, while a watch stays open.
+
+Closing the connection cancels a watch, an observer, and a `lock` or `campaign` that is waiting. A watch whose client stops
+reading is paused, and continues from the store's history.
+
+## Errors
+
+An error has the gRPC `code` and a `message`, as in etcd 3.6. The other fields are for clients of etcd 3.4 and 3.5.
+
+```json
+{"error": "etcdserver: permission denied", "code": 7, "message": "etcdserver: permission denied"}
+```
+
+In a stream, an error is the last line. The HTTP status is 200 if a result came before it.
+
+```json
+{"error": {"grpc_code": 14, "http_code": 503, "code": 14, "message": "etcdserver: no leader"}}
+```
+
+| gRPC code | 3, 9, 11 | 16 | 7 | 5 | 6, 10 | 8 | 12 | 14 | 4 | others |
+|---|---|---|---|---|---|---|---|---|---|---|
+| HTTP status | 400 | 401 | 403 | 404 | 409 | 429 | 501 | 503 | 504 | 500 |
+
+## Restricting access
+
+With the defaults, as with etcd's, any web page can call a store that the browser can reach over plain HTTP, including one on
+`localhost`. Require client certificates or enable auth to prevent that, or disable the gateway.
+
+| flag | default | effect |
+|---|---|---|
+| `--enable-grpc-gateway` | `true` | with `false`, the paths above return 404 |
+| `--cors` | `*` | the origins that browsers let read responses, such as `https://ui.example.com`; other origins can still send writes |
+| `--host-whitelist` | `*` | the allowed `Host` names without TLS, against DNS rebinding; others get 421 |
+
+Both lists are comma-separated. They also apply to `/health`, `/version` and `/metrics` on the client port, but not to gRPC or
+the metrics port.
+
+## Differences from etcd
+
+- The client certificate identifies the caller, and certificate roles apply (`keelson help roles`). etcd's gateway does not pass
+  the certificate on.
+- An unknown enum name is an error, as in etcd 3.5. etcd 3.6 ignores it.
+- A call starts when its request body is complete, so an open stream takes no further requests. There is no WebSocket transport.
+- A stream whose body has invalid JSON is refused as a whole. etcd serves the objects before the error.
+- A body may be twice the sum of `--max-request-bytes` and 512 KiB: 4 MiB by default. A larger one gets status 413.
 
 """#),
   ManualPage(topic: "gone", title: "Pods that are gone", text: #"""
