@@ -56,7 +56,9 @@ let table = [
   Row("DNS", "Protocols", .pure, ["Base"]),
   Row("Regex", "Protocols", .pure, ["Base"], excluded: ["generate_scripts.pl"]),
   Row("COpenSSL", "Protocols", .systemLibrary),
-  Row("Crypto", "Protocols", .shell, ["Base", "JSON", "COpenSSL"]),
+  Row(
+    "Crypto", "Protocols", .shell, ["Base", "JSON", "COpenSSL"],
+    excluded: ["Bcrypt/generate.py"]),
 
   Row("EventLoop", "Runtime", .shell, ["Base", "Linux"]),
   Row("Transport", "Runtime", .shell, ["Base", "Linux", "HTTP", "Crypto", "EventLoop"]),

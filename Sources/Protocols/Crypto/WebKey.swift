@@ -1,5 +1,4 @@
 public import Base
-internal import COpenSSL
 internal import JSON
 
 /// A web key is another party's public key for signed tokens, read from a JWK (RFC 7517).
@@ -12,8 +11,6 @@ public struct WebKey: Sendable {
   private let key: PublicKey
   /// The key is for these algorithms only, whatever a token's header says.
   private let algorithms: [String]
-  /// Each half of a signature on a curve has this many bytes. It is 0 for RSA.
-  private let halfCount: Int
 
   /// RFC 7518 section 3.3 demands 2,048 bits. Far longer keys would cost seconds.
   private static let modulusBytes = 256...1024
@@ -31,15 +28,8 @@ public struct WebKey: Sendable {
   /// Returns the claims of a token that one of these JWKs has signed, and nil for any other token.
   /// The claims are not judged, and a JWK that cannot be used is passed over.
   public static func claims(of token: String, signedByOneOf keys: [Bytes]) -> Bytes? {
-    let parts = token.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
-      .map { String(decoding: $0, as: UTF8.self) }
-    guard parts.count == 3, let header = Base64.decodeURL(parts[0]).flatMap(json),
-      header["crit"] == nil, header["b64"] == nil, let algorithm = header["alg"]?.string,
-      let signature = Base64.decodeURL(parts[2])
-    else { return nil }
-    let signed = Bytes("\(parts[0]).\(parts[1])")
-    let isGood = keys.contains { WebKey($0)?.hasMade(signature, of: signed, by: algorithm) == true }
-    return isGood ? Base64.decodeURL(parts[1]) : nil
+    guard let parts = SignedToken(token) else { return nil }
+    return keys.contains { WebKey($0)?.hasSigned(parts) == true } ? parts.claims : nil
   }
 
   private static func json(_ text: Bytes) -> JSONValue? {
@@ -59,14 +49,14 @@ public struct WebKey: Sendable {
       }
       kind = DER.identifier(Self.rsaIdentifier) + DER.null
       bits = DER.sequence(DER.integer(modulus) + DER.integer(bytes("e")))
-      (usable, halfCount) = (Self.algorithms.filter { !$0.hasPrefix("ES") }, 0)
+      usable = Self.algorithms.filter { !$0.hasPrefix("ES") }
     } else {
       guard jwk["kty"] == "EC", let curve = Self.curves[jwk["crv"]?.string ?? ""],
         bytes("x").count == curve.count, bytes("y").count == curve.count
       else { return nil }
       kind = DER.identifier(Self.curveIdentifier) + DER.identifier(curve.identifier)
       bits = [4] + bytes("x") + bytes("y")
-      (usable, halfCount) = ([curve.algorithm], curve.count)
+      usable = [curve.algorithm]
     }
     algorithms = usable.filter { $0 == jwk["alg"]?.string ?? $0 }
     do throws(CryptoError) {
@@ -76,38 +66,14 @@ public struct WebKey: Sendable {
     }
   }
 
-  private func hasMade(_ signature: Bytes, of signed: Bytes, by algorithm: String) -> Bool {
-    guard algorithms.contains(algorithm) else { return false }
-    var encoded = signature.array
-    if halfCount > 0 {
-      guard encoded.count == 2 * halfCount else { return false }
-      encoded = DER.sequence(
-        DER.integer(Array(encoded[..<halfCount])) + DER.integer(Array(encoded[halfCount...])))
-    }
-    // Safety: the context is freed here, with the key's context that it owns. OpenSSL reads the
-    // name and both arrays during the calls.
-    guard let context = unsafe EVP_MD_CTX_new() else { return false }
-    defer {
-      unsafe EVP_MD_CTX_free(context)
-      // A bad signature leaves its reason in the thread's queue.
-      ERR_clear_error()
-    }
-    var keyContext: OpaquePointer?
-    let digest = unsafe EVP_get_digestbyname("SHA" + algorithm.dropFirst(2))
-    guard unsafe EVP_DigestVerifyInit(context, &keyContext, digest, nil, key.pointer) == 1 else {
-      return false
-    }
-    if algorithm.hasPrefix("PS") {
-      guard unsafe EVP_PKEY_CTX_set_rsa_padding(keyContext, RSA_PKCS1_PSS_PADDING) > 0,
-        unsafe EVP_PKEY_CTX_set_rsa_pss_saltlen(keyContext, RSA_PSS_SALTLEN_AUTO) > 0
-      else { return false }
-    }
-    return unsafe EVP_DigestVerify(context, encoded, encoded.count, signed.array, signed.count) == 1
+  private func hasSigned(_ token: SignedToken) -> Bool {
+    algorithms.contains(token.algorithm.name)
+      && token.algorithm.isValid(token.signature, of: token.signed, by: key)
   }
 }
 
 /// Writes the few types of DER (X.690) that public keys and signatures are made of.
-private enum DER {
+enum DER {
   static let null: [UInt8] = [0x05, 0]
 
   static func sequence(_ content: [UInt8]) -> [UInt8] { element(0x30, content) }
