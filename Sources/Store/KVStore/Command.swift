@@ -1,18 +1,5 @@
 public import Base
 
-/// Who sent a request: read off the verified client certificate.
-public struct ClientIdentity: Hashable, Sendable {
-  /// The certificate's CN: the user.
-  public var commonName: Bytes
-  /// The certificate's Os, in order: the user's roles.
-  public var organizations: [Bytes]
-
-  public init(commonName: Bytes, organizations: [Bytes]) {
-    self.commonName = commonName
-    self.organizations = organizations
-  }
-}
-
 /// One request that changes the replicated state, as it stands in the log.
 public struct Command: Hashable, Sendable {
   /// Numbers are part of the log's format.
@@ -38,21 +25,25 @@ public struct Command: Hashable, Sendable {
     case memberChange = 12
     /// Body: an ImportRequest.
     case importing = 13
+    /// Body: an `AuthChange`.
+    case auth = 14
 
-    /// The newest format of the log that this program knows. Format 2 brought the roster, and
-    /// format 3 holes in segments, promises between members, and imports.
-    public static let newestFormat: UInt64 = 3
+    /// The newest format of the log that this program knows. Format 2 added the member list, format
+    /// 3 holes in segments, promises between members and imports, and format 4 users.
+    public static let newestFormat: UInt64 = 4
 
     /// The format that brought this kind. A member stops at a kind that it does not know, so none
     /// may be proposed before every member has published that it knows its format.
-    public var format: UInt64 { self == .importing ? 3 : self == .memberChange ? 2 : 1 }
+    public var format: UInt64 {
+      self == .auth ? 4 : self == .importing ? 3 : self == .memberChange ? 2 : 1
+    }
   }
 
   public var kind: Kind
   /// The member whose client waits for the answer, and that member's number for the request.
   public var origin: NodeID
   public var request: UInt64
-  /// nil: the connection had no client certificate.
+  /// nil: the client had neither a certificate nor a token.
   public var identity: ClientIdentity?
   /// The etcd request message as it came in, never re-encoded.
   public var body: Bytes

@@ -3,9 +3,10 @@ public import Base
 /// The format in the log, version 1; the log's own records carry the checksum.
 ///
 /// batch: version (1 byte), cluster milliseconds (varint), wall milliseconds (8 bytes,
-/// little-endian), number of commands (varint), commands. command: kind (1 byte), flags (1 byte;
-/// bit 0: an identity follows), origin and request (varints), identity (common name, number of
-/// organizations, organizations; each name behind its length as a varint), body behind its length.
+/// little-endian), number of commands (varint), commands. command: kind (1 byte), flags (1 byte),
+/// origin and request (varints), identity, body behind its length. identity: common name, number of
+/// organizations, organizations, and for a token the user's name and the auth revision. Each name
+/// follows its length as a varint. `Command.Flags` says which parts of the identity are present.
 extension CommandBatch {
   static let version: UInt8 = 1
 
@@ -33,18 +34,39 @@ extension CommandBatch {
 }
 
 extension Command {
-  private static let hasIdentity: UInt8 = 1
+  /// The flags of a command. Those above 1 need format 4.
+  private enum Flags: UInt8 {
+    case anonymous = 0
+    case certificate = 1
+    case certificateUser = 2
+    case token = 3
+    case invalidToken = 4
+  }
+
+  private var flags: Flags {
+    guard let identity else { return .anonymous }
+    return switch identity.user {
+    case nil: .certificate
+    case .certificate: .certificateUser
+    case .token: .token
+    case .invalidToken: .invalidToken
+    }
+  }
 
   /// As in a batch; a follower forwards commands to the leader in this form.
   public func encode(into buffer: inout ByteBuffer) {
     buffer.write(kind.rawValue)
-    buffer.write(identity == nil ? 0 : Command.hasIdentity)
+    buffer.write(flags.rawValue)
     buffer.write(varint: origin.value)
     buffer.write(varint: request)
     if let identity {
       buffer.write(prefixed: identity.commonName)
       buffer.write(varint: UInt64(identity.organizations.count))
       for organization in identity.organizations { buffer.write(prefixed: organization) }
+      if case .token(let name, let revision)? = identity.user {
+        buffer.write(prefixed: name)
+        buffer.write(varint: revision)
+      }
     }
     buffer.write(prefixed: body)
   }
@@ -59,17 +81,24 @@ extension Command {
   init(from reader: inout FormatReader) throws(KVFormatError) {
     let number = try reader.readUInt8()
     guard let kind = Kind(rawValue: number) else { throw .unknownKind(number) }
-    let flags = try reader.readUInt8()
-    guard flags <= Command.hasIdentity else { throw .invalidFlags(flags) }
+    let flagsByte = try reader.readUInt8()
+    guard let flags = Flags(rawValue: flagsByte) else { throw .invalidFlags(flagsByte) }
     let origin = NodeID(try reader.readVarint())
     let request = try reader.readVarint()
     var identity: ClientIdentity?
-    if flags & Command.hasIdentity != 0 {
+    if flags != .anonymous {
       let name = try reader.readPrefixed()
       var organizations: [Bytes] = []
       let count = try reader.readCount(itemBytesMin: 1)
       for _ in 0..<count { organizations.append(try reader.readPrefixed()) }
-      identity = ClientIdentity(commonName: name, organizations: organizations)
+      let user: ClientIdentity.User? =
+        switch flags {
+        case .anonymous, .certificate: nil
+        case .certificateUser: .certificate
+        case .token: .token(name: try reader.readPrefixed(), revision: try reader.readVarint())
+        case .invalidToken: .invalidToken
+        }
+      identity = ClientIdentity(commonName: name, organizations: organizations, user: user)
     }
     self.init(
       kind: kind, origin: origin, request: request, identity: identity,

@@ -20,6 +20,7 @@ public enum KVError: Error, Hashable, Sendable {
   case noSpace
   case corrupt
   case permissionDenied
+  case auth(AuthRefusal)
   case member(MemberRefusal)
   case importOutOfOrder
   /// The one exception: the transaction was executed, and only its response is dropped.
@@ -53,6 +54,7 @@ extension KVError {
     case .noSpace: .noSpace
     case .corrupt: .corrupt
     case .permissionDenied: .permissionDenied
+    case .auth(let refusal): refusal.status
     case .member(let refusal): refusal.status
     case .importOutOfOrder: .importOutOfOrder
     case .responseTooLarge:

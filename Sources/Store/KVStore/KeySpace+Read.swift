@@ -69,6 +69,8 @@ extension KeySpace {
     guard let permissions = try permissions(identity) else { return }
     switch level {
     case .authenticated: return
+    case .rootUserOrCertificate:
+      if permissions.userName != nil, !permissions.isAdministrator { throw .permissionDenied }
     case .administrator: if !permissions.isAdministrator { throw .permissionDenied }
     }
   }
@@ -92,8 +94,10 @@ extension KeySpace {
 
 /// What a request needs that no single key stands for.
 public enum AuthorityLevel: Sendable {
-  /// Any client certificate, where certificate roles are in force.
+  /// Any user or, where certificate roles are in force, any client certificate.
   case authenticated
-  /// O `root`.
+  /// The same, except that a user needs the role `root`.
+  case rootUserOrCertificate
+  /// The role `root`, of a user or as a certificate's O.
   case administrator
 }

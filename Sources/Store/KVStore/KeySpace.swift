@@ -14,7 +14,7 @@ public struct KeySpaceConfiguration: Hashable, Sendable {
   }
 }
 
-/// The replicated state: keys with their history, leases, alarms, certificate roles, members.
+/// The replicated state: keys with their history, leases, alarms, certificate roles, users, members.
 ///
 /// A pure function of the batches that were applied. Beside it, and not replicated, stand the
 /// watches of this member's clients. Semantics are etcd's: revisions start at 1, the first write
@@ -33,6 +33,7 @@ public struct KeySpace: ~Copyable {
   var lessor = Lessor()
   var alarmMembers: [AlarmMember] = []
   var certificateRoles: CertificateRoles?
+  var auth = AuthStore()
   let permissionCache = PermissionCache()
   /// How often certificate roles were replaced.
   public internal(set) var certificateRolesRevision: Int64 = 0
@@ -161,6 +162,7 @@ extension KeySpace {
       try applyAlarm(command, &writer)
     case .memberAlarm: try applyAlarm(command, &writer)
     case .certificateRoles: try applyCertificateRoles(command, &writer)
+    case .auth: try applyAuthChange(command, &writer)
     case .memberAttributes: applyMemberAttributes(command)
     case .importing: try applyImport(command, &writer)
     case .memberChange: try applyMemberChange(command)

@@ -12,4 +12,8 @@ public enum KeySpacePlantedBug: String, PlantableBug {
   case renewalIgnored = "renewal-ignored"
   /// A watcher that catches up loses the revision behind each of its turns.
   case lateWatcherSkips = "late-watcher-skips"
+  /// Cached permissions stay in use after users or roles change.
+  case revokedPermissionKept = "revoked-permission-kept"
+  /// A checkpoint does not record that authentication is enabled.
+  case authForgotten = "auth-forgotten"
 }

@@ -2,11 +2,47 @@ import Base
 import EtcdAPI
 
 extension KeySpace {
-  /// What this client may do; nil: everything, no certificate roles are in force.
+  /// Returns what a client may do; nil if nothing restricts any client.
   func permissions(_ identity: ClientIdentity?) throws(KVError) -> Permissions? {
-    guard let certificateRoles else { return nil }
-    guard let identity else { throw .permissionDenied }
-    return permissionCache.permissions(identity, under: certificateRoles)
+    guard certificateRoles != nil || auth.isEnabled else { return nil }
+    guard let identity else { throw auth.isEnabled ? .auth(.userNameEmpty) : .permissionDenied }
+    if let known = permissionCache[identity] { return known }
+    let permissions = try computePermissions(identity)
+    permissionCache[identity] = permissions
+    return permissions
+  }
+
+  /// A certificate role needs no user, so enabling authentication does not affect Keelson's
+  /// components. It is also the most that a token can give to the holder of that certificate.
+  private func computePermissions(_ identity: ClientIdentity) throws(KVError) -> Permissions {
+    let ofCertificate = identity.certificate.flatMap { certificate in
+      certificateRoles.map { Permissions(certificate, under: $0) }
+    }
+    guard auth.isEnabled else {
+      guard let ofCertificate else { throw .permissionDenied }
+      return ofCertificate
+    }
+    let ofRole = ofCertificate?.hasRole == true ? ofCertificate : nil
+    switch identity.user {
+    case .token(let name, let revision):
+      guard auth.user(named: name, tokenRevision: revision) != nil else {
+        throw .auth(.invalidToken)
+      }
+      let ofUser = Permissions(user: name.detached, in: auth)
+      return ofRole.map(ofUser.intersection) ?? ofUser
+    case .invalidToken: throw .auth(.invalidToken)
+    case .certificate: return ofRole ?? Permissions(user: identity.commonName.detached, in: auth)
+    case nil:
+      if identity == .store { return .unrestricted }
+      guard let ofRole else { throw .auth(.userNameEmpty) }
+      return ofRole
+    }
+  }
+
+  /// Returns the name under which the history records a client's writes.
+  func writerName(_ identity: ClientIdentity?) -> Bytes {
+    if auth.isEnabled, case .token(let name, _)? = identity?.user { return name }
+    return identity?.commonName ?? Bytes()
   }
 
   /// The roles take effect with this entry of the log, for open watches too. An empty document puts

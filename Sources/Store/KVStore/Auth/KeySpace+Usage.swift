@@ -59,18 +59,14 @@ extension KeySpace {
     return usage
   }
 
-  private func keyRanges(ofNode name: Bytes) -> [(start: Bytes, end: Bytes?)] {
-    var union = RangeUnion()
+  private func keyRanges(ofNode name: Bytes) -> [RangeUnion.Element] {
     let role = certificateRoles?.roles.first { $0.name == CertificateRoles.node }
-    for permission in role?.permissions ?? [] where permission.canWrite {
+    let own = (role?.permissions ?? []).filter { permission in
       switch permission.scope {
-      case .key(let pattern) where pattern.after != nil:
-        if let key = pattern.expanded(name) { union.insert(key, key.successor) }
-      case .prefix(let pattern) where pattern.after != nil:
-        if let key = pattern.expanded(name) { union.insert(key, key.prefixEnd) }
-      case .key, .prefix, .range, .grants: break
+      case .key(let pattern), .prefix(let pattern): permission.canWrite && pattern.after != nil
+      case .range, .grants: false
       }
     }
-    return union.ranges
+    return RangeUnion(own.compactMap { $0.scope.range(for: name) }).ranges
   }
 }

@@ -1,47 +1,72 @@
 import Base
+import EtcdAPI
 
 enum Access {
   case read
   case write
 }
 
-/// What one client may do under the roles in force: sorted, joined key ranges.
+/// What one client may do, by its certificate roles or as a user.
 struct Permissions {
-  let isAdministrator: Bool
-  private var reads = RangeUnion()
-  private var writes = RangeUnion()
+  private(set) var isAdministrator = false
+  /// Whether the client's certificate names a certificate role that exists, or `root`.
+  private(set) var hasRole = false
+  /// The user whose permissions these are; nil for those of a certificate role.
+  private(set) var userName: Bytes?
+  private var reads = RangeUnion([])
+  private var writes = RangeUnion([])
   /// Prefixes of grant keys: the client reads K while prefix + K exists.
   private(set) var grants: [Bytes] = []
 
-  init(_ identity: ClientIdentity, under roles: CertificateRoles) {
-    isAdministrator = identity.organizations.contains(CertificateRoles.administrator)
-    guard !isAdministrator else { return }
-    for role in roles.roles where identity.organizations.contains(role.name) {
-      for permission in role.permissions { add(permission, identity.commonName) }
-    }
+  static var unrestricted: Permissions { Permissions(isAdministrator: true) }
+
+  private init(isAdministrator: Bool) {
+    self.isAdministrator = isAdministrator
   }
 
-  private mutating func add(_ permission: CertificateRoles.Permission, _ commonName: Bytes) {
-    let start: Bytes
-    let end: Bytes?
-    switch permission.scope {
-    case .grants(let pattern):
-      if let prefix = pattern.expanded(commonName) { grants.append(prefix) }
-      return
-    case .key(let pattern):
-      guard let key = pattern.expanded(commonName) else { return }
-      start = key
-      end = key.successor
-    case .prefix(let pattern):
-      guard let key = pattern.expanded(commonName) else { return }
-      start = key
-      end = key.prefixEnd
-    case .range(let key, let rangeEnd):
-      start = key
-      end = rangeEnd
+  init(_ identity: ClientIdentity, under roles: CertificateRoles) {
+    isAdministrator = identity.organizations.contains(CertificateRoles.administrator)
+    let own = roles.roles.filter { identity.organizations.contains($0.name) }
+    hasRole = isAdministrator || !own.isEmpty
+    guard !isAdministrator else { return }
+    var (readable, writable): ([RangeUnion.Element], [RangeUnion.Element]) = ([], [])
+    for permission in own.flatMap(\.permissions) {
+      if case .grants(let pattern) = permission.scope {
+        if let prefix = pattern.expanded(identity.commonName) { grants.append(prefix) }
+      }
+      guard let range = permission.scope.range(for: identity.commonName) else { continue }
+      if permission.canRead { readable.append(range) }
+      if permission.canWrite { writable.append(range) }
     }
-    if permission.canRead { reads.insert(start, end) }
-    if permission.canWrite { writes.insert(start, end) }
+    (reads, writes) = (RangeUnion(readable), RangeUnion(writable))
+  }
+
+  /// A user that does not exist may do nothing.
+  init(user name: Bytes, in store: AuthStore) {
+    userName = name
+    let roles = store.users[name]?.roles ?? []
+    isAdministrator = roles.contains(AuthStore.root)
+    guard !isAdministrator else { return }
+    let granted = roles.flatMap { store.roles[$0] ?? [] }
+    func union(of kind: AuthPermission.Kind) -> RangeUnion {
+      RangeUnion(
+        granted.filter { $0.permType == kind || $0.permType == .readwrite }.map { permission in
+          let range = KeyRange(key: permission.key, rangeEnd: permission.rangeEnd)
+          return (range.start, range.isSingle ? range.start.successor : range.end)
+        })
+    }
+    (reads, writes) = (union(of: .read), union(of: .write))
+  }
+
+  /// Returns what both this user and a certificate role may do.
+  func intersection(_ role: Permissions) -> Permissions {
+    if role.isAdministrator { return self }
+    var both = role
+    both.userName = userName
+    if isAdministrator { return both }
+    (both.reads, both.writes) = (reads.intersection(role.reads), writes.intersection(role.writes))
+    both.grants = []
+    return both
   }
 
   /// Whether the whole range lies within what is permitted. A range whose end is not behind its
@@ -62,56 +87,37 @@ struct Permissions {
   }
 }
 
-/// The permissions of clients seen lately under the roles in force.
+extension CertificateRoles.Permission.Scope {
+  /// Returns the keys that the scope names for a CN; nil for none, and for grants.
+  func range(for commonName: Bytes) -> RangeUnion.Element? {
+    switch self {
+    case .key(let pattern): pattern.expanded(commonName).map { ($0, $0.successor) }
+    case .prefix(let pattern): pattern.expanded(commonName).map { ($0, $0.prefixEnd) }
+    case .range(let start, let end): (start, end)
+    case .grants: nil
+    }
+  }
+}
+
+/// The permissions of recent clients.
 ///
-/// An object, so that reads, which change no state, can remember too: what it gives is a function
-/// of the roles and the identity, whether remembered or not.
+/// It is a class so that reads, which change no state, can fill it. Every change of certificate
+/// roles, users or roles must empty it.
 final class PermissionCache {
-  /// Beyond this many clients it starts anew.
+  /// With more clients than this, it is emptied.
   private static let clientsMax = 4096
 
   private var known: [ClientIdentity: Permissions] = [:]
 
-  func permissions(_ identity: ClientIdentity, under roles: CertificateRoles) -> Permissions {
-    if let permissions = known[identity] { return permissions }
-    let permissions = Permissions(identity, under: roles)
-    if known.count >= PermissionCache.clientsMax { known.removeAll() }
-    known[identity.detached] = permissions
-    return permissions
+  subscript(identity: ClientIdentity) -> Permissions? {
+    get { known[identity] }
+    set {
+      if known.count >= PermissionCache.clientsMax { known.removeAll() }
+      known[identity.detached] = newValue
+    }
   }
 
   func removeAll() {
     known.removeAll()
-  }
-}
-
-/// A union of key ranges, kept as disjoint ranges in order; an end of nil is the end of all keys.
-struct RangeUnion {
-  private(set) var ranges: [(start: Bytes, end: Bytes?)] = []
-
-  mutating func insert(_ start: Bytes, _ end: Bytes?) {
-    var start = start
-    var end = end
-    var joined: [(start: Bytes, end: Bytes?)] = []
-    for range in ranges {
-      let isBefore = range.end.map { $0 < start } ?? false
-      let isBehind = end.map { $0 < range.start } ?? false
-      if isBefore || isBehind {
-        joined.append(range)
-        continue
-      }
-      start = min(start, range.start)
-      if let own = end, let other = range.end { end = max(own, other) } else { end = nil }
-    }
-    joined.append((start, end))
-    ranges = joined.sorted { $0.start < $1.start }
-  }
-
-  func covers(_ start: Bytes, _ end: Bytes?) -> Bool {
-    let position = partition(ranges.count) { ranges[$0].start <= start } - 1
-    guard position >= 0 else { return false }
-    guard let rangeEnd = ranges[position].end else { return true }
-    guard let end else { return false }
-    return start < rangeEnd && end <= rangeEnd
   }
 }

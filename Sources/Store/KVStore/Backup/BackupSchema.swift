@@ -6,6 +6,9 @@ import Protobuf
 ///     key       revision (main u64, `_`, sub u64, and `t` for a deletion) -> mvccpb.KeyValue
 ///     lease     id u64 -> leasepb.Lease
 ///     meta      how far history is compacted
+///     auth      whether authentication is enabled, and the auth revision
+///     authUsers name -> authpb.User
+///     authRoles name -> authpb.Role
 ///     keelson   the certificate roles, the cluster time, and who wrote each revision when
 ///
 /// Numbers in keys are big-endian. The other buckets of etcd stay empty.
@@ -14,6 +17,13 @@ enum BackupSchema {
   static let leases: Bytes = "lease"
   static let meta: Bytes = "meta"
   static let own: Bytes = "keelson"
+  static let auth: Bytes = "auth"
+  static let users: Bytes = "authUsers"
+  static let userRoles: Bytes = "authRoles"
+
+  /// Keys of `auth`. The first holds one byte, the second eight.
+  static let authEnabled: Bytes = "authEnabled"
+  static let authRevision: Bytes = "authRevision"
 
   /// Keys of `meta`. etcd sets the first when a compaction has ended, the second when it begins.
   static let compactions: [Bytes] = ["finishedCompactRev", "scheduledCompactRev"]
@@ -81,6 +91,17 @@ enum BackupSchema {
       }
     }
     return lease
+  }
+
+  /// Returns the bucket `auth`. It omits the token secret, so a backup cannot be used to sign in.
+  static func authEntries(_ store: AuthStore) -> [BoltEntry] {
+    guard store.isUsed else { return [] }
+    var revision = ByteBuffer()
+    revision.write(bigEndian: store.revision)
+    return [
+      BoltEntry(key: authEnabled, value: Bytes([store.isEnabled ? 1 : 0])),
+      BoltEntry(key: authRevision, value: revision.take()),
+    ]
   }
 
   /// Returns the bucket `meta`. A restore by etcd sets the place in the log anew, but etcd 3.6

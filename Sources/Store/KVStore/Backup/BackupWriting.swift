@@ -1,4 +1,6 @@
 public import Base
+import EtcdAPI
+import Protobuf
 
 /// A backup in the making: the state at one revision, written as etcd's file in slices.
 ///
@@ -51,18 +53,23 @@ public struct BackupWriting {
       BoltEntry(key: BackupSchema.time, value: time.take()),
     ]
     let leases = space.lessor.records.map(BackupSchema.entry).sorted { $0.key < $1.key }
-    let empty: [Bytes] = ["alarm", "auth", "authRoles", "authUsers", "cluster"]
-    parts =
-      empty.map { Part(bucket: $0) } + [
-        Part(bucket: BackupSchema.own, content: .entries(own)),
-        Part(bucket: BackupSchema.own, content: .writers),
-        Part(bucket: BackupSchema.keys, content: .records),
-        Part(bucket: BackupSchema.leases, content: .entries(leases)),
-        Part(bucket: "members"), Part(bucket: "members_removed"),
-        Part(
-          bucket: BackupSchema.meta,
-          content: .entries(BackupSchema.metaEntries(compacted: compacted))),
-      ]
+    let userRoles = space.auth.roleRecords.map { BoltEntry(key: $0.name, value: $0.encoded) }
+    let users = space.auth.userRecords.map { BoltEntry(key: $0.name, value: $0.encoded) }
+    parts = [
+      Part(bucket: "alarm"),
+      Part(bucket: BackupSchema.auth, content: .entries(BackupSchema.authEntries(space.auth))),
+      Part(bucket: BackupSchema.userRoles, content: .entries(userRoles)),
+      Part(bucket: BackupSchema.users, content: .entries(users)),
+      Part(bucket: "cluster"),
+      Part(bucket: BackupSchema.own, content: .entries(own)),
+      Part(bucket: BackupSchema.own, content: .writers),
+      Part(bucket: BackupSchema.keys, content: .records),
+      Part(bucket: BackupSchema.leases, content: .entries(leases)),
+      Part(bucket: "members"), Part(bucket: "members_removed"),
+      Part(
+        bucket: BackupSchema.meta,
+        content: .entries(BackupSchema.metaEntries(compacted: compacted))),
+    ]
   }
 
   /// Goes through about `bytesMax` bytes of the state, and returns the file's next bytes. There are

@@ -43,6 +43,27 @@ extension BoltReader {
   }
 }
 
+extension AuthStore {
+  fileprivate init(from backup: BoltReader) throws(BackupError) {
+    self.init()
+    try backup.visit(BackupSchema.auth) { entry in
+      if entry.key == BackupSchema.authEnabled {
+        guard entry.value.count == 1, entry.value[0] <= 1 else {
+          throw BackupError.damaged(bucket: BackupSchema.auth.text)
+        }
+        isEnabled = entry.value[0] == 1
+      } else if entry.key == BackupSchema.authRevision {
+        revision = min(max(entry.value.array.reduce(0) { $0 << 8 | UInt64($1) }, 1), 1 << 61)
+      }
+    }
+    // The backup does not say when a password was set, so no older token may count.
+    let restored = revision
+    try backup.visit(BackupSchema.users) { try insert(user: $0.value, passwordRevision: restored) }
+    try backup.visit(BackupSchema.userRoles) { try insert(role: $0.value) }
+    if !users.isEmpty || !roles.isEmpty { revision = max(revision, 2) }
+  }
+}
+
 extension KeySpace {
   /// Records which client wrote a revision, and at what time.
   private struct Writer {
@@ -51,8 +72,8 @@ extension KeySpace {
     var user = Bytes()
   }
 
-  /// Reads the state out of a backup of etcd or Keelson: every key with its history, and every
-  /// lease, which has its whole time again. Alarms, and etcd's users and roles, are left behind.
+  /// Reads the state out of a backup of etcd or Keelson: keys with their history, users, roles,
+  /// and leases, which get their full TTL again. Alarms are not restored.
   public static func restored(
     from backup: BoltReader, configuration: KeySpaceConfiguration = KeySpaceConfiguration()
   ) throws(BackupError) -> KeySpace {
@@ -61,6 +82,7 @@ extension KeySpace {
     var writers = Deque<Writer>()
     try backup.visit(BackupSchema.own) { try space.restore(own: $0, into: &writers) }
     try backup.visit(BackupSchema.leases) { try space.restore(lease: $0) }
+    space.auth = try AuthStore(from: backup)
     var last = (main: Int64(1), sub: Int.max)
     try backup.visit(BackupSchema.keys) { entry in
       guard let place = BackupSchema.revision(entry.key), last < (place.main, place.sub) else {

@@ -24,7 +24,7 @@ extension KeySpace {
     guard request.copiedRevision < Self.revisionMax else { throw .importOutOfOrder }
     if !request.events.isEmpty, !hasApplied(request) {
       try check(request)
-      let user = command.identity?.commonName ?? Bytes()
+      let user = writerName(command.identity)
       for event in request.events { append(event, by: user) }
     }
     // The history before the copy is not here.

@@ -27,6 +27,8 @@ public struct Checkpoint: Hashable, Sendable {
 /// Version 3 is written only where a segment has holes. Behind the tail segment it has a byte that
 /// says whether the roster follows, and then for each sealed segment a list of its holes, each as
 /// its distance in bytes from the one before.
+///
+/// Version 4 is version 3 followed by the `AuthStore`. It is written only once that was changed.
 struct Manifest {
   static let magic: UInt32 = 0x4E41_4D4B  // "KMAN"
 
@@ -37,6 +39,7 @@ struct Manifest {
   var nextOrdinal: UInt64 = 1
   var certificateRolesRevision: Int64 = 0
   var certificateRoles = Bytes()
+  var auth = AuthStore()
   var alarms: [AlarmMember] = []
   var leases: [LeaseRecord] = []
   var attributes: [KeySpace.MemberAttributes] = []
@@ -58,7 +61,8 @@ struct Manifest {
     var buffer = ByteBuffer(capacity: tail.count + 1024)
     buffer.write(littleEndian: Manifest.magic)
     let hasHoles = holes.contains { !$0.isEmpty }
-    buffer.write(hasHoles ? 3 : roster == nil ? 1 as UInt8 : 2)
+    let version: UInt8 = auth.isUsed ? 4 : hasHoles ? 3 : roster == nil ? 1 : 2
+    buffer.write(version)
     buffer.write(varint: UInt64(revision))
     buffer.write(varint: UInt64(compacted + 1))
     buffer.write(varint: clusterMilliseconds)
@@ -89,9 +93,10 @@ struct Manifest {
       buffer.write(littleEndian: segment.checksum)
     }
     buffer.write(prefixed: tail)
-    if hasHoles { buffer.write(roster == nil ? 0 as UInt8 : 1) }
+    if version >= 3 { buffer.write(roster == nil ? 0 as UInt8 : 1) }
     if let roster { buffer.write(prefixed: roster.encoded) }
-    if hasHoles { writeHoles(into: &buffer) }
+    if version >= 3 { writeHoles(into: &buffer) }
+    if version >= 4 { auth.encode(into: &buffer) }
     let body = buffer.take()
     var whole = ByteBuffer(capacity: body.count + 4)
     whole.write(body)
@@ -115,7 +120,7 @@ struct Manifest {
     var reader = FormatReader(bytes[0..<bytes.count - 4])
     guard try reader.readInteger(UInt32.self) == Manifest.magic else { throw .wrongMagic }
     let version = try reader.readUInt8()
-    guard (1...3).contains(version) else { throw .unknownVersion(version) }
+    guard (1...4).contains(version) else { throw .unknownVersion(version) }
     var trailer = FormatReader(bytes[bytes.count - 4..<bytes.count])
     let expected = try trailer.readInteger(UInt32.self)
     let actual = CRC32C.checksum(bytes[0..<bytes.count - 4])
@@ -144,9 +149,10 @@ struct Manifest {
           checksum: try reader.readInteger(UInt32.self)))
     }
     tail = try reader.readPrefixed()
-    let hasRoster = version == 3 ? try reader.readUInt8() != 0 : version == 2
+    let hasRoster = version >= 3 ? try reader.readUInt8() != 0 : version == 2
     if hasRoster { try readRoster(&reader) }
-    for _ in segments { holes.append(version == 3 ? try Manifest.readHoles(&reader) : []) }
+    for _ in segments { holes.append(version >= 3 ? try Manifest.readHoles(&reader) : []) }
+    if version >= 4 { auth = try AuthStore(from: &reader) }
     guard reader.isAtEnd else { throw .trailingBytes(count: reader.remaining) }
   }
 
@@ -219,13 +225,17 @@ extension KeySpace {
     manifest.nextOrdinal = log.nextOrdinal
     manifest.certificateRolesRevision = certificateRolesRevision
     manifest.certificateRoles = certificateRoles?.document ?? Bytes()
+    manifest.auth = auth
+    if configuration.plantedBug.is(.authForgotten) { manifest.auth.isEnabled = false }
     manifest.alarms = alarmMembers
     manifest.leases = lessor.records
     manifest.attributes = memberAttributes
     manifest.roster = roster
     manifest.segments = log.identities
     manifest.holes = log.segments.dropLast().map(\.holes)
-    if configuration.plantedBug.is(.holesForgotten) { manifest.holes = [] }
+    if configuration.plantedBug.is(.holesForgotten) {
+      manifest.holes = manifest.holes.map { _ in [] }
+    }
     let tail = log.segments[log.tail].memory
     manifest.tail = tail.bytes(0..<tail.count)
     return Checkpoint(segments: log.identities, manifest: manifest.encode())

@@ -36,6 +36,7 @@ public struct KeySpaceRestoration: ~Copyable {
     space.roster = manifest.roster
     space.certificateRolesRevision = manifest.certificateRolesRevision
     space.certificateRoles = roles
+    space.auth = manifest.auth
     for lease in manifest.leases {
       space.lessor.grant(lease.id, seconds: lease.grantedSeconds, expiry: lease.expiry)
     }

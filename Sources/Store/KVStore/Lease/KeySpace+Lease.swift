@@ -113,7 +113,9 @@ extension KeySpace {
   public func leaseLeases(
     identity: ClientIdentity?, header: ResponseHeader, into buffer: inout ByteBuffer
   ) throws(KVError) {
-    try authorize(.authenticated, identity)
+    if let permissions = try permissions(identity), permissions.userName != nil {
+      for lease in lessor.sorted { try checkKeys(of: lease, .read, permissions) }
+    }
     answer(header, into: &buffer) { writer in
       writer.writeHeader(revision)
       for lease in lessor.sorted {

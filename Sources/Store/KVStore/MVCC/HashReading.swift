@@ -80,7 +80,7 @@ extension KeySpace {
   public func beginHashKV(
     _ request: HashKVRequest, identity: ClientIdentity?
   ) throws(KVError) -> HashReading {
-    try authorize(.authenticated, identity)
+    try authorize(.rootUserOrCertificate, identity)
     return HashReading(self, through: try hashedRevision(request.revision), rest: nil)
   }
 

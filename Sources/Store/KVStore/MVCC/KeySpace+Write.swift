@@ -10,7 +10,7 @@ struct WriteContext {
 
 extension KeySpace {
   func beginWrite(_ command: Command) -> WriteContext {
-    WriteContext(main: revision + 1, user: command.identity?.commonName ?? Bytes())
+    WriteContext(main: revision + 1, user: writerName(command.identity))
   }
 
   /// A request that wrote nothing keeps the revision.

@@ -29,6 +29,11 @@ public struct RangeResult {
   /// The length of the whole message in bytes.
   public var byteCount: Int { head.count + recordBytes + tail.count }
 
+  /// Moves the header behind the keys, because RangeStream has it in its last message.
+  public mutating func moveHeaderToEnd() {
+    (head, tail) = (Bytes(), Bytes(joining: [head, tail]))
+  }
+
   mutating func add(_ record: LogRecord) {
     let body = record.bodyLength - (isKeysOnly ? record.knownFields.valueField.count : 0)
     recordBytes += 1 + varintLength(UInt64(body)) + body

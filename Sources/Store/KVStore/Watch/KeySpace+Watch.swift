@@ -77,7 +77,8 @@ extension KeySpace {
     do throws(KVError) {
       grants = try watchGrants(range, identity)
     } catch {
-      return writer.refused(stream, revision: revision, reason: error.status.text, into: &output)
+      let reason = cancelReason(error, for: identity)
+      return writer.refused(stream, revision: revision, reason: reason, into: &output)
     }
     if request.startRevision < 0 {
       let reason = KVError.compacted.status.text
@@ -135,14 +136,26 @@ extension KeySpace {
     return grants
   }
 
-  /// After the roles changed: ends the watches that are not permitted any more.
+  /// Returns the text that refuses a watch. etcd's clients expect the whole gRPC error, and
+  /// released components, which have certificate roles, only its message.
+  private func cancelReason(_ error: KVError, for identity: ClientIdentity?) -> String {
+    let status = error.status
+    let isComponent = (try? permissions(identity))?.hasRole == true
+    guard auth.isEnabled, !isComponent else { return status.text }
+    let code =
+      status.code == 7
+      ? "PermissionDenied" : status.code == 16 ? "Unauthenticated" : "InvalidArgument"
+    return "rpc error: code = \(code) desc = \(status.text)"
+  }
+
+  /// Cancels the watches that a change of certificate roles, users or roles has made forbidden.
   mutating func recheckAllWatchers() {
     for slot in hub.slots {
       let watcher = hub.watchers[slot]
       do throws(KVError) {
         hub.setGrants(try watchGrants(watcher.range, watcher.identity), of: slot)
       } catch {
-        endWatch(slot, .permissionDenied)
+        endWatch(slot, .refused(reason: cancelReason(error, for: watcher.identity)))
       }
     }
   }
@@ -154,13 +167,5 @@ extension KeySpace {
     hub.endings.append(
       WatchHub.Ending(stream: watcher.stream, id: watcher.id, cause: cause))
     hub.remove(slot)
-  }
-}
-
-extension ClientIdentity {
-  /// The same identity in storage of its own.
-  var detached: ClientIdentity {
-    ClientIdentity(
-      commonName: commonName.detached, organizations: organizations.map(\.detached))
   }
 }

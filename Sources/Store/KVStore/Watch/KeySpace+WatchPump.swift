@@ -81,7 +81,9 @@ extension KeySpace {
     }
     hub.position = hub.nextOrdinal == log.nextOrdinal ? revision : through
     tell(&pass, now, writer, &output)
-    for slot in lost where hub.watchers[slot].isOpen { endWatch(slot, .permissionDenied) }
+    for slot in lost where hub.watchers[slot].isOpen {
+      endWatch(slot, .refused(reason: KVError.permissionDenied.status.text))
+    }
     budget.records -= seen
     budget.bytes -= output.buffer.count - start
   }
@@ -126,8 +128,7 @@ extension KeySpace {
   ) {
     for ending in hub.endings {
       switch ending.cause {
-      case .permissionDenied:
-        let reason = KVError.permissionDenied.status.text
+      case .refused(let reason):
         writer.canceled(
           ending.stream, ending.id, revision: revision, reason: reason, into: &output)
       case .compacted(let compactRevision):

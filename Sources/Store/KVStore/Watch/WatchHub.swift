@@ -112,7 +112,7 @@ struct WatchHub {
     let cause: Cause
 
     enum Cause {
-      case permissionDenied
+      case refused(reason: String)
       case compacted(Int64)
     }
   }

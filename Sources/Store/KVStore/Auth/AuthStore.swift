@@ -1,0 +1,194 @@
+import Base
+public import EtcdAPI
+
+/// etcd's users and roles, and whether clients must authenticate.
+struct AuthStore {
+  struct User {
+    /// The bcrypt hash. If it is empty, no password matches.
+    var passwordHash: Bytes
+    /// The user was added with `no_password`, and can only authenticate by certificate.
+    let hasNoPassword: Bool
+    /// Sorted.
+    var roles: [Bytes] = []
+    /// The auth revision at which the password was set. Older tokens are invalid.
+    var passwordRevision: UInt64
+  }
+
+  /// The name of the user that `enable` requires, and of the role that may do everything.
+  static let root: Bytes = "root"
+  /// A user's name is stored with every revision that the user writes.
+  static let nameBytesMax = 1_024
+
+  var isEnabled = false
+  /// Counts changes as etcd does: it starts at 1, and enabling does not count.
+  var revision: UInt64 = 1
+  /// The revision at which authentication was last disabled. Older tokens are invalid.
+  var disabledRevision: UInt64 = 0
+  /// The key that signs simple tokens. It is empty until the first change, and after a restore.
+  var tokenSecret = Bytes()
+  var users: [Bytes: User] = [:]
+  /// The permissions of each role, sorted by key.
+  var roles: [Bytes: [AuthPermission]] = [:]
+
+  /// Whether anything was ever changed, which proves that every member supports users.
+  var isUsed: Bool { revision > 1 || isEnabled }
+
+  /// Returns the user of a token that was issued at `revision`, if the token is still valid.
+  func user(named name: Bytes, tokenRevision revision: UInt64) -> User? {
+    guard let user = users[name], revision >= max(user.passwordRevision, disabledRevision) else {
+      return nil
+    }
+    return user
+  }
+
+  // MARK: - Changes
+
+  mutating func enable() throws(AuthRefusal) {
+    guard let root = users[Self.root] else { throw .rootUserMissing }
+    guard root.roles.contains(Self.root) else { throw .rootRoleMissing }
+    isEnabled = true
+  }
+
+  mutating func disable() {
+    guard isEnabled else { return }
+    isEnabled = false
+    revision += 1
+    disabledRevision = revision
+  }
+
+  mutating func add(_ request: AuthUserAddRequest) throws(AuthRefusal) {
+    let name = Bytes(request.name)
+    guard !name.isEmpty else { throw .userNameEmpty }
+    guard name.count <= Self.nameBytesMax else { throw .nameTooLong }
+    guard users[name] == nil else { throw .userExists }
+    let hasNoPassword = request.options?.noPassword ?? false
+    let hash = hasNoPassword ? Bytes() : try Self.hash(request.hashedPassword)
+    revision += 1
+    users[name] = User(passwordHash: hash, hasNoPassword: hasNoPassword, passwordRevision: revision)
+  }
+
+  mutating func delete(_ request: AuthUserDeleteRequest) throws(AuthRefusal) {
+    let name = Bytes(request.name)
+    if isEnabled, name == Self.root { throw .invalidManagement }
+    guard users.removeValue(forKey: name) != nil else { throw .userNotFound }
+    revision += 1
+  }
+
+  mutating func change(_ request: AuthUserChangePasswordRequest) throws(AuthRefusal) {
+    let name = Bytes(request.name)
+    guard var user = users[name] else { throw .userNotFound }
+    if !user.hasNoPassword { user.passwordHash = try Self.hash(request.hashedPassword) }
+    revision += 1
+    user.passwordRevision = revision
+    users[name] = user
+  }
+
+  private static func hash(_ encoded: String) throws(AuthRefusal) -> Bytes {
+    guard let hash = Base64.decode(encoded), hash.isEmpty || hash.hasPrefix("$2"), hash.count <= 60
+    else { throw .invalidPasswordHash }
+    return hash
+  }
+
+  mutating func grant(_ request: AuthUserGrantRoleRequest) throws(AuthRefusal) {
+    let (name, role) = (Bytes(request.user), Bytes(request.role))
+    guard let granted = users[name]?.roles else { throw .userNotFound }
+    guard role == Self.root || roles[role] != nil else { throw .roleNotFound }
+    if granted.contains(role) { return }
+    users[name]?.roles.insert(role, at: partition(granted.count) { granted[$0] < role })
+    revision += 1
+  }
+
+  mutating func revoke(_ request: AuthUserRevokeRoleRequest) throws(AuthRefusal) {
+    let (name, role) = (Bytes(request.name), Bytes(request.role))
+    if isEnabled, name == Self.root, role == Self.root { throw .invalidManagement }
+    guard let granted = users[name]?.roles else { throw .userNotFound }
+    guard granted.contains(role) else { throw .roleNotGranted }
+    users[name]?.roles = granted.filter { $0 != role }
+    revision += 1
+  }
+
+  mutating func add(_ request: AuthRoleAddRequest) throws(AuthRefusal) {
+    let name = Bytes(request.name)
+    guard !name.isEmpty else { throw .roleNameEmpty }
+    guard name.count <= Self.nameBytesMax else { throw .nameTooLong }
+    guard roles[name] == nil else { throw .roleExists }
+    roles[name] = []
+    revision += 1
+  }
+
+  mutating func delete(_ request: AuthRoleDeleteRequest) throws(AuthRefusal) {
+    let role = Bytes(request.role)
+    if isEnabled, role == Self.root { throw .invalidManagement }
+    guard roles.removeValue(forKey: role) != nil else { throw .roleNotFound }
+    for (name, user) in users where user.roles.contains(role) {
+      users[name]?.roles.removeAll { $0 == role }
+    }
+    revision += 1
+  }
+
+  mutating func grant(_ request: AuthRoleGrantPermissionRequest) throws(AuthRefusal) {
+    guard var permission = request.perm else { throw .permissionNotGiven }
+    guard !permission.key.isEmpty,
+      !KeyRange(key: permission.key, rangeEnd: permission.rangeEnd).isEmpty
+    else { throw .invalidManagement }
+    let name = Bytes(request.name)
+    guard var granted = roles.removeValue(forKey: name) else { throw .roleNotFound }
+    (permission.key, permission.rangeEnd) = (permission.key.detached, permission.rangeEnd.detached)
+    let first = partition(granted.count) { granted[$0].key < permission.key }
+    let end = partition(granted.count) { granted[$0].key <= permission.key }
+    if let same = granted[first..<end].firstIndex(where: { $0.rangeEnd == permission.rangeEnd }) {
+      granted[same] = permission
+    } else {
+      granted.insert(permission, at: end)
+    }
+    roles[name] = granted
+    revision += 1
+  }
+
+  mutating func revoke(_ request: AuthRoleRevokePermissionRequest) throws(AuthRefusal) {
+    let name = Bytes(request.role)
+    guard let granted = roles[name] else { throw .roleNotFound }
+    let kept = granted.filter { $0.key != request.key || $0.rangeEnd != request.rangeEnd }
+    guard kept.count < granted.count else { throw .permissionNotGranted }
+    roles[name] = kept
+    revision += 1
+  }
+}
+
+/// Why a request about users or roles is refused.
+public enum AuthRefusal: Error, Hashable, Sendable {
+  case rootUserMissing, rootRoleMissing
+  case userNameEmpty, userExists, userNotFound
+  case roleNameEmpty, roleExists, roleNotFound, roleNotGranted
+  case permissionNotGiven, permissionNotGranted
+  case invalidManagement, nameTooLong, invalidPasswordHash
+  case notEnabled, wrongPassword, userHasNoPassword, invalidToken
+
+  /// etcd's code and text, where etcd has the error.
+  public var status: EtcdStatus {
+    switch self {
+    case .rootUserMissing: .rootUserMissing
+    case .rootRoleMissing: .rootRoleMissing
+    case .userNameEmpty: .userNameEmpty
+    case .userExists: .userExists
+    case .userNotFound: .userNotFound
+    case .roleNameEmpty: .roleNameEmpty
+    case .roleExists: .roleExists
+    case .roleNotFound: .roleNotFound
+    case .roleNotGranted: .roleNotGranted
+    case .permissionNotGiven: .permissionNotGiven
+    case .permissionNotGranted: .permissionNotGranted
+    case .invalidManagement: .invalidAuthManagement
+    case .nameTooLong:
+      EtcdStatus(code: 3, text: "auth: a name may have at most \(AuthStore.nameBytesMax) bytes")
+    case .invalidPasswordHash:
+      EtcdStatus(code: 3, text: "auth: hashedPassword must be a bcrypt hash in base64")
+    case .notEnabled: .authNotEnabled
+    case .wrongPassword: .authenticationFailed
+    case .userHasNoPassword:
+      EtcdStatus(
+        code: 2, text: "auth: authentication failed, password was given for no password user")
+    case .invalidToken: .invalidAuthToken
+    }
+  }
+}

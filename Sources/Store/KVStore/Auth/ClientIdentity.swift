@@ -1,0 +1,47 @@
+public import Base
+
+/// Who sent a request: the verified client certificate, and the user that the client claims to be.
+public struct ClientIdentity: Hashable, Sendable {
+  /// Which of etcd's users a client is. It has no effect while authentication is disabled.
+  public enum User: Hashable, Sendable {
+    /// The client sent no token, and the certificate's CN names the user.
+    case certificate
+    /// The client sent a token with a valid signature, which was issued at this auth revision.
+    indirect case token(name: Bytes, revision: UInt64)
+    /// The client sent a token that is malformed, forged or expired.
+    case invalidToken
+  }
+
+  /// The certificate's CN; empty without a certificate.
+  public var commonName: Bytes
+  /// The certificate's Os, in order: its certificate roles.
+  public var organizations: [Bytes]
+  public var user: User?
+
+  public init(commonName: Bytes, organizations: [Bytes], user: User? = nil) {
+    self.commonName = commonName
+    self.organizations = organizations
+    self.user = user
+  }
+
+  /// The store itself, which may do everything.
+  public static let store = ClientIdentity(
+    commonName: Bytes(), organizations: [CertificateRoles.administrator])
+
+  /// The certificate alone; nil if the client sent only a token.
+  public var certificate: ClientIdentity? {
+    guard user != nil else { return self }
+    if commonName.isEmpty, organizations.isEmpty { return nil }
+    return ClientIdentity(commonName: commonName, organizations: organizations)
+  }
+
+  /// The same identity in storage of its own.
+  var detached: ClientIdentity {
+    var copy = ClientIdentity(
+      commonName: commonName.detached, organizations: organizations.map(\.detached), user: user)
+    if case .token(let name, let revision)? = user {
+      copy.user = .token(name: name.detached, revision: revision)
+    }
+    return copy
+  }
+}

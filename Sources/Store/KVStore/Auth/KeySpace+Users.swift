@@ -1,0 +1,113 @@
+public import Base
+public import EtcdAPI
+import Protobuf
+
+/// A request of the Auth service that only reads.
+public enum AuthQuery: Hashable, Sendable {
+  case status
+  case user(Bytes)
+  case users
+  case role(Bytes)
+  case roles
+}
+
+/// The Auth service: changing and reading users and roles.
+extension KeySpace {
+  public var isAuthEnabled: Bool { auth.isEnabled }
+  /// Whether users or roles were ever changed, which proves that every member supports them.
+  public var isAuthUsed: Bool { auth.isUsed }
+  public var authRevision: UInt64 { auth.revision }
+  /// The key that signs simple tokens; empty if the store has none yet.
+  public var tokenSecret: Bytes { auth.tokenSecret }
+  public var hasCertificateRoles: Bool { certificateRoles != nil }
+
+  /// The change takes effect with this entry of the log, for open watches too.
+  mutating func applyAuthChange(
+    _ command: Command, _ writer: inout ResponseWriter
+  ) throws(KVError) {
+    let decoded: AuthChange?
+    do throws(ProtobufError) {
+      decoded = try AuthChange(decoding: command.body)
+    } catch {
+      throw .malformed(error)
+    }
+    guard let change = decoded else { throw .auth(.invalidManagement) }
+    try authorize(.administrator, command.identity)
+    let (wasEnabled, before) = (auth.isEnabled, auth.revision)
+    switch change.kind {
+    case .offerSecret: break
+    case .enable: try edit(change) { (store, _: AuthEnableRequest) in try store.enable() }
+    case .disable: auth.disable()
+    case .addUser: try edit(change) { try $0.add($1 as AuthUserAddRequest) }
+    case .deleteUser: try edit(change) { try $0.delete($1 as AuthUserDeleteRequest) }
+    case .changePassword: try edit(change) { try $0.change($1) }
+    case .grantRole: try edit(change) { try $0.grant($1 as AuthUserGrantRoleRequest) }
+    case .revokeRole: try edit(change) { try $0.revoke($1 as AuthUserRevokeRoleRequest) }
+    case .addRole: try edit(change) { try $0.add($1 as AuthRoleAddRequest) }
+    case .deleteRole: try edit(change) { try $0.delete($1 as AuthRoleDeleteRequest) }
+    case .grantPermission: try edit(change) { try $0.grant($1 as AuthRoleGrantPermissionRequest) }
+    case .revokePermission:
+      try edit(change) { try $0.revoke($1 as AuthRoleRevokePermissionRequest) }
+    }
+    if auth.tokenSecret.isEmpty, auth.isUsed { auth.tokenSecret = change.secret.detached }
+    if auth.isEnabled != wasEnabled || (wasEnabled && auth.revision != before) {
+      if !configuration.plantedBug.is(.revokedPermissionKept) { permissionCache.removeAll() }
+      recheckAllWatchers()
+    }
+    writer.writeHeader(revision)
+  }
+
+  private mutating func edit<Request: ProtobufMessage>(
+    _ change: AuthChange, _ body: (inout AuthStore, Request) throws -> Void
+  ) throws(KVError) {
+    let request: Request = try RequestCheck.decode(change.request)
+    do {
+      try body(&auth, request)
+    } catch {
+      throw .auth(error as? AuthRefusal ?? .invalidManagement)
+    }
+  }
+
+  /// Writes the response to a query. Users may read their own entry and their own roles.
+  public func answer(
+    _ query: AuthQuery, identity: ClientIdentity?, header: ResponseHeader,
+    into buffer: inout ByteBuffer
+  ) throws(KVError) {
+    let caller = try permissions(identity)?.userName
+    var header = header
+    header.revision = revision
+    switch query {
+    case .status:
+      try authorize(auth.isEnabled ? .administrator : .authenticated, identity)
+      AuthStatusResponse(header: header, enabled: auth.isEnabled, authRevision: auth.revision)
+        .encode(into: &buffer)
+    case .user(let name):
+      if caller != name { try authorize(.administrator, identity) }
+      guard let user = auth.users[name] else { throw .auth(.userNotFound) }
+      AuthUserGetResponse(header: header, roles: user.roles.map(\.text)).encode(into: &buffer)
+    case .users:
+      try authorize(.administrator, identity)
+      AuthUserListResponse(header: header, users: auth.users.keys.sorted().map(\.text))
+        .encode(into: &buffer)
+    case .role(let name):
+      let isOwn = caller.flatMap { auth.users[$0]?.roles.contains(name) } ?? false
+      if !isOwn { try authorize(.administrator, identity) }
+      guard let granted = auth.roles[name] else { throw .auth(.roleNotFound) }
+      let everything = AuthPermission(permType: .readwrite, rangeEnd: KeyRanges.unbounded)
+      AuthRoleGetResponse(header: header, perm: name == AuthStore.root ? [everything] : granted)
+        .encode(into: &buffer)
+    case .roles:
+      try authorize(.administrator, identity)
+      AuthRoleListResponse(header: header, roles: auth.roles.keys.sorted().map(\.text))
+        .encode(into: &buffer)
+    }
+  }
+
+  /// Returns the hash that a user's password must match; empty if the user does not exist.
+  public func passwordHash(of name: Bytes) throws(KVError) -> Bytes {
+    guard auth.isEnabled else { throw .auth(.notEnabled) }
+    guard let user = auth.users[name] else { return Bytes() }
+    guard !user.hasNoPassword else { throw .auth(.userHasNoPassword) }
+    return user.passwordHash
+  }
+}
